@@ -20,7 +20,23 @@ static int is_told(const struct step *step) {
     return step->policy->dimension <= QRES_SUMMARY_DIMENSION_MAX;
 }
 
-/* Asks one link for all that it holds; another one at the next time. */
+/* What a link showed last is a state of this node's, or both have none. */
+static int is_level(const struct step *step,
+                    const struct qres_gossip_link *link) {
+    int is_same = link->shown == 0 && step->node->authors == 0;
+
+    for (uint64_t back = 0; back < QRES_DIGESTS; back++) {
+        const uint8_t *own = qres_node_digest(step, step->node->round - back);
+
+        is_same |= own != NULL && qres_load32(own) == link->shown;
+    }
+    return is_same && (link->flags & LINK_SHOWN) != 0;
+}
+
+/*
+ * Asks one link for all that it holds; another one at the next time. In a calm
+ * swarm witnesses take a day to speak, and no question brings them sooner.
+ */
 static void pull(struct step *step) {
     struct qres_node *node = step->node;
 
@@ -29,7 +45,8 @@ static void pull(struct step *step) {
 
         node->rotation = (uint8_t)((node->rotation + 1u) % QRES_ACTIVE_MAX);
         link = &node->links[node->rotation];
-        if (link->state == LINK_OPEN) {
+        if (link->state == LINK_OPEN &&
+            !(is_trusted(step, link) && is_level(step, link))) {
             link->flags |= LINK_OLD;
             link->lists = UINT64_MAX;
             link->due_us = step->now_us;

@@ -323,6 +323,31 @@ static void ask_the_dead_seldom(void **state) {
     free(net);
 }
 
+/*
+ * Members of a calm swarm that wait for its first state do not ask each other
+ * every hour for all that they hold: their digests say that it is the same.
+ */
+static void wait_for_witnesses_quietly(void **state) {
+    const uint64_t hour_us = UINT64_C(3600000000);
+    struct small_net *net = made_net(2);
+    uint64_t sent;
+
+    (void)state;
+    net->policy.period_us = 4 * hour_us;
+    assert_int_equal(net_found(net), QRES_OK);
+    for (unsigned i = 0; i < 4; i++) { /* too few for a state */
+        net->members[i].config.relays = 1;
+        net_start(net, i, 0);
+    }
+    net_run(net, net->now_us + 48 * hour_us);
+    sent = net->members[0].sent;
+    net_run(net, net->now_us + 24 * hour_us);
+    assert_int_equal(net->members[0].node.join.state, QRES_JOIN_FOUNDING);
+    /* Two digests of 24 bytes a round. */
+    assert_in_range(net->members[0].sent - sent, 1, 6 * 2 * 24);
+    free(net);
+}
+
 int main(void) {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(keep_links_among_newcomers),
@@ -333,6 +358,7 @@ int main(void) {
         cmocka_unit_test(introduce_new_authors),
         cmocka_unit_test(forget_old_pieces),
         cmocka_unit_test(ask_the_dead_seldom),
+        cmocka_unit_test(wait_for_witnesses_quietly),
     };
 
     return cmocka_run_group_tests_name("swarm_links", tests, NULL, NULL);
