@@ -368,6 +368,8 @@ uint64_t qres_judge_until(const struct step *step, uint64_t author);
 void qres_judge_advance(struct step *step);
 /* Learns from the words in a state that help on one's own samples. */
 void qres_judge_state(struct step *step, const struct qres_state *state);
+/* Weights that it has not tried: a judge takes none that could cost much. */
+void qres_judge_guess(struct step *step, const int32_t *weights);
 /* What this node is to say of its weights: zeros if it can't vouch for them. */
 void qres_judge_own(struct step *step, int32_t weights[QRES_LAG_COUNT]);
 

@@ -297,7 +297,7 @@ int qres_join_answer(struct step *step, struct qres_reader *in) {
     result = qres_summary_unpack(&step->parts->work->summary, summary, size);
     if (result == QRES_OK &&
         (qres_join_feed(step, QRES_JOIN_SUMMARY) & QRES_JOIN_ADOPT) != 0) {
-        qres_learn_weights(step, step->parts->work->summary.consensus);
+        qres_judge_guess(step, step->parts->work->summary.consensus);
     }
     return result;
 }

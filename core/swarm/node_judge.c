@@ -101,13 +101,32 @@ static unsigned ask_all(const struct step *step, const struct qres_state *state,
     return count;
 }
 
+/*
+ * Weights w leave 1 + |w|^2 of the power of steps that nobody can foresee. Up
+ * to the length 1 that is half a bit a sample; real sensors have less.
+ */
+static int is_modest(const int32_t weights[QRES_LAG_COUNT]) {
+    int64_t room = (int64_t)QRES_Q16_ONE * QRES_Q16_ONE;
+
+    for (unsigned i = 0; i < QRES_LAG_COUNT && room >= 0; i++) {
+        room -= (int64_t)weights[i] * weights[i]; /* at most 2^62 */
+    }
+    return room >= 0;
+}
+
+void qres_judge_guess(struct step *step, const int32_t *weights) {
+    if (!is_judge(step) || is_modest(weights)) {
+        qres_learn_weights(step, weights);
+    }
+}
+
 void qres_judge_state(struct step *step, const struct qres_state *state) {
     const struct qres_node_parts *parts = step->parts;
     int32_t weights[QRES_LAG_COUNT];
     uint64_t own;
 
     if (!is_judge(step) || !take_measure(step)) {
-        qres_learn_weights(step, state->values); /* a first guess */
+        qres_judge_guess(step, state->values);
         return;
     }
     qres_mind_weights(parts->mind, weights);

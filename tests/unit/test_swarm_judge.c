@@ -160,6 +160,62 @@ static void learn_from_words_that_help(void **state) {
     }
 }
 
+/* Without samples of its own it takes what was merged, up to the length 1. */
+static void guess_modest_weights_alone(void **state) {
+    static const struct {
+        int32_t said[2];
+        int judges;
+        int32_t learned;
+    } rows[] = {{{ONE, 0}, 1, ONE},
+                {{ONE, ONE / 64}, 1, 0},
+                {{ONE / 4 * 3, -ONE / 4 * 3}, 1, 0},
+                {{ONE / 4 * 3, -ONE / 2}, 1, ONE / 4 * 3},
+                {{ONE / 4 * 3, -ONE / 4 * 3}, 0, ONE / 4 * 3}};
+
+    (void)state;
+    for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {
+        struct court *own = begin(1);
+
+        own->net.members[0].parts.judge = rows[i].judges ? &own->judge : NULL;
+        for (unsigned k = 0; k < AUTHORS; k++) {
+            struct qres_statement said = {
+                .values = {rows[i].said[0], rows[i].said[1]}};
+
+            made_speak(&own->net, 0, k + 1, 8, &said);
+        }
+        assert_int_equal(own->net.members[0].node.authors, AUTHORS);
+        assert_int_equal(weight_of(own), rows[i].learned);
+        free(own);
+    }
+}
+
+/* The same holds for the model that a member tells a newcomer. */
+static void guess_what_it_is_told(void **state) {
+    (void)state;
+    for (int32_t weight = ONE / 4; weight <= ONE / 2; weight *= 2) {
+        struct court *own = begin(1);
+        struct net_member *newcomer = &own->net.members[0];
+
+        newcomer->parts.mind = NULL;
+        for (unsigned k = 0; k < NET_NODES; k++) {
+            for (unsigned i = 0; i < QRES_LAG_COUNT; i++) {
+                own->net.members[k].model[i] = weight;
+            }
+            net_start(&own->net, k, 0);
+        }
+        net_run(&own->net, net_round_us(&own->net, 30));
+        newcomer->parts.mind = &own->mind;
+        net_start(&own->net, 0, 0);
+        while (newcomer->node.join.state == QRES_JOIN_JOINING) {
+            net_run(&own->net, own->net.now_us + 1000);
+        }
+        assert_int_equal(newcomer->node.join.state,
+                         QRES_JOIN_RECEIVING_SUMMARY);
+        assert_int_equal(weight_of(own), weight == ONE / 4 ? weight : 0);
+        free(own);
+    }
+}
+
 /* What is not ripe yet is in no state, however good it is. */
 static void learn_from_ripe_words_alone(void **state) {
     struct court *own = begin(SAMPLES);
@@ -212,6 +268,8 @@ int main(void) {
         cmocka_unit_test(drop_who_does_harm_four_times),
         cmocka_unit_test(hear_it_again_after_nine_windows),
         cmocka_unit_test(learn_from_words_that_help),
+        cmocka_unit_test(guess_modest_weights_alone),
+        cmocka_unit_test(guess_what_it_is_told),
         cmocka_unit_test(learn_from_ripe_words_alone),
         cmocka_unit_test(say_what_it_vouches_for),
     };
