@@ -5,25 +5,58 @@
  */
 #include "directory.h"
 
+#include <stdlib.h>
 #include <string.h>
 
-void directory_read(const struct qres_certificate *certificate,
-                    struct card *card) {
-    memcpy(card->key, certificate->key, sizeof card->key);
-    memcpy(card->transport, certificate->transport, sizeof card->transport);
-    memcpy(card->hardware, certificate->hardware, sizeof card->hardware);
-    memcpy(card->signature, certificate->signature, sizeof card->signature);
+/*
+ * Worlds up to CARDS_ALL keep all cards. Larger ones keep those of a few
+ * rounds' authors, for which every member asks.
+ */
+#define CARDS_ALL 2048
+#define CARDS_FEW 256
+
+int directory_open(struct sim_members *members) {
+    uint32_t nodes = members->scenario->world.nodes;
+
+    sim_found_sources(members->scenario, &members->sources);
+    members->card_count = nodes <= CARDS_ALL ? nodes : CARDS_FEW;
+    for (uint32_t i = 0; i < members->worker_count; i++) {
+        struct bench *bench = &members->benches[i];
+
+        bench->cards = calloc(members->card_count, sizeof *bench->cards);
+        if (bench->cards == NULL) {
+            return QRES_E_MEMORY;
+        }
+    }
+    return QRES_OK;
 }
 
-void directory_write(const struct sim_members *members, uint32_t host,
+static const struct sim_card *find_card(const struct shelf *shelf,
+                                        uint32_t host) {
+    const struct sim_members *members = shelf->members;
+    struct kept_card *kept = &shelf->bench->cards[host % members->card_count];
+
+    if (kept->serial != host + 1) {
+        kept->serial = host + 1;
+        sim_found_card(&members->sources, host, &kept->card);
+        if (members->keys != NULL) {
+            memcpy(kept->card.key, members->keys[host].modelled.key,
+                   sizeof kept->card.key);
+        }
+    }
+    return &kept->card;
+}
+
+void directory_write(const struct shelf *shelf, uint32_t host,
                      struct qres_certificate *certificate) {
-    const struct card *card = &members->members[host].card;
+    const struct sim_card *card = find_card(shelf, host);
 
     certificate->serial = (uint64_t)host + 1;
     memcpy(certificate->key, card->key, sizeof card->key);
     memcpy(certificate->transport, card->transport, sizeof card->transport);
     memcpy(certificate->hardware, card->hardware, sizeof card->hardware);
-    memcpy(certificate->signature, card->signature, sizeof card->signature);
+    memcpy(certificate->signature, shelf->members->members[host].signature,
+           sizeof certificate->signature);
 }
 
 static int is_known(const struct sim_members *members, uint32_t to,
@@ -46,7 +79,7 @@ static const struct qres_certificate *find(void *context, uint64_t serial) {
     }
     bench->found_count++;
     *found = bench->config.certificate;
-    directory_write(shelf->members, (uint32_t)host, found);
+    directory_write(shelf, (uint32_t)host, found);
     return found;
 }
 

@@ -1,7 +1,8 @@
 /*
  * directory.h: the certificates of a world, and which of them a member knows.
  *
- * Simulator. Of each certificate only its own part is kept.
+ * Simulator. Of each certificate only the signature is kept. The rest follows
+ * from the seed, and is made again if it is not among those made last.
  */
 #ifndef SIM_DIRECTORY_H
 #define SIM_DIRECTORY_H
@@ -18,10 +19,10 @@ struct shelf {
 /* `shelf` must outlive it. What it finds holds for CERTIFICATES questions. */
 struct qres_directory directory_port(struct shelf *shelf);
 
-void directory_read(const struct qres_certificate *certificate,
-                    struct card *card);
+/* Gives each worker room for cards. Returns 0 or QRES_E_MEMORY. */
+QRES_MUST_CHECK int directory_open(struct sim_members *members);
 /* Into the certificate of any member, which has the rest already. */
-void directory_write(const struct sim_members *members, uint32_t host,
+void directory_write(const struct shelf *shelf, uint32_t host,
                      struct qres_certificate *certificate);
 
 #endif

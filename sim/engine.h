@@ -37,15 +37,11 @@ struct host {
     uint64_t sequence;  /* of the next event that it makes */
     uint64_t timer_us;  /* when the program wants a TICK */
     uint64_t queued_us; /* the soonest event of a timer in the queue */
-    uint64_t busy_us;   /* its sender works until then */
     uint64_t since_us;  /* power came */
     uint64_t back_us;   /* without power: it comes */
-    uint64_t awake_us;  /* of each cycle of sleep */
     uint64_t clock_us;  /* its own clock at time 0 */
     uint64_t trace;     /* hash of all that happened to it */
     uint8_t *disks;     /* [DISKS], NULL until it writes */
-    uint8_t *dropped;   /* two bits for each host, NULL until one is dropped */
-    uint64_t again_us;  /* when the first of them is heard again, own clock */
     uint32_t number;
     uint32_t hurry; /* ticks in a row that were wanted at once */
     uint32_t life;  /* counts losses of power: older events are void */
@@ -53,6 +49,17 @@ struct host {
     uint8_t power;  /* enum sim_power */
     uint8_t writes; /* 1: `disks[DISK_NEXT]` is being written */
     uint64_t sent_bytes;
+};
+
+/*
+ * What few worlds need of a host. It lies apart, as memory that nobody writes
+ * takes no room.
+ */
+struct hardship {
+    uint64_t busy_us;  /* its sender works until then */
+    uint64_t awake_us; /* of each cycle of sleep */
+    uint8_t *dropped;  /* two bits for each host, NULL until one is dropped */
+    uint64_t again_us; /* when the first of them is heard again, own clock */
 };
 
 struct outbox {
@@ -74,8 +81,8 @@ struct shard {
     uint32_t stuck; /* with QRES_E_LIMIT: the host whose program spins */
     int result;
     struct sim_news news[SIM_NEWS_MAX];
-    struct quotes quotes;                /* slots */
-    struct quotes talk;                  /* what datagrams without slots say */
+    struct quotes quotes;                /* slots and sums */
+    struct quotes talk;                  /* datagrams that name all old slots */
     uint8_t datagram[QRES_DATAGRAM_MAX]; /* that a host hears */
     struct qres_effects effects;
 };
@@ -90,8 +97,14 @@ struct sim_world {
     uint32_t shard_count;
     int32_t split_x; /* left of it others are heard than right of it; 0: no */
     struct host *hosts;
+    struct hardship *hardships; /* [nodes] */
     struct shard *shards;
 };
+
+static inline struct hardship *hardship_of(const struct shard *shard,
+                                           const struct host *host) {
+    return &shard->world->hardships[host->number];
+}
 
 /* 1 with a chance of `share` in 2^32, by 32 random bits. */
 static inline int happens(uint32_t bits, uint64_t share) {

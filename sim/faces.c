@@ -25,7 +25,7 @@ static void describe(const struct sim_members *members, uint32_t host,
 
     memset(face, 0, sizeof *face);
     face->round = node->round;
-    face->banned = window->banned_count;
+    face->banned = (uint8_t)window->banned_count;
     face->join = node->join.state;
     face->attacks = members->attackers[host] != NULL;
     for (unsigned i = 0; i < QRES_ACTIVE_MAX; i++) {

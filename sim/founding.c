@@ -32,14 +32,41 @@ static void make_policy(const struct sim_scenario *scenario,
     policy->reserved = swarm->storms != 0 ? QRES_POLICY_SHORT_STORMS : 0;
 }
 
+void sim_found_sources(const struct sim_scenario *scenario,
+                       struct sim_card_sources *sources) {
+    sources->scenario = scenario;
+    sim_source_open(&sources->key, scenario, SIM_KEY_PURPOSE);
+    sim_source_open(&sources->transport, scenario, "qres-sim transport");
+    sim_source_open(&sources->hardware, scenario, "qres-sim hardware");
+    sim_source_open(&sources->kind, scenario, "qres-sim kind");
+}
+
+void sim_found_card(const struct sim_card_sources *sources, uint32_t host,
+                    struct sim_card *card) {
+    const struct sim_scenario *scenario = sources->scenario;
+
+    sim_source_derive(&sources->key, host, card->key);
+    sim_source_derive(&sources->transport, host, card->transport);
+    if (scenario->swarm.judges) {
+        sim_source_derive(&sources->kind, sim_sensor_kind(scenario, host),
+                          card->hardware);
+    } else {
+        sim_source_derive(&sources->hardware, host, card->hardware);
+    }
+}
+
 void sim_found_member(const struct sim_scenario *scenario, uint32_t host,
                       struct qres_node_config *config,
                       struct sim_signer *keys) {
     struct qres_certificate *certificate = &config->certificate;
     struct sim_signer authority;
     struct qres_signer signer = sim_signer_port(&authority);
+    struct sim_card_sources sources;
+    struct sim_card card;
     uint32_t contacts[4] = {0};
 
+    sim_found_sources(scenario, &sources);
+    sim_found_card(&sources, host, &card);
     memset(config, 0, sizeof *config);
     sim_signer_open(keys, scenario, host);
     sim_signer_open(&authority, scenario, SIM_AUTHORITY);
@@ -47,13 +74,8 @@ void sim_found_member(const struct sim_scenario *scenario, uint32_t host,
     certificate->roles = QRES_ROLE_MEMBER;
     memcpy(certificate->swarm, config->policy.swarm, QRES_SWARM_ID_SIZE);
     memcpy(certificate->key, keys->modelled.key, QRES_KEY_SIZE);
-    sim_derive(scenario, "qres-sim transport", host, certificate->transport);
-    if (scenario->swarm.judges) { /* the name of its kind of sensor */
-        sim_derive(scenario, "qres-sim kind", sim_sensor_kind(scenario, host),
-                   certificate->hardware);
-    } else {
-        sim_derive(scenario, "qres-sim hardware", host, certificate->hardware);
-    }
+    memcpy(certificate->transport, card.transport, sizeof card.transport);
+    memcpy(certificate->hardware, card.hardware, sizeof card.hardware);
     certificate->serial = (uint64_t)host + 1;
     certificate->last_epoch =
         (sim_round(scenario, scenario->world.time_us) + 1000) /

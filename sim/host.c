@@ -82,14 +82,15 @@ static void count_notes(struct shard *shard, struct host *host,
  * when power comes again, the others of those that have a time. When the first
  * of these is over it hears them all; the node tells again whom to drop.
  */
-static void drop(struct shard *shard, struct host *host) {
+static void drop(struct shard *shard, const struct host *host) {
     const struct qres_effects *effects = &shard->effects;
+    struct hardship *own = hardship_of(shard, host);
     uint32_t nodes = shard->world->scenario->world.nodes;
 
-    if (effects->drop_count != 0 && host->dropped == NULL) {
-        host->dropped = calloc(nodes / 8 + 1, 2);
-        host->again_us = SIM_NEVER;
-        if (host->dropped == NULL) {
+    if (effects->drop_count != 0 && own->dropped == NULL) {
+        own->dropped = calloc(nodes / 8 + 1, 2);
+        own->again_us = SIM_NEVER;
+        if (own->dropped == NULL) {
             shard->result = QRES_E_MEMORY;
             return;
         }
@@ -100,26 +101,27 @@ static void drop(struct shard *shard, struct host *host) {
         uint32_t timed = dropped->until_us != 0 ? nodes / 8 + 1 : 0;
 
         if (peer < nodes) {
-            host->dropped[timed + peer / 8] |= (uint8_t)(1u << peer % 8);
+            own->dropped[timed + peer / 8] |= (uint8_t)(1u << peer % 8);
         }
-        if (timed != 0 && dropped->until_us < host->again_us) {
-            host->again_us = dropped->until_us;
+        if (timed != 0 && dropped->until_us < own->again_us) {
+            own->again_us = dropped->until_us;
         }
     }
 }
 
-static int is_dropped(const struct shard *shard, struct host *host,
+static int is_dropped(const struct shard *shard, const struct host *host,
                       uint32_t peer, uint64_t time_us) {
+    struct hardship *own = hardship_of(shard, host);
     uint32_t size = shard->world->scenario->world.nodes / 8 + 1;
 
-    if (host->dropped == NULL) {
+    if (own->dropped == NULL) {
         return 0;
     }
-    if (host->clock_us + time_us >= host->again_us) {
-        host->again_us = SIM_NEVER;
-        memset(host->dropped + size, 0, size);
+    if (host->clock_us + time_us >= own->again_us) {
+        own->again_us = SIM_NEVER;
+        memset(own->dropped + size, 0, size);
     }
-    return ((host->dropped[peer / 8] | host->dropped[size + peer / 8]) >>
+    return ((own->dropped[peer / 8] | own->dropped[size + peer / 8]) >>
                 peer % 8 &
             1) != 0;
 }
@@ -230,12 +232,15 @@ void host_open(struct shard *shard, struct host *host) {
 static void power_on(struct shard *shard, struct host *host, uint64_t time_us) {
     uint64_t interval = shard->world->scenario->sensors.interval_us;
     const struct disk *disk = disk_read(shard, host);
+    struct hardship *own = hardship_of(shard, host);
     struct qres_node_event event = {0};
 
     host->power = SIM_POWER_ON;
     host->since_us = time_us;
-    free(host->dropped);
-    host->dropped = NULL;
+    if (own->dropped != NULL) {
+        free(own->dropped);
+        own->dropped = NULL;
+    }
     host->queued_us = SIM_NEVER;
     event.kind = QRES_EVENT_START;
     event.bytes = disk != NULL ? disk->bytes : NULL;

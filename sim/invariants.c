@@ -37,7 +37,7 @@ static int counts(const struct sim_run *run, uint32_t host) {
            sim_world_power(run->world, host) == SIM_POWER_ON;
 }
 
-/* What all states of a round are sorted by. */
+/* A host whose state is not that of the first one. */
 struct vote {
     uint64_t digest; /* 0: none */
     uint32_t host;
@@ -52,33 +52,55 @@ static int compare_votes(const void *a, const void *b) {
                : (left->host > right->host) - (left->host < right->host);
 }
 
-/* The state that most have, how many they are, and how many states. */
+/* So many have the state of a vote; of two as large the lower one counts. */
+static void count_group(const struct sim_run *run, const struct vote *vote,
+                        uint32_t size, struct sim_row *row) {
+    row->groups++;
+    if (vote->digest != 0 &&
+        (size > row->equal ||
+         (size == row->equal && vote->digest < qres_load64(row->digest)))) {
+        row->equal = size;
+        row->authors = run->faces[vote->host].authors;
+        qres_store64(row->digest, vote->digest);
+    }
+}
+
+/*
+ * The state that most have, how many they are, and how many states. Mostly all
+ * have that of the first host: only the others are listed and sorted.
+ */
 static void count_votes(const struct sim_run *run, struct sim_row *row) {
     uint32_t nodes = run->scenario->world.nodes;
-    struct vote *votes = calloc(nodes + 1, sizeof *votes);
+    struct vote *votes = malloc(nodes * sizeof *votes);
+    struct vote usual = {0, 0};
+    uint32_t alike = 0;
     uint32_t count = 0;
 
     if (votes == NULL) {
         return;
     }
     for (uint32_t i = 0; i < nodes; i++) {
-        if (counts(run, i)) {
-            votes[count].digest = qres_load64(run->faces[i].digest);
-            votes[count++].host = i;
+        struct vote vote = {qres_load64(run->faces[i].digest), i};
+
+        if (!counts(run, i)) {
+            continue;
         }
+        usual = alike == 0 ? vote : usual;
+        if (vote.digest == usual.digest) {
+            alike++;
+        } else {
+            votes[count++] = vote;
+        }
+    }
+    if (alike != 0) {
+        count_group(run, &usual, alike, row);
     }
     qsort(votes, count, sizeof *votes, compare_votes);
     for (uint32_t first = 0, i = 1; i <= count; i++) {
-        if (i < count && votes[i].digest == votes[first].digest) {
-            continue;
+        if (i == count || votes[i].digest != votes[first].digest) {
+            count_group(run, &votes[first], i - first, row);
+            first = i;
         }
-        row->groups++;
-        if (votes[first].digest != 0 && i - first > row->equal) {
-            row->equal = i - first;
-            row->authors = run->faces[votes[first].host].authors;
-            qres_store64(row->digest, votes[first].digest);
-        }
-        first = i;
     }
     free(votes);
 }
@@ -192,7 +214,7 @@ void watch_look(struct sim_run *run) {
     burden_look(run);
     stations_look(run);
     count_votes(run, row);
-    row->cost = median_cost(run);
+    row->cost = run->scenario->swarm.learns != 0 ? median_cost(run) : 0;
     row->changed = before == NULL ||
                    memcmp(row->digest, before->digest, sizeof row->digest) != 0;
     sim_world_total(run->world, &total);

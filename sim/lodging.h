@@ -8,18 +8,17 @@
 #define SIM_LODGING_H
 
 #include "adversary.h"
+#include "founding.h"
 #include "members.h"
 #include "packing.h"
 #include "register.h"
 #include "releasing.h"
 #include "signer.h"
 
-/* What a certificate does not have in common with the others of the world. */
-struct card {
-    uint8_t key[QRES_KEY_SIZE];
-    uint8_t transport[QRES_KEY_SIZE];
-    uint8_t hardware[32];
-    uint8_t signature[QRES_SIGNATURE_SIZE];
+/* A card that was made a while ago. */
+struct kept_card {
+    uint32_t serial; /* host + 1; 0: there is none */
+    struct sim_card card;
 };
 
 #define CONTACTS 4
@@ -27,9 +26,8 @@ struct card {
 struct member {
     struct packed *packed;   /* its node and window; NULL: it never had power */
     struct sayings *sayings; /* NULL: it never spoke */
-    struct card card;
-    uint64_t quiet_us; /* until then, own clock, it does nothing by itself */
-    uint32_t contacts[CONTACTS]; /* UINT32_MAX: there is none */
+    uint8_t signature[QRES_SIGNATURE_SIZE]; /* on its certificate */
+    uint32_t contacts[CONTACTS];            /* UINT32_MAX: there is none */
 };
 
 /* What its first samples cost since its power came. */
@@ -50,8 +48,10 @@ struct bench {
     struct qres_node_config config;              /* of the member of the step */
     struct qres_certificate found[CERTIFICATES]; /* the last ones, in a ring */
     uint32_t found_count;
+    struct kept_card *cards; /* [card_count], by host mod that */
     struct sim_signer keys;
-    uint64_t kinds[WIRE_KINDS]; /* bytes that its members sent */
+    int32_t model[QRES_DIMENSION_MAX]; /* unless `models` has it */
+    uint64_t kinds[WIRE_KINDS];        /* bytes that its members sent */
     int result; /* QRES_E_MEMORY: a member could not be packed */
 };
 
@@ -61,8 +61,8 @@ struct sim_members {
     struct sim_attacker **attackers; /* [nodes]; NULL: it is honest */
     struct sim_arrival *arrivals;    /* [nodes], or NULL: nobody asks */
     struct beginning *beginnings;    /* [nodes], or NULL */
-    struct sim_signer *keys;   /* [nodes], or NULL: slots are not signed */
-    int32_t *models;           /* [nodes][dimension], of those without a mind */
+    struct sim_signer *keys;   /* [nodes], or NULL: all keys are modelled */
+    int32_t *models;           /* [nodes][dimension], or NULL: by the seed */
     uint8_t *known;            /* [nodes][known_size], bits; NULL: all are */
     struct qres_mind *minds;   /* [nodes], or NULL */
     struct qres_cures *cures;  /* [nodes], or NULL */
@@ -72,8 +72,12 @@ struct sim_members {
     struct releasing *releasings;     /* [nodes], or NULL */
     uint8_t *hoods;                   /* [nodes][hood_size], or NULL */
     struct bench *benches;            /* [worker_count] */
+    /* [nodes], with minds: until then, own clock, it does nothing by itself */
+    uint64_t *quiet_us;
+    struct sim_card_sources sources;
     size_t hood_size;
     size_t known_size;
+    uint32_t card_count;
     uint32_t worker_count;
 };
 

@@ -20,23 +20,36 @@
 #define ASSEMBLIES 16 /* datagrams in pieces that are under way, or lost */
 #define PIECES     500
 
-/* Somebody waits for a world that is open to deeds: it may take more memory. */
+/*
+ * Somebody waits for a world that is open to deeds: it may take more memory. So
+ * may nodes with minds, beside which a whole node is little.
+ */
 #define QUICK_MAX 4096
 
 #define ALWAYS 65536 /* the chance of a mutation in an epoch of storm */
 
+/* Whether anybody says another model than the one that the seed gives it. */
+static int changes_models(const struct sim_scenario *scenario) {
+    return scenario->attack.kind != 0 || scenario->deeds.count != 0 ||
+           scenario->deeds.is_open || scenario->privacy.epsilon != 0 ||
+           scenario->swarm.hourly != 0;
+}
+
 static int32_t *model_of(const struct sim_members *members, uint32_t host) {
+    QRES_ASSERT(members->models != NULL);
     return members->models + (size_t)host * members->scenario->swarm.dimension;
 }
 
 /* ---- steps -------------------------------------------------------------- */
 
 /* What a member was given when the swarm was founded. */
-static void provide(const struct sim_members *members, uint32_t host,
-                    struct bench *bench) {
+static void provide(const struct shelf *shelf) {
+    const struct sim_members *members = shelf->members;
+    uint32_t host = shelf->host;
     const struct member *member = &members->members[host];
+    struct bench *bench = shelf->bench;
 
-    directory_write(members, host, &bench->config.certificate);
+    directory_write(shelf, host, &bench->config.certificate);
     sim_address(host, &bench->config.address);
     bench->config.contact_count = 0;
     for (uint32_t i = 0; i < CONTACTS && member->contacts[i] != UINT32_MAX;
@@ -47,7 +60,8 @@ static void provide(const struct sim_members *members, uint32_t host,
     if (members->keys != NULL) {
         bench->keys = members->keys[host];
     } else {
-        memcpy(bench->keys.modelled.key, member->card.key, QRES_KEY_SIZE);
+        memcpy(bench->keys.modelled.key, bench->config.certificate.key,
+               QRES_KEY_SIZE);
     }
 }
 
@@ -56,13 +70,18 @@ static void gather_parts(struct sim_members *members, struct shelf *shelf,
     uint32_t host = shelf->host;
     struct bench *bench = &members->benches[worker];
 
-    provide(members, host, bench);
+    provide(shelf);
     memset(parts, 0, sizeof *parts);
     parts->config = &bench->config;
     parts->signer = sim_signer_port(&bench->keys);
     parts->directory = directory_port(shelf);
     parts->window = bench->packing.window;
-    parts->model = model_of(members, host);
+    if (members->models != NULL) {
+        parts->model = model_of(members, host);
+    } else if (members->minds == NULL) {
+        sim_found_model(members->scenario, host, bench->model);
+        parts->model = bench->model;
+    }
     parts->work = &bench->work;
     if (members->minds != NULL) {
         parts->mind = &members->minds[host];
@@ -218,20 +237,19 @@ static void count_cost(const struct sim_members *members, uint32_t host,
 static int learn_alone(const struct sim_members *members, uint32_t host,
                        struct bench *bench, struct qres_node_event *event,
                        struct qres_effects *effects) {
-    const struct member *member = &members->members[host];
     unsigned events;
 
-    if (event->kind != QRES_EVENT_SAMPLE || event->now_us >= member->quiet_us ||
-        members->minds == NULL || members->attackers[host] != NULL ||
-        members->hoods != NULL || members->releasings != NULL ||
-        members->arrivals != NULL) {
+    if (event->kind != QRES_EVENT_SAMPLE || members->minds == NULL ||
+        event->now_us >= members->quiet_us[host] ||
+        members->attackers[host] != NULL || members->hoods != NULL ||
+        members->releasings != NULL || members->arrivals != NULL) {
         return 0;
     }
     events = qres_mind_push(&members->minds[host], &bench->desk, event->sample);
     count_cost(members, host, event->sample);
     event->kind = QRES_EVENT_LEARNED;
     event->size = events;
-    effects->timer_us = member->quiet_us;
+    effects->timer_us = members->quiet_us[host];
     return events == 0;
 }
 
@@ -287,7 +305,10 @@ static void step(void *context, uint32_t host, uint32_t worker,
         arrival_note(&members->arrivals[host], &packing->own.node, event,
                      effects);
     }
-    member->quiet_us = packing->own.node.stale ? 0 : effects->timer_us;
+    if (members->minds != NULL) {
+        members->quiet_us[host] =
+            packing->own.node.stale ? 0 : effects->timer_us;
+    }
     if (packing_pack(packing, &member->packed) != QRES_OK) {
         bench->result = QRES_E_MEMORY;
     }
@@ -306,7 +327,7 @@ static void step(void *context, uint32_t host, uint32_t worker,
 static void expect(void *context, uint32_t host) {
     const struct sim_members *members = context;
 
-    __builtin_prefetch(&members->members[host].card);
+    __builtin_prefetch(members->members[host].signature);
     packing_expect(members->members[host].packed);
 }
 
@@ -336,7 +357,7 @@ static int found(struct sim_members *members) {
     const struct sim_scenario *scenario = members->scenario;
     struct bench *first = &members->benches[0];
 
-    if (scenario->swarm.signatures == SIM_SIGNATURES_ED25519) {
+    if (scenario->swarm.signatures != SIM_SIGNATURES_MODELLED) {
         members->keys = calloc(scenario->world.nodes, sizeof *members->keys);
         if (members->keys == NULL) {
             return QRES_E_MEMORY;
@@ -346,7 +367,8 @@ static int found(struct sim_members *members) {
         struct member *member = &members->members[i];
 
         sim_found_member(scenario, i, &first->config, &first->keys);
-        directory_read(&first->config.certificate, &member->card);
+        memcpy(member->signature, first->config.certificate.signature,
+               sizeof member->signature);
         for (uint32_t k =
                  sim_layout_contacts(scenario, i, member->contacts, CONTACTS);
              k < CONTACTS; k++) {
@@ -364,10 +386,11 @@ static int found(struct sim_members *members) {
             return QRES_E_MEMORY;
         }
         members->benches[i].packing.is_quick =
-            scenario->deeds.is_open && scenario->world.nodes <= QUICK_MAX;
+            scenario->swarm.learns != 0 ||
+            (scenario->deeds.is_open && scenario->world.nodes <= QUICK_MAX);
     }
     members->known_size = (scenario->world.nodes + 7) / 8;
-    return QRES_OK;
+    return directory_open(members);
 }
 
 struct sim_attacker *lodging_enlist(struct sim_members *members, uint32_t host,
@@ -406,10 +429,13 @@ static int recruit(struct sim_members *members) {
     return QRES_OK;
 }
 
-static int allocate(struct sim_members *members) {
+static int make_models(struct sim_members *members) {
     const struct sim_scenario *scenario = members->scenario;
     size_t nodes = scenario->world.nodes;
 
+    if (!changes_models(scenario)) {
+        return QRES_OK;
+    }
     members->models =
         calloc(nodes * scenario->swarm.dimension, sizeof *members->models);
     if (members->models == NULL) {
@@ -418,6 +444,13 @@ static int allocate(struct sim_members *members) {
     for (uint32_t i = 0; i < nodes; i++) {
         sim_found_model(scenario, i, model_of(members, i));
     }
+    return QRES_OK;
+}
+
+static int allocate(struct sim_members *members) {
+    const struct sim_scenario *scenario = members->scenario;
+    size_t nodes = scenario->world.nodes;
+
     if (judges_arrivals(scenario)) {
         members->arrivals = calloc(nodes, sizeof *members->arrivals);
         if (members->arrivals == NULL) {
@@ -434,8 +467,9 @@ static int allocate(struct sim_members *members) {
         members->minds = calloc(nodes, sizeof *members->minds);
         members->cures = calloc(nodes, sizeof *members->cures);
         members->beginnings = calloc(nodes, sizeof *members->beginnings);
+        members->quiet_us = calloc(nodes, sizeof *members->quiet_us);
         if (members->minds == NULL || members->cures == NULL ||
-            members->beginnings == NULL) {
+            members->quiet_us == NULL || members->beginnings == NULL) {
             return QRES_E_MEMORY;
         }
     }
@@ -491,7 +525,8 @@ struct sim_members *sim_members_open(const struct sim_scenario *scenario,
     members->worker_count = members->benches != NULL ? worker_count : 0;
     if (members->members != NULL && members->attackers != NULL &&
         members->benches != NULL && found(members) == QRES_OK &&
-        allocate(members) == QRES_OK && recruit(members) == QRES_OK) {
+        make_models(members) == QRES_OK && allocate(members) == QRES_OK &&
+        recruit(members) == QRES_OK) {
         return members;
     }
     sim_members_close(members);
@@ -512,6 +547,7 @@ void sim_members_close(struct sim_members *members) {
         free(members->attackers);
         free(members->arrivals);
         free(members->beginnings);
+        free(members->quiet_us);
         free(members->keys);
         free(members->models);
         free(members->known);
@@ -524,6 +560,7 @@ void sim_members_close(struct sim_members *members) {
         free(members->assemblies);
         for (uint32_t i = 0; i < members->worker_count; i++) {
             packing_close(&members->benches[i].packing);
+            free(members->benches[i].cards);
         }
         free(members->benches);
         free(members);

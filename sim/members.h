@@ -25,11 +25,11 @@ enum sim_first { SIM_FIRST_EARLY, SIM_FIRST_ALL, SIM_FIRSTS };
 struct sim_face {
     uint8_t digest[8]; /* of the state that was asked for, its first bytes */
     uint64_t round;    /* by its clock */
-    uint32_t banned;   /* authors that it holds proof against */
     uint32_t cost;     /* bits a sample, Q8.8 */
     uint32_t calm_cost;
     uint32_t first_costs[SIM_FIRSTS]; /* mean of its first samples, Q8.8 */
     uint16_t authors;                 /* in that state; 0: it has none */
+    uint8_t banned;                   /* authors that it holds proof against */
     uint8_t join;                     /* enum qres_join_state */
     uint8_t regime;                   /* enum qres_regime */
     uint8_t evolved;                  /* 1: a gene is in use */

@@ -7,10 +7,11 @@
 #include <string.h>
 
 #include "engine.h"
+#include "wire.h"
 
-#define BACKLOG_US    UINT64_C(1000000) /* what a sender keeps for later */
-#define DATAGRAM_HEAD 3 /* the sender's own: spec/protocol.md 7.3 */
-#define HELD_BACK     8 /* times the usual way, if reordered */
+#define BACKLOG_US UINT64_C(1000000) /* what a sender keeps for later */
+#define LIST_HEAD  8 /* before its names: spec/protocol.md 7.3 */
+#define HELD_BACK  8 /* times the usual way, if reordered */
 
 void sim_address(uint32_t host, struct qres_address *address) {
     memset(address, 0, sizeof *address);
@@ -34,19 +35,47 @@ uint32_t sim_address_host(const struct qres_address *address) {
 }
 
 /* Time until a sender is free again; its own datagram's way begins there. */
-static uint64_t queue_up(struct host *host, uint64_t time_us, uint32_t rate,
+static uint64_t queue_up(struct hardship *own, uint64_t time_us, uint32_t rate,
                          uint32_t size) {
     if (rate == 0) {
         return 0;
     }
-    if (host->busy_us < time_us) {
-        host->busy_us = time_us;
+    if (own->busy_us < time_us) {
+        own->busy_us = time_us;
     }
-    if (host->busy_us - time_us > BACKLOG_US) {
+    if (own->busy_us - time_us > BACKLOG_US) {
         return SIM_NEVER;
     }
-    host->busy_us += UINT64_C(1000000) * size / rate;
-    return host->busy_us - time_us;
+    own->busy_us += UINT64_C(1000000) * size / rate;
+    return own->busy_us - time_us;
+}
+
+/*
+ * Notes the sums of the DIGEST and the LISTs that a datagram begins with.
+ * Returns 1 if an OLD follows them and ends it: many hosts say such a datagram
+ * at the same time, to the byte.
+ */
+static int note_sums(struct shard *shard, const struct qres_send *send,
+                     uint64_t now_us) {
+    const struct qres_swarm_policy policy = {
+        .ripening = (uint16_t)shard->world->scenario->swarm.ripening};
+
+    for (size_t at = WIRE_HEAD; at < send->size;) {
+        unsigned type = send->bytes[at];
+        size_t head = type == WIRE_DIGEST ? 1 : LIST_HEAD;
+        size_t size =
+            type == WIRE_DIGEST || type == WIRE_LIST || type == WIRE_OLD
+                ? wire_frame(&policy, send->bytes, send->size, at)
+                : 0;
+
+        if (size < head || type == WIRE_OLD) {
+            return at + size == send->size;
+        }
+        quotes_note_sums(&shard->quotes, send->bytes + at + head,
+                         (size - head) / QUOTE_SUM_SIZE, now_us);
+        at += size;
+    }
+    return 0;
 }
 
 /* NULL if there is no memory. */
@@ -54,22 +83,20 @@ static struct sim_message *write_message(struct shard *shard,
                                          const struct qres_send *send,
                                          uint64_t now_us, uint64_t until_us) {
     uint8_t packed[QUOTES_BOUND(QRES_DATAGRAM_MAX)];
+    int is_talk = note_sums(shard, send, now_us);
     struct sim_message *message;
-    uint32_t kind = 0;
-    size_t size =
-        quotes_pack(&shard->quotes, send->bytes, send->size, until_us, packed);
+    size_t size;
 
-    if (size > send->size && send->size > DATAGRAM_HEAD) { /* nothing helped */
-        kind = MESSAGE_TALK;
-        size = quotes_pack(&shard->talk, send->bytes, send->size, until_us,
-                           packed);
-        quotes_note_all(&shard->talk, send->bytes + DATAGRAM_HEAD,
-                        send->size - DATAGRAM_HEAD, now_us);
+    if (is_talk) {
+        quotes_note_all(&shard->talk, send->bytes + WIRE_HEAD,
+                        send->size - WIRE_HEAD, now_us);
     }
+    size = quotes_pack(is_talk ? &shard->talk : &shard->quotes, send->bytes,
+                       send->size, until_us, packed);
     message = malloc(sizeof *message + size);
     if (message != NULL) {
         memcpy(message->bytes, packed, size);
-        message->size = (uint16_t)(send->size | kind);
+        message->size = (uint16_t)(send->size | (is_talk ? MESSAGE_TALK : 0));
     }
     return message;
 }
@@ -151,7 +178,8 @@ void network_send(struct shard *shard, struct host *host, uint64_t time_us,
                   const struct qres_send *send) {
     const struct sim_link_part *links = &shard->world->scenario->links;
     uint32_t size = send->size + SIM_WIRE_BYTES;
-    uint64_t wait = queue_up(host, time_us, links->rate, size);
+    uint64_t wait =
+        queue_up(hardship_of(shard, host), time_us, links->rate, size);
     enum sim_end end;
 
     shard->tally.sent++;

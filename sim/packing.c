@@ -25,9 +25,10 @@
 
 /*
  * Bytes that nearly all members need. All of them have so many, as blocks whose
- * sizes come and go leave gaps that are larger than what this wastes.
+ * sizes come and go leave gaps that are larger than what this wastes. It does
+ * for rounds with many speakers, in which all members need more at once.
  */
-#define ROOM_USUAL 440
+#define ROOM_USUAL 472
 /* What the others have to spare: at first, and at most. */
 #define SLACK     8
 #define SLACK_MAX 40
@@ -101,6 +102,12 @@ static void make_usual(const struct packing *packing,
     usual->node.singularity = own->singularity;
 }
 
+/* In a later round its usual node has too little in common with members. */
+static int is_current(const struct packing *packing,
+                      const struct place_list *list) {
+    return list->usual.node.round == packing->own.node.round;
+}
+
 /* The list that has most in common with these places, or a new one of them. */
 static struct place_list *find_list(struct packing *packing,
                                     const uint16_t *places, uint32_t count,
@@ -113,7 +120,9 @@ static struct place_list *find_list(struct packing *packing,
     }
     for (unsigned i = 0; i < PACKING_LISTS; i++) {
         struct place_list *list = packing->lists[i];
-        uint32_t common = list == NULL ? 0 : count_common(list, places, count);
+        uint32_t common = list != NULL && is_current(packing, list)
+                              ? count_common(list, places, count)
+                              : 0;
 
         if (common > *shared) {
             *shared = common;
@@ -263,7 +272,8 @@ static struct place_list *list_slots(struct packing *packing,
                                      uint32_t *shared) {
     const struct qres_held *held = list_of(packing->window);
 
-    if (packed != NULL && packing->changes == packing->pool.changes) {
+    if (packed != NULL && packing->changes == packing->pool.changes &&
+        (packed->list == NULL || is_current(packing, packed->list))) {
         *shared = packed->shared;
         return packed->list;
     }

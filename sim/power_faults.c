@@ -19,20 +19,21 @@ int faults_strike(const struct sim_scenario *scenario, uint64_t time_us) {
 static void plan_sleep(struct shard *shard, struct host *host,
                        uint64_t time_us) {
     const struct sim_fault_part *faults = &shard->world->scenario->faults;
+    struct hardship *own = hardship_of(shard, host);
 
-    if (host->awake_us == 0) {
+    if (own->awake_us == 0) {
         uint64_t share =
             faults->awake_min +
             qres_rng_below(&host->fault_draws,
                            faults->awake_max - faults->awake_min + 1);
 
-        host->awake_us = (faults->sleep_us >> 16) * (share >> 16) + 1;
+        own->awake_us = (faults->sleep_us >> 16) * (share >> 16) + 1;
     }
     if (time_us < faults->from_us) {
         time_us = faults->from_us +
                   qres_rng_below(&host->fault_draws, faults->sleep_us);
     }
-    time_us += host->awake_us;
+    time_us += own->awake_us;
     if (time_us < faults->until_us) {
         host_plan(shard, host, EVENT_SLEEP, time_us);
     }
@@ -57,7 +58,8 @@ void power_begin(struct shard *shard, struct host *host, uint64_t time_us) {
 
 void power_sleep(struct shard *shard, struct host *host, uint64_t time_us) {
     const struct sim_fault_part *faults = &shard->world->scenario->faults;
-    uint64_t wake = time_us + faults->sleep_us - host->awake_us;
+    uint64_t wake =
+        time_us + faults->sleep_us - hardship_of(shard, host)->awake_us;
 
     if (host->writes) { /* it goes to sleep when that is done */
         host_plan(shard, host, EVENT_SLEEP, time_us + WRITE_US);

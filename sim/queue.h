@@ -13,7 +13,7 @@
 
 /* Bytes on their way, from malloc(). */
 struct sim_message {
-    uint16_t size;   /* of the datagram; with MESSAGE_TALK: without slots */
+    uint16_t size;   /* of the datagram; with MESSAGE_TALK: by `talk` */
     uint8_t bytes[]; /* packed: quotes.h */
 };
 

@@ -3,8 +3,8 @@
  *
  * Simulator.
  *
- * A message is a row of pieces: `u8 n` below 128 and n bytes, or `u8 128` and
- * the place of a quote.
+ * A message is a row of pieces: `u8 n` below 128 and n bytes, `u8 128` and the
+ * place of a quote, or `u8 129 + i` for the sum at place i.
  */
 #include "quotes.h"
 
@@ -84,6 +84,59 @@ void quotes_note_all(struct quotes *quotes, const uint8_t *bytes, size_t size,
     }
 }
 
+/* ---- sums ---------------------------------------------------------------- */
+
+_Static_assert(NAMED + QUOTE_SUM_COUNT <= UINT8_MAX, "a byte names a sum");
+
+static uint32_t sum_bucket(uint32_t value) {
+    return (uint32_t)(value * UINT64_C(0x9e3779b97f4a7c15) >> 32) %
+           QUOTE_BUCKETS;
+}
+
+static struct quote_sum *find_sum(struct quotes *quotes, uint32_t value) {
+    struct quote_sum *sum =
+        &quotes->sums[quotes->sum_places[sum_bucket(value)]];
+
+    return sum->value == value ? sum : NULL;
+}
+
+static void keep_sum(struct quotes *quotes, uint32_t value, uint64_t now_us) {
+    for (unsigned i = 0; i < TRIES; i++) {
+        uint32_t place = quotes->next_sum;
+        struct quote_sum *sum = &quotes->sums[place];
+
+        quotes->next_sum = (place + 1) % QUOTE_SUM_COUNT;
+        if (sum->until_us + quotes->window_us < now_us) {
+            *sum = (struct quote_sum){now_us, value};
+            quotes->sum_places[sum_bucket(value)] = (uint8_t)place;
+            return;
+        }
+    }
+}
+
+void quotes_note_sums(struct quotes *quotes, const uint8_t *bytes, size_t count,
+                      uint64_t now_us) {
+    for (size_t i = 0; i < count; i++) {
+        uint32_t value = qres_load32(bytes + QUOTE_SUM_SIZE * i);
+        uint32_t *seen = &quotes->seen[sum_bucket(value)];
+
+        if (find_sum(quotes, value) == NULL) {
+            if (*seen == value) {
+                keep_sum(quotes, value, now_us);
+            }
+            *seen = value;
+        }
+    }
+}
+
+/* ---- messages ------------------------------------------------------------ */
+
+static void prolong(uint64_t *until_us, uint64_t other_us) {
+    if (*until_us < other_us) {
+        *until_us = other_us;
+    }
+}
+
 static uint8_t *copy(uint8_t *out, const uint8_t *bytes, size_t size) {
     while (size != 0) {
         size_t part = size < NAMED ? size : NAMED - 1;
@@ -105,18 +158,25 @@ size_t quotes_pack(struct quotes *quotes, const uint8_t *bytes, size_t size,
     for (size_t at = 0; at < size;) {
         struct quote *quote =
             size - at >= KEY ? find(quotes, bytes + at, size - at) : NULL;
+        struct quote_sum *sum = quote == NULL && size - at >= QUOTE_SUM_SIZE
+                                    ? find_sum(quotes, qres_load32(bytes + at))
+                                    : NULL;
 
-        if (quote == NULL) {
+        if (quote == NULL && sum == NULL) {
             at++;
             continue;
         }
-        if (quote->until_us < until_us) {
-            quote->until_us = until_us;
-        }
         end = copy(end, bytes + copied, at - copied);
-        *end++ = NAMED;
-        *end++ = (uint8_t)(quote - quotes->list);
-        at += quote->size;
+        if (quote != NULL) {
+            prolong(&quote->until_us, until_us);
+            *end++ = NAMED;
+            *end++ = (uint8_t)(quote - quotes->list);
+            at += quote->size;
+        } else {
+            prolong(&sum->until_us, until_us);
+            *end++ = (uint8_t)(NAMED + 1 + (sum - quotes->sums));
+            at += QUOTE_SUM_SIZE;
+        }
         copied = at;
     }
     end = copy(end, bytes + copied, size - copied);
@@ -137,6 +197,9 @@ void quotes_unpack(const struct quotes *quotes, const uint8_t *in,
             if (learns != NULL) {
                 quotes_note(learns, bytes + at, part, now_us);
             }
+        } else if (part > NAMED) {
+            qres_store32(bytes + at, quotes->sums[part - NAMED - 1].value);
+            part = QUOTE_SUM_SIZE;
         } else {
             memcpy(bytes + at, in, part);
             in += part;

@@ -9,16 +9,31 @@
 
 const char *const sim_signature_names[] = {"modelled", "certified", "ed25519"};
 
-void sim_derive(const struct sim_scenario *scenario, const char *purpose,
-                uint32_t host, uint8_t out[QRES_BLAKE3_SIZE]) {
+void sim_source_open(struct sim_source *source,
+                     const struct sim_scenario *scenario, const char *purpose) {
+    qres_blake3_init_derive(&source->hash, purpose, strlen(purpose));
+    source->seed = scenario->world.seed;
+}
+
+void sim_source_derive(const struct sim_source *source, uint32_t host,
+                       uint8_t out[QRES_BLAKE3_SIZE]) {
     struct qres_blake3 hash;
     uint8_t bytes[8];
 
-    qres_store32(bytes, scenario->world.seed);
+    QRES_ASSERT(source->hash.depth == 0); /* so its stack is empty */
+    memcpy(&hash, &source->hash, offsetof(struct qres_blake3, stack));
+    qres_store32(bytes, source->seed);
     qres_store32(bytes + 4, host);
-    qres_blake3_init_derive(&hash, purpose, strlen(purpose));
     qres_blake3_push(&hash, bytes, sizeof bytes);
     qres_blake3_pull(&hash, 0, out, QRES_BLAKE3_SIZE);
+}
+
+void sim_derive(const struct sim_scenario *scenario, const char *purpose,
+                uint32_t host, uint8_t out[QRES_BLAKE3_SIZE]) {
+    struct sim_source source;
+
+    sim_source_open(&source, scenario, purpose);
+    sim_source_derive(&source, host, out);
 }
 
 #ifdef QRES_HAVE_SODIUM
@@ -33,7 +48,7 @@ static void make_key(struct sim_signer *signer,
     uint8_t secret[QRES_BLAKE3_SIZE];
 
     if (scenario->swarm.signatures == SIM_SIGNATURES_MODELLED) {
-        sim_derive(scenario, "qres-sim key", host, key);
+        sim_derive(scenario, SIM_KEY_PURPOSE, host, key);
     } else {
         sim_derive(scenario, "qres-sim node", host, secret);
         node_keys_derive(&signer->real, secret);
@@ -64,7 +79,7 @@ static void make_key(struct sim_signer *signer,
                      const struct sim_scenario *scenario, uint32_t host,
                      uint8_t *key) {
     (void)signer;
-    sim_derive(scenario, "qres-sim key", host, key);
+    sim_derive(scenario, SIM_KEY_PURPOSE, host, key);
 }
 
 static struct qres_signer port_for(struct sim_signer *signer,

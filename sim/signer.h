@@ -44,4 +44,17 @@ struct qres_signer sim_signer_port(struct sim_signer *signer);
 void sim_derive(const struct sim_scenario *scenario, const char *purpose,
                 uint32_t host, uint8_t out[QRES_BLAKE3_SIZE]);
 
+/* The same for many hosts: the purpose is hashed once. */
+struct sim_source {
+    struct qres_blake3 hash;
+    uint32_t seed;
+};
+void sim_source_open(struct sim_source *source,
+                     const struct sim_scenario *scenario, const char *purpose);
+void sim_source_derive(const struct sim_source *source, uint32_t host,
+                       uint8_t out[QRES_BLAKE3_SIZE]);
+
+/* Of the keys of modelled signatures. */
+#define SIM_KEY_PURPOSE "qres-sim key"
+
 #endif

@@ -13,6 +13,9 @@
 /* Below this many events in a window, a second thread costs more. */
 #define EVENTS_WORTH 256
 
+/* A larger outbox was for a burst: its memory is of use to others then. */
+#define OUTBOX_KEPT 512
+
 void shard_push(struct shard *shard, const struct sim_event *event) {
     struct sim_world *world = shard->world;
     uint32_t target = event->host % world->shard_count;
@@ -68,6 +71,10 @@ static void take_in(struct shard *shard) {
             }
         }
         out->count = 0;
+        if (out->capacity > OUTBOX_KEPT) {
+            free(out->events);
+            *out = (struct outbox){0};
+        }
     }
 }
 
@@ -191,8 +198,10 @@ struct sim_world *sim_world_open(const struct sim_scenario *scenario,
         world->shard_count = crew->worker_count;
     }
     world->hosts = calloc(nodes, sizeof *world->hosts);
+    world->hardships = calloc(nodes, sizeof *world->hardships);
     world->shards = calloc(world->shard_count, sizeof *world->shards);
-    if (world->hosts == NULL || world->shards == NULL) {
+    if (world->hosts == NULL || world->hardships == NULL ||
+        world->shards == NULL) {
         sim_world_close(world);
         return NULL;
     }
@@ -235,12 +244,14 @@ void sim_world_close(struct sim_world *world) {
             free(out->events);
         }
     }
-    for (uint32_t i = 0;
-         world->hosts != NULL && i < world->scenario->world.nodes; i++) {
+    for (uint32_t i = 0; world->hosts != NULL && world->hardships != NULL &&
+                         i < world->scenario->world.nodes;
+         i++) {
         free(world->hosts[i].disks);
-        free(world->hosts[i].dropped);
+        free(world->hardships[i].dropped);
     }
     free(world->shards);
+    free(world->hardships);
     free(world->hosts);
     free(world);
 }

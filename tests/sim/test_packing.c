@@ -186,10 +186,46 @@ static void wait_on_the_way(void **state) {
                 SIZE - sizeof slot + 10);
 }
 
+/*
+ * Datagrams of sums, some of which last for a moment alone. More are about
+ * than have a place, and none that waits loses its own.
+ */
+static void name_sums(void **state) {
+    enum { WAITING = 20, WAIT = 10, COUNT = 24, SIZE = 1 + 4 * COUNT };
+    static struct quotes quotes = {.window_us = 3};
+    static uint8_t sent[WAITING][SIZE];
+    static uint8_t packed[WAITING][QUOTES_BOUND(SIZE)];
+    uint8_t back[SIZE];
+    uint64_t seed = 1;
+    size_t size = 0;
+
+    (void)state;
+    for (uint64_t now = 1; now < 1000; now++) {
+        uint64_t at = now % WAITING;
+        uint64_t about = now < 500 ? 300 : 30; /* at a time */
+
+        for (size_t i = 0; i < COUNT; i++) {
+            uint64_t which = now / 5 + random_u64(&seed) % about;
+
+            qres_store32(sent[at] + 1 + 4 * i, (uint32_t)random_u64(&which));
+        }
+        quotes_note_sums(&quotes, sent[at] + 1, COUNT, now);
+        size = now == 600 ? 0 : size;
+        size += quotes_pack(&quotes, sent[at], SIZE, now + WAIT, packed[at]);
+        if (now > WAIT) {
+            at = (now - WAIT) % WAITING;
+            quotes_unpack(&quotes, packed[at], back, SIZE, NULL, now);
+            assert_memory_equal(back, sent[at], SIZE);
+        }
+    }
+    assert_true(size < 400 * (COUNT + 4));
+}
+
 int main(void) {
     static struct rows rows;
 
     ROWS_TEST(&rows, come_back);
     ROWS_TEST(&rows, wait_on_the_way);
+    ROWS_TEST(&rows, name_sums);
     return rows_run("packing", &rows);
 }
