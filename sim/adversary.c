@@ -6,12 +6,49 @@
 #include "adversary.h"
 
 #define STREAM_ATTACK UINT64_C(0x800000000)
+#define SHUFFLES      4
+
+/*
+ * A host's place in an order that the seed draws. Odd factors and shifts
+ * permute the numbers of so many bits; those that are no hosts are passed over
+ * (cycle walking).
+ */
+static uint32_t shuffle(const struct sim_scenario *scenario, uint32_t host) {
+    uint32_t nodes = scenario->world.nodes;
+    unsigned bits = 64 - qres_clz64(nodes);
+    uint64_t mask = (UINT64_C(1) << bits) - 1;
+    uint64_t place = host;
+
+    QRES_ASSERT(host < nodes);
+    do {
+        struct qres_rng rng;
+
+        qres_rng_init(&rng, scenario->world.seed, STREAM_ATTACK - 1);
+        for (unsigned i = 0; i < SHUFFLES; i++) {
+            uint64_t draw = qres_rng_u64(&rng);
+
+            place = (place * (draw | 1) + (draw >> 32)) & mask;
+            place ^= place >> (bits + 1) / 2;
+        }
+    } while (place >= nodes);
+    return (uint32_t)place;
+}
 
 int attack_recruits(const struct sim_scenario *scenario, uint32_t host,
                     struct qres_rng *rng) {
+    const struct sim_attack_part *attack = &scenario->attack;
+    uint32_t nodes = scenario->world.nodes;
+
     qres_rng_init(rng, scenario->world.seed, STREAM_ATTACK | host);
-    return scenario->attack.kind != 0 &&
-           qres_rng_u32(rng) < scenario->attack.share;
+    if (attack->kind == 0) {
+        return 0;
+    }
+    if (attack->exact != 0) {
+        return host < nodes &&
+               shuffle(scenario, host) <
+                   (nodes * attack->share + SIM_ALL / 2) / SIM_ALL;
+    }
+    return qres_rng_u32(rng) < attack->share;
 }
 
 static const struct sim_adversary none = {"none", "nobody attacks", NULL, NULL,

@@ -7,6 +7,7 @@
 
 #include <string.h>
 
+#include "adversary.h"
 #include "stations.h"
 
 #define STREAM_MODEL UINT64_C(0x700000000)
@@ -44,10 +45,13 @@ void sim_found_sources(const struct sim_scenario *scenario,
 void sim_found_card(const struct sim_card_sources *sources, uint32_t host,
                     struct sim_card *card) {
     const struct sim_scenario *scenario = sources->scenario;
+    struct qres_rng unused;
+    int is_own_kind =
+        scenario->attack.open != 0 && attack_recruits(scenario, host, &unused);
 
     sim_source_derive(&sources->key, host, card->key);
     sim_source_derive(&sources->transport, host, card->transport);
-    if (scenario->swarm.judges) {
+    if (scenario->swarm.judges && !is_own_kind) {
         sim_source_derive(&sources->kind, sim_sensor_kind(scenario, host),
                           card->hardware);
     } else {

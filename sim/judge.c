@@ -276,6 +276,25 @@ static double worst_column(const struct sim_run *run) {
     return worst;
 }
 
+/* Whether liars leave newcomers enough of what they saved without them. */
+static void judge_kept(struct sim_run *run) {
+    double asked = percent(run->scenario->check.keeps, SIM_ALL);
+
+    if (asked == 0) {
+        return;
+    }
+    if (run->saving_before <= 0) {
+        watch_find(run, 1, "newcomers saved nothing in the run before");
+    } else {
+        double kept = 100 * run->verdict.saving / run->saving_before;
+
+        watch_find(run, kept < asked,
+                   "they keep %.0f %% of what those of the run before saved "
+                   "(asked: %.0f %%)",
+                   kept, asked);
+    }
+}
+
 static void judge_gain(struct sim_run *run) {
     double asked = percent(run->scenario->check.gain, SIM_ALL);
     double *savings = calloc(run->scenario->world.nodes, sizeof *savings);
@@ -291,6 +310,8 @@ static void judge_gain(struct sim_run *run) {
                    "%u newcomers save %.2f %% of their first %d samples in "
                    "the median (asked: %.2f %%)",
                    count, savings[middle], SIM_FIRST_SAMPLES, asked);
+        run->verdict.saving = savings[middle];
+        judge_kept(run);
         watch_find(run, worst_column(run) < -asked,
                    "those of the worst column save %.2f %% in the mean (asked: "
                    "%.2f %%)",

@@ -13,6 +13,8 @@ static void count_trust(const struct sim_run *run, uint32_t judge,
                         struct sim_trust *trust) {
     const struct qres_reputation *reputation =
         sim_members_reputation(run->members, judge);
+    int is_attacked =
+        sim_world_now(run->world) < run->scenario->faults.until_us;
 
     for (uint32_t i = 0; i < reputation->count; i++) {
         uint32_t is_lost = reputation->points[i] < QRES_POINTS_LEAST;
@@ -21,7 +23,12 @@ static void count_trust(const struct sim_run *run, uint32_t judge,
                                  (uint32_t)reputation->authors[i] - 1)) {
             trust->honest++;
             trust->honest_lost += is_lost;
-        } else if (reputation->words[i] >= WORDS_ENOUGH) {
+            continue;
+        }
+        if (is_attacked && !is_lost && reputation->words[i] > trust->words) {
+            trust->words = reputation->words[i];
+        }
+        if (reputation->words[i] >= WORDS_ENOUGH) {
             trust->liars++;
             trust->liars_lost += is_lost;
             trust->regained += reputation->points[i] > QRES_POINTS_LEAST;
@@ -30,7 +37,7 @@ static void count_trust(const struct sim_run *run, uint32_t judge,
 }
 
 void trust_look(struct sim_run *run) {
-    struct sim_trust trust = {.row = run->trust.row};
+    struct sim_trust trust = {.row = run->trust.row, .words = run->trust.words};
 
     for (uint32_t i = 0; i < run->scenario->world.nodes; i++) {
         if (run->scenario->swarm.judges != 0 &&
@@ -110,6 +117,7 @@ void judge_trust(struct sim_run *run) {
     const struct sim_trust *trust = &run->trust;
     uint64_t asked = run->scenario->check.distrusted;
     uint64_t regained = run->scenario->check.regained;
+    uint32_t words = run->scenario->check.words;
 
     if (run->scenario->swarm.judges == 0) {
         if (run->scenario->attack.kind != 0 ||
@@ -131,6 +139,14 @@ void judge_trust(struct sim_run *run) {
             "trusts it no longer (asked: %.0f %%), the last since round %u",
             trust->liars_lost, trust->liars, WORDS_ENOUGH,
             100.0 * (double)asked / (double)SIM_ALL, trust->row);
+    }
+    if (words != 0 && trust->liars == 0) {
+        watch_find(run, 1, "nobody has judged for how long a liar is trusted");
+    } else if (words != 0) {
+        watch_find(run, trust->words >= words,
+                   "no liar is trusted for more than %u of its words (asked: "
+                   "fewer than %u)",
+                   trust->words, words);
     }
     if (regained != 0) {
         watch_find(run,

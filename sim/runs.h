@@ -36,6 +36,7 @@ struct sim_trust {
     uint32_t liars;       /* of whom a judge has heard enough */
     uint32_t liars_lost;
     uint32_t row;      /* in which the last of them lost it */
+    uint32_t words;    /* most of a liar that left it trusted, in all looks */
     uint32_t regained; /* liars that said more that does no harm */
 };
 
@@ -73,6 +74,7 @@ struct sim_verdict {
     uint64_t bytes_mean; /* that a node sent a day, from check.bytes_from on */
     uint64_t bytes_worst;
     uint64_t received_mean;
+    double saving; /* of newcomers, percent in the median; 0: not asked */
     struct sim_tally total;
 };
 
@@ -96,6 +98,7 @@ struct sim_run {
     uint64_t sent_total; /* bytes, at the last look */
     struct sim_burden burden;
     uint64_t bytes_without; /* that a node sent a day without wrong clocks */
+    double saving_before;   /* of the verdict of the run before */
     struct sim_verdict verdict;
     struct sim_stations stations;
 };

@@ -243,6 +243,12 @@ static const char *find_problem(const struct sim_scenario *scenario) {
     if (scenario->join.from_us > scenario->join.until_us) {
         return "join.from: not behind join.until";
     }
+    if (scenario->check.keeps != 0 && scenario->check.gain == 0) {
+        return "check.keeps: with check.gain";
+    }
+    if (scenario->check.words != 0 && swarm->judges == 0) {
+        return "check.words: with swarm.judges";
+    }
     if (has_faults(scenario) &&
         scenario->faults.until_us <= scenario->faults.from_us) {
         return "faults.until: faults and attacks need a time behind "

@@ -131,6 +131,8 @@ struct sim_attack_part {
     uint32_t kind;  /* index in the table of adversaries; 0: none */
     uint64_t share; /* of the nodes */
     uint32_t shift; /* thousandths that are added to each weight */
+    uint32_t exact; /* 1: `share` is that of the nodes, and no chance of each */
+    uint32_t open;  /* 1: they choose what their certificates say */
 };
 
 struct sim_join_part {
@@ -167,10 +169,12 @@ struct sim_check_part {
     uint32_t busiest_second;
     uint64_t bytes_from_us; /* counted from here on */
     uint64_t distrusted;    /* least share of judged liars whom nobody trusts */
-    uint64_t regained;      /* least share of these whom all trust again */
-    uint64_t merged;        /* most that merged weights cost, of none */
-    uint64_t gain;          /* least saving of newcomers against another run: */
-    uint32_t drift; /* most that attackers move the merged model, percent */
+    uint32_t words;    /* of a liar, with the last of which nobody trusts it */
+    uint64_t regained; /* least share of these whom all trust again */
+    uint64_t merged;   /* most that merged weights cost, of none */
+    uint64_t keeps;    /* least saving, of that in the run before */
+    uint64_t gain;     /* least saving of newcomers against another run: */
+    uint32_t drift;    /* most that attackers move the merged model, percent */
     char against[SIM_TEXT_SIZE]; /* its name; "": the one before */
     uint64_t healed; /* least share of the stormed that are near calm again */
     uint64_t healed_after_us; /* so long after the zone reached them */

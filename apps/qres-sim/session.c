@@ -96,19 +96,31 @@ static uint32_t find_other(const struct sim_scenarios *scenarios, uint32_t i) {
     return i != 0 && check->gain != 0 ? i - 1 : i;
 }
 
-/* Leaves the run that was asked for, and the one that it is compared with. */
+/* Leaves the run that was asked for, and those that it is compared with. */
 static enum exit_code pick(struct sim_scenarios *scenarios, const char *only) {
-    for (uint32_t i = 0; i < scenarios->count; i++) {
-        if (is_named(&scenarios->runs[i], only)) {
-            uint32_t other = find_other(scenarios, i);
+    bool is_wanted[SIM_RUNS_MAX] = {false};
+    uint32_t last = 0;
 
-            scenarios->runs[0] = scenarios->runs[other];
-            scenarios->runs[i != other] = scenarios->runs[i];
-            scenarios->count = 1 + (i != other);
-            return EXIT_CODE_DONE;
+    while (last < scenarios->count && !is_named(&scenarios->runs[last], only)) {
+        last++;
+    }
+    if (last == scenarios->count) {
+        return say(EXIT_CODE_USAGE, "--only: there is no run %s", only);
+    }
+    is_wanted[last] = true;
+    for (uint32_t i = last; i != 0; i--) {
+        if (is_wanted[i]) {
+            is_wanted[find_other(scenarios, i)] = true;
+            is_wanted[i - 1] |= scenarios->runs[i].check.keeps != 0;
         }
     }
-    return say(EXIT_CODE_USAGE, "--only: there is no run %s", only);
+    scenarios->count = 0;
+    for (uint32_t i = 0; i <= last; i++) {
+        if (is_wanted[i]) {
+            scenarios->runs[scenarios->count++] = scenarios->runs[i];
+        }
+    }
+    return EXIT_CODE_DONE;
 }
 
 /* The value in KEY=VALUE, with spaces around the sign or not. */
@@ -256,7 +268,7 @@ static void take(struct outcome *outcome, struct sim_run *run) {
     outcome->first_costs =
         calloc(run->scenario->world.nodes, sizeof *outcome->first_costs);
     for (uint32_t i = 0; i < run->scenario->world.nodes; i++) {
-        if (outcome->first_costs != NULL) {
+        if (outcome->first_costs != NULL && run->scenario->swarm.learns != 0) {
             memcpy(outcome->first_costs[i], run->faces[i].first_costs,
                    sizeof outcome->first_costs[i]);
         }
@@ -282,7 +294,8 @@ static enum exit_code write_reputation(const struct sim_run *run,
 enum exit_code outcome_make(struct outcome *outcome,
                             const struct sim_scenario *scenario,
                             const struct sim_options *options,
-                            const struct outcome *before) {
+                            const struct outcome *before,
+                            double saving_before) {
     struct sim_crew crew;
     struct sim_run run;
     double begun = real_seconds();
@@ -306,6 +319,7 @@ enum exit_code outcome_make(struct outcome *outcome,
                            ? before->first_costs
                            : NULL;
             run.bytes_without = before != NULL ? before->bytes_without : 0;
+            run.saving_before = saving_before;
             result = move_on(&run, &crew, options);
             sim_run_judge(&run);
             if (options->reputation != NULL) {
@@ -337,7 +351,8 @@ enum exit_code session_run(struct session *session) {
 
         code = outcome_make(
             outcome, &session->scenarios.runs[session->count], session->options,
-            other != session->count ? &session->outcomes[other] : NULL);
+            other != session->count ? &session->outcomes[other] : NULL,
+            session->count != 0 ? outcome[-1].verdict.saving : 0);
         if (code == EXIT_CODE_DONE) {
             session->count++;
             session->violations += outcome->verdict.violations;

@@ -37,7 +37,7 @@ check() {
     wanted=$2
     shift 2
     case $size-$name in
-    small-agree-* | small-calm-* | small-liars | small-sybils | small-insiders | small-framing | small-flood | small-mended | small-inliers | small-eclipse | small-neighbours | small-byzantine* | small-storm-* | small-season* | small-old-names-* | small-masked-proofs | small-masked-audits | small-private | small-won) return ;;
+    small-agree-* | small-calm-* | small-liars* | small-sybils | small-insiders | small-framing | small-flood | small-mended | small-inliers | small-eclipse | small-neighbours | small-byzantine* | small-storm-* | small-season* | small-old-names-* | small-masked-proofs | small-masked-audits | small-private | small-won) return ;;
     esac
     count=$((count + 1))
     code=0
@@ -85,6 +85,14 @@ check calm-crowd 0 run calm-day --nodes 300 --set swarm.speakers=16 \
 check wrong-clocks 0 run wrong-clocks --nodes $nodes --time '60 rounds'
 check private 0 run private --only private --time '45 rounds'
 check liars 0 run liars --nodes 84 --only liars-60
+check liars-kept 0 run liars --nodes 56 --only liars-30
+# Among a majority of liars newcomers keep less.
+check liars-spoil 1 run liars --nodes 56 --only liars-30 \
+    --set attack.exact=yes --set 'attack.share=70 %'
+if [ "$size" != small ] && ! grep -q 'violation: they keep' err; then
+    echo "# it did not say what newcomers kept"
+    failed=1
+fi
 check sybils 0 run sybil-50 --nodes 40 --seed 2
 check insiders 0 run turning-insiders --nodes 40
 check mended 0 run mended --nodes 20

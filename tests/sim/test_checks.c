@@ -12,7 +12,9 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "adversary.h"
 #include "engine.h"
+#include "files.h"
 #include "founding.h"
 #include "runs.h"
 #include "invariants.h"
@@ -160,6 +162,76 @@ static void drift_is_noticed(void **state) {
         assert_int_equal(is_found(&run, "attackers move the merged model"),
                          asked);
         sim_run_close(&run);
+    }
+}
+
+/* Whatever the seed there are so many, and each node is one at times. */
+static void attackers_are_counted_out(void **state) {
+    static const uint32_t rows[][3] = {
+        {5, 50, 3}, {64, 25, 16}, {65, 77, 50}, {100, 100, 100}, {129, 40, 52}};
+    static struct sim_scenario scenario = {.attack = {.kind = 1, .exact = 1}};
+    struct qres_rng rng;
+
+    (void)state;
+    for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {
+        uint32_t times[129] = {0};
+
+        scenario.world.nodes = rows[i][0];
+        scenario.attack.share = SIM_ALL * rows[i][1] / 100;
+        for (scenario.world.seed = 0; scenario.world.seed < 400;
+             scenario.world.seed++) {
+            uint32_t count = 0;
+
+            for (uint32_t host = 0; host <= rows[i][0];
+                 host++) { /* and a stranger */
+                if (attack_recruits(&scenario, host, &rng)) {
+                    assert_true(host < rows[i][0]);
+                    times[host]++;
+                    count++;
+                }
+            }
+            assert_int_equal(count, rows[i][2]);
+        }
+        for (uint32_t host = 0; host < rows[i][0]; host++) {
+            uint32_t mean = 400 * rows[i][2] / rows[i][0];
+
+            assert_in_range(times[host], mean - 50, mean + 50);
+        }
+    }
+}
+
+#define JUDGED                                                                 \
+    "[world]\nnodes = 12\ntime = 12 rounds\n[faults]\nuntil = 12 rounds\n"     \
+    "[swarm]\nperiod = 60 s\nlearns = yes\njudges = yes\n"                     \
+    "[sensors]\nstream = data\ndata = jena\ncolumns = 2\n"                     \
+    "[attack]\nkind = shift\nshare = 25 %\nexact = yes\n"
+
+/* The fourth word that does harm ends trust, unless nobody judges it. */
+static void late_distrust_is_noticed(void **state) {
+    static const struct {
+        const char *text;
+        int is_broken;
+    } rows[] = {{JUDGED "[check]\nwords = 4\n", 0},
+                {JUDGED "[check]\nwords = 3\n", 1},
+                {JUDGED "open = yes\n[check]\nwords = 4\n", 1}};
+    static struct sim_scenarios scenarios;
+    char error[SIM_ERROR_SIZE];
+    struct sim_run run;
+
+    (void)state;
+    for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {
+        struct sim_scenario *scenario = &scenarios.runs[0];
+
+        assert_int_equal(
+            sim_scenario_read(&scenarios, "test", rows[i].text, NULL, error),
+            QRES_OK);
+        assert_int_equal(sim_files_open(scenario, error), QRES_OK);
+        assert_int_equal(sim_run_open(&run, scenario, NULL), QRES_OK);
+        finish(&run);
+        assert_int_equal(is_found(&run, "liar is trusted"), rows[i].is_broken);
+        assert_int_equal(run.trust.liars, scenario->attack.open ? 0 : 9 * 3);
+        sim_run_close(&run);
+        sim_files_close(scenario);
     }
 }
 
@@ -348,7 +420,7 @@ static void no_liar_is_for_free(void **state) {
         assert_int_equal(result, QRES_OK);
         count += look_at_liars(&scenarios);
     }
-    assert_true(count >= 26);
+    assert_true(count >= 31);
 }
 
 int main(void) {
@@ -358,6 +430,8 @@ int main(void) {
         cmocka_unit_test(costs_are_noticed),
         cmocka_unit_test(burdens_are_noticed),
         cmocka_unit_test(drift_is_noticed),
+        cmocka_unit_test(attackers_are_counted_out),
+        cmocka_unit_test(late_distrust_is_noticed),
         cmocka_unit_test(a_wrong_rule_is_noticed),
         cmocka_unit_test(forgery_is_noticed),
         cmocka_unit_test(time_that_goes_back_is_noticed),
