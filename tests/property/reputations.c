@@ -41,6 +41,8 @@ struct member {
 struct count {
     unsigned judged[PARTS]; /* pairs with enough words */
     unsigned banned[PARTS];
+    unsigned lapses; /* words behind which a healthy author was not trusted */
+    unsigned words;  /* most of a liar, behind which it was still trusted */
 };
 
 /* What words cost healthy judges, in percent of none. */
@@ -136,8 +138,27 @@ static void note_cost(const struct member *judge, const struct member *author,
     }
 }
 
+/* Trust behind each word: the end alone would not tell how soon it went. */
+static void note_trust(const struct member *judge, const struct member *author,
+                       struct count *count) {
+    const struct qres_reputation *reputation = &judge->reputation;
+
+    for (uint32_t k = 0; k < reputation->count && judge->part == HEALTHY; k++) {
+        int is_trusted = reputation->points[k] >= QRES_POINTS_LEAST;
+
+        if (&members[reputation->authors[k]] != author) {
+            continue;
+        }
+        count->lapses += author->part == HEALTHY && !is_trusted;
+        if (author->part == LIAR && is_trusted &&
+            reputation->words[k] > count->words) {
+            count->words = reputation->words[k];
+        }
+    }
+}
+
 static void hear(struct member *judge, const struct member *author,
-                 const int32_t *weights) {
+                 const int32_t *weights, struct count *count) {
     if (judge == author || judge->column != author->column) {
         return;
     }
@@ -146,10 +167,11 @@ static void hear(struct member *judge, const struct member *author,
         note_cost(judge, author, weights);
         qres_reputation_note(&judge->reputation, (uint64_t)(author - members),
                              qres_measure_verdict(&judge->measure, weights));
+        note_trust(judge, author, count);
     }
 }
 
-static void live(struct qres_rng *rng, int32_t shift) {
+static void live(struct qres_rng *rng, int32_t shift, struct count *count) {
     for (unsigned t = 0; t < SAMPLES; t++) {
         for (unsigned i = 0; i < NODES; i++) {
             struct member *member = &members[i];
@@ -162,7 +184,7 @@ static void live(struct qres_rng *rng, int32_t shift) {
             }
             say(member, shift, weights);
             for (unsigned k = 0; k < NODES; k++) {
-                hear(&members[k], member, weights);
+                hear(&members[k], member, weights, count);
             }
         }
     }
@@ -188,7 +210,8 @@ int main(int argc, char **argv) {
     unsigned seeds = argc > 1 ? (unsigned)strtoul(argv[1], NULL, 10) : 0;
     const char *path = argc > 2 ? argv[2] : "samples/jena.csv";
     static const int32_t shifts[] = {4 * ONE, ONE};
-    struct count counts[2] = {{{0}, {0}}};
+    static const unsigned words[] = {5, 25}; /* until such a liar is dropped */
+    static struct count counts[2];
     int broken = 0;
 
     if (seeds == 0 || !read_table(path)) {
@@ -202,8 +225,8 @@ int main(int argc, char **argv) {
 
         qres_rng_init(&rng, seed, 0);
         found(&rng, seed / 2 % 2);
-        live(&rng, shifts[row]);
-        take_stock(&counts[row], row == 0 ? 5 : 25);
+        live(&rng, shifts[row], &counts[row]);
+        take_stock(&counts[row], words[row]);
     }
     for (unsigned row = 0; row < 2; row++) {
         const struct count *count = &counts[row];
@@ -213,7 +236,9 @@ int main(int argc, char **argv) {
                shifts[row] / ONE, count->banned[HEALTHY],
                count->judged[HEALTHY], count->banned[ILL], count->judged[ILL],
                count->banned[LIAR], count->judged[LIAR]);
-        broken |= count->banned[HEALTHY] != 0 || count->judged[LIAR] == 0 ||
+        printf("  no liar was trusted for more than %u words\n", count->words);
+        broken |= count->lapses != 0 || count->words >= words[row] ||
+                  count->banned[HEALTHY] != 0 || count->judged[LIAR] == 0 ||
                   count->banned[LIAR] != count->judged[LIAR];
     }
     printf("weights of healthy sensors cost at most %d %% of none, of ill ones "
