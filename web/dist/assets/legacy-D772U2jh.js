@@ -1,0 +1,1 @@
+import{vt as e}from"./index-vQ9fmoC-.js";e();

@@ -1,1 +1,0 @@
-import{vt as e}from"./index-Bjd_gdM9.js";e();
