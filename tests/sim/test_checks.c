@@ -165,12 +165,27 @@ static void drift_is_noticed(void **state) {
     }
 }
 
+/* Adds 1 to `times` of each of them. A stranger is none. */
+static uint32_t count_attackers(const struct sim_scenario *scenario,
+                                uint32_t *times) {
+    struct qres_rng rng;
+    uint32_t count = 0;
+
+    for (uint32_t host = 0; host < scenario->world.nodes; host++) {
+        if (attack_recruits(scenario, host, &rng)) {
+            times[host]++;
+            count++;
+        }
+    }
+    assert_false(attack_recruits(scenario, scenario->world.nodes, &rng));
+    return count;
+}
+
 /* Whatever the seed there are so many, and each node is one at times. */
 static void attackers_are_counted_out(void **state) {
     static const uint32_t rows[][3] = {
         {5, 50, 3}, {64, 25, 16}, {65, 77, 50}, {100, 100, 100}, {129, 40, 52}};
     static struct sim_scenario scenario = {.attack = {.kind = 1, .exact = 1}};
-    struct qres_rng rng;
 
     (void)state;
     for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {
@@ -180,17 +195,7 @@ static void attackers_are_counted_out(void **state) {
         scenario.attack.share = SIM_ALL * rows[i][1] / 100;
         for (scenario.world.seed = 0; scenario.world.seed < 400;
              scenario.world.seed++) {
-            uint32_t count = 0;
-
-            for (uint32_t host = 0; host <= rows[i][0];
-                 host++) { /* and a stranger */
-                if (attack_recruits(&scenario, host, &rng)) {
-                    assert_true(host < rows[i][0]);
-                    times[host]++;
-                    count++;
-                }
-            }
-            assert_int_equal(count, rows[i][2]);
+            assert_int_equal(count_attackers(&scenario, times), rows[i][2]);
         }
         for (uint32_t host = 0; host < rows[i][0]; host++) {
             uint32_t mean = 400 * rows[i][2] / rows[i][0];
