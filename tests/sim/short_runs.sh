@@ -77,7 +77,9 @@ check small-frames 0 run mtu-127 --nodes 36 --time '24 rounds' \
 # Their old slots take two datagrams to name.
 check old-names-in-parts 0 run partition-heal --nodes 90 --time '90 rounds' \
     --set swarm.datagram=100 --set links.mtu=100
+# At this loss slots ripen for 3 rounds: spec/protocol.md 6.1.
 check calm-loss 0 run calm-day --nodes 200 --set 'links.loss=20 %' \
+    --set swarm.ripening=3 --set check.equal_after=10 \
     --set check.bytes_day=0 --set check.busiest_day=0
 # One digest a round would find some losses a round too late.
 check calm-crowd 0 run calm-day --nodes 300 --set swarm.speakers=16 \
