@@ -30,6 +30,7 @@ from typing import Any
 
 sys.path.insert(0, str(Path(__file__).resolve().parents[1] / "support"))
 
+from faulty_disk import FaultyDisk, build_library
 from free_ports import free_ports
 
 BUILD = Path(sys.argv[1]).resolve()
@@ -49,7 +50,7 @@ class Node:
         self.state = self.folder / "state"
         self.said = ""
         self.heard = ""  # of that, before its end
-        self.synced = self.folder / "synced"  # what synced_only.c notes
+        self.disk: FaultyDisk | None = None
         self.started: list[subprocess.Popen[str]] = []
 
     def start(self, *words: str, limit: int | None = None,
@@ -58,8 +59,9 @@ class Node:
             [BUILD / "qresd", "--state", self.state, *words], text=True,
             stdin=subprocess.PIPE, stdout=subprocess.PIPE,
             stderr=subprocess.PIPE, cwd=self.folder,
-            env=dict(os.environ, LD_PRELOAD=f"{preload}:{self.fair}",
-                     SYNCED=self.synced, ASAN_OPTIONS=os.environ.get(
+            env=dict(self.disk.env() if self.disk else os.environ,
+                     LD_PRELOAD=f"{preload}:{self.fair}",
+                     ASAN_OPTIONS=os.environ.get(
                          "ASAN_OPTIONS", "") + ":verify_asan_link_order=0"))
         self.started.append(process)
         if limit is not None:  # before it has anything to write
@@ -76,41 +78,8 @@ class Node:
 
     def note_synced(self) -> str:
         """What to load before a program whose power will be cut."""
-        self.synced.mkdir()
-        return self.load(Path(__file__).with_name("synced_only.c"))
-
-    def cut_power(self) -> None:
-        """Leaves of the state what synced_only.c has noted."""
-        synced = self.synced
-
-        def restore(inode: str, folder: Path) -> None:
-            folder.mkdir()
-            names = synced / inode
-            for line in names.read_text().splitlines() if names.exists() else ():
-                inner, name = line.split(" ", 1)
-                if inner[0] == "d":
-                    restore(inner, folder / name)
-                else:
-                    content = synced / inner
-                    (folder / name).write_bytes(
-                        content.read_bytes() if content.exists() else b"")
-
-        def note(path: Path) -> str:
-            """What is left is on the disk."""
-            inode = f"{'d' if path.is_dir() else 'f'}{path.stat().st_ino}"
-            (synced / inode).write_bytes(
-                "".join(f"{note(inner)} {inner.name}\n"
-                        for inner in path.iterdir()).encode()
-                if path.is_dir() else path.read_bytes())
-            return inode
-
-        after = self.folder / "after"
-        restore(f"d{self.state.stat().st_ino}", after)
-        shutil.rmtree(self.state)
-        shutil.rmtree(synced)
-        synced.mkdir()
-        after.rename(self.state)
-        note(self.state)
+        self.disk = FaultyDisk(build_library(self.folder), self.state)
+        return str(self.disk.library)
 
     def slow_disk(self, pause_ms: int) -> str:
         """What to load before a program, so that it waits for its disk."""
@@ -772,7 +741,7 @@ def keeps_all_when_power_fails(node: Node) -> None:
         process.kill()
         process.communicate()
         before = len(node.rows()) if safe else 0
-        node.cut_power()
+        node.disk.cut_power()
         assert not safe or before >= len(node.rows()) > safe
     process = node.start("--follow", f"x={log}")
     node.wait_for(lambda: len(node.rows()) > sent, PATIENCE_S + KILLS)
@@ -813,7 +782,7 @@ def knows_what_it_said_when_power_fails(node: Node) -> None:
     said = spoken()
     process.kill()
     process.communicate()
-    node.cut_power()
+    node.disk.cut_power()
     start(node, 1)
     node.wait_for(node.report)
     assert spoken() >= said - 1  # the last one may not have been written yet
