@@ -1,5 +1,5 @@
 /*
- * line_cells.c: where a line is cut.
+ * line_cells.c: where a line is cut, and how a cell is quoted.
  *
  * Host room: ingest.
  */
@@ -95,4 +95,37 @@ size_t lines_count_cells(struct qres_cell line, char separator) {
         count++;
     }
     return count;
+}
+
+/* Between quotes, and those within come in pairs. */
+static bool is_quoted(struct qres_cell cell) {
+    size_t at = 1;
+
+    if (cell.size < 2 || cell.text[0] != '"') {
+        return false;
+    }
+    for (; at + 1 < cell.size; at++) {
+        if (cell.text[at] == '"' && cell.text[++at] != '"') {
+            return false;
+        }
+    }
+    return at + 1 == cell.size && cell.text[at] == '"';
+}
+
+int lines_put_cell(struct qres_buffer *out, struct qres_cell cell) {
+    int result;
+
+    if (is_quoted(cell) || cell.size == 0 ||
+        (memchr(cell.text, ',', cell.size) == NULL &&
+         memchr(cell.text, '"', cell.size) == NULL)) {
+        return qres_buffer_put(out, cell.text, cell.size);
+    }
+    result = qres_buffer_put(out, "\"", 1);
+    for (size_t i = 0; i < cell.size && result == QRES_OK; i++) {
+        result = qres_buffer_put(out, &cell.text[i], 1);
+        if (result == QRES_OK && cell.text[i] == '"') {
+            result = qres_buffer_put(out, "\"", 1);
+        }
+    }
+    return result == QRES_OK ? qres_buffer_put(out, "\"", 1) : result;
 }

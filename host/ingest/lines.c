@@ -42,20 +42,6 @@ static bool has_number(struct qres_cell line, char separator) {
     return false;
 }
 
-/* A time of day, or seconds since 1970; `format` gets how it is written. */
-static bool is_time(struct qres_cell cell,
-                    char format[QRES_MOMENT_FORMAT_SIZE]) {
-    char formats[1][QRES_MOMENT_FORMAT_SIZE];
-
-    if (cell.size < 10 || qres_moment_guess(cell, formats, 1) == 0 ||
-        (memchr(cell.text, ':', cell.size) == NULL &&
-         strchr(formats[0], 's') == NULL)) {
-        return false;
-    }
-    memcpy(format, formats[0], QRES_MOMENT_FORMAT_SIZE);
-    return true;
-}
-
 bool lines_time(const struct lines *lines, struct qres_cell row,
                 int64_t *time_s) {
     struct qres_cell cell = {NULL, 0};
@@ -145,39 +131,6 @@ static int put_text(struct qres_buffer *out, const char *text) {
     return qres_buffer_put(out, text, strlen(text));
 }
 
-/* Between quotes, and those within come in pairs. */
-static bool is_quoted(struct qres_cell cell) {
-    size_t at = 1;
-
-    if (cell.size < 2 || cell.text[0] != '"') {
-        return false;
-    }
-    for (; at + 1 < cell.size; at++) {
-        if (cell.text[at] == '"' && cell.text[++at] != '"') {
-            return false;
-        }
-    }
-    return at + 1 == cell.size && cell.text[at] == '"';
-}
-
-int lines_put_cell(struct qres_buffer *out, struct qres_cell cell) {
-    int result;
-
-    if (is_quoted(cell) || cell.size == 0 ||
-        (memchr(cell.text, ',', cell.size) == NULL &&
-         memchr(cell.text, '"', cell.size) == NULL)) {
-        return qres_buffer_put(out, cell.text, cell.size);
-    }
-    result = put_text(out, "\"");
-    for (size_t i = 0; i < cell.size && result == QRES_OK; i++) {
-        result = qres_buffer_put(out, &cell.text[i], 1);
-        if (result == QRES_OK && cell.text[i] == '"') {
-            result = put_text(out, "\"");
-        }
-    }
-    return result == QRES_OK ? put_text(out, "\"") : result;
-}
-
 /* A number, with a point for its comma. */
 static int put_number(struct qres_buffer *out, struct qres_cell cell) {
     size_t comma = find_decimal_comma(cell);
@@ -251,17 +204,25 @@ static int begin_table(struct lines *lines, struct qres_cell line,
                        char separator) {
     struct qres_cell title = cell_of(&lines->title);
     struct qres_cell rest = line;
+    struct qres_cell names = title;
     struct qres_cell first = {NULL, 0};
+    struct qres_cell name = {NULL, 0};
+    bool has_names;
 
     (void)lines_next_cell(&rest, separator, &first);
     lines->separator = separator;
     lines->columns = lines_count_cells(line, separator);
-    lines->has_time = is_time(first, lines->time_format);
+    has_names = lines->is_fresh &&
+                lines_count_cells(title, separator) == lines->columns;
+    if (has_names) {
+        (void)lines_next_cell(&names, separator, &name);
+    }
+    lines->has_time =
+        row_time_detect(&lines->clock, name, first, lines->time_format);
     lines->has_commas = false;
     lines->head.size = 0;
     lines->named.size = 0;
-    if (!lines->is_fresh ||
-        lines_count_cells(title, separator) != lines->columns) {
+    if (!has_names) {
         return number_columns(lines);
     }
     lines->is_fresh = false;
@@ -405,6 +366,16 @@ static int put_values(struct lines *lines, struct qres_cell name,
     return result;
 }
 
+/* In "1512345678 21.5" the number is the name: a timestamp needs three cells. */
+static bool begins_with_time(struct lines *lines, struct qres_cell line) {
+    struct qres_cell first = {NULL, 0};
+
+    (void)lines_next_cell(&line, lines->separator, &first);
+    return row_time_parse(first, lines->time_format) &&
+           (lines_count_cells(line, lines->separator) > 1 ||
+            memchr(first.text, ':', first.size) != NULL);
+}
+
 /*
  * Cuts "TIME NAME VALUE...", of which some have no TIME; false: it is none. The
  * first that is one tells how all are written.
@@ -416,11 +387,8 @@ static bool cut_name(struct lines *lines, struct qres_cell *line,
     bool is_cut;
 
     if (is_first) {
-        struct qres_cell rest = *line;
-
         lines->separator = find_separator(*line, true);
-        (void)lines_next_cell(&rest, lines->separator, name);
-        lines->has_time = is_time(*name, lines->time_format);
+        lines->has_time = begins_with_time(lines, *line);
     }
     is_cut = (!lines->has_time ||
               (lines_next_cell(line, lines->separator, time) &&
@@ -491,16 +459,20 @@ static int take_pairs(struct lines *lines, const char *now) {
     struct qres_cell names = cell_of(&lines->pair_names);
     struct qres_cell values = cell_of(&lines->pair_values);
     struct qres_cell rest = values;
-    struct qres_cell name;
+    struct qres_cell other_names = names;
+    struct qres_cell name = {NULL, 0};
     struct qres_cell value = {NULL, 0};
     int result = keep_title(lines, now);
 
+    (void)lines_next_cell(&other_names, ',', &name);
     (void)lines_next_cell(&rest, ',', &value);
     lines->is_fresh = false;
     lines->has_pairs = true;
-    lines->has_time = rest.text != NULL && is_time(value, lines->time_format);
+    lines->has_time =
+        rest.text != NULL &&
+        row_time_detect(&lines->clock, name, value, lines->time_format);
     if (lines->has_time) {
-        (void)lines_next_cell(&names, ',', &name);
+        names = other_names;
         values = rest;
     } else {
         value = (struct qres_cell){(const uint8_t *)now, strlen(now)};
@@ -524,11 +496,15 @@ static bool is_pairs(struct lines *lines, struct qres_cell line) {
 
 static int take_line(struct lines *lines, struct qres_cell line,
                      const char *time) {
+    bool is_fragment = lines->is_fragment;
+
+    lines->is_fragment = false;
     while (line.size != 0 && (line.text[line.size - 1] == '\r' ||
                               is_blank(line.text[line.size - 1]))) {
         line.size--;
     }
     return line.size == 0          ? QRES_OK
+           : is_fragment           ? keep_text(lines, line, time)
            : lines->by_name        ? take_name(lines, line, time)
            : is_pairs(lines, line) ? take_pairs(lines, time)
                                    : take_row(lines, line, time);

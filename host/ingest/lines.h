@@ -11,7 +11,7 @@
 
 #include <stdbool.h>
 
-#include "moment.h"
+#include "row_time.h"
 #include "tick.h"
 
 #define LINE_MOST 65536 /* bytes; longer ones are cut into several */
@@ -24,6 +24,7 @@ typedef int lines_put(void *context, bool is_text, struct qres_cell head,
 struct lines {
     lines_put *put;
     void *context;
+    struct row_clock clock;   /* the caller keeps it up to date */
     struct qres_buffer begun; /* a line whose end is to come */
     struct qres_buffer title; /* the last line without numbers */
     struct qres_buffer named; /* the one that has the names in use */
@@ -36,6 +37,8 @@ struct lines {
     char time_format[QRES_MOMENT_FORMAT_SIZE];
     bool is_fresh; /* no row came since the title */
     bool is_kept;  /* the title was put as text */
+    /* The line that ends next lacks its start or its end, so it is text. */
+    bool is_fragment;
 
     /*
      * A line begins with a name, as "north 21.5": names that speak at a time

@@ -26,7 +26,7 @@ static int note(void *context, bool is_text, struct qres_cell head,
 }
 
 static const char *record(const char *text, size_t piece) {
-    struct lines lines = {.put = note};
+    struct lines lines = {.put = note, .clock = {.now_s = 1767323050}};
     size_t size = strlen(text);
 
     came[0] = '\0';
