@@ -17,6 +17,8 @@ static void print_stream(const char *stream) {
     const char *events = json_member(stream, "events");
     long long columns = json_number(stream, "columns");
     long long texts = json_number(stream, "text_lines_safe");
+    long long dropped = json_number(stream, "datagrams_dropped");
+    long long outliers = json_number(stream, "time_outliers");
     char name[64];
 
     (void)snprintf(name, sizeof name, "%s", json_member(stream, "name") + 1);
@@ -25,6 +27,14 @@ static void print_stream(const char *stream) {
                  columns == 1 ? "" : "s", json_number(stream, "rows_safe"));
     if (texts != 0) {
         (void)printf(", %lld line%s of text", texts, texts == 1 ? "" : "s");
+    }
+    if (dropped != 0) {
+        (void)printf(", %lld datagram%s dropped", dropped,
+                     dropped == 1 ? "" : "s");
+    }
+    if (outliers != 0) {
+        (void)printf(", %lld implausible timestamp%s", outliers,
+                     outliers == 1 ? "" : "s");
     }
     if (json_is(json_member(stream, "silent_s"), "null")) {
         (void)printf(", nothing came yet");

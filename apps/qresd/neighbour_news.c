@@ -281,7 +281,7 @@ static int put_rows(struct neighbour_news *own, struct fault *fault) {
             memmove(rows->data, rows->data + size, rows->size);
         }
     }
-    return result == QRES_OK ? archive_sync(&own->archive, fault) : result;
+    return result;
 }
 
 void neighbour_news_keep(struct neighbour_news *own) {

@@ -1,10 +1,11 @@
 /*
- * position.c: four lines in STATE/follow/STREAM.
+ * position.c: five lines in STATE/follow/STREAM.
  *
  *     INODE OFFSET SUM HEAD_SIZE HEAD
  *     NAMES OF THE COLUMNS
  *     FILE ROWS DONE          of the table; FILE is "-" where there is none
  *     FILE ROWS DONE          of text
+ *     END SIZE SUM ...        line marks; release 0.3 has none
  *
  * Program: qresd.
  */
@@ -43,25 +44,46 @@ uint32_t place_sum(int fd, uint64_t offset) {
 }
 
 void place_note(struct place *place, int fd) {
+    uint32_t size =
+        place->offset < HEAD_MOST ? (uint32_t)place->offset : HEAD_MOST;
+    uint32_t head = size > place->head_size ? sum_of(fd, 0, size) : 0;
+
     place->sum = place_sum(fd, place->offset);
-    if (place->head_size < HEAD_MOST && place->offset > place->head_size) {
-        place->head_size =
-            place->offset < HEAD_MOST ? (uint32_t)place->offset : HEAD_MOST;
-        place->head = sum_of(fd, 0, place->head_size);
+    if (head != 0) {
+        place->head_size = size;
+        place->head = head;
     }
 }
 
-bool place_is_there(const struct place *place, int fd) {
-    struct stat facts;
-
-    return fstat(fd, &facts) == 0 && (uint64_t)facts.st_size >= place->offset &&
-           (place->sum == 0 || place_sum(fd, place->offset) == place->sum);
+bool place_is_known(const struct place *place) {
+    return place->sum != 0 || place->head_size != 0;
 }
 
-bool place_is_same(const struct place *place, int fd) {
-    return place_is_there(place, fd) &&
-           (place->offset >= place->head_size ||
-            sum_of(fd, 0, place->head_size) == place->head);
+/* A file whose first lines were edited is still known by its last ones. */
+int place_matches(const struct place *place, const struct line_marks *marks,
+                  int fd) {
+    const struct line_mark head = {place->head_size, place->head_size,
+                                   place->head};
+    const struct line_mark end = {
+        place->offset,
+        place->offset < SUMMED ? (uint32_t)place->offset : SUMMED, place->sum};
+    struct stat facts;
+    int result =
+        fstat(fd, &facts) != 0 ? -1 : (uint64_t)facts.st_size >= place->offset;
+
+    if (result == 1 && place->sum != 0) {
+        result = line_mark_matches(end, fd);
+    }
+    if (result == 1 && marks->count != 0) {
+        result = line_mark_matches(marks->list[marks->count - 1], fd);
+    }
+    if (result != 1) {
+        return result;
+    }
+    result = line_mark_matches(head, fd);
+    return result == 0 && (uint64_t)facts.st_size >= place->head_size
+               ? line_marks_end_matches(marks, fd)
+               : result;
 }
 
 static char *path_of(const char *state, const char *stream, const char *end) {
@@ -73,9 +95,10 @@ static char *path_of(const char *state, const char *stream, const char *end) {
 
 static void make_folder(const char *state) {
     char *folder = archive_join(state, "follow");
+    struct fault ignored = {0}; /* creating a file there fails as well */
 
-    if (folder != NULL && mkdir(folder, 0777) == 0) {
-        (void)folder_sync(folder);
+    if (folder != NULL && access(folder, F_OK) != 0) {
+        (void)archive_make_folder(folder, &ignored);
     }
     free(folder);
 }
@@ -115,6 +138,19 @@ static void read_kept(struct position *position, FILE *file, char **line,
     }
 }
 
+static void read_marks(struct position *position, const char *line) {
+    struct line_mark mark;
+    char *end;
+
+    do {
+        mark.end = strtoull(line, &end, 10);
+        mark.size = (uint32_t)strtoul(end, &end, 10);
+        mark.sum = (uint32_t)strtoul(end, &end, 10);
+        line = end;
+    } while (mark.end <= position->place.offset &&
+             line_marks_put(&position->marks, mark));
+}
+
 bool position_load(struct position *position, const char *state,
                    const char *stream) {
     char *path = path_of(state, stream, "");
@@ -126,7 +162,7 @@ bool position_load(struct position *position, const char *state,
     bool is_read = false;
 
     free(path);
-    *position = (struct position){.place = {.inode = 0}};
+    position_free(position);
     if (file == NULL) {
         return false;
     }
@@ -148,6 +184,9 @@ bool position_load(struct position *position, const char *state,
     }
     if (is_read) {
         read_kept(position, file, &line, &room);
+        if (getline(&line, &room, file) > 0) {
+            read_marks(position, line);
+        }
     } else {
         news("%s: its place in the file is damaged, so that lines that are "
              "there may come again",
@@ -158,7 +197,7 @@ bool position_load(struct position *position, const char *state,
     return is_read;
 }
 
-static bool write_all(const struct position *position, FILE *file) {
+static bool print_position(const struct position *position, FILE *file) {
     const struct qres_buffer *title = &position->title;
     bool is_written = fprintf(file,
                               "%" PRIu64 " %" PRIu64 " %" PRIu32 " %" PRIu32
@@ -176,25 +215,50 @@ static bool write_all(const struct position *position, FILE *file) {
                     name[0] == '\0' ? "-" : name, position->kept[i].rows,
                     position->kept[i].done) > 0;
     }
-    return is_written && fflush(file) == 0 && fdatasync(fileno(file)) == 0;
+    for (size_t i = 0; i < position->marks.count; i++) {
+        const struct line_mark *mark = &position->marks.list[i];
+
+        is_written &= fprintf(file, "%" PRIu64 " %" PRIu32 " %" PRIu32 " ",
+                              mark->end, mark->size, mark->sum) > 0;
+    }
+    return is_written && fputc('\n', file) != EOF;
+}
+
+static bool write_file(const char *path, const char *text, size_t size) {
+    int fd = open(path, O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, 0666);
+    ssize_t count = 0;
+    bool is_synced;
+
+    if (fd < 0) {
+        return false;
+    }
+    while (size != 0 && (count >= 0 || errno == EINTR)) {
+        count = write(fd, text, size);
+        text += count > 0 ? count : 0;
+        size -= count > 0 ? (size_t)count : 0;
+    }
+    is_synced = size == 0 && fdatasync(fd) == 0;
+    return close(fd) == 0 && is_synced;
 }
 
 bool position_save(const struct position *position, const char *state,
                    const char *stream) {
     char *path = path_of(state, stream, "");
     char *next = path_of(state, stream, "~");
-    FILE *file = NULL;
+    char *text = NULL;
+    size_t size = 0;
+    FILE *file =
+        path != NULL && next != NULL ? open_memstream(&text, &size) : NULL;
     bool is_kept = false;
 
-    if (path != NULL && next != NULL) {
-        make_folder(state);
-        file = fopen(next, "we");
-    }
     if (file != NULL) {
-        is_kept = write_all(position, file);
+        is_kept = print_position(position, file);
         is_kept &= fclose(file) == 0;
-        is_kept = is_kept && rename(next, path) == 0 && folder_sync(path) == 0;
+        make_folder(state);
+        is_kept = is_kept && write_file(next, text, size) &&
+                  rename(next, path) == 0 && folder_sync(path) == 0;
     }
+    free(text);
     free(path);
     free(next);
     return is_kept;
@@ -202,4 +266,6 @@ bool position_save(const struct position *position, const char *state,
 
 void position_free(struct position *position) {
     qres_buffer_free(&position->title);
+    line_marks_free(&position->marks);
+    *position = (struct position){.place = {.inode = 0}};
 }

@@ -12,6 +12,7 @@
 #include <stdbool.h>
 #include <stdint.h>
 
+#include "line_marks.h"
 #include "table.h"
 
 struct place {
@@ -24,13 +25,16 @@ struct place {
     uint32_t head_size; /* 0: unknown */
 };
 
-/* Whether these bytes are still there: a file may be written anew in place. */
-bool place_is_there(const struct place *place, int fd);
+/* Whether it has checksums that identify a file. */
+bool place_is_known(const struct place *place);
 /*
- * The same, for a file that nobody watched: where the place is so near to its
- * start that little stands before it, what stood behind it counts, too.
+ * Whether a file has the same beginning and the same bytes before the place: 1
+ * or 0, or -1 with errno if it cannot be read.
+ *
+ *   marks  in  of the lines up to the place
  */
-bool place_is_same(const struct place *place, int fd);
+int place_matches(const struct place *place, const struct line_marks *marks,
+                  int fd);
 uint32_t place_sum(int fd, uint64_t offset);
 /* Notes the bytes before the place, once it has its offset. */
 void place_note(struct place *place, int fd);
@@ -40,6 +44,7 @@ void place_note(struct place *place, int fd);
 
 struct position {
     struct place place;
+    struct line_marks marks;  /* up to the place */
     struct qres_buffer title; /* the names in use there; read only once */
     struct {
         char file[POSITION_FILE_SIZE]; /* of the archive, the latest; or "" */

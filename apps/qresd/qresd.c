@@ -28,8 +28,7 @@
 #include "web.h"
 
 #define TICK_MS    1000
-#define TRIM_TICKS 600 /* between two looks at age and size */
-#define LAST_TICKS 5   /* for a disk that is full when all is over */
+#define LAST_TICKS 5 /* for a disk that is full when all is over */
 
 static const char usage[] =
     "Usage: qresd SOURCE... [OPTION...]\n"
@@ -39,7 +38,7 @@ static const char usage[] =
     "disk within 5 seconds; `qres query` gives it back.\n"
     "\n"
     "  --stdin STREAM        lines of standard input, until they end\n"
-    "  --follow STREAM=FILE  lines that are added to a file\n"
+    "  --follow STREAM=FILE  lines added to a file, FIFO or serial port\n"
     "  --udp STREAM=PORT     a line or more a datagram, from this machine;\n"
     "                        ADDRESS:PORT listens elsewhere\n"
     "  --post STREAM         what HTTP brings, see --http\n"
@@ -110,7 +109,6 @@ struct recorder {
     struct hook hook;
     struct tending tending;
     char *state;
-    unsigned ticks;
     unsigned last_ticks; /* in vain, since all sources are over */
     bool is_test;
     bool is_tending; /* this is the other process */
@@ -274,6 +272,13 @@ static void read_again(struct recorder *recorder) {
             free(next);
             return;
         }
+        if (recorder->sources[i].device != NULL) {
+            news("cannot reload the settings, as data from %s would be lost; "
+                 "restart qresd to apply them",
+                 recorder->sources[i].place);
+            free(next);
+            return;
+        }
     }
     optind = 0;
     recorder->is_again =
@@ -378,8 +383,8 @@ static void is_second(uv_timer_t *timer) {
 
     process_load_tick(&recorder->status.load);
     join_again(recorder);
-    if (recorder->ticks++ % TRIM_TICKS == 0) {
-        tending_trim(&recorder->settings, recorder->state);
+    if (!recorder->is_test) {
+        tending_trim(&recorder->tending, &recorder->settings, recorder->state);
     }
     for (size_t i = 0; i < recorder->settings.count; i++) {
         if (recorder->sources[i].table == NULL) {

@@ -10,23 +10,27 @@ int run_result_say(const struct source *sources, size_t count) {
 
     for (size_t i = 0; i < count; i++) {
         const struct source *source = &sources[i];
-        unsigned long long texts = source->safe[KEPT_TEXT];
+        unsigned long long rows =
+            source->safe[KEPT_ROWS] + source->put[KEPT_ROWS];
+        unsigned long long texts =
+            source->safe[KEPT_TEXT] + source->put[KEPT_TEXT];
         unsigned long long lost =
-            source->read[KEPT_ROWS] + source->read[KEPT_TEXT] -
-            source->safe[KEPT_ROWS] - texts + source->dropped;
+            source->read[KEPT_ROWS] + source->read[KEPT_TEXT] - rows - texts;
 
         if (texts == 0) {
-            news("%s: %llu rows safe", source->name,
-                 (unsigned long long)source->safe[KEPT_ROWS]);
+            news("%s: %llu rows safe", source->name, rows);
         } else {
-            news("%s: %llu rows safe, %llu line%s of text", source->name,
-                 (unsigned long long)source->safe[KEPT_ROWS], texts,
-                 texts == 1 ? "" : "s");
+            news("%s: %llu rows safe, %llu line%s of text", source->name, rows,
+                 texts, texts == 1 ? "" : "s");
         }
         if (lost != 0) {
             news("%s: %llu rows lost: %s", source->name, lost,
                  source->table != NULL ? source->table->fault.reason
                                        : source->fault.reason);
+        }
+        source_report_drops(source);
+        if (lost != 0 || source->dropped != 0 ||
+            (source->kind == SOURCE_STDIN && source->read_error != 0)) {
             code = 3;
         }
     }

@@ -8,6 +8,7 @@
 #ifndef QRESD_SOURCE_H
 #define QRESD_SOURCE_H
 
+#include <termios.h>
 #include <uv.h>
 
 #include "archive.h"
@@ -39,7 +40,17 @@ struct batch {
     enum kept kind;
 };
 
+struct device;
 struct parts_row;
+
+/* Of a file that is shorter than the position and matches so far. */
+struct hold {
+    bool is_on;
+    bool is_reported;
+    uint64_t matched; /* bytes, up to the last mark that matches */
+    uint64_t size;    /* of the file when that mark was reached */
+    uint64_t since_s; /* monotonic, when the wait began to count; or 0 */
+};
 
 struct source {
     const char *name;
@@ -75,14 +86,23 @@ struct source {
     struct fault failed; /* the same for the loop, if `is_failing` */
     /* Rows, and lines kept as text. */
     uint64_t read[POSITION_KINDS];
-    uint64_t put[POSITION_KINDS]; /* but not synced yet */
+    uint64_t put[POSITION_KINDS]; /* durable, but earlier rows may not be */
     uint64_t safe[POSITION_KINDS];
     struct archive_gain gain; /* of rows that were coded in this run */
     uint64_t gain_rows;
-    int64_t last_s;   /* when bytes came last; 0: never */
-    int64_t pause_s;  /* the longest between bytes */
-    unsigned pauses;  /* of at least a second */
-    uint64_t dropped; /* datagrams while the disk was full */
+    int64_t last_s;      /* when bytes came last; 0: never */
+    int64_t pause_s;     /* the longest between bytes */
+    unsigned pauses;     /* of at least a second */
+    uint64_t dropped;    /* datagrams, for any reason */
+    uint64_t overflowed; /* of those, by the kernel */
+    uint64_t drops_reported;
+    uint64_t drops_reported_ms; /* time of the loop */
+    struct time_outliers times;
+    uint64_t time_outliers; /* rows with an implausible timestamp */
+    struct device *device;  /* a FIFO or serial port; or NULL */
+    struct termios serial_mode;
+    bool has_serial_mode;
+    int read_error; /* the errno that was logged last; or 0 */
     uv_work_t work;
     union {
         uv_handle_t handle;
@@ -91,14 +111,17 @@ struct source {
         uv_tty_t tty;
         uv_udp_t udp;
     } uv;
-    int fd;                        /* of a file; or -1 */
-    int lock;                      /* of its position; or -1 */
-    bool is_held;                  /* by another recorder, that was said */
-    bool is_missing;               /* the file, that was said */
-    bool is_begun;                 /* a file is read */
-    bool is_at_end;                /* of a file that grows */
-    bool is_level;                 /* and all up to there was written */
-    struct place at;               /* read so far */
+    int fd;                  /* of a file; or -1 */
+    int lock;                /* of its position; or -1 */
+    bool is_held;            /* by another recorder, that was said */
+    bool is_missing;         /* the file, that was said */
+    bool is_begun;           /* a file is read */
+    bool is_at_end;          /* of a file that grows */
+    bool is_level;           /* and all up to there was written */
+    bool has_read;           /* from a file, in this run */
+    struct place at;         /* read so far */
+    struct line_marks marks; /* up to there */
+    struct hold hold;
     uint64_t skip[POSITION_KINDS]; /* rows read again that are there */
     struct position writing_at;    /* of whole lines that are being written */
     uint64_t writing_skip[POSITION_KINDS];
@@ -139,8 +162,16 @@ bool source_is_done(const struct source *source);
 /* With time, what history left uncoded is coded. */
 void source_close(struct source *source, bool has_time);
 
-/* resuming.c: how many rows came since the position was kept. */
-void source_count_rows(struct source *source);
+/* udp_source.c: logs how many datagrams were dropped, and why. */
+void source_report_drops(const struct source *source);
+
+/*
+ * resuming.c: loads the position of a followed file. False while another
+ * recorder follows it or the disk fails; the next tick tries again.
+ */
+bool source_resume(struct source *source);
+/* Sets the day of the last recorded row in the clock of its lines. */
+void source_know_last_day(struct source *source);
 /*
  * Names that spoke before have their columns from the first row on: a table
  * that grows goes on in another file.
@@ -152,6 +183,10 @@ int source_put(void *context, bool is_text, struct qres_cell head,
                struct qres_cell row);
 /* What came in this hour is kept, too, though it is not over. */
 void source_end_hour(struct source *source);
+/* Closes the files of past days. The worker must be idle. */
+void source_release_files(struct source *source);
+/* Reports that rows cannot be written, until the worker next succeeds. */
+void source_fail(struct source *source, const struct fault *fault);
 void source_write(struct source *source, uv_loop_t *loop);
 void source_time(char out[40]);
 

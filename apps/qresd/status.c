@@ -78,10 +78,13 @@ static void write_stream(const struct status *status,
     }
     (void)fprintf(out,
                   ", \"is_silent\": %s, \"is_storm\": %s, \"writes\": %s, "
+                  "\"datagrams_dropped\": %llu, \"time_outliers\": %llu, "
                   "\"events\": [",
                   source->is_silent ? "true" : "false",
                   source->gauges.is_storm ? "true" : "false",
-                  source->is_failing ? "false" : "true");
+                  source->is_failing ? "false" : "true",
+                  (unsigned long long)source->dropped,
+                  (unsigned long long)source->time_outliers);
     write_events(out, status->tending->lasting, source->name);
     (void)fputs("]}", out);
 }

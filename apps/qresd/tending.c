@@ -14,6 +14,7 @@
 
 #include "archive.h"
 #include "own_program.h"
+#include "retention.h"
 #include "review.h"
 #include "source.h"
 #include "wall_clock.h"
@@ -23,6 +24,9 @@
 #define HOUR_S    3600
 #define TEXT_MOST ((size_t)1 << 20)
 #define REVIEWED  '\0' /* behind the lines of a whole review */
+
+#define TRIM_TICKS   600 /* between two looks at age and size */
+#define CLOCK_STEP_S (INT64_C(12) * HOUR_S)
 
 /* ---- the recorder's side ------------------------------------------------ */
 
@@ -272,17 +276,54 @@ int tend(const struct settings *settings, const char *state) {
     return fflush(stdout) == 0 ? result : QRES_E_IO;
 }
 
-void tending_trim(const struct settings *settings, const char *state) {
-    char now[40];
-    size_t gone;
+/* A clock that is set forward makes the newest rows look old. */
+static void watch_clock(struct tending *tending, int64_t now_s) {
+    uint64_t now_ms = uv_now(tending->hook->loop);
+    int64_t passed_s =
+        (int64_t)((now_ms - tending->clock_ms) * wall_clock_speed() / 1000);
 
-    if (settings->keep_days == 0 && settings->keep_size == 0) {
+    if (tending->clock_ms != 0 && tending->stepped_from_s == 0 &&
+        now_s - tending->clock_s > passed_s + CLOCK_STEP_S) {
+        tending->stepped_from_s = tending->clock_s;
+        tending->trim_ticks = 0;
+    }
+    tending->clock_s = now_s;
+    tending->clock_ms = now_ms;
+}
+
+static void report_trim(struct tending *tending, const struct retention *limits,
+                        const struct retention_result *result) {
+    bool is_over_size = limits->bytes != 0 && result->bytes > limits->bytes;
+
+    if (result->deleted != 0) {
+        news("retention deleted %zu file%s", result->deleted,
+             result->deleted == 1 ? "" : "s");
+    }
+    if (is_over_size && !tending->is_over_size) {
+        news("the archive has %llu bytes, more than keep-size, because rows "
+             "that arrived today are never deleted",
+             (unsigned long long)result->bytes);
+    }
+    tending->is_over_size = is_over_size;
+}
+
+void tending_trim(struct tending *tending, const struct settings *settings,
+                  const char *state) {
+    struct retention limits = {wall_clock_s(), settings->keep_days,
+                               settings->keep_size, 0};
+    struct retention_result result;
+    struct fault fault = {0};
+
+    watch_clock(tending, limits.now_s);
+    if (tending->trim_ticks++ % TRIM_TICKS != 0 ||
+        (limits.days == 0 && limits.bytes == 0)) {
         return;
     }
-    source_time(now);
-    now[ARCHIVE_DAY_SIZE - 1] = '\0';
-    gone = archive_trim(state, now, settings->keep_days, settings->keep_size);
-    if (gone != 0) {
-        news("took %zu old file%s away", gone, gone == 1 ? "" : "s");
+    limits.stepped_from_s = tending->stepped_from_s;
+    if (retention_apply(state, &limits, &result, &fault) != QRES_OK) {
+        news("retention is postponed: %s", fault.reason);
+        return;
     }
+    tending->stepped_from_s = 0;
+    report_trim(tending, &limits, &result);
 }

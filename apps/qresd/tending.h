@@ -20,6 +20,11 @@ struct tending {
     struct qres_buffer text; /* what it says */
     char *lasting;           /* "suspect oven: temp_c reads ...", a line each */
     uint64_t next_ms;        /* time of the loop */
+    unsigned trim_ticks;
+    int64_t clock_s;        /* the wall clock at the last tick */
+    uint64_t clock_ms;      /* the time of the loop then */
+    int64_t stepped_from_s; /* see retention.h */
+    bool is_over_size;
 };
 
 /* Says if settings keep columns from ever being told apart. */
@@ -33,7 +38,8 @@ void tending_free(struct tending *tending);
 /* What the other process does. */
 int tend(const struct settings *settings, const char *state);
 
-/* Takes away, at once, days that are older than is wanted, or too many. */
-void tending_trim(const struct settings *settings, const char *state);
+/* Once a second: applies keep-days and keep-size when that is due. */
+void tending_trim(struct tending *tending, const struct settings *settings,
+                  const char *state);
 
 #endif

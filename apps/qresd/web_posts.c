@@ -6,6 +6,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "wall_clock.h"
 #include "web_parts.h"
 
 /* Rows of a request that are not safe yet. */
@@ -50,7 +51,8 @@ static const char *try_rows(const struct http_request *request,
                             uint64_t *rows) {
     static const char now[] = "2000-01-01T00:00:00.000Z"; /* not kept */
     struct trial trial = {0};
-    struct lines lines = {.put = try_row, .context = &trial};
+    struct lines lines = {
+        .put = try_row, .context = &trial, .clock = {.now_s = wall_clock_s()}};
     int result = lines_take(&lines, request->body, request->body_size, now);
 
     if (result == QRES_OK) {

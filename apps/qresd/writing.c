@@ -13,6 +13,7 @@
 #include "coding.h"
 #include "heap.h"
 #include "parts.h"
+#include "retention.h"
 #include "source.h"
 #include "wall_clock.h"
 
@@ -85,16 +86,11 @@ static struct batch *find_batch(struct source *source, enum kept kind,
 static struct batch *put_row(struct source *source, enum kept kind,
                              struct qres_cell head, struct qres_cell row,
                              int64_t time_s) {
-    time_t time = (time_t)time_s;
     char day[ARCHIVE_DAY_SIZE];
-    struct tm date;
     struct batch *batch;
     size_t before;
 
-    if (gmtime_r(&time, &date) == NULL ||
-        strftime(day, sizeof day, "%Y-%m-%d", &date) != sizeof day - 1) {
-        (void)snprintf(day, sizeof day, "%s", "9999-12-31");
-    }
+    archive_day_of(time_s, day);
     batch = find_batch(source, kind, head, day);
     if (batch == NULL) {
         return NULL;
@@ -147,6 +143,18 @@ static bool is_history(const struct source *source) {
            !source->is_at_end;
 }
 
+static void count_outliers(struct source *source, int64_t time_s) {
+    uint64_t found = time_outliers_add(&source->times, time_s, wall_clock_s());
+
+    if (found != 0 && source->time_outliers == 0) {
+        news("%s: received a timestamp far from those of the other rows; "
+             "check the clock of the device. Such rows are stored under their "
+             "own date, and retention counts from their arrival",
+             source->name);
+    }
+    source->time_outliers += found;
+}
+
 int source_put(void *context, bool is_text, struct qres_cell head,
                struct qres_cell row) {
     struct source *source = context;
@@ -161,12 +169,13 @@ int source_put(void *context, bool is_text, struct qres_cell head,
         }
         return QRES_OK;
     }
-    if (!is_text) { /* a row is looked for by its own time */
-        (void)lines_time(&source->lines, row, &time_s);
-    }
     if (source->skip[is_text] != 0) {
         source->skip[is_text]--;
         return QRES_OK;
+    }
+    /* A row is looked for by its own time. */
+    if (!is_text && lines_time(&source->lines, row, &time_s)) {
+        count_outliers(source, time_s);
     }
     batch = put_row(source, is_text ? KEPT_TEXT : KEPT_ROWS, head, row, time_s);
     if (batch == NULL) {
@@ -206,7 +215,8 @@ static int note_file(struct source *source, enum kept kind,
         source->kept.place.inode == 0 ||
         (strcmp(file, source->kept.kept[kind].file) == 0 &&
          (archive->coded + archive->waiting != 0 ||
-          source->kept.kept[kind].rows == 0))) {
+          (source->kept.kept[kind].rows == 0 &&
+           source->kept.kept[kind].done == source->since[kind])))) {
         return QRES_OK;
     }
     (void)snprintf(source->kept.kept[kind].file, POSITION_FILE_SIZE, "%s",
@@ -226,14 +236,7 @@ static int note_file(struct source *source, enum kept kind,
 
 /* The hourly look at old days codes those that are over for an hour. */
 static void leave_history(struct archive *archive) {
-    time_t late = (time_t)wall_clock_s() - 3600;
-    struct tm date;
-
-    if (gmtime_r(&late, &date) == NULL ||
-        strftime(archive->coded_since, ARCHIVE_DAY_SIZE, "%Y-%m-%d", &date) ==
-            0) {
-        archive->coded_since[0] = '\0';
-    }
+    archive_day_of(wall_clock_s() - 3600, archive->coded_since);
 }
 
 static int put_batch(struct source *source, const struct batch *batch,
@@ -317,6 +320,8 @@ static int keep_position(struct source *source, struct fault *fault) {
         return fault_set(fault, QRES_E_MEMORY, "out of memory");
     }
     kept->place = next->place;
+    line_marks_copy(&kept->marks, &next->marks, next->place.offset);
+    source->kept_s = 0; /* due until it is saved */
     for (unsigned i = 0; i < POSITION_KINDS; i++) {
         if (rows != NULL && i == KEPT_ROWS) { /* others have rows there, too */
             kept->kept[i].rows = rows->coded + rows->waiting;
@@ -361,13 +366,6 @@ static void write_all(uv_work_t *work) {
         struct fault other = {0};
 
         (void)put_all(each, &other);
-        for (unsigned i = 0; i < KEPT_COUNT; i++) {
-            struct fault of_sync = {0};
-
-            if (archive_sync(&each->archives[i], &of_sync) != QRES_OK) {
-                other = of_sync;
-            }
-        }
         fault = other.result != QRES_OK ? other : fault;
     }
     for (struct source *each = source; each != NULL && fault.result == QRES_OK;
@@ -378,8 +376,7 @@ static void write_all(uv_work_t *work) {
         for (unsigned i = 0; i < KEPT_COUNT; i++) { /* also on a full disk */
             struct fault other = {0};
 
-            if (each->archives[i].is_synced &&
-                fold_if_due(&each->archives[i], &other) != QRES_OK) {
+            if (fold_if_due(&each->archives[i], &other) != QRES_OK) {
                 fault = other;
             }
         }
@@ -424,6 +421,16 @@ static void take_spent(struct source *source) {
     }
 }
 
+void source_fail(struct source *source, const struct fault *fault) {
+    if (!source->is_failing) {
+        hook_tell(source->hook, "unwritten", source->name,
+                  "cannot write, and will try again: %s", fault->reason);
+    }
+    source->failed = *fault;
+    source->is_failing = true;
+    hook_tell_written(source->hook);
+}
+
 static void is_written(uv_work_t *work, int status) {
     struct source *source = work->data;
 
@@ -436,14 +443,7 @@ static void is_written(uv_work_t *work, int status) {
         each->gain_rows = each->archives[KEPT_ROWS].gain_rows;
     }
     if (source->fault.result != QRES_OK) {
-        if (!source->is_failing) {
-            hook_tell(source->hook, "unwritten", source->name,
-                      "cannot write, and will try again: %s",
-                      source->fault.reason);
-        }
-        source->failed = source->fault;
-        source->is_failing = true;
-        hook_tell_written(source->hook);
+        source_fail(source, &source->fault);
         return;
     }
     for (struct source *each = source; each != NULL; each = each->next_part) {
@@ -479,6 +479,7 @@ static void note_position(struct source *source) {
         next->place.sum =
             source->fd < 0 ? 0 : place_sum(source->fd, next->place.offset);
     }
+    line_marks_copy(&next->marks, &source->marks, next->place.offset);
     next->title.size = 0;
     if (qres_buffer_put(&next->title, title->data, title->size) != QRES_OK) {
         news("%s: out of memory", source->name);
@@ -505,8 +506,19 @@ static void pass_on(struct source *source) {
     note_position(source);
 }
 
+void source_release_files(struct source *source) {
+    char day[ARCHIVE_DAY_SIZE];
+
+    archive_day_of(wall_clock_s() - RETENTION_GRACE_S, day);
+    for (unsigned i = 0; i < KEPT_COUNT && source->writing == NULL; i++) {
+        archive_release(&source->archives[i], day);
+    }
+}
+
 void source_write(struct source *source, uv_loop_t *loop) {
-    bool is_work = source->is_failing;
+    /* Until a followed file is resumed, source_resume does the retrying. */
+    bool is_work = source->is_failing && (source->kind != SOURCE_FOLLOW ||
+                                          source->is_begun || source->is_over);
 
     for (struct source *each = source; each != NULL; each = each->next_part) {
         is_work |= each->waiting != NULL;
@@ -522,9 +534,33 @@ void source_write(struct source *source, uv_loop_t *loop) {
         uv_queue_work(loop, &source->work, write_all, is_written) == 0;
 }
 
+/*
+ * After an orderly end the position is exact. It then names no file, so the
+ * next start does not depend on what happens to the archive in the meantime.
+ */
+static void keep_last_position(struct source *source) {
+    struct position *last = &source->writing_at;
+
+    if (source->kind != SOURCE_FOLLOW || source->is_test || !source->has_read ||
+        source->at.inode == 0 || source->is_failing ||
+        (source->table != NULL && source->table->is_failing)) {
+        return;
+    }
+    note_position(source);
+    for (unsigned i = 0; i < POSITION_KINDS; i++) {
+        last->kept[i].done = source->writing_skip[i];
+    }
+    /* If this fails, the previous position is still valid. */
+    (void)position_save(last, source->state, source->name);
+}
+
 void source_close(struct source *source, bool has_time) {
     struct batch *lists[] = {source->writing, source->waiting, source->spare};
 
+    keep_last_position(source);
+    if (source->fd > STDIN_FILENO) {
+        (void)close(source->fd);
+    }
     for (unsigned i = 0; i < KEPT_COUNT; i++) {
         bool has_left = archive_has_left(&source->archives[i]);
         char name[128];
@@ -549,6 +585,7 @@ void source_close(struct source *source, bool has_time) {
     }
     position_free(&source->kept);
     position_free(&source->writing_at);
+    line_marks_free(&source->marks);
     lines_free(&source->lines);
     gauges_free(&source->gauges);
     qres_buffer_free(&source->head);

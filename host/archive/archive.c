@@ -6,7 +6,6 @@
 #include "archive.h"
 
 #include <ctype.h>
-#include <errno.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -14,9 +13,10 @@
 #include <unistd.h>
 
 #include "archive_paths.h"
+#include "arrivals.h"
 #include "fold.h"
-#include "folder.h"
 #include "group_index.h"
+#include "wall_clock.h"
 
 /* Tables of other columns on one day, and damaged files. */
 #define FILES_A_DAY 1000
@@ -44,28 +44,6 @@ bool archive_is_name(const char *stream) {
     return size != 0 && size <= 100 && stream[size] == '\0' && stream[0] != '.';
 }
 
-static int make_folder(char *path, struct fault *fault) {
-    for (char *at = path + 1;; at++) {
-        char end = *at;
-
-        if (end != '/' && end != '\0') {
-            continue;
-        }
-        *at = '\0';
-        if (mkdir(path, 0777) == 0) {
-            if (folder_keep(path, fault) != QRES_OK) {
-                return fault->result;
-            }
-        } else if (errno != EEXIST) {
-            return fault_system(fault, "cannot make the folder");
-        }
-        *at = end;
-        if (end == '\0') {
-            return QRES_OK;
-        }
-    }
-}
-
 int archive_open(struct archive *archive, const char *state, const char *stream,
                  struct fault *fault) {
     memset(archive, 0, sizeof *archive);
@@ -76,12 +54,14 @@ int archive_open(struct archive *archive, const char *state, const char *stream,
                          stream);
     }
     archive->folder = archive_path(state, stream, NULL);
-    if (archive->folder == NULL) {
-        return fault_set(fault, QRES_E_MEMORY, "out of memory");
+    archive->arrivals = arrivals_path(state, stream);
+    if (archive->folder == NULL || archive->arrivals == NULL) {
+        (void)fault_set(fault, QRES_E_MEMORY, "out of memory");
+    } else {
+        (void)archive_make_folder(archive->folder, fault);
     }
-    if (make_folder(archive->folder, fault) != QRES_OK) {
-        free(archive->folder);
-        archive->folder = NULL; /* it is not open */
+    if (fault->result != QRES_OK) {
+        archive_close(archive);
     }
     return fault->result;
 }
@@ -99,6 +79,7 @@ static void leave_file(struct archive *archive) {
     free(archive->path);
     archive->path = NULL;
     archive->waiting = 0;
+    archive->put_day[0] = '\0';
 }
 
 int archive_code(const char *path, int tail, uint64_t size, const char *names,
@@ -120,6 +101,9 @@ int archive_code(const char *path, int tail, uint64_t size, const char *names,
     if (result == QRES_OK) {
         result = fold_rows(path, &rows, &text, &by_day, fault);
     }
+    if (rows.is_in_doubt) {
+        result = fault->result = QRES_E_STATE;
+    }
     qres_buffer_free(&named);
     row_tail_give_back(&rows);
     return result;
@@ -136,16 +120,19 @@ int archive_fold(struct archive *archive, struct fault *fault) {
     uint64_t size = size_of(archive->path);
     archive_coder *code =
         archive->coder != NULL ? archive->coder : archive_code;
-    /* Rows may stand behind that will come again: the disk was full. */
-    int result = code(archive->path, tail->fd, tail->saved,
-                      (const char *)archive->head.data, fault);
+    int result = row_tail_repair(tail, fault);
 
+    if (result == QRES_OK) {
+        result = code(archive->path, tail->fd, tail->saved,
+                      (const char *)archive->head.data, fault);
+    }
     if (result == QRES_OK) {
         archive->gain.before += tail->saved;
         /* A group that was small may have been coded anew with these. */
         archive->gain.after += size_of(archive->path) - size;
         archive->gain_rows += archive->waiting;
         tail->saved = 0;
+        tail->has_excess = true; /* the coder may have failed to empty it */
         archive->coded += archive->waiting;
         archive->waiting = 0;
         archive->is_begun = true;
@@ -304,18 +291,30 @@ static bool is_open(const struct archive *archive) {
 static int add_rows(struct archive *archive, struct qres_cell rows,
                     struct fault *fault) {
     uint8_t kind = archive->is_begun ? ROWS_ONLY : ROWS_WITH_HEAD;
-    struct row_text head = {archive->head.data, archive->head.size, kind, 0, 0};
-    struct row_text more = {rows.text, rows.size, kind, 0, 0};
-    int result = archive->is_begun || archive->tail->saved != 0
-                     ? QRES_OK
-                     : row_tail_add(archive->tail, &head, fault);
+    const struct row_text pieces[] = {
+        {archive->head.data, archive->head.size, kind, 0, 0},
+        {rows.text, rows.size, kind, 0, 0}};
+    size_t first = archive->is_begun || archive->tail->saved != 0;
+    int result = row_tail_add(archive->tail, pieces + first, 2 - first, fault);
 
     if (result == QRES_OK) {
-        result = row_tail_add(archive->tail, &more, fault);
+        archive->waiting += rows_count(rows.text, rows.size);
+    }
+    return result;
+}
+
+/* Retention must know of late rows before they are acknowledged. */
+static int note_arrival(struct archive *archive, struct fault *fault) {
+    char today[ARCHIVE_DAY_SIZE];
+    int result = QRES_OK;
+
+    archive_day_of(wall_clock_s(), today);
+    if (strcmp(archive->day, today) < 0 &&
+        strcmp(archive->put_day, today) != 0) {
+        result = arrivals_add(archive->arrivals, archive->day, today, fault);
     }
     if (result == QRES_OK) {
-        archive->waiting += rows_count(rows.text, rows.size);
-        archive->is_synced = false;
+        memcpy(archive->put_day, today, sizeof today);
     }
     return result;
 }
@@ -329,7 +328,7 @@ int archive_turn(struct archive *archive, const char *day,
         (void)fault_set(&archive->passed, QRES_E_FOUND,
                         "its rows were taken away");
         leave_file(archive);
-        result = make_folder(archive->folder, fault);
+        result = archive_make_folder(archive->folder, fault);
         if (result != QRES_OK) {
             return result;
         }
@@ -338,11 +337,6 @@ int archive_turn(struct archive *archive, const char *day,
         (strcmp(day, archive->day) != 0 ||
          archive->head.size != head.size + 1 ||
          memcmp(archive->head.data, head.text, head.size) != 0)) {
-        /* Its last rows are safe before anything else can fail. */
-        result = archive_sync(archive, fault);
-        if (result != QRES_OK) {
-            return result;
-        }
         end_file(archive);
     }
     return is_open(archive) ? QRES_OK : begin_file(archive, day, head, fault);
@@ -352,16 +346,17 @@ int archive_put(struct archive *archive, const char *day, struct qres_cell head,
                 struct qres_cell rows, struct fault *fault) {
     int result = archive_turn(archive, day, head, fault);
 
+    if (result == QRES_OK) {
+        result = note_arrival(archive, fault);
+    }
     return result == QRES_OK ? add_rows(archive, rows, fault) : result;
 }
 
-int archive_sync(struct archive *archive, struct fault *fault) {
-    int result = !is_open(archive) || archive->is_synced
-                     ? QRES_OK
-                     : row_tail_sync(archive->tail, fault);
-
-    archive->is_synced = result == QRES_OK;
-    return result;
+void archive_release(struct archive *archive, const char *day) {
+    if (is_open(archive) && !archive->tail->has_excess &&
+        strcmp(archive->put_day, day) < 0) {
+        leave_file(archive);
+    }
 }
 
 bool archive_is_due(const struct archive *archive) {
@@ -381,5 +376,6 @@ void archive_close(struct archive *archive) {
     leave_file(archive);
     qres_buffer_free(&archive->head);
     free(archive->folder);
+    free(archive->arrivals);
     memset(archive, 0, sizeof *archive);
 }

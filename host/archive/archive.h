@@ -40,8 +40,9 @@ struct archive {
     uint64_t waiting;    /* rows in the tail */
     uint64_t coded;      /* rows in the file */
     bool is_begun;       /* the head went in before the next rows */
-    bool is_synced;
     char day[ARCHIVE_DAY_SIZE];
+    char put_day[ARCHIVE_DAY_SIZE]; /* when rows last went to it; or "" */
+    char *arrivals;                 /* directory, see arrivals.h */
     /*
      * After some files of earlier days than this the next ones end as plain
      * rows, which archive_pack codes: history comes with hundreds. "": none do.
@@ -58,9 +59,9 @@ int archive_open(struct archive *archive, const char *state, const char *stream,
                  struct fault *fault);
 bool archive_is_name(const char *stream);
 /*
- * Rows, each with its end of line, below the names of their columns. They go
- * to the tail beside the file, not yet surely to the disk. On an error none
- * were taken.
+ * Rows, each with its end of line, below the names of their columns. On success
+ * they survive a crash and a power cut. On an error none were taken, and the
+ * caller passes the same rows again.
  */
 int archive_put(struct archive *archive, const char *day, struct qres_cell head,
                 struct qres_cell rows, struct fault *fault);
@@ -72,8 +73,11 @@ int archive_turn(struct archive *archive, const char *day,
                  struct qres_cell head, struct fault *fault);
 /* Rows in a file and its tail; 0 if it is not there. */
 int archive_count(const char *path, uint64_t *rows, struct fault *fault);
-/* What was put survives a kill and a power cut. On an error try again. */
-int archive_sync(struct archive *archive, struct fault *fault);
+/*
+ * Closes the open file if no rows went to it since `day`, so that compaction
+ * and retention can lock it.
+ */
+void archive_release(struct archive *archive, const char *day);
 /*
  * Whether enough rows wait in the tail to be coded as a group, which takes
  * memory for some thousand of them: several archives do it in turn.
@@ -101,6 +105,9 @@ void archive_code_left(const char *state, const char *stream);
  */
 bool archive_day(const char *text, int days, char out[ARCHIVE_DAY_SIZE]);
 
+/* The UTC day of a time in seconds since 1970; "9999-12-31" if it has none. */
+void archive_day_of(int64_t time_s, char out[ARCHIVE_DAY_SIZE]);
+
 /* ---- reading, also while others write ----------------------------------- */
 
 struct archive_list {
@@ -126,13 +133,5 @@ bool archive_last_time(const char *path, struct qres_buffer *cell);
 int archive_text(const char *path, uint64_t first_row,
                  int (*take)(void *context, const void *bytes, size_t size),
                  void *context, struct fault *fault);
-
-/*
- * Takes the oldest files of all streams away, never one of `today`, until
- * none is older than `days` and all together have `bytes`; 0: no limit.
- * Returns how many went.
- */
-size_t archive_trim(const char *state, const char *today, unsigned days,
-                    uint64_t bytes);
 
 #endif

@@ -1,5 +1,5 @@
 /*
- * archive_list.c: the files of a stream by their days, and which are to go.
+ * archive_list.c: the files of a stream by their days.
  *
  * Host room: archive.
  */
@@ -15,6 +15,7 @@
 #include "archive.h"
 #include "archive_paths.h"
 #include "files_door.h"
+#include "folder.h"
 
 #define DAY_LENGTH (ARCHIVE_DAY_SIZE - 1)
 
@@ -39,6 +40,46 @@ char *archive_path(const char *state, const char *stream, const char *name) {
         path = longer;
     }
     return path;
+}
+
+/* STATE, archive and STREAM. */
+#define SYNCED_LEVELS 3
+
+/*
+ * A directory that exists may come from a run that ended before it was synced,
+ * so the last levels are always synced.
+ */
+int archive_make_folder(char *path, struct fault *fault) {
+    size_t levels = 1;
+
+    for (const char *at = path + 1; *at != '\0'; at++) {
+        levels += *at == '/';
+    }
+    for (char *at = path + 1; levels != 0; at++) {
+        char end = *at;
+        bool is_new;
+        int result = QRES_OK;
+
+        if (end != '/' && end != '\0') {
+            continue;
+        }
+        *at = '\0';
+        is_new = mkdir(path, 0777) == 0;
+        if (!is_new && errno != EEXIST) {
+            result = fault_system(fault, "cannot make the folder");
+        } else if (is_new || levels <= SYNCED_LEVELS) {
+            result = folder_keep(path, fault);
+        }
+        if (is_new && result != QRES_OK) {
+            (void)rmdir(path); /* so that the next attempt syncs it */
+        }
+        *at = end;
+        if (result != QRES_OK) {
+            return result;
+        }
+        levels--;
+    }
+    return QRES_OK;
 }
 
 /* ---- days ---------------------------------------------------------------- */
@@ -70,6 +111,16 @@ bool archive_day(const char *text, int days, char out[ARCHIVE_DAY_SIZE]) {
     date.tm_mday = day + days;
     return mktime(&date) != (time_t)-1 &&
            strftime(out, ARCHIVE_DAY_SIZE, "%Y-%m-%d", &date) == DAY_LENGTH;
+}
+
+void archive_day_of(int64_t time_s, char out[ARCHIVE_DAY_SIZE]) {
+    time_t time = (time_t)time_s;
+    struct tm date;
+
+    if (gmtime_r(&time, &date) == NULL ||
+        strftime(out, ARCHIVE_DAY_SIZE, "%Y-%m-%d", &date) != DAY_LENGTH) {
+        memcpy(out, "9999-12-31", ARCHIVE_DAY_SIZE);
+    }
 }
 
 /* ---- one stream --------------------------------------------------------- */
@@ -266,81 +317,4 @@ int archive_count(const char *path, uint64_t *rows, struct fault *fault) {
     return result == QRES_OK || result == QRES_E_FOUND
                ? QRES_OK
                : fault_set(fault, result, "%s", error.text);
-}
-
-/* ---- all streams -------------------------------------------------------- */
-
-static uint64_t size_of(const char *path) {
-    struct stat facts;
-
-    return stat(path, &facts) == 0 ? (uint64_t)facts.st_size : 0;
-}
-
-/* The files of all streams, the oldest first. */
-static void list_all(struct archive_list *all, const char *state) {
-    char *root = archive_path(state, NULL, NULL);
-    DIR *streams = root == NULL ? NULL : opendir(root);
-    const struct dirent *entry;
-
-    while (streams != NULL && (entry = readdir(streams)) != NULL) {
-        struct archive_list one;
-        struct fault fault = {0};
-
-        if (entry->d_name[0] == '.' ||
-            archive_list(&one, state, entry->d_name, "0000-00-00", "9999-99-99",
-                         &fault) != QRES_OK) {
-            continue;
-        }
-        for (size_t i = 0; i < one.count; i++) {
-            char *name = strrchr(one.paths[i], '/');
-
-            *name = '\0';
-            (void)add_path(all, one.paths[i], name + 1);
-        }
-        archive_list_free(&one);
-    }
-    if (streams != NULL) {
-        (void)closedir(streams);
-    }
-    free(root);
-    if (all->count != 0) {
-        qsort(all->paths, all->count, sizeof *all->paths, compare_paths);
-    }
-}
-
-size_t archive_trim(const char *state, const char *today, unsigned days,
-                    uint64_t bytes) {
-    struct archive_list all = {0};
-    char oldest[ARCHIVE_DAY_SIZE];
-    uint64_t sum = 0;
-    size_t gone = 0;
-
-    if (!archive_day(today, days < 100000 ? -(int)days : -100000, oldest)) {
-        return 0;
-    }
-    list_all(&all, state);
-    for (size_t i = 0; i < all.count; i++) {
-        sum += size_of(all.paths[i]);
-    }
-    for (; gone < all.count; gone++) {
-        const char *path = all.paths[gone];
-        const char *day = strrchr(path, '/') + 1;
-        bool is_old = days != 0 && memcmp(day, oldest, DAY_LENGTH) < 0;
-        bool is_much = bytes != 0 && sum > bytes;
-        char *tail;
-
-        if (memcmp(day, today, DAY_LENGTH) >= 0 || (!is_old && !is_much)) {
-            break;
-        }
-        sum -= size_of(path);
-        (void)unlink(path);
-        tail = malloc(strlen(path) + 6);
-        if (tail != NULL) {
-            (void)sprintf(tail, "%s-tail", path);
-            (void)unlink(tail);
-            free(tail);
-        }
-    }
-    archive_list_free(&all);
-    return gone;
 }

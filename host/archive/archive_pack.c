@@ -136,6 +136,10 @@ static int swap(const char *path, const char *next, const struct stat *before,
          facts.st_ino != before->st_ino || facts.st_size != before->st_size)) {
         result = fault_set(fault, QRES_E_STATE, "rows came to it meanwhile");
     }
+    /* An old tail must not return beside the new file after a power cut. */
+    if (result == QRES_OK) {
+        result = row_tail_sync(&tail, fault);
+    }
     if (result == QRES_OK && rename(next, path) != 0) {
         result = fault_system(fault, "cannot rename its new file");
     }

@@ -9,6 +9,8 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "row_time.h"
+
 int archive_rows_head(struct archive_rows *rows) {
     struct qres_buffer before = rows->head;
 
@@ -57,12 +59,47 @@ static void take_failure(void *context, const struct qres_failure *what) {
     (void)snprintf(rows->misfit, sizeof rows->misfit, "%s", what->reason);
 }
 
+static int discard(void *context, const void *bytes, size_t size) {
+    (void)context;
+    (void)bytes;
+    (void)size;
+    return QRES_OK;
+}
+
+/* Whether the reader would select rows by numbers that only look like times. */
+static bool selects_by_counter(const struct archive_rows *rows,
+                               struct qres_file *file) {
+    struct qres_counts counts = {0};
+    const struct qres_selection probe = {.start = rows->wish.start,
+                                         .stop = rows->wish.stop,
+                                         .columns = "0",
+                                         .end_row = 1,
+                                         .counts = &counts};
+
+    if (probe.start == NULL && probe.stop == NULL) {
+        return false;
+    }
+    (void)qres_file_export(file, &probe, QRES_CSV, discard, NULL, NULL);
+    return counts.time_format[0] != '\0' &&
+           (qres_moment_parts(counts.time_format) & QRES_MOMENT_EPOCH) != 0 &&
+           !row_time_is_named(
+               (struct qres_cell){(const uint8_t *)counts.time_name,
+                                  strlen(counts.time_name)},
+               counts.time_format);
+}
+
 int archive_rows_open(struct archive_rows *rows, struct qres_file **file,
                       const char *path, struct qres_error *error) {
-    const struct qres_options how = {
+    struct qres_options how = {
         .only_qres = 1, .failure = take_failure, .context = rows};
     int result = qres_open(file, path, &how, error);
 
+    if (result == QRES_OK && selects_by_counter(rows, *file)) {
+        qres_file_close(*file);
+        *file = NULL;
+        how.time = "0"; /* where the recorder puts the timestamp */
+        result = qres_open(file, path, &how, error);
+    }
     return result == QRES_E_FOUND ? QRES_OK : result;
 }
 

@@ -6,6 +6,8 @@
 #include "fold.h"
 #include "folder.h"
 
+#include <errno.h>
+#include <fcntl.h>
 #include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
@@ -31,27 +33,84 @@ static int make_file(const char *path, const struct output *made,
     return result == QRES_OK ? folder_keep(path, fault) : result;
 }
 
+/* Whether the file has the chunks that `fold` describes. */
+static int find_chunks(const char *path, const struct tail_fold *fold,
+                       bool *is_found, struct fault *fault) {
+    const struct row_tail marked = {.fold = *fold};
+    struct input file;
+    int result;
+
+    *is_found = false;
+    if (fold->size == 0 || access(path, F_OK) != 0) {
+        return QRES_OK;
+    }
+    result = input_open(&file, path, fault);
+    if (result == QRES_OK) {
+        result = fold_is_done(&marked, &file, is_found, fault);
+    }
+    input_close(&file);
+    return result;
+}
+
+static bool truncate_durably(const char *path, uint64_t size) {
+    int fd = open(path, O_WRONLY | O_CLOEXEC);
+    bool is_done = fd >= 0 && ftruncate(fd, (off_t)size) == 0 && fsync(fd) == 0;
+
+    if (fd >= 0) {
+        (void)close(fd);
+    }
+    return is_done;
+}
+
+/* A file of that name with other content belongs to another program. */
+static bool remove_durably(const char *path, const struct tail_fold *fold) {
+    struct fault ignored = {0};
+    bool is_own;
+
+    return find_chunks(path, fold, &is_own, &ignored) == QRES_OK &&
+           (!is_own || unlink(path) == 0) && folder_sync(path) == 0;
+}
+
+/*
+ * A write that failed may still have reached the disk. The mark is removed
+ * only when the chunks are durably gone; otherwise the rows would count twice.
+ */
+static bool roll_back(const char *path, struct row_tail *marked,
+                      const struct tail_fold *fold, bool is_new) {
+    static const struct tail_fold none;
+    struct fault ignored = {0};
+
+    return (is_new ? remove_durably(path, fold)
+                   : truncate_durably(path, fold->offset)) &&
+           (marked == NULL ||
+            row_tail_mark(marked, &none, &ignored) == QRES_OK);
+}
+
 static int write_file(const char *path, struct row_tail *tail,
                       const struct output *made, uint64_t offset,
                       struct fault *fault) {
-    static const struct tail_fold none;
-    struct tail_fold fold = {offset, made->size, 0};
-    bool is_marked = tail != NULL && tail->saved != 0;
-    int result = QRES_OK;
+    const struct tail_fold fold = {
+        offset, made->size, qres_crc32c(0, made->memory, (size_t)made->size)};
+    struct row_tail *marked = tail != NULL && tail->saved != 0 ? tail : NULL;
+    bool is_new = access(path, F_OK) != 0;
+    struct fault ignored = {0};
+    int result = marked != NULL ? row_tail_mark(marked, &fold, fault) : QRES_OK;
 
-    if (is_marked) {
-        fold.sum = qres_crc32c(0, made->memory, (size_t)made->size);
-        result = row_tail_mark(tail, &fold, fault);
-    }
     if (result == QRES_OK) {
-        result = access(path, F_OK) == 0 ? grow_write(path, made, offset, fault)
-                                         : make_file(path, made, fault);
+        result = is_new ? make_file(path, made, fault)
+                        : grow_write(path, made, offset, fault);
     }
-    if (result != QRES_OK && is_marked) {
-        (void)row_tail_mark(tail, &none, fault);
+    if (result != QRES_OK) {
+        if (!roll_back(path, marked, &fold, is_new) && tail != NULL) {
+            tail->is_in_doubt = true;
+        }
+        return result;
     }
-    return result == QRES_OK && tail != NULL ? row_tail_clear(tail, fault)
-                                             : result;
+    /* The rows are durable now. A tail that stays is marked as out of date. */
+    if (tail != NULL) {
+        (void)row_tail_clear(tail, &ignored);
+    }
+    return QRES_OK;
 }
 
 int fold_rows(const char *path, struct row_tail *tail,
@@ -61,10 +120,10 @@ int fold_rows(const char *path, struct row_tail *tail,
     struct output made = {0};
     uint64_t offset;
     int lock = -1;
-    int result = QRES_OK;
+    int result = tail != NULL ? row_tail_repair(tail, fault) : QRES_OK;
 
     input_memory(&file, NULL, 0);
-    if (access(path, F_OK) == 0) {
+    if (result == QRES_OK && access(path, F_OK) == 0) {
         result = append_lock(&lock, path, fault);
         if (result == QRES_OK) {
             result = input_open(&file, path, fault);
@@ -134,44 +193,116 @@ static bool has_others(const struct input *file, uint64_t offset,
     return offset == file->size && head.type == QRES_CHUNK_END;
 }
 
-static int cut_half(const char *path, const struct row_tail *tail,
-                    const struct input *file, struct fault *fault) {
-    if (file->size <= tail->fold.offset) {
+static int cut_half(const char *path, const struct tail_fold *fold,
+                    struct fault *fault) {
+    struct input file;
+    int result;
+
+    if (fold->size == 0 || access(path, F_OK) != 0) {
         return QRES_OK;
     }
-    if (has_others(file, tail->fold.offset, fault)) {
-        return fault_set(fault, QRES_E_DATA,
-                         "other rows came to it while those in its -tail went "
-                         "in: some may be in both");
+    result = input_open(&file, path, fault);
+    if (result != QRES_OK || file.size <= fold->offset) {
+    } else if (has_others(&file, fold->offset, fault)) {
+        result = fault_set(fault, QRES_E_DATA,
+                           "other rows came to it while those in its -tail "
+                           "went in: some may be in both");
+    } else if (!truncate_durably(path, fold->offset)) {
+        result = fault_system(fault, "cannot cut what was half written");
     }
-    return truncate(path, (off_t)tail->fold.offset) == 0
-               ? QRES_OK
-               : fault_system(fault, "cannot cut what was half written");
+    input_close(&file);
+    return result;
+}
+
+/* Up to `end` or the end of the file; false and errno on an error. */
+static bool copy_in_place(int fd, uint8_t *piece, uint64_t offset,
+                          uint64_t end) {
+    while (offset < end) {
+        size_t wanted =
+            end - offset < PIECE_SIZE ? (size_t)(end - offset) : PIECE_SIZE;
+        ssize_t count = pread(fd, piece, wanted, (off_t)offset);
+
+        if (count == 0) {
+            break;
+        }
+        if (count > 0) {
+            count = pwrite(fd, piece, (size_t)count, (off_t)offset);
+        }
+        if (count < 0 && errno != EINTR) {
+            return false;
+        }
+        offset += count > 0 ? (uint64_t)count : 0;
+    }
+    return true;
+}
+
+/*
+ * Bytes that can be read need not be on the disk, and after a failed sync only
+ * writing them again makes the next sync store them.
+ */
+static int write_again(const char *path, uint64_t offset, uint64_t end,
+                       struct fault *fault) {
+    uint8_t *piece = malloc(PIECE_SIZE);
+    int fd = piece == NULL ? -1 : open(path, O_RDWR | O_CLOEXEC);
+    int result =
+        fd >= 0 && copy_in_place(fd, piece, offset, end) && fsync(fd) == 0
+            ? folder_keep(path, fault)
+            : fault_system(fault, "cannot sync the rows of the previous run");
+
+    if (fd >= 0) {
+        (void)close(fd);
+    }
+    free(piece);
+    return result;
+}
+
+/* Whether the rows of the tail are in the file; if so, durably. */
+static int confirm(const char *path, const struct tail_fold *fold,
+                   bool *is_done, struct fault *fault) {
+    int result = find_chunks(path, fold, is_done, fault);
+
+    if (result != QRES_OK || !*is_done) {
+        return result;
+    }
+    result = write_again(path, fold->offset, fold->offset + fold->size, fault);
+    /* The kernel may have evicted the pages since the first check. */
+    return result == QRES_OK ? find_chunks(path, fold, is_done, fault) : result;
 }
 
 int fold_recover(const char *path, struct row_tail *tail,
                  const struct pack_job *wish, struct fault *fault) {
-    struct input file;
-    bool is_done = false;
-    int result = QRES_OK;
+    bool is_done = true;
+    int result = tail->rows.size == 0
+                     ? QRES_OK
+                     : confirm(path, &tail->fold, &is_done, fault);
 
-    if (tail->rows.size != 0 && tail->fold.size != 0 &&
-        access(path, F_OK) == 0) {
-        result = input_open(&file, path, fault);
-        if (result == QRES_OK) {
-            result = fold_is_done(tail, &file, &is_done, fault);
-        }
-        if (result == QRES_OK && !is_done) {
-            result = cut_half(path, tail, &file, fault);
-        }
-        input_close(&file);
-    }
     if (result != QRES_OK) {
         return result;
     }
-    return tail->rows.size == 0 || is_done
-               ? row_tail_clear(tail, fault)
-               : fold_rows(path, tail, &tail->rows, wish, fault);
+    if (is_done) {
+        return row_tail_clear(tail, fault);
+    }
+    result = cut_half(path, &tail->fold, fault);
+    return result == QRES_OK ? fold_rows(path, tail, &tail->rows, wish, fault)
+                             : result;
+}
+
+int fold_secure(const char *path, struct fault *fault) {
+    struct fault of_claim = {0};
+    struct row_tail tail;
+    bool is_done = false;
+    int result = QRES_OK;
+
+    /* A program that holds the lock has recovered the tail already. */
+    if (row_tail_claim(&tail, path, true, &of_claim) == QRES_OK &&
+        tail.rows.size != 0) {
+        result = confirm(path, &tail.fold, &is_done, fault);
+        if (result == QRES_OK) {
+            result = write_again(tail.path, 0, UINT64_MAX, fault);
+        }
+    }
+    row_tail_close(&tail);
+    return result;
 }
 
 int fold_left(const char *path, struct fault *fault) {

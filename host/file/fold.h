@@ -11,7 +11,8 @@
 
 /*
  * Puts rows at the end of the file of that path, which is made if it is not
- * there. On an error, file and tail are as they were.
+ * there. On an error, file and tail are as they were. If even the rollback
+ * fails, the tail is in doubt and must be reopened for fold_recover.
  *
  *   tail  inout  where some of the rows are, which is emptied; or NULL
  *   wish  in     as in grow_pack
@@ -24,6 +25,11 @@ int fold_recover(const char *path, struct row_tail *tail,
                  const struct pack_job *wish, struct fault *fault);
 /* The same for a file that others than a recorder want to make longer. */
 int fold_left(const char *path, struct fault *fault);
+/*
+ * Makes durable the rows that a reader now sees in the file and its tail. The
+ * process that wrote them may have ended before its sync or after a failed one.
+ */
+int fold_secure(const char *path, struct fault *fault);
 /* Whether the rows that were to go in are in the file, as the tail tells. */
 int fold_is_done(const struct row_tail *tail, const struct input *file,
                  bool *is_done, struct fault *fault);

@@ -7,7 +7,6 @@
 
 #include <stdlib.h>
 #include <string.h>
-#include <unistd.h>
 
 #include "append_job.h"
 #include "joined.h"
@@ -182,14 +181,9 @@ int grow_write(const char *path, const struct output *made, uint64_t offset,
                struct fault *fault) {
     struct output out;
     int result = output_append(&out, path, offset, fault);
-    bool is_open = result == QRES_OK;
 
     if (result == QRES_OK) {
         result = output_write(&out, made->memory, (size_t)made->size, fault);
     }
-    result = output_finish(&out, result, fault);
-    if (result != QRES_OK && is_open && truncate(path, (off_t)offset) != 0) {
-        return fault_system(fault, "cannot take back what was half written");
-    }
-    return result;
+    return output_finish(&out, result, fault);
 }

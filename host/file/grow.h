@@ -44,7 +44,7 @@ int grow_pack(const struct row_text *rows, struct input *file,
  */
 int grow_check_names(const struct input *file, const uint8_t *names,
                      size_t size, struct fault *fault);
-/* Brings them to the disk; on an error the file is as it was. */
+/* Writes and syncs them. After an error the caller truncates the file. */
 int grow_write(const char *path, const struct output *made, uint64_t offset,
                struct fault *fault);
 

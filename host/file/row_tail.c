@@ -219,7 +219,7 @@ static int write_at(const struct row_tail *tail, const void *bytes, size_t size,
         ssize_t count = pwrite(tail->fd, at, size, (off_t)offset);
 
         if (count < 0 && errno != EINTR) {
-            return fault_system(fault, "cannot write its -tail");
+            return fault_system(fault, "cannot write its write-ahead log");
         }
         at += count > 0 ? count : 0;
         offset += count > 0 ? (uint64_t)count : 0;
@@ -236,19 +236,62 @@ static int write_head(const struct row_tail *tail, const struct row_text *rows,
     return write_at(tail, line, LINE_SIZE, 0, fault);
 }
 
-int row_tail_add(struct row_tail *tail, const struct row_text *more,
-                 struct fault *fault) {
-    static const struct tail_fold none;
-    int result =
-        write_at(tail, more->bytes, more->size, LINE_SIZE + tail->saved, fault);
+int row_tail_repair(struct row_tail *tail, struct fault *fault) {
+    off_t size = tail->saved == 0 ? 0 : (off_t)(LINE_SIZE + tail->saved);
 
-    if (result == QRES_OK && tail->saved == 0) {
-        tail->rows.kind = more->kind;
-        tail->rows.head_lines = more->head_lines;
-        result = write_head(tail, more, &none, fault);
+    if (tail->is_in_doubt) {
+        return fault_set(fault, QRES_E_IO,
+                         "a failed write could not be rolled back; open the "
+                         "file again to recover it");
+    }
+    if (tail->has_excess && ftruncate(tail->fd, size) != 0) {
+        return fault_system(fault, "cannot truncate its write-ahead log");
+    }
+    tail->has_excess = false;
+    return QRES_OK;
+}
+
+/* The header comes last: without it the file has no rows. */
+static int write_pieces(struct row_tail *tail, const struct row_text *pieces,
+                        size_t count, uint64_t *size, struct fault *fault) {
+    static const struct tail_fold none;
+    int result = QRES_OK;
+
+    *size = tail->saved;
+    for (size_t i = 0; i < count && result == QRES_OK; i++) {
+        result = write_at(tail, pieces[i].bytes, pieces[i].size,
+                          LINE_SIZE + *size, fault);
+        *size += pieces[i].size;
+    }
+    if (result != QRES_OK || tail->saved != 0) {
+        return result;
+    }
+    tail->rows.kind = pieces[0].kind;
+    tail->rows.head_lines = pieces[0].head_lines;
+    return write_head(tail, pieces, &none, fault);
+}
+
+int row_tail_add(struct row_tail *tail, const struct row_text *pieces,
+                 size_t count, struct fault *fault) {
+    struct fault ignored = {0};
+    uint64_t size;
+    int result = row_tail_repair(tail, fault);
+
+    QRES_ASSERT(count != 0);
+    if (result != QRES_OK) {
+        return result;
+    }
+    result = write_pieces(tail, pieces, count, &size, fault);
+    if (result == QRES_OK) {
+        result = row_tail_sync(tail, fault);
     }
     if (result == QRES_OK) {
-        tail->saved += more->size;
+        tail->saved = size;
+        return QRES_OK;
+    }
+    tail->has_excess = true;
+    if (row_tail_repair(tail, &ignored) == QRES_OK) {
+        (void)fdatasync(tail->fd); /* otherwise the next sync covers it */
     }
     return result;
 }
@@ -256,7 +299,7 @@ int row_tail_add(struct row_tail *tail, const struct row_text *more,
 int row_tail_sync(struct row_tail *tail, struct fault *fault) {
     int result = fdatasync(tail->fd) == 0
                      ? QRES_OK
-                     : fault_system(fault, "cannot write its -tail");
+                     : fault_system(fault, "cannot write its write-ahead log");
 
     if (result == QRES_OK && !tail->has_name) {
         result = folder_keep(tail->path, fault);
@@ -268,22 +311,13 @@ int row_tail_sync(struct row_tail *tail, struct fault *fault) {
 int row_tail_save(struct row_tail *tail, const struct row_text *rows,
                   struct fault *fault) {
     struct row_text rest = *rows;
-    uint64_t before = tail->saved;
-    int result;
 
-    if (rows->size == before) {
+    if (rows->size == tail->saved) {
         return QRES_OK;
     }
-    rest.bytes += before;
-    rest.size -= (size_t)before;
-    result = row_tail_add(tail, &rest, fault);
-    if (result == QRES_OK) {
-        result = row_tail_sync(tail, fault);
-    }
-    if (result != QRES_OK) {
-        tail->saved = before;
-    }
-    return result;
+    rest.bytes += tail->saved;
+    rest.size -= (size_t)tail->saved;
+    return row_tail_add(tail, &rest, 1, fault);
 }
 
 int row_tail_mark(struct row_tail *tail, const struct tail_fold *fold,
@@ -293,7 +327,11 @@ int row_tail_mark(struct row_tail *tail, const struct tail_fold *fold,
     return result == QRES_OK ? row_tail_sync(tail, fault) : result;
 }
 
+/* Synced, so that the rows cannot return beside a file that has changed. */
 int row_tail_clear(struct row_tail *tail, struct fault *fault) {
+    struct stat status;
+    int result;
+
     if (tail->fd < 0) {
         return QRES_OK;
     }
@@ -301,17 +339,24 @@ int row_tail_clear(struct row_tail *tail, struct fault *fault) {
     tail->text.size = 0;
     tail->rows.size = 0;
     memset(&tail->fold, 0, sizeof tail->fold);
-    return ftruncate(tail->fd, 0) == 0
-               ? QRES_OK
-               : fault_system(fault, "cannot empty its -tail");
+    if (fstat(tail->fd, &status) == 0 && status.st_size == 0) {
+        return QRES_OK;
+    }
+    tail->has_excess = true;
+    result = row_tail_repair(tail, fault);
+    return result == QRES_OK && fdatasync(tail->fd) != 0
+               ? fault_system(fault, "cannot empty its write-ahead log")
+               : result;
 }
 
 void row_tail_close(struct row_tail *tail) {
+    struct fault ignored = {0};
     struct stat status;
 
     if (tail->fd >= 0) {
+        (void)row_tail_repair(tail, &ignored);
         if (tail->is_own && fstat(tail->fd, &status) == 0 &&
-            status.st_size == 0) {
+            status.st_size == 0 && row_tail_has_name(tail)) {
             (void)unlink(tail->path);
         }
         (void)close(tail->fd);

@@ -23,7 +23,9 @@ struct row_tail {
     int fd;
     bool is_own;          /* the caller records */
     bool has_name;        /* on the disk */
-    uint64_t saved;       /* bytes of text in it */
+    bool has_excess;      /* bytes after `saved`, removed before any write */
+    bool is_in_doubt;     /* a rollback failed: only recovery may write */
+    uint64_t saved;       /* bytes of text in it, all of them durable */
     struct row_text rows; /* `bytes` are those of `text` */
     struct qres_buffer text;
     struct tail_fold fold;
@@ -51,14 +53,23 @@ int row_tail_read(struct row_tail *tail, struct fault *fault);
 int row_tail_borrow(struct row_tail *tail, const char *path, int fd,
                     uint64_t size, struct fault *fault);
 void row_tail_give_back(struct row_tail *tail);
-/* More text behind what is there; on an error none. */
-int row_tail_add(struct row_tail *tail, const struct row_text *more,
-                 struct fault *fault);
-/* Brings it to the disk. */
-int row_tail_sync(struct row_tail *tail, struct fault *fault);
-/* Adds what the text has more than the tail, and brings it to the disk. */
+/*
+ * Appends `count` pieces of text and syncs them. On an error nothing is added
+ * and the caller must pass the text again: after a failed sync the kernel
+ * discards the data, and a second sync would succeed without storing it.
+ */
+int row_tail_add(struct row_tail *tail, const struct row_text *pieces,
+                 size_t count, struct fault *fault);
+/* The same for the part of `rows` that the tail does not have yet. */
 int row_tail_save(struct row_tail *tail, const struct row_text *rows,
                   struct fault *fault);
+/*
+ * Completes the rollback of a failed write. Fails while the tail is in doubt
+ * or holds more than its saved rows.
+ */
+int row_tail_repair(struct row_tail *tail, struct fault *fault);
+/* Syncs the file and, once, its directory entry. */
+int row_tail_sync(struct row_tail *tail, struct fault *fault);
 /* Its rows go into the file now. */
 int row_tail_mark(struct row_tail *tail, const struct tail_fold *fold,
                   struct fault *fault);

@@ -1,0 +1,152 @@
+/*
+ * arrivals.c: records and lists the days on which late rows arrived.
+ *
+ * Module: archive.
+ */
+#include "arrivals.h"
+
+#include <dirent.h>
+#include <errno.h>
+#include <fcntl.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <unistd.h>
+
+#include "archive_paths.h"
+#include "folder.h"
+
+#define DAY_LENGTH (ARCHIVE_DAY_SIZE - 1)
+
+char *arrivals_path(const char *state, const char *stream) {
+    char *root = archive_join(state, "arrivals");
+    char *path = root == NULL ? NULL : archive_join(root, stream);
+
+    free(root);
+    return path;
+}
+
+static char *entry_path(const char *directory, const char *day,
+                        const char *arrived) {
+    char name[2 * ARCHIVE_DAY_SIZE];
+
+    (void)snprintf(name, sizeof name, "%.10s_%.10s", day, arrived);
+    return archive_join(directory, name);
+}
+
+int arrivals_add(char *directory, const char *day, const char *arrived,
+                 struct fault *fault) {
+    const int flags = O_WRONLY | O_CREAT | O_CLOEXEC;
+    char *path = entry_path(directory, day, arrived);
+    int result = QRES_OK;
+    int fd;
+
+    if (path == NULL) {
+        return fault_set(fault, QRES_E_MEMORY, "out of memory");
+    }
+    fd = open(path, flags, 0666);
+    if (fd < 0 && errno == ENOENT) {
+        result = archive_make_folder(directory, fault);
+        fd = result == QRES_OK ? open(path, flags, 0666) : -1;
+    }
+    if (fd >= 0) {
+        (void)close(fd);
+        result = folder_keep(path, fault);
+    } else if (result == QRES_OK) {
+        result = fault_system(fault, "cannot record the arrival of late rows");
+    }
+    free(path);
+    return result;
+}
+
+bool arrivals_has(const char *directory, const char *day, const char *arrived) {
+    char *path = entry_path(directory, day, arrived);
+    bool is_there = path == NULL || access(path, F_OK) == 0;
+
+    free(path);
+    return is_there;
+}
+
+void arrivals_remove(const char *directory, const struct arrival *arrival) {
+    char *path = entry_path(directory, arrival->day, arrival->arrived);
+
+    if (path != NULL) {
+        (void)unlink(path);
+    }
+    free(path);
+}
+
+static int compare_arrivals(const void *a, const void *b) {
+    return memcmp(a, b, sizeof(struct arrival));
+}
+
+static int read_entries(DIR *entries, struct qres_buffer *list,
+                        struct fault *fault) {
+    for (;;) {
+        struct arrival arrival = {"", ""};
+        const struct dirent *entry;
+
+        errno = 0;
+        entry = readdir(entries);
+        if (entry == NULL) {
+            return errno == 0 ? QRES_OK
+                              : fault_system(fault, "cannot list arrivals");
+        }
+        if (strlen(entry->d_name) != 2 * DAY_LENGTH + 1 ||
+            entry->d_name[DAY_LENGTH] != '_') {
+            continue;
+        }
+        memcpy(arrival.day, entry->d_name, DAY_LENGTH);
+        memcpy(arrival.arrived, entry->d_name + DAY_LENGTH + 1, DAY_LENGTH);
+        if (qres_buffer_put(list, &arrival, sizeof arrival) != QRES_OK) {
+            return fault_set(fault, QRES_E_MEMORY, "out of memory");
+        }
+    }
+}
+
+int arrivals_read(struct arrivals *arrivals, const char *directory,
+                  struct fault *fault) {
+    DIR *entries = opendir(directory);
+    struct qres_buffer list = {0};
+    int result;
+
+    *arrivals = (struct arrivals){NULL, 0};
+    if (entries == NULL) {
+        return errno == ENOENT ? QRES_OK
+                               : fault_system(fault, "cannot list arrivals");
+    }
+    result = read_entries(entries, &list, fault);
+    (void)closedir(entries);
+    if (result != QRES_OK || list.size == 0) {
+        qres_buffer_free(&list);
+        return result;
+    }
+    arrivals->list = (struct arrival *)list.data;
+    arrivals->count = list.size / sizeof *arrivals->list;
+    qsort(arrivals->list, arrivals->count, sizeof *arrivals->list,
+          compare_arrivals);
+    return QRES_OK;
+}
+
+const char *arrivals_last(const struct arrivals *arrivals, const char *day) {
+    size_t low = 0;
+    size_t high = arrivals->count;
+
+    while (low < high) { /* the first entry of a later day */
+        size_t middle = low + (high - low) / 2;
+
+        if (memcmp(arrivals->list[middle].day, day, DAY_LENGTH) <= 0) {
+            low = middle + 1;
+        } else {
+            high = middle;
+        }
+    }
+    return low != 0 && memcmp(arrivals->list[low - 1].day, day, DAY_LENGTH) == 0
+               ? arrivals->list[low - 1].arrived
+               : day;
+}
+
+void arrivals_free(struct arrivals *arrivals) {
+    free(arrivals->list);
+    *arrivals = (struct arrivals){NULL, 0};
+}

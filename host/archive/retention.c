@@ -1,0 +1,239 @@
+/*
+ * retention.c: finds the age of each file and deletes the oldest.
+ *
+ * Module: archive.
+ */
+#include "retention.h"
+
+#include <dirent.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include "archive_paths.h"
+#include "arrivals.h"
+#include "row_tail.h"
+
+#define DAY_LENGTH   (ARCHIVE_DAY_SIZE - 1)
+#define DAY_S        INT64_C(86400)
+#define DAYS_MAX     100000
+#define STEPPED_DAYS 7
+
+/* Clocks that were never set start in 1970, or in 1980 with GPS and FAT. */
+#define CLOCK_SET_DAY "1981-01-01"
+
+struct day_file {
+    char *path;
+    char *arrivals; /* the directory of its stream */
+    size_t order;   /* of listing, which is by day within a stream */
+    uint64_t size;
+    char arrived[ARCHIVE_DAY_SIZE];
+};
+
+struct pass {
+    const char *state;
+    struct day_file *files; /* [count] */
+    size_t count;
+    char today[ARCHIVE_DAY_SIZE];
+    char recent[ARCHIVE_DAY_SIZE]; /* no file from this day on is deleted */
+    char oldest[ARCHIVE_DAY_SIZE]; /* that `days` keeps; or "" */
+    char stepped_first[ARCHIVE_DAY_SIZE];
+    char stepped_last[ARCHIVE_DAY_SIZE]; /* "": the clock was not stepped */
+};
+
+static const char *name_of(const char *path) {
+    return strrchr(path, '/') + 1;
+}
+
+/* Whether that day of arrival was read from a clock that has since been set. */
+static bool is_misdated(const struct pass *pass, const char *arrived) {
+    if (strcmp(arrived, pass->today) >= 0) {
+        return false;
+    }
+    return (strcmp(arrived, CLOCK_SET_DAY) < 0 &&
+            strcmp(pass->today, CLOCK_SET_DAY) >= 0) ||
+           (strcmp(arrived, pass->stepped_first) >= 0 &&
+            strcmp(arrived, pass->stepped_last) <= 0);
+}
+
+static int add_file(struct pass *pass, const char *path, const char *directory,
+                    const struct arrivals *arrivals, struct fault *fault) {
+    struct day_file *files =
+        realloc(pass->files, (pass->count + 1) * sizeof *files);
+    struct day_file *file;
+    struct stat facts;
+
+    if (files == NULL) {
+        return fault_set(fault, QRES_E_MEMORY, "out of memory");
+    }
+    pass->files = files;
+    file = &files[pass->count];
+    *file = (struct day_file){
+        strdup(path), strdup(directory), pass->count,
+        stat(path, &facts) == 0 ? (uint64_t)facts.st_size : 0, ""};
+    pass->count++;
+    if (file->path == NULL || file->arrivals == NULL) {
+        return fault_set(fault, QRES_E_MEMORY, "out of memory");
+    }
+    memcpy(file->arrived, arrivals_last(arrivals, name_of(path)), DAY_LENGTH);
+    if (!is_misdated(pass, file->arrived)) {
+        return QRES_OK;
+    }
+    memcpy(file->arrived, pass->today, DAY_LENGTH);
+    return arrivals_add(file->arrivals, name_of(path), pass->today, fault);
+}
+
+/* Removes entries that a later one replaces and those of deleted files. */
+static void prune_arrivals(const struct pass *pass, const char *directory,
+                           const struct arrivals *arrivals,
+                           const struct archive_list *days) {
+    size_t at = 0;
+
+    for (size_t i = 0; i < arrivals->count; i++) {
+        const struct arrival *arrival = &arrivals->list[i];
+        bool has_file;
+
+        while (at < days->count &&
+               memcmp(name_of(days->paths[at]), arrival->day, DAY_LENGTH) < 0) {
+            at++;
+        }
+        has_file = at < days->count && memcmp(name_of(days->paths[at]),
+                                              arrival->day, DAY_LENGTH) == 0;
+        if (strcmp(arrival->arrived, pass->recent) < 0 &&
+            (!has_file ||
+             arrivals_last(arrivals, arrival->day) != arrival->arrived)) {
+            arrivals_remove(directory, arrival);
+        }
+    }
+}
+
+static int add_stream(struct pass *pass, const char *stream,
+                      struct fault *fault) {
+    struct fault not_a_stream = {0};
+    struct arrivals arrivals = {NULL, 0};
+    struct archive_list days;
+    char *directory;
+    int result;
+
+    if (archive_list(&days, pass->state, stream, "0000-00-00", "9999-99-99",
+                     &not_a_stream) != QRES_OK) {
+        return QRES_OK;
+    }
+    directory = arrivals_path(pass->state, stream);
+    if (directory == NULL) {
+        archive_list_free(&days);
+        return fault_set(fault, QRES_E_MEMORY, "out of memory");
+    }
+    result = arrivals_read(&arrivals, directory, fault);
+    for (size_t i = 0; i < days.count && result == QRES_OK; i++) {
+        result = add_file(pass, days.paths[i], directory, &arrivals, fault);
+    }
+    if (result == QRES_OK) {
+        prune_arrivals(pass, directory, &arrivals, &days);
+    }
+    arrivals_free(&arrivals);
+    archive_list_free(&days);
+    free(directory);
+    return result;
+}
+
+static int compare_files(const void *a, const void *b) {
+    const struct day_file *first = a;
+    const struct day_file *second = b;
+    int order = strcmp(first->arrived, second->arrived);
+
+    if (order == 0) {
+        order = memcmp(name_of(first->path), name_of(second->path), DAY_LENGTH);
+    }
+    return order != 0 ? order : first->order < second->order ? -1 : 1;
+}
+
+/* The files of all streams, the oldest first. */
+static int list_files(struct pass *pass, struct fault *fault) {
+    char *root = archive_path(pass->state, NULL, NULL);
+    DIR *streams = root == NULL ? NULL : opendir(root);
+    const struct dirent *entry;
+    int result = QRES_OK;
+
+    free(root);
+    if (streams == NULL) {
+        return QRES_OK;
+    }
+    while (result == QRES_OK && (entry = readdir(streams)) != NULL) {
+        if (entry->d_name[0] != '.') {
+            result = add_stream(pass, entry->d_name, fault);
+        }
+    }
+    (void)closedir(streams);
+    if (pass->count != 0) {
+        qsort(pass->files, pass->count, sizeof *pass->files, compare_files);
+    }
+    return result;
+}
+
+/*
+ * A recorder adds rows only while it holds the lock of the write-ahead log, and
+ * records their arrival first. If there is no log, a new one stays untouched.
+ */
+static bool delete_file(const struct pass *pass, const struct day_file *file) {
+    struct fault ignored = {0};
+    struct row_tail tail;
+    bool is_deleted = false;
+
+    (void)row_tail_claim(&tail, file->path, true, &ignored);
+    if ((tail.fd < 0 || tail.is_own) &&
+        !arrivals_has(file->arrivals, name_of(file->path), pass->today)) {
+        is_deleted = unlink(file->path) == 0;
+        if (tail.is_own) {
+            is_deleted |= unlink(tail.path) == 0;
+        }
+    }
+    row_tail_close(&tail);
+    return is_deleted;
+}
+
+static void begin_pass(struct pass *pass, const struct retention *limits) {
+    int64_t days = limits->days < DAYS_MAX ? limits->days : DAYS_MAX;
+    int64_t oldest_s = limits->now_s - days * DAY_S;
+
+    archive_day_of(limits->now_s, pass->today);
+    archive_day_of(limits->now_s - RETENTION_GRACE_S, pass->recent);
+    if (days != 0 && oldest_s >= 0) {
+        archive_day_of(oldest_s, pass->oldest);
+    }
+    if (limits->stepped_from_s != 0) {
+        archive_day_of(limits->stepped_from_s - STEPPED_DAYS * DAY_S,
+                       pass->stepped_first);
+        archive_day_of(limits->stepped_from_s, pass->stepped_last);
+    }
+}
+
+int retention_apply(const char *state, const struct retention *limits,
+                    struct retention_result *result, struct fault *fault) {
+    struct pass pass = {.state = state};
+    int error;
+
+    begin_pass(&pass, limits);
+    error = list_files(&pass, fault);
+    *result = (struct retention_result){0, 0};
+    for (size_t i = 0; i < pass.count; i++) {
+        result->bytes += pass.files[i].size;
+    }
+    for (size_t i = 0; i < pass.count; i++) {
+        const struct day_file *file = &pass.files[i];
+        bool is_due = strcmp(file->arrived, pass.oldest) < 0 ||
+                      (limits->bytes != 0 && result->bytes > limits->bytes);
+
+        if (error == QRES_OK && is_due &&
+            strcmp(file->arrived, pass.recent) < 0 &&
+            delete_file(&pass, file)) {
+            result->bytes -= file->size;
+            result->deleted++;
+        }
+        free(file->path);
+        free(file->arrivals);
+    }
+    free(pass.files);
+    return error;
+}

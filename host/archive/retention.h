@@ -1,0 +1,39 @@
+/*
+ * retention.h: deletes the oldest files of all streams.
+ *
+ * Module: archive. The age of a file counts from its day, or from the last
+ * arrival of a row if that is later (arrivals.h).
+ */
+#ifndef QRES_ARCHIVE_RETENTION_H
+#define QRES_ARCHIVE_RETENTION_H
+
+#include "archive.h"
+
+/* Rows that arrived within this time are never deleted, even after midnight. */
+#define RETENTION_GRACE_S 3600
+
+struct retention {
+    int64_t now_s;  /* since 1970 */
+    unsigned days;  /* 0: no limit */
+    uint64_t bytes; /* of all .qres files; 0: no limit */
+    /*
+     * If the clock was set forward, what it showed before; else 0. Rows of the
+     * week up to then count as arriving now.
+     */
+    int64_t stepped_from_s;
+};
+
+struct retention_result {
+    size_t deleted; /* files */
+    uint64_t bytes; /* that remain */
+};
+
+/*
+ * Deletes files, the oldest first, until both limits hold. Files of today and
+ * files that a recorder has open remain. On an error, such as an arrival that
+ * cannot be read or recorded, nothing is deleted.
+ */
+int retention_apply(const char *state, const struct retention *limits,
+                    struct retention_result *result, struct fault *fault);
+
+#endif
