@@ -54,13 +54,13 @@ class Node:
         self.started: list[subprocess.Popen[str]] = []
 
     def start(self, *words: str, limit: int | None = None,
-              preload: str = "") -> subprocess.Popen[str]:
+              preload: str = "", **variables: str) -> subprocess.Popen[str]:
         process = subprocess.Popen(
             [BUILD / "qresd", "--state", self.state, *words], text=True,
             stdin=subprocess.PIPE, stdout=subprocess.PIPE,
             stderr=subprocess.PIPE, cwd=self.folder,
             env=dict(self.disk.env() if self.disk else os.environ,
-                     LD_PRELOAD=f"{preload}:{self.fair}",
+                     LD_PRELOAD=f"{preload}:{self.fair}", **variables,
                      ASAN_OPTIONS=os.environ.get(
                          "ASAN_OPTIONS", "") + ":verify_asan_link_order=0"))
         self.started.append(process)
@@ -1311,11 +1311,11 @@ def run(case: Callable[[Node], None]) -> str:
     return ""
 
 
-def main() -> int:
+def main(every: Iterable[Callable[[Node], None]] = CASES) -> int:
     """Cases mostly wait, so several do it at a time."""
     bad = 0
     wanted = sys.argv[2:]
-    cases = [case for case in CASES if not wanted or case.__name__ in wanted]
+    cases = [case for case in every if not wanted or case.__name__ in wanted]
     # Some count the files of a day, and so must not see another day begin.
     left_s = 86400 - time.time() % 86400
     if left_s < 120:

@@ -13,6 +13,7 @@ then once for each call:
 """
 
 import errno
+import fcntl
 import os
 import shutil
 import subprocess
@@ -88,6 +89,12 @@ class FaultyDisk:
         shutil.rmtree(self.root)
         after.rename(self.root)
         self.settle()
+
+    def snapshot(self, directory):
+        """Copies what a power cut would leave now, while programs keep running."""
+        with (self.state / "calls").open() as lock:
+            fcntl.flock(lock, fcntl.LOCK_EX)
+            self._restore(f"d{self.root.stat().st_ino}", Path(directory))
 
     def _record(self, path, with_data=True):
         inode = path.stat().st_ino
