@@ -36,9 +36,9 @@ add_library(libqres STATIC ${objects})
 set(libraries libqres)
 if(NOT CMAKE_SYSTEM_NAME STREQUAL Generic)
   add_library(libqres_shared SHARED ${objects})
-  # The sizes of the structs in the doors are ABI; before 1.0 every minor
-  # version may change them.
-  string(REGEX MATCH "^0\\.[0-9]+|^[0-9]+" soversion ${version})
+  # The oldest release whose programs run with this library without being
+  # linked again. It rises when a size in tools/sizes.txt changes.
+  set(soversion 0.3)
   set_target_properties(libqres_shared PROPERTIES
     VERSION ${version} SOVERSION ${soversion} EXPORT_NAME shared)
   list(APPEND libraries libqres_shared)

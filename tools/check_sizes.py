@@ -2,8 +2,9 @@
 """check_sizes.py: the types in the doors have the sizes of tools/sizes.txt.
 
 Usage: check_sizes.py [TREE] compares; check_sizes.py --write writes. A size
-that changes breaks every program built before: raise the SOVERSION, then
-write the table. Sizes are read from objects, so nothing needs to run.
+that changes breaks every program built before: raise `soversion` in
+core/CMakeLists.txt, then write the table. Sizes are read from objects, so
+nothing needs to run.
 """
 
 import re

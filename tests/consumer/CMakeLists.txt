@@ -11,8 +11,9 @@ qres_test(consumer.install LABELS slow
           ${CMAKE_COMMAND} ${PROJECT_BINARY_DIR} ${installed})
 set_tests_properties(consumer.install PROPERTIES FIXTURES_SETUP installed)
 
+get_target_property(soversion libqres_shared SOVERSION)
 qres_test(consumer LABELS slow COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/test_consumer.sh
-  ${CMAKE_COMMAND} ${installed} ${PROJECT_VERSION})
+  ${CMAKE_COMMAND} ${installed} ${PROJECT_VERSION} ${soversion})
 set_tests_properties(consumer PROPERTIES FIXTURES_REQUIRED installed)
 
 # The build itself, as others meet it.

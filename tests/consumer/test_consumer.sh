@@ -1,9 +1,9 @@
 #!/bin/sh
 # test_consumer.sh: use by find_package, by pkg-config, by a copy of core.
-# Usage: test_consumer.sh CMAKE INSTALLED VERSION
+# Usage: test_consumer.sh CMAKE INSTALLED VERSION SOVERSION
 # shellcheck disable=SC2317 # row calls the functions below
 set -u
-cmake=$1 installed=$2 version=$3
+cmake=$1 installed=$2 version=$3 soversion=$4
 source=$(cd "$(dirname "$0")" && pwd)/project
 work=$(mktemp -d)
 trap 'rm -rf "$work"' EXIT
@@ -50,7 +50,7 @@ files_by_pkg_config() {
 }
 
 has_soname() {
-    readelf -d "$installed/$libdir/libqres.so" | grep "libqres.so.$1"
+    readelf -d "$installed/$libdir/libqres.so" | grep -F "[libqres.so.$1]"
 }
 
 take_core() {
@@ -62,7 +62,7 @@ take_core() {
         "$work/build-taken/consumer_shared"
 }
 
-echo 1..13
+echo 1..14
 libdir=$(cd "$installed" && dirname "$(find . -name 'libqres.a')")
 row "find_package" configure "$version"
 row "build both" "$cmake" --build "$work/build-$version"
@@ -72,10 +72,11 @@ row "files, shared" "$work/build-$version/reader_files"
 row "files, static" "$work/build-$version/reader_files_static"
 row "files by pkg-config" files_by_pkg_config
 row "a project made for 0.2 finds it" configure 0.2
+row "a project made for 0.3 finds it" configure 0.3
 row "a later version is refused" refuse configure 99.0
 row "pkg-config" by_pkg_config
 row "pkg-config knows the version" \
     pkg-config --exact-version "$version" "$installed/$libdir/pkgconfig/qres.pc"
-row "soname" has_soname "${version%.*}"
+row "soname" has_soname "$soversion"
 row "core alone, by add_subdirectory" take_core
 exit $failed
