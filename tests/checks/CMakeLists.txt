@@ -17,7 +17,7 @@ foreach(check float stack)
   qres_test(check.${check} LABELS check slow
     COMMAND ${Python3_EXECUTABLE} ${tools}/check_${check}.py)
 endforeach()
-foreach(check format packages shell shifts)
+foreach(check format packages python shell shifts)
   qres_test(check.${check} LABELS check COMMAND ${tools}/check_${check}.sh)
 endforeach()
 qres_test(check.cppcheck LABELS check slow
@@ -41,6 +41,9 @@ qres_test(check.analyzer LABELS long:analyzer TIMEOUT 3600
 qres_test(check.planted LABELS check slow TIMEOUT 900
   COMMAND ${Python3_EXECUTABLE}
           ${CMAKE_CURRENT_SOURCE_DIR}/test_planted.py)
+# Both install the same tools.
+set_tests_properties(check.python check.planted PROPERTIES
+  RESOURCE_LOCK python_checks)
 qres_test(check.counting LABELS check
   COMMAND ${Python3_EXECUTABLE}
           ${CMAKE_CURRENT_SOURCE_DIR}/test_counting.py)

@@ -194,6 +194,12 @@ ROWS = [
     ("a word that splits", "shell.sh",
      add("tools/planted.sh", "rm -r $1/x\n", top="#!/bin/sh\n"),
      "SC2086"),
+    ("an unused import in a new test", "python.sh",
+     add("tests/planted.py", "import os\n", top=""),
+     "tests/planted.py:1:8: F401"),
+    ("a new function without types", "python.sh",
+     add("tools/planted.py", "def planted(x):\n    return x\n", top=""),
+     "tools/planted.py:1: error: Function is missing a type annotation"),
     ("a quotient by zero", "tidy",
      add("core/base/planted.c", "int qres_planted(int x);\n"
          "int qres_planted(int x) {\n    int y = 0;\n    return x / y;\n}\n"),
@@ -258,7 +264,9 @@ def copy_tree(target):
             shutil.copytree(ROOT / folder, target / folder,
                             ignore=shutil.ignore_patterns("__pycache__"))
     (target / "tests/compat").mkdir(parents=True)
+    (target / "bindings/python").mkdir(parents=True)
     for name in (".clang-format", ".clang-tidy", "LICENSE",
+                 "bindings/python/pyproject.toml",
                  "tests/compat/inventory.py",
                  "tests/compat/inventory.txt"):
         shutil.copy(ROOT / name, target / name)
