@@ -227,6 +227,9 @@ ROWS = [
     ("a result code with another number", "inventory",
      edit("include/qres/base.h", "QRES_E_LATE, -12", "QRES_E_LATE, -13"),
      "gone or changed: value QRES_E_LATE -12"),
+    ("another size under the same SONAME", "inventory",
+     edit("tools/sizes.txt", r"(qres_u128 +\| +)16", r"\g<1>24"),
+     "qres_u128 | 16 | 16"),
     ("a function that takes more", "inventory",
      edit("include/qres/base.h", r"uint32_t qres_square_root64\(",
           "uint32_t qres_square_root64(int rounds, "),
@@ -266,7 +269,8 @@ def copy_tree(target):
     (target / "tests/compat").mkdir(parents=True)
     (target / "bindings/python").mkdir(parents=True)
     for name in (".clang-format", ".clang-tidy", "LICENSE",
-                 "bindings/python/pyproject.toml",
+                 "bindings/python/pyproject.toml", "core/CMakeLists.txt",
+                 "tests/compat/inventory_sources.py",
                  "tests/compat/inventory.py",
                  "tests/compat/inventory.txt"):
         shutil.copy(ROOT / name, target / name)

@@ -8,6 +8,14 @@ endif()
 set(here ${CMAKE_CURRENT_SOURCE_DIR})
 qres_test(compat.released LABELS compat COMMAND ${Python3_EXECUTABLE}
   ${here}/test_released.py $<TARGET_FILE:qres>)
+if(TARGET qresd)
+  set(cases settings crashed_recorder)
+  if(sodium AND websockets AND TARGET qres-sim)
+    set(cases) # all
+  endif()
+  qres_test(compat.state LABELS compat COMMAND ${Python3_EXECUTABLE}
+    ${here}/test_released_state.py ${PROJECT_BINARY_DIR} ${cases})
+endif()
 if(NOT QRES_SANITIZE)
   qres_test(compat.inventory LABELS compat COMMAND ${Python3_EXECUTABLE}
     ${here}/inventory.py check ${PROJECT_BINARY_DIR})

@@ -1,10 +1,12 @@
 #!/usr/bin/env python3
 """inventory.py: what commands, reports and headers offer may only grow.
 
-Usage: inventory.py check [BUILD], inventory.py add BUILD. inventory.txt has a line for each command,
-option, choice, exit code, key of a JSON report, column, key of a scenario, and
-declaration of a door that a release had. `check` fails if one is gone or has
-changed; without a build it looks at the doors alone. `add` takes in what is
+Usage: inventory.py check [BUILD], inventory.py python, inventory.py add BUILD.
+inventory.txt has a line for each command, option, choice, exit code, key of a JSON
+report, column, key of a scenario, declaration of a door, setting, route, metric,
+event and name in a binding that a release had. `check` fails if one is gone or has
+changed; without a build it looks at the doors and their sizes alone. `python` does
+the same for the package that this interpreter has installed. `add` takes in what is
 new, and refuses while something is missing.
 """
 
@@ -15,6 +17,8 @@ import shutil
 import subprocess
 import sys
 import tempfile
+
+import inventory_sources
 
 ROOT = pathlib.Path(__file__).resolve().parents[2]
 LIST = ROOT / "tests/compat/inventory.txt"
@@ -74,22 +78,7 @@ def exit_codes(qres, work):
 
 # ---- reports ----------------------------------------------------------------
 
-KINDS = {bool: "truth", int: "number", float: "number", str: "text",
-         type(None): "nothing"}
-
-
-def keys(value, path=""):
-    if isinstance(value, dict):
-        for name, inner in value.items():
-            yield from keys(inner, f"{path}.{name}")
-    elif isinstance(value, list):
-        for inner in value:
-            yield from keys(inner, path + "[]")
-    else:
-        yield f"{path} {KINDS[type(value)]}"
-
-
-def reports(qres, work):
+def reports(qres, work, keys):
     fleet = ROOT / "samples/fleet.csv"
     shutil.copy(STORED / "fleet.csv-1.qres", work / "a.qres")
     calls = {
@@ -114,7 +103,7 @@ def reports(qres, work):
         yield f"column qres stream receive {column}"
 
 
-def simulation(program, work):
+def simulation(program, work, keys):
     section = ""
     for line in run(program, "help", "scenario").stdout.splitlines():
         if re.match(r"\[\w+\]$", line):
@@ -158,6 +147,10 @@ def declarations(door):
         yield f"macro {name} {found}"
     for found in re.findall(r"QRES_API\s+([^;{]+);", code):
         yield f"function {name} {squeeze(found)}"
+    if "visibility push(default)" in text:  # exports all, without QRES_API
+        for found in re.findall(r"^(\w[\w\s*]+\bqres_\w+\([^;{]+);", code,
+                                re.MULTILINE):
+            yield f"function {name} {squeeze(found)}"
     for found in re.findall(r"static inline\s+([^;{]+)\{", code):
         yield f"inline {name} {squeeze(found)}"
     for found in re.findall(r"^typedef ([^;{]+);", code, re.MULTILINE):
@@ -169,7 +162,8 @@ def declarations(door):
         re.MULTILINE | re.DOTALL)]
     for struct, body in structs:
         for place, field in enumerate(fields(body)):
-            yield f"field {name} {struct} {place} {field}"
+            if "later[" not in field:  # reserved for new fields
+                yield f"field {name} {struct} {place} {field}"
 
 
 def values(doors, work):
@@ -184,7 +178,7 @@ def values(doors, work):
     macros = dict(re.findall(r"^#define (QRES_\w+) +(.+)$", "\n".join(
         tree.bare(door.read_text()).replace("\\\n", " ") for door in doors),
         re.MULTILINE))
-    known = r"(?:U?INT\d+_(?:C|MAX)|u?int\d+_t|size_t|\d\w*|[\s()+*/<>|~-])*"
+    known = r"(?:U?INT\d+_(?:C|MAX|MIN)|u?int\d+_t|size_t|\d\w*|[\s()+*/<>|~-])*"
     for _ in macros:  # those made of others follow them
         inner = "|".join(sorted(names, key=len, reverse=True))
         more = {name for name, body in macros.items() if re.fullmatch(
@@ -203,29 +197,59 @@ def values(doors, work):
 
 # ---- the list ---------------------------------------------------------------
 
+def of_python(python):
+    return subprocess.run([python, LIST.with_name("inventory_python.py")],
+                          text=True, stdout=subprocess.PIPE,
+                          check=True).stdout.splitlines()
+
+
+def has_all_programs(build):
+    """Whether it has qres-sim, and qresd with swarms and HTTP."""
+    cache = (build / "CMakeCache.txt").read_text()
+    return (all((build / name).exists() for name in ("qresd", "qres-sim"))
+            and not re.search(r"(SODIUM|WEBSOCKETS)\w*-NOTFOUND", cache))
+
+
+def of_build(build, work):
+    import inventory_commands  # needs the stored files
+
+    keys = inventory_commands.keys
+    qres, sim = build / "qres", build / "qres-sim"
+    parts = [options(qres), exit_codes(qres, work), reports(qres, work, keys),
+             inventory_sources.npm(ROOT, fields),
+             inventory_sources.openapi(ROOT), inventory_sources.events(ROOT)]
+    if sim.exists():
+        parts += [options(sim), simulation(sim, work, keys)]
+    if has_all_programs(build):
+        parts.append(inventory_commands.offered(build, work))
+    return parts
+
+
 def offered(build):
-    """All of it; without a build, what the doors declare."""
+    """All but Python; without a build, what the doors declare."""
     doors = sorted((ROOT / "include").rglob("*.h"))
-    found = set()
+    found = set(inventory_sources.sizes(ROOT))
     with tempfile.TemporaryDirectory() as folder:
         work = pathlib.Path(folder)
         found.update(values(doors, work), *map(declarations, doors))
         if build:
-            qres = build / "qres"
-            found.update(options(qres), exit_codes(qres, work),
-                         reports(qres, work))
-        if build and (build / "qres-sim").exists():
-            sim = build / "qres-sim"
-            found.update(options(sim), simulation(sim, work))
+            found.update(*of_build(build, work))
     return found
 
 
-def asked(line, build):
-    """Whether this build, or none, can have a line."""
-    if re.match(r"(macro|function|inline|type|field|value) ", line):
-        return True
-    return build and ((build / "qres-sim").exists() or not re.match(
-        r"(scenario|shelf) |\w+ qres-sim", line))
+def asked(lines, build):
+    """The lines that this build, or none, can have."""
+    kinds = ["macro|function|inline|type|field|value",
+             "size " + re.escape(inventory_sources.soversion(ROOT))]
+    if build:
+        kinds.append("npm|openapi|event|exit|"
+                     "(command|action|option|choice|json|column) qres")
+    if build and (build / "qres-sim").exists():
+        kinds.append("scenario|shelf|"
+                     "(command|action|option|choice|json|column) qres-sim")
+    if build and has_all_programs(build):
+        kinds.append("call|report|attack|setting|http|metric")
+    return set(filter(re.compile(f"({'|'.join(kinds)}) ").match, lines))
 
 
 def missing(old, new):
@@ -235,7 +259,8 @@ def missing(old, new):
         kind, name, *rest = line.split(" ")
         if kind == "value" and name in now and (
                 re.search(r"_(VERSION|MAJOR|MINOR)$", name) or
-                re.search(r"_(MAX|COUNT|END)$", name) and
+                re.search(r"_(MAX|COUNT|END|KINDS)$", name) and
+                not name.startswith("QRES_E_") and
                 int(now[name]) > int(rest[0])):
             continue
         yield line
@@ -244,17 +269,22 @@ def missing(old, new):
 def main():
     action, *rest = sys.argv[1:]
     build = pathlib.Path(rest[0]).resolve() if rest else None
-    old = set(LIST.read_text().splitlines()) if LIST.exists() else set()
-    old = {line for line in old if line[0] != "#" and asked(line, build)}
-    new = offered(build)
+    lines = LIST.read_text().splitlines()
+    old, new = set(), set()
+    if action == "add" and not (build and has_all_programs(build)):
+        raise SystemExit("adding needs a build with all programs")
+    if action != "python":
+        old, new = asked(lines, build), offered(build)
+    if action != "check":
+        old.update(line for line in lines if line.startswith("python "))
+        new.update(of_python(build / "python/bin/python" if build
+                             else sys.executable))
     gone = list(missing(old, new))
     for line in gone:
         print(f"gone or changed: {line}")
     print(f"{len(old)} things were released, {len(gone)} are missing, "
           f"{len(new - old)} are new")
     if action == "add" and not gone:
-        if not build or not (build / "qres-sim").exists():
-            raise SystemExit("adding needs a build with both programs")
         LIST.write_text(HEAD + "\n".join(sorted(new)) + "\n")
     return bool(gone)
 

@@ -2,6 +2,7 @@
 # test_clients.sh: programs made for a released version build and run with the
 # library that is installed now, and it decodes the files of that version.
 # Usage: test_clients.sh INSTALLED
+# shellcheck disable=SC2317 # row calls the functions below
 set -u
 installed=$1
 here=$(cd "$(dirname "$0")" && pwd)
@@ -31,26 +32,41 @@ for client in client_files client_links; do
         -o "$work/$client"
     row "$client runs" "$work/$client"
 done
+
+tables() {
+    mkdir "$work/tables" &&
+        line=$("$work/client_tables" "$here/released/0.3/stored" "$work/tables")
+    echo "${line:-}"
+    [ "${line:-}" = "day 88215, text 118766, rows 4, sensors 6" ]
+}
+row "client_tables builds without a warning" \
+    cc -std=c11 -Wall -Wextra -Werror -I"$installed/include" \
+    "$here/client_tables.c" -L"$libdir" -Wl,-rpath,"$libdir" -lqres-files \
+    -o "$work/client_tables"
+row "client_tables prints what it printed with 0.3" tables
+
 for release in "$here"/released/*; do
-    version=$(basename "$release")
-    "$work/client_files" "$release"/stored/fleet.qprior \
-        "$release"/stored/*.qres >"$work/cells" 2>&1
-    row "the library decodes files of $version" \
+    files=$(dirname "$(find "$release" -name '*.qprior')")
+    "$work/client_files" "$files"/*.qprior "$files"/*.qres >"$work/cells" 2>&1
+    row "the library decodes files of $(basename "$release")" \
         diff "$release/cells.txt" "$work/cells"
-    row "a mind of $version wakes" \
-        "$work/client_links" "$release/stored/sensor.mind"
 done
+row "a mind of 0.2 wakes" \
+    "$work/client_links" "$here/released/0.2/stored/sensor.mind"
 
 # Inline functions are in the doors, not in the library.
 names() {
-    sed -n "s/^$1 //; t name; d; :name; s/[[(].*//; s/.*[ *]//p" \
+    sed -n "s|^$1||; t name; d; :name; s/[[(].*//; s/.*[ *]//p" \
         "$here/inventory.txt" | sort -u
 }
-names function >"$work/functions"
 names inline >"$work/inlines"
-nm -D --defined-only "$libdir/libqres.so" | sed 's/.* //' | sort >"$work/there"
-comm -23 "$work/functions" "$work/inlines" | comm -23 - "$work/there" \
-    >"$work/gone"
-row "every function is exported" diff /dev/null "$work/gone"
+# exports LIBRARY PREFIX: it has the functions of the headers that begin so.
+exports() {
+    nm -D --defined-only "$libdir/$1" | sed 's/.* //' | sort >"$work/there"
+    names "function $2" | comm -23 - "$work/inlines" |
+        comm -23 - "$work/there" | diff /dev/null -
+}
+row "libqres exports every function" exports libqres.so qres/
+row "libqres-files exports every function" exports libqres-files.so qres-
 echo "1..$number"
 exit $failed

@@ -40,6 +40,8 @@ if [ $# -gt 4 ]; then
     exec "$folder/bin/python" "$package/tests/test_frames.py" "$5"
 fi
 result=0
+"$folder/bin/python" "$tree/tests/compat/inventory.py" python || result=1
+"$folder/bin/python" "$tree/tests/compat/client_frames.py" || result=1
 "$folder/bin/python" "$package/tests/test_package.py" "$tree" "$qres" || result=1
 "$folder/bin/python" "$package/tests/test_frames.py" 100 || result=1
 exit $result

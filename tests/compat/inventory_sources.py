@@ -1,0 +1,76 @@
+"""inventory_sources.py: inventory lines that are read from the sources.
+
+These are the npm exports, docs/openapi.json, event kinds and structure sizes.
+"""
+
+import json
+import re
+from pathlib import Path
+
+# Most events take days to provoke, so their kinds are looked up as C strings.
+EVENTS = ("storm", "calm", "still", "moves", "silent", "back", "unwritten", "written",
+          "new-file", "suspect", "frozen", "missing", "healthy", "joined", "banned",
+          "healed", "replaced", "missed")
+# Keys of the OpenAPI document that only give it structure.
+STRUCTURE = ("properties", "content", "schema", "responses", "items",
+             "application/json")
+
+
+def npm(root, fields):
+    """`fields` splits the body of an interface into its members."""
+    package = root / "bindings/wasm"
+    for path, target in json.loads((package / "package.json").read_text())[
+            "exports"].items():
+        yield f"npm {path}"
+        while isinstance(target, dict):  # conditional exports
+            target = target["default"]
+        if not target.endswith(".js"):
+            continue
+        source = package / "src" / Path(target).with_suffix(".ts").name
+        code = re.sub(r"(?ms)/\*.*?\*/|//.*?$", "", source.read_text())
+        for pattern in r"(\w+ \w+)", r"(function [^{]+)\{":
+            for found in re.findall(r"(?m)^export (?:async )?" + pattern, code):
+                yield f"npm {path} {' '.join(found.split())}"
+        for name, body in re.findall(r"(?ms)^export interface (\w+) \{(.*?)^\}", code):
+            yield from (f"npm {path} {name}: {field}" for field in fields(body))
+
+
+def schema(node, path):
+    if isinstance(node, list):
+        for inner in node:
+            yield from schema(inner, path)
+    elif isinstance(node, dict):
+        if isinstance(node.get("enum"), list):
+            yield from (f"{path} is {value}" for value in node["enum"])
+        if "in" in node:
+            yield f"{path} parameter {node.get('name')}"
+        for name, inner in node.items():
+            if isinstance(inner, dict) and name not in STRUCTURE:
+                yield f"{path} {name}"
+                yield from schema(inner, f"{path} {name}")
+            else:
+                yield from schema(inner, path)
+
+
+def openapi(root):
+    document = json.loads((root / "docs/openapi.json").read_text())
+    return schema([document["paths"], document["components"]["schemas"]], "openapi")
+
+
+def events(root):
+    code = "".join(path.read_text() for directory in ("apps/qresd", "host")
+                   for path in (root / directory).rglob("*.[ch]"))
+    return (f"event {kind}" for kind in EVENTS if re.search(rf'"{kind}\\?"', code))
+
+
+def soversion(root):
+    return re.search(r"set\(soversion (\S+)\)",
+                     (root / "core/CMakeLists.txt").read_text())[1]
+
+
+def sizes(root):
+    """The sizes that programs linked against the current SONAME rely on."""
+    version = soversion(root)
+    for line in (root / "tools/sizes.txt").read_text().splitlines():
+        if not line.startswith("#"):
+            yield f"size {version} {' '.join(line.split())}"
