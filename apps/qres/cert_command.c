@@ -4,6 +4,7 @@
  * Program: qres.
  */
 #include <inttypes.h>
+#include <libgen.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -12,6 +13,8 @@
 
 #ifdef QRES_HAVE_SODIUM
 
+#include "issued_nodes.h"
+#include "member_search.h"
 #include "node_keys.h"
 #include "revocation_file.h"
 #include "state_folder.h"
@@ -42,8 +45,39 @@ static uint64_t read_serial(const char *text) {
                : strtoull(text, NULL, 10);
 }
 
+/* A revocation is permanent, so a mistyped number is refused. */
+static enum exit_code check_issued(const char *folder,
+                                   const struct node_keys *keys,
+                                   const char *const *numbers, size_t count) {
+    enum exit_code code = EXIT_CODE_DONE;
+    struct issued_nodes issued = {0};
+    struct fault fault = {0};
+
+    if (issued_nodes_read(&issued, folder, keys->sign_public, &fault) !=
+        QRES_OK) {
+        code = fault_say(&fault, folder);
+    } else if (issued.count == 0) {
+        say("%s: warning: cannot check the node numbers: the directory has "
+            "neither a join file nor the list " ISSUED_NODES_NAME,
+            folder);
+    }
+    for (size_t i = 0; code == EXIT_CODE_DONE && i < count; i++) {
+        if (issued.count != 0 &&
+            !issued_nodes_has(&issued, read_serial(numbers[i]))) {
+            (void)fprintf(stderr,
+                          "qres: %s: no node %s; the issued numbers are ",
+                          folder, numbers[i]);
+            issued_nodes_print(&issued, stderr);
+            (void)fputs("; use --force to revoke it anyway\n", stderr);
+            code = EXIT_CODE_NO;
+        }
+    }
+    issued_nodes_free(&issued);
+    return code;
+}
+
 static enum exit_code revoke(const char *folder, const char *const *numbers,
-                             size_t count, bool is_quiet) {
+                             size_t count, const struct options *options) {
     enum exit_code code = EXIT_CODE_DONE;
     uint8_t revocation[REVOCATION_SIZE];
     struct node_keys keys;
@@ -62,6 +96,9 @@ static enum exit_code revoke(const char *folder, const char *const *numbers,
     if (result != QRES_OK) {
         return complain(result, path, "key of an authority");
     }
+    if (!options->force) {
+        code = check_issued(folder, &keys, numbers, count);
+    }
     for (size_t i = 0; code == EXIT_CODE_DONE && i < count; i++) {
         uint64_t serial = read_serial(numbers[i]);
 
@@ -70,7 +107,7 @@ static enum exit_code revoke(const char *folder, const char *const *numbers,
                        folder, serial);
         if (revocation_write(path, revocation, &fault) != QRES_OK) {
             code = fault_say(&fault, path);
-        } else if (!is_quiet) {
+        } else if (!options->quiet) {
             (void)printf("%s: for any machine of the swarm\n", path);
         }
     }
@@ -78,26 +115,126 @@ static enum exit_code revoke(const char *folder, const char *const *numbers,
     return code;
 }
 
-static enum exit_code install(const char *state, const char *const *files,
-                              size_t count, bool is_quiet) {
-    for (size_t i = 0; i < count; i++) {
-        uint8_t revocation[REVOCATION_SIZE];
-        struct fault fault = {0};
-        int result = revocation_read(files[i], revocation);
+/* ---- install ------------------------------------------------------------ */
 
-        if (result != QRES_OK) {
-            return complain(result, files[i], "revocation");
-        }
-        if (revocation_keep(state, revocation, &fault) != QRES_OK) {
-            return fault_say(&fault, state);
-        }
-        if (!is_quiet) {
-            (void)printf("node %" PRIu64 " is revoked: members hear of it from "
-                         "the one with the state folder %s\n",
-                         qres_load64(revocation), state);
+struct installation {
+    uint8_t revocation[REVOCATION_SIZE];
+    struct member_search members;
+    bool is_new; /* neither stored nor named before */
+};
+
+/* The other revocations that the members have to hold beside `own`. */
+struct tally {
+    const struct installation *own;
+    size_t count;
+    bool is_installed;
+};
+
+static void count_revocation(void *context, const uint8_t *revocation) {
+    struct tally *tally = context;
+
+    if (memcmp(revocation, tally->own->revocation, REVOCATION_SIZE) == 0) {
+        tally->is_installed = true;
+    } else {
+        tally->count +=
+            revocation_is_from(revocation, tally->own->members.authority);
+    }
+}
+
+/* False if members cannot hold all[index] after those before it. */
+static bool reserve(const char *state, struct installation *all, size_t index) {
+    struct tally tally = {.own = &all[index]};
+
+    revocation_each(state, count_revocation, &tally);
+    for (size_t i = 0; i < index; i++) {
+        if (all[i].is_new) {
+            count_revocation(&tally, all[i].revocation);
         }
     }
+    all[index].is_new = !tally.is_installed;
+    return tally.is_installed || tally.count < REVOCATIONS_MAX;
+}
+
+/* Reads all[index], and checks that installing it has an effect. */
+static enum exit_code prepare(const char *state, const char *file,
+                              struct installation *all, size_t index) {
+    struct installation *own = &all[index];
+    int result = revocation_read(file, own->revocation);
+    struct fault fault = {0};
+    char copy[PATH_SIZE];
+
+    if (result != QRES_OK) {
+        return complain(result, file, "revocation");
+    }
+    (void)snprintf(copy, sizeof copy, "%s", file);
+    if (member_search(&own->members, state, own->revocation, dirname(copy),
+                      &fault) != QRES_OK) {
+        return fault_say(&fault, state);
+    }
+    if (own->members.matching + own->members.unknown == 0) {
+        say("%s: not installed: %s %s; use --state with the state directory "
+            "of a member of the swarm that issued it",
+            file, state,
+            own->members.foreign == 0
+                ? "contains no swarm member"
+                : "contains members of other swarms only");
+        return EXIT_CODE_NO;
+    }
+    if (own->members.matching != 0 && !reserve(state, all, index)) {
+        say("%s: not installed: the swarm has reached its limit of %d "
+            "revocations; create a new one with `qres swarm init`",
+            file, REVOCATIONS_MAX);
+        return EXIT_CODE_NO;
+    }
     return EXIT_CODE_DONE;
+}
+
+static void report(const char *state, const struct installation *done,
+                   bool is_quiet) {
+    uint64_t serial = qres_load64(done->revocation);
+
+    if (done->members.matching == 0) {
+        say("warning: the revocation of node %" PRIu64 " is stored but not "
+            "verified: the member in %s has not run since release 0.3. Start "
+            "it and check that `qres node status` lists the node as revoked; "
+            "if not, use another --state",
+            serial, state);
+    } else if (!done->members.is_running) {
+        say("warning: the revocation of node %" PRIu64 " has no effect until "
+            "the member in %s is started; to revoke now, use --state with the "
+            "state directory of a running member",
+            serial, state);
+    } else if (!is_quiet) {
+        (void)printf("node %" PRIu64 " is revoked: members hear of it from "
+                     "the one with the state folder %s\n",
+                     serial, state);
+    }
+}
+
+/* Writes nothing unless every file passes the checks. */
+static enum exit_code install(const char *state, const char *const *files,
+                              size_t count, bool is_quiet) {
+    struct installation *all = calloc(count, sizeof *all);
+    enum exit_code code = EXIT_CODE_DONE;
+
+    if (all == NULL) {
+        say("out of memory");
+        return EXIT_CODE_INTERNAL;
+    }
+    for (size_t i = 0; code == EXIT_CODE_DONE && i < count; i++) {
+        code = prepare(state, files[i], all, i);
+    }
+    for (size_t i = 0; code == EXIT_CODE_DONE && i < count; i++) {
+        struct fault fault = {0};
+
+        if (revocation_keep(state, all[i].revocation, &fault) != QRES_OK) {
+            code = fault_say(&fault, state);
+        } else {
+            report(state, &all[i], is_quiet);
+        }
+    }
+    free(all);
+    return code;
 }
 
 enum exit_code run_cert(const struct options *options) {
@@ -107,7 +244,7 @@ enum exit_code run_cert(const struct options *options) {
     char *state;
 
     if (strcmp(words[0], "revoke") == 0 && count >= 3) {
-        return revoke(words[1], words + 2, count - 2, options->quiet);
+        return revoke(words[1], words + 2, count - 2, options);
     }
     if (strcmp(words[0], "install") != 0) {
         return say_usage("cert", "revoke FOLDER NUMBER... or install FILE...");

@@ -189,7 +189,9 @@ const struct command command_table[COMMAND_COUNT] = {
          "authority in FOLDER, which swarm init made. It writes a small file "
          "for each, which is no secret. install gives such files to the "
          "members of this machine; one machine of the swarm is enough, as "
-         "members tell each other. There is no way back.",
+         "members tell each other. There is no way back. The exit code is 1 if "
+         "revoke is given a number that was not issued, or if install finds no "
+         "member of that swarm in the state directory.",
          2, SIZE_MAX, run_cert},
     [COMMAND_PROOF] =
         {"proof", "make [FILE] | check FILE...",
@@ -403,6 +405,8 @@ const struct option option_table[] = {
      WRITERS | KNOWN_BY(CAT) | KNOWN_BY(BENCH) | PACKETS | KNOWN_BY(TRAIN) |
          NEURON | GENES | STREAM | WATCH | KNOWN_BY(QUERY) | KNOWN_BY(PROOF),
      'f', OPTION_FLAG},
+    {"force", NULL, NULL, "revoke numbers that are not known to be issued",
+     FIELD(force), KNOWN_BY(CERT), 'f', OPTION_FLAG},
     {"json", NULL, NULL, "report as JSON on standard output", FIELD(json),
      CODERS | KNOWN_BY(NODE) | KNOWN_BY(INFO) | KNOWN_BY(VERIFY) | PACKETS |
          KNOWN_BY(TRAIN) | NEURON | GENES | STREAM | WATCH | KNOWN_BY(PROOF) |

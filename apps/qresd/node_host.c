@@ -22,6 +22,7 @@
 #include "folder.h"
 #include "lines.h"
 #include "link_address.h"
+#include "member_search.h"
 #include "member_words.h"
 #include "reputation_file.h"
 #include "revocation_file.h"
@@ -356,16 +357,23 @@ static bool lock_file(struct node_host *host, const char *path) {
     return true;
 }
 
+/* For `qres cert install`; the node itself runs without it. */
+static void store_policy(const struct node_host *host, const char *folder) {
+    struct fault fault = {0};
+
+    if (member_policy_store(folder, host->file.policy, &fault) != QRES_OK) {
+        news("%s/policy: %s", folder, fault.reason);
+    }
+}
+
 static bool open_disk(struct node_host *host, const char *state) {
     struct fault fault = {0};
-    char name[40];
+    char name[MEMBER_DIRECTORY_SIZE];
     char *top = archive_join(state, "swarm");
     char *folder;
 
     /* Several recorders may share the state folder. */
-    (void)snprintf(name, sizeof name, "%08" PRIx32 "-%" PRIu64,
-                   qres_load32(host->policy.swarm),
-                   host->file.certificate.serial);
+    member_directory_name(&host->policy, host->file.certificate.serial, name);
     folder = top == NULL ? NULL : archive_join(top, name);
     if (folder == NULL) {
         news("out of memory");
@@ -380,6 +388,8 @@ static bool open_disk(struct node_host *host, const char *state) {
     }
     if (member_disk_open(&host->disk, folder, &fault) != QRES_OK) {
         news("%s: %s", folder, fault.reason);
+    } else {
+        store_policy(host, folder);
     }
     host->reputation = archive_join(folder, "reputation.json");
     host->blurring.path = archive_join(folder, "budget");

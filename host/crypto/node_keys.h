@@ -34,7 +34,7 @@ void node_keys_derive(struct node_keys *keys, const uint8_t *secret);
 /* Overwrites them. */
 void node_keys_forget(struct node_keys *keys);
 
-/* Signs with these keys, verifies any; `keys` must outlive it. */
+/* Signs with these keys, which must outlive it (NULL: none); verifies any. */
 struct qres_signer node_keys_signer(struct node_keys *keys);
 
 /* Bytes of the system's source of randomness. */

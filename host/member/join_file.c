@@ -5,7 +5,9 @@
  */
 #include "join_file.h"
 
+#include <dirent.h>
 #include <sodium.h>
+#include <stdio.h>
 #include <string.h>
 
 #include "qres/neighbourhood.h"
@@ -169,4 +171,33 @@ int join_file_read(struct join_file *join, struct qres_swarm_policy *policy,
     sodium_memzero(bytes, sizeof bytes);
     sodium_memzero(&found, sizeof found);
     return result;
+}
+
+void join_file_each(const char *directory,
+                    bool (*take)(void *context,
+                                 const struct qres_swarm_policy *policy,
+                                 uint64_t serial),
+                    void *context) {
+    DIR *files = opendir(directory);
+    const struct dirent *entry;
+    bool is_wanted = true;
+
+    if (files == NULL) {
+        return;
+    }
+    while (is_wanted && (entry = readdir(files)) != NULL) {
+        const char *extension = strrchr(entry->d_name, '.');
+        struct qres_swarm_policy policy;
+        struct join_file join;
+        char path[4096];
+
+        if (extension != NULL && strcmp(extension, ".join") == 0 &&
+            (size_t)snprintf(path, sizeof path, "%s/%s", directory,
+                             entry->d_name) < sizeof path &&
+            join_file_read(&join, &policy, path) == QRES_OK) {
+            is_wanted = take(context, &policy, join.certificate.serial);
+            sodium_memzero(&join, sizeof join);
+        }
+    }
+    (void)closedir(files);
 }

@@ -6,6 +6,8 @@
 #ifndef JOIN_FILE_H
 #define JOIN_FILE_H
 
+#include <stdbool.h>
+
 #include "node_keys.h"
 #include "qres/swarm.h"
 
@@ -48,5 +50,15 @@ QRES_MUST_CHECK int join_file_write(const struct join_file *join,
 QRES_MUST_CHECK int join_file_read(struct join_file *join,
                                    struct qres_swarm_policy *policy,
                                    const char *path);
+
+/*
+ * Calls `take` for each valid *.join in a directory, until it returns false.
+ * Files that cannot be read are skipped.
+ */
+void join_file_each(const char *directory,
+                    bool (*take)(void *context,
+                                 const struct qres_swarm_policy *policy,
+                                 uint64_t serial),
+                    void *context);
 
 #endif

@@ -11,7 +11,10 @@
 #include <stdio.h>
 #include <string.h>
 #include <sys/stat.h>
+#include <unistd.h>
 
+#include "folder.h"
+#include "node_keys.h"
 #include "output.h"
 
 enum {
@@ -68,13 +71,34 @@ int revocation_read(const char *path, uint8_t revocation[REVOCATION_SIZE]) {
     return QRES_OK;
 }
 
+bool revocation_is_from(const uint8_t revocation[REVOCATION_SIZE],
+                        const uint8_t authority[QRES_KEY_SIZE]) {
+    struct qres_signer verifier = node_keys_signer(NULL);
+
+    return revocation_check(revocation, authority, &verifier) != 0;
+}
+
 /* ---- the folder --------------------------------------------------------- */
+
+/* File systems without owners refuse, and do not need it. */
+static void give_to_members(const char *state, const char *path) {
+    char top[PATH_SIZE];
+    struct stat status;
+
+    (void)snprintf(top, sizeof top, "%s/swarm", state);
+    if (geteuid() == 0 && stat(top, &status) == 0 && status.st_uid != 0) {
+        int ignored = lchown(path, status.st_uid, status.st_gid);
+
+        (void)ignored;
+    }
+}
 
 /* Members of several swarms may share it: the signature tells serials apart. */
 int revocation_keep(const char *state,
                     const uint8_t revocation[REVOCATION_SIZE],
                     struct fault *fault) {
     char path[PATH_SIZE];
+    int result = QRES_OK;
 
     if ((size_t)snprintf(
             path, sizeof path, FOLDER "/node-%" PRIu64 "-%08" PRIx32, state,
@@ -83,13 +107,22 @@ int revocation_keep(const char *state,
         errno = ENAMETOOLONG;
         return fault_system(fault, "cannot create");
     }
-    for (char *at = path + strlen(state); at != NULL;
+    for (char *at = path + strlen(state); at != NULL && result == QRES_OK;
          at = strchr(at + 1, '/')) {
         *at = '\0';
-        (void)mkdir(path, 0777);
+        if (mkdir(path, 0777) == 0) {
+            give_to_members(state, path);
+            result = folder_keep(path, fault);
+        }
         *at = '/';
     }
-    return revocation_write(path, revocation, fault);
+    if (result == QRES_OK) {
+        result = revocation_write(path, revocation, fault);
+    }
+    if (result == QRES_OK) {
+        give_to_members(state, path);
+    }
+    return result;
 }
 
 void revocation_each(const char *state,

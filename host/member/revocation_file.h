@@ -21,9 +21,13 @@ QRES_MUST_CHECK int revocation_write(const char *path,
 QRES_MUST_CHECK int revocation_read(const char *path,
                                     uint8_t revocation[REVOCATION_SIZE]);
 
+bool revocation_is_from(const uint8_t revocation[REVOCATION_SIZE],
+                        const uint8_t authority[QRES_KEY_SIZE]);
+
 /*
  * Puts one into STATE/swarm/revoked, where all members of this machine find it
- * and keep what they hear.
+ * and keep what they hear. What root creates there gets the owner of
+ * STATE/swarm, who has to read and extend it.
  */
 QRES_MUST_CHECK int revocation_keep(const char *state,
                                     const uint8_t revocation[REVOCATION_SIZE],

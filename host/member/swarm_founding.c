@@ -15,6 +15,7 @@
 #include <unistd.h>
 
 #include "folder.h"
+#include "issued_nodes.h"
 #include "qres/neighbourhood.h"
 
 enum { PATH_SIZE = 512 };
@@ -164,6 +165,8 @@ static void clear(const struct swarm_founding *founding,
         path_of(nursery, i, path);
         (void)unlink(path);
     }
+    (void)snprintf(path, sizeof path, "%s/" ISSUED_NODES_NAME, nursery->folder);
+    (void)unlink(path);
     (void)rmdir(nursery->folder);
 }
 
@@ -185,6 +188,10 @@ int swarm_found(const struct swarm_founding *founding, struct fault *fault) {
     memcpy(nursery.join.name, founding->name,
            strnlen(founding->name, JOIN_NAME_SIZE));
     result = fill(founding, &nursery);
+    if (result == QRES_OK) {
+        result = issued_nodes_record(nursery.folder, &nursery.policy,
+                                     founding->nodes, fault);
+    }
     if (result == QRES_OK) {
         result = give_name(&nursery, founding->name);
     }
@@ -243,6 +250,11 @@ int swarm_replace(const char *file, uint64_t *serial, struct fault *fault) {
         nursery.digits = swarm_founding_digits(nursery.policy.fleet);
         memcpy(nursery.hardware, nursery.join.certificate.hardware,
                sizeof nursery.hardware);
+        /* Listed first: a crash must not leave a file that is not listed. */
+        result = issued_nodes_record(nursery.folder, &nursery.policy, *serial,
+                                     fault);
+    }
+    if (result == QRES_OK) {
         result = add_machine(&nursery, (uint32_t)*serial);
         if (result != QRES_OK) {
             (void)fault_system(fault, "cannot write the new file");

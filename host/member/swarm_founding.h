@@ -42,8 +42,9 @@ struct swarm_founding {
 int swarm_founding_digits(uint32_t nodes);
 
 /*
- * Makes NAME/authority.key and NAME/node-01.join and on. Returns 0, or an error
- * with `fault`; then there is nothing. QRES_E_EXISTS: NAME is there.
+ * Makes NAME/authority.key, NAME/node-01.join and on, and their list
+ * (issued_nodes.h). Returns 0, or an error with `fault`; then there is nothing.
+ * QRES_E_EXISTS: NAME is there.
  */
 QRES_MUST_CHECK int swarm_found(const struct swarm_founding *founding,
                                 struct fault *fault);
