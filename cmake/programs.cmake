@@ -56,9 +56,8 @@ foreach(program ${programs})
   if(program STREQUAL qres-sim AND NOT TARGET qres_simulator)
     set(sources)
   endif()
-  if(program STREQUAL qresd AND NOT (UV_INCLUDE_DIR AND UV_LIBRARY AND
-      INIH_INCLUDE_DIR AND INIH_LIBRARY))
-    message(STATUS "libuv or inih not found: no qresd")
+  if(program STREQUAL qresd AND NOT (UV_INCLUDE_DIR AND UV_LIBRARY))
+    message(STATUS "libuv not found: no qresd")
     set(sources)
   endif()
   if(program STREQUAL qresd AND NOT sodium)
@@ -81,9 +80,8 @@ foreach(program ${programs})
       target_link_libraries(qres-sim PRIVATE qres_simulator)
     endif()
     if(program STREQUAL qresd)
-      target_include_directories(qresd SYSTEM PRIVATE ${UV_INCLUDE_DIR}
-        ${INIH_INCLUDE_DIR})
-      target_link_libraries(qresd PRIVATE ${UV_LIBRARY} ${INIH_LIBRARY})
+      target_include_directories(qresd SYSTEM PRIVATE ${UV_INCLUDE_DIR})
+      target_link_libraries(qresd PRIVATE ${UV_LIBRARY})
     endif()
     # A program loads only those libraries that it calls.
     target_link_options(${program} PRIVATE

@@ -546,6 +546,9 @@ int main(int argc, char **argv) {
     recorder.words = argv;
     if (bad == 0) {
         recorder.state = state_folder(recorder.settings.state);
+        if (recorder.state != NULL && !recorder.is_tending) {
+            settings_warn(&recorder.settings, recorder.state);
+        }
         bad =
             recorder.state == NULL ? 4
             : recorder.is_shown

@@ -15,8 +15,9 @@
 #include "near_word.h"
 #include "presets.h"
 
-#define DAYS_MOST  100000
-#define WATCH_DAYS 56 /* four weeks to know neighbours by, four to judge */
+#define LISTEN_SIZE_MAX 72 /* more than any address with its zone and port */
+#define DAYS_MOST       100000
+#define WATCH_DAYS      56 /* four weeks to know neighbours by, four to judge */
 
 enum key {
     KEY_STATE,
@@ -85,7 +86,8 @@ static unsigned find_key(const char *word, char reason[REASON_SIZE]) {
 
 static bool refuse(char reason[REASON_SIZE], const char *wanted,
                    const char *value) {
-    (void)snprintf(reason, REASON_SIZE, "%s, not \"%.80s\"", wanted, value);
+    (void)snprintf(reason, REASON_SIZE, "%s, not \"%.200s%s\"", wanted, value,
+                   strlen(value) > 200 ? "..." : "");
     return false;
 }
 
@@ -154,7 +156,8 @@ static struct stream_setting *find_name(struct settings *settings,
     }
     if (!archive_is_name(name)) {
         (void)refuse(reason,
-                     "a stream is named by letters, digits, '-', '_' and '.'",
+                     "a stream is named by 1 to 100 letters, digits, '-', '_' "
+                     "and '.'",
                      name);
         return NULL;
     }
@@ -266,7 +269,7 @@ static bool check_port(const char *place, char reason[REASON_SIZE]) {
 
 /* "7300", "192.0.2.7:7300" or "[2001:db8::1]:7300". */
 static bool check_listen(const char *place, char reason[REASON_SIZE]) {
-    return read_port(place) >= 1 ||
+    return (read_port(place) >= 1 && strlen(place) <= LISTEN_SIZE_MAX) ||
            refuse(reason,
                   "a port is wanted, as 7300 or 192.0.2.7:7300 or "
                   "[2001:db8::1]:7300",
@@ -332,6 +335,8 @@ static bool put_source(struct settings *settings, const char *name,
         }
     }
     stream->kind = kind;
+    stream->was_truncated =
+        settings->origin.file != NULL && strlen(name) > SETTINGS_OLD_NAME_MAX;
     return place == NULL || put_text(&stream->place, place, reason);
 }
 
@@ -365,6 +370,7 @@ const char *settings_idle(const struct settings *settings) {
 size_t settings_speaker(const struct settings *settings, const char **column) {
     const char *speaks = settings->speaks == NULL ? "" : settings->speaks;
     size_t size = strcspn(speaks, ":");
+    size_t by_old_name = settings->count;
 
     *column = speaks[size] == ':' ? speaks + size + 1 : NULL;
     for (size_t i = 0; i < settings->count; i++) {
@@ -375,8 +381,13 @@ size_t settings_speaker(const struct settings *settings, const char **column) {
                            memcmp(stream->name, speaks, size) == 0))) {
             return i;
         }
+        if (stream->part == NULL && stream->was_truncated &&
+            size == SETTINGS_OLD_NAME_MAX &&
+            memcmp(stream->name, speaks, size) == 0) {
+            by_old_name = i;
+        }
     }
-    return settings->count;
+    return by_old_name;
 }
 
 static bool put_join(struct settings *settings, const char *value,

@@ -22,6 +22,10 @@
 #define LISTEN_PORT "7300"
 #define EVENTS_SIZE ((uint64_t)64 << 20) /* bytes */
 
+#define SETTINGS_WARNINGS_MAX 16
+/* Release 0.3 truncated the NAME of [stream NAME] to this size. */
+#define SETTINGS_OLD_NAME_MAX 42
+
 enum stream_kind {
     SOURCE_NONE,
     SOURCE_STDIN,
@@ -35,7 +39,8 @@ struct stream_setting {
     char *name;
     char *place; /* file, or address and port; NULL: standard input */
     enum stream_kind kind;
-    bool by_name; /* lines begin with names, see lines.h */
+    bool by_name;       /* lines begin with names, see lines.h */
+    bool was_truncated; /* its name, by release 0.3 */
     /* "home/north" is named home.north, and is part north of table home. */
     const char *part; /* in `name`; or NULL */
     size_t table;     /* its index, where there is a part */
@@ -78,6 +83,8 @@ struct settings {
     unsigned seen;                /* keys outside streams, a bit each */
     struct setting_origin origin; /* of keys that are put from now on */
     struct setting_origin origins[SETTING_KEYS];
+    char warnings[SETTINGS_WARNINGS_MAX][REASON_SIZE]; /* the first ones */
+    size_t warning_count;
 };
 
 /*
@@ -117,6 +124,8 @@ bool settings_watch_in_vain(const struct settings *settings);
 size_t settings_speaker(const struct settings *settings, const char **column);
 /* Whether they go together; call it when all were taken. */
 bool settings_check(const struct settings *settings, char reason[REASON_SIZE]);
+/* Logs the warnings, and streams that `state` has under a truncated name. */
+void settings_warn(const struct settings *settings, const char *state);
 void settings_free(struct settings *settings);
 
 #endif

@@ -1,119 +1,301 @@
 /*
- * settings_file.c: settings as lines of a file.
+ * settings_file.c: parses a configuration file.
  *
- * Program: qresd.
+ * Program: qresd. docs/RECORDER.md has the syntax. It is that of inih, which
+ * release 0.3 used, without inih's limits on lines and section names.
  */
+#include <ctype.h>
 #include <errno.h>
-#include <ini.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 
+#include "quoted_words.h"
 #include "settings.h"
+
+#define LINE_SIZE_MAX  (1 << 20)
+#define NAME_SHOWN_MAX 400 /* bytes of the file's name in a message */
 
 struct settings_reader {
     struct settings *settings;
-    FILE *file;
-    const char *name;
-    unsigned line;    /* that was read last */
-    unsigned section; /* line of a [stream NAME] without a source yet; or 0 */
-    bool is_in_vain;  /* it stays so */
+    const char *name;     /* of the file, for messages */
+    unsigned line;        /* that a message refers to */
+    unsigned idle_line;   /* of a [stream NAME] without a source yet; or 0 */
+    char *section;        /* NULL above the first one */
+    const char *repeated; /* key that an indented value repeats; or NULL */
     char reason[REASON_SIZE];
 };
+
+static bool fail(struct settings_reader *reader, const char *reason) {
+    (void)snprintf(reader->reason, REASON_SIZE, "%s", reason);
+    return false;
+}
+
+static void warn(const struct settings_reader *reader, const char *problem,
+                 const char *text, const char *remedy) {
+    struct settings *settings = reader->settings;
+
+    if (settings->warning_count < SETTINGS_WARNINGS_MAX) {
+        (void)snprintf(settings->warnings[settings->warning_count++],
+                       REASON_SIZE, "%.400s:%u: warning: %s \"%.200s\"; %s",
+                       reader->name, reader->line, problem, text, remedy);
+    }
+}
+
+/* ---- text --------------------------------------------------------------- */
+
+static bool is_blank(char letter) {
+    return isspace((unsigned char)letter) != 0;
+}
+
+static char *trim(char *text) {
+    size_t size = strlen(text);
+
+    while (size != 0 && is_blank(text[size - 1])) {
+        text[--size] = '\0';
+    }
+    while (is_blank(*text)) {
+        text++;
+    }
+    return text;
+}
+
+static bool starts_comment(const char *text, size_t at) {
+    return text[at] == ';' && at != 0 && is_blank(text[at - 1]);
+}
+
+/* The first of `marks`, the start of a comment, or the end of the text. */
+static char *find_mark(char *text, const char *marks) {
+    size_t at = 0;
+
+    while (strchr(marks, text[at]) == NULL && !starts_comment(text, at)) {
+        at++;
+    }
+    return text + at;
+}
+
+static bool is_one_of(const char *word, const char *const *words) {
+    while (*words != NULL && strcmp(*words, word) != 0) {
+        words++;
+    }
+    return *words != NULL;
+}
+
+/* ---- sections ----------------------------------------------------------- */
 
 /* Headings: the keys below them are those that stand above all streams. */
 static bool is_topic(const char *section) {
     return strcmp(section, "privacy") == 0 || strcmp(section, "security") == 0;
 }
 
-static bool begins_stream(const char *line) {
-    return line[0] == '[' && strchr(line, ']') != NULL &&
-           strncmp(line, "[privacy]", 9) != 0 &&
-           strncmp(line, "[security]", 10) != 0;
-}
-
-/*
- * Reads as fgets, and ends the file above a section if the one before has no
- * source: inih tells of sections by their keys only.
- */
-static char *read_line(char *line, int size, void *context) {
-    struct settings_reader *reader = context;
-    char *text = reader->is_in_vain ? NULL : fgets(line, size, reader->file);
-
-    if (text == NULL || (line[0] == '[' && strchr(line, ']') != NULL)) {
-        reader->is_in_vain = reader->section != 0;
-        if (text == NULL || reader->is_in_vain) {
-            return NULL;
-        }
-        reader->section = begins_stream(line) ? reader->line + 1 : 0;
+static bool end_section(struct settings_reader *reader) {
+    if (reader->idle_line != 0) {
+        reader->line = reader->idle_line;
+        return fail(reader, "no source stands below it: follow, udp or stdin");
     }
-    reader->line++;
-    return text;
+    return true;
 }
+
+static bool take_section(struct settings_reader *reader, char *text) {
+    char *end = find_mark(text, "]");
+    const char *rest;
+
+    if (*end != ']') {
+        return fail(reader, "expected ] after the name of the section");
+    }
+    if (!end_section(reader)) {
+        return false;
+    }
+    *end = '\0';
+    rest = trim(end + 1);
+    if (strchr(";#", *rest) == NULL) {
+        warn(reader, "ignored the text after the section name:", rest,
+             "put each key on its own line");
+    }
+    free(reader->section);
+    reader->section = strdup(text + 1);
+    reader->repeated = NULL;
+    reader->idle_line = is_topic(text + 1) ? 0 : reader->line;
+    return reader->section != NULL || fail(reader, "out of memory");
+}
+
+/* ---- keys --------------------------------------------------------------- */
 
 /* Below [privacy], `epsilon` is `privacy` and `days` is `privacy-days`. */
 static const char *find_name(const char *section, const char *name,
-                             char own[REASON_SIZE]) {
-    static const char *const parts[] = {"delta", "releases", "bound", "days"};
+                             char own[32]) {
+    static const char *const parts[] = {"delta", "releases", "bound", "days",
+                                        NULL};
 
-    if (strcmp(section, "privacy") != 0) {
+    if (section == NULL || strcmp(section, "privacy") != 0) {
         return name;
     }
-    for (size_t i = 0; i < sizeof parts / sizeof parts[0]; i++) {
-        if (strcmp(name, parts[i]) == 0) {
-            (void)snprintf(own, REASON_SIZE, "privacy-%s", name);
-            return own;
-        }
+    if (is_one_of(name, parts)) {
+        (void)snprintf(own, 32, "privacy-%.8s", name);
+        return own;
     }
     return strcmp(name, "epsilon") == 0 ? "privacy" : name;
 }
 
-static int take_key(void *context, const char *section, const char *name,
+static bool put_key(struct settings_reader *reader, const char *name,
                     const char *value) {
     static const char mark[] = "stream ";
-    struct settings_reader *reader = context;
+    const char *section = reader->section;
     const char *stream = NULL;
-    char own[REASON_SIZE];
+    char own[32];
 
-    if (reader->reason[0] != '\0') {
-        return 0;
-    }
-    if (section[0] != '\0' && !is_topic(section)) {
+    if (section != NULL && !is_topic(section)) {
         if (strncmp(section, mark, sizeof mark - 1) != 0) {
             (void)snprintf(reader->reason, REASON_SIZE,
                            "a section is [stream NAME], [privacy] or "
                            "[security], not \"%.80s\"",
                            section);
-            return 0;
+            return false;
         }
         stream = section + sizeof mark - 1;
         if (strcmp(name, "by-name") != 0) {
-            reader->section = 0; /* a source, or else it is refused */
+            reader->idle_line = 0; /* a source, or else it is refused */
         }
     }
+    reader->repeated = strcmp(name, "join") == 0 ? "join" : NULL;
     reader->settings->origin =
         (struct setting_origin){.file = reader->name, .line = reader->line};
     return settings_put(reader->settings, stream, find_name(section, name, own),
                         value, reader->reason);
 }
 
+/* Cuts the comment off; returns its text after the semicolon. */
+static const char *cut_comment(char *value, bool is_command) {
+    size_t first = strspn(value, " \t");
+    size_t at = 0;
+
+    while (value[at] != '\0' && !starts_comment(value, at)) {
+        size_t size = is_command || at == first ? quoted_size(value, at) : 0;
+
+        at += size != 0 ? size : 1;
+    }
+    if (value[at] == '\0') {
+        return "";
+    }
+    value[at] = '\0';
+    return value + at + 1;
+}
+
+/*
+ * Quotes are removed only where they protect a semicolon. Elsewhere they are
+ * part of the value, as they were in release 0.3.
+ */
+static char *unquote(char *value) {
+    size_t size = strlen(value);
+
+    if (*find_mark(value, "") == '\0' || quoted_size(value, 0) != size) {
+        return value;
+    }
+    value[size - 1] = '\0';
+    return value + 1;
+}
+
+static bool take_value(struct settings_reader *reader, const char *name,
+                       char *value) {
+    static const char *const texts[] = {
+        "state",      "exec",      "join",          "speaks", "follow",
+        "token-file", "dashboard", "record-events", NULL};
+    static const char *const flags[] = {"stdin", "post", NULL};
+    bool is_command = strcmp(name, "exec") == 0;
+    const char *comment = cut_comment(value, is_command);
+
+    value = trim(value);
+    value = is_command ? value : unquote(value);
+    if (is_one_of(name, texts) && *comment != '\0' && !is_blank(*comment)) {
+        warn(reader, "the value ends before the comment", comment,
+             "put it in quotes to include the semicolon");
+    }
+    if (is_one_of(name, texts) &&
+        (strstr(value, " #") != NULL || strstr(value, "\t#") != NULL)) {
+        warn(reader, "# is part of the value", value,
+             "a comment after a value starts with a semicolon");
+    }
+    if (is_one_of(name, flags) && strcmp(value, "no") == 0) {
+        warn(reader, "this key enables its source whatever its value:", name,
+             "remove the section to disable the stream");
+    }
+    return put_key(reader, name, value);
+}
+
+/* ---- lines -------------------------------------------------------------- */
+
+static bool starts_with_key(const char *text) {
+    text += strspn(text, "abcdefghijklmnopqrstuvwxyz-_");
+    text += strspn(text, " \t");
+    return *text == '=' || *text == ':';
+}
+
+static bool take_line(struct settings_reader *reader, char *line) {
+    bool has_mark = reader->line == 1 && strncmp(line, "\xef\xbb\xbf", 3) == 0;
+    char *text = trim(line + (has_mark ? 3 : 0));
+    char *end;
+
+    if (*text == '[') {
+        return take_section(reader, text);
+    }
+    if (strchr(";#", *text) != NULL) { /* also an empty line */
+        return true;
+    }
+    if (text != line && reader->repeated != NULL && !starts_with_key(text)) {
+        return take_value(reader, reader->repeated, text);
+    }
+    end = find_mark(text, "=:");
+    if (*end != '=' && *end != ':') {
+        return fail(reader, "neither [stream NAME] nor KEY = VALUE");
+    }
+    *end = '\0';
+    return take_value(reader, trim(text), end + 1);
+}
+
+static bool read_line(struct settings_reader *reader, FILE *file, char *line) {
+    size_t size = 0;
+    int letter;
+
+    reader->line++;
+    while ((letter = getc(file)) != EOF && letter != '\n') {
+        if (letter == '\0') {
+            return fail(reader, "contains a zero byte; save the file as UTF-8");
+        }
+        if (size == LINE_SIZE_MAX) {
+            return fail(reader, "the line is longer than 1 MiB");
+        }
+        line[size++] = (char)letter;
+    }
+    line[size] = '\0';
+    return !ferror(file) || fail(reader, strerror(errno));
+}
+
+/* Messages show the end of a long name. */
+static const char *shorten(const char *name) {
+    size_t size = strlen(name);
+
+    return size > NAME_SHOWN_MAX ? name + size - NAME_SHOWN_MAX : name;
+}
+
 bool settings_take(struct settings *settings, FILE *file, const char *name,
                    char reason[REASON_SIZE]) {
-    struct settings_reader reader = {settings, file, name, 0, 0, false, ""};
-    int line = ini_parse_stream(read_line, &reader, take_key, &reader);
+    struct settings_reader reader = {.settings = settings,
+                                     .name = shorten(name)};
+    char *line = calloc(1, LINE_SIZE_MAX + 1);
+    bool is_right = line != NULL || fail(&reader, "out of memory");
 
+    while (is_right && !feof(file)) {
+        is_right = read_line(&reader, file, line) && take_line(&reader, line);
+    }
+    is_right = is_right && end_section(&reader);
     settings->origin = (struct setting_origin){.line = 0};
-    if (line == 0 && reader.is_in_vain) {
-        line = (int)reader.section;
-        (void)snprintf(reader.reason, REASON_SIZE,
-                       "no source stands below it: follow, udp or stdin");
+    if (!is_right) {
+        (void)snprintf(reason, REASON_SIZE, "%.400s:%u: %.600s", reader.name,
+                       reader.line, reader.reason);
     }
-    if (line != 0) {
-        (void)snprintf(reason, REASON_SIZE, "%.60s:%d: %.170s", name, line,
-                       reader.reason[0] != '\0' ? reader.reason
-                                                : "neither [stream NAME] nor "
-                                                  "KEY = VALUE");
-    }
-    return line == 0;
+    free(reader.section);
+    free(line);
+    return is_right;
 }
 
 bool settings_read(struct settings *settings, const char *path,
@@ -122,7 +304,7 @@ bool settings_read(struct settings *settings, const char *path,
     bool is_right;
 
     if (file == NULL) {
-        (void)snprintf(reason, REASON_SIZE, "%.100s: %s", path,
+        (void)snprintf(reason, REASON_SIZE, "%.400s: %s", shorten(path),
                        strerror(errno));
         return false;
     }

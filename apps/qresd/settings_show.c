@@ -13,16 +13,25 @@ struct shown {
     FILE *out;
 };
 
+/* The quote that keeps " ;" from starting a comment; or "". */
+static const char *choose_quote(const char *value) {
+    return strstr(value, " ;") == NULL && strstr(value, "\t;") == NULL ? ""
+           : strchr(value, '"') == NULL                                ? "\""
+                                                                       : "'";
+}
+
 /* `name` is what `key` is called below its heading. */
 static void show_text(const struct shown *shown, const char *key,
                       const char *name, const char *value) {
     const struct setting_origin *origin = settings_origin(shown->settings, key);
     int width = value == NULL ? 0 : (int)(strlen(name) + strlen(value));
+    const char *quote;
 
     if (value == NULL) {
         return;
     }
-    (void)fprintf(shown->out, "%s = %s%*s ; ", name, value,
+    quote = strcmp(key, "exec") == 0 ? "" : choose_quote(value);
+    (void)fprintf(shown->out, "%s = %s%s%s%*s ; ", name, quote, value, quote,
                   width < 34 ? 34 - width : 0, "");
     if (origin == NULL) {
         (void)fputs("default\n", shown->out);
@@ -91,6 +100,7 @@ static void show_members(const struct shown *shown) {
 static void show_stream(const struct stream_setting *stream,
                         const struct stream_setting *streams, FILE *out) {
     static const char *const kinds[] = {"", "stdin", "follow", "udp", "post"};
+    const char *place = stream->place == NULL ? "yes" : stream->place;
 
     if (stream->kind == SOURCE_PARTS) {
         return;
@@ -101,8 +111,8 @@ static void show_stream(const struct stream_setting *stream,
         (void)fprintf(out, "\n[stream %s/%s]\n", streams[stream->table].name,
                       stream->part);
     }
-    (void)fprintf(out, "%s = %s\n", kinds[stream->kind],
-                  stream->place == NULL ? "yes" : stream->place);
+    (void)fprintf(out, "%s = %s%s%s\n", kinds[stream->kind],
+                  choose_quote(place), place, choose_quote(place));
     if (stream->by_name) {
         (void)fputs("by-name = yes\n", out);
     }

@@ -8,7 +8,7 @@
 
 #include "privacy_budget.h"
 
-#define REASON_SIZE 256
+#define REASON_SIZE 1024
 
 enum terms_key {
     TERMS_EPSILON, /* privacy */

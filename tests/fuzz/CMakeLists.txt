@@ -23,10 +23,10 @@ function(link_target program library)
       ${PROJECT_SOURCE_DIR}/apps/qresd/settings.c
       ${PROJECT_SOURCE_DIR}/apps/qresd/settings_file.c
       ${PROJECT_SOURCE_DIR}/apps/qresd/presets.c
+      ${PROJECT_SOURCE_DIR}/apps/qresd/quoted_words.c
       ${PROJECT_SOURCE_DIR}/apps/qresd/terms.c)
     target_include_directories(${program} PRIVATE
-      ${PROJECT_SOURCE_DIR}/apps/qresd ${INIH_INCLUDE_DIR})
-    target_link_libraries(${program} PRIVATE ${INIH_LIBRARY})
+      ${PROJECT_SOURCE_DIR}/apps/qresd)
   elseif(program MATCHES "^fuzz_http") # which has a library of its own
     target_include_directories(${program} SYSTEM PRIVATE
       ${WEBSOCKETS_INCLUDE_DIR} ${UV_INCLUDE_DIR})

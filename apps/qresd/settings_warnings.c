@@ -1,0 +1,71 @@
+/*
+ * settings_warnings.c: logs settings that may not mean what the user intends.
+ *
+ * Program: qresd.
+ */
+#include <stdlib.h>
+#include <string.h>
+#include <unistd.h>
+
+#include "archive_paths.h"
+#include "hook.h"
+#include "settings.h"
+
+/* A part of a table has no archive of its own, but the other files. */
+static bool was_recorded(const char *state, const char *stream) {
+    static const char *const kinds[] = {"archive", "follow", "watched"};
+    bool is_found = false;
+
+    for (size_t i = 0; !is_found && i < sizeof kinds / sizeof kinds[0]; i++) {
+        char *directory = archive_join(state, kinds[i]);
+        char *path = directory == NULL ? NULL : archive_join(directory, stream);
+
+        is_found = path != NULL && access(path, F_OK) == 0;
+        free(path);
+        free(directory);
+    }
+    return is_found;
+}
+
+static bool is_configured(const struct settings *settings, const char *stream) {
+    for (size_t i = 0; i < settings->count; i++) {
+        if (strcmp(settings->streams[i].name, stream) == 0) {
+            return true;
+        }
+    }
+    return false;
+}
+
+static void warn_if_renamed(const struct settings *settings,
+                            const struct stream_setting *stream,
+                            const char *state) {
+    size_t slash = stream->part == NULL
+                       ? SETTINGS_OLD_NAME_MAX
+                       : (size_t)(stream->part - stream->name) - 1;
+    char old[SETTINGS_OLD_NAME_MAX + 1];
+
+    (void)snprintf(old, sizeof old, "%.*s", SETTINGS_OLD_NAME_MAX,
+                   stream->name);
+    if (is_configured(settings, old) || !was_recorded(state, old)) {
+        return;
+    }
+    if (slash < SETTINGS_OLD_NAME_MAX) {
+        old[slash] = '/';
+    }
+    news("%s: warning: release 0.3 truncated this name and recorded it as %s. "
+         "Those rows are kept under that name; new rows get the full name, and "
+         "a followed file is read from its start. To continue the old stream "
+         "instead, rename the section to [stream %s]",
+         stream->name, old, old);
+}
+
+void settings_warn(const struct settings *settings, const char *state) {
+    for (size_t i = 0; i < settings->warning_count; i++) {
+        news("%s", settings->warnings[i]);
+    }
+    for (size_t i = 0; i < settings->count; i++) {
+        if (settings->streams[i].was_truncated) {
+            warn_if_renamed(settings, &settings->streams[i], state);
+        }
+    }
+}
