@@ -10,11 +10,12 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "hook_process.h"
+#include "quoted_words.h"
 #include "source.h"
 #include "wall_clock.h"
 
 #define RUNNING_MOST 16 /* a program that hangs must not fill the machine */
-#define WORDS_MOST   32
 
 void news(const char *format, ...) {
     char now[40];
@@ -31,78 +32,35 @@ void news(const char *format, ...) {
     va_end(arguments);
 }
 
-static void is_closed(uv_handle_t *handle) {
-    free(handle);
-}
+static void run(struct hook *hook, const char *kind, const char *stream,
+                const char *text) {
+    size_t count;
+    char **words = quoted_split(hook->exec, 3, &count);
+    char *event[] = {strdup(kind), strdup(stream), strdup(text)};
 
-static void has_ended(uv_process_t *process, int64_t code, int signal) {
-    struct hook *hook = process->data;
-
-    hook->running--;
-    if (code != 0 || signal != 0) {
-        news("%s: ended with %lld", hook->exec,
-             (long long)(code != 0 ? code : signal));
+    if (words == NULL || event[0] == NULL || event[1] == NULL ||
+        event[2] == NULL) {
+        news("%s: not run: out of memory", hook->exec);
+    } else if (count != 0) {
+        memcpy(words + count, event, sizeof event);
+        hook_process_start(hook, words);
     }
-    uv_close((uv_handle_t *)process, is_closed);
-}
-
-static void run(struct hook *hook, char **words) {
-    uv_process_t *process = calloc(1, sizeof *process);
-    uv_process_options_t options = {0};
-    int result;
-
-    if (process == NULL) {
-        return;
+    for (unsigned i = 0; i < 3; i++) {
+        free(event[i]);
     }
-    process->data = hook;
-    options.file = words[0];
-    options.args = words;
-    options.exit_cb = has_ended;
-    result = uv_spawn(hook->loop, process, &options);
-    hook->running += result == 0;
-    if (result != 0) {
-        news("%s: %s", words[0], uv_strerror(result));
-        uv_close((uv_handle_t *)process, is_closed);
-    }
+    free(words);
 }
 
 void hook_pass(struct hook *hook, const char *kind, const char *stream,
                const char *text) {
-    char *words[WORDS_MOST + 4] = {NULL};
-    char *copy = hook->exec == NULL ? NULL : strdup(hook->exec);
-    char *place = NULL;
-    size_t count = 0;
-
     if (hook->hear != NULL) {
         hook->hear(hook->context, kind, stream, text);
     }
-    if (copy == NULL) {
-        return;
-    }
-    if (hook->running == RUNNING_MOST) {
+    if (hook->exec != NULL && hook->running == RUNNING_MOST) {
         news("%s: %u of it run already", hook->exec, RUNNING_MOST);
-        free(copy);
-        return;
+    } else if (hook->exec != NULL) {
+        run(hook, kind, stream, text);
     }
-    for (char *word = strtok_r(copy, " \t", &place);
-         word != NULL && count < WORDS_MOST;
-         word = strtok_r(NULL, " \t", &place)) {
-        words[count++] = word;
-    }
-    if (count != 0) {
-        char kind_word[32];
-        char stream_word[128];
-        char text_word[HOOK_TEXT_SIZE];
-
-        (void)snprintf(kind_word, sizeof kind_word, "%s", kind);
-        (void)snprintf(stream_word, sizeof stream_word, "%s", stream);
-        (void)snprintf(text_word, sizeof text_word, "%s", text);
-        words[count] = kind_word;
-        words[count + 1] = stream_word;
-        words[count + 2] = text_word;
-        run(hook, words);
-    }
-    free(copy);
 }
 
 void hook_tell(struct hook *hook, const char *kind, const char *stream,
@@ -117,16 +75,10 @@ void hook_tell(struct hook *hook, const char *kind, const char *stream,
     hook_pass(hook, kind, stream, text);
 }
 
-static void leave(uv_handle_t *handle, void *hook) {
-    if (handle->type == UV_PROCESS && handle->data == hook) {
-        uv_unref(handle);
-    }
-}
-
 static void is_late(uv_timer_t *timer) {
     struct hook *hook = timer->data;
 
-    uv_walk(hook->loop, leave, hook);
+    hook_process_detach_all(hook);
     uv_close((uv_handle_t *)timer, NULL);
 }
 

@@ -16,7 +16,8 @@ struct hook {
     uv_loop_t *loop;
     const char *exec; /* a program and its first words; NULL: none */
     unsigned running;
-    uv_timer_t timer; /* of hook_end() */
+    struct hook_process *processes; /* a list of those */
+    uv_timer_t timer;               /* of hook_end() */
     /* Who else is told of events, and when rows were written; or NULL. */
     void (*hear)(void *context, const char *kind, const char *stream,
                  const char *text);
@@ -29,7 +30,8 @@ void news(const char *format, ...) PRINTF_LIKE(1, 2);
 
 /*
  * The same for an event of a stream, and for the program of `exec`, which gets
- * the words KIND STREAM TEXT behind its own. No shell is in between.
+ * the words KIND STREAM TEXT behind its own. No shell is in between; see
+ * quoted_words.h.
  */
 void hook_tell(struct hook *hook, const char *kind, const char *stream,
                const char *format, ...) PRINTF_LIKE(4, 5);
