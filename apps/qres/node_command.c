@@ -9,8 +9,6 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/socket.h>
-#include <sys/un.h>
 #include <time.h>
 #include <unistd.h>
 
@@ -19,6 +17,7 @@
 #include "node_words.h"
 #include "options.h"
 #include "state_folder.h"
+#include "status_socket.h"
 
 #define ANSWER_MOST (1 << 20)
 
@@ -33,39 +32,42 @@ static bool is_dead(const char *path) {
     return pid > 0 && kill((pid_t)pid, 0) != 0 && errno == ESRCH;
 }
 
-static int connect_to(const char *path) {
-    struct sockaddr_un address = {.sun_family = AF_UNIX};
-    int fd = socket(AF_UNIX, SOCK_STREAM, 0);
+/* Returns true after reporting why a running recorder cannot be reached. */
+static bool explain(const char *path, int error) {
+    char reason[200];
 
-    if (strlen(path) >= sizeof address.sun_path || fd < 0) {
-        return -1;
+    if (status_socket_read_failure(path, reason, sizeof reason)) {
+        say("%s: the recorder is running but could not create this socket: %s; "
+            "use a --state on a file system that supports sockets, or its HTTP "
+            "API",
+            path, reason);
+        return true;
     }
-    memcpy(address.sun_path, path, strlen(path) + 1);
-    if (connect(fd, (struct sockaddr *)&address, sizeof address) != 0) {
-        int reason = errno;
-
-        (void)close(fd);
-        if (reason == ECONNREFUSED && is_dead(path)) {
-            (void)unlink(path);
-        }
-        return -1;
+    if (error == ECONNREFUSED && is_dead(path)) {
+        (void)unlink(path);
     }
-    return fd;
+    if (error == ECONNREFUSED || error == ENOENT || error == ENOTSOCK) {
+        return false;
+    }
+    say("%s: cannot connect to the recorder: %s", path, strerror(error));
+    return true;
 }
 
 /* False: nobody answers, or was killed meanwhile. */
-static bool ask(const char *path, char *answer) {
-    int fd = connect_to(path);
+static bool ask(const char *path, char *answer, bool *is_explained) {
+    int fd = status_socket_connect(path, true);
     size_t size = 0;
     ssize_t got = 1;
 
-    while (fd >= 0 && got > 0 && size < ANSWER_MOST - 1) {
+    if (fd < 0) {
+        *is_explained |= explain(path, errno);
+        return false;
+    }
+    while (got > 0 && size < ANSWER_MOST - 1) {
         got = read(fd, answer + size, ANSWER_MOST - 1 - size);
         size += got > 0 ? (size_t)got : 0;
     }
-    if (fd >= 0) {
-        (void)close(fd);
-    }
+    (void)close(fd);
     answer[size] = '\0';
     while (size != 0 && answer[size - 1] == '\n') {
         answer[--size] = '\0';
@@ -74,13 +76,13 @@ static bool ask(const char *path, char *answer) {
 }
 
 /* The members of its swarm answer within some seconds. */
-static bool ask_for_all(const char *path, char *answer) {
+static bool ask_for_all(const char *path, char *answer, bool *is_explained) {
     const struct timespec pause = {.tv_nsec = 200000000};
-    bool is_there = ask(path, answer);
+    bool is_there = ask(path, answer, is_explained);
 
     for (unsigned i = 0; i < 25 && is_there && node_is_gathering(answer); i++) {
         (void)nanosleep(&pause, NULL);
-        is_there = ask(path, answer);
+        is_there = ask(path, answer, is_explained);
     }
     return is_there;
 }
@@ -119,20 +121,26 @@ static bool tell(const char *answer, unsigned action) {
     return true;
 }
 
-static size_t ask_all(const char *folder, unsigned action, bool is_json) {
+/* `is_explained`: a reason was reported why a recorder cannot be reached. */
+static size_t ask_all(const char *folder, unsigned action, bool is_json,
+                      bool *is_explained) {
     char *answer = malloc(ANSWER_MOST);
     DIR *sockets = answer == NULL ? NULL : opendir(folder);
     const struct dirent *entry;
     size_t count = 0;
 
+    if (sockets == NULL && errno != ENOENT) {
+        say("%s: cannot look for recorders: %s", folder, strerror(errno));
+        *is_explained = true;
+    }
     while (sockets != NULL && (entry = readdir(sockets)) != NULL) {
         char *path = entry->d_name[0] == '.'
                          ? NULL
                          : archive_join(folder, entry->d_name);
 
-        if (path != NULL &&
-            (is_json || action != STATUS ? ask(path, answer)
-                                         : ask_for_all(path, answer))) {
+        if (path != NULL && (is_json || action != STATUS
+                                 ? ask(path, answer, is_explained)
+                                 : ask_for_all(path, answer, is_explained))) {
             if (is_json) {
                 (void)printf("%s%s", count == 0 ? "[" : ",\n ", answer);
                 count++;
@@ -153,6 +161,7 @@ enum exit_code run_node(const struct options *options) {
     char *state;
     char *folder;
     unsigned action = 0;
+    bool is_explained = false;
     size_t count;
 
     while (action < ACTIONS &&
@@ -167,14 +176,18 @@ enum exit_code run_node(const struct options *options) {
     }
     state = state_folder(options->state);
     folder = state == NULL ? NULL : archive_join(state, "run");
-    count = folder == NULL ? 0 : ask_all(folder, action, options->json);
+    count = folder == NULL
+                ? 0
+                : ask_all(folder, action, options->json, &is_explained);
     if (options->json) {
         (void)printf("%s]\n", count == 0 ? "[" : "");
-    } else if (count == 0) {
+    } else if (count == 0 && !is_explained) {
         say("no %s runs with the state folder %s",
             action == STATUS ? "recorder" : "member of a swarm", state);
     }
     free(folder);
     free(state);
-    return count == 0 ? EXIT_CODE_NO : EXIT_CODE_DONE;
+    /* A member that was not reached may not have left. */
+    return count == 0 || (action == LEAVE && is_explained) ? EXIT_CODE_NO
+                                                           : EXIT_CODE_DONE;
 }

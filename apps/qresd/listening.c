@@ -9,6 +9,7 @@
 #include <fcntl.h>
 #include <netinet/in.h>
 #include <signal.h>
+#include <stddef.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -17,6 +18,7 @@
 #include <unistd.h>
 
 #include "settings.h"
+#include "status_socket.h"
 
 #define WAITING_SIZE (1 << 20)       /* bytes; the system may allow less */
 #define WAITING_MOST 32              /* connections */
@@ -89,17 +91,37 @@ int listening_udp(uv_udp_t *udp, const char *place) {
     return result;
 }
 
-int listening_local(uv_pipe_t *pipe, const char *path) {
-    struct sockaddr_un address = {.sun_family = AF_UNIX};
-    int fd;
+/*
+ * The socket that was kept, if it is still at this path. Its address does not
+ * tell: that of a long path only names a descriptor, so a connection decides.
+ */
+static int take_local(const char *path) {
+    const struct sockaddr_un local = {.sun_family = AF_UNIX};
+    int fd = take(SOCK_STREAM, &local, offsetof(struct sockaddr_un, sun_path));
+    int probe = fd < 0 ? -1 : status_socket_connect(path, false);
 
-    (void)snprintf(address.sun_path, sizeof address.sun_path, "%s", path);
-    fd = take(SOCK_STREAM, &address, sizeof address);
-    if (fd >= 0) {
-        return uv_pipe_open(pipe, fd);
+    if (probe >= 0) {
+        (void)close(probe);
+    } else if (fd >= 0 && errno != EAGAIN) { /* else others are waiting */
+        (void)close(fd);
+        fd = -1;
     }
-    (void)unlink(path); /* of a process that is long dead */
-    return uv_pipe_bind(pipe, path);
+    return fd;
+}
+
+int listening_local(uv_pipe_t *pipe, const char *path) {
+    int fd = take_local(path);
+    int result;
+
+    if (fd < 0) {
+        (void)unlink(path); /* of a process that is long dead */
+        fd = status_socket_bind(path);
+    }
+    result = fd < 0 ? uv_translate_sys_error(errno) : uv_pipe_open(pipe, fd);
+    if (result != 0 && fd >= 0) {
+        (void)close(fd);
+    }
+    return result;
 }
 
 /*

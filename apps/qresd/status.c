@@ -16,6 +16,7 @@
 #include "archive_paths.h"
 #include "json_text.h"
 #include "listening.h"
+#include "status_socket.h"
 #include "wall_clock.h"
 
 #define WAITING 8 /* who may ask at a time */
@@ -214,13 +215,25 @@ void status_open(struct status *status, uv_loop_t *loop, const char *state) {
         result = uv_listen((uv_stream_t *)&status->socket, WAITING, is_asked);
     }
     if (result != 0) {
-        news("no status for qres node: %s", uv_strerror(result));
+        news("cannot create the status socket in %s/run: %s; recording "
+             "continues, but `qres node` will not work",
+             state, uv_strerror(result));
+    }
+    if (result != 0 && status->path != NULL) {
+        status->failure =
+            status_socket_write_failure(status->path, uv_strerror(result));
+        status->has_failure = status->failure >= 0;
     }
 }
 
 void status_close(struct status *status, bool is_again) {
     uv_handle_t *socket = (uv_handle_t *)&status->socket;
 
+    if (status->has_failure) {
+        status->has_failure = false;
+        (void)close(status->failure);
+        (void)unlink(status->path);
+    }
     if (status->is_open && is_again) { /* who asks now has to wait a moment */
         listening_keep(socket);
         uv_unref(socket);

@@ -26,6 +26,8 @@ struct status {
     uv_pipe_t socket;
     char *path;
     bool is_open;
+    bool has_failure; /* `path` is a file with the reason instead */
+    int failure;      /* its descriptor */
 };
 
 /* The caller has filled in what it tells of. Without it recording goes on; why
