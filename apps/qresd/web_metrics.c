@@ -107,6 +107,12 @@ static void write_streams(const struct status *status, FILE *out) {
 
 /* ---- columns ------------------------------------------------------------ */
 
+static struct metric_label
+label_of(const char *name, const struct unique_names *list, size_t index) {
+    return (struct metric_label){name, (const char *)list->names[index].data,
+                                 list->names[index].size};
+}
+
 static void write_regimes(const struct status *status, FILE *out) {
     static const char name[] = "qres_regime";
 
@@ -115,22 +121,19 @@ static void write_regimes(const struct status *status, FILE *out) {
                  "model makes of it.");
     for (size_t i = 0; i < status->count; i++) {
         const struct source *source = &status->sources[i];
-        struct qres_cell names = {source->gauges.names.data,
-                                  source->gauges.names.size};
-        struct qres_cell column;
+        struct unique_names columns = web_column_names(&source->gauges);
 
-        for (size_t k = 0;
-             k < source->gauges.count && lines_next_cell(&names, ',', &column);
-             k++) {
+        for (size_t k = 0; k < columns.count; k++) {
             struct metric_label labels[] = {
                 {"stream", source->name, strlen(source->name)},
-                {"column", (const char *)column.text, column.size}};
+                label_of("column", &columns, k)};
 
             if (source->gauges.columns[k].seen == GAUGE_FIRST) {
                 metric_put(out, name, labels, 2,
                            source->gauges.columns[k].detector.regime);
             }
         }
+        unique_names_free(&columns);
     }
 }
 
@@ -248,10 +251,11 @@ static const struct swarm_metric {
 
 /* Of one swarm; what it lacks is NAN, and left out. */
 static void write_values(const struct swarm_metric *metric,
-                         const struct membership_counts *counts, FILE *out) {
+                         const struct membership_counts *counts,
+                         struct metric_label swarm, FILE *out) {
     for (unsigned n = 0; n < 2 && metric->values[n] != NULL; n++) {
         struct metric_label labels[] = {
-            {"swarm", counts->swarm, strlen(counts->swarm)},
+            swarm,
             {metric->label, metric->values[n], strlen(metric->values[n])}};
         double value = metric->read(counts, n);
 
@@ -262,23 +266,25 @@ static void write_values(const struct swarm_metric *metric,
     }
 }
 
-static void write_swarms(struct membership *membership, FILE *out) {
+static void write_swarms(struct membership *membership,
+                         const struct unique_names *swarms, FILE *out) {
     struct membership_counts counts;
 
-    for (unsigned i = 0;
-         membership != NULL && i < sizeof swarm_metrics / sizeof *swarm_metrics;
+    for (unsigned i = 0; i < sizeof swarm_metrics / sizeof *swarm_metrics;
          i++) {
         const struct swarm_metric *metric = &swarm_metrics[i];
 
         metric_begin(out, metric->name, metric->type, metric->help);
         for (size_t k = 0; membership_count(membership, k, &counts); k++) {
-            write_values(metric, &counts, out);
+            write_values(metric, &counts, label_of("swarm", swarms, k), out);
         }
     }
 }
 
 /* A swarm has one node here, and a neighbourhood has no such counts. */
-static void write_fleet(struct membership *membership, bool asks, FILE *out) {
+static void write_fleet(struct membership *membership,
+                        const struct unique_names *swarms, bool asks,
+                        FILE *out) {
     static const char name[] = "qres_members";
     static const char *const states[MEMBERSHIP_STATES] = {
         "calm", "prestorm", "storm", "adapting", "unknown", "silent"};
@@ -294,7 +300,7 @@ static void write_fleet(struct membership *membership, bool asks, FILE *out) {
         }
         for (unsigned k = 0; k < MEMBERSHIP_STATES; k++) {
             struct metric_label labels[] = {
-                {"swarm", swarm, strlen(swarm)},
+                label_of("swarm", swarms, i),
                 {"state", states[k], strlen(states[k])}};
 
             metric_put(out, name, labels, 2, counts[k]);
@@ -303,14 +309,15 @@ static void write_fleet(struct membership *membership, bool asks, FILE *out) {
 }
 
 /* Each bucket has what the ones before it have, too. */
-static void write_delivery(struct membership *membership, FILE *out) {
+static void write_delivery(struct membership *membership,
+                           const struct unique_names *swarms, FILE *out) {
     struct membership_counts counts;
 
     metric_begin(out, "qres_slot_delivery_seconds", "histogram",
                  "How long after its round began a word of a member came.");
     for (size_t k = 0; membership_count(membership, k, &counts); k++) {
-        struct metric_label labels[] = {
-            {"swarm", counts.swarm, strlen(counts.swarm)}, {"le", "+Inf", 4}};
+        struct metric_label labels[] = {label_of("swarm", swarms, k),
+                                        {"le", "+Inf", 4}};
         uint64_t count = 0;
         char bound[24];
 
@@ -329,6 +336,26 @@ static void write_delivery(struct membership *membership, FILE *out) {
         metric_put(out, "qres_slot_delivery_seconds_count", labels, 1,
                    (double)count);
     }
+}
+
+/* A swarm and a neighbourhood may have the same name. */
+static void write_membership(struct membership *membership, bool asks,
+                             FILE *out) {
+    struct membership_counts counts;
+    struct unique_names swarms = {0};
+    bool has_names = true;
+
+    for (size_t i = 0; has_names && membership_count(membership, i, &counts);
+         i++) {
+        has_names =
+            unique_names_add(&swarms, counts.swarm, strlen(counts.swarm));
+    }
+    if (has_names && unique_names_finish(&swarms)) {
+        write_swarms(membership, &swarms, out);
+        write_fleet(membership, &swarms, asks, out);
+        write_delivery(membership, &swarms, out);
+    }
+    unique_names_free(&swarms);
 }
 
 /* ---- the process -------------------------------------------------------- */
@@ -376,10 +403,8 @@ void web_metrics(struct web *web, const struct http_request *request,
         write_process(web, out);
         write_streams(web->config.status, out);
         write_regimes(web->config.status, out);
-        write_swarms(web->config.status->membership, out);
         if (web->config.status->membership != NULL) {
-            write_fleet(web->config.status->membership, asks, out);
-            write_delivery(web->config.status->membership, out);
+            write_membership(web->config.status->membership, asks, out);
         }
     }
     web_answer(exchange, METRICS_TYPE, out, &text, &size);

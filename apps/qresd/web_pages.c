@@ -188,25 +188,40 @@ void web_write_stats(struct web *web, FILE *out) {
 
 /* ---- columns ------------------------------------------------------------ */
 
+struct unique_names web_column_names(const struct gauges *gauges) {
+    struct qres_cell head = {gauges->names.data, gauges->names.size};
+    struct unique_names list = {0};
+    struct qres_cell name;
+    bool is_right = true;
+
+    while (is_right && list.count < gauges->count &&
+           lines_next_cell(&head, ',', &name)) {
+        is_right = unique_names_add(&list, name.text, name.size);
+    }
+    if (!is_right || !unique_names_finish(&list)) {
+        unique_names_free(&list);
+    }
+    return list;
+}
+
 /* Columns whose model has begun: the others are no numbers, or too few. */
 static void write_columns(const struct source *source,
                           void (*write)(const struct gauge *gauge, FILE *out),
                           FILE *out) {
     const struct gauges *gauges = &source->gauges;
-    struct qres_cell names = {gauges->names.data, gauges->names.size};
-    struct qres_cell name;
+    struct unique_names columns = web_column_names(gauges);
     const char *before = "";
 
-    for (size_t i = 0; i < gauges->count && lines_next_cell(&names, ',', &name);
-         i++) {
+    for (size_t i = 0; i < columns.count; i++) {
         if (gauges->columns[i].seen == GAUGE_FIRST) {
             (void)fprintf(out, "%s{\"name\": ", before);
-            json_write_text(out, name.text, name.size);
+            json_write_text(out, columns.names[i].data, columns.names[i].size);
             write(&gauges->columns[i], out);
             (void)fputc('}', out);
             before = ", ";
         }
     }
+    unique_names_free(&columns);
 }
 
 static void write_models(struct web *web,

@@ -7,6 +7,7 @@
 #define QRESD_WEB_PARTS_H
 
 #include "http_server.h"
+#include "unique_names.h"
 #include "web.h"
 
 #define TOKEN_MOST 256
@@ -65,5 +66,8 @@ bool web_give_dashboard(const struct web *web,
 /* Answers what was written to an open_memstream, and frees it. */
 void web_answer(struct http_exchange *exchange, const char *type, FILE *out,
                 char **text, const size_t *size);
+
+/* The names of a stream's columns in labels and JSON; empty without memory. */
+struct unique_names web_column_names(const struct gauges *gauges);
 
 #endif

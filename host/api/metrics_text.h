@@ -14,7 +14,7 @@
 
 struct metric_label {
     const char *name;
-    const char *text; /* any; it gets its escapes */
+    const char *text; /* UTF-8 (see unique_names.h); it gets its escapes */
     size_t size;
 };
 

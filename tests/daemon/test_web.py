@@ -77,10 +77,10 @@ class Recorder:
         """Its first group, once the log has it."""
         end = time.monotonic() + PATIENCE_S
         while True:
-            found = re.search(pattern, self.log.read_text())
+            found = re.search(pattern, self.log.read_text(errors="replace"))
             if found:
                 return found[1] if found.groups() else found[0]
-            assert self.process.poll() is None, self.log.read_text()
+            assert self.process.poll() is None, self.log.read_bytes()
             assert time.monotonic() < end, self.log.read_text()
             time.sleep(0.02)
 
@@ -784,6 +784,49 @@ def has_metrics() -> None:
     assert values["process_resident_memory_bytes", ""] > 1 << 20
 
 
+def names_are_unique_utf8() -> None:
+    """In Windows-1252, repeated, or equal once they are decoded or numbered."""
+    names = [(b"T \xb0C", "T °C"), (b"temp", "temp"), (b"temp", "temp_3_"),
+             ("T °C".encode(), "T °C_4"), (b"temp_3", "temp_3"),
+             (b"\x80 \x81", "€ \x81"), (b"cut \xc3", "cut Ã"),
+             (b"n" * 300 + b"a", "n" * 300 + "a"), (b"n" * 300 + b"b", "n" * 300 + "b")]
+    with recorder() as it:
+        it.process.stdin.buffer.write(
+            b"time," + b",".join(name for name, _ in names) + b"\n")
+        it.say("".join(f"2026-12-20T10:00:{i:02}Z" + f",{i}.5" * len(names) + "\n"
+                       for i in range(40)))
+        it.wait_for("/api/status", lambda said: said["streams"][0]["rows_safe"] == 40)
+        values = read_metrics(it.ask("/metrics").body.decode())
+        answers = {path: json.loads(it.ask(path).body.decode()) for path in (
+            "/api/status", "/api/stats", "/api/analytics", "/api/brain/wisdom",
+            "/api/config", "/api/v1/streams")}
+        rows = it.ask("/api/v1/streams/x/samples?form=jsonl").body.decode()
+    expected = [name for _, name in names]
+    assert [labels for name, labels in values if name == "qres_regime"] == [
+        f'stream="x",column="{name}"' for name in expected], values
+    columns = answers["/api/analytics"]["streams"][0]["columns"]
+    assert [column["name"] for column in columns] == expected, columns
+    assert len(json.loads(rows.split("\n")[0])) == len(names) + 1, rows
+
+
+def swarm_labels_are_unique_utf8() -> None:
+    """A swarm named in Windows-1252, and one named as its neighbourhood."""
+    for name, expected in (b"caf\xe9", {"café", "hill"}), (b"hill", {"hill", "hill_1"}):
+        with tempfile.TemporaryDirectory() as folder:
+            words = ["--stdin", "x", "--listen", f"127.0.0.1:{free_ports(1, width=2)[0]}"]
+            for own, *more in (os.fsdecode(name),), ("hill", "--neighbours", "t"):
+                place = tempfile.mkdtemp(dir=folder)
+                subprocess.run([BUILD / "qres", "swarm", "init", own, "--nodes", "3",
+                                "-q", *more], cwd=place, check=True)
+                os.rename(f"{place}/{own}/node-01.join", f"{place}/a.join")
+                words += ["--join", f"{place}/a.join"]
+            with recorder(*words) as it:
+                values = read_metrics(it.ask("/metrics").body.decode())
+                json.loads(it.ask("/api/status").body.decode())
+        assert {labels for metric, labels in values if metric == "qres_round"} == {
+            f'swarm="{each}"' for each in expected}, values
+
+
 def tells_who_may_ask() -> None:
     with recorder() as it:
         local = f"127.0.0.1:{it.port}"
@@ -883,6 +926,7 @@ CASES: tuple[Callable[[], None], ...] = (
     tells_that_a_day_is_damaged, is_there_after_it_read_its_settings,
     outlives_an_upgrade, answers_each_request_once, holds_few_bodies_at_a_time,
     refuses_a_crowd_for_now, bears_any_request, has_metrics, tells_who_may_ask,
+    names_are_unique_utf8, swarm_labels_are_unique_utf8,
     wants_its_token, refuses_to_start_open, says_that_its_port_is_taken,
     takes_rows_for_posted_streams_only)
 
