@@ -11,6 +11,8 @@ qres_test(long.recorder LABELS long:recorder TIMEOUT 7200
           ${PROJECT_BINARY_DIR} 1000 loses_nothing_when_killed
           reads_each_line_once gathers_each_line_once
           keeps_all_when_power_fails codes_old_days_anew)
+qres_test(daemon.configuration LABELS cli COMMAND ${Python3_EXECUTABLE}
+  ${CMAKE_CURRENT_SOURCE_DIR}/test_configuration.py ${PROJECT_BINARY_DIR})
 if(sodium)
   # qres-sim with a merge that errs, beside qres-sim: what a replay finds.
   add_executable(qres-sim_faulty faulty_state.c $<TARGET_OBJECTS:qres-sim>)

@@ -1,0 +1,362 @@
+#!/usr/bin/env python3
+"""test_configuration.py: configuration files, the hook, the status socket and `cert`.
+
+Usage: test_configuration.py BUILD [CASE...]. Prints TAP. Recorders run in temporary
+directories and listen on loopback only.
+"""
+
+import json
+import os
+import shutil
+import signal
+import subprocess
+import sys
+import tempfile
+import time
+import traceback
+from concurrent.futures import ThreadPoolExecutor
+from contextlib import contextmanager
+from pathlib import Path
+
+sys.path.insert(0, str(Path(__file__).resolve().parents[1] / "support"))
+
+from free_ports import free_ports
+
+BUILD = Path(sys.argv[1]).resolve()
+TIMEOUT_S = 120
+LONG_NAME = "building_north_floor_three_room_twelve_sensor_temperature"
+
+
+def run(work, program, *words, text=""):
+    return subprocess.run([BUILD / program, *map(str, words)], cwd=work, input=text,
+                          capture_output=True, text=True, timeout=TIMEOUT_S)
+
+
+def wait_for(find):
+    end = time.monotonic() + TIMEOUT_S
+    while not (found := find()):
+        assert time.monotonic() < end, "timed out"
+        time.sleep(0.05)
+    return found
+
+
+@contextmanager
+def recorder(work, *words, **options):
+    """A running qresd, whose messages go to `work`/log."""
+    with (work / "log").open("w") as log:
+        process = subprocess.Popen([BUILD / "qresd", *map(str, words)], cwd=work,
+                                   stdin=subprocess.PIPE, stderr=log, text=True,
+                                   **options)
+    try:
+        wait_for(lambda: "records into" in logged(work) or process.poll() is not None)
+        yield process
+        process.terminate()
+        assert process.wait(TIMEOUT_S) == 0, logged(work)
+    finally:
+        process.kill()
+        process.wait()
+
+
+def logged(work):
+    return (work / "log").read_text()
+
+
+def status(work, state):
+    return json.loads(
+        run(work, "qres", "node", "status", "--json", "--state", state).stdout)
+
+
+# ---- configuration files ------------------------------------------------------------
+
+
+def show(work, text):
+    (work / "q.ini").write_bytes(text.encode())
+    return run(work, "qresd", "--config", "q.ini", "--show")
+
+
+def shown_lines(done):
+    """The output of --show without the origin of each value."""
+    assert done.returncode == 0, done.stderr
+    return [line.rsplit(" ; ", 1)[0].rstrip() if ".ini:" in line else line
+            for line in done.stdout.splitlines()]
+
+
+def names_and_lines_of_any_length(work):
+    for size in 42, 43, 49, 50, 100:
+        name = "n" * size
+        assert f"[stream {name}]" in shown_lines(
+            show(work, f"[stream {name}]\nudp = 1\n"))
+    names = [f"{LONG_NAME}_a", f"{LONG_NAME}_b", f"home/{LONG_NAME}"]
+    lines = shown_lines(show(work, "".join(f"[stream {x}]\nudp = 1\n" for x in names)))
+    assert all(f"[stream {name}]" in lines for name in names), lines
+    for size in *range(186, 202), 4000, 70000:
+        path = "p" * size
+        lines = shown_lines(show(
+            work, f"; {path}keep-days = 1\n[stream a]\nfollow = {path}"))
+        assert f"follow = {path}" in lines, size
+        assert not any("keep-days" in line for line in lines), size
+
+
+def syntax(work):
+    stream = "[stream a]\n"
+    for text, expected, warning in (
+            ("  keep-days = 3\n\tkeep-size: 4\n  [stream a]\n  udp = 1\n"
+             "  by-name = yes\n",
+             ["keep-days = 3", "keep-size = 4", "udp = 1", "by-name = yes"], ""),
+            ("\ufeff[stream a] ; oven\r\n  # note\r\nudp=1 ; note\r\n",
+             ["udp = 1"], ""),
+            ("join = a\n  b.join\n  listen = 9\n",
+             ["join = a", "join = b.join", "listen = 9"], ""),
+            (stream + "follow = a;b#c\n", ["follow = a;b#c"], ""),
+            (stream + 'follow = "a"\n', ['follow = "a"'], ""),
+            (stream + 'follow = "a ;b" ; note\n', ['follow = "a ;b"'], ""),
+            ("exec = sh -c 'a ; b' ; it's\n", ["exec = sh -c 'a ; b'"], ""),
+            (stream + "follow = a ;b.csv\n", ["follow = a"],
+             'q.ini:2: warning: the value ends before the comment "b.csv"'),
+            (stream + "follow = a # oven\n", ["follow = a # oven"],
+             "q.ini:2: warning: # is part of the value"),
+            (stream + "stdin = no\n", ["stdin = yes"], "q.ini:2: warning: this key"),
+            ("[privacy] epsilon = 4\n", [], "q.ini:1: warning: ignored")):
+        done = show(work, text)
+        assert set(expected) <= set(shown_lines(done)), (text, done.stdout)
+        assert warning in done.stderr and bool(warning) == bool(done.stderr), done
+    (work / "a ;b").write_text("t\n1.5\n")
+    show(work, stream + 'follow = "a ;b"\n')
+    done = run(work, "qresd", "--config", "q.ini", "--test")
+    assert done.returncode == 0 and "1.5" in done.stdout, done
+
+
+def errors_name_their_line(work):
+    comment = "; " + "c" * 1000 + "\n"
+    for text, expected in (
+            (comment + "kep-days = 1\n", 'q.ini:2: no key "kep-days"'),
+            ("nonsense\nkep-days = 1\n", "q.ini:1: neither"),
+            ("keep-days = 1\n  2\n", "q.ini:2: neither"),
+            (comment + "  [stream a]\n  [stream b]\nudp = 1\n", "q.ini:2: no source"),
+            ("\n[stream a\n", "q.ini:2: expected ]"),
+            (f"[stream {'n' * 101}]\nudp = 1\n", "named by 1 to 100"),
+            ("\nstate = a\0b\n", "q.ini:2: contains a zero byte"),
+            (f"listen = {'1' * 90}:9\n", "q.ini:1: a port is wanted"),
+            ("\n;" + "c" * 2**20, "q.ini:2: the line is longer")):
+        done = show(work, text)
+        assert done.returncode == 2 and expected in done.stderr, (expected, done.stderr)
+    done = run(work, "qresd", "--config", ".", "--stdin", "x", "--show")
+    assert done.returncode == 2 and "Is a directory" in done.stderr, done
+    deep = work / ("d" * 200) / "named.ini"
+    deep.parent.mkdir()
+    deep.write_text("nonsense\n")
+    assert "named.ini:1: " in run(work, "qresd", "--config", deep).stderr
+
+
+def stream_under_a_truncated_name(work):
+    """Release 0.3 recorded [stream LONG_NAME] as its first 42 bytes."""
+    old = LONG_NAME[:42]
+    (work / "q.ini").write_text(f"state = s\nspeaks = {old}\n"
+                                f"[stream {LONG_NAME}]\nstdin = yes\n")
+    done = run(work, "qresd", "--config", "q.ini", "--show")
+    assert (done.returncode, done.stderr) == (0, ""), done
+    run(work, "qresd", "--state", "s", "--stdin", old, text="v\n1.5\n")
+    done = run(work, "qresd", "--config", "q.ini", text="v\n2.5\n")
+    assert done.returncode == 0 and f"[stream {old}]" in done.stderr, done
+    for name, value in (old, "1.5"), (LONG_NAME, "2.5"):
+        rows = run(work, "qres", "query", "--state", "s", name).stdout.splitlines()
+        assert [row.split(",")[1] for row in rows] == ["v", value], rows
+
+
+# ---- the hook -----------------------------------------------------------------------
+
+
+def run_hook(work, script, arguments=""):
+    """The log of a recorder whose sensor gets stuck."""
+    hook = work / "my hook"
+    hook.write_text(f"#!/bin/sh\n{script}\n")
+    hook.chmod(0o755)
+    (work / "hook").unlink(missing_ok=True)
+    (work / "hook").symlink_to(hook)
+    rows = "".join(f"{i % 9}\n" for i in range(600)) + "5\n" * 1000
+    (work / "q.ini").write_text(f"exec = {arguments or './hook'}\n"
+                                "[stream x]\nstdin = yes\n")
+    shutil.rmtree(work / "s", ignore_errors=True)
+    with recorder(work, "--state", "s", "--config", "q.ini") as process:
+        process.stdin.write("v\n" + rows)
+        process.stdin.close()
+        process.wait(TIMEOUT_S)
+    return logged(work)
+
+
+def hook_errors_are_logged(work):
+    log = run_hook(work, "echo one >&2; echo two >/dev/stderr; printf end >&2; exit 3")
+    for line in "one", "two", "end", "ended with exit code 3":
+        assert f"qresd: ./hook: {line}\n" in log, log
+    log = run_hook(work, "head -c 200000 /dev/zero | tr '\\0' @ >&2; kill -KILL $$")
+    assert "./hook: terminated by signal 9" in log, log[-300:]
+    assert log.count("@") == 200000 * log.count("terminated by")
+
+
+def hook_outlives_the_recorder(work):
+    """Writing to standard error does not kill what the hook left running."""
+    try:
+        run_hook(work, "(while [ -e hook ] && [ ! -e go ]; do sleep 0.05; done; "
+                       "echo late >&2 && touch done) &")
+    finally:
+        (work / "go").touch()
+    wait_for((work / "done").exists)
+
+
+def hook_arguments(work):
+    many = [f"w{i}" for i in range(40)]
+    pairs = [('"a b"', ["a b"]), ("'c \"d\" ; e'", ['c "d" ; e']), ('""', [""]),
+             ('--to="f g"', ["--to=f g"]), (r'"h \" i"', ['h " i']),
+             ("it's Bob's", ["it's", "Bob's"]), ('{"k":"v"}', ['{"k":"v"}']),
+             (r"a\b $HOME", [r"a\b", "$HOME"]), (" ".join(many), many),
+             ('"open end', ['"open', "end"])]
+    run_hook(work, 'printf "%s\\n" "$@" >"$$.words"',
+             '"./my hook" ' + " ".join(text for text, _ in pairs))
+    words = next(work.glob("*.words")).read_text().splitlines()
+    assert words[:-3] == [word for _, words in pairs for word in words], words
+    assert words[-3:-1] == ["still", "x"], words
+
+
+# ---- the status socket --------------------------------------------------------------
+
+
+def status_with_a_long_path(work):
+    (work / "a.csv").touch()
+    for size in 99, 110, 600:
+        state = Path(*["d" * 49] * (size // 50), "e" * (size % 50 + 1))
+        (work / state).mkdir(parents=True)
+        with recorder(work, "--state", state, "--follow", "x=a.csv") as process:
+            assert status(work, state)[0]["pid"] == process.pid
+            process.send_signal(signal.SIGHUP)
+            wait_for(lambda: logged(work).count("records into") == 2)
+            assert status(work, state)[0]["pid"] == process.pid
+        assert not [path for path in work.rglob("*") if path.is_socket()]
+
+
+def status_without_sockets(work):
+    """bind() fails as it does on exFAT."""
+    (work / "bind.c").write_text(
+        "#include <errno.h>\nint bind(void) { errno = EPERM; return -1; }\n")
+    subprocess.run(["cc", "-shared", "-fPIC", "bind.c", "-o", "bind.so"], cwd=work,
+                   check=True)
+    environment = dict(
+        os.environ, LD_PRELOAD=work / "bind.so",
+        ASAN_OPTIONS=os.environ.get("ASAN_OPTIONS", "") + ":verify_asan_link_order=0")
+    with recorder(work, "--state", "s", "--stdin", "x", env=environment) as process:
+        for words in ["status"], ["status", "--json"], ["leave"]:
+            done = run(work, "qres", "node", *words, "--state", "s")
+            assert done.returncode == 1 and "no recorder" not in done.stderr, done
+            assert "is running" in done.stderr and "not permitted" in done.stderr, done
+        shutil.copytree(work / "s", work / "crashed")
+        (work / f"crashed/run/{process.pid}").rename(work / "crashed/run/1")
+    for state in "s", "crashed":
+        done = run(work, "qres", "node", "status", "--state", state)
+        assert done.returncode == 1 and "no recorder runs" in done.stderr, done
+
+
+# ---- cert install -------------------------------------------------------------------
+
+
+def member_options(state):
+    return ["--state", state, "--stdin", "x", "--join", "own/node-01.join",
+            "--listen", f"127.0.0.1:{free_ports(1)[0]}"]
+
+
+def create_swarms(work, nodes=4):
+    """The swarms own and other, and in `work`/s a stopped member of own."""
+    for name in "own", "other":
+        run(work, "qres", "swarm", "init", name, "--nodes", nodes)
+        run(work, "qres", "cert", "revoke", name, *range(2, nodes + 1))
+        shutil.copy(work / name / "node-02.revoked", work / f"{name}.revoked")
+    assert run(work, "qresd", *member_options("s")).returncode == 0
+
+
+def install(work, state, *files):
+    return run(work, "qres", "cert", "install", *files, "--state", state)
+
+
+def assert_refused(work, state, *files, reason="--state"):
+    before = set(work.rglob("*"))
+    done = install(work, state, *files)
+    assert (done.returncode, done.stdout) == (1, "") and reason in done.stderr, done
+    assert set(work.rglob("*")) == before
+
+
+def install_requires_a_member(work):
+    create_swarms(work)
+    run(work, "qresd", "--state", "archive-only", "--stdin", "x", text="v\n1\n")
+    (work / "empty").mkdir()
+    (work / "mistaken/swarm/revoked").mkdir(parents=True)
+    for state in "missing", "empty", "archive-only", "mistaken", "own", "own.revoked":
+        assert_refused(work, state, "own.revoked")
+    assert_refused(work, "s", "other.revoked")
+    assert_refused(work, "s", "own.revoked", "other.revoked")
+    done = install(work, "s", "own.revoked")
+    assert (done.returncode, done.stdout) == (0, ""), done
+    assert "no effect until the member in s is started" in done.stderr, done
+    with recorder(work, *member_options("s")):
+        assert status(work, "s")[0]["node"]["revoked"] == [2]
+        done = install(work, "s", "own/node-03.revoked")
+        assert (done.returncode, done.stderr) == (0, ""), done
+        assert done.stdout.startswith("node 3 is revoked"), done
+
+
+def install_for_a_member_of_release_03(work):
+    """Its directory lacks the policy, so join files identify the swarm."""
+    create_swarms(work)
+    next(work.glob("s/swarm/*/policy")).unlink()
+    assert_refused(work, "s", "other/node-02.revoked")
+    for file, is_verified in ("own/node-02.revoked", True), ("own.revoked", False):
+        done = install(work, "s", file)
+        assert done.returncode == 0, done
+        assert ("not verified" not in done.stderr) == is_verified, done
+    shutil.copy(work / "own/node-01.join", work / "s")
+    assert_refused(work, "s", "other.revoked")
+
+
+def install_within_the_limit(work):
+    """Members hold 128 revocations and ignore further ones."""
+    create_swarms(work)
+    run(work, "qres", "cert", "revoke", "own", "--force", *range(5, 131))
+    files = sorted(work.glob("own/*.revoked"))
+    assert_refused(work, "s", *files, reason="limit of 128")
+    assert install(work, "s", files[0], *files[:128]).returncode == 0
+    assert_refused(work, "s", files[128], reason="limit of 128")
+    assert install(work, "s", files[0]).returncode == 0
+
+
+CASES = (names_and_lines_of_any_length, syntax, errors_name_their_line,
+         stream_under_a_truncated_name, hook_errors_are_logged,
+         hook_outlives_the_recorder, hook_arguments, status_with_a_long_path,
+         status_without_sockets)
+SWARM_CASES = (install_requires_a_member, install_for_a_member_of_release_03,
+               install_within_the_limit)
+
+
+def run_case(case):
+    """The traceback if the case fails."""
+    with tempfile.TemporaryDirectory() as work:
+        try:
+            case(Path(work))
+        except Exception:
+            return traceback.format_exc()
+    return ""
+
+
+def main():
+    with tempfile.TemporaryDirectory() as work:
+        init = run(work, "qres", "swarm", "init", "a", "--nodes", 1)
+    has_swarms = "libsodium" not in init.stderr
+    cases = [case for case in CASES + (SWARM_CASES if has_swarms else ())
+             if case.__name__ in sys.argv[2:] or not sys.argv[2:]]
+    with ThreadPoolExecutor(4) as pool:
+        failures = list(pool.map(run_case, cases))
+    print(f"1..{len(cases)}")
+    for number, (case, failure) in enumerate(zip(cases, failures), 1):
+        print(f"{'not ok' if failure else 'ok'} {number} - {case.__name__}")
+        for line in failure.splitlines():
+            print(f"# {line[:400]}")
+    return any(failures)
+
+
+sys.exit(main())
