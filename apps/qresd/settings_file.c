@@ -22,6 +22,7 @@ struct settings_reader {
     unsigned line;        /* that a message refers to */
     unsigned idle_line;   /* of a [stream NAME] without a source yet; or 0 */
     char *section;        /* NULL above the first one */
+    bool is_indented;     /* its heading */
     const char *repeated; /* key that an indented value repeats; or NULL */
     char reason[REASON_SIZE];
 };
@@ -88,21 +89,32 @@ static bool is_topic(const char *section) {
     return strcmp(section, "privacy") == 0 || strcmp(section, "security") == 0;
 }
 
+/* Release 0.3 accepted an empty section if it or the next was indented. */
 static bool end_section(struct settings_reader *reader) {
-    if (reader->idle_line != 0) {
-        reader->line = reader->idle_line;
+    unsigned line = reader->line;
+
+    if (reader->idle_line == 0) {
+        return true;
+    }
+    reader->line = reader->idle_line;
+    if (!reader->is_indented) {
         return fail(reader, "no source stands below it: follow, udp or stdin");
     }
+    warn(reader, "no source in the section", reader->section,
+         "add follow, udp or stdin");
+    reader->line = line;
     return true;
 }
 
-static bool take_section(struct settings_reader *reader, char *text) {
+static bool take_section(struct settings_reader *reader, char *text,
+                         bool is_indented) {
     char *end = find_mark(text, "]");
     const char *rest;
 
     if (*end != ']') {
         return fail(reader, "expected ] after the name of the section");
     }
+    reader->is_indented |= is_indented;
     if (!end_section(reader)) {
         return false;
     }
@@ -114,6 +126,7 @@ static bool take_section(struct settings_reader *reader, char *text) {
     }
     free(reader->section);
     reader->section = strdup(text + 1);
+    reader->is_indented = is_indented;
     reader->repeated = NULL;
     reader->idle_line = is_topic(text + 1) ? 0 : reader->line;
     return reader->section != NULL || fail(reader, "out of memory");
@@ -236,7 +249,7 @@ static bool take_line(struct settings_reader *reader, char *line) {
     char *end;
 
     if (*text == '[') {
-        return take_section(reader, text);
+        return take_section(reader, text, text != line);
     }
     if (strchr(";#", *text) != NULL) { /* also an empty line */
         return true;

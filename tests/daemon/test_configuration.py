@@ -116,6 +116,8 @@ def syntax(work):
             (stream + "follow = a # oven\n", ["follow = a # oven"],
              "q.ini:2: warning: # is part of the value"),
             (stream + "stdin = no\n", ["stdin = yes"], "q.ini:2: warning: this key"),
+            ("  [stream a]\n[stream b]\nudp = 1\n", ["[stream b]"],
+             "q.ini:1: warning: no source"),
             ("[privacy] epsilon = 4\n", [], "q.ini:1: warning: ignored")):
         done = show(work, text)
         assert set(expected) <= set(shown_lines(done)), (text, done.stdout)
@@ -132,7 +134,7 @@ def errors_name_their_line(work):
             (comment + "kep-days = 1\n", 'q.ini:2: no key "kep-days"'),
             ("nonsense\nkep-days = 1\n", "q.ini:1: neither"),
             ("keep-days = 1\n  2\n", "q.ini:2: neither"),
-            (comment + "  [stream a]\n  [stream b]\nudp = 1\n", "q.ini:2: no source"),
+            (comment + "[stream a]\n[stream b]\nudp = 1\n", "q.ini:2: no source"),
             ("\n[stream a\n", "q.ini:2: expected ]"),
             (f"[stream {'n' * 101}]\nudp = 1\n", "named by 1 to 100"),
             ("\nstate = a\0b\n", "q.ini:2: contains a zero byte"),
