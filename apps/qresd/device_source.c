@@ -109,7 +109,7 @@ void device_close(struct source *source) {
 /*
  * A FIFO stays readable once its writers have left. Opening it again clears
  * that, and the old descriptor stays open meanwhile so that no writer finds it
- * without a reader. An unnamed pipe stays readable, and waits for the next tick.
+ * without a reader. An unnamed pipe stays readable and waits for the next tick.
  */
 static void await_writer(struct device *device) {
     struct source *source = device->source;

@@ -48,13 +48,16 @@ static void thin(struct line_marks *marks) {
 }
 
 bool line_marks_put(struct line_marks *marks, struct line_mark mark) {
-    uint64_t last = marks->count == 0 ? 0 : marks->list[marks->count - 1].end;
+    uint64_t last;
 
     if (marks->list == NULL) {
         marks->list = malloc(LINE_MARKS_MAX * sizeof *marks->list);
     }
-    if (marks->list == NULL || marks->count == LINE_MARKS_MAX ||
-        mark.end <= last || mark.size > mark.end - last) {
+    if (marks->list == NULL || marks->count == LINE_MARKS_MAX) {
+        return false;
+    }
+    last = marks->count == 0 ? 0 : marks->list[marks->count - 1].end;
+    if (mark.end <= last || mark.size > mark.end - last) {
         return false;
     }
     marks->list[marks->count++] = mark;

@@ -38,6 +38,11 @@ static bool dropped(const struct source *source, double *value) {
     return true;
 }
 
+static bool time_outliers(const struct source *source, double *value) {
+    *value = (double)source->time_outliers;
+    return true;
+}
+
 static bool last_time(const struct source *source, double *value) {
     *value = (double)source->last_s;
     return source->last_s != 0;
@@ -75,7 +80,11 @@ static const struct stream_metric stream_metrics[] = {
     {"qres_stream_text_lines_safe_total", "counter",
      "Lines that fit no table and are kept as text.", lines_of_text},
     {"qres_stream_datagrams_dropped_total", "counter",
-     "Datagrams lost as the disk was full.", dropped},
+     "Datagrams dropped by the kernel or because the disk was too slow.",
+     dropped},
+    {"qres_stream_time_outliers_total", "counter",
+     "Rows whose timestamp is far from those of the other rows.",
+     time_outliers},
     {"qres_stream_last_timestamp_seconds", "gauge",
      "When something came last, in seconds since 1970.", last_time},
     {"qres_stream_writes", "gauge", "1 if rows can be written, else 0.",

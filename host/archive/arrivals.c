@@ -67,7 +67,7 @@ bool arrivals_has(const char *directory, const char *day, const char *arrived) {
     return is_there;
 }
 
-void arrivals_remove(const char *directory, const struct arrival *arrival) {
+void arrivals_remove(const char *directory, const struct late_day *arrival) {
     char *path = entry_path(directory, arrival->day, arrival->arrived);
 
     if (path != NULL) {
@@ -77,13 +77,13 @@ void arrivals_remove(const char *directory, const struct arrival *arrival) {
 }
 
 static int compare_arrivals(const void *a, const void *b) {
-    return memcmp(a, b, sizeof(struct arrival));
+    return memcmp(a, b, sizeof(struct late_day));
 }
 
 static int read_entries(DIR *entries, struct qres_buffer *list,
                         struct fault *fault) {
     for (;;) {
-        struct arrival arrival = {"", ""};
+        struct late_day arrival = {"", ""};
         const struct dirent *entry;
 
         errno = 0;
@@ -121,7 +121,7 @@ int arrivals_read(struct arrivals *arrivals, const char *directory,
         qres_buffer_free(&list);
         return result;
     }
-    arrivals->list = (struct arrival *)list.data;
+    arrivals->list = (struct late_day *)list.data;
     arrivals->count = list.size / sizeof *arrivals->list;
     qsort(arrivals->list, arrivals->count, sizeof *arrivals->list,
           compare_arrivals);

@@ -12,13 +12,13 @@
 
 #include "archive.h"
 
-struct arrival {
+struct late_day {
     char day[ARCHIVE_DAY_SIZE];
     char arrived[ARCHIVE_DAY_SIZE];
 };
 
 struct arrivals {
-    struct arrival *list; /* [count], sorted by `day`, then `arrived` */
+    struct late_day *list; /* [count], sorted by `day`, then `arrived` */
     size_t count;
 };
 
@@ -28,12 +28,12 @@ char *arrivals_path(const char *state, const char *stream);
 int arrivals_add(char *directory, const char *day, const char *arrived,
                  struct fault *fault);
 bool arrivals_has(const char *directory, const char *day, const char *arrived);
-void arrivals_remove(const char *directory, const struct arrival *arrival);
+void arrivals_remove(const char *directory, const struct late_day *arrival);
 
 /* A missing directory has no entries. */
 int arrivals_read(struct arrivals *arrivals, const char *directory,
                   struct fault *fault);
-/* The last day on which rows of `day` arrived: `day` itself if none was late. */
+/* When rows of `day` last arrived: `day` itself if none was late. */
 const char *arrivals_last(const struct arrivals *arrivals, const char *day);
 void arrivals_free(struct arrivals *arrivals);
 

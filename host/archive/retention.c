@@ -91,7 +91,7 @@ static void prune_arrivals(const struct pass *pass, const char *directory,
     size_t at = 0;
 
     for (size_t i = 0; i < arrivals->count; i++) {
-        const struct arrival *arrival = &arrivals->list[i];
+        const struct late_day *arrival = &arrivals->list[i];
         bool has_file;
 
         while (at < days->count &&

@@ -366,7 +366,7 @@ static int put_values(struct lines *lines, struct qres_cell name,
     return result;
 }
 
-/* In "1512345678 21.5" the number is the name: a timestamp needs three cells. */
+/* In "1512345678 21.5" the number is the name, not a timestamp. */
 static bool begins_with_time(struct lines *lines, struct qres_cell line) {
     struct qres_cell first = {NULL, 0};
 

@@ -13,6 +13,15 @@ qres_test(long.recorder LABELS long:recorder TIMEOUT 7200
           keeps_all_when_power_fails codes_old_days_anew)
 qres_test(daemon.configuration LABELS cli COMMAND ${Python3_EXECUTABLE}
   ${CMAKE_CURRENT_SOURCE_DIR}/test_configuration.py ${PROJECT_BINARY_DIR})
+foreach(name sources retention)
+  qres_test(daemon.${name} LABELS cli COMMAND ${Python3_EXECUTABLE}
+    ${CMAKE_CURRENT_SOURCE_DIR}/test_${name}.py ${PROJECT_BINARY_DIR})
+endforeach()
+qres_test(daemon.durability LABELS cli COMMAND ${Python3_EXECUTABLE}
+  ${CMAKE_CURRENT_SOURCE_DIR}/test_durability.py ${PROJECT_BINARY_DIR} 12)
+qres_test(long.durability LABELS long:durability TIMEOUT 7200
+  COMMAND ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/test_durability.py
+          ${PROJECT_BINARY_DIR} 1)
 if(sodium)
   # qres-sim with a merge that errs, beside qres-sim: what a replay finds.
   add_executable(qres-sim_faulty faulty_state.c $<TARGET_OBJECTS:qres-sim>)

@@ -344,7 +344,10 @@ def main():
     program = (BUILD / "qresd").read_bytes()
     thinning = 10 if b"__asan_init" in program else 1
     reports = []
-    with tempfile.TemporaryDirectory() as scratch, ThreadPoolExecutor(AT_A_TIME) as pool:
+    with (
+        tempfile.TemporaryDirectory() as scratch,
+        ThreadPoolExecutor(AT_A_TIME) as pool,
+    ):
         library = build_library(scratch)
         for scenario, faults in SCENARIOS.items():
             if sys.argv[3:] and scenario.__name__ not in sys.argv[3:]:

@@ -39,7 +39,10 @@ def counter_is_a_value(node):
     readings = [{"energy_wh": 1512345678 + 100000 * i, "watts": i} for i in range(9)]
     assert node.record("".join(json.dumps(row) + "\n" for row in readings)) == 0
     assert node.record("", "--keep-days", "90") == 0
-    expected = ["energy_wh,watts", *("{energy_wh},{watts}".format(**r) for r in readings)]
+    expected = [
+        "energy_wh,watts",
+        *("{energy_wh},{watts}".format(**r) for r in readings),
+    ]
     assert node.rows() == expected
     assert node.query("x", "--last", "1h") == node.query("x")
 
