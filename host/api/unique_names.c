@@ -15,18 +15,20 @@ bool unique_names_add(struct unique_names *list, const void *text,
                       size_t size) {
     struct qres_buffer *names =
         realloc(list->names, (list->count + 1) * sizeof *names);
-    uint8_t *decoded = malloc(WINDOWS_1252_BOUND(size) + 1);
-    bool is_added = names != NULL && decoded != NULL;
+    uint8_t *decoded;
+    bool is_added;
 
-    list->names = names != NULL ? names : list->names;
-    if (is_added) {
-        struct qres_buffer *name = &names[list->count++];
-
-        *name = (struct qres_buffer){0};
-        is_added = qres_buffer_put(name, decoded,
-                                   windows_1252_to_utf8(text, size, decoded)) ==
-                   QRES_OK;
+    if (names == NULL) {
+        return false;
     }
+    list->names = names;
+    names[list->count] = (struct qres_buffer){0};
+    decoded = malloc(WINDOWS_1252_BOUND(size) + 1);
+    is_added =
+        decoded != NULL &&
+        qres_buffer_put(&names[list->count], decoded,
+                        windows_1252_to_utf8(text, size, decoded)) == QRES_OK;
+    list->count += is_added;
     free(decoded);
     return is_added;
 }
