@@ -9,6 +9,7 @@
 #include <string.h>
 
 #include "group_index.h"
+#include "meaning_counts.h"
 
 static int no_memory(struct fault *fault) {
     return fault_set(fault, QRES_E_MEMORY, "out of memory");
@@ -125,6 +126,38 @@ int file_meanings_read(struct file_meanings *meanings, struct input *in,
     file_reader_close(&reader);
     input_seek(in, position);
     return result;
+}
+
+void file_meanings_declare(struct file_meanings *meanings, uint32_t column,
+                           bool is_real) {
+    static const uint8_t foreign[] = {COUNT_WORD,  COUNT_OTHER,   COUNT_TIME,
+                                      COUNT_COMMA, COUNT_COMMA_3, COUNT_LABEL,
+                                      COUNT_UNIT};
+    struct qres_meaning *meaning;
+    const uint64_t *counts;
+
+    if (column >= meanings->count) {
+        return;
+    }
+    meaning = &meanings->known.of[column];
+    counts = meanings->known.counts[column].count;
+    if (meaning->kind == QRES_MEANING_TIME && !meaning->epoch) {
+        /* 20250601 is encoded like a date. */
+        meaning->kind = is_real ? QRES_MEANING_REAL : QRES_MEANING_INTEGER;
+    }
+    if (meaning->kind != QRES_MEANING_TEXT) {
+        return;
+    }
+    for (size_t i = 0; i < sizeof foreign; i++) {
+        if (counts[foreign[i]] != 0) {
+            return;
+        }
+    }
+    if (is_real ||
+        counts[COUNT_HUGE] + counts[COUNT_DECIMALS] + counts[COUNT_POINT_3] ==
+            0) {
+        meaning->kind = is_real ? QRES_MEANING_REAL : QRES_MEANING_INTEGER;
+    }
 }
 
 const struct qres_meaning *

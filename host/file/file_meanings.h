@@ -26,6 +26,12 @@ void file_meanings_decide(struct file_meanings *meanings);
 /* All of a file that can seek; `in` stays where it is. */
 int file_meanings_read(struct file_meanings *meanings, struct input *in,
                        const struct qres_prior *prior, struct fault *fault);
+/*
+ * The writer stored numbers in this column. Overrides what was inferred from
+ * its name or from number formats, unless it has cells that are not numbers.
+ */
+void file_meanings_declare(struct file_meanings *meanings, uint32_t column,
+                           bool is_real);
 /* NULL: the column is none of a table. */
 const struct qres_meaning *
 file_meanings_of(const struct file_meanings *meanings, uint32_t column);

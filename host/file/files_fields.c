@@ -8,6 +8,7 @@
 #include <string.h>
 
 #include "describe.h"
+#include "field_names.h"
 #include "fields_note.h"
 #include "files_door.h"
 #include "time_span.h"
@@ -56,33 +57,21 @@ static const char *text_at(const struct qres_file *file, size_t place) {
 
 /* ---- names -------------------------------------------------------------- */
 
-static bool is_taken(const struct qres_file *file, const struct places *places,
-                     uint32_t count, const char *name) {
-    for (uint32_t i = 0; i < count; i++) {
-        if (strcmp(text_at(file, places[i].name), name) == 0) {
-            return true;
-        }
-    }
-    return false;
-}
+static int keep_names(struct qres_file *file, struct places *places,
+                      bool is_noted) {
+    struct qres_buffer names = {0};
+    size_t at = 0;
+    int result = field_names_unique(&file->printer, is_noted, &names);
 
-/* As a header spells it, but a doubled quote is one; "a_2" for a second a. */
-static int keep_name(struct qres_file *file, struct places *places,
-                     uint32_t index) {
-    char name[COLUMN_NAME_SIZE + 16];
-    size_t size = 0;
-    unsigned number = 1;
+    for (uint32_t i = 0; i < file->printer.column_count && result == QRES_OK;
+         i++) {
+        size_t size = strlen((const char *)names.data + at);
 
-    (void)column_name(&file->printer.reader.schema, index, name);
-    for (const char *at = name; *at != '\0'; at++) {
-        name[size++] = *at;
-        at += at[0] == '"' && at[1] == '"';
+        result = keep(file, names.data + at, size, &places[i].name);
+        at += size + 1;
     }
-    name[size] = '\0';
-    while (is_taken(file, places, index, name)) {
-        (void)snprintf(name + size, 16, "_%u", ++number);
-    }
-    return keep(file, name, strlen(name), &places[index].name);
+    qres_buffer_free(&names);
+    return result;
 }
 
 /* ---- kinds -------------------------------------------------------------- */
@@ -137,25 +126,69 @@ static uint64_t kind_as_noted(const struct printer *printer, uint32_t index,
     return kind == QRES_F64 && letter == FIELDS_NOTE_INTEGER ? QRES_TEXT : kind;
 }
 
-static int take_note(struct qres_file *file, size_t *place,
-                     struct fault *fault) {
-    uint32_t count = file->printer.column_count;
-    struct fields_note note;
-    int result = fields_note_read(&note, &file->qres,
-                                  file->printer.index.fields_offset, fault);
+/*
+ * The format of timestamps is inferred from the first row group, in which a
+ * column may be null throughout. A program wrote ISO 8601.
+ */
+static void declare_time(struct printer *printer, uint32_t index) {
+    static const char iso[] = "%Y-%m-%dT%H:%M:%S";
+    const struct qres_meaning *meaning =
+        file_meanings_of(&printer->meanings, index);
 
-    /* Rows that came later may have brought columns. */
-    if (note.text != NULL && strlen(note.kinds) == count) {
-        for (uint32_t i = 0; i < count; i++) {
-            file->fields[i].kind = kind_as_noted(
-                &file->printer, i, file->fields[i].kind, note.kinds[i]);
+    if (meaning == NULL || printer->time_formats[index][0] != '\0' ||
+        (meaning->kind != QRES_MEANING_TIME &&
+         meaning->kind != QRES_MEANING_EMPTY)) {
+        return;
+    }
+    memcpy(printer->time_formats[index], iso, sizeof iso);
+}
+
+/*
+ * Rows are selected by a column that was written as timestamps if inference
+ * found none, or preferred numbers or strings to timestamps in the first
+ * column, where a frame has its index.
+ */
+static void choose_time_key(struct printer *printer, const char *letters) {
+    struct time_columns *times = &printer->times;
+    const char *first = strchr(letters, FIELDS_NOTE_TIME);
+    uint32_t index = first != NULL ? (uint32_t)(first - letters) : 0;
+
+    if (first == NULL || times->is_given ||
+        printer->time_formats[index][0] == '\0' ||
+        (times->key.count != 0 &&
+         (index != 0 || letters[times->key.columns[0]] == FIELDS_NOTE_TIME))) {
+        return;
+    }
+    times->key = (struct time_key){{index}, 1, ""};
+    memcpy(times->key.format, printer->time_formats[index],
+           sizeof times->key.format);
+    memset(&times->other, 0, sizeof times->other);
+}
+
+/* `letters` are those of the note, one for each column; NULL: no note. */
+static void find_kinds(struct qres_file *file, const char *letters) {
+    struct printer *printer = &file->printer;
+
+    for (uint32_t i = 0; letters != NULL && i < printer->column_count; i++) {
+        if (letters[i] == FIELDS_NOTE_TIME) {
+            declare_time(printer, i);
+        } else if (letters[i] == FIELDS_NOTE_REAL ||
+                   letters[i] == FIELDS_NOTE_INTEGER) {
+            file_meanings_declare(&printer->meanings, i,
+                                  letters[i] == FIELDS_NOTE_REAL);
         }
     }
-    if (note.text != NULL && note.own[0] != '\0') {
-        result = keep(file, note.own, strlen(note.own), place);
+    if (letters != NULL) {
+        choose_time_key(printer, letters);
     }
-    free(note.text);
-    return result;
+    array_choose(printer);
+    for (uint32_t i = 0; i < printer->column_count; i++) {
+        uint64_t kind = kind_of(printer, i);
+
+        file->fields[i].kind = letters != NULL
+                                   ? kind_as_noted(printer, i, kind, letters[i])
+                                   : kind;
+    }
 }
 
 /* ---- times -------------------------------------------------------------- */
@@ -177,12 +210,10 @@ static void write_zone(const struct time_span *span, char out[16]) {
 }
 
 /* Which times are too far for nanoseconds, and in which zone they are. */
-static int look_at_times(struct qres_file *file, struct places *places,
-                         struct fault *fault) {
+static int look_at_times(struct qres_file *file, struct table_groups *groups,
+                         struct places *places, struct fault *fault) {
     const struct printer *printer = &file->printer;
-    struct table_groups groups;
-    int result =
-        table_groups_open(&groups, &file->qres, &file->prior.prior, fault);
+    int result = QRES_OK;
 
     for (uint32_t i = 0; i < printer->column_count && result == QRES_OK; i++) {
         struct time_key key = {{i}, 1, ""};
@@ -194,7 +225,7 @@ static int look_at_times(struct qres_file *file, struct places *places,
             continue;
         }
         memcpy(key.format, printer->time_formats[i], sizeof key.format);
-        result = time_span_find(&span, &key, &groups, fault);
+        result = time_span_find(&span, &key, groups, fault);
         if (result == QRES_OK) {
             file->fields[i].kind = span.far != 0 ? QRES_TIME_US : QRES_TIME;
             write_zone(&span, zone);
@@ -203,7 +234,6 @@ static int look_at_times(struct qres_file *file, struct places *places,
                          : QRES_OK;
         }
     }
-    table_groups_close(&groups);
     return result;
 }
 
@@ -234,6 +264,40 @@ static int keep_texts(struct qres_file *file, struct places *place,
     return result;
 }
 
+/*
+ * The printer's index lists only the row groups. The note is found by a full
+ * index, which also walks the chunks between and after them.
+ */
+static int look_at_table(struct qres_file *file, struct places *places,
+                         size_t *note_place, struct fault *fault) {
+    struct fields_note note = {0};
+    struct table_groups groups;
+    bool is_noted;
+    int result =
+        table_groups_open(&groups, &file->qres, &file->prior.prior, fault);
+
+    if (result == QRES_OK) {
+        result = fields_note_read(&note, &file->qres,
+                                  groups.index.fields_offset, fault);
+    }
+    /* Rows that came later may have brought columns. */
+    is_noted =
+        note.text != NULL && strlen(note.kinds) == file->printer.column_count;
+    if (result == QRES_OK) {
+        find_kinds(file, is_noted ? note.kinds : NULL);
+        result = keep_names(file, places, is_noted);
+    }
+    if (result == QRES_OK && note.text != NULL && note.own[0] != '\0') {
+        result = keep(file, note.own, strlen(note.own), note_place);
+    }
+    if (result == QRES_OK) {
+        result = look_at_times(file, &groups, places, fault);
+    }
+    free(note.text);
+    table_groups_close(&groups);
+    return result;
+}
+
 int files_fields(struct qres_file *file, struct fault *fault) {
     struct printer *printer = &file->printer;
     const struct group_index *groups = &printer->index;
@@ -245,21 +309,16 @@ int files_fields(struct qres_file *file, struct fault *fault) {
     file->fields = calloc((size_t)count + 1, sizeof *file->fields);
     if (places != NULL && file->fields != NULL) {
         memset(places, 0xff, (count + 1) * sizeof *places); /* NO_TEXT */
-        array_choose(printer);
         result = QRES_OK;
     }
+    if (result == QRES_OK && printer->source.kind == SOURCE_CSV) {
+        result = look_at_table(file, places, &note, fault);
+    } else if (result == QRES_OK) {
+        find_kinds(file, NULL);
+        result = keep_names(file, places, false);
+    }
     for (uint32_t i = 0; i < count && result == QRES_OK; i++) {
-        file->fields[i].kind = kind_of(printer, i);
-        result = keep_name(file, places, i);
-        if (result == QRES_OK) {
-            result = keep_texts(file, &places[i], i);
-        }
-    }
-    if (result == QRES_OK && printer->source.kind == SOURCE_CSV) {
-        result = take_note(file, &note, fault);
-    }
-    if (result == QRES_OK && printer->source.kind == SOURCE_CSV) {
-        result = look_at_times(file, places, fault);
+        result = keep_texts(file, &places[i], i);
     }
     for (uint32_t i = 0; i < count && result == QRES_OK; i++) {
         file->fields[i].name = text_at(file, places[i].name);
@@ -287,6 +346,16 @@ static int find_field(const struct qres_file *file, const char *name,
                       uint32_t *index, struct fault *fault) {
     for (uint32_t i = 0; i < file->info.field_count; i++) {
         if (strcmp(file->fields[i].name, name) == 0) {
+            *index = i;
+            return QRES_OK;
+        }
+    }
+    /* The schema has names without a leading '#' and surrounding spaces. */
+    for (uint32_t i = 0; i < file->info.field_count; i++) {
+        char trimmed[COLUMN_NAME_SIZE];
+
+        if (strcmp(column_name(&file->printer.reader.schema, i, trimmed),
+                   name) == 0) {
             *index = i;
             return QRES_OK;
         }
