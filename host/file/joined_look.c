@@ -116,7 +116,7 @@ static int check_kind(struct joined *joined, struct joined_part *part,
     } else if (source_detect(start, size) == SOURCE_RAW) {
         result = fault_set(fault, QRES_E_DATA,
                            "is not UTF-8 text: --join takes text tables");
-    } else if (result == QRES_OK) {
+    } else if (joined->table.choice.separator == 0) {
         struct qres_cell text = {start, size};
 
         result = find_rewrite(part, text);

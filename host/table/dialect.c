@@ -297,6 +297,11 @@ int qres_dialect_detect_as(struct qres_dialect *dialect,
     }
     /* Without rows the names tell how cells are parted. */
     from = header.rows_from < size ? header.rows_from : header.from;
+    /* So they do for a generated text, whose first row may be incomplete. */
+    if (choice->separator != 0 && header.is_there) {
+        from = header.from;
+        size = header.rows_from;
+    }
     find_separator(dialect, &cut, choice->separator, text + from, size - from);
     if (choice->header == 0) {
         result = find_header(&header, &cut, dialect->columns, text, size);

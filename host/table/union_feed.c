@@ -106,6 +106,7 @@ static int begin(struct qres_union_feed *feed,
 
     feed->is_plain = part->is_clean && qres_union_is_plain(table, layout);
     feed->dialect = &layout->dialect;
+    feed->rows.is_generated = table->choice.separator != 0;
     feed->from = malloc(table->column_count * sizeof *feed->from);
     feed->cells = calloc(table->column_count, sizeof *feed->cells);
     if (feed->from == NULL || feed->cells == NULL) {

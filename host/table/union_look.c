@@ -86,6 +86,7 @@ static int look_at_rows(struct qres_union_candidate *candidate) {
     int result =
         qres_union_rows_begin(&candidate->rows, dialect, part->head_size);
 
+    candidate->rows.is_generated = candidate->table->choice.separator != 0;
     part->is_clean = true;
     while (result == QRES_OK &&
            qres_union_rows_next(&candidate->rows, &row, &result)) {

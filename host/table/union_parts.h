@@ -33,6 +33,7 @@ struct qres_union_rows {
     struct qres_buffer again; /* spans of a row that was cut again */
     uint32_t next;            /* in the row reader's group */
     uint64_t offset;          /* of that group */
+    bool is_generated;        /* by a program: no row is a repeated header */
 };
 
 /* Leaves out the head; the row reader has its source. */

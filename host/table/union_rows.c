@@ -186,6 +186,8 @@ bool qres_union_rows_next(struct qres_union_rows *rows,
     }
     end = find_end(rows, row);
     row->is_regular = row->is_regular && ends_well(rows, end);
-    row->kind = find_header(rows->dialect, rows_in->text.data, row);
+    if (!rows->is_generated) {
+        row->kind = find_header(rows->dialect, rows_in->text.data, row);
+    }
     return true;
 }
