@@ -75,7 +75,8 @@ file(GLOB sources CONFIGURE_DEPENDS ${root}/host/io/*.c ${root}/host/file/*.c
      ${root}/host/sensors/watch_tables.c ${root}/host/watch/*.c)
 # What writes files and sockets; c/no_files.c says no in its place.
 list(FILTER sources EXCLUDE REGEX "/(append_job|appender|appender_file|fold|\
-folder|grow|recorded|row_tail|files_compress|telemetry_udp|udp_peer)\\.c$")
+appender_layout|folder|grow|recorded|recorded_names|row_tail|\
+files_compress|telemetry_udp|udp_peer)\\.c$")
 add_wasm_objects(host_objects host ${sources} c/no_files.c)
 
 file(GLOB module_sources CONFIGURE_DEPENDS c/module_*.c)
