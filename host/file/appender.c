@@ -84,12 +84,10 @@ static bool has_file(const struct qres_appender *appender) {
 static struct row_text waiting(const struct qres_appender *appender,
                                size_t size) {
     const struct qres_buffer *text = &appender->text;
-    const struct qres_buffer *head = &appender->cells.head;
-    bool is_pushed = head->size != 0 && size >= head->size &&
-                     memcmp(text->data, head->data, head->size) == 0;
+    bool has_commas = appender->is_pushed && appender->kind == ROWS_BY_NAME;
 
     return (struct row_text){text->data, size, appender->kind,
-                             appender->head_lines, is_pushed ? ',' : 0};
+                             appender->head_lines, has_commas ? ',' : 0};
 }
 
 int appender_fold(struct qres_appender *appender, bool all,
@@ -121,6 +119,7 @@ int appender_begin(struct qres_appender *appender, uint8_t kind,
         appender->kind = kind;
         appender->head_lines = head_lines;
         appender->fits = false;
+        appender->is_pushed = false;
     }
     return result;
 }
@@ -137,6 +136,7 @@ int appender_head(struct qres_appender *appender, struct qres_cell head,
                 : appender_begin(appender, ROWS_BY_NAME, (uint8_t)lines, fault);
 
     *before = text->size;
+    appender->is_pushed = appender->is_pushed && text->size != 0;
     if (result == QRES_OK && text->size == 0 &&
         qres_buffer_put(text, head.text, head.size) != QRES_OK) {
         result = fault_set(fault, QRES_E_MEMORY, "out of memory");
@@ -247,6 +247,12 @@ static int take_plan(struct qres_appender *appender,
         result = fault_set(fault, QRES_E_ARG,
                            "note: is for new files whose fields are given");
     }
+    if (result == QRES_OK && plan->note != NULL &&
+        strlen(plan->note) > FIELDS_NOTE_OWN_MAX) {
+        result = fault_set(fault, QRES_E_LIMIT,
+                           "note: has %zu bytes, the limit is %zu",
+                           strlen(plan->note), FIELDS_NOTE_OWN_MAX);
+    }
     if (result == QRES_OK && plan->source != NULL) {
         result = fault_set(fault, QRES_E_ARG,
                            "a column for the source is not written yet");
@@ -352,7 +358,6 @@ int qres_appender_push(struct qres_appender *appender,
                        const struct qres_cells *cells, uint64_t row_count,
                        struct qres_error *error) {
     struct cells_text *table = &appender->cells;
-    const struct qres_cell head = {table->head.data, table->head.size};
     struct qres_buffer *text = &appender->text;
     struct fault fault = {0};
     size_t before = text->size;
@@ -366,7 +371,13 @@ int qres_appender_push(struct qres_appender *appender,
     if (result != QRES_OK || row_count == 0) {
         return appender_leave(appender, &fault, error);
     }
-    result = appender_head(appender, head, table->head_lines, &before, &fault);
+    if (text->size == 0 || !appender->is_pushed) {
+        result = appender_fold(appender, true, &fault);
+        before = text->size;
+        if (result == QRES_OK) {
+            result = appender_align(appender, &fault);
+        }
+    }
     if (result == QRES_OK) {
         result = cells_text_put(table, cells, row_count, text, &fault);
     }
@@ -440,7 +451,7 @@ int qres_appender_sync(struct qres_appender *appender,
     if (result == QRES_OK) {
         struct row_text rows = waiting(appender, text->size);
 
-        result = row_tail_save(&appender->tail, &rows, &fault);
+        (void)row_tail_save(&appender->tail, &rows, &fault);
     }
     return appender_leave(appender, &fault, error);
 }
@@ -506,6 +517,7 @@ void qres_appender_close(struct qres_appender *appender) {
     free(appender->time);
     free(appender->time_format);
     free(appender->max_error);
+    qres_buffer_free(&appender->bounds);
     free(appender->note);
     free(appender->path);
     free(appender);

@@ -17,6 +17,7 @@ struct qres_appender {
     char *path;
     char *target; /* `path`, or what will get that name */
     char *max_error;
+    struct qres_buffer bounds; /* max_error, with text columns exempted */
     char *note;
     char *time;
     char *time_format;
@@ -31,6 +32,7 @@ struct qres_appender {
     uint8_t head_lines;      /* of it */
     uint64_t rows;           /* in it, about */
     bool fits;               /* it was held against the file */
+    bool is_pushed;          /* it is in the layout of appender_align */
     bool is_finished;
     locale_t own;
     locale_t before;
@@ -53,6 +55,11 @@ int appender_begin(struct qres_appender *appender, uint8_t kind,
  */
 int appender_head(struct qres_appender *appender, struct qres_cell head,
                   uint32_t lines, size_t *before, struct fault *fault);
+/*
+ * Prepares for pushed rows while nothing waits: sets the layout of `cells` to
+ * that of the target file and begins the text with the matching header row.
+ */
+int appender_align(struct qres_appender *appender, struct fault *fault);
 /* So many rows were added; on an error the caller takes them back. */
 int appender_settle(struct qres_appender *appender, uint64_t row_count,
                     struct fault *fault);

@@ -39,18 +39,24 @@ static int keep_field(struct cells_text *text, const struct qres_field *field,
     if (result == QRES_OK) {
         result = keep_text(text, &own->zone, field->zone);
     }
-    return result == QRES_OK ? keep_text(text, &own->missing, field->missing)
-                             : result;
+    /* The default replaces a spelling of null that would break the row. */
+    if (result == QRES_OK && field->missing != NULL &&
+        field->missing[0] != '\0' &&
+        strpbrk(field->missing, ",\"\r\n") == NULL) {
+        result = keep_text(text, &own->missing, field->missing);
+    }
+    return result;
 }
 
 /*
  * A cell with what would end it stands in quotes, and one that would say
- * without them that there is no value.
+ * without them that there is no value, or that starts with a byte order mark.
  */
 static int put_text(struct qres_buffer *out, const uint8_t *text, size_t size) {
     static const struct qres_meaning meaning = {.kind = QRES_MEANING_TEXT};
     bool is_plain =
         size != 0 && text[0] != ' ' && text[size - 1] != ' ' &&
+        (size < 3 || memcmp(text, "\xef\xbb\xbf", 3) != 0) &&
         !qres_meaning_is_null(&meaning, (struct qres_cell){text, size});
     int result;
 
@@ -169,6 +175,8 @@ int cells_text_open(struct cells_text *text, const struct qres_field *fields,
         return fault_set(fault, QRES_E_MEMORY, "out of memory");
     }
     text->count = (uint32_t)count;
+    text->width = text->count;
+    text->row_max = QRES_TABLE_LINE_MAX;
     for (uint64_t i = 0; i < count && result == QRES_OK; i++) {
         result = keep_field(text, &fields[i], &text->fields[i]);
         has_units = has_units || fields[i].unit != NULL;
@@ -176,6 +184,12 @@ int cells_text_open(struct cells_text *text, const struct qres_field *fields,
     result = result == QRES_OK ? put_line(text, false) : result;
     if (result == QRES_OK && has_units) {
         result = put_line(text, true);
+    }
+    if (result == QRES_OK && text->head.size > QRES_TABLE_HEAD_MAX) {
+        return fault_set(fault, QRES_E_ARG,
+                         "column names and units total %zu bytes, the limit "
+                         "is %u; shorten them",
+                         text->head.size, QRES_TABLE_HEAD_MAX);
     }
     return result == QRES_OK
                ? result
@@ -189,6 +203,7 @@ void cells_text_close(struct cells_text *text) {
     free((void *)text->texts);
     free(text->fields);
     free(text->decimals);
+    free(text->sources);
     qres_buffer_free(&text->head);
     memset(text, 0, sizeof *text);
 }
@@ -251,9 +266,13 @@ static size_t write_real(double value, bool is_narrow, char *out, size_t room) {
 
     for (int digits = is_narrow ? 6 : 15; used == 0; digits++) {
         int size = snprintf(out, room, "%.*g", digits, value);
+        double back = strtod(out, NULL);
 
-        if (is_narrow ? strtof(out, NULL) == (float)value || digits == 9
-                      : strtod(out, NULL) == value || digits == 17) {
+        /* Readers get a float32 directly or by way of a float64. */
+        if (is_narrow ? (strtof(out, NULL) == (float)value &&
+                         (float)back == (float)value) ||
+                            digits == 9
+                      : back == value || digits == 17) {
             used = size > 0 ? (size_t)size : 1;
         }
     }
@@ -373,6 +392,9 @@ static int put_string(const struct qres_cells *cells, uint64_t row,
     if (from < 0 || to < from) {
         return QRES_E_DATA;
     }
+    if (to - from > QRES_TABLE_LINE_MAX) {
+        return QRES_E_LIMIT;
+    }
     text = (const uint8_t *)cells->values + from;
     if (memchr(text, '\0', (size_t)(to - from)) != NULL) {
         return QRES_E_DATA;
@@ -385,7 +407,7 @@ static int put_missing(const struct cells_text *text, uint32_t column,
                        struct qres_buffer *out) {
     const char *missing = text->fields[column].missing;
 
-    missing = missing != NULL ? missing : text->count == 1 ? "NA" : "";
+    missing = missing != NULL ? missing : text->width == 1 ? "NA" : "";
     return qres_buffer_put(out, missing, strlen(missing));
 }
 
@@ -439,6 +461,52 @@ static int check_cells(const struct cells_text *text,
     return QRES_OK;
 }
 
+static int refuse_cell(const struct cells_text *text, uint64_t row,
+                       uint32_t field, int result, struct fault *fault) {
+    if (result == QRES_E_MEMORY) {
+        return fault_set(fault, result, "out of memory");
+    }
+    if (result == QRES_E_LIMIT) {
+        return fault_set(fault, result,
+                         "row %llu, column %.80s: the row exceeds the limit of "
+                         "%zu bytes; shorten or split its strings",
+                         (unsigned long long)row + 1, text->fields[field].name,
+                         text->row_max);
+    }
+    return fault_set(fault, result, "row %llu, column %.80s: %s",
+                     (unsigned long long)row + 1, text->fields[field].name,
+                     result == QRES_E_RANGE
+                         ? "its year is not of 1 to 9999"
+                         : "the string contains a NUL byte or has invalid "
+                           "offsets; remove or escape the byte");
+}
+
+/* A longer row than the table reader accepts would be stored as malformed. */
+static int put_row(struct cells_text *text, const struct qres_cells *cells,
+                   uint64_t row, struct qres_buffer *out, struct fault *fault) {
+    size_t before = out->size;
+    uint32_t field = 0;
+    int result = QRES_OK;
+
+    for (uint32_t i = 0; i < text->width && result == QRES_OK; i++) {
+        uint32_t source = text->sources != NULL ? text->sources[i] : i;
+
+        if (source != CELLS_TEXT_ABSENT) {
+            field = source;
+            result = put_cell(text, field, &cells[field], row, out);
+        }
+        if (result == QRES_OK) {
+            result = qres_buffer_put(out, i + 1 < text->width ? "," : "\n", 1);
+        }
+        if (result == QRES_OK && out->size - before > text->row_max) {
+            result = QRES_E_LIMIT;
+        }
+    }
+    return result == QRES_OK
+               ? result
+               : refuse_cell(text, text->row_count + row, field, result, fault);
+}
+
 int cells_text_put(struct cells_text *text, const struct qres_cells *cells,
                    uint64_t row_count, struct qres_buffer *out,
                    struct fault *fault) {
@@ -456,27 +524,13 @@ int cells_text_put(struct cells_text *text, const struct qres_cells *cells,
                 &cells[i], row_count, kind == QRES_TIME_US, text->decimals[i]);
         }
     }
-    for (uint64_t row = 0; row < row_count; row++) {
-        for (uint32_t i = 0; i < text->count; i++) {
-            result = i != 0 ? qres_buffer_put(out, ",", 1) : QRES_OK;
-            if (result == QRES_OK) {
-                result = put_cell(text, i, &cells[i], row, out);
-            }
-            if (result != QRES_OK) {
-                out->size = before;
-                return fault_set(
-                    fault, result, "row %llu, column %.100s: %s",
-                    (unsigned long long)row + 1, text->fields[i].name,
-                    result == QRES_E_DATA    ? "no text of a table"
-                    : result == QRES_E_RANGE ? "its year is not of 1 to 9999"
-                                             : qres_result_text(result));
-            }
-        }
-        result = qres_buffer_put(out, "\n", 1);
-        if (result != QRES_OK) {
-            out->size = before;
-            return fault_set(fault, result, "out of memory");
-        }
+    for (uint64_t row = 0; row < row_count && result == QRES_OK; row++) {
+        result = put_row(text, cells, row, out, fault);
     }
-    return QRES_OK;
+    if (result == QRES_OK) {
+        text->row_count += row_count;
+    } else {
+        out->size = before;
+    }
+    return result;
 }

@@ -20,13 +20,21 @@ struct cells_text {
     uint32_t head_lines;     /* names, and units if there are any */
     struct qres_buffer head; /* those lines */
     uint8_t *decimals;       /* [count] of the seconds of times so far */
+    uint64_t row_count;      /* put so far; errors count from the first */
+    /* The layout of a row, which the caller may change between rows. */
+    uint32_t
+        *sources;   /* [width] a field or CELLS_TEXT_ABSENT; NULL: in order */
+    uint32_t width; /* cells */
+    size_t row_max; /* bytes, with the line ending */
 };
+#define CELLS_TEXT_ABSENT UINT32_MAX
 
 /* QRES_E_ARG if these cannot be the columns of a table. */
 int cells_text_open(struct cells_text *text, const struct qres_field *fields,
                     uint64_t count, struct fault *fault);
 /*
- * Appends the rows; on an error, `out` is as it was.
+ * Appends the rows; on an error, `out` is as it was. QRES_E_LIMIT if a row has
+ * more than row_max bytes.
  *
  *   cells  in  [text->count]
  */
