@@ -13,7 +13,7 @@
 
 #include "arrow_abi.h"
 #include "files_door.h"
-#include "json_text.h"
+#include "windows_1252.h"
 
 struct stream {
     struct qres_file *file;
@@ -74,6 +74,40 @@ static void write_format(const struct qres_field *field, uint64_t as,
                    kind >= QRES_TIME && field->zone != NULL ? field->zone : "");
 }
 
+static bool has_field(const struct qres_file *file, const char *name) {
+    for (uint64_t i = 0; i < file->info.field_count; i++) {
+        if (strcmp(file->fields[i].name, name) == 0) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* Arrow requires UTF-8. A decoded name may equal that of another column. */
+static int make_field(struct ArrowSchema *schema, const struct stream *own,
+                      const struct qres_field *field) {
+    size_t size = strlen(field->name);
+    char *name = malloc(WINDOWS_1252_BOUND(size) + 16);
+    unsigned number = 1;
+    char format[32];
+    int result;
+
+    memset(schema, 0, sizeof *schema);
+    if (name == NULL) {
+        return ENOMEM;
+    }
+    size = windows_1252_to_utf8((const uint8_t *)field->name, size,
+                                (uint8_t *)name);
+    name[size] = '\0';
+    while (strcmp(name, field->name) != 0 && has_field(own->file, name)) {
+        (void)snprintf(name + size, 16, "_%u", ++number);
+    }
+    write_format(field, own->as, format);
+    result = make_schema(schema, format, name);
+    free(name);
+    return result;
+}
+
 static int get_schema(struct ArrowArrayStream *stream,
                       struct ArrowSchema *out) {
     struct stream *own = stream->private_data;
@@ -89,14 +123,12 @@ static int get_schema(struct ArrowArrayStream *stream,
         const struct qres_field *field = &own->file->fields[own->chosen[i]];
         struct ArrowSchema *child =
             made.children != NULL ? malloc(sizeof *child) : NULL;
-        char format[32];
 
         if (child == NULL) {
             result = ENOMEM;
             break;
         }
-        write_format(field, own->as, format);
-        result = make_schema(child, format, field->name);
+        result = make_field(child, own, field);
         made.children[made.n_children++] = child;
     }
     if (result != 0) {
@@ -172,7 +204,7 @@ static int64_t count_missing(const uint8_t *present, uint64_t rows) {
     return count;
 }
 
-/* Arrow has UTF-8 only: a byte that is none becomes U+FFFD, as in JSON. */
+/* Arrow requires UTF-8. */
 static int copy_texts(struct array_memory *memory,
                       const struct qres_cells *cells, uint64_t rows) {
     const uint8_t *text = cells->values;
@@ -184,14 +216,12 @@ static int copy_texts(struct array_memory *memory,
     for (uint64_t row = 0; row < rows && result == QRES_OK; row++) {
         size_t at = (size_t)cells->offsets[row];
         size_t end = (size_t)cells->offsets[row + 1];
+        size_t used = out.size;
 
-        while (at < end && result == QRES_OK) {
-            size_t size =
-                text[at] < 0x80 ? 1 : json_utf8_size(text + at, end - at);
-
-            result = size != 0 ? qres_buffer_put(&out, text + at, size)
-                               : qres_buffer_put(&out, "\xef\xbf\xbd", 3);
-            at += size != 0 ? size : 1;
+        result = qres_buffer_put(&out, NULL, WINDOWS_1252_BOUND(end - at));
+        if (result == QRES_OK) {
+            out.size = used + windows_1252_to_utf8(text + at, end - at,
+                                                   out.data + used);
         }
         offsets[row + 1] = (int64_t)out.size;
     }
