@@ -21,7 +21,8 @@ DOORS = ("qres-files.h", "qres-sensors.h")
 HOST_ROOMS = ("sensors", "watch", "file", "table", "io", "threads")
 CORE_ROOMS = ("file", "watch")  # and what lies below them
 
-# What is not in the door: the Arrow C stream interface, and calls into Python.
+# What is not in the door: the Arrow C stream interface, calls into Python, and the
+# rule for listing a stream's files (host/file/recorded_names.h).
 DECLARATIONS = """
 struct ArrowSchema;
 struct ArrowArray;
@@ -34,6 +35,9 @@ struct ArrowArrayStream {
 };
 struct ArrowArrayStream *arrow_stream_new(void);
 void *arrow_capsule_end(void);
+size_t recorded_name_size(const char *path);
+int recorded_name_compare(const char *left, const char *right);
+_Bool recorded_is_absent(const char *path);
 extern "Python" int on_progress(void *, uint64_t, uint64_t);
 extern "Python" void on_notice(void *, const struct qres_error *);
 extern "Python" int on_write(void *, const void *, size_t);
@@ -43,6 +47,7 @@ CODE = """
 #include <stdlib.h>
 #include "arrow_abi.h"
 #include "qres-sensors.h"
+#include "recorded_names.h"
 
 static struct ArrowArrayStream *arrow_stream_new(void) {
     return calloc(1, sizeof(struct ArrowArrayStream));

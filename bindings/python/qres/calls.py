@@ -13,6 +13,7 @@ from typing import Any, Callable, Optional, Union
 
 from ._native import ffi, lib
 from .errors import Notice, UsageError, make_error, own_words
+from .names import decode
 
 Progress = Callable[[int, int], Any]
 """Is told what is done, and of how much; 0 of how much is not known."""
@@ -62,7 +63,7 @@ class Calls:
         self.keep: list[Any] = []
         self.handle = ffi.new_handle(self)
 
-    def text(self, text: Union[str, "os.PathLike[str]", None],
+    def text(self, text: Union[str, bytes, "os.PathLike[str]", None],
              what: str = "path") -> Any:
         """A string for C that lives as long as this object."""
         if text is None:
@@ -78,7 +79,8 @@ class Calls:
         return self.keep[-1]
 
     def options(self, *, threads: Optional[int] = None,
-                time: Optional[str] = None, time_format: Optional[str] = None,
+                time: Union[str, bytes, None] = None,
+                time_format: Optional[str] = None,
                 prior: Union[str, "os.PathLike[str]", None] = None,
                 memory_max: int = 0, only_qres: bool = False) -> Any:
         for name, value in (("threads", threads), ("memory_max", memory_max)):
@@ -113,6 +115,11 @@ class Calls:
 def text_of(place: Any) -> str:
     """A string from C."""
     return ffi.string(place).decode("utf-8", "replace") if place else ""
+
+
+def name_of(place: Any) -> str:
+    """A string from C that comes from a file, and may not be UTF-8."""
+    return decode(ffi.string(place)) if place else ""
 
 
 def _keep_raised(kind: Any, value: BaseException, trace: Any) -> int:

@@ -3,12 +3,16 @@
 Both ways: what it decodes becomes NumPy arrays, and arrays become what it writes.
 """
 
+import contextlib
 from dataclasses import dataclass
-from typing import Any, Optional
+from typing import Any, Callable, Optional
 
 import numpy as np
 
 from ._native import ffi, lib
+from .casting import null_mask
+from .errors import UsageError
+from .names import decode
 
 DTYPES: dict[int, str] = {
     lib.QRES_F64: "f8", lib.QRES_F32: "f4",
@@ -27,8 +31,11 @@ KINDS = {np.dtype(name): kind for kind, name in DTYPES.items()}
 class Gathered:
     """A column while its batches come."""
 
-    def __init__(self, kind: int, rows: int) -> None:
+    def __init__(self, kind: int, rows: int, is_escaped: bool) -> None:
+        """is_escaped: Python wrote it, so bytes that are not UTF-8 were surrogates."""
         self.dtype = np.dtype(DTYPES[kind])
+        self.is_escaped = is_escaped
+        self.guessed = 0  # cells that were decoded as Windows-1252
         self.values = np.empty(rows, self.dtype)
         self.missing: Optional[np.ndarray] = None
         self.count = 0
@@ -38,7 +45,7 @@ class Gathered:
         if end > len(self.values):
             self.resize(max(end, 2 * len(self.values)))
         if self.dtype.kind == "O":
-            self.values[begin:end] = read_texts(cells, rows)
+            self.values[begin:end] = read_texts(cells, rows, self.decode)
         else:
             size = rows * self.dtype.itemsize
             self.values[begin:end] = np.frombuffer(
@@ -51,6 +58,14 @@ class Gathered:
             self.missing[begin:end] = np.unpackbits(
                 bits, count=rows, bitorder="little") == 0
         self.count = end
+
+    def decode(self, data: bytes) -> str:
+        try:
+            return data.decode("utf-8", "surrogateescape" if self.is_escaped
+                               else "strict")
+        except UnicodeDecodeError:
+            self.guessed += 1
+            return decode(data)
 
     def resize(self, rows: int) -> None:
         values = np.empty(rows, self.dtype)
@@ -69,7 +84,8 @@ class Gathered:
         return np.ma.MaskedArray(values, self.missing[:self.count])
 
 
-def read_texts(cells: Any, rows: int) -> np.ndarray:
+def read_texts(cells: Any, rows: int,
+               decode_cell: Callable[[bytes], str]) -> np.ndarray:
     """Strings; words that come often are one object each."""
     ends = np.frombuffer(ffi.buffer(cells.offsets, 8 * (rows + 1)),
                          "i8").tolist()
@@ -81,8 +97,7 @@ def read_texts(cells: Any, rows: int) -> np.ndarray:
         found = [whole[a:b] for a, b in zip(ends, ends[1:])]
         texts[:] = [known.setdefault(text, text) for text in found]
     else:
-        texts[:] = [data[a:b].decode("utf-8", "surrogateescape")
-                    for a, b in zip(ends, ends[1:])]
+        texts[:] = [decode_cell(data[a:b]) for a, b in zip(ends, ends[1:])]
     return texts
 
 
@@ -98,10 +113,16 @@ class Column:
     zone: Optional[str] = None  # of times: "+02:00"
     unit: Optional[str] = None
     spec: str = ""  # what Python had; see notes.py
+    is_exact: bool = False  # no error bound applies, whatever its type
+    categories: Optional[list[Any]] = None  # their values, and whether ordered
 
     @property
     def kind(self) -> int:
         return KINDS[self.values.dtype]
+
+    def nulls(self) -> np.ndarray:
+        found = null_mask(self.values)
+        return found if self.missing is None else found | self.missing
 
 
 class Lent:
@@ -115,7 +136,7 @@ class Lent:
             missing = (None if column.missing is None
                        else column.missing[begin:end])
             if column.values.dtype.kind == "O":
-                data, offsets = write_texts(values, missing)
+                data, offsets = write_texts(column.name, values, missing)
                 cells.offsets = self.lend("int64_t[]", offsets)
                 cells.values = self.lend("char[]", data or b"\0")
             else:
@@ -130,7 +151,20 @@ class Lent:
         return self.keep[-1]
 
 
-def write_texts(texts: np.ndarray, missing: Optional[np.ndarray]) -> Any:
+def encode_cell(name: str, text: str) -> bytes:
+    """Surrogates are accepted only if they are read back as the same string."""
+    try:
+        return text.encode()
+    except UnicodeEncodeError:
+        with contextlib.suppress(UnicodeEncodeError):
+            data = text.encode("utf-8", "surrogateescape")
+            if data.decode("utf-8", "surrogateescape") == text:
+                return data
+    raise UsageError(f"column {name}: {text[:40]!r} contains surrogates that UTF-8 "
+                     "cannot represent; replace them")
+
+
+def write_texts(name: str, texts: np.ndarray, missing: Optional[np.ndarray]) -> Any:
     """All texts in a row, and where each ends."""
     found = texts.tolist()
     if missing is not None:
@@ -141,7 +175,7 @@ def write_texts(texts: np.ndarray, missing: Optional[np.ndarray]) -> Any:
         data = whole.encode("ascii")
         sizes = list(map(len, found))
     else:
-        parts = [text.encode("utf-8", "surrogateescape") for text in found]
+        parts = [encode_cell(name, text) for text in found]
         data, sizes = b"".join(parts), list(map(len, parts))
     np.cumsum(np.array(sizes, "i8"), out=offsets[1:])
     return data, offsets

@@ -6,6 +6,8 @@ itself would raise, so that `except FileNotFoundError` works.
 
 import errno
 import re
+import sys
+import warnings
 
 from ._native import lib
 
@@ -49,6 +51,14 @@ class SpaceError(QresError, MemoryError):
 
 class Notice(UserWarning):
     """All is well, but you should know: rows were left out, or alike."""
+
+
+def notify(text: str) -> None:
+    """Issues a Notice at the line that called into this package."""
+    frame, level = sys._getframe(), 1
+    while frame.f_back and frame.f_globals.get("__package__") == __package__:
+        frame, level = frame.f_back, level + 1
+    warnings.warn(text, Notice, stacklevel=level)
 
 
 CLASSES: dict[int, type[QresError]] = {

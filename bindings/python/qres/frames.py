@@ -3,18 +3,23 @@
 pandas and polars are imported only if the program already uses them.
 """
 
+import contextlib
+import json
 import re
 import sys
-from collections.abc import Iterable
 from typing import Any, Optional
 
 import numpy as np
 
+from .casting import cast_exactly
 from .columns import KINDS, Column
-from .errors import UsageError
-from .notes import Note, make_note, restore
+from .errors import UsageError, notify
+from .labels import pack_label, unpack_label, zone_name
+from .names import stored_names
+from .notes import Note, make_note, numpy_type, spec_zone
 
-NS_FIRST, NS_END = np.datetime64("1678-01-01"), np.datetime64("2262-01-01")
+NS_REACH = (1 << 63) // 10 ** 9 - 3 * 86400  # seconds that the library reads as ns
+CATEGORIES_MAX = 1 << 18  # bytes in the note, for each column
 OFFSET = re.compile(r"(?:UTC)?([+-]\d\d:\d\d)")
 
 
@@ -26,6 +31,17 @@ def is_gone(value: Any) -> bool:
         isinstance(value, float) and value != value)
 
 
+def exact_numbers(given: list[Any]) -> Optional[np.ndarray]:
+    """NumPy rounds large integers among floats, or among negative integers."""
+    numbers = np.array(given)
+    if numbers.dtype.kind == "f" and (np.abs(numbers) >= 2. ** 53).any():
+        objects = np.array([one.item() if isinstance(one, np.generic) else one
+                            for one in given], object)
+        casts = (cast_exactly(objects, dtype) for dtype in ("f8", "i8", "u8"))
+        return next((cast for cast in casts if cast is not None), None)
+    return numbers if numbers.dtype.kind in "biuf" else None
+
+
 def from_objects(name: str, values: np.ndarray, spec: str) -> Column:
     """Texts; other objects have no common spelling, and are refused."""
     missing = np.fromiter((is_gone(value) for value in values), bool,
@@ -33,8 +49,8 @@ def from_objects(name: str, values: np.ndarray, spec: str) -> Column:
     kinds = {type(value) for value in values[~missing]}
     if not kinds <= {str, np.str_}:
         if all(issubclass(kind, (int, float, np.number)) for kind in kinds):
-            numbers = np.array(values[~missing].tolist())
-            if numbers.dtype.kind in "biuf":
+            numbers = exact_numbers(values[~missing].tolist())
+            if numbers is not None:
                 filled = np.zeros(len(values), numbers.dtype)
                 filled[~missing] = numbers
                 return from_array(name, filled, missing, spec="")
@@ -47,10 +63,14 @@ def from_objects(name: str, values: np.ndarray, spec: str) -> Column:
 
 def from_times(name: str, values: np.ndarray, spec: str) -> Column:
     """In nanoseconds, or in microseconds if a year is too far for them."""
-    known = values[~np.isnat(values)].astype("M8[s]")
-    near = not known.size or (known.min() >= NS_FIRST and known.max() < NS_END)
-    return Column(name, values.astype("M8[ns]" if near else "M8[us]"),
-                  spec=spec)
+    known = values[~np.isnat(values)].astype("M8[s]").view("i8")
+    near = not known.size or max(-known.min(), known.max()) < NS_REACH
+    cast = cast_exactly(values, "M8[ns]" if near else "M8[us]")
+    if cast is None:
+        raise UsageError(
+            f"column {name}: cannot store its timestamps exactly; the limits are the "
+            "years 1 to 9999, nanoseconds from 1678 to 2261 and microseconds otherwise")
+    return Column(name, cast, spec=spec)
 
 
 def from_array(name: str, values: np.ndarray,
@@ -61,6 +81,8 @@ def from_array(name: str, values: np.ndarray,
         values = np.ma.getdata(values)
     if values.ndim != 1:
         raise UsageError(f"column {name}: has {values.ndim} dimensions, not 1")
+    if not values.dtype.isnative:
+        values = values.astype(values.dtype.newbyteorder("="))
     spec = spec or str(values.dtype)
     kind = values.dtype.kind
     if kind in "OUST":
@@ -80,12 +102,29 @@ def from_array(name: str, values: np.ndarray,
         values = values.view("u1")
     elif values.dtype == np.float16:
         values = values.astype("f4")
-    values = values.astype(values.dtype.newbyteorder("="), copy=False)
     if values.dtype not in KINDS:
         raise UsageError(f"column {name}: {spec} cannot be kept in a table")
     return Column(name, values,
                   missing if missing is not None and missing.any() else None,
                   spec=spec)
+
+
+def from_categories(name: str, series: Any, missing: np.ndarray) -> Column:
+    """The values, and the list of categories if the note has room for it."""
+    kept = series.cat.categories
+    column = from_series(name, kept.to_series())
+    column.spec = f"category|{column.spec}"
+    column.values = (column.values[series.cat.codes.to_numpy()] if len(kept) else
+                     np.zeros(len(series), column.values.dtype))
+    column.missing = missing if missing.any() else None
+    listed = [kept.tolist(), bool(series.cat.ordered)]
+    with contextlib.suppress(TypeError):  # JSON has no timestamps
+        if len(json.dumps(listed)) <= CATEGORIES_MAX:
+            column.categories = listed
+    if column.categories is None and listed[1]:
+        notify(f"column {name}: the order of its categories is not stored; restore "
+               "it with cat.set_categories")
+    return column
 
 
 def from_series(name: str, series: Any) -> Column:
@@ -95,19 +134,19 @@ def from_series(name: str, series: Any) -> Column:
     if isinstance(dtype, np.dtype):
         return from_array(name, series.to_numpy())
     if spec.startswith("datetime64[") and hasattr(dtype, "tz"):
+        zone = zone_name(dtype.tz)
         column = from_array(name, series.dt.tz_convert("UTC").dt.tz_localize(
-            None).to_numpy(), spec=spec)
-        offset = OFFSET.fullmatch(str(dtype.tz))
+            None).to_numpy(), spec=f"datetime64[{dtype.unit}, {zone}]")
+        offset = OFFSET.fullmatch(zone)
         column.zone = offset[1] if offset else "UTC"
         return column
     missing = series.isna().to_numpy(dtype=bool)
     if spec == "category":
-        kept = dtype.categories
-        column = from_series(name, series.astype(kept.dtype))
-        column.spec = f"category|{column.spec}"
-        return column
+        return from_categories(name, series, missing)
     plain = getattr(dtype, "numpy_dtype", None)
     if plain is not None and plain.kind in "biuf":
+        if spec.endswith("[pyarrow]"):  # whose "float" has 32 bits
+            spec = f"{plain}[pyarrow]"
         return from_array(name, series.to_numpy(dtype=plain, na_value=0),
                           missing, spec)
     if getattr(dtype, "kind", "") == "O":
@@ -144,37 +183,15 @@ def to_array(name: str, values: Any) -> np.ndarray:
     try:
         found = np.asarray(values)
         # NumPy makes "1" of a 1 among texts, and "None" of None.
-        return np.asarray(values, object) if found.dtype.kind in "US" else found
+        is_altered = found.dtype.kind in "US" or (
+            found.dtype.kind == "f" and isinstance(values, (list, tuple)) and
+            (np.abs(found) >= 2. ** 53).any())
+        return np.asarray(values, object) if is_altered else found
     except ValueError as error:
         raise UsageError(f"column {name}: {error}") from None
 
 
 # ---- whole frames -----------------------------------------------------------
-
-def own_names(names: Iterable[Any]) -> list[str]:
-    """A name of its own for each column, of one line: "a", "a_2"."""
-    found: list[str] = []
-    taken = set()
-    for number, name in enumerate(names, 1):
-        text = " ".join(str(name).split()) if name is not None else ""
-        text = text.replace("\0", "") or f"c{number}"
-        unique, count = text, 1
-        while unique in taken:
-            count += 1
-            unique = f"{text}_{count}"
-        taken.add(unique)
-        found.append(unique)
-    return found
-
-
-def plain_name(name: Any) -> Any:
-    """A name as JSON can keep it."""
-    if name is None or isinstance(name, (str, int, float)):
-        return name
-    if isinstance(name, np.generic):
-        return name.item()
-    return str(name)
-
 
 def from_pandas(frame: Any) -> tuple[list[Column], Note]:
     parts = []
@@ -190,12 +207,14 @@ def from_pandas(frame: Any) -> tuple[list[Column], Note]:
     count = len(parts)
     parts += [(frame.columns[i], frame.iloc[:, i])
               for i in range(frame.shape[1])]
-    labels = [plain_name(name) for name, _ in parts]
-    shown = ["index" if i < count and label is None else label
-             for i, label in enumerate(labels)]
+    labels = [name for name, _ in parts]
     columns = [from_series(name, series)
-               for name, (_, series) in zip(own_names(shown), parts)]
-    return columns, make_note(columns, labels, count)
+               for name, (_, series) in zip(stored_names(labels, count), parts)]
+    note = make_note(columns, labels, count)
+    note.freq = getattr(index, "freqstr", None)
+    if any(name is not None for name in frame.columns.names):
+        note.levels = [pack_label(name) for name in frame.columns.names]
+    return columns, note
 
 
 def from_arrow(table: Any) -> Any:
@@ -214,6 +233,14 @@ def from_arrow(table: Any) -> Any:
     return table.to_pandas(types_mapper=own_type, date_as_object=False)
 
 
+def is_series(values: Any) -> bool:
+    """A pandas Series whose zone, nulls or categories an array would lose."""
+    dtype = getattr(values, "dtype", None)
+    return hasattr(values, "iloc") and (
+        hasattr(dtype, "tz") or hasattr(dtype, "categories") or
+        getattr(dtype, "numpy_dtype", np.dtype(object)).kind in "biu")
+
+
 def columns_of(frame: Any) -> tuple[list[Column], Note]:
     """A frame of pandas or polars, a dict, or an array with named fields."""
     module = type(frame).__module__.split(".")[0]
@@ -223,7 +250,7 @@ def columns_of(frame: Any) -> tuple[list[Column], Note]:
     if module == "polars":
         names = list(frame.columns)
         columns = [from_polars(name, frame[old])
-                   for name, old in zip(own_names(names), names)]
+                   for name, old in zip(stored_names(names), names)]
         return columns, make_note(columns, names, 0)
     if module == "pyarrow":
         return from_pandas(from_arrow(frame))
@@ -233,35 +260,65 @@ def columns_of(frame: Any) -> tuple[list[Column], Note]:
         raise UsageError(f"{type(frame).__name__} is no table: give a frame, or "
                          "a dict of columns")
     names, arrays = list(frame), list(frame.values())
-    columns = [from_array(name, to_array(name, array))
-               for name, array in zip(own_names(names), arrays)]
-    return columns, make_note(columns, [plain_name(name) for name in names], 0)
+    columns = [from_series(name, array) if is_series(array) else
+               from_array(name, to_array(name, array))
+               for name, array in zip(stored_names(names), arrays)]
+    return columns, make_note(columns, names, 0)
 
 
 # ---- to pandas --------------------------------------------------------------
 
-def to_series(pandas: Any, array: np.ndarray, spec: str,
+def to_texts(pandas: Any, texts: np.ndarray, spec: str) -> Any:
+    known = spec in ("object", "str", "string") or spec.startswith("string[")
+    try:
+        return pandas.Series(texts, dtype=spec if known else None)
+    except UnicodeEncodeError:  # strings backed by Arrow cannot hold surrogates
+        return pandas.Series(texts, dtype=object)
+
+
+def to_times(pandas: Any, values: np.ndarray, spec: str, zone: Optional[str]) -> Any:
+    series = pandas.Series(values)
+    zone = spec_zone(spec) if spec.startswith("datetime64[") else zone
+    if zone is None:
+        return series
+    series = series.dt.tz_localize("UTC")
+    try:
+        return series.dt.tz_convert(zone)
+    except (KeyError, ValueError):
+        notify(f"unknown time zone {zone}; the timestamps are returned in UTC")
+        return series
+
+
+def to_categories(pandas: Any, series: Any, listed: Optional[list[Any]]) -> Any:
+    """Appended values that are not among the listed categories follow them."""
+    found = series.astype("category")
+    if listed is None:
+        return found
+    known = set(listed[0])
+    new = [one for one in found.cat.categories.tolist() if one not in known]
+    kept = pandas.Index(listed[0] + new,
+                        dtype=getattr(series.dtype, "numpy_dtype", series.dtype))
+    if not listed[1] and new and kept[:len(known)].is_monotonic_increasing:
+        kept = kept.sort_values()
+    codes = np.append(kept.get_indexer(found.cat.categories), -1)
+    return pandas.Series(pandas.Categorical.from_codes(
+        codes[found.cat.codes.to_numpy()], kept, listed[1]))
+
+
+def to_series(pandas: Any, array: np.ndarray, name: str,
               zone: Optional[str]) -> Any:
     """With pandas' own types where a cell is missing or a time has a zone."""
     missing = np.ma.getmaskarray(array)
     values = np.ma.getdata(array)
     kind = values.dtype.kind
-    name, _, inner = spec.partition("|")
-    if name == "category":
-        return to_series(pandas, array, inner, zone).astype("category")
     if kind == "O":
         texts = values.copy()
         texts[missing] = None
-        known = name in ("object", "str", "string") or name.startswith("string[")
-        return pandas.Series(texts, dtype=name if known else None)
+        return to_texts(pandas, texts, "object" if numpy_type(name) else name)
     if kind == "M":
-        series = pandas.Series(values)
-        tz = name[name.index(",") + 1:-1].strip() if "," in name else (
-            None if name.startswith("datetime64[") else zone)
-        return series if tz is None else series.dt.tz_localize(
-            "UTC").dt.tz_convert(tz)
+        return to_times(pandas, values, name, zone)
     if kind in "biu" and (missing.any() or name[:1] in "IUb" and
-                          name not in ("", "bool")):
+                          name not in ("", "bool", "bool[pyarrow]")):
         wide = ("boolean" if kind == "b" else
                 values.dtype.name.replace("i", "I", 1).replace("u", "U", 1))
         make = (pandas.arrays.BooleanArray if wide == "boolean"
@@ -277,16 +334,27 @@ def to_pandas(names: list[str], arrays: dict[str, np.ndarray],
               zones: dict[str, Optional[str]], note: Note) -> Any:
     """A frame; with its index, if it had one and all of it is here."""
     import pandas
-    series = [to_series(pandas, restore(arrays[name], note.specs[i]),
-                        note.specs[i], zones[name])
-              for i, name in enumerate(names)]
-    labels = [note.names.get(i, name) for i, name in enumerate(names)]
+    series, labels = [], []
+    for i, (name, spec) in enumerate(zip(names, note.specs)):
+        one = to_series(pandas, arrays[name], spec.removeprefix("category|"),
+                        zones[name])
+        series.append(to_categories(pandas, one, note.categories.get(i))
+                      if spec.startswith("category|") else one)
+        labels.append(unpack_label(pandas, note.labels.get(i, note.names.get(i, name))))
     rows = len(series[0]) if series else 0
     frame = pandas.DataFrame(dict(enumerate(series[note.index:])),
                              index=pandas.RangeIndex(rows))
-    frame.columns = pandas.Index(labels[note.index:])
+    try:
+        frame.columns = pandas.Index(labels[note.index:])
+    except UnicodeEncodeError:  # as in to_texts
+        frame.columns = pandas.Index(labels[note.index:], object)
+    if len(note.levels) == frame.columns.nlevels:
+        frame.columns.names = [unpack_label(pandas, name) for name in note.levels]
     if note.index == 1:
-        frame.index = pandas.Index(series[0], name=labels[0])
+        frame.index = pandas.Index(series[0]).rename(labels[0])
+        if note.freq is not None:
+            with contextlib.suppress(ValueError):  # appended rows may break it
+                frame.index.freq = note.freq
     elif note.index > 1:
         frame.index = pandas.MultiIndex.from_arrays(
             series[:note.index], names=labels[:note.index])

@@ -1,10 +1,9 @@
 """tables.py: tables in files, of which only what is asked for is decoded."""
 
-import glob
 import os
-import warnings
-from collections.abc import Iterable, Iterator, Sequence
-from dataclasses import dataclass
+from collections.abc import Iterator, Sequence
+from dataclasses import dataclass, replace
+from importlib.util import find_spec
 from typing import (
     TYPE_CHECKING,
     Any,
@@ -16,20 +15,20 @@ from typing import (
 import numpy as np
 
 from ._native import ffi, lib
-from .arrow import make_capsule
-from .calls import Calls, Progress, text_of
+from .arrow import Stream, concat_arrow, concat_polars, make_capsule
+from .calls import Calls, Progress, name_of, text_of
 from .columns import DTYPES, Column, Gathered
-from .errors import ColumnError, DataError, MissingFileError, Notice, UsageError
+from .errors import ColumnError, DataError, MissingFileError, UsageError, notify
 from .frames import from_array, to_pandas
-from .notes import Note, numpy_type, read_note, restore
+from .joining import common_spec, join
+from .listing import PathLike, find_files, given_files, is_absent, is_single
+from .names import decode, listed_names, stored_names, with_column
+from .notes import Note, numpy_type, read_note, restore, spec_zone
 
 if TYPE_CHECKING:
     import pandas
     import polars
     import pyarrow
-
-PathLike = Union[str, "os.PathLike[str]"]
-ENDINGS = (".qres", ".csv", ".npy")
 
 
 @dataclass(frozen=True)
@@ -77,17 +76,22 @@ class File:
         self.path = os.fspath(path)
         self.data, self.options = data, options
         self.calls = Calls(os.path.basename(self.path), progress)
-        given = self.calls.options(**options)
-        if data is not None:
-            held = self.calls.hold(data)
-            given.bytes, given.size = held, len(held)
-        place = ffi.new("struct qres_file **")
-        self.calls.run(lib.qres_open, place, self.calls.text(path), given)
-        self.file = ffi.gc(place[0], lib.qres_file_close)
+        self.file = with_column(options.get("time"), self.open)
+        self.stored: list[str] = []  # the library's names, with surrogates for bytes
+        self.places: dict[str, int] = {}  # by listed or else by stored name
         self.kinds: dict[str, int] = {}
         self.fields: list[Field] = []
         self.note = Note()
         self.row_count = -1
+
+    def open(self, time: Union[str, bytes, None]) -> Any:
+        given = self.calls.options(**{**self.options, "time": time})
+        if self.data is not None:
+            held = self.calls.hold(self.data)
+            given.bytes, given.size = held, len(held)
+        place = ffi.new("struct qres_file **")
+        self.calls.run(lib.qres_open, place, self.calls.text(self.path), given)
+        return ffi.gc(place[0], lib.qres_file_close)
 
     def __reduce__(self) -> Any:
         """Other processes, as those of Dask, open the file again."""
@@ -98,11 +102,10 @@ class File:
                         None if self.data is None else bytes(self.data),
                         options, self.row_count >= 0)
 
-    def look(self, fate: str = "read", depth: int = 4) -> "File":
+    def look(self, fate: str = "read") -> "File":
         """Finds out what the columns are, once.
 
         fate   of the rows before damage, for who is told
-        depth  of the call by which the user came here
         """
         if self.row_count >= 0:
             return self
@@ -112,20 +115,42 @@ class File:
             self.calls.run(lib.qres_file_read, self.file, ffi.NULL, place)
             lib.qres_rows_close(place[0])
         self.note = read_note(text_of(info.note), info.field_count)
-        self.fields = []
-        for field, spec in zip(info.fields[0:info.field_count],
-                               self.note.specs):
-            name = text_of(field.name)
-            self.kinds[name] = field.kind
-            self.fields.append(Field(
-                name, numpy_type(spec) or np.dtype(DTYPES[field.kind]),
-                text_of(field.unit) or None, text_of(field.zone) or None))
+        fields = info.fields[0:info.field_count]
+        names = self.list_names([ffi.string(field.name) for field in fields])
+        self.kinds = {name: field.kind for name, field in zip(names, fields)}
+        self.fields = [
+            Field(name, numpy_type(spec) or np.dtype(DTYPES[field.kind]),
+                  name_of(field.unit) or None, text_of(field.zone) or None)
+            for name, field, spec in zip(names, fields, self.note.specs)]
         self.row_count = info.row_count
-        damage = self.look_behind()
+        damage = self.look_behind() if self.fields else None
         if damage is not None:
-            warnings.warn(f"{damage}: only the {self.row_count} rows before are "
-                          + fate, Notice, stacklevel=depth)
+            notify(f"{damage}: only the {self.row_count} rows before are {fate}")
         return self
+
+    def list_names(self, stored: list[bytes]) -> list[str]:
+        names = listed_names(stored, self.note.names)
+        self.stored = [name.decode("utf-8", "surrogateescape") for name in stored]
+        self.places = {name: i for listed in (self.stored, names)
+                       for i, name in enumerate(listed)}
+        for raw, name in zip(stored, names):
+            if decode(raw).encode() != raw:
+                notify(f"{self.path}: column names are not valid UTF-8 and are "
+                       f"decoded as Windows-1252, such as \"{name}\"")
+                break
+        return names
+
+    def has_zone(self, name: str) -> bool:
+        """The text always has one if Python wrote it; then the note decides."""
+        spec = self.note.specs[self.places[name]]
+        return bool(spec_zone(spec) if spec else self.fields[self.places[name]].zone)
+
+    def lend(self, choice: Choice, keep: list[Any]) -> Any:
+        """The choice with stored names. To the library, end 0 means all rows."""
+        names = [self.stored[self.places[name]] for name in choice.names]
+        if choice.end is not None and choice.end <= choice.first:
+            choice = replace(choice, first=self.row_count, end=self.row_count)
+        return replace(choice, names=names).lend(keep)
 
     def look_behind(self) -> Optional[DataError]:
         """A file that was cut or damaged has fewer rows than were written."""
@@ -134,7 +159,7 @@ class File:
         batch = ffi.new("const struct qres_batch **")
         behind = Choice([self.fields[0].name], first=self.row_count)
         try:
-            self.calls.run(lib.qres_file_read, self.file, behind.lend(keep),
+            self.calls.run(lib.qres_file_read, self.file, self.lend(behind, keep),
                            place)
             rows = ffi.gc(place[0], lib.qres_rows_close)
             self.calls.run(lib.qres_rows_next, rows, batch)
@@ -146,20 +171,27 @@ class File:
     def read(self, choice: Choice) -> dict[str, np.ndarray]:
         """Columns as arrays, in the types that they were written from."""
         end = self.row_count if choice.end is None else choice.end
-        columns = [Gathered(self.kinds[name], 0 if choice.start or choice.stop
-                            else max(end - choice.first, 0))
+        count = 0 if choice.start or choice.stop else max(end - choice.first, 0)
+        columns = [Gathered(self.kinds[name], count, any(self.note.specs))
                    for name in choice.names]
         if end > choice.first and columns:
             self.gather(choice, columns)
-        specs = {field.name: spec
-                 for field, spec in zip(self.fields, self.note.specs)}
-        return {name: restore(column.array(), specs[name])
+        for name, column in zip(choice.names, columns):
+            if column.guessed:
+                notify(f"{self.path}: column {name}: {column.guessed} cells are not "
+                       "valid UTF-8 and are decoded as Windows-1252")
+        return {name: restore(column.array(), self.note.specs[self.places[name]])
                 for name, column in zip(choice.names, columns)}
+
+    def count(self, choice: Choice) -> int:
+        """The number of chosen rows, for a file that has none of the columns."""
+        name = self.fields[0].name
+        return len(self.read(replace(choice, names=[name]))[name])
 
     def gather(self, choice: Choice, columns: list[Gathered]) -> None:
         keep: list[Any] = []
         place = ffi.new("struct qres_rows **")
-        self.calls.run(lib.qres_file_read, self.file, choice.lend(keep), place)
+        self.calls.run(lib.qres_file_read, self.file, self.lend(choice, keep), place)
         rows = ffi.gc(place[0], lib.qres_rows_close)
         batch = ffi.new("const struct qres_batch **")
         while True:
@@ -170,15 +202,28 @@ class File:
             for column, cells in zip(columns, batch[0].cells[0:len(columns)]):
                 column.take(cells, count)
         if batch[0].left_out:
-            warnings.warn(f"{self.path}: {batch[0].left_out} rows are left out: "
-                          "they do not have the table's columns", Notice,
-                          stacklevel=6)
+            notify(f"{self.path}: {batch[0].left_out} rows are left out: they do "
+                   "not have the table's columns")
         ffi.release(rows)
 
     def arrow(self, choice: Choice) -> Any:
         keep: list[Any] = []
         return make_capsule(lambda stream: self.calls.run(
-            lib.qres_file_arrow, self.file, choice.lend(keep), stream))
+            lib.qres_file_arrow, self.file, self.lend(choice, keep), stream))
+
+    def stream(self, choice: Choice) -> Union[Stream, int]:
+        """With the columns whose Arrow values depend on the note as arrays."""
+        if not choice.names:
+            return self.count(choice)
+        typed = []
+        for name in choice.names:
+            dtype = self.fields[self.places[name]].dtype
+            if dtype != DTYPES[self.kinds[name]] and (
+                    dtype.kind in "fm" or dtype == "u8" or
+                    self.kinds[name] == lib.QRES_TEXT):
+                typed.append(name)
+        return Stream(lambda: self.arrow(choice), list(choice.names),
+                      self.read(replace(choice, names=typed)))
 
 
 def reopen(path: str, data: Optional[bytes], options: dict[str, Any],
@@ -187,17 +232,22 @@ def reopen(path: str, data: Optional[bytes], options: dict[str, Any],
     return file.look() if is_known else file
 
 
-def join(arrays: list[Any]) -> np.ndarray:
-    """The same column of several files; None: a file lacks it."""
-    given = [array for array in arrays if not isinstance(array, int)]
-    dtype = (np.dtype(object) if any(a.dtype.kind == "O" for a in given)
-             else np.result_type(*given))
-    parts = [np.ma.masked_all(array, dtype) if isinstance(array, int)
-             else array.astype(dtype) for array in arrays]
-    if any(isinstance(part, np.ma.MaskedArray) for part in parts):
-        whole: np.ndarray = np.ma.concatenate(parts)
-        return whole
-    return np.concatenate(parts)
+def listed_name(files: list[File], name: str) -> str:
+    """The name itself, unless it is only the substitute in a file's header row."""
+    if not any(name in file.kinds for file in files):
+        for file in files:
+            if name in file.places:
+                return file.fields[file.places[name]].name
+    return name
+
+
+def check_zones(name: str, sources: list[tuple[File, int]]) -> None:
+    """Timestamps without a zone are UTC to the library."""
+    has_zone = {file.has_zone(name) for file, i in sources
+                if file.fields[i].dtype.kind == "M"}
+    if len(has_zone) > 1:
+        notify(f"column {name} has a time zone in only some of the files; timestamps "
+               "without one are taken as UTC")
 
 
 class Rows:
@@ -218,16 +268,18 @@ class Rows:
             if len(parts) == 1:
                 self._arrays = parts[0]
             else:
-                sizes = [len(next(iter(part.values()))) if part else 0
-                         for part in parts]
+                sizes = [len(next(iter(part.values()))) if part else file.count(choice)
+                         for part, file, choice
+                         in zip(parts, self._files, self._choices)]
                 self._arrays = {
-                    name: join([part.get(name, size)
-                                for part, size in zip(parts, sizes)])
+                    name: join(name, [part.get(name, size)
+                                      for part, size in zip(parts, sizes)])
                     for name in self._names}
         return self._arrays
 
     def __getitem__(self, name: str) -> np.ndarray:
-        return self.to_numpy()[name]
+        arrays = self.to_numpy()
+        return arrays[name if name in arrays else listed_name(self._files, name)]
 
     def __iter__(self) -> Iterator[str]:
         return iter(self._names)
@@ -238,12 +290,26 @@ class Rows:
 
     def _known(self) -> tuple[dict[str, Field], Note]:
         """What the files tell of the columns."""
-        first = self._files[0]
-        fields = {field.name: field for file in reversed(self._files)
-                  for field in file.fields}
-        places = {field.name: i for i, field in enumerate(first.fields)}
-        return fields, first.note.of([places.get(name, -1)
-                                      for name in self._names])
+        arrays, first = self.to_numpy(), self._files[0]
+        places = [first.places.get(name) for name in self._names[:first.note.index]]
+        has_index = places == list(range(first.note.index))
+        note = Note(index=first.note.index if has_index else 0,
+                    levels=first.note.levels, freq=first.note.freq)
+        fields = {}
+        for k, name in enumerate(self._names):
+            sources = [(file, file.places[name]) for file in self._files
+                       if name in file.kinds]
+            check_zones(name, sources)
+            note.specs.append(common_spec([file.note.specs[i] for file, i in sources],
+                                          arrays[name].dtype))
+            file, i = sources[0]
+            fields[name] = file.fields[i]
+            for own, theirs in ((note.names, file.note.names),
+                                (note.labels, file.note.labels),
+                                (note.categories, file.note.categories)):
+                if i in theirs:
+                    own[k] = theirs[i]
+        return fields, note
 
     def to_pandas(self) -> "pandas.DataFrame":
         """A pandas frame: times with their zone, integers as integers."""
@@ -257,39 +323,44 @@ class Rows:
         """For another file, with units and zones."""
         fields, note = self._known()
         columns = []
-        for i, name in enumerate(self._names):
-            column = from_array(name, self.to_numpy()[name])
+        for i, (name, stored) in enumerate(zip(self._names, stored_names(self._names))):
+            array = self.to_numpy()[name]
+            column = from_array(stored, array)
             column.zone, column.unit = fields[name].zone, fields[name].unit
-            if column.values.dtype.kind == "M" and column.zone is None:
-                # A file has times in UTC; the note says that they had no zone.
+            if note.specs[i].startswith("datetime64") and not spec_zone(note.specs[i]):
+                column.zone = None
+            if array.dtype.kind in "bm" or array.dtype.kind == "M" and not column.zone:
+                # A file has integers, and times in UTC; the note says what they were.
                 note.specs[i] = note.specs[i] or column.spec
+            column.spec = note.specs[i] or column.spec
+            if stored != name:
+                note.names.setdefault(i, name)
             columns.append(column)
         return columns, note
 
     def __arrow_c_stream__(self, requested_schema: Any = None) -> Any:
         """For all that reads Arrow: polars, DuckDB, pyarrow."""
-        if len(self._files) != 1:
+        file = self._files[0]
+        # The library knows only the names of the header row.
+        if len(self._files) != 1 or (
+                any(file.note.names.get(file.places[name]) == name
+                    for name in self._names) and find_spec("pyarrow")):
             return self.to_arrow().__arrow_c_stream__(requested_schema)
-        return self._files[0].arrow(self._choices[0])
+        return file.arrow(self._choices[0])
 
-    def _each(self) -> Iterable["Rows"]:
-        return (Rows([file], choice.names, [choice])
-                for file, choice in zip(self._files, self._choices))
+    def _streams(self) -> list[Union[Stream, int]]:
+        return [file.stream(choice)
+                for file, choice in zip(self._files, self._choices)]
 
     def to_arrow(self) -> "pyarrow.Table":
         """A table of pyarrow, which must be installed for this."""
-        import pyarrow
-        parts = [pyarrow.RecordBatchReader.from_stream(part).read_all()
-                 for part in self._each()]
-        return (parts[0] if len(parts) == 1 else
-                pyarrow.concat_tables(parts, promote_options="permissive"))
+        table: pyarrow.Table = concat_arrow(self._streams(), self._names)
+        return table
 
     def to_polars(self) -> "polars.DataFrame":
         """A polars frame, without pyarrow."""
-        import polars
-        parts = [polars.DataFrame(part) for part in self._each()]
-        return (parts[0] if len(parts) == 1 else
-                polars.concat(parts, how="diagonal_relaxed"))
+        frame: polars.DataFrame = concat_polars(self._streams(), self._names)
+        return frame
 
 
 class Table:
@@ -307,12 +378,19 @@ class Table:
             raise UsageError("the table is closed")
         return self._open
 
+    def _with_rows(self) -> list[File]:
+        """Files without rows count only for columns that no other file has."""
+        files = [file.look() for file in self._files]
+        names = {name for file in files if file.row_count for name in file.kinds}
+        return [file for file in files
+                if file.row_count or not names.issuperset(file.kinds)] or files
+
     @property
     def fields(self) -> list[Field]:
         """The columns: name, type, unit, zone."""
         found: dict[str, Field] = {}
-        for file in self._files:
-            for field in file.look().fields:
+        for file in self._with_rows():
+            for field in file.fields:
                 found.setdefault(field.name, field)
         return list(found.values())
 
@@ -341,7 +419,7 @@ class Table:
         return iter(self.names)
 
     def __contains__(self, name: object) -> bool:
-        return name in self.names
+        return name in self.names or any(name in file.places for file in self._files)
 
     @overload
     def __getitem__(self, name: str) -> np.ndarray: ...
@@ -372,9 +450,10 @@ class Table:
         start <= time < stop, each a text as "2025-06-01 12:00", a datetime or
         what pandas and NumPy have. A time without a zone is one of the file's.
         """
-        known = self.names
-        wanted = (known if names is None else
-                  [names] if isinstance(names, str) else list(names))
+        known = dict.fromkeys(self.names)
+        files = self._with_rows()
+        wanted = [listed_name(files, name) for name in (
+            known if names is None else [names] if isinstance(names, str) else names)]
         for name in wanted:
             if name not in known:
                 raise ColumnError(f"{self._files[0].path}: there is no column "
@@ -386,13 +465,13 @@ class Table:
         if step != 1:
             raise UsageError("rows: every row between the two is read")
         choices = []
-        for file in self._files:
+        for file in files:
             own = [name for name in wanted if name in file.kinds]
             choices.append(Choice(own, time_text(start), time_text(stop),
                                   min(max(first, 0), file.row_count),
                                   min(max(end, 0), file.row_count)))
             first, end = first - file.row_count, end - file.row_count
-        return Rows(self._files, wanted, choices)
+        return Rows(files, wanted, choices)
 
     def to_pandas(self) -> "pandas.DataFrame":
         return self.read().to_pandas()
@@ -424,26 +503,26 @@ def time_text(time: Any) -> Optional[str]:
     if str(time) == "NaT":
         raise UsageError("NaT is no time: None leaves the side open")
     if isinstance(time, np.datetime64):
-        return str(time.astype("M8[us]")).replace("T", " ")
+        return str(time if time.dtype == "M8[ns]" else
+                   time.astype("M8[us]")).replace("T", " ")
     if hasattr(time, "isoformat"):
         return str(time.isoformat()).replace("T", " ")
     raise UsageError(f"{time!r} is no time")
 
 
-def find_files(path: PathLike) -> list[str]:
-    """Those of a folder, or of a pattern, by their names."""
-    place = os.fspath(path)
-    if os.path.isdir(place):
-        found = [os.path.join(place, name) for name in os.listdir(place)
-                 if name.endswith(ENDINGS)]
-    elif os.path.exists(place) or not glob.has_magic(place):
-        return [place]
-    else:
-        found = glob.glob(place, recursive=True)
-    if not found:
-        raise MissingFileError(f"{place}: there are no .qres, .csv or .npy "
-                               "files")
-    return sorted(found)
+def open_listed(path: PathLike, progress: Optional[Progress],
+                options: dict[str, Any]) -> list[File]:
+    """Skips files that a recorder deletes between listing and opening."""
+    files = []
+    for one in find_files(path):
+        try:
+            files.append(File(one, None, progress, options))
+        except MissingFileError:
+            if is_single(os.fspath(path)) or not is_absent(one):
+                raise
+    if not files:
+        raise MissingFileError(f"{os.fspath(path)}: all its files were deleted")
+    return files
 
 
 def open_table(path: Union[PathLike, bytes, Sequence[PathLike]], *,
@@ -468,8 +547,6 @@ def open_table(path: Union[PathLike, bytes, Sequence[PathLike]], *,
             path, os.PathLike):
         raise UsageError(f"{type(path).__name__} is no path: give one, or bytes, "
                          "as .read() of an open file has them")
-    paths = (find_files(path) if isinstance(path, (str, os.PathLike)) else
-             [os.fspath(one) for one in path])
-    if not paths:
-        raise MissingFileError("the list of files is empty")
-    return Table([File(one, None, progress, options) for one in paths])
+    if isinstance(path, (str, os.PathLike)):
+        return Table(open_listed(path, progress, options))
+    return Table([File(one, None, progress, options) for one in given_files(path)])

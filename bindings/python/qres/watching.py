@@ -8,9 +8,11 @@ from typing import Any, Optional, Union
 import numpy as np
 
 from ._native import ffi, lib
-from .calls import Calls, text_of
+from .calls import Calls, name_of
 from .errors import ColumnError, UsageError
-from .tables import PathLike, Table
+from .listing import PathLike, find_files
+from .names import listed_names, with_column
+from .tables import File, Table
 from .writing import write
 
 TROUBLES = {lib.QRES_TROUBLE_MISSING: "missing", lib.QRES_TROUBLE_STILL: "still",
@@ -41,14 +43,15 @@ class Watched:
     def __init__(self, sensors: Any) -> None:
         self._sensors = ffi.gc(sensors, lib.qres_sensors_close)
         info = lib.qres_sensors_info(sensors)
-        self.columns = [text_of(name)
-                        for name in info.columns[0:info.column_count]]
+        stored = [ffi.string(name) for name in info.columns[0:info.column_count]]
+        self.columns = listed_names(stored, {})
+        names = dict(zip(stored, self.columns))
         self.events = [
-            Event(text_of(event.column), TROUBLES[event.trouble],
+            Event(names[ffi.string(event.column)], TROUBLES[event.trouble],
                   np.datetime64(event.from_s, "s"),
                   None if event.to_s == LASTS
                   else np.datetime64(event.to_s, "s"),
-                  event.by, text_of(event.words))
+                  event.by, name_of(event.words))
             for event in info.events[0:info.event_count]]
 
     def __str__(self) -> str:
@@ -81,13 +84,24 @@ class Watched:
         return found[:, 0], found[:, 1], found[:, 2]
 
 
+def is_empty(path: str) -> bool:
+    if not path.endswith(".qres"):
+        return False
+    file = File(path, None, None, {})
+    info = lib.qres_file_info(file.file)
+    return bool(info.field_count and not info.row_count)
+
+
 def watch_files(paths: list[str], time: Optional[str],
                 time_format: Optional[str]) -> Watched:
+    if len(paths) > 1:  # a day may have a header row and nothing else yet
+        paths = [path for path in paths if not is_empty(path)] or paths
     calls = Calls("watch")
     listed = ffi.new("char *[]", [calls.text(path) for path in paths])
     place = ffi.new("struct qres_sensors **")
-    calls.run(lib.qres_sensors_open, place, listed, len(paths),
-              calls.options(time=time, time_format=time_format))
+    with_column(time, lambda name: calls.run(
+        lib.qres_sensors_open, place, listed, len(paths),
+        calls.options(time=name, time_format=time_format)))
     return Watched(place[0])
 
 
@@ -101,7 +115,7 @@ def watch(table: Union[Table, PathLike, Any], *, time: Optional[str] = None,
     if isinstance(table, Table):
         return watch_files(table.paths, time, time_format)
     if isinstance(table, (str, os.PathLike)):
-        return watch_files([os.fspath(table)], time, time_format)
+        return watch_files(find_files(table), time, time_format)
     with tempfile.TemporaryDirectory(prefix="qres-") as folder:
         path = os.path.join(folder, "frame.qres")
         write(path, table, level="fast")

@@ -1,64 +1,53 @@
 """writing.py: frames into .qres files."""
 
 import os
-from typing import Any, Optional, Union
+from typing import Any, Optional
+
+import numpy as np
 
 from ._native import ffi, lib
+from .appending import fit_columns
+from .bounds import Bound, bound_text
 from .calls import Calls, Progress
 from .columns import Column, Lent
-from .errors import ColumnError, DataError, UsageError
-from .frames import columns_of, own_names
-from .tables import File, PathLike, Rows, Table
+from .errors import DataError, UsageError
+from .frames import columns_of
+from .listing import PathLike, is_absent
+from .names import listed_names
+from .notes import Note
+from .tables import File, Rows, Table
 
-Bound = Union[float, str, dict[str, float], None]
 BATCH = 1 << 16  # rows; a multiple of 8
 OTHERS = (".csv", ".tsv", ".txt", ".json", ".jsonl", ".npy", ".npz", ".parquet",
           ".feather", ".arrow", ".xlsx", ".h5", ".pkl", ".gz", ".zip", ".zst")
 
 
-def bound_text(bound: Bound, names: list[str]) -> Optional[str]:
-    """0.05, or "temp_c=0.05,00002=0.5": some names have to be numbers."""
-    if not isinstance(bound, dict):
-        return None if bound is None else str(bound)
-    parts = []
-    for name, size in bound.items():
-        shown = own_names([name])[0]
-        if any(mark in shown for mark in ',="'):
-            if shown not in names:
-                raise ColumnError(f"max_error: there is no column \"{name}\"; "
-                                  f"there are {', '.join(names)}")
-            shown = f"{names.index(shown):05}"
-        parts.append(f"{shown}={size}")
-    return ",".join(parts)
+def plan_write(columns: list[Column], note: Note, max_error: Bound) -> Optional[str]:
+    """Returns the bounds for the library."""
+    stored = [column.name for column in columns]
+    listed = listed_names([name.encode() for name in stored], note.names)
+    return bound_text(max_error, columns, stored, {
+        name: i for names in (stored, listed) for i, name in enumerate(names)})
 
 
-def word_of(kind: int) -> str:
-    return ("texts" if kind == lib.QRES_TEXT else
-            "times" if kind in (lib.QRES_TIME, lib.QRES_TIME_US) else "numbers")
-
-
-def check_fit(path: PathLike, columns: list[Column]) -> list[str]:
-    """Refuses cells by which a column of numbers or times became texts.
-
-    Returns the names of the file's columns by their numbers, if these are known.
-    """
+def plan_append(path: PathLike, columns: list[Column], note: Note,
+                max_error: Bound) -> Optional[str]:
+    """Converts the columns to those of the file, and returns the bounds."""
     try:
-        file = File(path, None, None, {"only_qres": True}).look("kept", 5)
+        file = File(path, None, None, {"only_qres": True}).look("kept")
     except DataError:
-        return []  # who appends is told the reason
-    is_own = any(file.note.specs)
-    for column in columns:
-        kept = word_of(file.kinds.get(column.name, lib.QRES_TEXT))
-        given = word_of(column.kind)
-        # Times that others wrote may be numbers, as seconds since 1970.
-        if kept in ("texts", given) or (kept, given, is_own) == (
-                "times", "numbers", False) or (
-                column.missing is not None and column.missing.all()):
-            continue
-        raise UsageError(f"{os.fspath(path)}: column {column.name} has {kept}, and "
-                         f"these are {given}: convert them, or use another name")
-    ffi.release(file.file)
-    return list(file.kinds) if is_own else []
+        return None  # who appends is told the reason
+    try:
+        fit_columns(columns, note, file)
+        first = columns[0]
+        if (note.index == 1 and note.names.get(0, "") is None and len(columns) > 1
+                and first.name not in file.stored and first.kind == lib.QRES_I64
+                and np.array_equal(first.values - file.row_count,
+                                   np.arange(len(first.values)))):
+            del columns[0]  # row numbers that continue those of the file
+        return bound_text(max_error, columns, file.stored, file.places)
+    finally:
+        ffi.release(file.file)
 
 
 class Plan:
@@ -67,10 +56,10 @@ class Plan:
     def __init__(self, calls: Calls, columns: list[Column]) -> None:
         self.fields = ffi.new("struct qres_field[]", len(columns))
         for field, column in zip(self.fields, columns):
-            field.name = calls.text(column.name)
+            field.name = calls.text(column.name.encode("utf-8", "surrogateescape"))
             field.kind = column.kind
             field.zone = calls.text(column.zone)
-            field.unit = calls.text(column.unit)
+            field.unit = calls.text(column.unit and column.unit.encode())
         self.plan = ffi.new("struct qres_plan *",
                             {"fields": self.fields,
                              "field_count": len(columns)})
@@ -89,14 +78,16 @@ def put(path: PathLike, frame: Any, mode: int, level: Optional[str],
     if len(rows) != 1:
         raise UsageError("the columns have " + ", ".join(
             f"{len(column.values)}" for column in columns) + " rows")
-    names = [column.name for column in columns]
-    if mode == lib.QRES_APPEND and max(rows):
-        names = check_fit(path, columns)
+    for column in columns[:note.index]:
+        column.is_exact = True
+    bounds = (plan_append(path, columns, note, max_error)
+              if mode == lib.QRES_APPEND and max(rows) else
+              plan_write(columns, note, max_error))
     calls = Calls(os.path.basename(os.fspath(path)), progress)
     plan = Plan(calls, columns)
     plan.plan.mode = mode
     plan.plan.level = calls.text(level, "level")
-    plan.plan.max_error = calls.text(bound_text(max_error, names))
+    plan.plan.max_error = calls.text(bounds)
     if mode != lib.QRES_APPEND:
         plan.plan.note = calls.text(note.pack())
     push(path, calls, plan, columns, rows.pop(), calls.options(threads=threads))
@@ -108,9 +99,11 @@ def push(path: PathLike, calls: Calls, plan: Plan, columns: list[Column],
     calls.run(lib.qres_appender_open, place, calls.text(path), plan.plan,
               options)
     appender = ffi.gc(place[0], lib.qres_appender_close)
+    # Each push is atomic, but an earlier one may already be in a file that grows.
+    batch = max(rows, 1) if plan.plan.mode == lib.QRES_APPEND else BATCH
     try:
-        for begin in range(0, rows, BATCH):
-            end = min(begin + BATCH, rows)
+        for begin in range(0, rows, batch):
+            end = min(begin + batch, rows)
             lent = Lent(columns, begin, end)
             calls.run(lib.qres_appender_push, appender, lent.cells, end - begin)
         calls.run(lib.qres_appender_finish, appender)
@@ -127,7 +120,8 @@ def write(path: PathLike, frame: Any, *, max_error: Bound = None,
     The file appears when it is whole, in place of an old one unless `replace` is
     False.
 
-    max_error  0.05, or {"temp_c": 0.05}: numbers may be off by so much
+    max_error  0.05, or {"temp_c": 0.05}: numbers may be off by so much; Booleans,
+               categories, times, durations and the index stay exact
     level      "fast", "edge", "best" or "archive"
     """
     ending = os.path.splitext(os.fspath(path))[1]
@@ -143,10 +137,10 @@ def append(path: PathLike, frame: Any, *, max_error: Bound = None,
            progress: Optional[Progress] = None) -> None:
     """Adds rows at the end of a file; columns go to those of their names.
 
-    All rows go in or none. The file is made if it is not there. Texts are refused
-    in a column of numbers.
+    All rows go in or none. The file is made if it is not there. Values are converted
+    to the types of the file's columns; one that does not fit is an error.
     """
-    if not os.path.exists(path):
+    if not os.path.exists(path) and is_absent(os.fspath(path)):
         write(path, frame, max_error=max_error, threads=threads,
               progress=progress, replace=False)
         return

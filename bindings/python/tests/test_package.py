@@ -172,7 +172,9 @@ def test_kinds_stay(folder):
             else:
                 raise AssertionError(f"{cells} went to {first}")
         for cells in taken:
-            qres.append(path, {"a": cells})
+            with warnings.catch_warnings():
+                warnings.simplefilter("ignore", qres.Notice)  # numbers become texts
+                qres.append(path, {"a": cells})
         qres.append(path, {"a": []})
         back = qres.open(path)["a"]
         assert len(back) == 1 + len(taken) and back.mask.sum() == 1

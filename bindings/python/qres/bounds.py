@@ -1,0 +1,125 @@
+"""bounds.py: max_error as a bound for each column that may be rounded.
+
+The library sees Booleans, categories and durations as integers, and float32 as
+decimal text. Only this package knows which numbers are measurements, and what
+converting them back to their type adds to the error.
+"""
+
+import math
+from typing import Any, Optional, Union
+
+import numpy as np
+
+from .columns import Column
+from .errors import ColumnError, UsageError
+from .names import stored_names
+from .notes import numpy_type
+
+Bound = Union[float, str, dict[str, float], None]
+
+
+def read_size(size: Any) -> float:
+    try:
+        value = float(str(size))
+    except ValueError:
+        value = math.nan
+    if not 0 <= value < math.inf:
+        raise UsageError(f"max_error: invalid bound {size!r}; expected a number "
+                         "from 0 on, such as 0.05")
+    return value
+
+
+def read_items(bound: Bound) -> list[tuple[Optional[str], float]]:
+    """Pairs of a name, or None for all columns, and a bound."""
+    if isinstance(bound, dict):
+        return [(str(name), read_size(size)) for name, size in bound.items()]
+    items: list[tuple[Optional[str], float]] = []
+    for item in str(bound).split(","):
+        name, mark, size = item.rpartition("=")
+        if items and not mark:
+            raise UsageError(f"max_error: invalid bound {bound!r}; expected NAME=E "
+                             "after a comma, and a point before decimals")
+        items.append((name if mark else None, read_size(size)))
+    return items
+
+
+def find_column(name: str, places: dict[str, int], count: int) -> int:
+    for spelling in (name, stored_names([name])[0]):
+        if spelling in places:
+            return places[spelling]
+    if name.isdecimal() and int(name) < count:
+        return int(name)
+    kind = ColumnError if any(mark in name for mark in ',="') else UsageError
+    raise kind(f"max_error: there is no column \"{name}\"; there are "
+               + ", ".join(places))
+
+
+def fit_integers(bound: float, low: int, high: int, dtype: "np.dtype[Any]") -> float:
+    """Rounded values must stay in their type. They never cross 0."""
+    limits = np.iinfo(dtype)
+    reach = max(-low, high) + bound
+    if reach > 2 ** 53:  # float64 rounds both values of a comparison
+        bound -= math.ulp(reach)
+    return min(bound, limits.max - high, low - limits.min if low < 0 else bound)
+
+
+def fit_narrow(bound: float, column: Column, top: float,
+               dtype: "np.dtype[Any]") -> float:
+    """For float32 and float16, to which a reader rounds the decimal text again."""
+    if top + 2 * bound > float(np.finfo(dtype).max):
+        return 0
+    spacing = float(np.spacing(dtype.type(top + bound)))
+    if spacing <= bound / 2:
+        return bound - spacing
+    # With all its digits in the text, the original is itself a candidate for the
+    # reader's rounding, which therefore at most doubles the error.
+    column.values = column.values.astype("f8")
+    return bound / 2 * (1 - 2 ** -20)
+
+
+def fit_bound(bound: float, column: Column) -> float:
+    """The bound for the library; 0 if the column stays exact."""
+    dtype = numpy_type(column.spec) or column.values.dtype
+    if (not bound or column.is_exact or column.spec.startswith("category")
+            or dtype.kind not in "iuf" or column.values.dtype.kind not in "iuf"):
+        return 0
+    known = ~column.nulls()
+    values = column.values[known & np.isfinite(column.values)]
+    if not values.size:
+        return 0
+    if dtype.kind in "iu" and values.dtype.kind in "iu":
+        return fit_integers(bound, int(values.min()), int(values.max()), dtype)
+    if dtype.kind == "f" and dtype.itemsize < 8:
+        return fit_narrow(bound, column, float(np.abs(values).max()), dtype)
+    return bound
+
+
+def bound_text(bound: Bound, columns: list[Column], stored: list[str],
+               places: dict[str, int]) -> Optional[str]:
+    """The bounds as the library reads them: "1=0.05,2=0.5", by column number.
+
+    stored  the names in the file's header row
+    places  the column number of each name that a user may give
+    """
+    if bound is None:
+        return None
+    sizes = [0.0] * len(stored)
+    for name, size in read_items(bound):
+        if name is None:
+            sizes = [size] * len(stored)
+        else:
+            sizes[find_column(name, places, len(stored))] = size
+    numbers = {name: i for i, name in enumerate(stored)}
+    # The library tries a name before a number, and trims names.
+    taken = {name.strip("# \ufeff") for name in stored}
+    items = []
+    for column in columns:
+        number = numbers.get(column.name)
+        if number is None:
+            continue
+        size = fit_bound(sizes[number], column)
+        free = [digits for digits in (f"{number:0{width}}" for width in range(1, 6))
+                if digits not in taken]
+        if size > 0 and free:
+            items.append(f"{free[0]}={size!r}")
+    return ",".join(items) or None

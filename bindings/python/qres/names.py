@@ -1,0 +1,95 @@
+"""names.py: column names as a file stores them and as a table lists them.
+
+A header row holds unique names of one line, 64 KiB in total. A frame's labels that
+do not fit these rules are stored under a substitute, and the note has the original.
+"""
+
+import codecs
+from collections.abc import Callable, Iterable, Sequence
+from typing import Any, Optional, TypeVar, Union
+
+from .errors import UsageError
+
+HEADER_MAX = 1 << 16  # bytes
+WINDOWS_1252 = "".join(bytes([byte]).decode("cp1252", "ignore") or chr(byte)
+                       for byte in range(256))
+Result = TypeVar("Result")
+
+
+def decode(data: bytes) -> str:
+    """UTF-8 if it is valid, otherwise Windows-1252, which accepts every byte."""
+    try:
+        return data.decode("utf-8")
+    except UnicodeDecodeError:
+        return codecs.charmap_decode(data, "strict", WINDOWS_1252)[0]
+
+
+def with_column(name: Optional[str],
+                call: Callable[[Union[str, bytes, None]], Result]) -> Result:
+    """Calls with the name in UTF-8 and, if that is rejected, in Windows-1252."""
+    try:
+        return call(name)
+    except UsageError as error:
+        if (not isinstance(name, str) or name.isascii()
+                or not set(name) <= set(WINDOWS_1252)):
+            raise
+        try:
+            return call(bytes(map(WINDOWS_1252.index, name)))
+        except UsageError:
+            raise error from None
+
+
+def make_unique(preferred: Sequence[Optional[str]],
+                fallbacks: Sequence[str]) -> list[str]:
+    """Gives each preferred name to its first column; others get "a", "a_2", ..."""
+    owners = {name: i for i, name in reversed(list(enumerate(preferred)))
+              if name is not None}
+    taken = set(owners)
+    found = []
+    for i, (name, fallback) in enumerate(zip(preferred, fallbacks)):
+        if name is None or owners[name] != i:
+            name, count = fallback, 1
+            while name in taken:
+                count += 1
+                name = f"{fallback}_{count}"
+            taken.add(name)
+        found.append(name)
+    return found
+
+
+def header_size(name: str) -> int:
+    """An upper bound of its bytes in the header row, with quotes and separator."""
+    return len(name.encode()) + name.count('"') + 3
+
+
+def shorten(names: list[str]) -> list[str]:
+    """Truncates the long names if the header row cannot hold all of them."""
+    if sum(map(header_size, names)) <= HEADER_MAX:
+        return names
+    share = max(HEADER_MAX // len(names), 16)
+    return [name if header_size(name) <= share else
+            name.replace('"', "").encode()[:share - 8].decode("utf-8", "ignore")
+            + f"~{i}" for i, name in enumerate(names)]
+
+
+def stored_names(labels: Iterable[Any], index: int = 0) -> list[str]:
+    """Names for the header row. The first `index` labels are a frame's index."""
+    preferred: list[Optional[str]] = []
+    fallbacks = []
+    for i, label in enumerate(labels):
+        text = "index" if i < index else ""
+        if label is not None:
+            text = " ".join(str(label).split()).replace("\0", "")
+        text = text.encode("utf-8", "backslashreplace").decode() or f"c{i + 1}"
+        preferred.append(text if isinstance(label, str) and text == label else None)
+        fallbacks.append(text)
+    return shorten(make_unique(preferred, fallbacks))
+
+
+def listed_names(stored: Sequence[bytes], labels: dict[int, Any]) -> list[str]:
+    """Unique names for a table: the original label wherever it is a string."""
+    decoded = [decode(name) for name in stored]
+    preferred = [labels.get(i, text if text.encode() == name else None)
+                 for i, (name, text) in enumerate(zip(stored, decoded))]
+    return make_unique([name if isinstance(name, str) else None
+                        for name in preferred], decoded)
