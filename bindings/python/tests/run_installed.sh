@@ -2,8 +2,9 @@
 # run_installed.sh: installs the package in an environment of its own, and tests it.
 #
 # Usage: run_installed.sh PYTHON TREE FOLDER QRES [FRAMES]. The environment stays
-# in FOLDER for the next time, until requirements.txt changes. With FRAMES, only so
-# many random frames are tested.
+# in FOLDER for the next time, until requirements.txt changes. Runs every test_*.py
+# with the arguments TREE and QRES. With FRAMES, only so many random frames are tested,
+# and more seeds of test_boundaries.py.
 set -eu
 python=$1 tree=$2 folder=$3 qres=$4
 package=$tree/bindings/python
@@ -37,11 +38,16 @@ test "$size" -lt 1500000
 
 cd "$folder" # so that nothing is found that is not installed
 if [ $# -gt 4 ]; then
-    exec "$folder/bin/python" "$package/tests/test_frames.py" "$5"
+    "$folder/bin/python" -B "$package/tests/test_frames.py" "$5"
+    exec "$folder/bin/python" -B "$package/tests/test_boundaries.py" --seeds 10
 fi
 result=0
 "$folder/bin/python" "$tree/tests/compat/inventory.py" python || result=1
 "$folder/bin/python" "$tree/tests/compat/client_frames.py" || result=1
-"$folder/bin/python" "$package/tests/test_package.py" "$tree" "$qres" || result=1
-"$folder/bin/python" "$package/tests/test_frames.py" 100 || result=1
+for test in "$package"/tests/test_*.py; do
+    case $test in
+    */test_frames.py) "$folder/bin/python" -B "$test" 100 || result=1 ;;
+    *) "$folder/bin/python" -B "$test" "$tree" "$qres" || result=1 ;;
+    esac
+done
 exit $result

@@ -1,0 +1,62 @@
+"""frame_checks.py: strict comparisons and a TAP runner for the tests of frames."""
+
+import contextlib
+import tempfile
+import traceback
+import warnings
+from pathlib import Path
+
+import pandas as pd
+import qres
+
+
+def same(found, expected):
+    pd.testing.assert_frame_equal(found, expected, check_exact=True, check_freq=False)
+
+
+def read(path):
+    return qres.open(path).to_pandas()
+
+
+@contextlib.contextmanager
+def noticed(words):
+    """Expects a Notice with these words, and no other warning."""
+    with warnings.catch_warnings(record=True) as caught:
+        warnings.simplefilter("always")
+        yield
+    assert caught, f"no warning about {words}"
+    for one in caught:
+        assert one.category is qres.Notice and words in str(one.message), one.message
+
+
+@contextlib.contextmanager
+def rejected(directory, words):
+    """Expects an error with these words that leaves the directory as it was."""
+    before = {path: path.read_bytes() for path in directory.iterdir()}
+    try:
+        yield
+    except qres.QresError as error:
+        assert words in str(error), error
+    else:
+        raise AssertionError(f"no error about {words}")
+    assert before == {path: path.read_bytes() for path in directory.iterdir()}
+
+
+def run(cases):
+    """Calls each function in a new directory. An unexpected Notice is a failure."""
+    warnings.simplefilter("error", qres.Notice)
+    failed = 0
+    for number, (name, case) in enumerate(cases, 1):
+        with tempfile.TemporaryDirectory() as directory:
+            try:
+                case(Path(directory))
+                print(f"ok {number} - {name}", flush=True)
+            except Exception:  # each is a failed case
+                failed += 1
+                print("# " + traceback.format_exc()[-3000:].replace("\n", "\n# "))
+                print(f"not ok {number} - {name}", flush=True)
+    return failed != 0
+
+
+def run_module(names):
+    return run([item for item in names.items() if item[0].startswith("test_")])

@@ -1,0 +1,159 @@
+#!/usr/bin/env python3
+"""test_reading.py: other encodings, repeated names, many files, write-ahead logs.
+
+Usage: test_reading.py TREE QRES. One TAP row a test.
+"""
+
+import subprocess
+import sys
+
+import numpy as np
+import pandas as pd
+import polars as pl
+import qres
+from frame_checks import noticed, read, run_module, same
+
+LOG_HEADER = f"qres tail 1 t 0 {0:020} {0:016} {0:08} \n"
+
+
+def plain_and_compressed(directory, data):
+    plain, packed = directory / "a.csv", directory / "a.qres"
+    plain.write_bytes(data)
+    subprocess.run([sys.argv[2], "compress", "-q", "-f", plain, "-o", packed],
+                   check=True)
+    return plain, packed
+
+
+def check_columns(table, expected):
+    """Every way to read gives these lists."""
+    for name, cells in expected.items():
+        assert table[name].tolist() == cells, name
+        assert table.read([name]).to_arrow().to_pydict() == {name: cells}
+    chosen = table[list(expected)]
+    assert chosen.to_arrow().to_pydict() == expected
+    assert chosen.to_polars().to_dict(as_series=False) == expected
+    assert pl.DataFrame(chosen).to_dict(as_series=False) == expected
+    frame = chosen.to_pandas().astype(object)
+    assert frame.where(frame.notna(), None).to_dict("list") == expected
+
+
+def test_names_that_are_not_utf8(directory):
+    japanese = "温度".encode("shift_jis")
+    for header, names in ((b"T \xb0C,T \xb1C", ["T °C", "T ±C"]),
+                          (b"T \xb0C,T \xb0C", ["T °C", "T °C_2"]),
+                          (b"T \xb0C,T \xc2\xb0C", ["T °C_2", "T °C"]),
+                          (b"x\x80\x81," + japanese,
+                           ["x€\x81", japanese.decode("cp1252")])):
+        rows = "".join(f"2025-01-0{1 + i // 24}T{i % 24:02}:00Z,{i % 7}.5,{i % 5}\n"
+                       for i in range(96))
+        for path in plain_and_compressed(
+                directory, b"Zeit \xe4," + header + b"\n" + rows.encode()):
+            with noticed("Windows-1252"):
+                table = qres.open(path, time="Zeit ä")
+                assert table.names == ["Zeit ä", *names]
+            check_columns(table, {names[0]: [i % 7 + .5 for i in range(96)],
+                                  names[1]: [i % 5 for i in range(96)]})
+            watched = qres.watch(table, time="Zeit ä")
+            assert watched.columns == names, watched.columns
+
+
+def test_append_to_names_that_are_not_utf8(directory):
+    _, path = plain_and_compressed(directory, b"n,T \xb0C\n1,1.5\n2,2.5\n")
+    with noticed("Windows-1252"):
+        qres.append(path, {"T °C": [3.5], "n": [3]}, max_error={"T °C": .01})
+        check_columns(qres.open(path), {"n": [1, 2, 3], "T °C": [1.5, 2.5, 3.5]})
+
+
+def test_cells_that_are_not_utf8(directory):
+    data = b"n,unit\n1,\xb0C\n2,\xc2\xb5m\n3,\x80\n"
+    for path in plain_and_compressed(directory, data):
+        with noticed("2 cells"):
+            check_columns(qres.open(path), {"n": [1, 2, 3], "unit": ["°C", "µm", "€"]})
+
+
+def test_repeated_names(directory):
+    for path in plain_and_compressed(directory, b"a,a,a_2,,c3\n1,2,3,4,5\n1,2,3,4,5\n"):
+        check_columns(qres.open(path), {"a": [1, 1], "a_2": [2, 2], "a_2_2": [3, 3],
+                                        "c3": [4, 4], "c3_2": [5, 5]})
+
+
+# ---- many files -------------------------------------------------------------
+
+def open_parts(directory, *parts):
+    paths = [directory / f"{number}.qres" for number in range(len(parts))]
+    for path, part in zip(paths, parts):
+        qres.write(path, part)
+    return qres.open(paths)
+
+
+def test_files_without_a_column(directory):
+    table = open_parts(directory, {"a": [1, 2]}, {"a": [3], "b": [.5], "s": ["x"]},
+                       {"a": [4], "s": [np.nan]})
+    check_columns(table, {"a": [1, 2, 3, 4], "b": [None, None, .5, None],
+                          "s": [None, None, "x", None]})
+    assert table.read(rows=slice(0, 1)).to_polars()["a"].to_list() == [1]
+    assert table.read(rows=slice(3, 1)).to_arrow().num_rows == 0
+
+
+def test_files_with_different_types(directory):
+    for first, second in ((np.float32([.1]), np.float64([.1])), ([2 ** 60 + 1], [.5]),
+                          (np.int64([-1]), np.uint64([2 ** 64 - 1])),
+                          (np.array([1], "m8[s]"), np.array([1], "m8[ms]")),
+                          (np.array(["1500"], "M8[s]"), np.array([1000], "M8[ns]"))):
+        table = open_parts(directory, {"a": first}, {"a": second})
+        expected = [*pd.Series(first), *pd.Series(second)]
+        assert table.to_pandas()["a"].tolist() == expected
+    table = open_parts(directory, *({"a": np.array([1], unit)}
+                                    for unit in ("m8[s]", "m8[ms]")))
+    qres.write(directory / "both.qres", table)
+    same(read(directory / "both.qres"), table.to_pandas())
+    times = pd.Series(pd.date_range("2025", periods=1))
+    table = open_parts(directory, {"t": times}, {"t": times.dt.tz_localize("CET")})
+    with noticed("time zone"):
+        table.to_pandas()
+
+
+# ---- write-ahead logs -------------------------------------------------------
+
+def make_stream(directory):
+    """Rows 1 to 6 in the order of the stream, among entries that have none."""
+    def log(name, text):
+        (directory / f"{name}.qres-tail").write_text(text)
+
+    for name, number in (("2026-12-20", 1), ("2026-12-20.2", 3), ("2026-12-20.10", 4),
+                         (".2026-12-20", 99)):
+        qres.write(directory / f"{name}.qres", {"n": [number], "v": [.5]})
+    log("2026-12-20", LOG_HEADER.replace(" t ", " r ") + "2,0.5\n")
+    log("2026-12-19", LOG_HEADER + "n,v\n")
+    log("2026-12-20.2", "")
+    log("2026-12-21", LOG_HEADER + "n,v\n5,0.5\n6,0.5\n7,")
+    log("2026-12-22", "")
+    log("2026-12-23", LOG_HEADER)
+    log("2026-12-24", LOG_HEADER + "n,")
+    (directory / ".state").write_text("hidden")
+
+
+def test_stream_with_logs(directory):
+    make_stream(directory)
+    for path in (directory, directory / "*.qres", directory / "*", directory / "2026-*",
+                 directory / "**/*.qres", directory / "*.qres*"):
+        table = qres.open(path)
+        check_columns(table, {"n": [1, 2, 3, 4, 5, 6], "v": [.5] * 6})
+        assert table["n"].dtype == table.fields[0].dtype == "i8"
+    day = directory / "2026-12-21.qres"
+    for path in (day, f"{day}-tail", [day, f"{day}-tail"], directory / "*21.qres"):
+        assert qres.open(path)["n"].tolist() == [5, 6]
+    qres.append(day, {"n": [7], "v": [.5]})
+    assert qres.open(day)["n"].tolist() == [5, 6, 7]
+
+
+def test_watch_reads_logs(directory):
+    rows = "".join(f"2025-01-01T{hour:02}:00Z,{hour},{hour}\n" for hour in range(24))
+    (directory / "2025-01-01.qres-tail").write_text(LOG_HEADER + "time,a,b\n" + rows)
+    (directory / "2025-01-02.qres-tail").write_text(LOG_HEADER + "time,a,b\n")
+    for source in (directory, directory / "*.qres", qres.open(directory)):
+        assert qres.watch(source).columns == ["a", "b"]
+
+
+if __name__ == "__main__":
+    sys.exit(run_module(globals()))
