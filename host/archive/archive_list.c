@@ -16,6 +16,7 @@
 #include "archive_paths.h"
 #include "files_door.h"
 #include "folder.h"
+#include "recorded_names.h"
 
 #define DAY_LENGTH (ARCHIVE_DAY_SIZE - 1)
 
@@ -144,12 +145,7 @@ static unsigned file_number(const char *name) {
 }
 
 static int compare_paths(const void *a, const void *b) {
-    const char *first = strrchr(*(char *const *)a, '/') + 1;
-    const char *second = strrchr(*(char *const *)b, '/') + 1;
-    int order = memcmp(first, second, DAY_LENGTH);
-
-    return order != 0 ? order
-                      : (int)file_number(first) - (int)file_number(second);
+    return recorded_name_compare(*(char *const *)a, *(char *const *)b);
 }
 
 static int add_path(struct archive_list *list, const char *folder,
@@ -170,17 +166,13 @@ static int add_path(struct archive_list *list, const char *folder,
 
 /* A file may still be a tail alone: its first rows wait beside it. */
 static bool take_name(const char *entry, char name[64]) {
-    size_t size = strlen(entry);
-    static const char tail[] = "-tail";
+    size_t size = recorded_name_size(entry);
 
     if (size >= 64) {
         return false;
     }
-    memcpy(name, entry, size + 1);
-    if (size > sizeof tail &&
-        strcmp(entry + size + 1 - sizeof tail, tail) == 0) {
-        name[size + 1 - sizeof tail] = '\0';
-    }
+    memcpy(name, entry, size);
+    name[size] = '\0';
     return file_number(name) != 0;
 }
 
