@@ -49,9 +49,16 @@ const sha256 = (bytes) => createHash("sha256").update(bytes).digest("hex");
 function readReleased(name, text) {
   for (const version of readdirSync(released)) {
     const rows = readFileSync(join(released, version, "rows.txt"), "utf8");
-    const files = [...rows.matchAll(/^(\w{64}) qres decompress (\S+) -o -$/gm)];
+    const listed = (pattern, suffix) =>
+      [...rows.matchAll(pattern)].map(([, digest, path]) => [suffix, digest, path]);
+    // Digests of the second form cover the exit status after the text.
+    const files = [
+      ...listed(/^(\w{64}) qres decompress (\S+) -o -$/gm, ""),
+      ...listed(/^(\w{64}) qres decompress -q (\S+) -o -; echo \$\?$/gm, "0\n"),
+    ];
     const wrong = files.filter(
-      ([, digest, path]) => text(readFileSync(join(released, version, path))) !== digest,
+      ([suffix, digest, path]) =>
+        text(readFileSync(join(released, version, path)), suffix) !== digest,
     );
 
     check(
@@ -67,14 +74,15 @@ const native = execFileSync(join(folder, "wasm_digest"), { encoding: "utf8" }).t
 const digest = string(qres, qres.digest());
 
 check("qres: the digest of a native build", digest.length === 16 && digest === native, digest);
-readReleased("qres", (bytes) => {
+readReleased("qres", (bytes, suffix) => {
   const name = put(qres, Buffer.from("file\0"));
   const table = qres.open(name, put(qres, bytes), bytes.length);
 
   if (table === 0 || qres.text(table) !== 0) {
     return string(qres, qres.error());
   }
-  const text = sha256(new Uint8Array(qres.memory.buffer, qres.bytes(), qres.bytes_size()));
+  const restored = new Uint8Array(qres.memory.buffer, qres.bytes(), qres.bytes_size());
+  const text = sha256(Buffer.concat([restored, Buffer.from(suffix)]));
 
   qres.close(table);
   return text;
