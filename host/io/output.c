@@ -18,6 +18,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "c_locale.h"
 #include "folder.h"
 #include "writeback.h"
 
@@ -248,10 +249,19 @@ static int write_memory(struct output *output, const void *bytes, size_t size,
     return QRES_OK;
 }
 
+static int call_sink(const struct output *output, const uint8_t *bytes,
+                     size_t size) {
+    struct c_locale *locale = c_locale_suspend();
+    int answer = output->sink(output->context, bytes, size);
+
+    c_locale_resume(locale);
+    return answer;
+}
+
 static int write_all(struct output *output, const uint8_t *bytes, size_t size,
                      struct fault *fault) {
     if (output->sink != NULL) {
-        return size == 0 || output->sink(output->context, bytes, size) == 0
+        return size == 0 || call_sink(output, bytes, size) == 0
                    ? QRES_OK
                    : fault_set(fault, QRES_E_CANCEL, "%s",
                                qres_result_text(QRES_E_CANCEL));

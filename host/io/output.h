@@ -10,7 +10,7 @@
 #include "input.h"
 #include "permissions.h"
 
-/* Takes all bytes; not 0 ends the work. */
+/* Takes all bytes; not 0 ends the work. Runs in the application's locale. */
 typedef int output_sink(void *context, const void *bytes, size_t size);
 
 struct output {

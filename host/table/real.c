@@ -4,7 +4,7 @@
  * Room: host/table. Spec: spec/table.md 3.2.
  *
  * Relies on correctly rounded strtod, strtof and printf, and on the C
- * locale; no program of this project calls setlocale.
+ * locale, which the library selects in each of its threads (c_locale.h).
  */
 #include <math.h>
 #include <stdlib.h>

@@ -8,6 +8,8 @@
 #include <pthread.h>
 #include <stdlib.h>
 
+#include "c_locale.h"
+
 struct qres_ahead {
     pthread_t thread;
     pthread_mutex_t lock; /* of all below */
@@ -23,8 +25,10 @@ struct qres_ahead {
 
 static void *work(void *context) {
     struct qres_ahead *ahead = context;
+    struct c_locale locale;
     bool more = true;
 
+    c_locale_enter(&locale);
     (void)pthread_mutex_lock(&ahead->lock);
     while (more && !ahead->stop) {
         if (ahead->made - ahead->freed == ahead->slot_count) {
@@ -39,6 +43,7 @@ static void *work(void *context) {
         (void)pthread_cond_signal(&ahead->changed);
     }
     (void)pthread_mutex_unlock(&ahead->lock);
+    c_locale_leave(&locale);
     return NULL;
 }
 

@@ -10,6 +10,8 @@
 #include <stdlib.h>
 #include <unistd.h>
 
+#include "c_locale.h"
+
 struct worker {
     struct qres_threads *threads;
     pthread_t thread;
@@ -57,7 +59,9 @@ static void do_tasks(struct qres_threads *threads, uint32_t worker) {
 static void *work(void *context) {
     struct worker *worker = context;
     struct qres_threads *threads = worker->threads;
+    struct c_locale locale;
 
+    c_locale_enter(&locale);
     (void)pthread_mutex_lock(&threads->lock);
     while (!threads->stop) {
         do_tasks(threads, worker->number);
@@ -66,6 +70,7 @@ static void *work(void *context) {
         }
     }
     (void)pthread_mutex_unlock(&threads->lock);
+    c_locale_leave(&locale);
     return NULL;
 }
 

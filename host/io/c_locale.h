@@ -1,0 +1,30 @@
+/*
+ * c_locale.h: runs library code in the C locale.
+ *
+ * Host room: io. strtod, printf, strcasecmp and <ctype.h> depend on the
+ * thread's locale. Every public function and every thread of the library
+ * therefore selects the C locale for its own thread, and restores the
+ * application's locale around callbacks. Other threads are not affected.
+ */
+#ifndef QRES_C_LOCALE_H
+#define QRES_C_LOCALE_H
+
+#include <locale.h>
+
+struct c_locale {
+    locale_t own; /* 0 in a nested scope */
+    locale_t before;
+};
+
+/* Scopes may nest; each one ends on the thread that began it. */
+void c_locale_enter(struct c_locale *scope);
+void c_locale_leave(struct c_locale *scope);
+
+/*
+ * Restores the application's locale for a callback. Pass the result, which is
+ * NULL outside any scope, to c_locale_resume after the callback.
+ */
+struct c_locale *c_locale_suspend(void);
+void c_locale_resume(struct c_locale *scope);
+
+#endif
