@@ -23,7 +23,7 @@
 
 /* Numbers are spelled as in the C locale, whatever the program's. */
 void appender_enter(struct qres_appender *appender, struct fault *fault) {
-    appender->before = uselocale(appender->own);
+    c_locale_enter(&appender->locale);
     if (appender->is_finished) {
         (void)fault_set(fault, QRES_E_STATE, "is finished");
     }
@@ -56,7 +56,7 @@ static int explain(const char *path, const struct fault *fault,
 
 int appender_leave(struct qres_appender *appender, const struct fault *fault,
                    struct qres_error *error) {
-    (void)uselocale(appender->before);
+    c_locale_leave(&appender->locale);
     return explain(appender->path, fault, error);
 }
 
@@ -315,7 +315,6 @@ int qres_appender_open(struct qres_appender **appender, const char *path,
     }
     made->out.fd = -1;
     made->tail.fd = -1;
-    made->own = newlocale(LC_ALL_MASK, "C", (locale_t)0);
     result = copy_text(&made->path, path, &fault);
     appender_enter(made, &fault);
     if (result == QRES_OK) {
@@ -328,7 +327,7 @@ int qres_appender_open(struct qres_appender **appender, const char *path,
     if (result == QRES_OK) {
         result = open_target(made, &fault);
     }
-    (void)uselocale(made->before);
+    c_locale_leave(&made->locale);
     if (result == QRES_OK) {
         *appender = made;
     } else {
@@ -510,9 +509,6 @@ void qres_appender_close(struct qres_appender *appender) {
     qres_threads_close(appender->threads);
     cells_text_close(&appender->cells);
     qres_buffer_free(&appender->text);
-    if (appender->own != (locale_t)0) {
-        freelocale(appender->own);
-    }
     free(appender->target);
     free(appender->time);
     free(appender->time_format);

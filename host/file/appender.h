@@ -7,8 +7,7 @@
 #ifndef QRES_FILE_APPENDER_H
 #define QRES_FILE_APPENDER_H
 
-#include <locale.h>
-
+#include "c_locale.h"
 #include "cells_text.h"
 #include "fold.h"
 #include "threads.h"
@@ -34,8 +33,7 @@ struct qres_appender {
     bool fits;               /* it was held against the file */
     bool is_pushed;          /* it is in the layout of appender_align */
     bool is_finished;
-    locale_t own;
-    locale_t before;
+    struct c_locale locale;
 };
 
 /*

@@ -91,6 +91,8 @@ static int hand_on(struct arrival *arrival, bool all) {
 
 static int take(void *context, const void *bytes, size_t size) {
     struct arrival *arrival = context;
+    struct c_locale locale;
+    int result;
 
     if (qres_buffer_put(&arrival->text, bytes, size) != QRES_OK) {
         return fault_set(arrival->fault, QRES_E_MEMORY, "out of memory");
@@ -98,9 +100,14 @@ static int take(void *context, const void *bytes, size_t size) {
     if (arrival->head_size == 0) {
         arrival->head_size = find_head(&arrival->text);
     }
-    return arrival->head_size != 0 && arrival->text.size >= HELD_MOST
-               ? hand_on(arrival, false)
-               : QRES_OK;
+    if (arrival->head_size == 0 || arrival->text.size < HELD_MOST) {
+        return QRES_OK;
+    }
+    /* A sink is called in the application's locale. */
+    c_locale_enter(&locale);
+    result = hand_on(arrival, false);
+    c_locale_leave(&locale);
+    return result;
 }
 
 /* Nothing of a file goes in if not all of it does. */
@@ -141,7 +148,7 @@ int qres_appender_file(struct qres_appender *appender,
     qres_buffer_free(&arrival.text);
     if (fault.result == QRES_OK && own.code != QRES_OK) {
         /* The other file is the reason, and has its name in the sentence. */
-        (void)uselocale(appender->before);
+        c_locale_leave(&appender->locale);
         if (error != NULL) {
             *error = own;
         }

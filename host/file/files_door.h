@@ -7,10 +7,10 @@
 #ifndef QRES_FILE_FILES_DOOR_H
 #define QRES_FILE_FILES_DOOR_H
 
-#include <locale.h>
 #include <pthread.h>
 #include <stdatomic.h>
 
+#include "c_locale.h"
 #include "printer.h"
 #include "prior_file.h"
 #include "qres-files.h"
@@ -49,8 +49,7 @@ struct qres_file {
 
 /* Numbers are read and written as in the C locale, whatever the program's. */
 struct files_locale {
-    locale_t own;
-    locale_t before;
+    struct c_locale scope;
 };
 void files_enter(struct files_locale *locale);
 void files_leave(struct files_locale *locale);

@@ -16,16 +16,11 @@
 /* ---- borders of the library --------------------------------------------- */
 
 void files_enter(struct files_locale *locale) {
-    locale->own = newlocale(LC_ALL_MASK, "C", (locale_t)0);
-    locale->before =
-        locale->own != (locale_t)0 ? uselocale(locale->own) : (locale_t)0;
+    c_locale_enter(&locale->scope);
 }
 
 void files_leave(struct files_locale *locale) {
-    if (locale->own != (locale_t)0) {
-        (void)uselocale(locale->before);
-        freelocale(locale->own);
-    }
+    c_locale_leave(&locale->scope);
 }
 
 /* Inner sentences name the options of the command. */
@@ -100,7 +95,10 @@ int files_fail_at(const struct qres_file *file, const struct fault *fault,
         fault->has_offset ? fault->offset : UINT64_MAX};
 
     if (fault->result != QRES_OK && options->failure != NULL) {
+        struct c_locale *locale = c_locale_suspend();
+
         options->failure(options->context, &parts);
+        c_locale_resume(locale);
     }
     return files_fail(name, fault, error);
 }
@@ -122,9 +120,12 @@ void files_notice(const struct qres_file *file, const char *text) {
     size_t size = strlen(file->name);
 
     if (file->options.notice != NULL) {
+        struct c_locale *locale = c_locale_suspend();
+
         (void)snprintf(notice.text, sizeof notice.text, "%s: %s",
                        file->name + (size > 100 ? size - 100 : 0), text);
         file->options.notice(file->options.context, &notice);
+        c_locale_resume(locale);
     }
 }
 
@@ -162,9 +163,11 @@ static int read_by_call(void *context, uint64_t offset, void *out, size_t size,
     size_t done = 0;
 
     while (done < size) {
+        struct c_locale *locale = c_locale_suspend();
         int64_t count = file->options.read(file->options.context, offset + done,
                                            (uint8_t *)out + done, size - done);
 
+        c_locale_resume(locale);
         if (count < 0 || (uint64_t)count > size - done) {
             return fault_set(fault, QRES_E_IO, "cannot read");
         }
