@@ -354,6 +354,7 @@ int qres_file_arrow(const struct qres_file *file,
                     struct ArrowArrayStream *stream, struct qres_error *error) {
     struct stream *own = calloc(1, sizeof *own);
     struct fault fault = {0};
+    struct files_locale locale;
     int result;
 
     if (own == NULL) {
@@ -362,10 +363,12 @@ int qres_file_arrow(const struct qres_file *file,
     }
     own->file = files_share(file);
     own->as = selection != NULL ? selection->as : QRES_AS_IS;
+    files_enter(&locale);
     result = files_know(file, &fault) != QRES_OK ||
                      list_columns(own, selection, &fault) != QRES_OK
                  ? files_fail_at(file, &fault, error)
                  : qres_file_read(file, selection, &own->rows, error);
+    files_leave(&locale);
     if (result != QRES_OK) {
         close_stream(own);
         return result;
