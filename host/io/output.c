@@ -112,6 +112,13 @@ static int open_temporary(struct output *output, struct fault *fault) {
         output->temporary = NULL;
         return result;
     }
+    (void)fcntl(output->fd, F_SETFD, FD_CLOEXEC);
+    output->spare = strdup(output->temporary);
+    if (output->spare == NULL) {
+        return fault_set(fault, QRES_E_MEMORY, "out of memory");
+    }
+    /* .NAME~XXXXXX, which is as unique as the temporary file. */
+    *strrchr(output->spare, '.') = '~';
     return QRES_OK;
 }
 
@@ -431,7 +438,7 @@ int output_commit(struct output *output, struct fault *fault) {
     }
     result = flush(output, fault);
     if (result == QRES_OK && output->temporary != NULL) {
-        permissions_give(&output->permissions, output->fd);
+        permissions_give(&output->permissions, output->fd, output->spare);
     }
     if (result == QRES_OK && output->fd > STDERR_FILENO) {
         /* Late errors of a disk show here; a device or pipe has none. */
@@ -466,6 +473,8 @@ void output_close(struct output *output) {
         free(output->temporary);
         output->temporary = NULL;
     }
+    free(output->spare);
+    output->spare = NULL;
     free(output->place);
     output->place = NULL;
     free(output->held);

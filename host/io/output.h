@@ -16,6 +16,7 @@ typedef int output_sink(void *context, const void *bytes, size_t size);
 struct output {
     const char *name;
     char *temporary; /* to be renamed; or NULL */
+    char *spare;     /* a second temporary name; or NULL */
     char *place;     /* what it is renamed to: `name` behind its links */
     struct permissions permissions; /* of a file with a name */
     uint8_t *memory;                /* of output_memory, [size] */

@@ -5,15 +5,55 @@
  */
 #include "permissions.h"
 
+#include <fcntl.h>
+#include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
 
-void permissions_init(struct permissions *permissions) {
-    mode_t mask = umask(0);
+/*
+ * umask() can read the mask only by changing it for all threads. Linux also
+ * lists it near the top of the status file.
+ */
+static bool read_umask(mode_t *mask) {
+    static const char key[] = "\nUmask:";
+    char status[512];
+    int file = open("/proc/thread-self/status", O_RDONLY | O_CLOEXEC);
+    ssize_t size = file >= 0 ? read(file, status, sizeof status - 1) : 0;
+    const char *line;
 
-    (void)umask(mask);
+    if (file >= 0) {
+        (void)close(file);
+    }
+    status[size > 0 ? size : 0] = '\0';
+    line = strstr(status, key);
+    if (line != NULL) {
+        *mask = (mode_t)strtoul(line + sizeof key - 1, NULL, 8);
+    }
+    return line != NULL;
+}
+
+/* Elsewhere, an empty file shows which permissions new files get. */
+static mode_t creation_mode(const char *spare_path) {
+    struct stat status;
+    mode_t mode = S_IRUSR | S_IWUSR;
+    mode_t mask;
+    int file;
+
+    if (read_umask(&mask)) {
+        return 0666 & ~mask;
+    }
+    file = open(spare_path, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0666);
+    if (file >= 0) {
+        mode = fstat(file, &status) == 0 ? status.st_mode & 0666 : mode;
+        (void)close(file);
+        (void)unlink(spare_path);
+    }
+    return mode;
+}
+
+void permissions_init(struct permissions *permissions) {
     memset(permissions, 0, sizeof *permissions);
-    permissions->mode = 0666 & ~mask;
+    permissions->mode = 0666;
 }
 
 void permissions_limit(struct permissions *permissions,
@@ -38,7 +78,8 @@ void permissions_hide_file(int file) {
     }
 }
 
-void permissions_give(const struct permissions *permissions, int file) {
+void permissions_give(const struct permissions *permissions, int file,
+                      const char *spare_path) {
     mode_t mode = permissions->mode;
 
     if (permissions->has_owner) {
@@ -52,6 +93,8 @@ void permissions_give(const struct permissions *permissions, int file) {
 
             mode = (mode & 0700) | both << 3 | both;
         }
+    } else {
+        mode &= creation_mode(spare_path);
     }
     (void)fchmod(file, mode);
     if (permissions->has_time) {

@@ -12,7 +12,7 @@
 #include <time.h>
 
 struct permissions {
-    mode_t mode;
+    mode_t mode; /* without an owner, the umask is still to be applied */
     uid_t owner;
     gid_t group;
     bool has_owner;
@@ -30,7 +30,11 @@ void permissions_hide(struct permissions *permissions);
 /* The same for an open file, which an earlier version may have left open to
  * all. If it was, that is a change of the file (st_ctime). */
 void permissions_hide_file(int file);
-/* Gives them to an open file, as far as the system lets us. */
-void permissions_give(const struct permissions *permissions, int file);
+/*
+ * Gives them to an open file, as far as the system lets us. `spare_path` is an
+ * unused name in the same directory, where a file may be created and deleted.
+ */
+void permissions_give(const struct permissions *permissions, int file,
+                      const char *spare_path);
 
 #endif
