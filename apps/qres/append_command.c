@@ -173,7 +173,7 @@ enum exit_code run_append(const struct options *options) {
         say_mended(path, &counts);
     }
     if (result != QRES_OK) {
-        output_cut(&task.out, task.job.index.end);
+        output_revert(&task.out, &fault);
     }
     output_close(&task.out);
     input_close(&task.in);

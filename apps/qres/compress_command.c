@@ -80,8 +80,12 @@ static int commit_output(struct task *task, struct fault *fault) {
     int result = output_commit(&task->out, fault);
 
     if (result == QRES_OK) {
-        written_note(&task->written[task->index], task->out_name);
         result = row_tail_clear(&task->tail, fault);
+    }
+    if (result == QRES_OK) {
+        written_note(&task->written[task->index], task->out_name);
+    } else {
+        output_revert(&task->out, fault);
     }
     return result;
 }

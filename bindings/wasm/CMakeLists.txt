@@ -26,6 +26,7 @@ set(wasm_flags --target=wasm32-wasi -nostdlibinc
   -isystem ${WASM_LIBC_HEADERS}/wasm32-wasi -std=c11
   -ffile-prefix-map=${root}/= -ffunction-sections -fdata-sections
   -D_POSIX_C_SOURCE=200809L -D_FILE_OFFSET_BITS=64 -DF_WRLCK=1 -DF_SETLK=6
+  -DF_DUPFD_CLOEXEC=1030
   -DQRES_SMALL -I${CMAKE_CURRENT_SOURCE_DIR}/port -I${CMAKE_CURRENT_SOURCE_DIR}/c
   -I${root}/include -I${root}/sim -I${root}/tests/sim/bare)
 foreach(room crypto file gene io samples sensors store table telemetry threads

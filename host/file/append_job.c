@@ -14,11 +14,31 @@
 #include "chunks.h"
 #include "repeat.h"
 
+/*
+ * A traditional record lock belongs to the process: it does not exclude other
+ * threads, and closing any descriptor of the file releases it. Linux has locks
+ * that belong to the descriptor and conflict with the traditional ones.
+ */
+#if defined(__linux__) && !defined(F_OFD_SETLK)
+#define F_OFD_SETLK 37 /* <fcntl.h> defines it only with _GNU_SOURCE */
+#endif
+
 /* ---- the file so far ---------------------------------------------------- */
 
-int append_lock(int *lock, const char *path, struct fault *fault) {
-    struct flock whole;
+static int lock_whole(int file) {
+    struct flock whole = {.l_type = F_WRLCK, .l_whence = SEEK_SET};
 
+#if defined(F_OFD_SETLK)
+    int result = fcntl(file, F_OFD_SETLK, &whole);
+
+    if (result == 0 || errno != EINVAL) {
+        return result;
+    }
+#endif
+    return fcntl(file, F_SETLK, &whole);
+}
+
+int append_lock(int *lock, const char *path, struct fault *fault) {
     *lock = open(path, O_RDWR | O_CLOEXEC);
     if (*lock < 0) {
         return errno == ENOENT
@@ -26,11 +46,7 @@ int append_lock(int *lock, const char *path, struct fault *fault) {
                                "is not there yet: compress the first rows")
                    : fault_system(fault, "cannot open for writing");
     }
-    memset(&whole, 0, sizeof whole);
-    whole.l_type = F_WRLCK;
-    whole.l_whence = SEEK_SET;
-    if (fcntl(*lock, F_SETLK, &whole) != 0 &&
-        (errno == EACCES || errno == EAGAIN)) {
+    if (lock_whole(*lock) != 0 && (errno == EACCES || errno == EAGAIN)) {
         return fault_set(fault, QRES_E_IO, "another append is at work on it");
     }
     return QRES_OK;

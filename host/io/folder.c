@@ -9,6 +9,7 @@
 #include <fcntl.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/stat.h>
 #include <unistd.h>
 
 /* To be freed; "." for a bare name. */
@@ -30,11 +31,10 @@ static char *folder_of(const char *path) {
     return folder;
 }
 
-static int sync_all(int file) {
+int folder_sync_file(int file) {
     while (fsync(file) != 0) {
         if (errno != EINTR) {
-            return errno == EINVAL || errno == ENOTSUP || errno == EROFS ? 0
-                                                                         : -1;
+            return errno == EINVAL || errno == ENOTSUP ? 0 : -1;
         }
     }
     return 0;
@@ -55,12 +55,28 @@ int folder_sync(const char *path) {
         errno = error;
         return error == EACCES ? 0 : -1;
     }
-    result = sync_all(file);
+    result = folder_sync_file(file);
     error = errno;
     (void)close(file);
     free(folder);
     errno = error;
     return result;
+}
+
+int folder_make(const char *path, mode_t mode) {
+    int error;
+
+    if (mkdir(path, mode) != 0) {
+        return errno == EEXIST ? 0 : -1;
+    }
+    if (folder_sync(path) == 0) {
+        return 0;
+    }
+    /* Otherwise the next attempt would find it and consider it durable. */
+    error = errno;
+    (void)rmdir(path);
+    errno = error;
+    return -1;
 }
 
 int folder_keep(const char *path, struct fault *fault) {

@@ -7,14 +7,28 @@
 #ifndef QRES_FOLDER_H
 #define QRES_FOLDER_H
 
+#include <sys/types.h>
+
 #include "fault.h"
 
 /*
- * Writes the folder of `path` to the disk: 0, or -1 and errno. Folders that
- * cannot be read or written so count as written.
+ * Syncs an open file or directory: 0, or -1 and errno. Succeeds if the file
+ * system does not support syncing. EROFS is an error: ext4 returns it after a
+ * disk error has made the file system read-only.
+ */
+int folder_sync_file(int file);
+
+/*
+ * Writes the folder of `path` to the disk: 0, or -1 and errno. A directory
+ * that the process may not read cannot be synced and counts as synced.
  */
 int folder_sync(const char *path);
 /* The same with the reason; QRES_E_IO. */
 int folder_keep(const char *path, struct fault *fault);
+/*
+ * Creates a directory unless it exists, and syncs its parent: 0, or -1 and
+ * errno. A new directory whose name could not be synced is removed again.
+ */
+int folder_make(const char *path, mode_t mode);
 
 #endif

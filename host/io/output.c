@@ -6,6 +6,7 @@
  * A regular file is written beside its final place, as .NAME.XXXXXX, and
  * gets its name when it is whole. Whoever is to be ended by a signal takes the
  * temporary file away; a kill leaves one, never under the final name.
+ * output_commit.c ends an output.
  */
 #include "output.h"
 
@@ -19,19 +20,19 @@
 #include <unistd.h>
 
 #include "c_locale.h"
-#include "folder.h"
+#include "output_inner.h"
 #include "writeback.h"
 
 #define HELD_SIZE ((size_t)1 << 16)
 #define LINKS_MAX 40
 #define SEND_SIZE ((uint64_t)8 << 20)
 
-static int blame(struct fault *fault, const char *action) {
+int output_blame(struct fault *fault, const char *action) {
     fault->is_output = fault->is_output || fault->result == QRES_OK;
     return fault_system(fault, action);
 }
 
-static int refuse(struct fault *fault) {
+int output_refuse(struct fault *fault) {
     fault->is_output = fault->is_output || fault->result == QRES_OK;
     return fault_set(fault, QRES_E_EXISTS, "exists; -f would replace it");
 }
@@ -97,7 +98,7 @@ static char *follow_links(const char *path) {
 static int open_temporary(struct output *output, struct fault *fault) {
     output->place = follow_links(output->name);
     if (output->place == NULL) {
-        return blame(fault, "cannot create");
+        return output_blame(fault, "cannot create");
     }
     output->temporary = name_beside(output->place);
     if (output->temporary == NULL) {
@@ -106,7 +107,7 @@ static int open_temporary(struct output *output, struct fault *fault) {
     /* Open to its owner only until it is whole. */
     output->fd = mkstemp(output->temporary);
     if (output->fd < 0) {
-        int result = blame(fault, "cannot create");
+        int result = output_blame(fault, "cannot create");
 
         free(output->temporary);
         output->temporary = NULL;
@@ -145,10 +146,11 @@ int output_open(struct output *output, const char *path, bool force,
         }
         if (!S_ISREG(status.st_mode)) {
             output->fd = open(path, O_WRONLY | O_CLOEXEC);
-            return output->fd < 0 ? blame(fault, "cannot open") : QRES_OK;
+            return output->fd < 0 ? output_blame(fault, "cannot open")
+                                  : QRES_OK;
         }
         if (!force) {
-            return refuse(fault);
+            return output_refuse(fault);
         }
         permissions_limit(&output->permissions, &status);
     }
@@ -178,13 +180,15 @@ int output_append(struct output *output, const char *path, uint64_t size,
     }
     output->fd = open(path, O_WRONLY | O_CLOEXEC);
     if (output->fd < 0) {
-        return blame(fault, "cannot open");
+        return output_blame(fault, "cannot open");
     }
     if (ftruncate(output->fd, (off_t)size) != 0 ||
         lseek(output->fd, 0, SEEK_END) < 0) {
-        return blame(fault, "cannot go to its end");
+        return output_blame(fault, "cannot go to its end");
     }
     output->size = size;
+    output->old_size = size;
+    output->is_appending = true;
     return QRES_OK;
 }
 
@@ -200,7 +204,7 @@ int output_scratch(struct output *output, struct fault *fault) {
     (void)snprintf(path, sizeof path, "%s/qres.XXXXXX", folder);
     output->fd = mkstemp(path);
     if (output->fd < 0) {
-        return blame(fault, "cannot create a temporary file");
+        return output_blame(fault, "cannot create a temporary file");
     }
     (void)unlink(path);
     return QRES_OK;
@@ -277,7 +281,8 @@ static int write_all(struct output *output, const uint8_t *bytes, size_t size,
         ssize_t count = write(output->fd, bytes, size);
 
         if (count < 0 && errno != EINTR) {
-            return blame(fault, "cannot write");
+            output->is_broken = true;
+            return output_blame(fault, "cannot write");
         }
         bytes += count > 0 ? count : 0;
         size -= count > 0 ? (size_t)count : 0;
@@ -285,7 +290,7 @@ static int write_all(struct output *output, const uint8_t *bytes, size_t size,
     return QRES_OK;
 }
 
-static int flush(struct output *output, struct fault *fault) {
+int output_flush(struct output *output, struct fault *fault) {
     size_t size = output->held_size;
 
     output->held_size = 0;
@@ -317,7 +322,7 @@ int output_write(struct output *output, const void *bytes, size_t size,
     send_early(output);
     output->size += size;
     if (size > HELD_SIZE - output->held_size) {
-        result = flush(output, fault);
+        result = output_flush(output, fault);
     }
     if (result == QRES_OK && size > HELD_SIZE) {
         return write_all(output, bytes, size, fault);
@@ -347,13 +352,14 @@ int output_print(struct output *output, struct fault *fault, const char *format,
 
 int output_patch(struct output *output, uint64_t offset, const void *bytes,
                  size_t size, struct fault *fault) {
-    int result = flush(output, fault);
+    int result = output_flush(output, fault);
 
     QRES_ASSERT(!output->in_memory && output->sink == NULL &&
                 offset + size <= output->size);
     if (result == QRES_OK &&
         pwrite(output->fd, bytes, size, (off_t)offset) != (ssize_t)size) {
-        result = blame(fault, "cannot go back to write");
+        output->is_broken = true;
+        result = output_blame(fault, "cannot go back to write");
     }
     return result;
 }
@@ -363,7 +369,7 @@ bool output_can_restart(const struct output *output) {
 }
 
 int output_restart(struct output *output, uint64_t size, struct fault *fault) {
-    int result = output->in_memory ? QRES_OK : flush(output, fault);
+    int result = output->in_memory ? QRES_OK : output_flush(output, fault);
 
     QRES_ASSERT(output_can_restart(output) && size <= output->size);
     output->size = size;
@@ -371,14 +377,15 @@ int output_restart(struct output *output, uint64_t size, struct fault *fault) {
     if (result == QRES_OK && !output->in_memory &&
         (ftruncate(output->fd, (off_t)size) != 0 ||
          lseek(output->fd, 0, SEEK_END) < 0)) {
-        result = blame(fault, "cannot begin again");
+        output->is_broken = true;
+        result = output_blame(fault, "cannot begin again");
     }
     return result;
 }
 
 int output_reread(struct output *output, struct input *input,
                   struct fault *fault) {
-    int result = flush(output, fault);
+    int result = output_flush(output, fault);
 
     QRES_ASSERT(!output->in_memory && output->sink == NULL);
     memset(input, 0, sizeof *input);
@@ -405,88 +412,5 @@ int output_keep(struct output *output, struct input *pipe, struct input *whole,
         result = output_reread(output, whole, fault);
         whole->name = pipe->name;
     }
-    return result;
-}
-
-/* ---- the end ------------------------------------------------------------ */
-
-static int give_name(struct output *output, struct fault *fault) {
-    /* link() refuses a file that came meanwhile, rename() replaces it. */
-    if (output->overwrites) {
-        if (rename(output->temporary, output->place) != 0) {
-            return blame(fault, "cannot rename");
-        }
-    } else if (link(output->temporary, output->place) == 0) {
-        (void)unlink(output->temporary);
-    } else if (errno == EEXIST) {
-        return refuse(fault);
-    } else if (rename(output->temporary, output->place) != 0) {
-        return blame(fault, "cannot rename");
-    }
-    free(output->temporary);
-    output->temporary = NULL;
-    return folder_sync(output->place) == 0
-               ? QRES_OK
-               : blame(fault, "cannot write its folder");
-}
-
-int output_commit(struct output *output, struct fault *fault) {
-    int result = QRES_OK;
-
-    if (output->in_memory) {
-        return QRES_OK;
-    }
-    result = flush(output, fault);
-    if (result == QRES_OK && output->temporary != NULL) {
-        permissions_give(&output->permissions, output->fd, output->spare);
-    }
-    if (result == QRES_OK && output->fd > STDERR_FILENO) {
-        /* Late errors of a disk show here; a device or pipe has none. */
-        if (fsync(output->fd) != 0 && errno != EINVAL && errno != ENOTSUP &&
-            errno != EROFS) {
-            result = blame(fault, "cannot write");
-        }
-        if (close(output->fd) != 0 && result == QRES_OK) {
-            result = blame(fault, "cannot close");
-        }
-        output->fd = -1;
-    }
-    if (result == QRES_OK && output->temporary != NULL) {
-        result = give_name(output, fault);
-    }
-    return result;
-}
-
-void output_cut(struct output *output, uint64_t size) {
-    if (output->fd > STDERR_FILENO && ftruncate(output->fd, (off_t)size) == 0) {
-        (void)fsync(output->fd);
-    }
-}
-
-void output_close(struct output *output) {
-    if (output->fd > STDERR_FILENO) {
-        (void)close(output->fd);
-        output->fd = -1;
-    }
-    if (output->temporary != NULL) {
-        (void)unlink(output->temporary);
-        free(output->temporary);
-        output->temporary = NULL;
-    }
-    free(output->spare);
-    output->spare = NULL;
-    free(output->place);
-    output->place = NULL;
-    free(output->held);
-    output->held = NULL;
-    free(output->memory);
-    output->memory = NULL;
-}
-
-int output_finish(struct output *output, int result, struct fault *fault) {
-    if (result == QRES_OK) {
-        result = output_commit(output, fault);
-    }
-    output_close(output);
     return result;
 }

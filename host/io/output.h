@@ -29,8 +29,18 @@ struct output {
     bool in_memory;
     bool overwrites;
     bool is_terminal;
-    uint64_t size; /* bytes so far */
-    uint64_t sent; /* of them on their way to the disk */
+    bool is_appending; /* opened by output_append and not yet reverted */
+    bool is_broken;    /* a write or sync failed: it cannot be committed */
+    bool is_committed;
+    bool is_named;     /* the new file is at `place` */
+    bool has_backup;   /* the file that it replaced is at `spare` */
+    bool has_replaced; /* there was such a file */
+    /* Set by the caller: never link or restore the old file, either of which
+     * changes its st_ctime. A failed commit may then leave the new file. */
+    bool skips_backup;
+    uint64_t old_size; /* of the file that is appended to */
+    uint64_t size;     /* bytes so far */
+    uint64_t sent;     /* of them on their way to the disk */
 };
 
 /*
@@ -75,11 +85,18 @@ int output_patch(struct output *output, uint64_t offset, const void *bytes,
 /* Takes back all behind the first `size` bytes, where nobody has seen them. */
 bool output_can_restart(const struct output *output);
 int output_restart(struct output *output, uint64_t size, struct fault *fault);
-/* Everything to the disk, then the final name. */
+/*
+ * Syncs the data, gives a new file its final name and syncs the directory.
+ * After an error the path has its old content, or no file if it had none. An
+ * output whose write or sync has failed once can never be committed.
+ */
 int output_commit(struct output *output, struct fault *fault);
-/* Takes back all that output_append wrote. */
-void output_cut(struct output *output, uint64_t size);
-/* Leaves nothing behind; no harm after output_commit. */
+/*
+ * Undoes an append or a commit, until output_close. If that is impossible, it
+ * adds to the reason in `fault` that the file has changed.
+ */
+void output_revert(struct output *output, struct fault *fault);
+/* Frees the output; what was not committed is discarded. */
 void output_close(struct output *output);
 /*
  * Both, where `result` is that of all that was written: 0, or the first thing

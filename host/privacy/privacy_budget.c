@@ -163,6 +163,7 @@ int privacy_budget_keep(const struct privacy_budget *budget,
     /* A file that is there keeps its mode until then: another one would look
      * like a copy that came back (spec 5). */
     permissions_hide(&output.permissions);
+    output.skips_backup = true;
     if (result == QRES_OK) {
         result = output_write(&output, bytes, size, fault);
     }

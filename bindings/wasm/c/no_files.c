@@ -24,6 +24,16 @@ int folder_sync(const char *path) {
     return -1;
 }
 
+int folder_sync_file(int file) {
+    (void)file;
+    return -1;
+}
+
+int folder_make(const char *path, mode_t mode) {
+    (void)mode;
+    return folder_sync(path);
+}
+
 static int refuse(void) {
     errno = ENOSYS;
     return -1;

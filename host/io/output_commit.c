@@ -1,0 +1,216 @@
+/*
+ * output_commit.c: makes an output durable, or restores the previous state.
+ *
+ * Host room: io.
+ *
+ * The directory can be synced only after the rename, and that sync can fail.
+ * The replaced file therefore keeps a second name until the output is closed.
+ */
+#include <errno.h>
+#include <fcntl.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include "folder.h"
+#include "output_inner.h"
+
+/* ---- reverting ---------------------------------------------------------- */
+
+static void extend_reason(struct fault *fault, const char *text) {
+    size_t used = strlen(fault->reason);
+
+    (void)snprintf(fault->reason + used, sizeof fault->reason - used, "; %s",
+                   text);
+}
+
+/* The caller is already reporting an error, so a failed sync adds nothing. */
+static bool undo_append(const struct output *output) {
+    if (ftruncate(output->fd, (off_t)output->old_size) != 0) {
+        return false;
+    }
+    (void)folder_sync_file(output->fd);
+    return true;
+}
+
+static bool undo_naming(const struct output *output) {
+    bool is_undone = output->has_backup
+                         ? rename(output->spare, output->place) == 0
+                         : !output->has_replaced && unlink(output->place) == 0;
+
+    if (is_undone) {
+        (void)folder_sync(output->place);
+    }
+    return is_undone;
+}
+
+void output_revert(struct output *output, struct fault *fault) {
+    if (output->is_appending && !undo_append(output)) {
+        extend_reason(fault, "the new rows could not be removed; check the "
+                             "file before appending them again");
+    }
+    if (output->is_named && !undo_naming(output)) {
+        extend_reason(fault, output->has_backup
+                                 ? "the old file remains as .NAME~XXXXXX"
+                                 : "the new file is in place");
+    }
+    output->is_broken |= output->is_appending || output->is_named;
+    output->is_appending = false;
+    output->is_named = false;
+    output->has_backup = false;
+}
+
+/* ---- committing --------------------------------------------------------- */
+
+/* A device or pipe has nothing to sync, and says so with EINVAL or EROFS. */
+static bool sync_data(int file) {
+    struct stat status;
+
+    return folder_sync_file(file) == 0 ||
+           (errno == EROFS && fstat(file, &status) == 0 &&
+            !S_ISREG(status.st_mode));
+}
+
+static int sync_and_close(struct output *output, struct fault *fault) {
+    int file = output->fd;
+
+    if (!sync_data(file)) {
+        return output_blame(fault, "cannot write");
+    }
+    /* An append needs a descriptor to undo it if close() fails. */
+    if (output->is_appending) {
+        file = fcntl(file, F_DUPFD_CLOEXEC, STDERR_FILENO + 1);
+    } else {
+        output->fd = -1;
+    }
+    return file < 0 || close(file) == 0 ? QRES_OK
+                                        : output_blame(fault, "cannot close");
+}
+
+/* Without hard links, as on FAT, there is no backup. */
+static int replace_old(struct output *output, struct fault *fault) {
+    output->has_backup =
+        !output->skips_backup && link(output->place, output->spare) == 0;
+    output->has_replaced =
+        output->has_backup || output->skips_backup || errno != ENOENT;
+    return rename(output->temporary, output->place) == 0
+               ? QRES_OK
+               : output_blame(fault, "cannot rename");
+}
+
+/* link() refuses a file that has appeared meanwhile; rename() would not. */
+static int create_name(const struct output *output, struct fault *fault) {
+    if (link(output->temporary, output->place) == 0) {
+        (void)unlink(output->temporary);
+        return QRES_OK;
+    }
+    if (errno == EEXIST) {
+        return output_refuse(fault);
+    }
+    return rename(output->temporary, output->place) == 0
+               ? QRES_OK
+               : output_blame(fault, "cannot rename");
+}
+
+static void drop_backup(struct output *output) {
+    if (output->has_backup) {
+        (void)unlink(output->spare);
+        output->has_backup = false;
+    }
+}
+
+static int give_name(struct output *output, struct fault *fault) {
+    int result = output->overwrites ? replace_old(output, fault)
+                                    : create_name(output, fault);
+
+    if (result != QRES_OK) {
+        drop_backup(output);
+        return result;
+    }
+    free(output->temporary);
+    output->temporary = NULL;
+    output->is_named = true;
+    return folder_sync(output->place) == 0
+               ? QRES_OK
+               : output_blame(fault, "cannot write its folder");
+}
+
+/*
+ * After a failed write or sync the bytes are gone, and Linux reports a failed
+ * sync only once. A second attempt would succeed with a hole in the file.
+ */
+static int write_out(struct output *output, struct fault *fault) {
+    int result;
+
+    if (output->is_broken) {
+        fault->is_output = fault->is_output || fault->result == QRES_OK;
+        return fault_set(fault, QRES_E_IO,
+                         "an earlier write failed; write the file again");
+    }
+    result = output_flush(output, fault);
+    if (result == QRES_OK && output->fd > STDERR_FILENO) {
+        if (output->temporary != NULL) {
+            permissions_give(&output->permissions, output->fd, output->spare);
+        }
+        result = sync_and_close(output, fault);
+        output->is_broken = result != QRES_OK;
+    }
+    return result;
+}
+
+int output_commit(struct output *output, struct fault *fault) {
+    int result;
+
+    if (output->in_memory) {
+        return QRES_OK;
+    }
+    result = write_out(output, fault);
+    if (result == QRES_OK && output->temporary != NULL) {
+        result = give_name(output, fault);
+    }
+    output->is_committed = result == QRES_OK;
+    if (result != QRES_OK) {
+        output_revert(output, fault);
+    }
+    return result;
+}
+
+/* ---- closing ------------------------------------------------------------ */
+
+void output_close(struct output *output) {
+    if (output->is_appending && !output->is_committed) {
+        (void)undo_append(output);
+    }
+    output->is_appending = false;
+    output->is_named = false;
+    drop_backup(output);
+    if (output->fd > STDERR_FILENO) {
+        (void)close(output->fd);
+        output->fd = -1;
+    }
+    if (output->temporary != NULL) {
+        (void)unlink(output->temporary);
+        free(output->temporary);
+        output->temporary = NULL;
+    }
+    free(output->spare);
+    output->spare = NULL;
+    free(output->place);
+    output->place = NULL;
+    free(output->held);
+    output->held = NULL;
+    free(output->memory);
+    output->memory = NULL;
+}
+
+int output_finish(struct output *output, int result, struct fault *fault) {
+    if (result == QRES_OK) {
+        result = output_commit(output, fault);
+    } else {
+        output_revert(output, fault);
+    }
+    output_close(output);
+    return result;
+}
