@@ -6,7 +6,6 @@
 #include "appender.h"
 #include "compress_job.h"
 #include "fields_note.h"
-#include "folder.h"
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -492,8 +491,8 @@ int qres_appender_finish(struct qres_appender *appender,
         if (result == QRES_OK) {
             result = row_tail_clear(&appender->tail, &fault);
         }
-        if (result == QRES_OK) {
-            result = folder_keep(appender->path, &fault);
+        if (result != QRES_OK) {
+            output_revert(&appender->out, &fault);
         }
     }
     appender->is_finished = result == QRES_OK;

@@ -160,7 +160,13 @@ static int write_all(struct making *making, struct fault *fault) {
     if (result == QRES_OK) {
         result = output_commit(&making->out, fault);
     }
-    return result == QRES_OK ? row_tail_clear(&making->tail, fault) : result;
+    if (result == QRES_OK) {
+        result = row_tail_clear(&making->tail, fault);
+    }
+    if (result != QRES_OK) {
+        output_revert(&making->out, fault);
+    }
+    return result;
 }
 
 static void tell(const struct making *making, struct qres_compressed *made) {
