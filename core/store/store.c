@@ -30,6 +30,12 @@ enum {
     AT_CRC = 28
 };
 
+/*
+ * Index in store->reserved. 1: the last save failed after its head may have
+ * been written, so the other slot can be the newest at the next start.
+ */
+enum { RESERVED_IN_DOUBT = 0 };
+
 /* What a slot holds. */
 enum state { SLOT_BLANK, SLOT_DAMAGED, SLOT_WHOLE };
 
@@ -278,7 +284,8 @@ static int is_unchanged(const struct qres_store *store, const void *bytes,
 
     *same = 0;
     if (store->sequence == 0 || store->size != size ||
-        store->checksum != checksum) {
+        store->checksum != checksum ||
+        store->reserved[RESERVED_IN_DOUBT] != 0) {
         return QRES_OK;
     }
     return check_body(&store->storage, store->slot, size, bytes, &found, same);
@@ -337,12 +344,14 @@ static int write_slot(struct qres_store *store, const void *bytes,
     store->damaged = 1;
     error = write_body(&store->storage, slot, bytes, head->size);
     if (error == QRES_OK) {
+        store->reserved[RESERVED_IN_DOUBT] = 1;
         error = write_head(&store->storage, slot, head);
     }
     if (error != QRES_OK) {
         return error;
     }
     store->damaged = 0;
+    store->reserved[RESERVED_IN_DOUBT] = 0;
     store->slot = (uint8_t)slot;
     store->sequence = head->sequence;
     store->size = head->size;

@@ -42,7 +42,7 @@ static int open_journal(struct member_disk *disk, const char *folder) {
 
 int member_disk_open(struct member_disk *disk, const char *folder,
                      struct fault *fault) {
-    static const struct store_folder closed = {-1, {-1, -1}};
+    static const struct store_folder closed = STORE_FOLDER_CLOSED;
     int result;
 
     memset(disk, 0, sizeof *disk);

@@ -45,8 +45,13 @@ static int read_slot(void *context, unsigned slot, uint32_t offset, void *out,
 
 static int write_slot(void *context, unsigned slot, uint32_t offset,
                       const void *from, uint32_t size) {
+    struct store_folder *folder = context;
     const uint8_t *bytes = from;
 
+    if (!folder->has_unsynced[slot] || offset < folder->unsynced_from[slot]) {
+        folder->has_unsynced[slot] = true;
+        folder->unsynced_from[slot] = offset;
+    }
     while (size != 0) {
         ssize_t put =
             pwrite(file_of(context, slot), bytes, size, (off_t)offset);
@@ -73,12 +78,33 @@ static int sync_file(int file) {
     return QRES_OK;
 }
 
+/*
+ * Bytes whose sync failed stay readable in the page cache, although they may
+ * never reach the disk. The next process must not take them for a save.
+ */
+static void drop_unsynced(const struct store_folder *folder, unsigned slot) {
+    int reason = errno;
+
+    if (ftruncate(folder->slots[slot], (off_t)folder->unsynced_from[slot]) ==
+        0) {
+        (void)sync_file(folder->slots[slot]);
+    }
+    errno = reason;
+}
+
 /* The folder as well: a file whose name is lost is lost. */
 static int sync_slot(void *context, unsigned slot) {
-    const struct store_folder *folder = context;
+    struct store_folder *folder = context;
     int error = sync_file(folder->slots[slot]);
 
-    return error != QRES_OK ? error : sync_file(folder->folder);
+    if (error == QRES_OK) {
+        error = sync_file(folder->folder);
+    }
+    if (error != QRES_OK && folder->has_unsynced[slot]) {
+        drop_unsynced(folder, slot);
+    }
+    folder->has_unsynced[slot] = false;
+    return error;
 }
 
 static int erase_slot(void *context, unsigned slot) {
@@ -99,14 +125,6 @@ static int is_name(const char *name) {
 
     return size != 0 && size <= NAME_MAX_SIZE && name[0] != '.' &&
            strspn(name, allowed) == size;
-}
-
-/* A folder made anew is there after a loss of power only if its own is. */
-static int make_folder(const char *path) {
-    if (mkdir(path, 0700) != 0) {
-        return errno == EEXIST ? QRES_OK : QRES_E_IO;
-    }
-    return folder_sync(path) == 0 ? QRES_OK : QRES_E_IO;
 }
 
 /* The lock ends with the process, however that ends. */
@@ -134,6 +152,19 @@ static int open_slots(struct store_folder *folder, const char *name) {
     return lock_file(folder->slots[0]);
 }
 
+/* The previous process may have been killed between a write and its sync. */
+static int sync_leftovers(struct store_folder *folder) {
+    for (unsigned i = 0; i < QRES_STORE_SLOTS; i++) {
+        struct stat status;
+
+        if (fstat(folder->slots[i], &status) != 0 ||
+            (status.st_size != 0 && sync_file(folder->slots[i]) != QRES_OK)) {
+            return QRES_E_IO;
+        }
+    }
+    return QRES_OK;
+}
+
 int store_folder_open(struct store_folder *folder, const char *path,
                       const char *name, struct qres_storage *storage) {
     int error;
@@ -141,14 +172,16 @@ int store_folder_open(struct store_folder *folder, const char *path,
     if (!is_name(name)) {
         return QRES_E_ARG;
     }
-    *folder = (struct store_folder){-1, {-1, -1}};
+    *folder = (struct store_folder)STORE_FOLDER_CLOSED;
     path = path != NULL ? path : STORE_FOLDER_DEFAULT;
-    error = make_folder(path);
-    if (error != QRES_OK) {
-        return error;
+    if (folder_make(path, 0700) != 0) {
+        return QRES_E_IO;
     }
     folder->folder = open(path, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
     error = folder->folder < 0 ? QRES_E_IO : open_slots(folder, name);
+    if (error == QRES_OK) {
+        error = sync_leftovers(folder);
+    }
     if (error != QRES_OK) {
         int reason = errno;
 
@@ -171,7 +204,7 @@ void store_folder_close(struct store_folder *folder) {
     if (folder->folder >= 0) {
         (void)close(folder->folder);
     }
-    *folder = (struct store_folder){-1, {-1, -1}};
+    *folder = (struct store_folder)STORE_FOLDER_CLOSED;
 }
 
 uint64_t store_folder_now_us(void) {

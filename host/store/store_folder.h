@@ -6,14 +6,22 @@
 #ifndef QRES_HOST_STORE_FOLDER_H
 #define QRES_HOST_STORE_FOLDER_H
 
+#include <stdbool.h>
+
 #include "qres/store.h"
 
 #define STORE_FOLDER_DEFAULT  "swarms_memory"
 #define STORE_FOLDER_SLOT_MAX (16u << 20)
+#define STORE_FOLDER_CLOSED                                                    \
+    {                                                                          \
+        .folder = -1, .slots = { -1, -1 }                                      \
+    }
 
 struct store_folder {
     int folder;
     int slots[QRES_STORE_SLOTS];
+    bool has_unsynced[QRES_STORE_SLOTS];
+    uint32_t unsynced_from[QRES_STORE_SLOTS]; /* lowest such offset */
 };
 
 /*

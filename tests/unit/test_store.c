@@ -116,6 +116,26 @@ static void blank_holds_nothing(void **state) {
     }
 }
 
+/* A failed save may have left a valid head, which must not win later. */
+static void saving_after_a_failure_is_not_skipped(void **state) {
+    int result = QRES_E_IO;
+
+    (void)state;
+    for (unsigned call = 1; result != QRES_OK; call++) {
+        enum qres_save outcome;
+
+        make_blank(0xff);
+        reopen(0);
+        assert_int_equal(save(10 * SECOND, "first"), QRES_SAVE_WRITTEN);
+        medium.fail_at = medium.calls + call;
+        result = qres_store_save(&store, 20 * SECOND, "second", 6, &outcome);
+        medium.fail_at = 0;
+        (void)save(30 * SECOND, "first");
+        reopen(40 * SECOND);
+        assert_holds("first");
+    }
+}
+
 static void newest_wins(void **state) {
     uint64_t now = 0;
 
@@ -499,6 +519,7 @@ int main(void) {
 
     ROWS_TEST(&rows, blank_holds_nothing);
     ROWS_TEST(&rows, newest_wins);
+    ROWS_TEST(&rows, saving_after_a_failure_is_not_skipped);
     ROWS_TEST(&rows, bytes_are_as_specified);
     ROWS_TEST(&rows, saves_when_changed_only);
     ROWS_TEST(&rows, a_day_has_96_erases);
