@@ -54,6 +54,10 @@ bool blurring_open(struct blurring *blurring, const struct settings *settings,
              "of count as made",
              blurring->path, blurring->budget.missing);
     }
+    /* The previous process may have failed to sync the file. */
+    blurring->is_durable =
+        privacy_budget_stands(&blurring->budget, link_udp_now()) &&
+        privacy_budget_keep(&blurring->budget, &fault) == QRES_OK;
     blurring->member = member;
     blurring->loop = loop;
     blurring->work.data = blurring;
@@ -89,6 +93,7 @@ static void is_kept(uv_work_t *work, int status) {
     }
     if (!has_failed) {
         blurring->budget = blurring->next;
+        blurring->is_durable = true;
         if (!blurring->has_ended) {
             say(blurring, blurring->budget.said);
         }
@@ -103,6 +108,11 @@ static void tell_spent(struct blurring *blurring) {
     }
 }
 
+static void keep_next(struct blurring *blurring) {
+    blurring->is_busy =
+        uv_queue_work(blurring->loop, &blurring->work, keep, is_kept) == 0;
+}
+
 void blurring_tend(struct blurring *blurring, uint64_t now_us) {
     const struct qres_random random = {privacy_random, NULL};
     int32_t own[QRES_LAG_COUNT];
@@ -112,7 +122,13 @@ void blurring_tend(struct blurring *blurring, uint64_t now_us) {
         return;
     }
     if (privacy_budget_stands(&blurring->budget, now_us)) {
-        say(blurring, blurring->budget.said);
+        if (blurring->is_durable) {
+            say(blurring, blurring->budget.said);
+        } else {
+            /* Rewriting the file failed in blurring_open. */
+            blurring->next = blurring->budget;
+            keep_next(blurring);
+        }
         return;
     }
     say(blurring, NULL);
@@ -126,14 +142,14 @@ void blurring_tend(struct blurring *blurring, uint64_t now_us) {
     blurring->next = blurring->budget;
     if (privacy_budget_draw(&blurring->next, now_us, own, common, &random) ==
         QRES_OK) {
-        blurring->is_busy =
-            uv_queue_work(blurring->loop, &blurring->work, keep, is_kept) == 0;
+        keep_next(blurring);
     }
 }
 
 const int32_t *blurring_release(const struct blurring *blurring,
                                 uint64_t now_us) {
-    return privacy_budget_stands(&blurring->budget, now_us)
+    return blurring->is_durable &&
+                   privacy_budget_stands(&blurring->budget, now_us)
                ? blurring->budget.said
                : NULL;
 }
@@ -168,7 +184,7 @@ void blurring_write(const struct blurring *blurring, FILE *out) {
         ", \"speaks\": %s}",
         budget->terms.epsilon, budget->terms.delta, blurring_epsilon(blurring),
         budget->made, privacy_budget_left(budget),
-        privacy_budget_stands(budget, link_udp_now()) ? "true" : "false");
+        blurring_release(blurring, link_udp_now()) != NULL ? "true" : "false");
 }
 
 #endif

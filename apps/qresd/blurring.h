@@ -22,6 +22,7 @@ struct blurring {
     char *path; /* of the budget; allocated */
     int result; /* the worker's */
     bool is_on;
+    bool is_durable; /* this process has synced `budget` */
     bool is_masked;  /* its releases go into masked sums alone */
     bool is_busy;    /* the worker is */
     bool is_failing; /* that was said */

@@ -66,9 +66,12 @@ def release_outlives_a_kill(folder: Path) -> None:
     assert (first["releases"], first["releases_left"]) == (1, 3), first
     assert 3 < first["spent_epsilon"] < 4, first
     recorder.end(is_killed=True)
+    budget = next(folder.glob("state/swarm/*/budget"))
+    inode = budget.stat().st_ino
     recorder = Recorder(folder, "--privacy", "8")
     again = recorder.wait_for(lambda privacy: privacy["speaks"])
     assert again == first, again
+    assert budget.stat().st_ino != inode, "published without writing the file again"
     recorder.end()
 
 
