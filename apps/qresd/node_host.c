@@ -380,13 +380,11 @@ static bool open_disk(struct node_host *host, const char *state) {
         free(top);
         return false;
     }
-    if (mkdir(state, 0777) == 0) { /* a name that is lost takes all along */
-        (void)folder_sync(state);
+    if (folder_make(state, 0777) != 0 || folder_make(top, 0777) != 0) {
+        (void)fault_system(&fault, "cannot keep what the node says");
     }
-    if (mkdir(top, 0777) == 0) {
-        (void)folder_sync(top);
-    }
-    if (member_disk_open(&host->disk, folder, &fault) != QRES_OK) {
+    if (fault.result != QRES_OK ||
+        member_disk_open(&host->disk, folder, &fault) != QRES_OK) {
         news("%s: %s", folder, fault.reason);
     } else {
         store_policy(host, folder);

@@ -113,6 +113,9 @@ int revocation_keep(const char *state,
         if (mkdir(path, 0777) == 0) {
             give_to_members(state, path);
             result = folder_keep(path, fault);
+            if (result != QRES_OK) {
+                (void)rmdir(path); /* or a retry would not sync it */
+            }
         }
         *at = '/';
     }
