@@ -261,6 +261,8 @@ static int take_plan(struct qres_appender *appender,
                                  plan->field_count, fault);
     }
     wish->choice.absolute = appender->max_error;
+    wish->choice.fields = appender->cells.fields;
+    wish->choice.field_count = appender->cells.count;
     appender->mode = plan->mode;
     appender->kind = ROWS_WITH_HEAD;
     return result;

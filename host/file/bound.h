@@ -9,6 +9,7 @@
 
 #include "meaning.h"
 #include "source_format.h"
+#include "qres-files.h"
 #include "quantum.h"
 #include "output.h"
 #include "table.h"
@@ -17,6 +18,9 @@
 struct bound_choice {
     const char *absolute;
     const char *relative; /* of the range that 99 % of the values have */
+    /* The types of the values before they became text, by name; or NULL. */
+    const struct qres_field *fields;
+    uint32_t field_count;
 };
 static inline bool bound_is_chosen(const struct bound_choice *choice) {
     return choice->absolute != NULL || choice->relative != NULL;

@@ -46,6 +46,7 @@ static int selection_begin(struct bound_samples *samples,
     size_t rows = size / row_size;
     struct qres_quantum *quantum = &samples->quanta[index];
     uint8_t *note = samples->notes + (size_t)index * BOUND_NOTE_SIZE;
+    const struct qres_quantum_goal goal = {.type = type, .bound = bound};
     int64_t *cells;
     int result;
 
@@ -56,7 +57,7 @@ static int selection_begin(struct bound_samples *samples,
     }
     qres_type_load(type, job->before + start + index * width, row_size, rows,
                    cells);
-    result = qres_quantum_init(quantum, type, 0, bound, cells, rows);
+    result = qres_quantum_init(quantum, &goal, cells, rows);
     free(cells);
     column->front = quantum->front;
     if (quantum->front.step != 0) {

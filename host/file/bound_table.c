@@ -7,8 +7,12 @@
  */
 #include "bound_table.h"
 
+#include <math.h>
 #include <stdlib.h>
 #include <string.h>
+
+#include "dress.h"
+#include "ulp_offsets.h"
 
 /*
  * "21,5" below one name or none: two columns, or a decimal comma? What is in
@@ -27,6 +31,35 @@ static bool may_be_decimals(const struct qres_dialect *dialect,
     return false;
 }
 
+/* A header row has quotes doubled and no spaces around a name. */
+static bool is_named(const uint8_t *cell, size_t size, const char *name) {
+    name += strspn(name, " ");
+    for (size_t i = 0; i < size; i++, name++) {
+        if (*name == '\0' || cell[i] != (uint8_t)*name) {
+            return false;
+        }
+        i += cell[i] == '"';
+    }
+    return name[strspn(name, " ")] == '\0';
+}
+
+/* Appended fields need not be in the order of the file's columns. */
+static uint8_t find_kind(const struct bound_choice *choice,
+                         const struct qres_dialect *dialect, uint32_t column) {
+    size_t size = 0;
+    const uint8_t *name = qres_dialect_name(dialect, column, &size);
+
+    for (uint32_t i = 0; i < choice->field_count; i++) {
+        const struct qres_field *field =
+            &choice->fields[(column + i) % choice->field_count];
+
+        if (is_named(name, size, field->name)) {
+            return (uint8_t)field->kind;
+        }
+    }
+    return QRES_F64;
+}
+
 int bound_table_open(struct bound_table *table, const struct pack_job *job,
                      const struct qres_dialect *dialect,
                      const struct qres_schema *columns, struct fault *fault) {
@@ -37,7 +70,12 @@ int bound_table_open(struct bound_table *table, const struct pack_job *job,
         return QRES_OK;
     }
     table->quanta = calloc(columns->column_count, sizeof *table->quanta);
-    result = table->quanta != NULL
+    table->kinds = malloc(columns->column_count);
+    for (uint32_t i = 0; table->kinds != NULL && i < columns->column_count;
+         i++) {
+        table->kinds[i] = find_kind(&job->choice, dialect, i);
+    }
+    result = table->quanta != NULL && table->kinds != NULL
                  ? bounds_read(&table->bounds, &job->choice, columns, fault)
                  : fault_set(fault, QRES_E_MEMORY, "out of memory");
     if (result == QRES_OK && may_be_decimals(dialect, &job->choice)) {
@@ -77,67 +115,170 @@ int bound_table_column(struct bound_table *table, uint32_t index,
     const struct qres_shape *shape = &column->shape;
     struct qres_quantum *quantum = &table->quanta[index];
     bool has_cells = shape->type != QRES_TYPE_BYTES;
-    double bound = table->bounds.absolute[index];
+    struct qres_quantum_goal goal = {(enum qres_type)shape->type, shape->scale,
+                                     table->bounds.absolute[index],
+                                     table->kinds[index] == QRES_F32};
     int result;
 
     if (!has_cells || !rounds(table, index, shape)) {
-        bound = 0;
+        goal.bound = 0;
     }
     /* A nudge is some units in the last place of a float64. */
-    bound *= shape->nudged ? 1 - 1e-9 : 1;
+    goal.bound *= shape->nudged ? 1 - 1e-9 : 1;
     result =
-        qres_quantum_init(quantum, (enum qres_type)shape->type, shape->scale,
-                          bound, column->cells, has_cells ? rows : 0);
+        qres_quantum_init(quantum, &goal, column->cells, has_cells ? rows : 0);
     *front = quantum->front;
     *noted = *shape;
     noted->bound = front->step != 0 ? table->bounds.absolute[index] : 0;
     return result;
 }
 
-/*
- * Whether the shape spells the cell, or something within the bound, and the
- * group has room for it.
- */
-static bool spells(const struct qres_quantum *quantum,
-                   const struct qres_shape *shape, int64_t cell, int64_t coded,
-                   size_t *room) {
-    uint8_t text[QRES_SHAPE_CELL_MAX];
-    size_t before = qres_shape_write(shape, (uint64_t)cell, 0, text);
-    struct qres_cell spelled = {text, 0};
-    uint64_t read;
-    int nudge;
+/* ---- rounding ----------------------------------------------------------- */
 
-    spelled.size = qres_shape_write(shape, (uint64_t)coded, 0, text);
-    if (spelled.size == 0 || spelled.size > *room + before ||
-        qres_shape_read(shape, spelled, &read, &nudge) != QRES_OK ||
-        nudge != 0 || !qres_quantum_allows(quantum, cell, (int64_t)read)) {
+/* A column while it is rounded. */
+struct rounding {
+    const struct qres_quantum *quantum;
+    const struct qres_shape *shape;
+    uint8_t kind; /* enum qres_kind */
+    size_t *room;
+};
+
+/*
+ * The float64 that a user's parser makes of a cell. It can differ from the
+ * stored number: "0.1" may be stored as a float32, or with fewer digits.
+ */
+static double parse_cell(const struct qres_shape *shape, int64_t cell,
+                         int nudge, struct qres_cell text) {
+    uint8_t bare[QRES_SHAPE_CELL_MAX];
+    char number[QRES_SHAPE_CELL_MAX + 1];
+    double value = (double)NAN;
+
+    if (nudge == 0 &&
+        (shape->type == QRES_TYPE_I64 || shape->kind == QRES_SHAPE_SHORTEST64 ||
+         shape->kind == QRES_SHAPE_WIDENED) &&
+        shape->dress.print == QRES_PRINT_NONE) {
+        (void)qres_shape_value(shape, (uint64_t)cell, &value);
+    } else if (text.size != 0 && qres_dress_off(shape, &text, bare)) {
+        for (size_t i = 0; i < text.size; i++) {
+            number[i] = text.text[i] == ',' ? '.' : (char)text.text[i];
+        }
+        number[text.size] = '\0';
+        value = strtod(number, NULL);
+    }
+    return value;
+}
+
+static bool fits_kind(uint8_t kind, double value) {
+    switch (kind) {
+    case QRES_I8:
+        return value >= INT8_MIN && value <= INT8_MAX;
+    case QRES_I16:
+        return value >= INT16_MIN && value <= INT16_MAX;
+    case QRES_I32:
+        return value >= INT32_MIN && value <= INT32_MAX;
+    case QRES_U8:
+        return value <= UINT8_MAX;
+    case QRES_U16:
+        return value <= UINT16_MAX;
+    case QRES_U32:
+        return value <= UINT32_MAX;
+    default:
+        return true;
+    }
+}
+
+/*
+ * Whether `coded`, without a nudge, may replace a cell: its text is within the
+ * bound of the original text, and the group has room for it.
+ */
+static bool may_replace(const struct rounding *rounding, int64_t cell,
+                        int nudge, int64_t coded) {
+    const struct qres_shape *shape = rounding->shape;
+    uint8_t texts[2][QRES_SHAPE_CELL_MAX];
+    struct qres_cell before = {texts[0], 0};
+    struct qres_cell after = {texts[1], 0};
+    uint64_t read;
+    int read_nudge;
+    double value;
+
+    before.size = qres_shape_write(shape, (uint64_t)cell, nudge, texts[0]);
+    after.size = qres_shape_write(shape, (uint64_t)coded, 0, texts[1]);
+    if (after.size == 0 || after.size > *rounding->room + before.size ||
+        qres_shape_read(shape, after, &read, &read_nudge) != QRES_OK ||
+        read_nudge != 0 ||
+        !qres_quantum_allows(rounding->quantum, cell, (int64_t)read)) {
         return false;
     }
-    *room += before - spelled.size;
+    value = parse_cell(shape, (int64_t)read, 0, after);
+    if (!fits_kind(rounding->kind, value) ||
+        !qres_quantum_is_near(rounding->quantum,
+                              parse_cell(shape, cell, nudge, before), value)) {
+        return false;
+    }
+    *rounding->room += before.size - after.size;
     return true;
 }
 
-void bound_table_round(struct bound_table *table, uint32_t index,
-                       struct qres_table_column *column, uint32_t rows) {
-    const struct qres_quantum *quantum = &table->quanta[index];
-    bool is_number = rounds(table, index, &column->shape);
+/* A cell that cannot be rounded keeps its nudge. */
+static int round_cells(const struct rounding *rounding, int64_t *cells,
+                       uint32_t rows, struct qres_ulp_offsets *old_nudges,
+                       struct qres_ulp_offsets *new_nudges) {
+    int64_t missing = qres_type_missing(rounding->quantum->type);
+    int result = QRES_OK;
 
-    for (uint32_t row = 0; row < rows; row++) {
-        int64_t cell = column->cells[row];
-        int64_t coded = is_number ? qres_quantum_round(quantum, cell) : cell;
+    for (uint32_t row = 0; result == QRES_OK && row < rows; row++) {
+        int64_t cell = cells[row];
+        int64_t coded = qres_quantum_round(rounding->quantum, cell);
+        int nudge;
 
-        if (coded != cell &&
-            spells(quantum, &column->shape, cell, coded, &table->room)) {
-            column->cells[row] = coded;
+        if (cell == missing) {
+            continue;
+        }
+        nudge = qres_ulp_offsets_get(old_nudges, (uint64_t)cell);
+        if ((coded != cell || nudge != 0) &&
+            may_replace(rounding, cell, nudge, coded)) {
+            cells[row] = coded;
+            nudge = 0;
+        }
+        if (rounding->shape->nudged) {
+            result =
+                qres_ulp_offsets_put(new_nudges, (uint64_t)cells[row], nudge);
         }
     }
-    if (is_number && quantum->front.step != 0 && column->shape.nudged) {
-        column->text.size = 0;
+    return result;
+}
+
+int bound_table_round(struct bound_table *table, uint32_t index,
+                      struct qres_table_column *column, uint32_t rows) {
+    const struct rounding rounding = {&table->quanta[index], &column->shape,
+                                      table->kinds[index], &table->room};
+    struct qres_ulp_offsets old_nudges = {0};
+    struct qres_ulp_offsets new_nudges = {0};
+    int result = QRES_OK;
+
+    if (!rounds(table, index, &column->shape) ||
+        rounding.quantum->front.step == 0) {
+        return QRES_OK;
     }
+    if (column->shape.nudged) {
+        result = qres_ulp_offsets_open(&old_nudges, &column->text);
+    }
+    if (result == QRES_OK) {
+        result = round_cells(&rounding, column->cells, rows, &old_nudges,
+                             &new_nudges);
+    }
+    if (result == QRES_OK && column->shape.nudged) {
+        column->text.size = 0;
+        result = qres_ulp_offsets_pack(&new_nudges, &column->text);
+    }
+    qres_ulp_offsets_free(&old_nudges);
+    qres_ulp_offsets_free(&new_nudges);
+    return result;
 }
 
 void bound_table_close(struct bound_table *table) {
     free(table->quanta);
+    free(table->kinds);
     qres_meanings_close(&table->meanings);
     bounds_close(&table->bounds);
 }

@@ -12,6 +12,7 @@ struct bound_table {
     bool is_chosen;
     struct bounds bounds;
     struct qres_quantum *quanta; /* [bounds.count] */
+    uint8_t *kinds; /* [bounds.count] enum qres_kind of the original values */
     struct qres_meanings meanings;
     bool is_seen; /* they follow from all rows; of a pipe, from those so far */
     size_t room;  /* bytes by which the rows of a group may get longer */
@@ -34,9 +35,9 @@ int bound_table_look(struct bound_table *table,
 int bound_table_column(struct bound_table *table, uint32_t index,
                        const struct qres_table_column *column, uint32_t rows,
                        struct qres_front *front, struct qres_shape *noted);
-/* Rounds the cells of a column. */
-void bound_table_round(struct bound_table *table, uint32_t index,
-                       struct qres_table_column *column, uint32_t rows);
+/* Rounds the cells of a column; 0 or QRES_E_MEMORY. */
+int bound_table_round(struct bound_table *table, uint32_t index,
+                      struct qres_table_column *column, uint32_t rows);
 void bound_table_close(struct bound_table *table);
 
 #endif

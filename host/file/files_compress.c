@@ -103,7 +103,8 @@ static int look(struct making *making, const struct qres_compression *how,
     job->out = &making->out;
     job->progress.call = making->from->options.progress;
     job->progress.context = making->from->options.context;
-    job->choice = (struct bound_choice){how->max_error, how->max_error_rel};
+    job->choice = (struct bound_choice){.absolute = how->max_error,
+                                        .relative = how->max_error_rel};
     job->time = making->from->time;
     job->prior.bytes = making->from->prior.prior.bytes;
     job->prior.digest =

@@ -289,14 +289,18 @@ static int change_columns(struct table_packer *table,
     return result;
 }
 
-static void round_group(struct table_packer *table,
-                        const struct qres_table_group *group) {
+static int round_group(struct table_packer *table,
+                       const struct qres_table_group *group) {
+    int result = QRES_OK;
+
     table->bound.room = QRES_TABLE_TEXT_MAX - group->text_size;
-    for (uint32_t i = 0; i < group->columns; i++) {
+    for (uint32_t i = 0; result == QRES_OK && i < group->columns; i++) {
         if (group->column[i].shape.type != QRES_TYPE_BYTES) {
-            bound_table_round(&table->bound, i, &group->column[i], group->rows);
+            result = bound_table_round(&table->bound, i, &group->column[i],
+                                       group->rows);
         }
     }
+    return result;
 }
 
 /*
@@ -310,7 +314,9 @@ static int settle_group(struct table_packer *table,
     int result = table_check_side(&table->check, group, &table->side, false);
 
     if (result == QRES_OK && table->bound.is_chosen) {
-        round_group(table, group);
+        result = round_group(table, group);
+    }
+    if (result == QRES_OK && table->bound.is_chosen) {
         result = table_check_side(&table->check, group, &table->side, true);
     }
     if (result == QRES_E_STATE) {

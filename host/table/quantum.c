@@ -7,14 +7,20 @@
  */
 #include "quantum.h"
 
+#include <float.h>
 #include <math.h>
 #include <stdlib.h>
 #include <string.h>
 
+#include "qres/fix.h"
+
 #define DIGITS_MIN 1e5 /* of a step: it is so fine below what is allowed */
+#define FRONTS_MAX 3
 #define WHOLE_MAX  1e15
 #define REACH_MAX  (UINT64_C(1) << 61)
 #define EXACT_MAX  9007199254740992.0 /* 2^53: so many integers are doubles */
+
+#define NARROW_MAX 16777216.0 /* 2^24: the same of floats */
 
 /* What is kept back for the rounding of floats to their own width. */
 #define SLACK32 (1.0 / 1024)
@@ -42,6 +48,19 @@ double qres_quantum_value(enum qres_type type, double unit, int64_t cell) {
     }
     return (type == QRES_TYPE_U64 ? (double)(uint64_t)cell : (double)cell) /
            unit;
+}
+
+/* The nearest float64 of an integer cell, as a parser of its text finds it. */
+static double whole_value(const struct qres_quantum *quantum, int64_t cell) {
+    uint64_t bits;
+    double value;
+
+    if (quantum->scale == 0) {
+        return qres_quantum_value(quantum->type, 1, cell);
+    }
+    bits = qres_decimal_to_float64(cell, quantum->scale);
+    memcpy(&value, &bits, sizeof value);
+    return value;
 }
 
 /* ---- the step ----------------------------------------------------------- */
@@ -82,17 +101,35 @@ static double real_step(double bound, double every) {
     return points >= 1 && points < WHOLE_MAX ? every * (2 * points + 1) : 0;
 }
 
-static void choose_whole(struct qres_quantum *quantum,
-                         const struct qres_front *found) {
-    uint64_t every = found->step != 0 ? found->step : 1;
-    uint64_t own = whole_step(quantum->reach, every);
-    uint64_t any = whole_step(quantum->reach, 1);
+static uint64_t widest_step(uint64_t reach, uint64_t every) {
+    uint64_t own = whole_step(reach, every);
+    uint64_t any = whole_step(reach, 1);
 
     /* A step that is no wider than that of the data loses for nothing. */
     if (any > own) {
         own = any > every ? any : 0;
     }
-    quantum->front.step = own;
+    return own;
+}
+
+/* The reach that still passes after both values are rounded to floats. */
+static uint64_t safe_reach(const struct qres_quantum *quantum,
+                           const int64_t *cells, size_t count) {
+    double epsilon = quantum->is_narrow ? (double)FLT_EPSILON : DBL_EPSILON;
+    double largest = 0;
+    double rest;
+
+    for (size_t i = 0; i < count; i++) {
+        largest = fmax(largest, fabs(qres_quantum_value(
+                                    quantum->type, quantum->unit, cells[i])));
+    }
+    largest += quantum->bound;
+    if (quantum->scale == 0 &&
+        largest <= (quantum->is_narrow ? NARROW_MAX : EXACT_MAX)) {
+        return quantum->reach;
+    }
+    rest = quantum->bound - 2 * epsilon * largest;
+    return rest > 0 ? count_cells(rest, quantum->unit) : 0;
 }
 
 /* Any step: a number of many digits over a power of ten. */
@@ -106,11 +143,13 @@ static double free_step(double width, uint8_t *places) {
     return step >= 2 && step < WHOLE_MAX ? floor(step) : 0;
 }
 
-static void choose_real(struct qres_quantum *quantum,
-                        const struct qres_front *found) {
-    double slack = quantum->type == QRES_TYPE_F32 ? SLACK32 : SLACK64;
+static void choose_real(const struct qres_quantum *quantum,
+                        const struct qres_front *found,
+                        struct qres_front *front) {
+    double slack = quantum->type == QRES_TYPE_F32 || quantum->is_narrow
+                       ? SLACK32
+                       : SLACK64;
     double width = 2 * quantum->bound * (1 - slack);
-    struct qres_front *front = &quantum->front;
 
     front->base = QRES_BASE_DECIMAL;
     if (found->base == QRES_BASE_DECIMAL && found->unit.power == 0) {
@@ -175,70 +214,124 @@ static size_t coded_size(struct trial *trial, struct qres_column *column,
     return summary.size + own;
 }
 
-/* A column whose own lattice is coarse is smaller as it is. */
-static void drop_if_larger(struct qres_quantum *quantum, struct trial *trial,
-                           const struct qres_front *found, const int64_t *cells,
-                           size_t count) {
-    struct qres_column exact = {.type = (uint8_t)quantum->type,
-                                .front = *found};
-    struct qres_column bounded = {.type = (uint8_t)quantum->type,
-                                  .front = quantum->front};
-
-    for (size_t i = 0; i < count; i++) {
-        trial->rounded[i] = qres_quantum_round(quantum, cells[i]);
-    }
-    if (coded_size(trial, &exact, cells, count) <=
-        coded_size(trial, &bounded, trial->rounded, count)) {
-        memset(&quantum->front, 0, sizeof quantum->front);
-    }
-}
-
-static int choose_front(struct qres_quantum *quantum,
-                        const struct qres_front *found) {
-    if (is_float(quantum->type)) {
-        choose_real(quantum, found);
-    } else {
-        choose_whole(quantum, found);
-    }
-    if (quantum->front.step < 2) {
+/* A step below 2 rounds nothing. */
+static int use_front(struct qres_quantum *quantum,
+                     const struct qres_front *front) {
+    if (front->step < 2) {
         memset(&quantum->front, 0, sizeof quantum->front);
         return QRES_OK;
     }
+    quantum->front = *front;
     return qres_front_map_init(&quantum->map, quantum->type, &quantum->front);
 }
 
-int qres_quantum_init(struct qres_quantum *quantum, enum qres_type type,
-                      unsigned scale, double bound, const int64_t *cells,
-                      size_t count) {
+/*
+ * The front ends to try; returns their number. The first one leaves no value
+ * unrounded because of the float64 test. The others are wider, but the values
+ * that fail the test are stored as escapes.
+ */
+static unsigned list_fronts(const struct qres_quantum *quantum,
+                            const struct qres_front *found,
+                            const int64_t *cells, size_t count,
+                            struct qres_front fronts[FRONTS_MAX]) {
+    uint64_t every = found->step != 0 ? found->step : 1;
+    uint64_t widest;
+    uint64_t even;
+
+    memset(fronts, 0, FRONTS_MAX * sizeof *fronts);
+    if (is_float(quantum->type)) {
+        choose_real(quantum, found, &fronts[0]);
+        return 1;
+    }
+    widest = widest_step(quantum->reach, every);
+    fronts[0].step = widest_step(safe_reach(quantum, cells, count), every);
+    if (fronts[0].step == widest) {
+        return 1;
+    }
+    even = widest - (widest % every == 0 ? every : 1);
+    fronts[1].step = widest != 0 && even > every ? even : 0;
+    fronts[2].step = widest;
+    return FRONTS_MAX;
+}
+
+/* A column whose own lattice is coarse is smallest as it is. */
+static int choose_smallest(struct qres_quantum *quantum, struct trial *trial,
+                           const struct qres_front *found, const int64_t *cells,
+                           size_t count) {
+    struct qres_column column = {.type = (uint8_t)quantum->type,
+                                 .front = *found};
+    struct qres_front fronts[FRONTS_MAX];
+    struct qres_front best = {0};
+    unsigned front_count = list_fronts(quantum, found, cells, count, fronts);
+    size_t least = coded_size(trial, &column, cells, count);
+
+    for (unsigned i = 0; i < front_count; i++) {
+        int result = use_front(quantum, &fronts[i]);
+        size_t size;
+
+        if (result != QRES_OK) {
+            return result;
+        }
+        if (quantum->front.step == 0) {
+            continue;
+        }
+        for (size_t row = 0; row < count; row++) {
+            trial->rounded[row] = qres_quantum_round(quantum, cells[row]);
+        }
+        column.front = fronts[i];
+        size = coded_size(trial, &column, trial->rounded, count);
+        if (size < least) {
+            least = size;
+            best = fronts[i];
+        }
+    }
+    return use_front(quantum, &best);
+}
+
+int qres_quantum_init(struct qres_quantum *quantum,
+                      const struct qres_quantum_goal *goal,
+                      const int64_t *cells, size_t count) {
+    enum qres_type type = goal->type;
+    struct qres_front fronts[FRONTS_MAX];
     struct qres_front found = {0};
     struct trial trial = {0};
     int result;
 
     memset(quantum, 0, sizeof *quantum);
     quantum->type = type;
-    quantum->unit = is_float(type) ? 1 : pow(10, scale);
-    quantum->bound = bound;
-    if (!(bound > 0) || type >= QRES_TYPE_BYTES) {
+    quantum->scale = is_float(type) ? 0 : goal->scale;
+    quantum->is_narrow = goal->is_narrow;
+    quantum->unit = pow(10, quantum->scale);
+    quantum->bound = goal->bound;
+    if (!(goal->bound > 0) || type >= QRES_TYPE_BYTES) {
         return QRES_OK;
     }
-    quantum->reach = count_cells(bound, quantum->unit);
+    quantum->reach = count_cells(goal->bound, quantum->unit);
     if (count == 0) {
-        return choose_front(quantum, &found);
+        (void)list_fronts(quantum, &found, cells, 0, fronts);
+        return use_front(quantum, &fronts[0]);
     }
     if (!open_trial(&trial, count)) {
         close_trial(&trial);
         return QRES_E_MEMORY;
     }
     qres_front_detect(type, cells, count, &found, trial.alphabet, trial.work);
-    result = choose_front(quantum, &found);
-    if (result == QRES_OK && quantum->front.step != 0) {
-        drop_if_larger(quantum, &trial, &found, cells, count);
-    }
+    result = choose_smallest(quantum, &trial, &found, cells, count);
     close_trial(&trial);
     return result;
 }
 
 /* ---- cells -------------------------------------------------------------- */
+
+bool qres_quantum_is_near(const struct qres_quantum *quantum, double original,
+                          double restored) {
+    double narrow = (double)(float)original;
+
+    return fabs(restored - original) <= quantum->bound &&
+           (!quantum->is_narrow ||
+            (fabs(restored - narrow) <= quantum->bound &&
+             fabs((double)(float)restored - narrow) <= quantum->bound));
+}
 
 bool qres_quantum_allows(const struct qres_quantum *quantum, int64_t cell,
                          int64_t coded) {
@@ -259,11 +352,13 @@ bool qres_quantum_allows(const struct qres_quantum *quantum, int64_t cell,
         uint64_t off = is_above ? (uint64_t)coded - (uint64_t)cell
                                 : (uint64_t)cell - (uint64_t)coded;
 
-        return cell != missing && coded != missing && off <= quantum->reach;
+        return cell != missing && coded != missing && off <= quantum->reach &&
+               qres_quantum_is_near(quantum, whole_value(quantum, cell),
+                                    whole_value(quantum, coded));
     }
     from = qres_quantum_value(quantum->type, 1, cell);
     to = qres_quantum_value(quantum->type, 1, coded);
-    return fabs(to - from) <= quantum->bound;
+    return qres_quantum_is_near(quantum, from, to);
 }
 
 /* Whether the type holds an integer, and it does not mean "missing". */
@@ -286,7 +381,8 @@ static int64_t round_whole(const struct qres_quantum *quantum, int64_t cell) {
     if (cell > INT64_MAX / 2 || cell < INT64_MIN / 2) {
         return cell;
     }
-    if (away > step / 2) {
+    if (away > step / 2 ||
+        (2 * away == step && !qres_quantum_allows(quantum, cell, coded))) {
         coded += rest < 0 ? -step : step;
     }
     return fits(quantum->type, coded) ? coded : cell;

@@ -118,9 +118,8 @@ def near(a: str, b: str, bound: float) -> bool:
 
 
 def near_value(a: float, b: float, bound: float) -> bool:
-    """The difference of two floats is itself rounded."""
-    return a == b or (isnan(a) and isnan(b)) or \
-        abs(a - b) <= bound * (1 + 1e-9) + abs(a) * 1e-15
+    """The test that a user applies, without any tolerance."""
+    return a == b or (isnan(a) and isnan(b)) or abs(a - b) <= bound
 
 
 def near_text(came: bytes, wanted: bytes, table: Table, bound: float) -> bool:

@@ -27,7 +27,7 @@ struct row {
 
 static const struct row bounds[] = {
     {"bound: i16", QRES_TYPE_I16, 0, 9000, 1, 3.5, 7},
-    {"bound: i64 with two decimals", QRES_TYPE_I64, 2, 90, 100, 0.05, 0.11},
+    {"bound: i64 with two decimals", QRES_TYPE_I64, 2, 90, 100, 0.05, 0.09},
     {"bound: i32, below a unit", QRES_TYPE_I32, 0, 5000, 1, 0.9, 0},
     {"bound: u8 to the end of its range", QRES_TYPE_U8, 0, 255, 1, 4, 9},
     {"bound: u64", QRES_TYPE_U64, 0, 1e9, 1, 1000, 2001},
@@ -86,12 +86,12 @@ static void keeps_its_bound(void **state) {
     const struct row *row = *state;
     struct qres_quantum quantum;
     double unit = row->type < QRES_TYPE_F32 ? pow(10, row->scale) : 1;
+    const struct qres_quantum_goal goal = {row->type, row->scale, row->bound,
+                                           false};
     size_t same = 0;
 
     fill(row);
-    assert_int_equal(qres_quantum_init(&quantum, row->type, row->scale,
-                                       row->bound, cells, COUNT),
-                     0);
+    assert_int_equal(qres_quantum_init(&quantum, &goal, cells, COUNT), 0);
     for (size_t i = 0; i < COUNT; i++) {
         int64_t coded = qres_quantum_round(&quantum, cells[i]);
         double from = qres_quantum_value(row->type, unit, cells[i]);
@@ -100,8 +100,7 @@ static void keeps_its_bound(void **state) {
 
         same += coded == cells[i];
         assert_true(qres_quantum_allows(&quantum, cells[i], coded));
-        assert_true(coded == cells[i] ||
-                    fabs(to - from) <= row->bound * (1 + 1e-12));
+        assert_true(coded == cells[i] || fabs(to - from) <= row->bound);
         if (quantum.front.step != 0 && coded != cells[i]) {
             assert_true(qres_front_map_forward(&quantum.map, coded, &k));
             assert_int_equal(qres_quantum_round(&quantum, coded), coded);
@@ -120,6 +119,13 @@ static void keeps_its_bound(void **state) {
     }
 }
 
+static int init_empty(struct qres_quantum *quantum, enum qres_type type,
+                      unsigned scale, double bound) {
+    const struct qres_quantum_goal goal = {type, scale, bound, false};
+
+    return qres_quantum_init(quantum, &goal, NULL, 0);
+}
+
 static void special_values_stay(void **state) {
     static const double special[] = {(double)INFINITY, -(double)INFINITY, 1e300,
                                      -1e300};
@@ -127,8 +133,7 @@ static void special_values_stay(void **state) {
     int64_t odd_nan = 0x7ff8000000000123;
 
     (void)state;
-    assert_int_equal(
-        qres_quantum_init(&quantum, QRES_TYPE_F64, 0, 0.5, NULL, 0), 0);
+    assert_int_equal(init_empty(&quantum, QRES_TYPE_F64, 0, 0.5), 0);
     assert_true(quantum.front.step != 0);
     assert_int_equal(qres_quantum_round(&quantum, odd_nan), odd_nan);
     for (size_t i = 0; i < sizeof special / sizeof special[0]; i++) {
@@ -144,14 +149,15 @@ static void distance_is_seen(void **state) {
     struct qres_quantum quantum;
 
     (void)state;
-    assert_int_equal(
-        qres_quantum_init(&quantum, QRES_TYPE_I64, 1, 0.3, NULL, 0), 0);
-    assert_true(qres_quantum_allows(&quantum, 100, 103));
+    assert_int_equal(init_empty(&quantum, QRES_TYPE_I64, 1, 0.3), 0);
+    /* In float64, 0.3 - 0 is 0.3, but 10.3 - 10 is more. */
+    assert_true(qres_quantum_allows(&quantum, 0, 3));
+    assert_false(qres_quantum_allows(&quantum, 100, 103));
+    assert_true(qres_quantum_allows(&quantum, 100, 102));
     assert_false(qres_quantum_allows(&quantum, 100, 104));
     assert_false(qres_quantum_allows(&quantum, INT64_MIN, INT64_MIN + 1));
     assert_true(qres_quantum_allows(&quantum, INT64_MAX, INT64_MAX - 3));
-    assert_int_equal(qres_quantum_init(&quantum, QRES_TYPE_U64, 0, 3, NULL, 0),
-                     0);
+    assert_int_equal(init_empty(&quantum, QRES_TYPE_U64, 0, 3), 0);
     assert_true(qres_quantum_allows(&quantum, INT64_MAX, INT64_MIN));
     assert_false(qres_quantum_allows(&quantum, -5, 1));
 }
