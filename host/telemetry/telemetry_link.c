@@ -3,6 +3,7 @@
  *
  * Host room: telemetry.
  */
+#include <float.h>
 #include <math.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -10,12 +11,12 @@
 #include <time.h>
 
 #include "describe.h"
+#include "quantum.h"
 #include "telemetry.h"
 
 #define HEARTBEAT_DEFAULT 64
 #define HEARTBEAT_MAX     (1 << 20)
 #define LEARN_DEFAULT     256
-#define ROUNDING          1e-9 /* of a bound in units, against its decimals */
 
 static int no_memory(struct fault *fault) {
     return fault_set(fault, QRES_E_MEMORY, "out of memory");
@@ -46,12 +47,56 @@ double telemetry_unit(const struct qres_column *column) {
 
 /* ---- from samples ------------------------------------------------------- */
 
+/* The largest magnitude among the samples that a bound applies to. */
+static double largest_sample(const struct packet_link *link,
+                             const struct sample_set *set, uint32_t index) {
+    size_t width = qres_type_width(set->type);
+    struct qres_front_map map;
+    double largest = 0;
+
+    if (qres_front_map_init(&map, set->type, &link->columns[index].front) !=
+        QRES_OK) {
+        return 0;
+    }
+    for (uint64_t row = 0; row < set->rows; row++) {
+        int64_t cell;
+        int64_t integer;
+
+        qres_type_load(set->type,
+                       set->samples + row * link->row_size + index * width,
+                       width, 1, &cell);
+        if (qres_front_map_forward(&map, cell, &integer)) {
+            largest =
+                fmax(largest, fabs(qres_quantum_value(set->type, 1, cell)));
+        }
+    }
+    return largest;
+}
+
+/*
+ * A bound in model integers, such that |a - b| <= bound holds in float64. Both
+ * values are rounded to their type, unless they are small whole numbers.
+ */
+static double bound_units(const struct packet_link *link,
+                          const struct sample_set *set, uint32_t index,
+                          double bound) {
+    double unit = telemetry_unit(&link->columns[index]);
+    double epsilon =
+        set->type == QRES_TYPE_F32 ? (double)FLT_EPSILON : DBL_EPSILON;
+    double largest = largest_sample(link, set, index) + bound;
+
+    if (isinf(bound) || (floor(unit) == unit && largest <= 2 / epsilon)) {
+        return floor(bound / unit);
+    }
+    return fmax(0, floor((bound - 2 * epsilon * largest) / unit));
+}
+
 /*
  * "E" for all columns, or one for each, "Er" in units of the column's last
  * digit; to model integers, rounded down.
  */
-static int read_bounds(struct telemetry_link *own, const char *text,
-                       struct fault *fault) {
+static int read_bounds(struct telemetry_link *own, const struct sample_set *set,
+                       const char *text, struct fault *fault) {
     uint32_t count = own->packets.schema.column_count;
     const char *at;
     double bound = 0;
@@ -82,7 +127,7 @@ static int read_bounds(struct telemetry_link *own, const char *text,
         }
         units = unit <= 0     ? 0
                 : is_relative ? floor(bound)
-                              : floor(bound / unit * (1 + ROUNDING));
+                              : bound_units(&own->packets, set, i, bound);
         own->bounds[i] = units < (double)QRES_STREAM_BOUND_MAX
                              ? (uint64_t)units
                              : QRES_STREAM_BOUND_MAX;
@@ -172,7 +217,7 @@ int telemetry_link_learn(struct telemetry_link *own,
         result = QRES_E_MEMORY;
     }
     if (result == QRES_OK && learned.bounds != NULL) {
-        result = read_bounds(&learned, choice->bound, fault);
+        result = read_bounds(&learned, set, choice->bound, fault);
     }
     if (result == QRES_OK) {
         learned.stream.link = &learned.packets.link;
