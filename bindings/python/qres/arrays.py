@@ -19,13 +19,15 @@ from .errors import DataError, UsageError
 
 REMARK = re.compile(rb"# qres (.*)\n")
 COLUMNS_MAX = 4096
+# The bound of the real and of the imaginary part: just below 1 / sqrt(2).
+COMPLEX_SHARE = 0.7071
 
 
 def flat(array: np.ndarray) -> np.ndarray:
     """The same numbers in a type and shape that files have."""
     kind = array.dtype.kind
     if kind == "c":
-        array = array.view(array.real.dtype)
+        array = np.atleast_1d(array).view(array.real.dtype)
     elif kind in "mM":
         array = array.view("i8")
     elif kind == "b":
@@ -52,17 +54,30 @@ def npy_head(array: np.ndarray, plain: np.ndarray) -> bytes:
             + text.encode("ascii"))
 
 
-def compress(array: Any, *, max_error: Optional[float] = None,
-             level: Optional[str] = None, threads: Optional[int] = None,
-             progress: Optional[Progress] = None) -> bytes:
-    """An array of numbers or times as the bytes of a .qres file.
+def read_bound(max_error: Any) -> float:
+    """Validates max_error, also for types that ignore it."""
+    try:
+        bound = float(max_error)
+    except (TypeError, ValueError):
+        bound = math.nan
+    if not 0 <= bound < math.inf:
+        raise UsageError(f"invalid max_error {max_error!r}: expected a finite "
+                         "number, 0 or greater")
+    return bound
 
-    max_error  floats may be off by so much; without it they are the same
-    level      "fast", "edge", "best" or "archive", which is the default
-    """
-    array = np.asarray(array)
-    array = np.ascontiguousarray(
-        array, array.dtype.newbyteorder("<")).reshape(array.shape)
+
+def round_float16(array: np.ndarray, bound: float) -> np.ndarray:
+    """Rounds to multiples of a power of two, which float16 holds exactly."""
+    step = 2.0 ** min(max(math.frexp(bound)[1], -24), 16)
+    with np.errstate(all="ignore"):
+        wide = array.astype("f8")
+        rounded = (np.rint(wide / step) * step + 0.0).astype(array.dtype)
+        return np.where(np.abs(rounded - wide) <= bound, rounded, array)
+
+
+def pack(array: np.ndarray, bound: Optional[float], level: Optional[str],
+         threads: Optional[int], progress: Optional[Progress]) -> bytes:
+    """Compresses a contiguous array; `bound` applies to `flat(array)`."""
     plain = flat(array)
     calls = Calls("compress", progress)
     options = calls.options(threads=threads)
@@ -71,9 +86,32 @@ def compress(array: Any, *, max_error: Optional[float] = None,
     how = ffi.new("struct qres_compression *",
                   {"write": lib.on_write, "level": calls.text(level, "level"),
                    "max_error": calls.text(
-                       None if max_error is None else repr(float(max_error)))})
+                       None if bound is None else repr(bound))})
     calls.run(lib.qres_compress_file, ffi.NULL, ffi.NULL, how, options, ffi.NULL)
     return b"".join(calls.bytes)
+
+
+def compress(array: Any, *, max_error: Optional[float] = None,
+             level: Optional[str] = None, threads: Optional[int] = None,
+             progress: Optional[Progress] = None) -> bytes:
+    """An array of numbers or times as the bytes of a .qres file.
+
+    max_error  abs(restored - original) is at most this, computed in float64
+               or complex128. Booleans, datetimes and timedeltas stay exact.
+    level      "fast", "edge", "best" or "archive", which is the default
+    """
+    array = np.asarray(array)
+    array = np.ascontiguousarray(
+        array, array.dtype.newbyteorder("<")).reshape(array.shape)
+    bound = 0.0 if max_error is None else read_bound(max_error)
+    if bound == 0 or array.dtype.kind not in "iufc":
+        return pack(array, None, level, threads, progress)
+    if array.dtype == np.float16:  # stored as bit patterns
+        return min((pack(each, None, level, threads, progress)
+                    for each in (array, round_float16(array, bound))), key=len)
+    if array.dtype.kind == "c":
+        bound *= COMPLEX_SHARE
+    return pack(array, bound, level, threads, progress)
 
 
 def read_head(data: bytes) -> tuple[int, np.ndarray, tuple[int, ...]]:
