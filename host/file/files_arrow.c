@@ -12,7 +12,7 @@
 #include <string.h>
 
 #include "arrow_abi.h"
-#include "files_door.h"
+#include "files_rows.h"
 #include "windows_1252.h"
 
 struct stream {
@@ -328,24 +328,16 @@ static void release_stream(struct ArrowArrayStream *stream) {
 }
 
 /* The columns in the order that they were asked for. */
-static int list_columns(struct stream *own,
-                        const struct qres_selection *selection,
-                        struct fault *fault) {
-    struct print_job job;
-    int result = files_select(own->file, selection, &job, fault);
+static int list_columns(struct stream *own, struct fault *fault) {
+    const struct printer *printer = &own->rows->printer;
 
-    own->chosen = job.chosen;
-    own->count = job.chosen_count;
-    if (result != QRES_OK || own->chosen != NULL) {
-        return result;
-    }
-    own->count = (uint32_t)own->file->info.field_count;
+    own->count = printer->chosen_count;
     own->chosen = calloc((size_t)own->count + 1, sizeof *own->chosen);
     for (uint32_t i = 0; own->chosen != NULL && i < own->count; i++) {
-        own->chosen[i] = i;
+        own->chosen[i] = printer->chosen[i];
     }
     return own->chosen != NULL
-               ? result
+               ? QRES_OK
                : fault_set(fault, QRES_E_MEMORY, "out of memory");
 }
 
@@ -354,7 +346,6 @@ int qres_file_arrow(const struct qres_file *file,
                     struct ArrowArrayStream *stream, struct qres_error *error) {
     struct stream *own = calloc(1, sizeof *own);
     struct fault fault = {0};
-    struct files_locale locale;
     int result;
 
     if (own == NULL) {
@@ -363,12 +354,10 @@ int qres_file_arrow(const struct qres_file *file,
     }
     own->file = files_share(file);
     own->as = selection != NULL ? selection->as : QRES_AS_IS;
-    files_enter(&locale);
-    result = files_know(file, &fault) != QRES_OK ||
-                     list_columns(own, selection, &fault) != QRES_OK
-                 ? files_fail_at(file, &fault, error)
-                 : qres_file_read(file, selection, &own->rows, error);
-    files_leave(&locale);
+    result = qres_file_read(file, selection, &own->rows, error);
+    if (result == QRES_OK && list_columns(own, &fault) != QRES_OK) {
+        result = files_fail_at(file, &fault, error);
+    }
     if (result != QRES_OK) {
         close_stream(own);
         return result;
