@@ -309,6 +309,8 @@ int qres_encoder_init(struct qres_encoder **encoder_out,
         stream->column.prior = config->prior.bytes;
         stream->blob = NULL;
         stream->blob_size = 0;
+        stream->escapes_q16 = 0;
+        stream->fresh = 0;
         keep_column(encoder, &stream->column);
         encoder->row_size +=
             qres_type_width((enum qres_type)config->columns[i].type);
