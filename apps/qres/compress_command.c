@@ -12,12 +12,12 @@
 #include "interrupt.h"
 #include "choices.h"
 #include "compress_job.h"
+#include "fold_replace.h"
 #include "say_counts.h"
 #include "joining.h"
 #include "json_writer.h"
 #include "options.h"
 #include "recorded.h"
-#include "row_tail.h"
 #include "packer.h"
 #include "progress_bar.h"
 #include "printer.h"
@@ -77,15 +77,10 @@ static int choose_name(struct task *task, const char *old_suffix,
 }
 
 static int commit_output(struct task *task, struct fault *fault) {
-    int result = output_commit(&task->out, fault);
+    int result = fold_replace(&task->out, &task->tail, fault);
 
     if (result == QRES_OK) {
-        result = row_tail_clear(&task->tail, fault);
-    }
-    if (result == QRES_OK) {
         written_note(&task->written[task->index], task->out_name);
-    } else {
-        output_revert(&task->out, fault);
     }
     return result;
 }

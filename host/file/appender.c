@@ -6,6 +6,7 @@
 #include "appender.h"
 #include "compress_job.h"
 #include "fields_note.h"
+#include "fold_replace.h"
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -489,13 +490,7 @@ int qres_appender_finish(struct qres_appender *appender,
             appender->note != NULL ? appender->note : "", &fault);
     }
     if (result == QRES_OK && appender->mode != QRES_APPEND) {
-        result = output_commit(&appender->out, &fault);
-        if (result == QRES_OK) {
-            result = row_tail_clear(&appender->tail, &fault);
-        }
-        if (result != QRES_OK) {
-            output_revert(&appender->out, &fault);
-        }
+        result = fold_replace(&appender->out, &appender->tail, &fault);
     }
     appender->is_finished = result == QRES_OK;
     return appender_leave(appender, &fault, error);

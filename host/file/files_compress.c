@@ -8,7 +8,7 @@
 
 #include "compress_job.h"
 #include "files_door.h"
-#include "row_tail.h"
+#include "fold_replace.h"
 
 struct making {
     struct qres_file *from;
@@ -158,16 +158,8 @@ static int write_all(struct making *making, struct fault *fault) {
     making->job.pack.crew = qres_threads_crew(threads);
     result = pack(&making->job.pack, &making->counts, fault);
     qres_threads_close(threads);
-    if (result == QRES_OK) {
-        result = output_commit(&making->out, fault);
-    }
-    if (result == QRES_OK) {
-        result = row_tail_clear(&making->tail, fault);
-    }
-    if (result != QRES_OK) {
-        output_revert(&making->out, fault);
-    }
-    return result;
+    return result == QRES_OK ? fold_replace(&making->out, &making->tail, fault)
+                             : result;
 }
 
 static void tell(const struct making *making, struct qres_compressed *made) {
