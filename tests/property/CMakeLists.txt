@@ -164,6 +164,15 @@ if(TARGET qres_host_masking AND VALGRIND_INCLUDE_DIR AND VALGRIND
             $<TARGET_FILE:masked_secrets>)
 endif()
 
+# The library in other locales, and the umask.
+add_executable(process_state process_state.c)
+target_compile_definitions(process_state PRIVATE _POSIX_C_SOURCE=200809L)
+target_link_libraries(process_state PRIVATE qres_host_sensors qres_flags)
+target_link_options(process_state PRIVATE LINKER:--wrap=umask)
+qres_test(property.process_state LABELS property
+  COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/with_locales.sh
+          $<TARGET_FILE:process_state>)
+
 # The command: damaged files, bombs, kill -9, streams.
 find_package(Python3 COMPONENTS Interpreter)
 if(NOT Python3_FOUND)
@@ -211,6 +220,40 @@ qres_test(property.tables LABELS property TIMEOUT 1200
   COMMAND ${random_tables} ${random_count})
 qres_test(long.tables LABELS long:tables TIMEOUT 14400
   COMMAND ${random_tables} 100000 --seed 2 --jobs 2)
+
+# Sizes next to the boundaries of row groups, batches and files.
+add_executable(library_client library_client.c)
+target_link_libraries(library_client PRIVATE qres_host_file qres_flags)
+set(boundaries ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/boundaries.py
+    $<TARGET_FILE:qres> $<TARGET_FILE:library_client>)
+if(slow_build)
+  qres_test(property.boundaries LABELS property COMMAND ${boundaries} 1 1)
+else()
+  qres_test(property.boundaries LABELS property COMMAND ${boundaries} 2)
+endif()
+qres_test(long.boundaries LABELS long:boundaries TIMEOUT 7200
+  COMMAND ${boundaries} 300 2)
+
+# Error bounds, as a user checks them.
+set(error_bounds ${Python3_EXECUTABLE}
+    ${CMAKE_CURRENT_SOURCE_DIR}/error_bounds.py $<TARGET_FILE:qres>)
+qres_test(property.error_bounds LABELS property COMMAND ${error_bounds} 1)
+qres_test(long.error_bounds LABELS long:error_bounds TIMEOUT 7200
+  COMMAND ${error_bounds} 500 1)
+
+# Each write, sync and rename fails in turn.
+add_executable(store_client store_client.c)
+target_link_libraries(store_client PRIVATE qres_host_store qres_flags)
+set(failing_writes ${Python3_EXECUTABLE}
+    ${CMAKE_CURRENT_SOURCE_DIR}/failing_writes.py $<TARGET_FILE:qres>
+    $<TARGET_FILE:library_client> $<TARGET_FILE:store_client>)
+if(slow_build)
+  set(failing_calls some)
+endif()
+qres_test(property.failing_writes LABELS property
+  COMMAND ${failing_writes} ${failing_calls})
+qres_test(long.failing_writes LABELS long:failing_writes TIMEOUT 7200
+  COMMAND ${failing_writes} all)
 
 # Tables with like columns: each cell stays below its name.
 set(random_joins ${Python3_EXECUTABLE}
