@@ -1,1 +1,0 @@
-import{vt as e}from"./index-vQ9fmoC-.js";e();

@@ -1,0 +1,1 @@
+import{vt as e}from"./index-CKz-sCC4.js";e();
