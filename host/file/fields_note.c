@@ -144,8 +144,8 @@ int fields_note_write(const char *path, const struct qres_field *fields,
         result = output_append(&out, path, size, fault);
         if (result == QRES_OK) {
             result = output_write(&out, bytes, chunks.position, fault);
-            result = output_finish(&out, result, fault);
         }
+        result = output_finish(&out, result, fault);
     }
     free(bytes);
     return result == QRES_OK
