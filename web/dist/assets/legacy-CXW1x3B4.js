@@ -1,0 +1,1 @@
+import{vt as e}from"./index-CN7VLo0N.js";e();

@@ -1,1 +1,0 @@
-import{vt as e}from"./index-CKz-sCC4.js";e();
