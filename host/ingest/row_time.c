@@ -6,6 +6,7 @@
 #include "row_time.h"
 
 #include <ctype.h>
+#include <stdio.h>
 #include <string.h>
 
 #define DAY_S       INT64_C(86400)
@@ -14,61 +15,74 @@
 #define YEAR_S      (365 * DAY_S)
 #define CLOCK_SET_S INT64_C(347155200) /* 1981; unset clocks start earlier */
 
-#define WORD_SIZE 32
+#define WORDS_SIZE 256
 
 /* ---- names -------------------------------------------------------------- */
 
-static const char timestamp_words[] =
-    " time timestamp timestamps stamp tstamp ts tst dt date datetime epoch "
-    "epochtime epochms unix unixtime unixtimestamp unixts posix utc utctime "
-    "systime localtime gpstime clock when at seen created updated received "
-    "zeit zeitstempel zeitpunkt datum ";
+/* Patterns for a name written as " lower case words ". */
+static const char *const certain[] = {
+    "stamp", " epoch", " unix", "posix ", " created on ", " updated on ", NULL};
 /* "run_time" and "cpu.time" are durations, which grow like any counter. */
-static const char duration_words[] =
-    " up run running on elapsed total sum cpu idle busy operating duration "
-    "count counter boot ";
+static const char *const durations[] = {
+    " up ",        " run ",      " running ", " on ",   " elapsed ",
+    " total ",     " sum ",      " cpu ",     " idle ", " busy ",
+    " operating ", " duration ", " count",    " boot ", NULL};
+static const char *const likely[] = {
+    " time ",      " ts ",           " date ",    " datetime ",
+    " utc",        " systime ",      " gpstime ", " localtime ",
+    " zeit ",      " zeitstempel ",  " datum ",   " zeitpunkt ",
+    " last seen ", " last updated ", NULL};
+/* These count only as the whole name: "bytes_received" is a counter. */
+static const char alone[] = "| t | t s | t ms | dt | tst | when | clock "
+                            "| received | created | updated |";
 /* Ten digits of milliseconds are an uptime of some weeks. */
-static const char subsecond_words[] =
-    " ms msec millis milliseconds us usec micros microseconds ns nanos "
-    "nanoseconds ";
+static const char *const subseconds[] = {" ms ", " msec ", " milli",
+                                         " us ", " usec ", " micro",
+                                         " ns ", " nano",  NULL};
 
-/* The next word of "rx_time" or "rxTime", in lower case between spaces. */
-static bool next_word(struct qres_cell *name, char word[WORD_SIZE]) {
-    const uint8_t *at = name->text;
-    size_t left = name->size;
+/* "rx_time" and "rxTime" become " rx time ". Returns the length. */
+static size_t split_words(struct qres_cell name, char words[WORDS_SIZE]) {
     size_t size = 1;
 
-    for (; left != 0 && isalpha(*at) == 0; left--) {
-        at++;
-    }
-    word[0] = ' ';
-    for (; left != 0 && isalpha(*at) != 0; left--, at++) {
-        if (size > 1 && isupper(*at) != 0 && islower(at[-1]) != 0) {
-            break;
+    words[0] = ' ';
+    for (size_t i = 0; i < name.size && size + 4 < WORDS_SIZE; i++) {
+        uint8_t byte = name.text[i];
+        bool is_break = isalpha(byte) == 0 || (i != 0 && isupper(byte) != 0 &&
+                                               islower(name.text[i - 1]) != 0);
+
+        if (is_break && words[size - 1] != ' ') {
+            words[size++] = ' ';
         }
-        if (size < WORD_SIZE - 2) {
-            word[size++] = (char)tolower(*at);
+        if (isalpha(byte) != 0) {
+            words[size++] = (char)tolower(byte);
         }
     }
-    memcpy(word + size, " ", sizeof " ");
-    *name = (struct qres_cell){at, left};
-    return size > 1;
+    if (words[size - 1] != ' ') {
+        words[size++] = ' ';
+    }
+    words[size] = '\0';
+    return size;
+}
+
+static bool has_any(const char *words, const char *const *patterns) {
+    while (*patterns != NULL && strstr(words, *patterns) == NULL) {
+        patterns++;
+    }
+    return *patterns != NULL;
 }
 
 bool row_time_is_named(struct qres_cell name, const char *format) {
-    bool is_in_seconds = strcmp(format, "%s") == 0;
-    bool is_named = false;
-    char word[WORD_SIZE];
+    char words[WORDS_SIZE];
+    char whole[WORDS_SIZE + 2];
+    size_t size = split_words(name, words);
 
-    for (bool is_first = true; next_word(&name, word); is_first = false) {
-        if (strstr(duration_words, word) != NULL ||
-            (is_in_seconds && strstr(subsecond_words, word) != NULL)) {
-            return false;
-        }
-        is_named |= strstr(timestamp_words, word) != NULL ||
-                    (is_first && strcmp(word, " t ") == 0);
+    if (strcmp(format, "%s") == 0 && has_any(words, subseconds)) {
+        return false;
     }
-    return is_named;
+    (void)snprintf(whole, sizeof whole, "|%s|", words);
+    return has_any(words, certain) || strstr(alone, whole) != NULL ||
+           (size >= 4 && strcmp(words + size - 4, " at ") == 0) ||
+           (has_any(words, likely) && !has_any(words, durations));
 }
 
 /* ---- cells -------------------------------------------------------------- */
