@@ -18,11 +18,15 @@
 
 /*
  * A file that is shorter than the position and matches so far may be a copy in
- * progress. It counts as different if it grows for this many seconds without
- * reaching another mark, or sooner if the matching part proves nothing.
+ * progress. It counts as different once it has grown in this many seconds
+ * without reaching another mark. Constant readings prove nothing, so they get
+ * only a brief wait.
  */
-#define HOLD_S       60
-#define HOLD_BRIEF_S 3
+#define HOLD_GROWING_S 60
+#define HOLD_BRIEF_S   3
+
+/* After a rotation, the writer may use the old file until it is signalled. */
+#define LINGER_S 10
 
 /* Opening a FIFO must not wait for a writer. */
 static int open_path(const char *path, struct stat *facts) {
@@ -82,6 +86,8 @@ static void restart_at(struct source *source, uint64_t offset) {
         lines->read -= lines->begun.size; /* that line is read again */
         lines->begun.size = 0;
     }
+    /* In an edited file, the end of an incomplete line may follow later. */
+    lines->is_fragment = offset != 0 && lines->begun.size != 0;
     source_end_line(source);
     source->at = (struct place){.inode = source->at.inode,
                                 .offset = offset,
@@ -99,21 +105,34 @@ static void restart_at(struct source *source, uint64_t offset) {
     }
 }
 
+/* Equal rows with their own timestamps are the same rows, however few. */
+static int compare_start(const struct source *source, int fd,
+                         struct common_start *common) {
+    int result = line_marks_compare(&source->marks, fd, common);
+
+    common->is_distinct |=
+        source->lines.has_time && common->count >= 2 && !common->is_repetitive;
+    return result;
+}
+
+static void report_new(const struct source *source) {
+    news("%s: %s has new content; reading it from the start", source->name,
+         source->place);
+}
+
 static void diverge(struct source *source, const struct common_start *common) {
     unsigned long long offset = common->size;
 
     if (!common->is_distinct) {
-        news("%s: %s has new content; reading it from the start", source->name,
-             source->place);
-    } else if (common->next == offset) {
+        report_new(source);
+    } else if (common->next == offset && !common->may_continue) {
         news("%s: %s differs from the recorded file after byte %llu; reading "
              "it from there",
              source->name, source->place, offset);
     } else {
-        news("%s: %s differs from the recorded file; reading it from byte "
-             "%llu, so lines before byte %llu may be recorded twice",
-             source->name, source->place, offset,
-             (unsigned long long)common->next);
+        news("%s: %s is known to match the recorded file only up to byte %llu; "
+             "reading it from there, so some lines may be recorded twice",
+             source->name, source->place, offset);
     }
     restart_at(source, common->is_distinct ? offset : 0);
     memset(source->skip, 0, sizeof source->skip);
@@ -123,15 +142,10 @@ static void diverge(struct source *source, const struct common_start *common) {
 static bool keeps_waiting(struct source *source,
                           const struct common_start *common) {
     struct hold *hold = &source->hold;
-    uint64_t now_s = uv_hrtime() / 1000000000;
     struct stat facts;
 
     if (!common->may_continue || fstat(source->fd, &facts) != 0) {
         return false;
-    }
-    if (!hold->is_on || common->size != hold->matched) {
-        *hold = (struct hold){true, hold->is_reported, common->size,
-                              (uint64_t)facts.st_size, 0};
     }
     if (common->is_distinct && !hold->is_reported) {
         hold->is_reported = true;
@@ -139,13 +153,18 @@ static bool keeps_waiting(struct source *source,
              "lines",
              source->name, source->place);
     }
-    if (hold->since_s == 0 &&
-        (uint64_t)facts.st_size > (common->is_distinct ? hold->size : 0)) {
-        hold->since_s = now_s;
+    if (common->is_repetitive) {
+        hold->looks++;
+    } else if (!hold->is_on || common->size != hold->matched) {
+        hold->looks = 0;
+    } else {
+        hold->looks += (uint64_t)facts.st_size != hold->size;
     }
-    return hold->since_s == 0 ||
-           now_s - hold->since_s <
-               (common->is_distinct ? HOLD_S : HOLD_BRIEF_S);
+    hold->is_on = true;
+    hold->matched = common->size;
+    hold->size = (uint64_t)facts.st_size;
+    return hold->looks <=
+           (common->is_repetitive ? HOLD_BRIEF_S : HOLD_GROWING_S);
 }
 
 /* With copytruncate, the rest of the file is in its copy, PLACE.1. */
@@ -166,15 +185,15 @@ static bool go_on_in_rotated(struct source *source) {
 /* Whether reading can continue, at the position or at a corrected one. */
 static bool check_content(struct source *source) {
     int same = place_matches(&source->at, &source->marks, source->fd);
+    bool may_have_rest = !source->hold.is_on && !source->has_switched;
     struct common_start common;
 
-    if (same == 1 ||
-        (same == 0 && !source->hold.is_on && go_on_in_rotated(source))) {
+    source->has_switched = false;
+    if (same == 1 || (same == 0 && may_have_rest && go_on_in_rotated(source))) {
         source->hold = (struct hold){0};
         return true;
     }
-    if (same < 0 ||
-        line_marks_compare(&source->marks, source->fd, &common) < 0) {
+    if (same < 0 || compare_start(source, source->fd, &common) < 0) {
         fail_read(source);
         return false;
     }
@@ -227,6 +246,7 @@ void follow_read(struct source *source) {
                        (size_t)size);
         source->at.offset += (uint64_t)size;
         source->has_read = true;
+        source->lingers = 0;
         place_note(&source->at, source->fd);
         source_take(source, source_buffer, (size_t)size);
     }
@@ -280,7 +300,10 @@ static bool find_rotated(struct source *source) {
     return access(source->place, F_OK) != 0 && go_on_in_rotated(source);
 }
 
-/* A log of constant readings matches its predecessor without being a copy. */
+/*
+ * A log of constant readings matches its predecessor without being a copy. It
+ * is new if the predecessor was renamed rather than replaced.
+ */
 static bool is_successor(const struct source *source,
                          const struct common_start *common) {
     struct stat facts;
@@ -289,7 +312,8 @@ static bool is_successor(const struct source *source,
     if (fd >= 0) {
         (void)close(fd);
     }
-    return fd >= 0;
+    return fd >= 0 || (common->is_repetitive &&
+                       fstat(source->fd, &facts) == 0 && facts.st_nlink != 0);
 }
 
 /* The path leads to another regular file than the one that is open, if any. */
@@ -300,18 +324,23 @@ static void switch_file(struct source *source, int fd,
     bool is_new =
         !place_is_known(&source->at) && inode_of(facts) != source->at.inode;
 
-    if (is_open && line_marks_compare(&source->marks, fd, &common) == 1) {
+    if (is_open && compare_start(source, fd, &common) == 1) {
         is_new |= is_successor(source, &common) ||
                   (!common.is_distinct && !common.may_continue &&
                    place_matches(&source->at, &source->marks, fd) == 0);
     }
     if (is_new && is_open && source->hold.is_on &&
-        line_marks_compare(&source->marks, source->fd, &common) == 1) {
+        compare_start(source, source->fd, &common) == 1) {
         diverge(source, &common); /* its unread lines come first */
         (void)close(fd);
         return;
     }
+    if (is_new && source->at.offset != 0) {
+        report_new(source);
+    }
     adopt(source, fd, facts);
+    source->has_switched = is_open;
+    source->lingers = 0;
     if (is_new) { /* rows that the last run recorded may continue into it */
         restart_at(source, 0);
     }
@@ -359,6 +388,10 @@ static void look_at_path(struct source *source, uv_loop_t *loop) {
     if (!S_ISREG(facts.st_mode) && !S_ISFIFO(facts.st_mode) &&
         !S_ISCHR(facts.st_mode)) {
         report_missing(source, S_ISDIR(facts.st_mode) ? EISDIR : ENOTSUP);
+        return;
+    }
+    if (source->fd >= 0 && S_ISREG(facts.st_mode) && facts.st_size == 0 &&
+        source->lingers++ < LINGER_S) {
         return;
     }
     fd = open_path(source->place, &facts);

@@ -159,7 +159,8 @@ static int has_line_ending(int fd, uint64_t offset, uint64_t end) {
     return 0;
 }
 
-static bool is_distinct(const struct line_mark *list, size_t count) {
+/* Up to DISTINCT_COUNT. */
+static size_t count_distinct(const struct line_mark *list, size_t count) {
     size_t distinct = 0;
 
     for (size_t i = 0; i < count && distinct < DISTINCT_COUNT; i++) {
@@ -170,13 +171,13 @@ static bool is_distinct(const struct line_mark *list, size_t count) {
         }
         distinct += first == i;
     }
-    return distinct == DISTINCT_COUNT;
+    return distinct;
 }
 
 int line_marks_end_matches(const struct line_marks *marks, int fd) {
     int result = marks->count >= DISTINCT_COUNT &&
-                 is_distinct(marks->list + marks->count - DISTINCT_COUNT,
-                             DISTINCT_COUNT);
+                 count_distinct(marks->list + marks->count - DISTINCT_COUNT,
+                                DISTINCT_COUNT) == DISTINCT_COUNT;
 
     for (size_t i = 1; i <= DISTINCT_COUNT && result == 1; i++) {
         result = line_mark_matches(marks->list[marks->count - i], fd);
@@ -188,9 +189,10 @@ int line_marks_compare(const struct line_marks *marks, int fd,
                        struct common_start *common) {
     struct stat facts;
     size_t count = 0;
+    size_t distinct;
     int result = 1;
 
-    *common = (struct common_start){0, 0, false, false};
+    *common = (struct common_start){.size = 0};
     if (fstat(fd, &facts) != 0) {
         return -1;
     }
@@ -210,6 +212,10 @@ int line_marks_compare(const struct line_marks *marks, int fd,
         }
         common->size = common->next = mark.end;
     }
-    common->is_distinct = is_distinct(marks->list, count);
+    distinct = count_distinct(marks->list, count);
+    common->count = count;
+    common->is_distinct = distinct == DISTINCT_COUNT;
+    common->is_repetitive =
+        !common->is_distinct && count != 0 && count >= 2 * distinct;
     return result < 0 ? -1 : 1;
 }

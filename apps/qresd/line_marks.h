@@ -29,10 +29,12 @@ struct line_marks {
 
 /* The beginning that a file has in common with the marked one. */
 struct common_start {
-    uint64_t size;     /* up to the last mark that matches */
-    uint64_t next;     /* where the next marked line begins */
-    bool is_distinct;  /* too varied for another file to begin like that */
-    bool may_continue; /* the file ends before it differs from any mark */
+    uint64_t size;      /* up to the last mark that matches */
+    uint64_t next;      /* where the next marked line begins */
+    size_t count;       /* marks that match */
+    bool is_distinct;   /* too varied for another file to begin like that */
+    bool is_repetitive; /* a few lines that repeat, as constant readings do */
+    bool may_continue;  /* the file ends before it differs from any mark */
 };
 
 /* Marks lines among bytes read at `offset`. Without memory it marks none. */

@@ -151,10 +151,11 @@ static void read_marks(struct position *position, const char *line) {
              line_marks_put(&position->marks, mark));
 }
 
-bool position_load(struct position *position, const char *state,
-                   const char *stream) {
+int position_load(struct position *position, const char *state,
+                  const char *stream) {
     char *path = path_of(state, stream, "");
     FILE *file = path == NULL ? NULL : fopen(path, "re");
+    int error = errno;
     char *line = NULL;
     char *end = NULL;
     size_t room = 0;
@@ -164,7 +165,8 @@ bool position_load(struct position *position, const char *state,
     free(path);
     position_free(position);
     if (file == NULL) {
-        return false;
+        errno = error;
+        return error == ENOENT || error == ENOTDIR ? 0 : -1;
     }
     if (getline(&line, &room, file) > 0) {
         position->place.inode = strtoull(line, &end, 10);
@@ -187,14 +189,16 @@ bool position_load(struct position *position, const char *state,
         if (getline(&line, &room, file) > 0) {
             read_marks(position, line);
         }
-    } else {
+    } else if (ferror(file) == 0) {
         news("%s: its place in the file is damaged, so that lines that are "
              "there may come again",
              stream);
     }
+    error = ferror(file) != 0 ? EIO : 0;
     free(line);
     (void)fclose(file);
-    return is_read;
+    errno = error;
+    return error != 0 ? -1 : is_read;
 }
 
 static bool print_position(const struct position *position, FILE *file) {

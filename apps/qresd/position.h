@@ -59,9 +59,12 @@ struct position {
  * EWOULDBLOCK while another has it; closing the file gives it back.
  */
 int position_lock(const char *state, const char *stream);
-/* False: the stream was never followed. */
-bool position_load(struct position *position, const char *state,
-                   const char *stream);
+/*
+ * 1, or 0 if the stream was never followed or the position is damaged, or -1
+ * with errno if it cannot be read at the moment.
+ */
+int position_load(struct position *position, const char *state,
+                  const char *stream);
 /* On the disk when it returns; false, and errno, if it cannot be kept. */
 bool position_save(const struct position *position, const char *state,
                    const char *stream);

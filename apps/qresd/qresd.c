@@ -380,6 +380,7 @@ static void is_second(uv_timer_t *timer) {
     bool is_done = is_over;
     bool is_failing = false;
     bool is_behind = false;
+    bool was_busy = false; /* a slow attempt is not a failed one */
 
     process_load_tick(&recorder->status.load);
     join_again(recorder);
@@ -387,6 +388,7 @@ static void is_second(uv_timer_t *timer) {
         tending_trim(&recorder->tending, &recorder->settings, recorder->state);
     }
     for (size_t i = 0; i < recorder->settings.count; i++) {
+        was_busy |= recorder->sources[i].is_busy;
         if (recorder->sources[i].table == NULL) {
             source_tick(&recorder->sources[i], &recorder->loop);
         }
@@ -395,7 +397,7 @@ static void is_second(uv_timer_t *timer) {
         is_failing |= recorder->sources[i].is_failing;
         is_behind |= source_is_behind(&recorder->sources[i]);
     }
-    recorder->last_ticks += is_over && is_failing;
+    recorder->last_ticks += is_over && is_failing && !was_busy;
     if (!is_over && !recorder->is_test && !is_behind &&
         recorder->settings.count != 0) {
         tending_tick(&recorder->tending);

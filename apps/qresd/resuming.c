@@ -49,10 +49,14 @@ static int count_rows(struct source *source, enum kept kind,
 
 static int load_position(struct source *source, struct fault *fault) {
     struct position *kept = &source->kept;
+    int found = position_load(kept, source->state, source->name);
 
-    if (!position_load(kept, source->state, source->name)) {
+    if (found < 0) {
+        (void)fault_system(fault, "cannot read the position in the file");
+    }
+    if (found != 1) {
         position_free(kept);
-        return QRES_OK;
+        return fault->result;
     }
     if (count_rows(source, KEPT_ROWS, fault) != QRES_OK ||
         count_rows(source, KEPT_TEXT, fault) != QRES_OK) {

@@ -256,6 +256,12 @@ void source_look(struct source *source, uv_loop_t *loop) {
         news("%s: out of memory", source->name);
     }
     if (source->is_at_end) { /* all that was there is read: the rest is new */
+        if (source->skip[KEPT_ROWS] != 0) {
+            news("%s: %s lacks the last %llu recorded rows; if they return to "
+                 "it, they will be recorded twice",
+                 source->name, source->place,
+                 (unsigned long long)source->skip[KEPT_ROWS]);
+        }
         memset(source->skip, 0, sizeof source->skip);
     }
     if (!source->was_said && source->lines.columns != 0) {

@@ -48,8 +48,8 @@ struct hold {
     bool is_on;
     bool is_reported;
     uint64_t matched; /* bytes, up to the last mark that matches */
-    uint64_t size;    /* of the file when that mark was reached */
-    uint64_t since_s; /* monotonic, when the wait began to count; or 0 */
+    uint64_t size;    /* of the file at the last look */
+    unsigned looks;   /* that count towards giving up */
 };
 
 struct source {
@@ -122,6 +122,8 @@ struct source {
     struct place at;         /* read so far */
     struct line_marks marks; /* up to there */
     struct hold hold;
+    bool has_switched; /* from a file that was read to its end, just now */
+    unsigned lingers;  /* seconds without data in a file that was rotated */
     uint64_t skip[POSITION_KINDS]; /* rows read again that are there */
     struct position writing_at;    /* of whole lines that are being written */
     uint64_t writing_skip[POSITION_KINDS];

@@ -534,6 +534,11 @@ void source_write(struct source *source, uv_loop_t *loop) {
         uv_queue_work(loop, &source->work, write_all, is_written) == 0;
 }
 
+static bool has_unwritten(const struct source *source) {
+    return source != NULL && (source->is_failing || source->waiting != NULL ||
+                              source->writing != NULL);
+}
+
 /*
  * After an orderly end the position is exact. It then names no file, so the
  * next start does not depend on what happens to the archive in the meantime.
@@ -542,8 +547,8 @@ static void keep_last_position(struct source *source) {
     struct position *last = &source->writing_at;
 
     if (source->kind != SOURCE_FOLLOW || source->is_test || !source->has_read ||
-        source->at.inode == 0 || source->is_failing ||
-        (source->table != NULL && source->table->is_failing)) {
+        source->at.inode == 0 || has_unwritten(source) ||
+        has_unwritten(source->table)) {
         return;
     }
     note_position(source);

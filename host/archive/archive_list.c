@@ -58,21 +58,19 @@ int archive_make_folder(char *path, struct fault *fault) {
     }
     for (char *at = path + 1; levels != 0; at++) {
         char end = *at;
-        bool is_new;
         int result = QRES_OK;
 
         if (end != '/' && end != '\0') {
             continue;
         }
         *at = '\0';
-        is_new = mkdir(path, 0777) == 0;
-        if (!is_new && errno != EEXIST) {
-            result = fault_system(fault, "cannot make the folder");
-        } else if (is_new || levels <= SYNCED_LEVELS) {
-            result = folder_keep(path, fault);
-        }
-        if (is_new && result != QRES_OK) {
-            (void)rmdir(path); /* so that the next attempt syncs it */
+        if (access(path, F_OK) != 0) {
+            result = folder_make(path, 0777) == 0
+                         ? QRES_OK
+                         : fault_system(fault, "cannot make the folder");
+        } else if (levels <= SYNCED_LEVELS && folder_sync(path) != 0 &&
+                   errno != EROFS) { /* a mount point in a read-only root */
+            result = fault_system(fault, "cannot sync the directory");
         }
         *at = end;
         if (result != QRES_OK) {

@@ -190,10 +190,115 @@ def rotated_log_of_constant_readings(node):
     log.write_text("0\n" * 3)
     process = node.start("--follow", f"x={log}")
     node.wait_for(lambda: node.has_safe("x", 3))
-    log.rename(f"{log}.1")
-    replace(log, "0\n" * 5)
-    node.wait_for(lambda: node.has_safe("x", 8))
+    for suffix, lines, total in ((".1", 5, 8), ("-20261220", 9, 17)):
+        log.rename(f"{log}{suffix}")
+        replace(log, "0\n" * lines)
+        node.wait_for(lambda total=total: node.has_safe("x", total))
+    log.write_text("0\n" * 2)
+    node.wait_for(lambda: node.has_safe("x", 19))
     stop(node, process)
+
+
+def rotated_logs_with_the_same_preamble(node):
+    """By renaming and by copytruncate, and while no recorder runs."""
+    log = node.folder / "log"
+    top = "".join(f"# setting {name}\n" for name in "abcdefghij") + HEAD
+    log.write_text(top + count(0, 20))
+    process = node.start("--follow", f"x={log}")
+    for first, rotate in ((20, os.rename), (40, shutil.copy)):
+        await_row(node, first - 1)
+        rotate(log, f"{log}.1")
+        log.write_text(top + count(first, first + 20))
+    await_row(node, 59)
+    stop(node, process)
+    shutil.copy(log, f"{log}.1")
+    log.write_text(top + count(60, 65))
+    follow_until(node, log, 64)
+    assert node.rows() == table((0, 65))
+
+
+def writer_that_reopens_late(node):
+    """logrotate creates the new file before it signals the writer."""
+    log = node.folder / "log"
+    log.write_text(HEAD + count(0, 20))
+    process = node.start("--follow", f"x={log}")
+    await_row(node, 19)
+    old = log.rename(f"{log}.1")
+    log.touch()
+    for number in (20, 21):
+        append(old, count(number, number + 1))
+        await_row(node, number)
+    append(log, count(22, 25))
+    await_row(node, 24)
+    stop(node, process)
+    assert node.rows() == table((0, 25))
+
+
+def edit_above_an_incomplete_line(node):
+    log = node.folder / "log"
+    log.write_text(HEAD + count(0, 20) + "20,4")
+    process = node.start("--follow", f"x={log}")
+    await_row(node, 19)
+    replace(log, HEAD + count(0, 19) + "19,361.0\n" + count(20, 21))
+    await_row(node, 20)
+    stop(node, process)
+    assert node.rows() == [*table((0, 20)), "19,361.0", "20,400"]
+
+
+def unreadable_position_repeats_nothing(node):
+    log = node.folder / "log"
+    log.write_text(HEAD + count(0, 5))
+    follow_until(node, log, 4)
+    position = node.state / "follow/x"
+    saved = position.rename(node.folder / "saved")
+    position.symlink_to("x")  # opening it fails with ELOOP
+    process = node.start("--follow", f"x={log}")
+    node.hear(process, "cannot read the position")
+    saved.rename(position)
+    append(log, count(5, 7))
+    await_row(node, 6)
+    stop(node, process)
+    assert node.rows() == table((0, 7))
+
+
+def stop_during_a_slow_retry(node):
+    """Lines that were read during the retry are written before the end."""
+    library = preload(
+        node,
+        "stalling",
+        """
+        #include <errno.h>
+        #include <fcntl.h>
+        #include <unistd.h>
+        int fdatasync(int fd) {
+            if (access("broken", F_OK) == 0) {
+                errno = EIO;
+                return -1;
+            }
+            while (access("stalled", F_OK) == 0) {
+                close(open("entered", O_CREAT, 0600));
+                usleep(10000);
+            }
+            return 0;
+        }
+        """,
+    )
+    log = node.folder / "log"
+    log.write_text(HEAD + count(0, 3))
+    process = node.start("--follow", f"x={log}", preload=library)
+    node.wait_for(lambda: node.has_safe("x", 3))
+    (node.folder / "broken").touch()
+    append(log, count(3, 6))
+    node.hear(process, "cannot write")
+    (node.folder / "broken").rename(node.folder / "stalled")
+    node.wait_for((node.folder / "entered").exists)
+    append(log, count(6, 12))
+    node.wait_for(lambda: node.status()["rows_read"] == 12)
+    process.terminate()
+    time.sleep(6.5)  # longer than the recorder retries a failing disk at its end
+    (node.folder / "stalled").unlink()
+    assert node.end(process) == 0, node.said
+    assert node.rows() == table((0, 12))
 
 
 def stream_fed_by_other_means_between_runs(node):
@@ -411,6 +516,11 @@ def queued_datagrams_are_read_at_the_end(node):
 
 
 CASES = (
+    stop_during_a_slow_retry,
+    rotated_logs_with_the_same_preamble,
+    writer_that_reopens_late,
+    edit_above_an_incomplete_line,
+    unreadable_position_repeats_nothing,
     longer_copy_while_running,
     longer_copy_between_runs,
     state_and_file_restored_elsewhere,
