@@ -39,7 +39,7 @@ static int count_rows(struct source *source, enum kept kind,
     }
     free(path);
     if (of_count.result != QRES_OK) {
-        news("%s: the last lines may come twice: %s", source->name,
+        news("%s: the last lines may be recorded twice: %s", source->name,
              of_count.reason);
     }
     rows += source->kept.kept[kind].done;

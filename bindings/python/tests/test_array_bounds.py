@@ -5,15 +5,13 @@ Usage: test_array_bounds.py TREE QRES. One TAP row a test.
 """
 
 import sys
-import tempfile
-import traceback
 import warnings
-from pathlib import Path
 
 import numcodecs
 import numpy as np
 import qres
 import zarr
+from frame_checks import run_module
 from qres.codec import Qres
 
 RNG = np.random.default_rng(34)
@@ -109,20 +107,5 @@ def test_table_columns(folder):
                 name, bound)
 
 
-def main():
-    failed = 0
-    tests = [item for item in globals().items() if item[0].startswith("test_")]
-    for number, (name, test) in enumerate(tests, 1):
-        with tempfile.TemporaryDirectory() as folder:
-            try:
-                test(Path(folder))
-                print(f"ok {number} - {name}", flush=True)
-            except Exception:  # each is a failed case
-                failed += 1
-                print("# " + traceback.format_exc().replace("\n", "\n# "))
-                print(f"not ok {number} - {name}", flush=True)
-    return failed != 0
-
-
 if __name__ == "__main__":
-    sys.exit(main())
+    sys.exit(run_module(globals()))
