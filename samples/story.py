@@ -325,6 +325,7 @@ class Story:
 
     def sum_up(self) -> None:
         answers = self.ask_all()
+        self.look_for_dead()
         print()
         for machine in self.machines:
             if machine.end and machine.quantity == "temp":

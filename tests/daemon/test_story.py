@@ -26,15 +26,17 @@ def tell(folder: str) -> str:
                           stdout=subprocess.PIPE) as story:
         assert story.stdout is not None
         text = ""
-        is_killed = False
+        is_stopped = False
         for line in story.stdout:
             text += line
             found = re.search(rf"(\d+)\s+\({KILLED}\)", text)
             if found and "one model together" in line:
                 os.kill(int(found[1]), signal.SIGKILL)
-                is_killed = True
-            elif is_killed and f"{KILLED} is silent" in line:
+            # On a busy machine, a node can be reported silent before it is killed.
+            elif (not is_stopped and f"{KILLED}'s machine dies" in text
+                  and f"{KILLED} is silent" in text):
                 story.send_signal(signal.SIGINT)
+                is_stopped = True
     assert story.returncode == 0, text
     return " ".join(text.split())
 
