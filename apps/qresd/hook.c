@@ -12,7 +12,6 @@
 
 #include "hook_process.h"
 #include "quoted_words.h"
-#include "source.h"
 #include "wall_clock.h"
 
 #define RUNNING_MOST 16 /* a program that hangs must not fill the machine */
@@ -24,7 +23,7 @@ void news(const char *format, ...) {
     va_start(arguments, format);
     (void)fputs("qresd: ", stderr);
     if (wall_clock_speed() != 1) { /* nobody else knows when that was */
-        source_time(now);
+        wall_clock_text(now);
         (void)fprintf(stderr, "%s ", now);
     }
     (void)vfprintf(stderr, format, arguments);

@@ -12,6 +12,7 @@
 #include "fold.h"
 #include "parts.h"
 #include "source_kinds.h"
+#include "wall_clock.h"
 
 /*
  * Rows that came to the archive since the position was kept. They are skipped,
@@ -113,7 +114,7 @@ void source_know_last_day(struct source *source) {
     struct qres_moment moment;
     char today[40];
 
-    source_time(today);
+    wall_clock_text(today);
     if (archive_list(&days, source->state, writer->name, "0000-00-00", today,
                      &fault) != QRES_OK) {
         return;

@@ -71,7 +71,7 @@ void source_take(struct source *source, const char *bytes, size_t size) {
     if (source->is_over) {
         return;
     }
-    source_time(now);
+    wall_clock_text(now);
     source->lines.clock.now_s = wall_clock_s();
     note_bytes(source);
     if (lines_take(&source->lines, bytes, size, now) != QRES_OK) {
@@ -251,7 +251,7 @@ void source_look(struct source *source, uv_loop_t *loop) {
     } else if (!source->is_over && source->fd >= 0) {
         read_stdin_file(source);
     }
-    source_time(now);
+    wall_clock_text(now);
     if (lines_settle(&source->lines, false, now) != QRES_OK) {
         news("%s: out of memory", source->name);
     }
@@ -348,7 +348,7 @@ static void end_one(struct source *source) {
         udp_drain(source);
     }
     source->is_over = true;
-    source_time(now);
+    wall_clock_text(now);
     /* A file that grows may end its last line later: the next run reads it. */
     if (lines_settle(&source->lines, source->kind != SOURCE_FOLLOW, now) !=
         QRES_OK) {

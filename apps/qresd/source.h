@@ -190,6 +190,5 @@ void source_release_files(struct source *source);
 /* Reports that rows cannot be written, until the worker next succeeds. */
 void source_fail(struct source *source, const struct fault *fault);
 void source_write(struct source *source, uv_loop_t *loop);
-void source_time(char out[40]);
 
 #endif

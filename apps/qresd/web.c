@@ -16,6 +16,7 @@
 #include "listening.h"
 #include "secret_file.h"
 #include "web_parts.h"
+#include "wall_clock.h"
 
 #define TOKEN_LEAST 16
 
@@ -87,7 +88,7 @@ static void is_told(void *context, const char *kind, const char *stream,
     int size = (int)json_quote((const uint8_t *)text,
                                strnlen(text, HOOK_TEXT_SIZE), quoted);
 
-    source_time(now);
+    wall_clock_text(now);
     size = snprintf(event, sizeof event,
                     "{\"time\": \"%s\", \"kind\": \"%.30s\", \"stream\": "
                     "\"%.120s\", \"text\": %.*s}",

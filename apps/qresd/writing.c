@@ -22,18 +22,6 @@
 
 const char *const kept_endings[KEPT_COUNT] = {"", ".text", ".hours"};
 
-/* Now, as the rows have it: UTC with milliseconds. */
-void source_time(char out[40]) {
-    uint64_t now_us = wall_clock_us();
-    time_t now = (time_t)(now_us / 1000000);
-    struct tm date;
-    char text[24];
-
-    (void)gmtime_r(&now, &date);
-    (void)strftime(text, sizeof text, "%Y-%m-%dT%H:%M:%S", &date);
-    (void)snprintf(out, 40, "%s.%03uZ", text, (unsigned)(now_us / 1000 % 1000));
-}
-
 static void free_batch(struct batch *batch) {
     qres_buffer_free(&batch->head);
     qres_buffer_free(&batch->rows);

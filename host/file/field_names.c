@@ -10,6 +10,7 @@
 #include <string.h>
 
 #include "json_text.h"
+#include "utf8.h"
 #include "row_reader.h"
 
 /* ---- keys of JSON objects and fields of arrays -------------------------- */
@@ -20,7 +21,7 @@ static int put_clean(struct qres_buffer *out, const char *name) {
     int result = QRES_OK;
 
     while (left != 0 && result == QRES_OK) {
-        size_t size = json_utf8_size((const uint8_t *)name, left);
+        size_t size = utf8_sequence_size((const uint8_t *)name, left);
         size_t taken = size == 0 ? 1 : size;
 
         result = size == 0 ? qres_buffer_put(out, "\xef\xbf\xbd", 3)

@@ -13,6 +13,7 @@
 
 #include "files_rows.h"
 #include "json_text.h"
+#include "meaning.h"
 #include "number_text.h"
 
 /* ---- cells -------------------------------------------------------------- */

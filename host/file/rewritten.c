@@ -5,56 +5,10 @@
  */
 #include "rewritten.h"
 
-#include <string.h>
-
-#define PIECE_SIZE 16384
-
 static int tell(int result, struct fault *fault) {
     return result == QRES_OK || fault->result != QRES_OK
                ? result
                : fault_set(fault, result, "%s", qres_result_text(result));
-}
-
-static int read_on(struct rewritten *input) {
-    uint8_t piece[PIECE_SIZE];
-    size_t got = 0;
-    int result = pack_read(input->job, input->counts, piece, sizeof piece, &got,
-                           input->fault);
-
-    input->text.size = 0;
-    input->used = 0;
-    if (result != QRES_OK) {
-        return result;
-    }
-    input->is_ended = got == 0;
-    return tell(
-        input->is_ended
-            ? qres_rewriter_end(&input->rewriter, &input->text)
-            : qres_rewriter_put(&input->rewriter, piece, got, &input->text),
-        input->fault);
-}
-
-int rewritten_read(struct rewritten *input, void *out, size_t size,
-                   size_t *got) {
-    const struct pack_job *job = input->job;
-    int result = QRES_OK;
-
-    if (job->rewrite == NULL) {
-        return pack_read(job, input->counts, out, size, got, input->fault);
-    }
-    input->rewriter.how = job->rewrite;
-    input->rewriter.skip_names = job->tail != NULL;
-    while (result == QRES_OK && input->used == input->text.size &&
-           !input->is_ended) {
-        result = read_on(input);
-    }
-    *got = input->text.size - input->used;
-    *got = *got < size ? *got : size;
-    if (result == QRES_OK && *got != 0) {
-        memcpy(out, input->text.data + input->used, *got);
-        input->used += *got;
-    }
-    return result;
 }
 
 int rewritten_open(struct rewritten *output, const struct source_format *source,

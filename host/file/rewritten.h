@@ -7,27 +7,16 @@
 #define QRES_FILE_REWRITTEN_H
 
 #include "output.h"
-#include "packer.h"
 #include "rewrite.h"
 #include "source_format.h"
 
 /* Zeroed: text goes through as it is. */
 struct rewritten {
-    struct qres_rewrite how; /* of an output */
+    struct qres_rewrite how;
     struct qres_rewriter rewriter;
     struct qres_buffer text; /* that waits */
-    size_t used;             /* bytes of it */
     bool is_open;
-    bool is_ended;
-    /* of an input */
-    const struct pack_job *job;
-    struct pack_counts *counts;
-    struct fault *fault;
 };
-
-/* As pack_read(), by job->rewrite; job, counts and fault are to be set. */
-int rewritten_read(struct rewritten *input, void *out, size_t size,
-                   size_t *got);
 
 /* For the text of a file that was made so. */
 int rewritten_open(struct rewritten *output, const struct source_format *source,

@@ -40,7 +40,7 @@ static bool make_slot(void *context, uint32_t index) {
 
 bool table_ahead_open(struct table_ahead *ahead,
                       struct qres_table_encoder *source,
-                      struct rewritten *text) {
+                      struct rewritten_input *text) {
     const struct pack_job *job = text->job;
     struct pack_counts *counts = text->counts;
     struct fault *fault = text->fault;

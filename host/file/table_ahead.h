@@ -9,7 +9,7 @@
 
 #include "ahead.h"
 #include "packer.h"
-#include "rewritten.h"
+#include "rewritten_input.h"
 
 struct table_slot {
     struct qres_table_group group; /* of 0 rows: the end */
@@ -24,7 +24,7 @@ struct table_ahead {
     struct table_slot *slots; /* [slot_count] */
     uint32_t slot_count;
     struct qres_table_encoder *source;
-    struct rewritten *text; /* what the source reads, with these: */
+    struct rewritten_input *text; /* what the source reads, with these: */
     struct pack_job job;
     struct pack_counts counts;
     struct fault fault;
@@ -36,7 +36,7 @@ struct table_ahead {
  */
 bool table_ahead_open(struct table_ahead *ahead,
                       struct qres_table_encoder *source,
-                      struct rewritten *text);
+                      struct rewritten_input *text);
 /* The next group, valid until the next call; the last has no rows. */
 int table_ahead_next(struct table_ahead *ahead, struct table_slot **slot,
                      struct fault *fault);

@@ -8,7 +8,7 @@
 
 #include "bound_table.h"
 #include "repeat.h"
-#include "rewritten.h"
+#include "rewritten_input.h"
 #include "side.h"
 #include "table_ahead.h"
 #include "table_check.h"
@@ -30,7 +30,7 @@ struct table_packer {
     struct qres_buffer side;
     struct bound_table bound;
     struct table_check check;
-    struct rewritten text; /* as the source reads it */
+    struct rewritten_input text; /* as the source reads it */
 };
 
 /* What is in the table is no state of any object: the program is wrong. */
@@ -486,7 +486,7 @@ int pack_table(const struct pack_job *job, struct pack_counts *counts,
     packer_close(&table.packer);
     bound_table_close(&table.bound);
     table_check_close(&table.check);
-    rewritten_close(&table.text);
+    rewritten_input_close(&table.text);
     qres_table_encoder_close(table.source);
     qres_buffer_free(&table.note);
     qres_buffer_free(&table.head);

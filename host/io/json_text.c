@@ -7,25 +7,7 @@
 
 #include <string.h>
 
-size_t json_utf8_size(const uint8_t *at, size_t rest) {
-    size_t size = at[0] < 0x80                    ? 1
-                  : at[0] >= 0xc2 && at[0] < 0xe0 ? 2
-                  : at[0] >= 0xe0 && at[0] < 0xf0 ? 3
-                  : at[0] >= 0xf0 && at[0] < 0xf5 ? 4
-                                                  : 0;
-
-    if (size == 0 || size > rest || (at[0] == 0xe0 && at[1] < 0xa0) ||
-        (at[0] == 0xed && at[1] > 0x9f) || (at[0] == 0xf0 && at[1] < 0x90) ||
-        (at[0] == 0xf4 && at[1] > 0x8f)) {
-        return 0;
-    }
-    for (size_t i = 1; i < size; i++) {
-        if ((at[i] & 0xc0) != 0x80) {
-            return 0;
-        }
-    }
-    return size;
-}
+#include "utf8.h"
 
 /*
  * One character or bad byte at `text`, escaped, in at most 7 bytes of `out`;
@@ -33,7 +15,7 @@ size_t json_utf8_size(const uint8_t *at, size_t rest) {
  */
 static size_t quote_one(const uint8_t *text, size_t rest, char *out,
                         size_t *written) {
-    size_t count = json_utf8_size(text, rest);
+    size_t count = utf8_sequence_size(text, rest);
 
     if (text[0] == '"' || text[0] == '\\') {
         out[0] = '\\';

@@ -18,8 +18,6 @@
 size_t json_quote(const uint8_t *text, size_t size, char *out);
 /* The same to a file. */
 void json_write_text(FILE *out, const void *text, size_t size);
-/* Bytes of the UTF-8 sequence at `at`, 0 if there is none. */
-size_t json_utf8_size(const uint8_t *at, size_t rest);
 /* Whether the text is a number as JSON spells them. */
 int json_is_number(const uint8_t *text, size_t size);
 

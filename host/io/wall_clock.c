@@ -6,7 +6,9 @@
 #include "wall_clock.h"
 
 #include <errno.h>
+#include <stdio.h>
 #include <stdlib.h>
+#include <time.h>
 #include <sys/time.h>
 
 #define SECOND_US  1000000
@@ -85,4 +87,15 @@ uint64_t wall_clock_wait_ms(uint64_t due_us) {
         due_us > now_us ? (due_us - now_us) / (uint64_t)story.speed : 0;
 
     return wait_us >= SECOND_US ? 1000 : (wait_us + 999) / 1000;
+}
+
+void wall_clock_text(char out[40]) {
+    uint64_t now_us = wall_clock_us();
+    time_t now = (time_t)(now_us / 1000000);
+    struct tm date;
+    char text[24];
+
+    (void)gmtime_r(&now, &date);
+    (void)strftime(text, sizeof text, "%Y-%m-%dT%H:%M:%S", &date);
+    (void)snprintf(out, 40, "%s.%03uZ", text, (unsigned)(now_us / 1000 % 1000));
 }

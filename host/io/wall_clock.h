@@ -29,6 +29,8 @@ int wall_clock_set(const char *text);
 
 uint64_t wall_clock_us(void); /* since 1970 */
 int64_t wall_clock_s(void);
+/* The current time in ISO 8601, UTC, with milliseconds. */
+void wall_clock_text(char out[40]);
 
 /* How often it is as fast as a real one, mostly 1. */
 uint32_t wall_clock_speed(void);

@@ -8,12 +8,12 @@
 #include <stdbool.h>
 #include <string.h>
 
-#include "json_text.h"
+#include "utf8.h"
 
 static bool is_utf8(const uint8_t *text, size_t size) {
     for (size_t at = 0; at < size;) {
         size_t count =
-            text[at] < 0x80 ? 1 : json_utf8_size(text + at, size - at);
+            text[at] < 0x80 ? 1 : utf8_sequence_size(text + at, size - at);
 
         if (count == 0) {
             return false;

@@ -3,11 +3,12 @@
  *
  * Room: host/table. Spec: none.
  */
+#include "buffer.h"
+
 #include <stdlib.h>
 #include <string.h>
 
 #include "qres/bits.h"
-#include "table.h"
 
 int qres_buffer_put(struct qres_buffer *buffer, const void *bytes,
                     size_t size) {

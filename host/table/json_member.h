@@ -6,7 +6,9 @@
 #ifndef QRES_JSON_MEMBER_H
 #define QRES_JSON_MEMBER_H
 
-#include "rewrite.h"
+#include <stdbool.h>
+
+#include "buffer.h"
 
 /* What stands between members; behind these gaps of a rewrite come the keys. */
 enum qres_json_mark { MARK_OPEN, MARK_COLON, MARK_COMMA, MARK_CLOSE };

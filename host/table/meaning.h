@@ -99,4 +99,13 @@ QRES_MUST_CHECK int qres_meanings_take(struct qres_meanings *meanings,
 void qres_meanings_decide(struct qres_meanings *meanings);
 void qres_meanings_close(struct qres_meanings *meanings);
 
+/* Whether a cell is a date or a time, and how it is written. */
+bool qres_meaning_find_time(struct qres_cell cell, struct qres_shape *shape);
+/* Whether a shape that looks like a time is one: 20250601-A7 is a name. */
+bool qres_meaning_is_time(const struct qres_shape *shape);
+/* What a column's name says about its numbers: an id is not rounded, and a
+ * version is no number. */
+void qres_meaning_heed(struct qres_meaning *meaning, const uint8_t *name,
+                       size_t size);
+
 #endif

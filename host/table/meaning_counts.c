@@ -9,6 +9,7 @@
 
 #include <string.h>
 
+#include "meaning.h"
 #include "number_text.h"
 
 /* One in so many is a slip. */

@@ -7,6 +7,7 @@
 #include <string.h>
 
 #include "meaning_counts.h"
+#include "meaning.h"
 #include "number_text.h"
 #include "text_coder.h"
 #include "qres/bits.h"

@@ -6,7 +6,7 @@
 #ifndef QRES_NUMBER_TEXT_H
 #define QRES_NUMBER_TEXT_H
 
-#include "meaning.h"
+#include "table.h"
 
 struct qres_number_text {
     uint8_t whole;    /* digits before the decimal mark */
@@ -34,14 +34,5 @@ bool qres_number_text_read(struct qres_number_text *figure,
                            char out[QRES_SHAPE_CELL_MAX]);
 /* The text of a unit; "" is 0. */
 const char *qres_number_text_unit(uint8_t unit);
-
-/* Whether a cell is a date or a time, and how it is written. */
-bool qres_meaning_find_time(struct qres_cell cell, struct qres_shape *shape);
-/* Whether a shape that looks like a time is one: 20250601-A7 is a name. */
-bool qres_meaning_is_time(const struct qres_shape *shape);
-/* What a column's name says about its numbers: an id is not rounded, and a
- * version is no number. */
-void qres_meaning_heed(struct qres_meaning *meaning, const uint8_t *name,
-                       size_t size);
 
 #endif

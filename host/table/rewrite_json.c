@@ -8,6 +8,7 @@
  * Where members come in several orders one more column says which.
  */
 #include "json_member.h"
+#include "rewrite.h"
 
 #include <string.h>
 

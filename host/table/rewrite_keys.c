@@ -9,6 +9,7 @@
 #include <string.h>
 
 #include "json_member.h"
+#include "rewrite.h"
 
 #define ODD_LINES 8   /* of the first ones, such as {} */
 #define LINES_MAX 200 /* of a text that are looked at */

@@ -20,6 +20,7 @@
 #include <stddef.h>
 #include <stdint.h>
 
+#include "buffer.h"
 #include "qres/codec.h"
 
 #define QRES_TABLE_ROWS_DEFAULT QRES_ROWS_DEFAULT
@@ -29,23 +30,6 @@
 #define QRES_TABLE_TEXT_MAX     (1u << 24) /* bytes of text of a group */
 #define QRES_TABLE_LINE_MAX     (1u << 20) /* a longer row is an escape */
 #define QRES_TABLE_HEAD_MAX     (1u << 16) /* bytes before the first row */
-
-/* ---- bytes that grow --------------------------------------------------- */
-
-struct qres_buffer {
-    uint8_t *data;
-    size_t size;
-    size_t capacity;
-};
-
-/* Appends; QRES_E_MEMORY leaves the buffer as it was. `bytes` may be NULL
- * to append room that the caller fills. */
-QRES_MUST_CHECK int qres_buffer_put(struct qres_buffer *buffer,
-                                    const void *bytes, size_t size);
-QRES_MUST_CHECK int qres_buffer_varint(struct qres_buffer *buffer,
-                                       uint64_t value);
-/* Frees the memory and zeroes the struct; a zeroed one is empty. */
-void qres_buffer_free(struct qres_buffer *buffer);
 
 /* ---- dialect: what the whole table shares ------------------------------ */
 
@@ -217,11 +201,6 @@ struct qres_shape {
     uint64_t unit;
     uint64_t phase;
     double bound; /* cells are at most so far from the original; 0: the same */
-};
-
-struct qres_cell {
-    const uint8_t *text;
-    size_t size;
 };
 
 /*

@@ -12,6 +12,7 @@
 #include "decoder_tables.h"
 #include "decoder_zone.h"
 #include "number.h"
+#include "meaning.h"
 #include "number_text.h"
 #include "table_restorer.h"
 

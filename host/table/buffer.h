@@ -1,0 +1,34 @@
+/*
+ * buffer.h: a growable byte buffer, and a view of bytes.
+ *
+ * Module: base/io.
+ */
+#ifndef QRES_BUFFER_H
+#define QRES_BUFFER_H
+
+#include <stddef.h>
+#include <stdint.h>
+
+#include "qres/base.h"
+
+struct qres_cell {
+    const uint8_t *text;
+    size_t size;
+};
+
+struct qres_buffer {
+    uint8_t *data;
+    size_t size;
+    size_t capacity;
+};
+
+/* Appends; QRES_E_MEMORY leaves the buffer as it was. `bytes` may be NULL
+ * to append room that the caller fills. */
+QRES_MUST_CHECK int qres_buffer_put(struct qres_buffer *buffer,
+                                    const void *bytes, size_t size);
+QRES_MUST_CHECK int qres_buffer_varint(struct qres_buffer *buffer,
+                                       uint64_t value);
+/* Frees the memory and zeroes the struct; a zeroed one is empty. */
+void qres_buffer_free(struct qres_buffer *buffer);
+
+#endif
