@@ -1,7 +1,7 @@
 # CMakeLists.txt: the build of QRES; needs a C11 compiler and CMake only.
 #
 # Rooms, programs and tests are found by folder: a new core/<room>/*.c,
-# host/<room>/*.c, apps/<name>/*.c or tests/unit/test_<room>*.c is picked up
+# host/<module>/*.c, apps/<name>/*.c or tests/unit/test_<room>*.c is picked up
 # without a change here. A missing optional library leaves out what needs it.
 #
 # In another project, by add_subdirectory or FetchContent, there are the

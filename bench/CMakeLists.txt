@@ -52,9 +52,9 @@ if(Python3_FOUND AND TARGET qres AND NOT CMAKE_CROSSCOMPILING)
   endif()
 endif()
 
-if(TARGET qres_host_prior AND NOT CMAKE_CROSSCOMPILING)
+if(TARGET qres_host_samples AND NOT CMAKE_CROSSCOMPILING)
   add_executable(train_prior train_prior.c)
-  target_link_libraries(train_prior PRIVATE qres_host_prior libqres qres_flags)
+  target_link_libraries(train_prior PRIVATE qres_host_samples libqres qres_flags)
   if(Python3_FOUND AND TARGET qres)
     qres_test(bench.prior LABELS long:sets TIMEOUT 1800
       COMMAND ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/run_prior.py
@@ -63,10 +63,10 @@ if(TARGET qres_host_prior AND NOT CMAKE_CROSSCOMPILING)
 endif()
 
 # A prior that a swarm trained, on nodes that it never heard.
-if(TARGET qres_host_prior AND TARGET qres_host_crypto
+if(TARGET qres_host_samples AND TARGET qres_host_crypto
    AND NOT CMAKE_CROSSCOMPILING)
   add_executable(swarm_prior swarm_prior.c)
-  target_link_libraries(swarm_prior PRIVATE qres_host_prior qres_host_crypto
+  target_link_libraries(swarm_prior PRIVATE qres_host_samples qres_host_crypto
     libqres qres_flags m)
   qres_test(bench.swarm_prior LABELS long:sets TIMEOUT 600
     COMMAND swarm_prior ../shared/data/jena_2016h1.csv)
@@ -120,10 +120,10 @@ if(Python3_FOUND AND TARGET qres AND NOT CMAKE_CROSSCOMPILING)
 endif()
 
 # A loss of power: models come back bit for bit, at once, and cost less.
-if(TARGET qres_host_store AND NOT CMAKE_CROSSCOMPILING)
+if(TARGET qres_host_gene AND NOT CMAKE_CROSSCOMPILING)
   add_executable(reboot reboot.c)
   target_compile_definitions(reboot PRIVATE _DEFAULT_SOURCE)
-  target_link_libraries(reboot PRIVATE qres_host_store libqres qres_flags m)
+  target_link_libraries(reboot PRIVATE qres_host_gene libqres qres_flags m)
   qres_test(bench.reboot COMMAND reboot samples/jena.csv ${scratch}/reboot)
 endif()
 

@@ -1,4 +1,4 @@
-# cmake/hosted.cmake: the host rooms.
+# cmake/hosted.cmake: the modules of host/.
 
 set(THREADS_PREFER_PTHREAD_FLAG ON)
 find_package(Threads REQUIRED)
@@ -32,44 +32,87 @@ else()
   message(STATUS "libwebsockets not found: qresd answers no HTTP")
 endif()
 
-# host/<room>/*.c -> static library qres_host_<room>, with its own folder as the
-# place of inner headers that those above it may name. The rooms and what lies
-# below each are those of tools/host_layers.txt.
+# Each line of tools/host_layers.txt is a module: its directory below host/ and
+# the modules that it uses, by the last part of their paths. host/file/scan/*.c
+# becomes the static library qres_host_scan. host_closure_scan lists that module
+# and all that it uses, directly or not.
 set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS
              tools/host_layers.txt)
-file(STRINGS tools/host_layers.txt host_layers REGEX ":")
-set(host_libraries)
+file(STRINGS tools/host_layers.txt host_layers REGEX "^[a-z/]+:")
+set(host_libraries)     # without the recorder
+set(recorder_libraries)
+
+# Sources that require an optional library.
+set(omitted "^$")
+if(NOT sodium)
+  string(APPEND omitted "|^(node_keys|ristretto|public_sum|blurring|fleet_host"
+                        "|masked_[a-z]+)$")
+endif()
+if(NOT (UV_INCLUDE_DIR AND UV_LIBRARY))
+  string(APPEND omitted "|^link_udp$")
+endif()
+if(NOT websockets)
+  string(APPEND omitted "|^http_(library|server|requests|answers|events|files)$"
+                        "|^web_[a-z]+$")
+endif()
+
 foreach(line ${host_layers})
-  string(REGEX MATCH "^([a-z]+): *(.*)$" line "${line}")
-  set(room ${CMAKE_MATCH_1})
-  string(REGEX MATCHALL "[a-z]+" below "${CMAKE_MATCH_2}")
-  list(TRANSFORM below PREPEND qres_host_)
-  file(GLOB sources CONFIGURE_DEPENDS host/${room}/*.c)
-  if(room STREQUAL crypto AND NOT sodium)
-    list(FILTER sources EXCLUDE REGEX "/(node_keys|ristretto|public_sum)\\.c$")
-  endif()
-  if(room MATCHES "^(link|masking|member|proof)$" AND NOT sodium)
+  string(REGEX MATCH "^([a-z/]+): *(.*)$" line "${line}")
+  set(path ${CMAKE_MATCH_1})
+  string(REGEX MATCHALL "[a-z]+" uses "${CMAKE_MATCH_2}")
+  get_filename_component(module ${path} NAME)
+  set(host_directory_${module} ${PROJECT_SOURCE_DIR}/host/${path})
+  set(host_closure_${module} ${module})
+  foreach(used ${uses})
+    list(APPEND host_closure_${module} ${host_closure_${used}})
+  endforeach()
+  list(REMOVE_DUPLICATES host_closure_${module})
+
+  if(module MATCHES "^(link|masking|member|proof|setup)$" AND NOT sodium)
     continue()
   endif()
-  if(room STREQUAL link AND NOT (UV_INCLUDE_DIR AND UV_LIBRARY))
-    list(FILTER sources EXCLUDE REGEX "/link_udp\\.c$")
+  if(path MATCHES "^recorder" AND
+     NOT (QRES_PROGRAMS AND UV_INCLUDE_DIR AND UV_LIBRARY))
+    continue()
   endif()
-  if(room STREQUAL api AND NOT websockets)
-    list(FILTER sources EXCLUDE REGEX "/http_(library|server|requests|answers|events|files)\\.c$")
-  endif()
-  add_library(qres_host_${room} STATIC ${sources})
-  target_include_directories(qres_host_${room} PUBLIC host/${room})
-  target_compile_definitions(qres_host_${room} PRIVATE
+
+  set(target qres_host_${module})
+  add_library(${target} STATIC)
+  file(GLOB sources CONFIGURE_DEPENDS host/${path}/*.c)
+  foreach(source ${sources})
+    get_filename_component(name ${source} NAME_WE)
+    if(NOT name MATCHES "${omitted}")
+      target_sources(${target} PRIVATE ${source})
+    endif()
+  endforeach()
+  foreach(used ${host_closure_${module}})
+    if(TARGET qres_host_${used} AND NOT used STREQUAL module)
+      target_link_libraries(${target} PUBLIC qres_host_${used})
+    endif()
+  endforeach()
+  target_include_directories(${target} PUBLIC host/${path})
+  target_compile_definitions(${target} PRIVATE
     _POSIX_C_SOURCE=200809L _FILE_OFFSET_BITS=64
     $<$<BOOL:${QRES_CHECKED}>:QRES_CHECKED>)
-  target_link_libraries(qres_host_${room} PUBLIC ${below} libqres m
-    Threads::Threads PRIVATE qres_flags)
-  list(PREPEND host_libraries qres_host_${room})
+  target_link_libraries(${target} PUBLIC libqres m Threads::Threads
+    PRIVATE qres_flags)
+
+  if(path MATCHES "^recorder")
+    target_include_directories(${target} SYSTEM PUBLIC ${UV_INCLUDE_DIR})
+    target_link_libraries(${target} PUBLIC ${UV_LIBRARY})
+    # Optimising sanitizer checks takes longer than the recorder's tests run.
+    if(QRES_SANITIZE AND NOT QRES_FUZZ)
+      target_compile_options(${target} PRIVATE -O0)
+    endif()
+    list(PREPEND recorder_libraries ${target})
+  else()
+    list(PREPEND host_libraries ${target})
+  endif()
 endforeach()
 
 if(sodium)
   target_compile_definitions(qres_host_crypto PUBLIC QRES_HAVE_SODIUM=1)
-  foreach(room crypto link masking member)
+  foreach(room crypto link masking setup member)
     target_include_directories(qres_host_${room} SYSTEM
       PRIVATE ${SODIUM_INCLUDE_DIR})
     target_link_libraries(qres_host_${room} PUBLIC ${SODIUM_LIBRARY})
@@ -82,11 +125,11 @@ if(sodium)
 endif()
 
 if(websockets)
-  target_compile_definitions(qres_host_api PUBLIC QRES_HAVE_WEBSOCKETS=1
+  target_compile_definitions(qres_host_http PUBLIC QRES_HAVE_WEBSOCKETS=1
     PRIVATE QRES_WEBSOCKETS_NAME="${websockets_name}")
-  target_include_directories(qres_host_api SYSTEM PRIVATE
+  target_include_directories(qres_host_http SYSTEM PRIVATE
     ${WEBSOCKETS_INCLUDE_DIR} ${UV_INCLUDE_DIR})
-  target_link_libraries(qres_host_api PUBLIC ${CMAKE_DL_LIBS} ${UV_LIBRARY})
+  target_link_libraries(qres_host_http PUBLIC ${CMAKE_DL_LIBS} ${UV_LIBRARY})
 endif()
 
 # Input that gzip packed.

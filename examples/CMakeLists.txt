@@ -26,13 +26,13 @@ qres_test(example.read_column LABELS example COMMAND read_column
 set_tests_properties(example.read_column PROPERTIES
   PASS_REGULAR_EXPRESSION "^-7\\.67\n$")
 
-if(TARGET qres_host_file AND TARGET qres)
+if(TARGET qres_host_library AND TARGET qres)
   add_executable(record record.c)
   target_compile_definitions(record PRIVATE _POSIX_C_SOURCE=200809L)
   if(TARGET libqres_files)
     target_link_libraries(record PRIVATE libqres_files qres_flags)
   else()
-    target_link_libraries(record PRIVATE qres_host_file qres_flags)
+    target_link_libraries(record PRIVATE qres_host_library qres_flags)
   endif()
   # Two runs of two rows, read while they still wait beside the file.
   qres_test(example.record LABELS example COMMAND sh -c

@@ -21,8 +21,8 @@ CXX = ["-x", "c++", "-std=c++11"]
 
 
 def try_alone(compiler, language, root, header, report):
-    rooms = tree.layers(root / "tools" / "host_layers.txt")
-    below = rooms.get(header.parent.name, []) if "host" in header.parts else []
+    module = header.parent.relative_to(root).as_posix().removeprefix("host/")
+    below = tree.host_modules(root).get(module, [])
     command = [compiler, *language, *WARNINGS, f"-I{root}/include",
                f"-I{header.parent}", *(f"-I{root}/host/{room}" for room in below),
                "-D_POSIX_C_SOURCE=200809L", "-"]

@@ -6,6 +6,7 @@ tools/host_layers.txt for host; the rules for what lies above are below.
 """
 
 import re
+from collections import Counter
 
 import tree
 
@@ -17,6 +18,8 @@ KERNELS = {"emmintrin.h": "_sse2.h", "immintrin.h": "_avx2.h",
            "arm_neon.h": "_neon.h"}
 # The simulator is deterministic: no clock, no socket.
 SIM_FORBIDDEN = re.compile(r"^(time|unistd|poll|netdb)\.h$|^(sys|netinet)/")
+FILES_MAX = 40
+DAEMON_LINES_MAX = 1000
 INCLUDE = re.compile(r'^\s*#\s*include\s*(["<])([^">]+)[">]', re.MULTILINE)
 
 
@@ -63,13 +66,28 @@ def check_client(path, inner, report):
                 report.fault(path, line, f'"{name}" is behind qres-files.h')
 
 
+def check_sizes(root, report):
+    """Directories stay small, and the recorder's code stays in host/."""
+    sources = [path for top in ("host", "apps")
+               for path in tree.files(root / top, ".c", ".h")]
+    for folder, count in Counter(path.parent for path in sources).items():
+        if count > FILES_MAX:
+            report.fault(folder, 0, f"has {count} source files; the limit is {FILES_MAX}")
+    daemon = root / "apps" / "qresd"
+    lines = sum(tree.text(path).count("\n") for path in sources if daemon in path.parents)
+    if lines >= DAEMON_LINES_MAX:
+        report.fault(daemon, 0, f"has {lines} lines; move code to host/recorder")
+
+
 def main():
     root = tree.root_argument()
     report = tree.Report(root)
     rooms = tree.layers(root / "tools" / "layers.txt")
     doors = tree.door_rooms(root)
-    host_rooms = tree.layers(root / "tools" / "host_layers.txt")
-    host = {p.name for p in (root / "host").glob("*/*.h")}
+    host_rooms = tree.host_modules(root)
+    host = {p.name for p in (root / "host").rglob("*.h")}
+    behind_library = {p.name for folder in ("file", "format", "library")
+                      for p in (root / "host" / folder).rglob("*.h")}
     sim = inner_headers(root / "sim")
     compare = inner_headers(root / "bench" / "compare")
     for path in tree.files(root, ".c", ".h"):
@@ -81,22 +99,25 @@ def main():
             else:
                 report.fault(path, 0, f"{room} is not in tools/layers.txt")
         elif parts[0] == "host":
-            if parts[1] not in host_rooms:
+            module = "/".join(parts[1:-1])
+            if module not in host_rooms:
                 report.fault(path, 0,
-                             f"{parts[1]} is not in tools/host_layers.txt")
+                             f"{module} is not in tools/host_layers.txt")
                 continue
-            own = [parts[1], *host_rooms[parts[1]]]
+            own = [module, *host_rooms[module]]
             check_above(path, set().union(*(
                 inner_headers(root / "host" / room) for room in own),
                 inner_headers(root / "include")), report)
         elif parts[0] in ("apps", "sim"):
-            check_above(path, inner_headers(path.parent) | host | sim | compare
+            own = inner_headers(path.parent) | inner_headers(root.joinpath(*parts[:2]))
+            check_above(path, own | host | sim | compare
                         | inner_headers(root / "include"), report)
-            check_client(path, inner_headers(root / "host" / "file"), report)
+            check_client(path, behind_library, report)
             if parts[0] == "sim":
                 for line, _, name in includes(path):
                     if SIM_FORBIDDEN.search(name):
                         report.fault(path, line, f"sim may not use {name}")
+    check_sizes(root, report)
     report.end("layers")
 
 

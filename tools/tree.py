@@ -74,7 +74,7 @@ def door_rooms(root):
     """Door, without .h -> its room: of its own name, or as it says."""
     rooms = {}
     for path in sorted((root / "include" / "qres").glob("*.h")):
-        said = re.search(r"Room: (\w+)", text(path).split("*/")[0])
+        said = re.search(r"(?:Module|Room): (\w+)", text(path).split("*/")[0])
         rooms[path.stem] = said[1] if said else path.stem
     return rooms
 
@@ -90,6 +90,21 @@ def layers(path):
                 raise SystemExit(f"{path}: {room} may not use {other}: "
                                  "it is not listed above it")
     return rooms
+
+
+def host_modules(root):
+    """Directory below host/ -> the directories that it uses, directly or not."""
+    table = root / "tools" / "host_layers.txt"
+    paths, modules = {}, {}
+    for path, uses in re.findall(r"^([a-z/]+):(.*)$", text(table), re.MULTILINE):
+        modules[path] = set()
+        for name in uses.split():
+            if name not in paths:
+                raise SystemExit(f"{table}: {path} may not use {name}: "
+                                 "it is not listed above it")
+            modules[path] |= {paths[name], *modules[paths[name]]}
+        paths[Path(path).name] = path
+    return modules
 
 
 class Report:

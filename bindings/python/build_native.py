@@ -18,11 +18,11 @@ from cffi import FFI
 HERE = Path(__file__).resolve().parent
 TREE = HERE / "tree" if (HERE / "tree").is_dir() else HERE.parent.parent
 DOORS = ("qres-files.h", "qres-sensors.h")
-HOST_ROOMS = ("sensors", "watch", "file", "table", "io", "threads")
+HOST_MODULE = "watch"  # and the modules that it uses
 CORE_ROOMS = ("file", "watch")  # and what lies below them
 
 # What is not in the door: the Arrow C stream interface, calls into Python, and the
-# rule for listing a stream's files (host/file/recorded_names.h).
+# rule for listing a stream's files (host/file/wal/recorded_names.h).
 DECLARATIONS = """
 struct ArrowSchema;
 struct ArrowArray;
@@ -89,8 +89,13 @@ def rooms() -> "list[Path]":
     for room in CORE_ROOMS:
         below = re.search(rf"^{room}:(.*)$", layers, re.MULTILINE)
         names |= set(below[1].split() if below else ())
-    return [*(TREE / "core" / name for name in sorted(names)),
-            *(TREE / "host" / name for name in HOST_ROOMS)]
+    paths, wanted = [], {HOST_MODULE}
+    table = (TREE / "tools" / "host_layers.txt").read_text("utf-8")
+    for path, uses in reversed(re.findall(r"^([a-z/]+):(.*)$", table, re.MULTILINE)):
+        if Path(path).name in wanted:
+            paths.append(TREE / "host" / path)
+            wanted.update(uses.split())
+    return [*(TREE / "core" / name for name in sorted(names)), *paths]
 
 
 def has_zlib() -> bool:

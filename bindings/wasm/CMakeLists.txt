@@ -29,9 +29,10 @@ set(wasm_flags --target=wasm32-wasi -nostdlibinc
   -DF_DUPFD_CLOEXEC=1030
   -DQRES_SMALL -I${CMAKE_CURRENT_SOURCE_DIR}/port -I${CMAKE_CURRENT_SOURCE_DIR}/c
   -I${root}/include -I${root}/sim -I${root}/tests/sim/bare)
-foreach(room crypto file gene io samples sensors store table telemetry threads
-        watch)
-  list(APPEND wasm_flags -I${root}/host/${room})
+set(wasm_host ${host_closure_watch} ${host_closure_uplink})
+list(REMOVE_DUPLICATES wasm_host)
+foreach(module crypto ${wasm_host})
+  list(APPEND wasm_flags -I${host_directory_${module}})
 endforeach()
 
 # Compiles sources and puts their objects into the list `out`.
@@ -70,14 +71,17 @@ set(optimise -Os)
 add_wasm_objects(core_objects core ${sources})
 set(optimise -Oz)
 
-file(GLOB sources CONFIGURE_DEPENDS ${root}/host/io/*.c ${root}/host/file/*.c
-     ${root}/host/table/*.c ${root}/host/threads/*.c ${root}/host/samples/*.c
-     ${root}/host/telemetry/*.c ${root}/host/gene/*.c ${root}/host/store/*.c
-     ${root}/host/sensors/watch_tables.c ${root}/host/watch/*.c)
-# What writes files and sockets; c/no_files.c says no in its place.
-list(FILTER sources EXCLUDE REGEX "/(append_job|appender|appender_file|fold|\
-appender_layout|folder|grow|recorded|recorded_names|row_tail|\
-files_compress|telemetry_udp|udp_peer)\\.c$")
+# Code that writes files or uses sockets is left out; c/no_files.c returns errors
+# in its place. So is code that only native programs call.
+list(REMOVE_ITEM wasm_host wal os)
+set(sources)
+foreach(module ${wasm_host})
+  file(GLOB found CONFIGURE_DEPENDS ${host_directory_${module}}/*.c)
+  list(APPEND sources ${found})
+endforeach()
+list(FILTER sources EXCLUDE REGEX "/(append_job|appender[a-z_]*|folder|\
+files_compress|telemetry_udp|udp_peer|assemble|disassemble|autoencoder|\
+bottleneck_gene|fit|fleet|trainer|sensors_door|watch_fill)\\.c$")
 add_wasm_objects(host_objects host ${sources} c/no_files.c)
 
 file(GLOB module_sources CONFIGURE_DEPENDS c/module_*.c)
@@ -114,7 +118,7 @@ if(TARGET qres_simulator)
   list(FILTER sources EXCLUDE REGEX "/sim/(ghost|proving)[^/]*$")
   set(optimise -O2) # pages wait for each second of a world
   add_wasm_objects(sim_objects sim ${sources}
-    ${root}/host/crypto/modelled_signer.c
+    ${root}/host/swarm/crypto/modelled_signer.c
     ${PROJECT_BINARY_DIR}/generated/shelf.c)
   file(GLOB sources CONFIGURE_DEPENDS ${root}/core/fix/*.c ${root}/core/gene/*.c
        ${root}/core/mind/*.c ${root}/core/model/*.c ${root}/core/swarm/*.c

@@ -18,16 +18,7 @@ function(link_target program library)
   target_compile_definitions(${program} PRIVATE _POSIX_C_SOURCE=200809L
     QRES_CHECKED)
   target_link_libraries(${program} PRIVATE ${library} qres_flags)
-  if(program MATCHES "^fuzz_settings") # of qresd
-    target_sources(${program} PRIVATE
-      ${PROJECT_SOURCE_DIR}/apps/qresd/settings.c
-      ${PROJECT_SOURCE_DIR}/apps/qresd/settings_file.c
-      ${PROJECT_SOURCE_DIR}/apps/qresd/presets.c
-      ${PROJECT_SOURCE_DIR}/apps/qresd/quoted_words.c
-      ${PROJECT_SOURCE_DIR}/apps/qresd/terms.c)
-    target_include_directories(${program} PRIVATE
-      ${PROJECT_SOURCE_DIR}/apps/qresd)
-  elseif(program MATCHES "^fuzz_http") # which has a library of its own
+  if(program MATCHES "^fuzz_http") # which has a library of its own
     target_include_directories(${program} SYSTEM PRIVATE
       ${WEBSOCKETS_INCLUDE_DIR} ${UV_INCLUDE_DIR})
   endif()
@@ -54,14 +45,9 @@ foreach(source ${targets})
   set(library libqres)
   if(name IN_LIST of_host)
     set(labels fuzz)
-    set(library qres_host_file qres_host_archive qres_host_ingest
-        qres_host_privacy)
-    if(name MATCHES "^(link|masking|proof)$")
-      set(library qres_host_${name})
-    elseif(name STREQUAL http)
-      set(library qres_host_api)
-    elseif(name MATCHES "^(census|events)$")
-      set(library qres_host_member)
+    set(library ${host_libraries})
+    if(name STREQUAL settings)
+      set(library qres_host_config)
     endif()
   endif()
 

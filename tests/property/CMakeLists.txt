@@ -22,7 +22,7 @@ set_seeds(changes 2000)
 add_executable(mutate mutate.c damage.c sources.c)
 target_compile_definitions(mutate PRIVATE _POSIX_C_SOURCE=200809L
   _FILE_OFFSET_BITS=64 ${slow_build})
-target_link_libraries(mutate PRIVATE qres_host_file qres_flags)
+target_link_libraries(mutate PRIVATE qres_host_library qres_flags)
 foreach(way decoder restore)
   qres_test(property.mutate.${way} LABELS property TIMEOUT 600
     COMMAND mutate ${way} 6000)
@@ -167,7 +167,7 @@ endif()
 # The library in other locales, and the umask.
 add_executable(process_state process_state.c)
 target_compile_definitions(process_state PRIVATE _POSIX_C_SOURCE=200809L)
-target_link_libraries(process_state PRIVATE qres_host_sensors qres_flags)
+target_link_libraries(process_state PRIVATE qres_host_watch qres_flags)
 target_link_options(process_state PRIVATE LINKER:--wrap=umask)
 qres_test(property.process_state LABELS property
   COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/with_locales.sh
@@ -223,7 +223,7 @@ qres_test(long.tables LABELS long:tables TIMEOUT 14400
 
 # Sizes next to the boundaries of row groups, batches and files.
 add_executable(library_client library_client.c)
-target_link_libraries(library_client PRIVATE qres_host_file qres_flags)
+target_link_libraries(library_client PRIVATE qres_host_library qres_flags)
 set(boundaries ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/boundaries.py
     $<TARGET_FILE:qres> $<TARGET_FILE:library_client>)
 if(slow_build)
@@ -243,7 +243,7 @@ qres_test(long.error_bounds LABELS long:error_bounds TIMEOUT 7200
 
 # Each write, sync and rename fails in turn.
 add_executable(store_client store_client.c)
-target_link_libraries(store_client PRIVATE qres_host_store qres_flags)
+target_link_libraries(store_client PRIVATE qres_host_gene qres_flags)
 set(failing_writes ${Python3_EXECUTABLE}
     ${CMAKE_CURRENT_SOURCE_DIR}/failing_writes.py $<TARGET_FILE:qres>
     $<TARGET_FILE:library_client> $<TARGET_FILE:store_client>)

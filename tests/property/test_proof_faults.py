@@ -3,8 +3,8 @@
 
 usage: test_proof_faults.py CC LIBQRES SODIUM CMOCKA [all]
 
-A fault is planted in a copy of one file of host/proof, host/crypto or
-host/masking. The tests must then fail in the row that is made for that rule: a
+A fault is planted in a copy of one file of host/swarm/proof, host/swarm/crypto or
+host/swarm/masking. The tests must then fail in the row that is made for that rule: a
 forgery that only a verifier without it accepts, or else a proof whose bytes
 change. Without `all` a few are tried. All verdicts must also be the same without
 products of 128 bits, as on 32-bit processors. Prints TAP.
@@ -25,21 +25,21 @@ PROGRAMS = {"forgeries": "tests/unit/test_proof_forgeries.c",
             "masking": "tests/unit/test_masking.c",
             "liars": "tests/unit/test_masking_liars.c",
             "audit": "tests/unit/test_masking_audit.c"}
-SOURCES = ["host/crypto/ristretto.c", "host/crypto/public_sum.c",
-           *(f"host/proof/{name}.c" for name in (
+SOURCES = ["host/swarm/crypto/ristretto.c", "host/swarm/crypto/public_sum.c",
+           *(f"host/swarm/proof/{name}.c" for name in (
                "commitment", "norm_equation", "norm_prove", "norm_relation",
                "norm_verify", "proof_context", "transcript"))]
-MASKING = ["host/crypto/modelled_signer.c",
-           *(f"host/masking/{name}.c" for name in (
+MASKING = ["host/swarm/crypto/modelled_signer.c",
+           *(f"host/swarm/masking/{name}.c" for name in (
                "mask_aggregator", "mask_audit", "mask_complaint", "mask_hash",
                "mask_member", "mask_message", "mask_norm", "mask_opening",
                "mask_round", "mask_update", "pads", "sealing", "shamir"))]
 OF_MASKING = ("masking", "liars", "audit")
 RELATION, EQUATION, VERIFY, GROUP, CONTEXT = (
-    "host/proof/norm_relation.c", "host/proof/norm_equation.c",
-    "host/proof/norm_verify.c", "host/crypto/ristretto.c",
-    "host/proof/proof_context.c")
-MEMBER, UPDATE, AUDIT = (f"host/masking/mask_{name}.c"
+    "host/swarm/proof/norm_relation.c", "host/swarm/proof/norm_equation.c",
+    "host/swarm/proof/norm_verify.c", "host/swarm/crypto/ristretto.c",
+    "host/swarm/proof/proof_context.c")
+MEMBER, UPDATE, AUDIT = (f"host/swarm/masking/mask_{name}.c"
                          for name in ("member", "update", "audit"))
 
 
@@ -129,7 +129,7 @@ FAULTS = [
           r"if \(count == 0\) \{\s*return QRES_E_ARG;",
           "if (count == 0) { return QRES_OK;",
           "batch_of_none_proves_nothing", "norm"),
-    Fault("keys that all can guess", "host/masking/pads.c",
+    Fault("keys that all can guess", "host/swarm/masking/pads.c",
           r"(int mask_key_is_good\([^{]*\{)", r"\1 if (key != NULL) return 1;",
           "keys_of_small_order", "liars"),
     Fault("secrets for a round twice", MEMBER,
@@ -183,8 +183,8 @@ class Build:
             [self.compiler, "-std=c11", "-O1", "-w", "-c", str(source), "-o",
              str(made), "-DQRES_SLOW_BUILD", "-DQRES_HAVE_SODIUM=1",
              "-DQRES_CHECKED", "-D_POSIX_C_SOURCE=200809L", "-Iinclude",
-             "-Itests/support", "-Itests/unit", "-Ihost/crypto", "-Ihost/proof",
-             "-Ihost/masking", *self.options], check=True)
+             "-Itests/support", "-Itests/unit", "-Ihost/swarm/crypto", "-Ihost/swarm/proof",
+             "-Ihost/swarm/masking", *self.options], check=True)
         return made
 
     def failures(self, program: str, path: str = "", text: str = "") -> str:

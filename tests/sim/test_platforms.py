@@ -28,10 +28,10 @@ def build(target, folder):
     """Builds it unless an identical one is there; returns its path."""
     output = os.path.join(folder, "digest_run." + target.name)
     sources = find(*("core/%s/*.c" % room for room in ROOMS), "sim/*.c",
-                   "host/crypto/modelled_signer.c", "tests/sim/digest_run.c")
+                   "host/swarm/crypto/modelled_signer.c", "tests/sim/digest_run.c")
     sources = [path for path in sources  # without libsodium
                if not os.path.basename(path).startswith(("ghost", "proving"))]
-    folders = ("include", "sim", "host/crypto", "tests/sim/bare")
+    folders = ("include", "sim", "host/swarm/crypto", "tests/sim/bare")
     command = [target.compiler, "-std=c11", *target.flags, "-DQRES_BARE",
                *("-I" + os.path.join(TOP, name) for name in folders),
                *sources, "-lm", "-o", output]

@@ -5,6 +5,7 @@
  */
 #include "made_table.h"
 
+#include "packer.h"
 #include "recorded_names.h"
 
 static struct qres_file *open_file(uint64_t field_count, uint64_t row_count) {

@@ -50,7 +50,7 @@ static struct scalar scalar_invert(const struct scalar *a) {
     return out;
 }
 
-#include "../../host/masking/shamir.c"
+#include "../../host/swarm/masking/shamir.c"
 
 enum { SHARES = 6 };
 

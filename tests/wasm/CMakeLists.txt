@@ -16,8 +16,7 @@ strtol=decoder_strtol;snprintf=decoder_snprintf;vsnprintf=decoder_vsnprintf;\
 qres_logistic_stretch_table=decoder_stretch_table;\
 qres_logistic_squash_table=decoder_squash_table;qres_threes=decoder_threes")
   add_executable(test_decoder_numbers test_decoder_numbers.c ${sources})
-  target_include_directories(test_decoder_numbers PRIVATE ${decoder}
-    ${PROJECT_SOURCE_DIR}/host/table)
+  target_include_directories(test_decoder_numbers PRIVATE ${decoder})
   target_link_libraries(test_decoder_numbers PRIVATE ${host_libraries} libqres)
   qres_test(wasm.decoder_numbers LABELS wasm COMMAND test_decoder_numbers)
 endif()

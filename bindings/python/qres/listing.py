@@ -1,7 +1,7 @@
 """listing.py: the files that a path, directory, pattern or list stands for.
 
 The library decides what a write-ahead log belongs to and how the parts of a day are
-ordered (host/file/recorded_names.h).
+ordered (host/file/wal/recorded_names.h).
 """
 
 import functools
