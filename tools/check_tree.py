@@ -47,8 +47,8 @@ def check_first_lines(path, inner, content, rooms, report):
     if re.match(r"(core|include)/.*\.[ch]$", inner):
         room = inner.split("/")[1] if inner[0] == "c" else (
             door_room(path.stem, rooms))
-        if not re.search(rf"Room: {room}\b", top):
-            report.fault(path, 1, f"its comment must say `Room: {room}`")
+        if not re.search(rf"(Module|Room): {room}\b", top):
+            report.fault(path, 1, f"its comment must say `Module: {room}`")
         if not re.search(r"Spec: (spec/|docs/|none; \w)", top):
             report.fault(path, 1, "its comment must say `Spec: spec/...`")
 

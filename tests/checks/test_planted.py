@@ -44,11 +44,11 @@ def edit(inner, old, new):
     return plant
 
 
-def both(first, second):
-    """Two plants that make one fault."""
+def both(*plants):
+    """Plants that together make one fault."""
     def plant(root):
-        first(root)
-        second(root)
+        for each in plants:
+            each(root)
     return plant
 
 
@@ -82,13 +82,17 @@ ROWS = [
     ("a clock in the simulator", "layers.py",
      add("sim/planted.c", "#include <time.h>\n"), "sim may not use time.h"),
     ("a host room's inner header in another", "layers.py",
-     add("host/io/planted.c", '#include "elsewhere.h"\n'),
+     add("host/base/io/planted.c", '#include "elsewhere.h"\n'),
      "belongs to another room"),
     ("a client of the file library that goes past it", "layers.py",
-     both(add("host/file/planted.h", ""),
+     both(add("host/file/scan/planted.h", ""),
           add("apps/qres/planted.c",
               '#include "reading.h"\n#include "planted.h"\n')),
      "is behind qres-files.h"),
+    ("a directory with too many files", "layers.py",
+     both(*(add(f"apps/qres/planted_{n}.c", "") for n in range(41))), "the limit is 40"),
+    ("a recorder that grows inside its main program", "layers.py",
+     add("apps/qresd/planted.c", "\n" * 1000), "move code to host/recorder"),
     ("a function too long", "limits.py",
      add("core/base/planted.c", lines(68)), "71 lines"),
     ("a file too long", "limits.py",
@@ -108,7 +112,7 @@ ROWS = [
     ("a comment with another file's name", "tree.py",
      edit("core/base/result.c", "result.c", "wide.c"), "must begin with"),
     ("a comment without the room", "tree.py",
-     edit("core/base/result.c", "Room", "Rome"), "must say `Room: base`"),
+     edit("core/base/result.c", "Room", "Rome"), "must say `Module: base`"),
     ("a comment without the spec", "tree.py",
      edit("core/base/result.c", "Spec", "Spic"), "must say `Spec"),
     ("unfinished work", "tree.py",
