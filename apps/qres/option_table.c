@@ -28,8 +28,8 @@
     "i16le=2 i32le=3 i64le=4 u16le=6 u32le=7 u64le=8 f32=9 f64=10"
 
 /* 256 * major + minor: QRES_FORMAT. The last is the newest. */
-#define FORMAT_CHOICES "0.2=2 1.0=256 1.1=257"
-_Static_assert(QRES_FORMAT_NEWEST == 257, "FORMAT_CHOICES lacks a version");
+#define FORMAT_CHOICES "0.2=2 1.0=256 1.1=257 1.2=258"
+_Static_assert(QRES_FORMAT_NEWEST == 258, "FORMAT_CHOICES lacks a version");
 
 const struct command command_table[COMMAND_COUNT] = {
     [COMMAND_COMPRESS] =

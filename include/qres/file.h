@@ -20,7 +20,7 @@ extern "C" {
 
 /* Of the spec that this library follows. */
 #define QRES_SPEC_MAJOR 1
-#define QRES_SPEC_MINOR 1
+#define QRES_SPEC_MINOR 2
 
 /*
  * A version of the format as a number. A file tells the lowest that reads it;
