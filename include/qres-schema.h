@@ -1,0 +1,95 @@
+/*
+ * qres-schema.h: logical types of columns: Booleans, dates, categories.
+ *
+ * Module: file (host/library); link libqres-files. Spec: spec/table.md 10.
+ *
+ * The `kind` of a field is the memory layout of its values. A logical type adds
+ * what those values mean, so a program that ignores this header still reads
+ * every column. Rules and errors are those of qres-files.h.
+ */
+#ifndef QRES_SCHEMA_H
+#define QRES_SCHEMA_H
+
+#include "qres-files.h"
+
+#ifdef __cplusplus
+extern "C" {
+#endif
+#ifdef __GNUC__
+#pragma GCC visibility push(default)
+#endif
+
+/* Each type requires the kind that is named beside it. */
+enum qres_logical_type {
+    QRES_LOGICAL_PLAIN,    /* any kind, with its usual meaning */
+    QRES_LOGICAL_BOOLEAN,  /* QRES_U8: 0 or 1 */
+    QRES_LOGICAL_DATE,     /* QRES_TIME or QRES_TIME_US: midnight UTC */
+    QRES_LOGICAL_DURATION, /* QRES_I64: a count of `time_unit` */
+    QRES_LOGICAL_CLOCK,    /* QRES_I64: `time_unit` since midnight */
+    QRES_LOGICAL_DECIMAL,  /* QRES_I64: the value times 10^scale */
+    QRES_LOGICAL_BINARY,   /* QRES_TEXT: bytes, not characters */
+    QRES_LOGICAL_FLOAT16   /* QRES_F32: widened from binary16 */
+};
+
+enum qres_time_unit {
+    QRES_TIME_UNIT_NONE,
+    QRES_TIME_UNIT_S,
+    QRES_TIME_UNIT_MS,
+    QRES_TIME_UNIT_US,
+    QRES_TIME_UNIT_NS
+};
+
+/* The logical type of one column. Zeroed: plain. */
+struct qres_logical {
+    uint64_t type; /* enum qres_logical_type */
+    /*
+     * enum qres_time_unit; required for durations and times of day. For
+     * timestamps it is the resolution of the source, while `kind` determines
+     * the unit of the values.
+     */
+    uint64_t time_unit;
+    uint64_t precision; /* of a decimal: digits in all, up to 76 */
+    uint64_t scale;     /* of a decimal: digits after the point, up to 18 */
+    uint64_t has_nan;   /* 1: NaN is a value, and only `present` marks nulls */
+    /*
+     * Categories in their order, as values of the field's kind without nulls;
+     * NULL: the column is not categorical. Rows hold values, not indices, and
+     * appended rows may hold values that are not listed.
+     */
+    const struct qres_cells *categories;
+    uint64_t category_count;
+    uint64_t is_ordered;
+    /* How the source library declared the column, kept verbatim; or NULL. */
+    const char *origin;
+    uint64_t later[4]; /* 0 */
+};
+
+/*
+ * Returns one logical type for each field of qres_file_info, valid as long as
+ * the file, or NULL if the file cannot be read. Columns of text files and
+ * arrays are plain. Thread-safe.
+ */
+const struct qres_logical *qres_file_logical(const struct qres_file *file);
+
+/*
+ * Declares the logical types of the plan's fields. Call it before the first
+ * row is added.
+ *
+ *   types  in  [field_count of the plan]  copied
+ *
+ * Returns 0, QRES_E_ARG if a type does not fit its field, QRES_E_LIMIT if the
+ * categories and the note exceed 16 MiB, or QRES_E_STATE if the plan has no
+ * fields or rows were added. On error the appender is unchanged.
+ */
+int qres_appender_logical(struct qres_appender *appender,
+                          const struct qres_logical *types,
+                          struct qres_error *error);
+
+#ifdef __GNUC__
+#pragma GCC visibility pop
+#endif
+#ifdef __cplusplus
+}
+#endif
+
+#endif
