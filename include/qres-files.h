@@ -221,9 +221,10 @@ struct qres_stored_column {
 };
 
 struct qres_details {
-    const char *origin; /* what it was made from: "csv", "npy", "raw" */
-    const char *words;  /* the same for people: "JSON lines" */
-    uint64_t size;      /* bytes */
+    const char
+        *origin;       /* what it was made from: "csv", "npy", "raw", "typed" */
+    const char *words; /* the same for people: "JSON lines" */
+    uint64_t size;     /* bytes */
     uint64_t is_complete;
     uint64_t row_count;
     uint64_t group_count;

@@ -73,7 +73,8 @@ const struct qres_logical *qres_file_logical(const struct qres_file *file);
 
 /*
  * Declares the logical types of the plan's fields. Call it before the first
- * row is added.
+ * row is added. After it, timestamps whose field has no zone are naive (local
+ * time of an unknown zone); without it they are UTC.
  *
  *   types  in  [field_count of the plan]  copied
  *

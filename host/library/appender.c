@@ -5,7 +5,6 @@
  */
 #include "appender.h"
 #include "compress_job.h"
-#include "fields_note.h"
 #include "fold_replace.h"
 
 #include <stdio.h>
@@ -19,6 +18,8 @@
 /* Rows of a text that surely tell its head. */
 #define TELLING_ROWS 20
 
+const char appender_default_zone[] = "UTC";
+
 /* ---- in and out --------------------------------------------------------- */
 
 /* Numbers are spelled as in the C locale, whatever the program's. */
@@ -26,6 +27,8 @@ void appender_enter(struct qres_appender *appender, struct fault *fault) {
     c_locale_enter(&appender->locale);
     if (appender->is_finished) {
         (void)fault_set(fault, QRES_E_STATE, "is finished");
+    } else if (appender->broken.result != QRES_OK) {
+        *fault = appender->broken;
     }
 }
 
@@ -147,14 +150,18 @@ int appender_head(struct qres_appender *appender, struct qres_cell head,
 /* Whether the file takes such rows, before anybody relies on it. */
 static int check_fit(struct qres_appender *appender, struct fault *fault) {
     const struct qres_buffer *text = &appender->text;
-    size_t most = text->size < PACK_DETECT_SIZE ? text->size : PACK_DETECT_SIZE;
+    /* Any row of a text may fail to fit the types of a typed table. */
+    bool is_typed = appender->found == TARGET_TYPED;
+    size_t most = text->size < PACK_DETECT_SIZE || is_typed ? text->size
+                                                            : PACK_DETECT_SIZE;
     struct row_text rows = waiting(appender, rows_end(text->data, most));
     struct input file;
     struct output made = {0};
     uint64_t offset;
     int result;
 
-    if (appender->fits || !has_file(appender) || rows.size == 0) {
+    if ((appender->fits && !is_typed) || appender->kind == ROWS_TYPED ||
+        !has_file(appender) || rows.size == 0) {
         return QRES_OK;
     }
     result = input_open(&file, appender->target, fault);
@@ -239,31 +246,39 @@ static int take_plan(struct qres_appender *appender,
     if (result == QRES_OK) {
         result = copy_text(&appender->max_error, plan->max_error, fault);
     }
-    if (result == QRES_OK) {
-        result = copy_text(&appender->note, plan->note, fault);
-    }
     if (result == QRES_OK && plan->note != NULL &&
         (plan->fields == NULL || plan->mode == QRES_APPEND)) {
         result = fault_set(fault, QRES_E_ARG,
                            "note: is for new files whose fields are given");
     }
     if (result == QRES_OK && plan->note != NULL &&
-        strlen(plan->note) > FIELDS_NOTE_OWN_MAX) {
+        strlen(plan->note) > TYPED_EXTRAS_MAX) {
         result = fault_set(fault, QRES_E_LIMIT,
                            "note: has %zu bytes, the limit is %zu",
-                           strlen(plan->note), FIELDS_NOTE_OWN_MAX);
+                           strlen(plan->note), TYPED_EXTRAS_MAX);
     }
     if (result == QRES_OK && plan->source != NULL) {
         result = fault_set(fault, QRES_E_ARG,
                            "a column for the source is not written yet");
     }
     if (result == QRES_OK && (plan->fields != NULL || plan->field_count != 0)) {
-        result = cells_text_open(&appender->cells, plan->fields,
-                                 plan->field_count, fault);
+        result = batch_schema_copy(&appender->plan, plan->fields, NULL,
+                                   plan->field_count, plan->note, fault);
     }
+    if (result == QRES_OK) {
+        result = typed_schema_check(&appender->plan, fault);
+    }
+    for (uint32_t i = 0; i < appender->plan.count; i++) {
+        struct qres_field *field = &appender->plan.fields[i];
+
+        if (batch_is_time(field->kind) && field->zone == NULL) {
+            field->zone = appender_default_zone;
+        }
+    }
+    appender->has_level = plan->level != NULL;
     wish->choice.absolute = appender->max_error;
-    wish->choice.fields = appender->cells.fields;
-    wish->choice.field_count = appender->cells.count;
+    wish->choice.fields = appender->plan.fields;
+    wish->choice.field_count = appender->plan.count;
     appender->mode = plan->mode;
     appender->kind = ROWS_WITH_HEAD;
     return result;
@@ -355,42 +370,6 @@ int appender_settle(struct qres_appender *appender, uint64_t row_count,
     return result;
 }
 
-int qres_appender_push(struct qres_appender *appender,
-                       const struct qres_cells *cells, uint64_t row_count,
-                       struct qres_error *error) {
-    struct cells_text *table = &appender->cells;
-    struct qres_buffer *text = &appender->text;
-    struct fault fault = {0};
-    size_t before = text->size;
-    int result;
-
-    appender_enter(appender, &fault);
-    result = fault.result;
-    if (result == QRES_OK && table->count == 0) {
-        result = fault_set(&fault, QRES_E_STATE, "its plan has no fields");
-    }
-    if (result != QRES_OK || row_count == 0) {
-        return appender_leave(appender, &fault, error);
-    }
-    if (text->size == 0 || !appender->is_pushed) {
-        result = appender_fold(appender, true, &fault);
-        before = text->size;
-        if (result == QRES_OK) {
-            result = appender_align(appender, &fault);
-        }
-    }
-    if (result == QRES_OK) {
-        result = cells_text_put(table, cells, row_count, text, &fault);
-    }
-    if (result == QRES_OK) {
-        result = appender_settle(appender, row_count, &fault);
-    }
-    if (result != QRES_OK) {
-        text->size = before;
-    }
-    return appender_leave(appender, &fault, error);
-}
-
 int qres_appender_text(struct qres_appender *appender, const char *text,
                        size_t size, struct qres_error *error) {
     struct fault fault = {0};
@@ -399,16 +378,20 @@ int qres_appender_text(struct qres_appender *appender, const char *text,
 
     appender_enter(appender, &fault);
     result = fault.result;
-    if (result == QRES_OK && appender->cells.count != 0) {
+    if (result == QRES_OK && appender->plan.count != 0) {
         result = fault_set(&fault, QRES_E_STATE,
                            "its plan has fields: a text brings its own");
     }
     if (result == QRES_OK && size != 0 && memchr(text, '\0', size) != NULL) {
         result = fault_set(&fault, QRES_E_DATA, "a text has no zero bytes");
     }
-    if (result == QRES_OK && appender->kind == ROWS_BY_NAME) {
+    if (result == QRES_OK &&
+        (appender->kind == ROWS_BY_NAME || appender->kind == ROWS_TYPED)) {
         result = appender_begin(appender, ROWS_WITH_HEAD, 0, &fault);
         before = appender->text.size;
+    }
+    if (result == QRES_OK && before == 0) {
+        result = appender_find_target(appender, &fault);
     }
     if (result == QRES_OK && size != 0 &&
         qres_buffer_put(&appender->text, text, size) != QRES_OK) {
@@ -442,7 +425,9 @@ int qres_appender_sync(struct qres_appender *appender,
     }
     /* The sooner there is a file, the sooner others find it. */
     if (!has_file(appender)) {
-        enough = appender->kind == ROWS_BY_NAME ? 1 : TELLING_ROWS;
+        enough = appender->kind == ROWS_BY_NAME || appender->kind == ROWS_TYPED
+                     ? 1
+                     : TELLING_ROWS;
     }
     if (result == QRES_OK) {
         result = appender->rows >= enough
@@ -459,10 +444,7 @@ int qres_appender_sync(struct qres_appender *appender,
 
 /* A new table without rows is one as well. */
 static int put_head(struct qres_appender *appender, struct fault *fault) {
-    const struct qres_buffer *head = &appender->cells.head;
-    struct row_text rows = {head->data, head->size, ROWS_BY_NAME,
-                            (uint8_t)appender->cells.head_lines,
-                            head->size != 0 ? ',' : 0};
+    const struct row_text rows = {.kind = ROWS_BY_NAME};
 
     return appender->mode == QRES_APPEND || appender->fits
                ? QRES_OK
@@ -481,13 +463,9 @@ int qres_appender_finish(struct qres_appender *appender,
         result = appender_fold(appender, true, &fault);
     }
     if (result == QRES_OK) {
-        result = put_head(appender, &fault);
-    }
-    if (result == QRES_OK && appender->mode != QRES_APPEND &&
-        appender->cells.count != 0) {
-        result = fields_note_write(
-            appender->target, appender->cells.fields, appender->cells.count,
-            appender->note != NULL ? appender->note : "", &fault);
+        result = appender_is_direct(appender)
+                     ? appender_finish_direct(appender, &fault)
+                     : put_head(appender, &fault);
     }
     if (result == QRES_OK && appender->mode != QRES_APPEND) {
         result = fold_replace(&appender->out, &appender->tail, &fault);
@@ -500,17 +478,20 @@ void qres_appender_close(struct qres_appender *appender) {
     if (appender == NULL) {
         return;
     }
+    typed_packer_close(&appender->packer);
     output_close(&appender->out);
     row_tail_close(&appender->tail);
     qres_threads_close(appender->threads);
-    cells_text_close(&appender->cells);
+    appender_layout_free(&appender->layout);
+    batch_columns_free(&appender->converted);
+    batch_schema_free(&appender->table);
+    batch_schema_free(&appender->plan);
     qres_buffer_free(&appender->text);
     free(appender->target);
     free(appender->time);
     free(appender->time_format);
     free(appender->max_error);
     qres_buffer_free(&appender->bounds);
-    free(appender->note);
     free(appender->path);
     free(appender);
 }

@@ -271,7 +271,7 @@ static int fill_batch(const struct stream *own, const struct qres_batch *batch,
 
         out->children[out->n_children++] = &memory->children[i];
         result = fill_column(&memory->children[i], &batch->cells[i],
-                             batch->row_count, files_width(kind));
+                             batch->row_count, batch_width(kind));
     }
     return result;
 }

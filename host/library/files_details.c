@@ -12,7 +12,7 @@
 #include "describe.h"
 #include "files_door.h"
 #include "rewrite.h"
-#include "time_span.h"
+#include "typed_details.h"
 
 /* A column as it is added up, and the texts of its public half. */
 struct stored {
@@ -33,6 +33,7 @@ struct files_details {
     struct stored *stored;              /* [stored_count] */
     uint32_t stored_count;              /* the most columns of a schema */
     struct time_columns times;
+    struct typed_table typed; /* owns the units of a typed table */
     char first_time[QRES_MOMENT_TEXT_SIZE];
     char last_time[QRES_MOMENT_TEXT_SIZE];
     char prior[PRIOR_NAME_SIZE];
@@ -66,8 +67,10 @@ static uint8_t read_rewrite(const struct source_format *source) {
 /* What it was, and where its names and rows were. */
 static void describe_source(const struct source_format *source,
                             struct qres_details *known) {
-    static const char *const origins[] = {"raw", "npy", "csv"};
-    static const char *const words[] = {"raw samples", "NumPy array", "CSV"};
+    static const char *const origins[] = {"raw", "npy",
+                                          "csv", [SOURCE_TYPED] = "typed"};
+    static const char *const words[] = {"raw samples", "NumPy array",
+                                        "CSV", [SOURCE_TYPED] = "typed table"};
     static const char *const rewritten[QRES_REWRITE_KINDS] = {
         NULL, "text cut by spaces", "JSON lines"};
     uint8_t rewrite = read_rewrite(source);
@@ -114,7 +117,9 @@ static int take_schema(struct walk *walk, struct fault *fault) {
         walk->kind = source.kind;
         describe_source(&source, walk->known);
     }
-    return result;
+    return result == QRES_OK && walk->kind == SOURCE_TYPED
+               ? typed_table_schema(&own->typed, &walk->reader, fault)
+               : result;
 }
 
 static int take_group(struct walk *walk, const struct file_chunk *chunk,
@@ -193,11 +198,9 @@ static void write_time(const struct time_key *key,
     }
 }
 
-static int find_times(struct walk *walk, const struct qres_file *file,
-                      struct fault *fault) {
-    struct files_details *own = walk->own;
-    struct time_columns *times = &own->times;
-    struct time_span span = {0};
+static int find_text_times(struct walk *walk, const struct qres_file *file,
+                           struct time_span *span, struct fault *fault) {
+    struct time_columns *times = &walk->own->times;
     struct table_groups groups;
     int result =
         table_groups_open(&groups, &walk->in, &file->prior.prior, fault);
@@ -206,9 +209,22 @@ static int find_times(struct walk *walk, const struct qres_file *file,
         result = time_columns_find(times, &groups, &file->time, fault);
     }
     if (result == QRES_OK && times->key.count != 0) {
-        result = time_span_find(&span, &times->key, &groups, fault);
+        result = time_span_find(span, &times->key, &groups, fault);
     }
     table_groups_close(&groups);
+    return result;
+}
+
+static int find_times(struct walk *walk, const struct qres_file *file,
+                      struct fault *fault) {
+    struct files_details *own = walk->own;
+    struct time_columns *times = &own->times;
+    struct time_span span = {0};
+    int result = walk->kind == SOURCE_TYPED
+                     ? typed_details_times(file, &walk->in, &own->typed, times,
+                                           &span, fault)
+                     : find_text_times(walk, file, &span, fault);
+
     if (result == QRES_OK && span.known != 0) {
         write_time(&times->key, &span.first, own->first_time);
         write_time(&times->key, &span.last, own->last_time);
@@ -262,7 +278,7 @@ static void describe_column(const struct walk *walk, uint32_t index) {
     struct qres_stored_column *out = &walk->own->columns[index];
     bool is_table = walk->kind == SOURCE_CSV;
 
-    if (is_table && index + 1 == schema->column_count) {
+    if (walk->kind >= SOURCE_CSV && index + 1 == schema->column_count) {
         (void)snprintf(stored->name, sizeof stored->name, "(side data)");
     } else {
         (void)column_name(schema, index, stored->name);
@@ -290,6 +306,9 @@ static void describe_column(const struct walk *walk, uint32_t index) {
     out->forward_pages = stored->forward;
     out->refers_to = stored->refers_to;
     out->reference_count = column->reference_count;
+    if (walk->kind == SOURCE_TYPED && index < walk->own->typed.schema.count) {
+        typed_details_column(&walk->own->typed, index, out, stored->spelled);
+    }
 }
 
 static int describe(struct walk *walk, struct fault *fault) {
@@ -332,7 +351,7 @@ static void read_details(const struct qres_file *file,
     if (result == QRES_OK) {
         result = take_chunks(&walk, fault);
     }
-    if (result == QRES_OK && walk.in.can_seek && walk.kind == SOURCE_CSV) {
+    if (result == QRES_OK && walk.in.can_seek && walk.kind >= SOURCE_CSV) {
         (void)find_times(&walk, file, fault);
     }
     if (own->stored != NULL) {
@@ -345,6 +364,7 @@ static void read_details(const struct qres_file *file,
 
 void files_details_free(struct files_details *own) {
     if (own != NULL) {
+        typed_table_close(&own->typed);
         free(own->columns);
         free(own->stored);
         free(own);

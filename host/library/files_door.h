@@ -13,7 +13,7 @@
 #include "c_locale.h"
 #include "printer.h"
 #include "prior_file.h"
-#include "qres-files.h"
+#include "qres-schema.h"
 #include "threads.h"
 
 #define FILES_MEMORY_DEFAULT ((uint64_t)1 << 30)
@@ -41,10 +41,11 @@ struct qres_file {
     struct qres_counts counts;
     struct printer printer; /* never printed from: what is known of columns */
     struct qres_info info;
-    struct qres_field *fields; /* [info.field_count] */
-    struct qres_buffer texts;  /* of the fields */
-    char *name;                /* as errors say it */
-    const char *blamed;        /* the same of its prior's file; or NULL */
+    struct qres_field *fields;  /* [info.field_count] */
+    struct qres_logical *types; /* likewise */
+    struct qres_buffer texts;   /* of the fields */
+    char *name;                 /* as errors say it */
+    const char *blamed;         /* the same of its prior's file; or NULL */
 };
 
 /* Numbers are read and written as in the C locale, whatever the program's. */
@@ -113,6 +114,5 @@ struct qres_file *files_share(const struct qres_file *file);
 
 /* The kind that a column of a selection is handed out as. */
 uint64_t files_kind(const struct qres_field *field, uint64_t as);
-unsigned files_width(uint64_t kind); /* bytes; 0: text */
 
 #endif

@@ -7,7 +7,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 
-#include "files_door.h"
+#include "files_rows.h"
 #include "unpacker.h"
 
 struct export {
@@ -26,15 +26,19 @@ static int export_original(struct export *export,
     struct unpack_job job = {0};
     int result;
 
-    if (selection != NULL &&
-        (selection->names != NULL || selection->start != NULL ||
-         selection->stop != NULL || selection->first_row != 0 ||
-         selection->end_row != 0 || selection->columns != NULL ||
-         selection->rows != NULL)) {
+    if (selection->names != NULL || selection->start != NULL ||
+        selection->stop != NULL || selection->first_row != 0 ||
+        selection->end_row != 0 || selection->columns != NULL ||
+        selection->rows != NULL) {
         return fault_set(&export->fault, QRES_E_ARG,
                          "QRES_ORIGINAL is the whole file: nothing of it can "
                          "be chosen");
     }
+    result = files_input(export->file, false, &export->in, &export->fault);
+    if (result != QRES_OK) {
+        return result;
+    }
+    input_seek(&export->in, 0);
     threads = files_threads(export->file);
     job.in = &export->in;
     job.out = &export->out;
@@ -93,56 +97,139 @@ static void say_left_out(const struct qres_file *file,
     files_say_times(file, counts);
 }
 
-static int export_rows(struct export *export, struct print_job *job,
-                       struct qres_counts *told, enum qres_form form) {
-    const struct qres_options *options = &export->file->options;
-    struct qres_counts counts;
-    int result;
+/* ---- rows --------------------------------------------------------------- */
 
+static int print_export(struct export *export, struct print_job *job,
+                        const struct format_entry *format,
+                        struct qres_counts *counts) {
+    const struct qres_options *options = &export->file->options;
+    /* What columns mean, and which say the time, follows from all rows. */
+    bool whole = format != &csv_format || job->from != NULL || job->to != NULL;
+    int result = files_input(export->file, whole, &export->in, &export->fault);
+
+    input_seek(&export->in, 0);
     job->in = &export->in;
     job->out = &export->out;
-    job->form = form == QRES_CSV     ? PRINT_CSV
-                : form == QRES_JSONL ? PRINT_JSONL
-                                     : PRINT_NPY;
+    job->format = format;
     job->progress.call = options->progress;
     job->progress.context = options->context;
-    result = print_rows(job, &counts, &export->fault);
+    return result == QRES_OK ? print_rows(job, counts, &export->fault) : result;
+}
+
+static int pass_batches(struct qres_rows *rows, struct format_writer *writer,
+                        bool is_survey) {
+    int result = files_rows_next(rows);
+
+    while (result == QRES_OK && rows->batch.row_count != 0) {
+        result = is_survey ? writer->format->survey(writer, &rows->batch)
+                           : writer->format->write(writer, &rows->batch);
+        result = result == QRES_OK ? files_rows_next(rows) : result;
+    }
+    if (rows->fault.result != QRES_OK && writer->fault->result == QRES_OK) {
+        *writer->fault = rows->fault;
+    }
+    return result;
+}
+
+/* An intact array has no nulls to look for, and its index tells its size. */
+static int survey_batches(const struct qres_rows *rows,
+                          const struct qres_selection *selection,
+                          struct format_writer *writer) {
+    const struct printer *printer = &rows->printer;
+    uint64_t count = rows->file->info.row_count;
+    uint64_t end = printer->end_row < count ? printer->end_row : count;
+    struct qres_batch all = {
+        NULL, end > printer->first_row ? end - printer->first_row : 0, 0};
+    struct qres_rows *again;
+    int result;
+
+    if (writer->is_array && printer->index.is_complete) {
+        return writer->format->survey(writer, &all);
+    }
+    result =
+        files_rows_open(rows->file, selection, true, &again, writer->fault);
+    if (result == QRES_OK) {
+        result = pass_batches(again, writer, true);
+    }
+    qres_rows_close(again);
+    return result;
+}
+
+static int write_batches(struct export *export, struct qres_selection selection,
+                         const struct format_entry *format,
+                         struct qres_counts *counts) {
+    struct format_writer writer = {
+        .format = format, .out = &export->out, .fault = &export->fault};
+    struct qres_rows *rows;
+    int result;
+
+    selection.batch_rows = 0;
+    selection.counts = NULL;
+    result =
+        files_rows_open(export->file, &selection, true, &rows, &export->fault);
+    if (result == QRES_OK) {
+        writer.fields = rows->fields;
+        writer.types = rows->types;
+        writer.count = rows->columns.count;
+        writer.is_array = rows->printer.typed.is_array;
+        writer.counts = &rows->counts;
+        result = printer_name_fields(&rows->printer, rows->fields);
+    }
+    if (result == QRES_OK && format->survey != NULL) {
+        result = survey_batches(rows, &selection, &writer);
+    }
+    if (result == QRES_OK) {
+        const struct printer *printer = &rows->printer;
+
+        rows->counts.doubtful_times =
+            printer->times.other.count != 0 &&
+            printer->is_chosen[printer->times.key.columns[0]];
+        result = format->begin(&writer);
+    }
+    if (result == QRES_OK) {
+        result = pass_batches(rows, &writer, false);
+    }
+    if (rows != NULL) {
+        *counts = rows->counts;
+    }
+    format_close(&writer);
+    qres_rows_close(rows);
+    return result;
+}
+
+static int export_rows(struct export *export,
+                       const struct qres_selection *selection,
+                       struct print_job *job,
+                       const struct format_entry *format) {
+    struct qres_counts counts = {0};
+    int result = format->keeps_text
+                     ? print_export(export, job, format, &counts)
+                     : write_batches(export, *selection, format, &counts);
+
     if (result == QRES_OK) {
         say_left_out(export->file, &counts);
     }
-    if (told != NULL) {
-        *told = counts;
+    if (selection->counts != NULL) {
+        *selection->counts = counts;
     }
     return result;
 }
 
 static int run(struct export *export, const struct qres_selection *selection,
                enum qres_form form) {
+    const struct format_entry *format = format_of_form(form);
     struct print_job job;
     int result = files_select(export->file, selection, &job, &export->fault);
 
-    if (result == QRES_OK && ((unsigned)form > QRES_NPY ||
-                              (selection != NULL && selection->as != 0))) {
+    if (result == QRES_OK &&
+        ((format == NULL && form != QRES_ORIGINAL) || selection->as != 0)) {
         result = fault_set(&export->fault, QRES_E_ARG,
                            "an export has a form of enum qres_form, and its "
                            "selection no `as`");
     }
     if (result == QRES_OK) {
-        /* What columns mean, and which say the time, follows from all. */
-        bool whole = form == QRES_JSONL || job.from != NULL || job.to != NULL;
-
-        /* An array begins with the number of its rows. */
-        whole =
-            whole || (form == QRES_NPY && export->file->options.in_order == 0);
-        result = files_input(export->file, whole, &export->in, &export->fault);
-    }
-    if (result == QRES_OK) {
-        input_seek(&export->in, 0);
-        result = form == QRES_ORIGINAL
-                     ? export_original(export, selection)
-                     : export_rows(export, &job,
-                                   selection != NULL ? selection->counts : NULL,
-                                   form);
+        result = format == NULL ? export_original(export, selection)
+                                : export_rows(export, selection, &job, format);
     }
     if (result == QRES_OK || fault_is_outside(result)) {
         struct fault late = {0};
@@ -163,6 +250,7 @@ int qres_file_export(const struct qres_file *file,
                      int (*write)(void *context, const void *bytes,
                                   size_t size),
                      void *context, struct qres_error *error) {
+    static const struct qres_selection all;
     struct export export = {.file = file};
     struct files_locale locale;
     int result;
@@ -171,7 +259,7 @@ int qres_file_export(const struct qres_file *file,
     files_enter(&locale);
     result = output_call(&export.out, write, context, &export.fault);
     if (result == QRES_OK) {
-        result = run(&export, selection, form);
+        result = run(&export, selection != NULL ? selection : &all, form);
     }
     output_close(&export.out);
     files_leave(&locale);

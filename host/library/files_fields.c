@@ -24,13 +24,6 @@ struct places {
     size_t spelled;
 };
 
-unsigned files_width(uint64_t kind) {
-    static const uint8_t widths[] = {8, 4, 1, 2, 4, 8, 1, 2, 4, 8, 0, 8, 8};
-
-    QRES_ASSERT(kind <= QRES_TIME_US);
-    return widths[kind];
-}
-
 uint64_t files_kind(const struct qres_field *field, uint64_t as) {
     return as == QRES_AS_F64    ? QRES_F64
            : as == QRES_AS_TEXT ? QRES_TEXT
@@ -76,31 +69,29 @@ static int keep_names(struct qres_file *file, struct places *places,
 
 /* ---- kinds -------------------------------------------------------------- */
 
-static uint64_t kind_of_type(uint8_t type) {
-    static const uint8_t kinds[QRES_TYPE_COUNT] = {
-        QRES_I8,  QRES_I16, QRES_I32, QRES_I64, QRES_U8,  QRES_U16,
-        QRES_U32, QRES_U64, QRES_F32, QRES_F64, QRES_TEXT};
-
-    return kinds[type];
-}
-
 static uint64_t kind_of(const struct printer *printer, uint32_t index) {
     const struct qres_meaning *meaning =
         file_meanings_of(&printer->meanings, index);
 
     if (meaning == NULL) {
-        return kind_of_type(printer->reader.schema.columns[index].type);
+        return batch_kind_of_page(
+            (enum qres_type)printer->reader.schema.columns[index].type);
     }
-    switch (printer->items[index].item) {
-    case ITEM_TIME:
+    if (printer->time_formats[index][0] != '\0') {
         return QRES_TIME;
-    case ITEM_INTEGER:
-        return QRES_I64;
-    case ITEM_REAL:
-        return meaning->kind == QRES_MEANING_TEXT ? QRES_TEXT : QRES_F64;
-    default:
-        return QRES_TEXT;
     }
+    switch ((enum qres_meaning_kind)meaning->kind) {
+    case QRES_MEANING_TIME:
+        return QRES_TIME;
+    case QRES_MEANING_INTEGER:
+        return QRES_I64;
+    case QRES_MEANING_REAL:
+    case QRES_MEANING_EMPTY:
+        return QRES_F64;
+    case QRES_MEANING_TEXT:
+        break;
+    }
+    return QRES_TEXT;
 }
 
 /*
@@ -181,7 +172,6 @@ static void find_kinds(struct qres_file *file, const char *letters) {
     if (letters != NULL) {
         choose_time_key(printer, letters);
     }
-    array_choose(printer);
     for (uint32_t i = 0; i < printer->column_count; i++) {
         uint64_t kind = kind_of(printer, i);
 
@@ -298,16 +288,15 @@ static int look_at_table(struct qres_file *file, struct places *places,
     return result;
 }
 
-int files_fields(struct qres_file *file, struct fault *fault) {
+/* Of a text table or an array. */
+static int infer_fields(struct qres_file *file, struct fault *fault) {
     struct printer *printer = &file->printer;
-    const struct group_index *groups = &printer->index;
     uint32_t count = printer->column_count;
     struct places *places = malloc((count + 1) * sizeof *places);
     size_t note = NO_TEXT;
     int result = QRES_E_MEMORY;
 
-    file->fields = calloc((size_t)count + 1, sizeof *file->fields);
-    if (places != NULL && file->fields != NULL) {
+    if (places != NULL) {
         memset(places, 0xff, (count + 1) * sizeof *places); /* NO_TEXT */
         result = QRES_OK;
     }
@@ -329,6 +318,29 @@ int files_fields(struct qres_file *file, struct fault *fault) {
     }
     free(places);
     file->info.note = text_at(file, note);
+    return result;
+}
+
+int files_fields(struct qres_file *file, struct fault *fault) {
+    const struct batch_schema *schema = &file->printer.typed.schema;
+    const struct group_index *groups = &file->printer.index;
+    uint32_t count = file->printer.column_count;
+    int result = QRES_OK;
+
+    file->fields = calloc((size_t)count + 1, sizeof *file->fields);
+    file->types = calloc((size_t)count + 1, sizeof *file->types);
+    if (file->fields == NULL || file->types == NULL) {
+        result = QRES_E_MEMORY;
+    } else if (file->printer.source.kind != SOURCE_TYPED) {
+        result = infer_fields(file, fault);
+    } else {
+        for (uint32_t i = 0; i < count; i++) {
+            file->fields[i] = schema->fields[i];
+            file->fields[i].spelled = "";
+            file->types[i] = schema->types[i];
+        }
+        file->info.note = schema->note;
+    }
     file->info.fields = file->fields;
     file->info.field_count = count;
     file->info.row_count =

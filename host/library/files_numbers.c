@@ -3,9 +3,9 @@
  *
  * Host room: file; door: qres-files.h.
  */
-#include <math.h>
 #include <string.h>
 
+#include "batch_cast.h"
 #include "column_numbers.h"
 #include "files_rows.h"
 
@@ -13,7 +13,8 @@
 static int read_text(void *context, uint32_t index, int64_t *value,
                      uint8_t *mark) {
     struct qres_rows *rows = context;
-    struct gathered *column = &rows->columns[index];
+    struct batch_column *column = &rows->columns.of[index];
+    uint64_t text_cells = rows->counts.text_cells;
     int result = files_rows_cell(rows, index);
 
     if (result == QRES_OK) {
@@ -22,12 +23,17 @@ static int read_text(void *context, uint32_t index, int64_t *value,
         memcpy(value, column->values.data + column->values.size, sizeof *value);
         *mark = column->marks.data[column->marks.size];
     }
+    if (rows->counts.text_cells != text_cells) {
+        /* Such cells are counted, so the rows are read one by one. */
+        rows->counts.text_cells = text_cells;
+        return QRES_E_RANGE;
+    }
     return result;
 }
 
 /* Behind the values that the column has. */
 static int take_column(struct qres_rows *rows, uint32_t index) {
-    struct gathered *column = &rows->columns[index];
+    struct batch_column *column = &rows->columns.of[index];
     struct column_numbers numbers = {&rows->printer, index, column->kind,
                                      read_text, rows};
     uint32_t room = rows->printer.table.group.rows + 1; /* and that of a text */
@@ -46,54 +52,45 @@ static int take_column(struct qres_rows *rows, uint32_t index) {
             &numbers, (int64_t *)(void *)(column->values.data + values),
             column->marks.data + marks, &count);
     }
-    column->is_taken = result == QRES_OK;
-    count = column->is_taken ? count : 0;
+    rows->gathered[index].is_taken = result == QRES_OK;
+    count = result == QRES_OK ? count : 0;
     column->values.size = values + count * sizeof(int64_t);
     column->marks.size = marks + count;
     return result == QRES_E_MEMORY ? result : QRES_OK;
 }
 
-/* The cells that the mask chooses; those of floats may be missing. */
-static int take_samples(struct qres_rows *rows, uint32_t index) {
-    struct gathered *column = &rows->columns[index];
-    const struct printer *printer = &rows->printer;
-    enum qres_type type = (enum qres_type)column->type;
-    bool is_float = type == QRES_TYPE_F32 || type == QRES_TYPE_F64;
-    int64_t missing = qres_type_missing(type);
-    int64_t *cells = printer->cells[index];
-    size_t values = column->values.size;
-    size_t marks = column->marks.size;
-    size_t count = 0;
-    int result;
+/* A column of a typed table or an array. */
+static int take_typed(struct qres_rows *rows, uint32_t index) {
+    static const struct batch_type strings = {.kind = QRES_TEXT};
+    struct printer *printer = &rows->printer;
+    uint32_t column = printer->chosen[index];
+    struct batch_column *out = &rows->columns.of[index];
+    struct qres_cells cells;
+    struct batch_view view = {batch_schema_type(&printer->typed.schema, column),
+                              &cells, 0};
+    bool is_direct = view.type.kind == out->kind;
+    size_t row;
+    int result =
+        is_direct ? QRES_OK : batch_column_reset(&rows->stored, view.type.kind);
 
-    for (uint32_t row = 0; row < printer->group_rows; row++) {
-        cells[count] = cells[row];
-        count += printer->mask[row] != 0;
+    rows->gathered[index].is_taken = true;
+    if (!is_direct && rows->as == QRES_AS_IS) {
+        return QRES_E_DATA; /* a later SCHEMA changed the type of a channel */
     }
-    result = qres_buffer_put(&column->values, NULL, count * column->width);
     if (result == QRES_OK) {
-        result = qres_buffer_put(&column->marks, NULL, count);
+        result = typed_table_read(
+            &printer->typed, &printer->reader, column, printer_mask(printer),
+            is_direct ? out : &rows->stored, &rows->fault);
     }
-    if (result != QRES_OK) {
+    if (result != QRES_OK || is_direct) {
         return result;
     }
-    for (size_t i = 0; i < count; i++) {
-        column->marks.data[marks + i] = !is_float || cells[i] != missing;
-    }
-    if (rows->as == QRES_AS_F64) {
-        for (size_t i = 0; i < count; i++) {
-            double value = column->marks.data[marks + i] != 0
-                               ? files_rows_sample(column->type, cells[i])
-                               : (double)NAN;
-
-            memcpy(&cells[i], &value, sizeof value);
-        }
-        type = QRES_TYPE_F64;
-    }
-    qres_type_store(type, cells, count, column->values.data + values,
-                    column->width);
-    column->is_taken = true;
-    return QRES_OK;
+    view.count = batch_column_rows(&rows->stored);
+    view.type.is_general = printer->typed.is_array;
+    result = batch_column_lend(&rows->stored, view.count, &cells);
+    return result != QRES_OK       ? result
+           : out->kind == QRES_F64 ? batch_cast_real(&view, out)
+                                   : batch_cast(&view, &strings, out, &row);
 }
 
 /* Rows that no column is left of are taken as well. */
@@ -102,7 +99,7 @@ static void count_rows(struct qres_rows *rows) {
     bool is_whole = true;
 
     for (uint32_t i = 0; i < printer->chosen_count; i++) {
-        is_whole = is_whole && rows->columns[i].is_taken;
+        is_whole = is_whole && rows->gathered[i].is_taken;
     }
     for (uint32_t row = 0; is_whole && row < printer->group_rows; row++) {
         rows->count += printer->mask[row] != 0;
@@ -115,13 +112,13 @@ int files_rows_columns(void *context, struct printer *printer) {
     int result = QRES_OK;
 
     for (uint32_t i = 0; i < printer->chosen_count && result == QRES_OK; i++) {
-        rows->columns[i].is_taken = false;
-        if (!is_table && rows->as != QRES_AS_TEXT) {
-            result = take_samples(rows, i);
-        } else if (is_table && rows->columns[i].width == sizeof(int64_t)) {
+        rows->gathered[i].is_taken = false;
+        if (!is_table) {
+            result = take_typed(rows, i);
+        } else if (rows->columns.of[i].width == sizeof(int64_t)) {
             result = take_column(rows, i);
         }
-        printer->is_chosen[printer->chosen[i]] = !rows->columns[i].is_taken;
+        printer->is_chosen[printer->chosen[i]] = !rows->gathered[i].is_taken;
     }
     if (result == QRES_OK) {
         count_rows(rows);

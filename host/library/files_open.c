@@ -313,7 +313,10 @@ static int keep_whole(struct qres_file *file, struct fault *fault) {
 
 /* The head is read, so that a file that is none is refused at once. */
 static int check_head(struct qres_file *file, struct fault *fault) {
-    struct print_job job = {.in = &file->qres, .end_row = 1};
+    struct print_job job = {.in = &file->qres,
+                            .format = &csv_format,
+                            .end_row = 1,
+                            .time = file->time};
     struct qres_counts counts;
     struct printer printer;
     struct time_columns times;
@@ -380,7 +383,6 @@ static int look(struct qres_file *file, struct fault *fault) {
     int result = QRES_OK;
 
     file->job.in = &file->qres;
-    file->job.form = PRINT_CALL;
     file->job.take = take_nothing;
     file->job.time = file->time;
     file->job.prior = &file->prior.prior;
@@ -510,6 +512,10 @@ const struct qres_info *qres_file_info(const struct qres_file *file) {
     return &file->info;
 }
 
+const struct qres_logical *qres_file_logical(const struct qres_file *file) {
+    return qres_file_info(file)->fields != NULL ? file->types : NULL;
+}
+
 struct qres_file *files_share(const struct qres_file *file) {
     (void)atomic_fetch_add(&file->self->users, 1);
     return file->self;
@@ -527,6 +533,7 @@ void qres_file_close(struct qres_file *file) {
     recorded_close(&file->in);
     qres_buffer_free(&file->texts);
     free(file->fields);
+    free(file->types);
     free(file->name);
     free(file->time_texts[0]);
     free(file->time_texts[1]);

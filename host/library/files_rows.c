@@ -18,25 +18,23 @@
 
 /* ---- cells -------------------------------------------------------------- */
 
-static int put_number(struct gathered *column, const void *value,
-                      bool is_there) {
-    uint8_t mark = is_there;
-    int result = qres_buffer_put(&column->values, value, column->width);
+static int put_integer(struct batch_column *column, int64_t integer,
+                       bool is_there) {
+    const struct batch_value value = {
+        .form = is_there ? BATCH_INTEGER : BATCH_NULL, .integer = integer};
 
-    return result == QRES_OK ? qres_buffer_put(&column->marks, &mark, 1)
-                             : result;
+    return batch_column_put(column, &value);
 }
 
-static int put_integer(struct gathered *column, int64_t value, bool is_there) {
-    return put_number(column, &value, is_there);
-}
+static int put_real(struct batch_column *column, double real, bool is_there) {
+    const struct batch_value value = {
+        .form = is_there ? BATCH_REAL : BATCH_NULL, .real = real};
 
-static int put_real(struct gathered *column, double value, bool is_there) {
-    return put_number(column, &value, is_there);
+    return batch_column_put(column, &value);
 }
 
 /* Without the quotes around it; two inside are one. */
-static int put_text(struct gathered *column, struct qres_cell cell,
+static int put_text(struct batch_column *column, struct qres_cell cell,
                     bool is_there) {
     struct qres_buffer *out = &column->values;
     bool is_quoted = cell.size >= 2 && cell.text[0] == '"' &&
@@ -81,7 +79,8 @@ static int64_t time_us(const struct printer *printer, uint32_t index,
 }
 
 /* A column of times as numbers: seconds since 1970. */
-static int put_seconds(struct gathered *column, int64_t time, double units) {
+static int put_seconds(struct batch_column *column, int64_t time,
+                       double units) {
     return put_real(column,
                     time != INT64_MIN ? (double)time / units : (double)NAN,
                     time != INT64_MIN);
@@ -89,7 +88,8 @@ static int put_seconds(struct gathered *column, int64_t time, double units) {
 
 int files_rows_cell(struct qres_rows *rows, uint32_t index) {
     struct printer *printer = &rows->printer;
-    struct gathered *column = &rows->columns[index];
+    struct batch_column *column = &rows->columns.of[index];
+    const struct qres_meaning *meaning = rows->gathered[index].meaning;
     const struct printed_cell *place = &printer->row[index];
     struct qres_cell cell = {(const uint8_t *)"", place->size};
     uint64_t stored = rows->file->fields[printer->chosen[index]].kind;
@@ -102,13 +102,10 @@ int files_rows_cell(struct qres_rows *rows, uint32_t index) {
         cell.text = printer->texts.data + place->from;
     }
     if (column->kind == QRES_TEXT) {
-        is_there = column->meaning != NULL
-                       ? !qres_meaning_is_null(column->meaning, cell)
-                       : !place->is_missing;
-        return put_text(column, cell, is_there);
+        return put_text(column, cell, !qres_meaning_is_null(meaning, cell));
     }
     if (stored == QRES_TIME || stored == QRES_TIME_US) {
-        time = stored == QRES_TIME ? array_time(printer, index)
+        time = stored == QRES_TIME ? selection_time_ns(printer, index)
                                    : time_us(printer, index, cell);
         return column->kind != QRES_F64
                    ? put_integer(column, time, time != INT64_MIN)
@@ -116,10 +113,12 @@ int files_rows_cell(struct qres_rows *rows, uint32_t index) {
     }
     is_there =
         cell.size != 0 &&
-        (column->meaning->kind == QRES_MEANING_TEXT && !column->meaning->mixed
-             ? qres_number_text_read(&figure, cell, column->meaning->comma,
-                                     number)
-             : qres_meaning_number(column->meaning, cell, number));
+        (meaning->kind == QRES_MEANING_TEXT && !meaning->mixed
+             ? qres_number_text_read(&figure, cell, meaning->comma, number)
+             : qres_meaning_number(meaning, cell, number));
+    rows->counts.text_cells += rows->is_export && column->kind == QRES_F64 &&
+                               !is_there && cell.size != 0 &&
+                               !qres_meaning_is_null(meaning, cell);
     return column->kind == QRES_I64
                ? put_integer(column, is_there ? strtoll(number, NULL, 10) : 0,
                              is_there)
@@ -127,56 +126,14 @@ int files_rows_cell(struct qres_rows *rows, uint32_t index) {
                           is_there);
 }
 
-/* ---- samples ------------------------------------------------------------ */
-
-double files_rows_sample(uint8_t type, int64_t cell) {
-    uint32_t word = (uint32_t)cell;
-    float narrow;
-    double wide;
-
-    if (type == QRES_TYPE_F32) {
-        memcpy(&narrow, &word, sizeof narrow);
-        return (double)narrow;
-    }
-    if (type == QRES_TYPE_F64) {
-        memcpy(&wide, &cell, sizeof wide);
-        return wide;
-    }
-    return type == QRES_TYPE_U64 ? (double)(uint64_t)cell : (double)cell;
-}
-
-static int put_sample(struct qres_rows *rows, uint32_t index, uint32_t row) {
-    struct printer *printer = &rows->printer;
-    struct gathered *column = &rows->columns[index];
-    int64_t cell = printer->cells[index][row];
-    uint8_t type = column->type;
-    bool is_there = (type != QRES_TYPE_F32 && type != QRES_TYPE_F64) ||
-                    cell != qres_type_missing((enum qres_type)type);
-    uint8_t bytes[8];
-    int result;
-
-    if (column->kind == QRES_TEXT) {
-        result = form_sample(printer, index, cell);
-        return result == QRES_OK ? files_rows_cell(rows, index) : result;
-    }
-    if (rows->as == QRES_AS_F64) {
-        return put_real(column,
-                        is_there ? files_rows_sample(type, cell) : (double)NAN,
-                        is_there);
-    }
-    qres_type_store((enum qres_type)type, &cell, 1, bytes, column->width);
-    return put_number(column, bytes, is_there);
-}
-
 static int take_row(void *context, struct printer *printer, uint32_t row) {
     struct qres_rows *rows = context;
-    bool is_table = printer->source.kind == SOURCE_CSV;
     int result = QRES_OK;
 
+    (void)row;
     for (uint32_t i = 0; i < printer->chosen_count && result == QRES_OK; i++) {
-        result = rows->columns[i].is_taken ? QRES_OK
-                 : is_table                ? files_rows_cell(rows, i)
-                                           : put_sample(rows, i, row);
+        result =
+            rows->gathered[i].is_taken ? QRES_OK : files_rows_cell(rows, i);
     }
     rows->count += result == QRES_OK;
     return result;
@@ -184,37 +141,9 @@ static int take_row(void *context, struct printer *printer, uint32_t row) {
 
 /* ---- batches ------------------------------------------------------------ */
 
-/* Drops rows from the front, or all behind `count`. */
-static void drop(struct gathered *column, uint64_t first, uint64_t count) {
-    size_t from = (size_t)first;
-    size_t rows = (size_t)count;
-
-    if (column->width != 0) {
-        memmove(column->values.data, column->values.data + from * column->width,
-                rows * column->width);
-        column->values.size = rows * column->width;
-    } else {
-        int64_t *ends = (void *)column->ends.data;
-        int64_t before = ends[from];
-
-        memmove(column->values.data, column->values.data + before,
-                (size_t)(ends[from + rows] - before));
-        for (size_t i = 0; i <= rows; i++) {
-            ends[i] = ends[from + i] - before;
-        }
-        column->values.size = (size_t)ends[rows];
-        column->ends.size = (rows + 1) * sizeof *ends;
-    }
-    memmove(column->marks.data, column->marks.data + from, rows);
-    column->marks.size = rows;
-}
-
 static void keep_rows(struct qres_rows *rows, uint64_t first, uint64_t count) {
-    if (rows->count == 0 && rows->columns[0].marks.size == 0) {
-        return;
-    }
-    for (uint32_t i = 0; i < rows->printer.chosen_count; i++) {
-        drop(&rows->columns[i], first, count);
+    for (uint32_t i = 0; i < rows->columns.count; i++) {
+        batch_column_keep(&rows->columns.of[i], (size_t)first, (size_t)count);
     }
     rows->count = count;
 }
@@ -223,7 +152,7 @@ static uint64_t memory_of(const struct qres_rows *rows) {
     uint64_t sum = 0;
 
     for (uint32_t i = 0; i < rows->printer.chosen_count; i++) {
-        const struct gathered *column = &rows->columns[i];
+        const struct batch_column *column = &rows->columns.of[i];
 
         sum += column->values.size + column->ends.size + column->marks.size;
     }
@@ -255,41 +184,15 @@ static int gather(struct qres_rows *rows) {
     return result;
 }
 
-static void pack_bits(struct gathered *column, size_t from, size_t count,
-                      const uint8_t **present) {
-    const uint8_t *marks = column->marks.data + from;
-
-    *present = NULL;
-    if (count == 0 || memchr(marks, 0, count) == NULL) {
-        return;
-    }
-    memset(column->bits.data, 0, (count + 7) / 8);
-    for (size_t i = 0; i < count; i++) {
-        column->bits.data[i / 8] |= (uint8_t)(marks[i] << (i % 8));
-    }
-    *present = column->bits.data;
-}
-
 static int give(struct qres_rows *rows) {
     uint64_t most = rows->batch_rows != 0 ? rows->batch_rows : UINT64_MAX;
     uint64_t count = rows->count < most ? rows->count : most;
 
-    for (uint32_t i = 0; i < rows->printer.chosen_count; i++) {
-        struct gathered *column = &rows->columns[i];
-        size_t size = (size_t)(count + 7) / 8;
-
-        column->bits.size = 0;
-        if (qres_buffer_put(&column->bits, NULL, size + 1) != QRES_OK) {
-            return fault_set(&rows->fault, QRES_E_MEMORY, "out of memory");
-        }
-        pack_bits(column, 0, (size_t)count, &rows->cells[i].present);
-        rows->cells[i].values = column->values.data;
-        rows->cells[i].offsets =
-            column->width == 0 ? (const int64_t *)(void *)column->ends.data
-                               : NULL;
+    if (batch_columns_lend(&rows->columns, (size_t)count) != QRES_OK) {
+        return fault_code(&rows->fault, QRES_E_MEMORY);
     }
     rows->given = count;
-    rows->batch.cells = rows->cells;
+    rows->batch.cells = rows->columns.cells;
     rows->batch.row_count = count;
     rows->batch.left_out = rows->counts.odd_rows;
     if (rows->told != NULL) {
@@ -298,7 +201,7 @@ static int give(struct qres_rows *rows) {
     return QRES_OK;
 }
 
-static int next(struct qres_rows *rows) {
+int files_rows_next(struct qres_rows *rows) {
     uint64_t wanted = rows->batch_rows != 0 ? rows->batch_rows : 1;
     int result = rows->fault.result;
 
@@ -308,7 +211,7 @@ static int next(struct qres_rows *rows) {
     }
     while (rows->more && rows->count < wanted && result == QRES_OK) {
         result = gather(rows);
-        if (result == QRES_OK && !rows->more) {
+        if (result == QRES_OK && !rows->more && !rows->is_export) {
             files_say_times(rows->file, &rows->counts);
         }
     }
@@ -327,7 +230,7 @@ int qres_rows_next(struct qres_rows *rows, const struct qres_batch **batch,
 
     QRES_ASSERT(rows->given <= rows->count);
     files_enter(&locale);
-    result = next(rows);
+    result = files_rows_next(rows);
     files_leave(&locale);
     if (result == QRES_OK) {
         *batch = &rows->batch;
@@ -343,43 +246,51 @@ int qres_rows_next(struct qres_rows *rows, const struct qres_batch **batch,
 
 /* ---- the beginning ------------------------------------------------------ */
 
+/* An export keeps the numbers of a text column that also has words. */
+static uint64_t returned_kind(const struct qres_rows *rows, uint32_t column) {
+    const struct qres_field *field = &rows->file->fields[column];
+    const struct qres_meaning *meaning =
+        file_meanings_of(&rows->printer.meanings, column);
+
+    if (rows->is_export && field->kind == QRES_TEXT &&
+        rows->printer.source.kind == SOURCE_CSV &&
+        (meaning == NULL || meaning->mixed ||
+         meaning->kind == QRES_MEANING_REAL)) {
+        return QRES_F64;
+    }
+    return files_kind(field, rows->as);
+}
+
 static int open_columns(struct qres_rows *rows) {
     static const struct qres_meaning text = {.kind = QRES_MEANING_TEXT};
     const struct printer *printer = &rows->printer;
-    const int64_t zero = 0;
-    int result = QRES_OK;
+    size_t room = (size_t)printer->chosen_count + 1;
 
-    rows->columns =
-        calloc((size_t)printer->chosen_count + 1, sizeof *rows->columns);
-    rows->cells =
-        calloc((size_t)printer->chosen_count + 1, sizeof *rows->cells);
-    if (rows->columns == NULL || rows->cells == NULL) {
+    rows->fields = calloc(room, sizeof *rows->fields);
+    rows->types = calloc(room, sizeof *rows->types);
+    rows->gathered = calloc(room, sizeof *rows->gathered);
+    if (rows->fields == NULL || rows->types == NULL || rows->gathered == NULL) {
         return QRES_E_MEMORY;
     }
-    for (uint32_t i = 0; i < printer->chosen_count && result == QRES_OK; i++) {
-        struct gathered *column = &rows->columns[i];
+    for (uint32_t i = 0; i < printer->chosen_count; i++) {
         uint32_t index = printer->chosen[i];
+        const struct qres_meaning *meaning =
+            file_meanings_of(&printer->meanings, index);
 
-        column->kind = files_kind(&rows->file->fields[index], rows->as);
-        column->width = files_width(column->kind);
-        column->type = printer->reader.schema.columns[index].type;
-        column->meaning = file_meanings_of(&printer->meanings, index);
-        if (column->meaning != NULL && column->kind == QRES_TEXT &&
-            rows->file->fields[index].kind == QRES_TEXT) {
-            column->meaning = &text; /* whatever its texts look like */
+        rows->fields[i] = rows->file->fields[index];
+        rows->fields[i].kind = returned_kind(rows, index);
+        if (rows->as == QRES_AS_IS) {
+            rows->types[i] = rows->file->types[index];
         }
-        /* None is NULL, also where there is no row. */
-        result = qres_buffer_put(&column->values, &zero, sizeof zero);
-        if (result == QRES_OK) {
-            result = qres_buffer_put(&column->ends, &zero, sizeof zero);
-        }
-        if (result == QRES_OK) {
-            result = qres_buffer_put(&column->marks, &zero, 1);
-        }
-        column->values.size = 0;
-        column->marks.size = 0;
+        /* Strings stay strings, whatever they look like. */
+        rows->gathered[i].meaning =
+            meaning == NULL || (rows->fields[i].kind == QRES_TEXT &&
+                                rows->file->fields[index].kind == QRES_TEXT)
+                ? &text
+                : meaning;
     }
-    return result;
+    return batch_columns_reset(&rows->columns, rows->fields,
+                               printer->chosen_count);
 }
 
 /* They decode whole groups ahead, which a part of them would waste. */
@@ -424,7 +335,6 @@ static int begin(struct qres_rows *rows,
     job->from = rows->start;
     job->to = rows->stop;
     job->in = &rows->in;
-    job->form = PRINT_CALL;
     job->take = take_row;
     job->take_columns = files_rows_columns;
     job->context = rows;
@@ -444,32 +354,44 @@ static int begin(struct qres_rows *rows,
                                          qres_result_text(result));
 }
 
-int qres_file_read(const struct qres_file *file,
-                   const struct qres_selection *selection,
-                   struct qres_rows **rows, struct qres_error *error) {
+int files_rows_open(const struct qres_file *file,
+                    const struct qres_selection *selection, bool is_export,
+                    struct qres_rows **rows, struct fault *fault) {
     struct qres_rows *made = calloc(1, sizeof *made);
-    struct fault fault = {0};
-    struct files_locale locale;
 
+    *rows = made;
     if (made == NULL) {
-        (void)fault_set(&fault, QRES_E_MEMORY, "out of memory");
-        return files_fail(file->name, &fault, error);
+        return fault_code(fault, QRES_E_MEMORY);
     }
     made->file = files_share(file);
     made->more = true;
+    made->is_export = is_export;
     if (selection != NULL) {
         made->as = selection->as;
         made->batch_rows = selection->batch_rows;
         made->told = selection->counts;
     }
+    if (begin(made, selection) != QRES_OK) {
+        *fault = made->fault;
+    }
+    return made->fault.result;
+}
+
+int qres_file_read(const struct qres_file *file,
+                   const struct qres_selection *selection,
+                   struct qres_rows **rows, struct qres_error *error) {
+    struct qres_rows *made;
+    struct fault fault = {0};
+    struct files_locale locale;
+    int result;
+
     files_enter(&locale);
-    (void)begin(made, selection);
+    result = files_rows_open(file, selection, false, &made, &fault);
     files_leave(&locale);
-    fault = made->fault;
-    if (fault.result != QRES_OK) {
+    if (result != QRES_OK) {
         (void)files_fail_at(file, &fault, error);
         qres_rows_close(made);
-        return fault.result;
+        return result;
     }
     *rows = made;
     return QRES_OK;
@@ -479,15 +401,11 @@ void qres_rows_close(struct qres_rows *rows) {
     if (rows == NULL) {
         return;
     }
-    for (uint32_t i = 0;
-         rows->columns != NULL && i < rows->printer.chosen_count; i++) {
-        qres_buffer_free(&rows->columns[i].values);
-        qres_buffer_free(&rows->columns[i].ends);
-        qres_buffer_free(&rows->columns[i].marks);
-        qres_buffer_free(&rows->columns[i].bits);
-    }
-    free(rows->columns);
-    free(rows->cells);
+    batch_columns_free(&rows->columns);
+    batch_column_free(&rows->stored);
+    free(rows->fields);
+    free(rows->types);
+    free(rows->gathered);
     if (rows->printer.job != NULL) {
         printer_close(&rows->printer);
     }

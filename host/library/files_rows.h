@@ -8,17 +8,10 @@
 
 #include "files_door.h"
 
-/* The cells of a column that were read and not yet dropped. */
+/* How a column of a text table is gathered. */
 struct gathered {
-    uint64_t kind; /* enum qres_kind */
-    unsigned width;
-    uint8_t type;  /* enum qres_type, of samples */
     bool is_taken; /* of the group at hand; see files_rows_columns */
     const struct qres_meaning *meaning;
-    struct qres_buffer values;
-    struct qres_buffer ends;  /* of texts: int64_t [rows + 1] */
-    struct qres_buffer marks; /* [rows] 1: there is a value */
-    struct qres_buffer bits;  /* the same as the batch has them */
 };
 
 struct qres_rows {
@@ -33,20 +26,31 @@ struct qres_rows {
     char *stop;
     uint64_t batch_rows;
     uint64_t as;
-    struct gathered *columns; /* [printer.chosen_count] */
-    uint64_t count;           /* rows gathered */
-    uint64_t given;           /* of them in the last batch */
-    bool more;                /* groups may follow */
-    struct fault fault;       /* said when the rows before it were given */
-    struct qres_cells *cells;
+    bool is_export; /* numbers among words count, and nothing is noticed */
+    /* The chosen columns as they are returned, [printer.chosen_count] each: */
+    struct qres_field *fields;
+    struct qres_logical *types;
+    struct gathered *gathered;
+    struct batch_columns columns; /* rows that were read and not yet dropped */
+    struct batch_column stored;   /* of a typed column before `as` applies */
+    uint64_t count;               /* rows gathered */
+    uint64_t given;               /* of them in the last batch */
+    bool more;                    /* groups may follow */
+    struct fault fault;           /* said when the rows before it were given */
     struct qres_batch batch;
 };
 
+/*
+ * qres_file_read and qres_rows_next within the library: the fault is in *fault
+ * or rows->fault, and the batch in rows->batch. Close *rows in any case.
+ */
+int files_rows_open(const struct qres_file *file,
+                    const struct qres_selection *selection, bool is_export,
+                    struct qres_rows **rows, struct fault *fault);
+int files_rows_next(struct qres_rows *rows);
+
 /* The cell of printer.row[index] behind its column's others, from its text. */
 int files_rows_cell(struct qres_rows *rows, uint32_t index);
-
-/* A sample of that enum qres_type as a number. */
-double files_rows_sample(uint8_t type, int64_t cell);
 
 /*
  * Takes whole columns of a group where the numbers that are stored say what

@@ -5,7 +5,7 @@
  */
 #include "made_table.h"
 
-#include "packer.h"
+#include "typed_schema.h"
 #include "recorded_names.h"
 
 static struct qres_file *open_file(uint64_t field_count, uint64_t row_count) {
@@ -74,7 +74,7 @@ static void test_verbatim_names(void **state) {
 }
 
 static void test_header_limit(void **state) {
-    char *name = make_text(QRES_TABLE_HEAD_MAX - 2);
+    char *name = make_text(QRES_NOTE_MAX);
     struct qres_field fields[] = {{.name = name, .kind = QRES_TEXT},
                                   {.name = "a", .kind = QRES_TEXT}};
     const struct qres_plan plan = {.fields = fields, .field_count = 2};
@@ -84,7 +84,7 @@ static void test_header_limit(void **state) {
     assert_int_equal(qres_appender_open(&appender, path, &plan, NULL, NULL),
                      QRES_E_ARG);
     assert_false(is_there(path));
-    fields[0].name++;
+    fields[0].name += 2 * QRES_NAME_MAX;
     appender = open_as(QRES_NEW, fields, 2);
     assert_int_equal(push_text(appender, "1"), QRES_OK);
     finish(appender);
@@ -95,12 +95,12 @@ static void test_header_limit(void **state) {
 static void test_row_limit(void **state) {
     static const struct qres_field fields[] = {
         {.name = "a", .kind = QRES_TEXT}, {.name = "b", .kind = QRES_TEXT}};
-    char *text = make_text(QRES_TABLE_LINE_MAX / 2);
+    char *text = make_text(TYPED_STRINGS_MAX / 2 + 1);
     struct qres_appender *appender = open_as(QRES_NEW, fields, 2);
 
     (void)state;
     assert_int_equal(push_text(appender, text), QRES_E_LIMIT);
-    text[PACK_DETECT_SIZE] = '\0';
+    text[TYPED_STRINGS_MAX / 2] = '\0';
     assert_int_equal(push_text(appender, text), QRES_OK);
     finish(appender);
     qres_file_close(open_file(2, 1));

@@ -43,8 +43,7 @@ static struct qres_file *check_info(const uint64_t *kinds, uint64_t rows) {
 
 /* Texts that look like numbers or like nothing, numbers like times. */
 static void test_kinds_stay(void **state) {
-    static const uint64_t kinds[] = {QRES_TEXT, QRES_F64, QRES_I64, QRES_TEXT,
-                                     QRES_TIME};
+    static const uint64_t kinds[] = {QRES_TEXT, QRES_F64, QRES_I64, QRES_U64, QRES_TIME};
     const int64_t offsets[] = {0, 5, 7, 7, 7};
     const uint8_t present = 7;
     const double whole[] = {1, 2, NAN, 4};
@@ -77,14 +76,13 @@ static void test_kinds_stay(void **state) {
     assert_memory_equal(batch->cells[0].values, "00123NA00123NA", 14);
     assert_true(((const double *)batch->cells[1].values)[7] == 4);
     assert_memory_equal(batch->cells[2].values, count, sizeof count);
-    assert_memory_equal(batch->cells[3].values, "01218446744073709551615", 23);
+    assert_memory_equal(batch->cells[3].values, large, sizeof large);
     qres_rows_close(rows);
     qres_file_close(file);
 }
 
 static void test_no_rows(void **state) {
-    static const uint64_t kinds[] = {QRES_TEXT, QRES_F64, QRES_I64, QRES_I64,
-                                     QRES_TEXT};
+    static const uint64_t kinds[] = {QRES_TEXT, QRES_F64, QRES_I64, QRES_U64, QRES_TIME};
     const struct qres_cells none[5] = {{0}};
 
     (void)state;

@@ -62,6 +62,7 @@ static int add_rows(struct appending *task, const char *path,
         task->job.tail.source.kind != SOURCE_RAW) {
         result = input_unpack(&task->in, fault);
     }
+    task->job.by_name = options->join;
     next.in = &task->in;
     next.out = &task->out;
     next.progress = progress_bar_hook(&task->progress);

@@ -20,7 +20,7 @@
 #include "recorded.h"
 #include "packer.h"
 #include "progress_bar.h"
-#include "printer.h"
+#include "format_table.h"
 #include "prior_file.h"
 #include "unpacker.h"
 #include "thread_option.h"
@@ -401,43 +401,89 @@ static int look_at_origin(struct task *task, enum source_kind *kind,
     return result;
 }
 
-/* From the kind that the file was made from to the one wanted. */
-static int convert(struct task *task, enum source_kind kind,
-                   enum source_kind wanted, uint64_t *rows,
+struct conversion {
+    struct task *task;
+    struct fault *fault;
+};
+
+static int write_converted(void *context, const void *bytes, size_t size) {
+    struct conversion *conversion = context;
+
+    return output_write(&conversion->task->out, bytes, size, conversion->fault);
+}
+
+static int64_t read_converted(void *context, uint64_t offset, void *out,
+                              size_t size) {
+    struct conversion *conversion = context;
+    size_t got;
+
+    return input_read_at(&conversion->task->in, offset, out, size, &got,
+                         conversion->fault) == QRES_OK
+               ? (int64_t)got
+               : -1;
+}
+
+static void fail_conversion(void *context, const struct qres_failure *what) {
+    struct conversion *conversion = context;
+
+    (void)(what->offset != UINT64_MAX
+               ? fault_at(conversion->fault, what->code, what->offset, "%s",
+                          what->reason)
+               : fault_set(conversion->fault, what->code, "%s", what->reason));
+}
+
+/* To another format than the one that the file was made from. */
+static int convert(struct task *task, enum qres_form form, uint64_t *rows,
                    struct fault *fault) {
-    bool prints = task->in.can_seek && wanted != kind &&
-                  wanted != SOURCE_COUNT && wanted != SOURCE_RAW;
+    struct conversion conversion = {task, fault};
+    const struct qres_options options = {.read = read_converted,
+                                         .failure = fail_conversion,
+                                         .context = &conversion,
+                                         .prior = task->options->prior,
+                                         .only_qres = 1};
+    struct qres_counts counts = {0};
+    const struct qres_selection all = {.counts = &counts};
+    struct qres_file *file = NULL;
+    int result = qres_open(&file, task->path, &options, NULL);
+
+    if (result == QRES_OK) {
+        result = qres_file_export(file, &all, form, write_converted,
+                                  &conversion, NULL);
+    }
+    qres_file_close(file);
+    *rows = counts.rows;
+    if (result == QRES_OK && !task->options->quiet) {
+        say_left_out(&counts, task->path);
+    }
+    return result;
+}
+
+static int restore(struct task *task, enum source_kind kind, uint64_t *rows,
+                   struct fault *fault) {
+    const char *name = task->options->output;
+    enum source_kind wanted =
+        name != NULL ? source_by_name(name) : SOURCE_COUNT;
+    enum qres_form form =
+        name != NULL ? format_form_of_path(name) : QRES_ORIGINAL;
+    struct unpack_job job = {
+        &task->in, &task->out,    progress_bar_hook(&task->progress),
+        wanted,    task->threads, &task->prior};
+    struct unpack_counts counts;
     int result;
 
-    if (prints) {
-        struct print_job job = {0};
-        struct qres_counts counts;
-
-        job.in = &task->in;
-        job.out = &task->out;
-        job.form = wanted == SOURCE_NPY ? PRINT_NPY : PRINT_CSV;
-        job.prior = &task->prior;
-        result = print_rows(&job, &counts, fault);
-        *rows = counts.rows;
-        if (result == QRES_OK && !task->options->quiet) {
-            say_left_out(&counts, task->path);
-        }
-    } else {
-        struct unpack_job job = {
-            &task->in, &task->out,    progress_bar_hook(&task->progress),
-            wanted,    task->threads, &task->prior};
-        struct unpack_counts counts;
-
-        result = unpack(&job, &counts, fault);
-        *rows = counts.rows;
+    /* A text table is restored as it was under any name of a text format. */
+    if (task->in.can_seek && form != QRES_ORIGINAL && wanted != kind &&
+        (kind != SOURCE_CSV || !format_of_form(form)->keeps_text)) {
+        return convert(task, form, rows, fault);
     }
+    result = unpack(&job, &counts, fault);
+    *rows = counts.rows;
     return result;
 }
 
 static enum exit_code decompress_one(struct task *task) {
     struct fault fault = {0};
     enum source_kind kind = SOURCE_RAW;
-    enum source_kind wanted = SOURCE_COUNT;
     const char *suffix = source_suffix(kind);
     uint64_t rows = 0;
     int result = recorded_open(&task->in, task->path, &fault);
@@ -454,10 +500,7 @@ static enum exit_code decompress_one(struct task *task) {
     if (result == QRES_OK) {
         progress_bar_begin(&task->progress, task->path, task->in.size,
                            !task->options->quiet);
-        if (task->options->output != NULL) {
-            wanted = source_by_name(task->options->output);
-        }
-        result = convert(task, kind, wanted, &rows, &fault);
+        result = restore(task, kind, &rows, &fault);
         progress_bar_end(&task->progress);
     }
     if (result == QRES_OK) {

@@ -192,7 +192,9 @@ static void print_lines(const struct qres_details *details) {
 
 static void print_text(const char *name, const struct qres_details *details) {
     uint64_t count = details->column_count;
-    uint64_t own = count - (count != 0 && strcmp(details->origin, "csv") == 0);
+    uint64_t own =
+        count - (count != 0 && (strcmp(details->origin, "csv") == 0 ||
+                                strcmp(details->origin, "typed") == 0));
     int wide = 6;
 
     (void)printf("%s: %s, %" PRIu64 " row%s of %" PRIu64 " column%s in %" PRIu64

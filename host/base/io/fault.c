@@ -87,3 +87,9 @@ bool fault_is_outside(int result) {
         return false;
     }
 }
+
+int fault_code(struct fault *fault, int result) {
+    return result == QRES_OK
+               ? result
+               : fault_set(fault, result, "%s", qres_result_text(result));
+}

@@ -31,6 +31,8 @@ int fault_set(struct fault *fault, int result, const char *format, ...)
     PRINTF_LIKE(3, 4);
 int fault_at(struct fault *fault, int result, uint64_t offset,
              const char *format, ...) PRINTF_LIKE(4, 5);
+/* Records a bare result code, if it is an error, with its standard text. */
+int fault_code(struct fault *fault, int result);
 /*
  * Looks at the first QRES_MAGIC_SIZE bytes of a file: 0, or what is wrong: its
  * version by name, or `otherwise` ("is no .qres file").

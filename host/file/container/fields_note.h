@@ -31,8 +31,5 @@ bool fields_note_is_own(const struct input *in, uint64_t offset);
 /* Offset 0: there is none. A damaged one is an error. */
 int fields_note_read(struct fields_note *note, const struct input *in,
                      uint64_t offset, struct fault *fault);
-/* Puts it behind the END of a whole file, and another END. */
-int fields_note_write(const char *path, const struct qres_field *fields,
-                      uint32_t count, const char *own, struct fault *fault);
 
 #endif

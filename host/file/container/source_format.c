@@ -10,6 +10,7 @@
 #include <string.h>
 #include <strings.h>
 
+#include "format_table.h"
 #include "qres/bits.h"
 
 static const char *const suffixes[] = {".raw", ".npy", ".csv"};
@@ -39,7 +40,7 @@ int source_format_read(const struct qres_schema *schema,
     if (schema->note_size == 0) {
         return QRES_OK;
     }
-    if (schema->note[0] == SOURCE_RAW || schema->note[0] > SOURCE_REWRITTEN) {
+    if (schema->note[0] == SOURCE_RAW || schema->note[0] > SOURCE_TYPED) {
         return fault_set(fault, QRES_E_VERSION,
                          "was made from a kind of input that is not known");
     }
@@ -51,7 +52,7 @@ int source_format_read(const struct qres_schema *schema,
 }
 
 const char *source_suffix(enum source_kind kind) {
-    return suffixes[kind];
+    return suffixes[kind == SOURCE_TYPED ? SOURCE_CSV : kind];
 }
 
 static bool ends_in(const char *path, const char *suffix) {
@@ -71,35 +72,12 @@ enum source_kind source_by_name(const char *path) {
     return SOURCE_COUNT;
 }
 
-static bool npy_is_magic(const uint8_t *bytes, size_t size) {
-    return size >= 6 && memcmp(bytes, "\x93NUMPY", 6) == 0;
-}
-
-/*
- * A log that lost power has runs of NUL among its lines. In samples they come
- * before the first line ends, or with other bytes that no text has.
- */
-static bool is_text(const uint8_t *bytes, size_t size) {
-    const uint8_t *nul = memchr(bytes, 0, size);
-    const uint8_t *line = memchr(bytes, '\n', size);
-
-    if (nul == NULL || line == NULL || nul < line) {
-        return nul == NULL;
-    }
-    for (size_t i = 0; i < size; i++) {
-        if (bytes[i] != 0 && bytes[i] < ' ' && bytes[i] != '\t' &&
-            bytes[i] != '\r' && bytes[i] != '\n') {
-            return false;
-        }
-    }
-    return true;
-}
-
 enum source_kind source_detect(const uint8_t *bytes, size_t size) {
-    if (npy_is_magic(bytes, size)) {
-        return SOURCE_NPY;
-    }
-    return size == 0 || is_text(bytes, size) ? SOURCE_CSV : SOURCE_RAW;
+    const struct format_entry *format = format_of_content(bytes, size);
+
+    return format == &npy_format   ? SOURCE_NPY
+           : format == &csv_format ? SOURCE_CSV
+                                   : SOURCE_RAW;
 }
 
 int source_refuse(const uint8_t *bytes, size_t size, struct fault *fault) {

@@ -13,7 +13,14 @@
 #include "fault.h"
 #include "qres/file.h"
 
-enum source_kind { SOURCE_RAW, SOURCE_NPY, SOURCE_CSV, SOURCE_COUNT };
+/* The values are the first byte of the note, apart from SOURCE_COUNT. */
+enum source_kind {
+    SOURCE_RAW,
+    SOURCE_NPY,
+    SOURCE_CSV,
+    SOURCE_COUNT, /* of the kinds of input file */
+    SOURCE_TYPED  /* column batches, spec/table.md 10 */
+};
 
 struct source_format {
     uint8_t kind;

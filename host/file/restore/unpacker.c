@@ -138,6 +138,34 @@ static int restore_rows(struct restorer *restorer, struct fault *fault) {
     return result;
 }
 
+static int open_typed(struct restorer *restorer, struct fault *fault) {
+    struct format_writer *writer = &restorer->export.writer;
+    int result;
+
+    writer->format = &csv_format;
+    writer->out = restorer->job->out;
+    writer->fault = fault;
+    result = typed_export_open(&restorer->export, &restorer->typed, NULL,
+                               restorer->typed.schema.count);
+    return result == QRES_OK ? fault_code(fault, csv_format.begin(writer))
+                             : result;
+}
+
+static int restore_typed(struct restorer *restorer, struct fault *fault) {
+    int result = typed_table_group(&restorer->typed, &restorer->reader,
+                                   &restorer->chunk, fault);
+
+    if (result == QRES_OK) {
+        result = typed_export_group(&restorer->export, &restorer->typed,
+                                    &restorer->reader, NULL);
+    }
+    if (result == QRES_OK) {
+        restorer->counts->rows += restorer->typed.rows;
+        restorer->counts->groups++;
+    }
+    return result;
+}
+
 static int begin(struct restorer *restorer, struct fault *fault) {
     enum source_kind wanted = restorer->job->wanted;
     int result = QRES_OK;
@@ -150,10 +178,17 @@ static int begin(struct restorer *restorer, struct fault *fault) {
         result =
             table_restorer_schema(&restorer->table, &restorer->reader, fault);
     }
+    if (result == QRES_OK && restorer->source.kind == SOURCE_TYPED) {
+        result = typed_table_schema(&restorer->typed, &restorer->reader, fault);
+    }
     if (result != QRES_OK || restorer->begun) {
         return result;
     }
     restorer->begun = true;
+    if (restorer->source.kind == SOURCE_TYPED &&
+        (wanted == SOURCE_COUNT || wanted == SOURCE_CSV)) {
+        return open_typed(restorer, fault);
+    }
     if (wanted != SOURCE_COUNT && wanted != restorer->source.kind &&
         (wanted != SOURCE_RAW || restorer->source.kind != SOURCE_NPY)) {
         return fault_set(fault, QRES_E_ARG, "was made from a %s file, not %s",
@@ -235,6 +270,8 @@ static int restore_chunk(struct restorer *restorer, struct fault *fault) {
     case QRES_CHUNK_GROUP:
         return restorer->source.kind == SOURCE_CSV
                    ? restore_rows(restorer, fault)
+               : restorer->source.kind == SOURCE_TYPED
+                   ? restore_typed(restorer, fault)
                    : restore_samples(restorer, fault);
     default:
         return QRES_OK;
@@ -297,6 +334,8 @@ int unpack(const struct unpack_job *job, struct unpack_counts *counts,
     }
     qres_table_decoder_close(restorer.text);
     table_restorer_close(&restorer.table);
+    typed_export_close(&restorer.export);
+    typed_table_close(&restorer.typed);
     rewritten_close(&restorer.spelled);
     file_reader_close(&restorer.reader);
     free(restorer.cells);

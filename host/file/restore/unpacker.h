@@ -11,6 +11,7 @@
 #include "output.h"
 #include "rewritten.h"
 #include "table_restorer.h"
+#include "typed_export.h"
 #include "file_reader.h"
 #include "progress.h"
 
@@ -51,6 +52,8 @@ struct restorer {
     uint8_t *own_rows;
     size_t row_room;
     struct table_restorer table;
+    struct typed_table typed; /* is restored as CSV */
+    struct typed_export export;
     struct qres_table_decoder *text;
     struct rewritten spelled; /* what comes of the text */
     struct fault *fault;      /* for the writer of text */

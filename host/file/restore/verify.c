@@ -138,6 +138,27 @@ static int check_rows(struct check *check, struct file_group *group,
                           "GROUP: its text: %s", qres_result_text(result));
 }
 
+/* Nulls and dictionaries must agree with the pages. */
+static int check_typed(struct check *check, struct fault *fault) {
+    struct typed_table *table = &check->typed;
+    struct batch_column values = {0};
+    int result = typed_table_group(table, &check->reader, &check->chunk, fault);
+
+    for (uint32_t i = 0; i < table->schema.count && result == QRES_OK; i++) {
+        if (table->parts[i].presence.size == 0 &&
+            table->schema.fields[i].kind != QRES_TEXT) {
+            continue;
+        }
+        result = batch_column_reset(&values, table->schema.fields[i].kind);
+        if (result == QRES_OK) {
+            result = typed_table_read(table, &check->reader, i, NULL, &values,
+                                      fault);
+        }
+    }
+    batch_column_free(&values);
+    return fault_code(fault, result);
+}
+
 static int check_group(struct check *check, struct fault *fault) {
     struct file_group group;
     struct qres_index_column *columns;
@@ -152,8 +173,11 @@ static int check_group(struct check *check, struct fault *fault) {
         return result;
     }
     columns = note_group(check, &group);
-    return check->text != NULL ? check_rows(check, &group, columns, fault)
-                               : check_samples(check, &group, columns, fault);
+    result = check->text != NULL ? check_rows(check, &group, columns, fault)
+                                 : check_samples(check, &group, columns, fault);
+    return result == QRES_OK && check->source.kind == SOURCE_TYPED
+               ? check_typed(check, fault)
+               : result;
 }
 
 static int check_schema(struct check *check, struct fault *fault) {
@@ -170,6 +194,9 @@ static int check_schema(struct check *check, struct fault *fault) {
         check->text == NULL) {
         result = qres_table_decoder_open(&check->text, &check->table.dialect,
                                          ignore_text, check);
+    }
+    if (result == QRES_OK && check->source.kind == SOURCE_TYPED) {
+        result = typed_table_schema(&check->typed, &check->reader, fault);
     }
     /* No group may be read by half of this schema and half of the last. */
     check->reader.has_schema = result == QRES_OK;
@@ -380,6 +407,7 @@ void check_all(struct check *check, struct input *in,
 void check_close(struct check *check) {
     qres_table_decoder_close(check->text);
     table_restorer_close(&check->table);
+    typed_table_close(&check->typed);
     file_reader_close(&check->reader);
     for (size_t i = 0; i < SEEN_MAX; i++) {
         free(check->groups[i].columns);

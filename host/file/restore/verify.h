@@ -9,6 +9,7 @@
 #include "table_restorer.h"
 #include "file_reader.h"
 #include "progress.h"
+#include "typed_table.h"
 
 #define FAULTS_MAX 20
 
@@ -34,6 +35,7 @@ struct check {
     size_t cell_room;
     struct source_format source;
     struct table_restorer table; /* SOURCE_CSV */
+    struct typed_table typed;    /* SOURCE_TYPED */
     struct qres_table_decoder *text;
     uint64_t rows;
     uint64_t group_total;

@@ -88,7 +88,7 @@ static int read_text(const struct column_numbers *numbers, const uint8_t *text,
 
     printer->texts.size = 0;
     result = qres_buffer_put(&printer->texts, text, size);
-    printer->row[numbers->index] = (struct printed_cell){0, size, false};
+    printer->row[numbers->index] = (struct printed_cell){0, size};
     if (result == QRES_OK) {
         result = numbers->read(numbers->context, numbers->index, value, mark);
     }

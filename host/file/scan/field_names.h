@@ -15,7 +15,7 @@
 int field_names_make(struct printer *printer);
 
 /*
- * Appends the names in the first line of a table that cells_text.h wrote,
+ * Appends the names in the first line of a table that pushed rows made,
  * unquoted but otherwise verbatim, each followed by a zero byte. The schema
  * trims and truncates names. QRES_E_DATA if the line does not name every
  * column.
@@ -25,7 +25,7 @@ int field_names_verbatim(const struct qres_dialect *dialect,
 /*
  * Appends a unique name for every column of the file, each followed by a zero
  * byte. The second "a" becomes "a_2".
- * `is_verbatim`: the table was written through cells_text.h.
+ * `is_verbatim`: the table was made from pushed rows.
  */
 int field_names_unique(const struct printer *printer, bool is_verbatim,
                        struct qres_buffer *names);

@@ -3,22 +3,20 @@
  *
  * Host room: file.
  */
-#include "array_columns.h"
+#include "printer.h"
 
 #include <stdlib.h>
 #include <string.h>
+
+#include "field_names.h"
 
 /* ---- rows of a table ---------------------------------------------------- */
 
 static int put_row(struct printer *printer, uint32_t row) {
     const struct print_job *job = printer->job;
 
-    if (job->form == PRINT_NPY) {
-        array_row(printer);
-        return QRES_OK;
-    }
-    return job->form == PRINT_CALL ? job->take(job->context, printer, row)
-                                   : form_text_row(printer);
+    return job->format == NULL ? job->take(job->context, printer, row)
+                               : form_text_row(printer);
 }
 
 static int take_cell(void *context, uint32_t row, uint32_t column,
@@ -44,11 +42,7 @@ static int take_cell(void *context, uint32_t row, uint32_t column,
     }
     if (result == QRES_OK && column == printer->last_chosen) {
         printer->counts->rows++;
-        if (printer->dry) {
-            array_look(printer);
-        } else {
-            result = put_row(printer, row);
-        }
+        result = put_row(printer, row);
         printer->texts.size = 0;
     }
     return result;
@@ -56,7 +50,7 @@ static int take_cell(void *context, uint32_t row, uint32_t column,
 
 /* Whole rows, and as CSV: they are printed as the table's text. */
 static bool is_text(const struct printer *printer) {
-    return printer->job->form == PRINT_CSV && printer->is_whole;
+    return printer->job->format == &csv_format && printer->is_whole;
 }
 
 static int write_text(void *context, const uint8_t *text, size_t size) {
@@ -87,7 +81,6 @@ static void count_rows(struct printer *printer) {
         count += printer->mask[row] != 0;
     }
     printer->counts->rows += count;
-    printer->array.count = (size_t)count;
 }
 
 /* Whole columns first; *has_others: some are left. */
@@ -99,8 +92,7 @@ static int take_columns(struct printer *printer, bool *has_others) {
     for (uint32_t i = 0; i < printer->chosen_count; i++) {
         printer->is_chosen[printer->chosen[i]] = true;
     }
-    result = job->form == PRINT_NPY ? array_columns(printer)
-                                    : job->take_columns(job->context, printer);
+    result = job->take_columns(job->context, printer);
     for (uint32_t i = 0; i < printer->column_count; i++) {
         *has_others = *has_others || printer->is_chosen[i];
         printer->last_chosen = printer->is_chosen[i] ? i : printer->last_chosen;
@@ -110,9 +102,8 @@ static int take_columns(struct printer *printer, bool *has_others) {
 
 /* The texts of the other columns tell the rows. */
 static int print_columns(struct printer *printer) {
-    bool is_array = printer->job->form == PRINT_NPY;
     bool has_texts = true;
-    int result = is_array || printer->job->take_columns != NULL
+    int result = printer->job->take_columns != NULL
                      ? take_columns(printer, &has_texts)
                      : QRES_OK;
 
@@ -121,8 +112,7 @@ static int print_columns(struct printer *printer) {
     } else if (result == QRES_OK) {
         count_rows(printer);
     }
-    return result == QRES_OK && is_array && !printer->dry ? array_flush(printer)
-                                                          : result;
+    return result;
 }
 
 static int print_table_group(struct printer *printer, struct fault *fault) {
@@ -144,88 +134,64 @@ static int print_table_group(struct printer *printer, struct fault *fault) {
                           "GROUP: its text: %s", qres_result_text(result));
 }
 
-/* ---- rows of samples ---------------------------------------------------- */
+/* ---- rows of typed tables and arrays ----------------------------------- */
 
-static int decode_samples(struct printer *printer, struct file_group *group,
-                          struct fault *fault) {
-    int result = QRES_OK;
+const uint8_t *printer_mask(const struct printer *printer) {
+    return memchr(printer->mask, 0, printer->group_rows) != NULL ? printer->mask
+                                                                 : NULL;
+}
 
-    if (group->view.row_count > printer->cell_room) {
-        printer->cell_room = group->view.row_count;
-        for (uint32_t i = 0; i < printer->chosen_count; i++) {
-            free(printer->cells[i]);
-            printer->cells[i] =
-                malloc(printer->cell_room * sizeof *printer->cells[i]);
-            if (printer->cells[i] == NULL) {
-                printer->cell_room = 0;
-                return fault_set(fault, QRES_E_MEMORY, "out of memory");
-            }
-        }
+static int print_typed_group(struct printer *printer, struct fault *fault) {
+    const struct print_job *job = printer->job;
+    int result = typed_table_group(&printer->typed, &printer->reader,
+                                   &printer->chunk, fault);
+
+    if (result == QRES_OK) {
+        result = selection_rows(printer, printer->typed.rows);
     }
-    for (uint32_t i = 0; result == QRES_OK && i < printer->column_count; i++) {
-        struct file_page page;
-
-        file_group_page(group, &page);
-        if (printer->is_decoded[i]) {
-            result = file_reader_decode(&printer->reader, group, i, &page,
-                                        printer->cells[printer->positions[i]],
-                                        fault);
-        }
+    if (result == QRES_OK) {
+        result =
+            job->format == NULL
+                ? job->take_columns(job->context, printer)
+                : typed_export_group(&printer->export, &printer->typed,
+                                     &printer->reader, printer_mask(printer));
+    }
+    if (result == QRES_OK) {
+        count_rows(printer);
     }
     return result;
 }
 
-static int print_sample_row(struct printer *printer, uint32_t row) {
-    int result = QRES_OK;
+int printer_name_fields(struct printer *printer, struct qres_field *fields) {
+    int result;
 
-    printer->counts->rows++;
-    if (printer->dry) {
+    if (printer->source.kind == SOURCE_TYPED) {
         return QRES_OK;
     }
-    if (printer->job->form == PRINT_CALL) {
-        result = put_row(printer, row);
-        printer->texts.size = 0;
-        return result;
+    result = field_names_make(printer);
+    for (uint32_t i = 0; i < printer->chosen_count && result == QRES_OK; i++) {
+        result = qres_buffer_put(&printer->names[i], "", 1);
+        fields[i].name = (const char *)printer->names[i].data;
     }
-    for (uint32_t i = 0; result == QRES_OK && i < printer->chosen_count; i++) {
-        result = form_sample(printer, i, printer->cells[i][row]);
-    }
-    if (result == QRES_OK) {
-        result = form_text_row(printer);
-    }
-    printer->texts.size = 0;
     return result;
 }
 
-static int print_sample_group(struct printer *printer, struct fault *fault) {
-    struct file_group group;
-    bool has_others = true;
-    int result =
-        file_reader_group(&printer->reader, &printer->chunk, &group, fault);
+static int begin_export(struct printer *printer) {
+    struct typed_export *export = &printer->export;
+    const struct print_job *job = printer->job;
+    int result;
 
-    if (result == QRES_OK) {
-        result = decode_samples(printer, &group, fault);
+    export->writer.format = job->format;
+    export->writer.out = job->out;
+    export->writer.counts = printer->counts;
+    export->writer.fault = printer->fault;
+    result = typed_export_open(export, &printer->typed,
+                               printer->is_whole ? NULL : printer->chosen,
+                               printer->chosen_count);
+    if (result == QRES_OK && job->format != &csv_format) {
+        result = printer_name_fields(printer, export->fields);
     }
-    if (result == QRES_OK) {
-        result = selection_rows(printer, group.view.row_count);
-    }
-    if (result == QRES_OK && printer->job->form == PRINT_NPY && !printer->dry) {
-        return array_samples(printer, group.view.row_count);
-    }
-    if (result == QRES_OK && printer->job->take_columns != NULL) {
-        result = take_columns(printer, &has_others);
-    }
-    if (!has_others) {
-        count_rows(printer);
-        return result;
-    }
-    for (uint32_t row = 0; result == QRES_OK && row < group.view.row_count;
-         row++) {
-        if (printer->mask[row]) {
-            result = print_sample_row(printer, row);
-        }
-    }
-    return result;
+    return result == QRES_OK ? job->format->begin(&export->writer) : result;
 }
 
 /* ---- groups ------------------------------------------------------------- */
@@ -253,30 +219,16 @@ static int print_group(struct printer *printer, struct fault *fault) {
         printer->group_row + rows > printer->first_row) {
         result = printer->source.kind == SOURCE_CSV
                      ? print_table_group(printer, fault)
-                     : print_sample_group(printer, fault);
+                     : print_typed_group(printer, fault);
     }
     printer->group_row += rows;
     return result;
 }
 
 static int adopt_schema(struct printer *printer, struct fault *fault) {
-    const struct qres_schema *schema = &printer->reader.schema;
-    uint32_t count = schema->column_count;
-
-    if (printer->source.kind == SOURCE_CSV) {
-        return table_restorer_schema(&printer->table, &printer->reader, fault);
-    }
-    for (uint32_t i = 0; i < count; i++) {
-        if (schema->columns[i].type == QRES_TYPE_BYTES) {
-            return fault_at(fault, QRES_E_DATA, printer->reader.schema_offset,
-                            "SCHEMA: column %u is no column of samples",
-                            (unsigned)i);
-        }
-    }
-    return printer->column_count == 0 || count == printer->column_count
-               ? QRES_OK
-               : fault_at(fault, QRES_E_DATA, printer->reader.schema_offset,
-                          "SCHEMA: another number of columns");
+    return printer->source.kind == SOURCE_CSV
+               ? table_restorer_schema(&printer->table, &printer->reader, fault)
+               : typed_table_schema(&printer->typed, &printer->reader, fault);
 }
 
 /* One chunk after the other. */
@@ -320,34 +272,37 @@ static int go_to(struct printer *printer, uint64_t offset, unsigned type,
     return result;
 }
 
-/* Of samples that are chosen by row, the index tells how many there are. */
-static bool count_place(struct printer *printer,
-                        const struct group_place *place) {
-    uint64_t first = place->first_row;
-    uint64_t end = first + place->group.row_count;
+static int adopt_schema_of(struct printer *printer,
+                           const struct group_place *place,
+                           struct fault *fault) {
+    uint64_t offset = place->group.schema_offset;
+    int result;
 
-    if (!printer->dry || printer->source.kind == SOURCE_CSV ||
-        printer->filter_count != 0) {
-        return false;
+    if (printer->reader.schema_offset == offset) {
+        return QRES_OK;
     }
-    first = first > printer->first_row ? first : printer->first_row;
-    end = end < printer->end_row ? end : printer->end_row;
-    printer->counts->rows += end - first;
-    return true;
+    result = go_to(printer, offset, QRES_CHUNK_SCHEMA, fault);
+    return result == QRES_OK ? adopt_schema(printer, fault) : result;
+}
+
+int printer_first_group(struct printer *printer, struct fault *fault) {
+    const struct group_place *place = &printer->index.list[0];
+    int result = adopt_schema_of(printer, place, fault);
+
+    if (result == QRES_OK) {
+        result = go_to(printer, place->group.offset, QRES_CHUNK_GROUP, fault);
+    }
+    return result == QRES_OK
+               ? typed_table_group(&printer->typed, &printer->reader,
+                                   &printer->chunk, fault)
+               : result;
 }
 
 /* A group that may hold wanted rows. */
 static int print_place(struct printer *printer, const struct group_place *place,
                        struct fault *fault) {
-    uint64_t schema_offset = place->group.schema_offset;
-    int result = QRES_OK;
+    int result = adopt_schema_of(printer, place, fault);
 
-    if (printer->reader.schema_offset != schema_offset) {
-        result = go_to(printer, schema_offset, QRES_CHUNK_SCHEMA, fault);
-        if (result == QRES_OK) {
-            result = adopt_schema(printer, fault);
-        }
-    }
     if (result != QRES_OK || !selection_has_place(printer, place)) {
         return result;
     }
@@ -372,8 +327,7 @@ int printer_next(struct printer *printer, bool *more, struct fault *fault) {
         const struct group_place *place = &index->list[printer->next_place++];
 
         if (place->first_row < printer->end_row &&
-            place->first_row + place->group.row_count > printer->first_row &&
-            !count_place(printer, place)) {
+            place->first_row + place->group.row_count > printer->first_row) {
             return print_place(printer, place, fault);
         }
     }
@@ -402,6 +356,38 @@ static int print_by_places(struct printer *printer, struct fault *fault) {
 
 /* ---- the file ----------------------------------------------------------- */
 
+/* The end of a typed table has its final types, note and categories. */
+static int read_logical_schema(struct printer *printer, struct fault *fault) {
+    const struct input *in = printer->job->in;
+    int result;
+
+    printer->column_count = printer->source.kind == SOURCE_CSV
+                                ? printer->reader.schema.column_count - 1
+                                : printer->typed.schema.count;
+    if (printer->source.kind != SOURCE_TYPED || !in->can_seek) {
+        return QRES_OK;
+    }
+    result =
+        group_index_read(&printer->index, in, GROUP_INDEX_NO_COLUMN, fault);
+    return result == QRES_OK ? typed_table_finalize(&printer->typed, in,
+                                                    &printer->index, fault)
+                             : result;
+}
+
+static int read_needed_index(struct printer *printer, struct fault *fault) {
+    const struct input *in = printer->job->in;
+
+    if (printer->filter_count != 0) {
+        group_index_free(&printer->index);
+        return group_index_read(&printer->index, in,
+                                printer->filters[0].rows.key.columns[0], fault);
+    }
+    return printer->source.kind == SOURCE_TYPED
+               ? QRES_OK
+               : group_index_read_rows(&printer->index, in, printer->first_row,
+                                       printer->end_row, fault);
+}
+
 /* The first chunk must be a SCHEMA; all else follows from it. */
 static int begin(struct printer *printer, struct fault *fault) {
     int result = file_reader_open(&printer->reader, printer->job->in,
@@ -428,14 +414,15 @@ static int begin(struct printer *printer, struct fault *fault) {
         printer->spelled.is_open = false;
     }
     if (result == QRES_OK) {
-        printer->column_count = printer->reader.schema.column_count -
-                                (printer->source.kind == SOURCE_CSV);
+        result = read_logical_schema(printer, fault);
+    }
+    if (result == QRES_OK) {
         result = selection_begin(printer, fault);
     }
     if (result == QRES_OK && printer->job->known != NULL) {
         printer->meanings = printer->job->known->meanings;
     } else if (result == QRES_OK && printer->source.kind == SOURCE_CSV &&
-               printer->job->form != PRINT_CSV) {
+               printer->job->format != &csv_format) {
         result = file_meanings_read(&printer->meanings, printer->job->in,
                                     printer->job->prior, fault);
     }
@@ -449,45 +436,20 @@ static int begin(struct printer *printer, struct fault *fault) {
                                     take_cell);
         }
     }
-    if (result == QRES_OK && printer->job->in->can_seek) {
-        result = printer->filter_count != 0
-                     ? group_index_read(&printer->index, printer->job->in,
-                                        printer->filters[0].rows.key.columns[0],
-                                        fault)
-                     : group_index_read_rows(&printer->index, printer->job->in,
-                                             printer->first_row,
-                                             printer->end_row, fault);
-    }
-    return result;
-}
-
-static int run(struct printer *printer, struct fault *fault) {
-    int result;
-
-    printer->counts->rows = 0;
-    printer->counts->odd_rows = 0;
-    printer->counts->timeless_rows = 0;
-    printer->counts->unread_rows = 0;
-    printer->counts->doubtful_rows = 0;
-    result = printer->job->in->can_seek ? print_by_places(printer, fault)
-                                        : print_in_order(printer, fault);
-    return result;
+    return result == QRES_OK && printer->job->in->can_seek
+               ? read_needed_index(printer, fault)
+               : result;
 }
 
 void printer_close(struct printer *printer) {
-    for (uint32_t i = 0; printer->cells != NULL && i < printer->chosen_count;
-         i++) {
-        free(printer->cells[i]);
-    }
     for (uint32_t i = 0; printer->names != NULL && i < printer->chosen_count;
          i++) {
         qres_buffer_free(&printer->names[i]);
     }
     free(printer->names);
-    free(printer->items);
-    free(printer->array.rows);
-    free(printer->array.values);
-    free(printer->cells);
+    typed_export_close(&printer->export);
+    typed_times_close(&printer->typed_times);
+    typed_table_close(&printer->typed);
     free(printer->chosen);
     free(printer->positions);
     free(printer->is_chosen);
@@ -513,7 +475,8 @@ int printer_open(struct printer *printer, const struct print_job *job,
                  struct qres_counts *counts, struct fault *fault) {
     int result;
 
-    QRES_ASSERT((job->form == PRINT_CALL) == (job->take != NULL));
+    QRES_ASSERT(job->format == NULL ? job->take != NULL
+                                    : job->format->keeps_text);
     memset(printer, 0, sizeof *printer);
     memset(counts, 0, sizeof *counts);
     printer->job = job;
@@ -530,24 +493,13 @@ int print_rows(const struct print_job *job, struct qres_counts *counts,
     struct printer printer;
     int result = printer_open(&printer, job, counts, fault);
 
-    if (result == QRES_OK && job->form == PRINT_NPY) {
-        /* The number of rows stands before them: count first. */
-        if (!job->in->can_seek) {
-            result = fault_set(fault, QRES_E_ARG,
-                               "an array cannot be made from a pipe");
-        } else {
-            array_choose(&printer);
-            printer.dry = true;
-            result = run(&printer, fault);
-            printer.dry = false;
-        }
+    if (result == QRES_OK) {
+        result = printer.source.kind == SOURCE_CSV ? form_begin(&printer)
+                                                   : begin_export(&printer);
     }
     if (result == QRES_OK) {
-        result = job->form == PRINT_NPY ? array_begin(&printer, counts->rows)
-                                        : form_begin(&printer);
-    }
-    if (result == QRES_OK) {
-        result = run(&printer, fault);
+        result = job->in->can_seek ? print_by_places(&printer, fault)
+                                   : print_in_order(&printer, fault);
     }
     if (result == QRES_OK) {
         result = rewritten_finish(&printer.spelled, job->out, fault);

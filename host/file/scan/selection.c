@@ -78,13 +78,10 @@ static int choose_columns(struct printer *printer, struct fault *fault) {
     printer->is_chosen = calloc(room, sizeof *printer->is_chosen);
     printer->is_decoded = calloc(room, sizeof *printer->is_decoded);
     printer->row = calloc(room, sizeof *printer->row);
-    printer->cells = calloc(room, sizeof *printer->cells);
     printer->names = calloc(room, sizeof *printer->names);
-    printer->items = calloc(room, sizeof *printer->items);
     if (printer->chosen == NULL || printer->positions == NULL ||
         printer->is_chosen == NULL || printer->is_decoded == NULL ||
-        printer->row == NULL || printer->cells == NULL ||
-        printer->names == NULL || printer->items == NULL) {
+        printer->row == NULL || printer->names == NULL) {
         return fault_set(fault, QRES_E_MEMORY, "out of memory");
     }
     memset(printer->positions, 0xff, room * sizeof *printer->positions);
@@ -100,7 +97,7 @@ static int choose_columns(struct printer *printer, struct fault *fault) {
         /* Rows alone need to know in which order their keys were. */
         uint32_t count =
             printer->column_count - (printer->spelled.how.order_count != 0 &&
-                                     printer->job->form != PRINT_CSV);
+                                     printer->job->format != &csv_format);
 
         for (uint32_t i = 0; result == QRES_OK && i < count; i++) {
             result = take_column(printer, i, fault);

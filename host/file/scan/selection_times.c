@@ -123,7 +123,7 @@ static int find_formats(struct printer *printer, struct table_groups *groups,
 }
 
 static bool has_types(const struct print_job *job) {
-    return job->form == PRINT_NPY || job->form == PRINT_CALL;
+    return job->format == NULL;
 }
 
 static int find_times(struct printer *printer, struct time_columns *times,
@@ -190,9 +190,48 @@ static void note_times(struct printer *printer,
            sizeof counts->other_format);
     time_key_name(&times->key, &printer->reader.schema, counts->time_name,
                   sizeof counts->time_name);
-    counts->doubtful_times = printer->job->form == PRINT_NPY &&
-                             times->other.count != 0 &&
-                             printer->is_chosen[times->key.columns[0]];
+}
+
+/* Only a table without timestamps needs its first rows to tell the key. */
+static int find_typed_times(struct printer *printer, struct fault *fault) {
+    const struct print_job *job = printer->job;
+    struct typed_times *typed = &printer->typed_times;
+    bool is_span = job->from != NULL || job->to != NULL;
+    bool has_rows = printer->index.count != 0;
+    struct time_key noted;
+    int result =
+        time_note_read(&noted, job->in, printer->index.note_offset, fault);
+
+    if (result == QRES_OK) {
+        result =
+            typed_times_choose(typed, &printer->typed, &printer->reader.schema,
+                               &job->time, &noted, fault);
+    }
+    printer->times.looked_at =
+        typed->key.count != 0 ? typed->key.columns[0] : 0;
+    if (result == QRES_OK && !typed->is_timestamp && has_rows &&
+        (is_span || job->wants_times || typed->is_given)) {
+        result = printer_first_group(printer, fault);
+        if (result == QRES_OK) {
+            result = typed_times_guess(typed, &printer->typed, &printer->reader,
+                                       fault);
+        }
+    }
+    if (result == QRES_OK && typed->key.count != 0 &&
+        typed->key.format[0] != '\0') {
+        printer->times.key = typed->key;
+        printer->times.is_given = typed->is_given;
+        note_times(printer, &printer->times);
+    }
+    if (result != QRES_OK || !is_span || !has_rows) {
+        return result;
+    }
+    if (printer->times.key.count == 0) {
+        return refuse(printer, &printer->times, fault);
+    }
+    printer->filters[0].rows.key = typed->key;
+    printer->filter_count = 1;
+    return read_bounds(&printer->filters[0], job, fault);
 }
 
 int selection_times(struct printer *printer, struct fault *fault) {
@@ -205,6 +244,9 @@ int selection_times(struct printer *printer, struct fault *fault) {
                                    sizeof *printer->time_formats);
     if (printer->time_formats == NULL) {
         return fault_set(fault, QRES_E_MEMORY, "out of memory");
+    }
+    if (printer->source.kind == SOURCE_TYPED && job->in->can_seek) {
+        return find_typed_times(printer, fault);
     }
     if (!is_span && (!has_types(job) || !job->in->can_seek ||
                      printer->source.kind != SOURCE_CSV)) {
@@ -223,8 +265,8 @@ int selection_times(struct printer *printer, struct fault *fault) {
                : result;
 }
 
-bool selection_instant(const struct printer *printer, uint32_t index,
-                       int64_t *time_ns) {
+static bool selection_instant(const struct printer *printer, uint32_t index,
+                              int64_t *time_ns) {
     const struct printed_cell *place = &printer->row[index];
     struct qres_cell cell = {printer->texts.data + place->from, place->size};
     struct qres_moment moment;
@@ -241,6 +283,24 @@ bool selection_instant(const struct printer *printer, uint32_t index,
     return true;
 }
 
+int64_t selection_time_ns(const struct printer *printer, uint32_t index) {
+    uint32_t column = printer->chosen[index];
+    const struct printed_cell *place = &printer->row[index];
+    struct qres_cell cell = {printer->texts.data + place->from, place->size};
+    int64_t time_ns;
+
+    if (printer->time_formats[column][0] != '\0') {
+        return selection_instant(printer, index, &time_ns) ? time_ns
+                                                           : INT64_MIN;
+    }
+    return place->size != 0 && qres_meaning_time(
+                                   file_meanings_of(&printer->meanings, column),
+                                   &printer->table.group.column[column].shape,
+                                   cell, &time_ns)
+               ? time_ns
+               : INT64_MIN; /* not a time */
+}
+
 /* ---- rows --------------------------------------------------------------- */
 
 /*
@@ -255,13 +315,20 @@ static int compare(const struct qres_moment *row,
     return (here > there) - (here < there);
 }
 
+static bool is_in_span(const struct print_job *job,
+                       const struct time_filter *filter,
+                       const struct qres_moment *first,
+                       const struct qres_moment *last) {
+    return (job->from == NULL || compare(last, &filter->from) >= 0) &&
+           (job->to == NULL || compare(first, &filter->to) < 0);
+}
+
 static bool is_within(const struct print_job *job,
                       const struct time_filter *filter, uint32_t row) {
     const struct qres_moment *moment = &filter->rows.moments[row];
 
     return filter->rows.states[row] == TIME_KNOWN &&
-           (job->from == NULL || compare(moment, &filter->from) >= 0) &&
-           (job->to == NULL || compare(moment, &filter->to) < 0);
+           is_in_span(job, filter, moment, moment);
 }
 
 static void count_left_out(struct qres_counts *counts, uint8_t state) {
@@ -270,10 +337,34 @@ static void count_left_out(struct qres_counts *counts, uint8_t state) {
     counts->odd_rows += state == TIME_ODD;
 }
 
+static int select_typed_rows(struct printer *printer) {
+    struct typed_table *table = &printer->typed;
+    int result = typed_times_read(&printer->typed_times, table,
+                                  &printer->reader, printer->fault);
+
+    for (uint32_t row = 0; result == QRES_OK && row < table->rows; row++) {
+        struct qres_moment moment;
+        uint8_t state;
+
+        if (printer->mask[row] == 0) {
+            continue;
+        }
+        state = typed_times_at(&printer->typed_times, table, row, &moment);
+        count_left_out(printer->counts, state);
+        printer->mask[row] =
+            state == TIME_KNOWN &&
+            is_in_span(printer->job, &printer->filters[0], &moment, &moment);
+    }
+    return result;
+}
+
 int selection_rows_by_time(struct printer *printer) {
     const struct qres_table_group *group = &printer->table.group;
     int result = QRES_OK;
 
+    if (printer->source.kind == SOURCE_TYPED) {
+        return select_typed_rows(printer);
+    }
     for (unsigned i = 0; i < printer->filter_count && result == QRES_OK; i++) {
         result = time_rows_read(&printer->filters[i].rows, group);
     }
@@ -301,6 +392,13 @@ bool selection_has_place_by_time(const struct printer *printer,
     const struct print_job *job = printer->job;
     struct time_span span;
 
+    if (printer->source.kind == SOURCE_TYPED && printer->filter_count != 0) {
+        struct qres_moment range[2];
+
+        return !typed_times_range(&printer->typed_times, &printer->typed, place,
+                                  range) ||
+               is_in_span(job, filter, &range[0], &range[1]);
+    }
     if (printer->filter_count != 1 || key->count > 2 ||
         !time_span_place(&span, key,
                          &printer->table.group.column[key->columns[0]].shape,
@@ -310,6 +408,5 @@ bool selection_has_place_by_time(const struct printer *printer,
     if (key->count == 2 && span.last.clock_ns < QRES_MOMENT_FAR - DAY_NS) {
         span.last.clock_ns += DAY_NS; /* the hour is in another column */
     }
-    return (job->from == NULL || compare(&span.last, &filter->from) >= 0) &&
-           (job->to == NULL || compare(&span.first, &filter->to) < 0);
+    return is_in_span(job, filter, &span.first, &span.last);
 }

@@ -1,12 +1,8 @@
 /*
- * text_form.c: rows as CSV or as lines of JSON.
+ * text_form.c: the cells of a text table as CSV or as lines of JSON.
  *
  * Host room: file.
  */
-#include <inttypes.h>
-#include <math.h>
-#include <stdio.h>
-#include <stdlib.h>
 #include <string.h>
 
 #include "field_names.h"
@@ -31,17 +27,13 @@ static int flush_line(struct printer *printer) {
 }
 
 static char separator_of(const struct printer *printer) {
-    return printer->source.kind == SOURCE_CSV &&
-                   printer->table.dialect.separator != 0
+    return printer->table.dialect.separator != 0
                ? (char)printer->table.dialect.separator
                : ',';
 }
 
 static int put_ending(struct printer *printer) {
-    return put(printer,
-               printer->source.kind == SOURCE_CSV && printer->table.dialect.crlf
-                   ? "\r\n"
-                   : "\n");
+    return put(printer, printer->table.dialect.crlf ? "\r\n" : "\n");
 }
 
 /* ---- head --------------------------------------------------------------- */
@@ -98,10 +90,10 @@ int form_begin(struct printer *printer) {
     const struct qres_dialect *dialect = &printer->table.dialect;
     int result;
 
-    if (printer->job->form == PRINT_JSONL) {
+    if (printer->job->format == &jsonl_format) {
         return quote_names(printer);
     }
-    if (printer->source.kind == SOURCE_CSV && printer->is_whole) {
+    if (printer->is_whole) {
         result = put_bytes(printer, dialect->head.data, dialect->head.size);
         /* Without a line of its own the head is a byte order mark. It takes
          * room before the first row of the file alone, set by spaces. */
@@ -111,7 +103,7 @@ int form_begin(struct printer *printer) {
             result = flush_line(printer);
         }
         printer->spelled.is_open = printer->source.rewrite != NULL;
-    } else if (printer->source.kind != SOURCE_CSV || dialect->header) {
+    } else if (dialect->header) {
         result = put_names(printer);
     } else {
         result = QRES_OK;
@@ -176,16 +168,12 @@ static int put_json_cell(struct printer *printer, uint32_t index) {
     if (place->size != 0) {
         cell.text = printer->texts.data + place->from;
     }
-    if (place->is_missing || place->size == 0 ||
-        (!printer->is_json && meaning != NULL &&
-         qres_meaning_is_null(meaning, cell))) {
+    if (place->size == 0 || (!printer->is_json && meaning != NULL &&
+                             qres_meaning_is_null(meaning, cell))) {
         return put(printer, "null");
     }
     if (printer->is_json) { /* as it was */
         return qres_json_value(cell, &printer->line);
-    }
-    if (meaning == NULL && json_is_number(cell.text, cell.size)) {
-        return put_bytes(printer, cell.text, cell.size); /* a sample */
     }
     if (meaning != NULL && meaning->kind != QRES_MEANING_TEXT &&
         qres_meaning_number(meaning, cell, number)) {
@@ -223,8 +211,8 @@ static int put_json_row(struct printer *printer) {
 }
 
 int form_text_row(struct printer *printer) {
-    int result = printer->job->form == PRINT_JSONL ? put_json_row(printer)
-                                                   : put_csv_row(printer);
+    int result = printer->job->format == &jsonl_format ? put_json_row(printer)
+                                                       : put_csv_row(printer);
 
     return result == QRES_OK ? flush_line(printer) : result;
 }
@@ -232,58 +220,4 @@ int form_text_row(struct printer *printer) {
 /* It has no place among chosen columns; a blank line is no row. */
 void form_odd_row(struct printer *printer, struct qres_cell line) {
     printer->counts->odd_rows += !qres_cell_is_blank(line);
-}
-
-/* ---- samples ------------------------------------------------------------ */
-
-/* The fewest digits that read back as the same float. */
-static int write_float(char *out, size_t room, double value, bool is_single) {
-    int digits = is_single ? 6 : 15;
-    int last = is_single ? 9 : 17;
-    int size = 0;
-
-    for (; digits <= last; digits++) {
-        size = snprintf(out, room, "%.*g", digits, value);
-        if (is_single ? strtof(out, NULL) == (float)value
-                      : strtod(out, NULL) == value) {
-            break;
-        }
-    }
-    return size;
-}
-
-int form_sample(struct printer *printer, uint32_t index, int64_t cell) {
-    enum qres_type type =
-        (enum qres_type)printer->reader.schema.columns[printer->chosen[index]]
-            .type;
-    struct printed_cell *place = &printer->row[index];
-    char text[64] = "";
-    double value = 0;
-    int size = 0;
-
-    place->from = printer->texts.size;
-    place->is_missing = cell == qres_type_missing(type) &&
-                        (type == QRES_TYPE_F32 || type == QRES_TYPE_F64);
-    if (type == QRES_TYPE_F32) {
-        uint32_t bits = (uint32_t)cell;
-        float single;
-
-        memcpy(&single, &bits, sizeof single);
-        value = (double)single;
-    } else if (type == QRES_TYPE_F64) {
-        memcpy(&value, &cell, sizeof value);
-    }
-    if (place->is_missing) {
-        size = 0;
-    } else if (type == QRES_TYPE_U64) {
-        size = snprintf(text, sizeof text, "%" PRIu64, (uint64_t)cell);
-    } else if (type != QRES_TYPE_F32 && type != QRES_TYPE_F64) {
-        size = snprintf(text, sizeof text, "%" PRId64, cell);
-    } else if (isnan(value)) {
-        size = snprintf(text, sizeof text, "nan");
-    } else {
-        size = write_float(text, sizeof text, value, type == QRES_TYPE_F32);
-    }
-    place->size = (size_t)size;
-    return qres_buffer_put(&printer->texts, text, place->size);
 }

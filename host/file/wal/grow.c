@@ -10,6 +10,7 @@
 
 #include "append_job.h"
 #include "joined.h"
+#include "wal_batches.h"
 
 size_t rows_end(const uint8_t *text, size_t size) {
     size_t whole = 0; /* behind a line ending that no quotes hold */
@@ -50,6 +51,10 @@ static int pack_first(const struct row_text *rows, struct pack_job *job,
     struct pack_counts counts;
     int result;
 
+    if (rows->kind == ROWS_TYPED) {
+        return wal_batches_pack((struct qres_cell){rows->bytes, rows->size},
+                                NULL, job, fault);
+    }
     choose_head(rows, &head.choice);
     job->kind = SOURCE_CSV;
     job->before = rows->bytes;
@@ -97,6 +102,7 @@ static int pack_by_name(const struct row_text *rows, struct append_job *job,
         input_memory(next->in, rows->bytes + skip, rows->size - skip);
         return append_job_rows(job, next, &counts, fault);
     }
+    job->by_name = true;
     choose_head(rows, &choice);
     joined = joined_make(1, &choice);
     if (joined == NULL) {
@@ -130,6 +136,9 @@ static int pack_next(const struct row_text *rows, struct input *file,
     *offset = job.index.end;
     memset(&next->time, 0, sizeof next->time); /* the first rows told it */
     if (result != QRES_OK) {
+    } else if (rows->kind == ROWS_TYPED) {
+        result = wal_batches_pack((struct qres_cell){rows->bytes, rows->size},
+                                  &job, next, fault);
     } else if (rows->kind == ROWS_ONLY) {
         result = append_job_rows(&job, next, &counts, fault);
     } else if (rows->kind == ROWS_WITH_HEAD) {

@@ -12,6 +12,7 @@
 enum row_kind {
     ROWS_WITH_HEAD = 't', /* a text table; append compares its head */
     ROWS_ONLY = 'r',      /* they go on where the last ones ended */
+    ROWS_TYPED = 'b',     /* column batches, see wal_batches.h */
     ROWS_BY_NAME = 'n'    /* a table whose columns go to those of their names */
 };
 

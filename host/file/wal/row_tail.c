@@ -49,7 +49,7 @@ static bool read_line(struct row_tail *tail, const char *line) {
     write_line(&tail->rows, &tail->fold, again);
     return strncmp(line, again, LINE_SIZE) == 0 &&
            (tail->rows.kind == ROWS_WITH_HEAD || tail->rows.kind == ROWS_ONLY ||
-            tail->rows.kind == ROWS_BY_NAME);
+            tail->rows.kind == ROWS_BY_NAME || tail->rows.kind == ROWS_TYPED);
 }
 
 /* ---- reading ------------------------------------------------------------ */

@@ -13,6 +13,7 @@
 
 #include "chunks.h"
 #include "repeat.h"
+#include "typed_import.h"
 
 /*
  * A traditional record lock belongs to the process: it does not exclude other
@@ -168,6 +169,7 @@ int append_job_open(struct append_job *job, struct input *file,
 static int check_kind(const struct append_job *job, struct pack_job *next,
                       uint32_t type, uint32_t channels, struct fault *fault) {
     static const char *const kinds[] = {"raw samples", "a NumPy array", "CSV"};
+    bool is_typed = job->tail.source.kind == SOURCE_TYPED;
     const struct qres_schema *schema = &job->reader.schema;
 
     if (type == 0 && next->before_size >= QRES_MAGIC_SIZE &&
@@ -178,6 +180,13 @@ static int check_kind(const struct append_job *job, struct pack_job *next,
     if (type != 0 ||
         (job->tail.source.kind == SOURCE_RAW && next->kind != SOURCE_NPY)) {
         next->kind = SOURCE_RAW;
+    }
+    if (is_typed) {
+        return next->kind == SOURCE_CSV
+                   ? QRES_OK
+                   : fault_set(fault, QRES_E_ARG,
+                               "is %s, but the file is a table: append CSV",
+                               kinds[next->kind]);
     }
     if (next->kind != job->tail.source.kind) {
         return fault_set(fault, QRES_E_ARG, "is %s, the file is from %s",
@@ -200,8 +209,8 @@ static int check_kind(const struct append_job *job, struct pack_job *next,
     return QRES_OK;
 }
 
-static int go_on(struct append_job *job, struct pack_job *next,
-                 struct fault *fault) {
+int append_job_continue(struct append_job *job, struct pack_job *next,
+                        struct fault *fault) {
     next->tail = &job->tail;
     next->prior.bytes = job->reader.prior;
     next->format = job->format;
@@ -226,7 +235,7 @@ int append_job_pack(struct append_job *job, struct pack_job *next,
         return fault_set(fault, QRES_E_MEMORY, "out of memory");
     }
     next->before = first;
-    result = go_on(job, next, fault);
+    result = append_job_continue(job, next, fault);
     if (result == QRES_OK) {
         result = input_read(next->in, first, PACK_DETECT_SIZE,
                             &next->before_size, fault);
@@ -235,11 +244,13 @@ int append_job_pack(struct append_job *job, struct pack_job *next,
         next->kind = source_detect(first, next->before_size);
         result = check_kind(job, next, type, channels, fault);
     }
-    if (result == QRES_OK && next->kind == SOURCE_CSV) {
+    if (result == QRES_OK && job->tail.source.kind == SOURCE_CSV) {
         result = table_head_follow(&job->head, next, fault);
     }
     if (result == QRES_OK) {
-        result = pack(next, counts, fault);
+        result = job->tail.source.kind == SOURCE_TYPED
+                     ? typed_import(job, next, counts, fault)
+                     : pack(next, counts, fault);
     }
     next->before = NULL;
     next->before_size = 0;
@@ -250,15 +261,18 @@ int append_job_pack(struct append_job *job, struct pack_job *next,
 int append_job_rows(struct append_job *job, struct pack_job *next,
                     struct pack_counts *counts, struct fault *fault) {
     struct table_head *head = &job->head;
-    int result = qres_dialect_unpack(&head->dialect, job->tail.source.detail,
-                                     job->tail.source.detail_size);
+    int result = append_job_continue(job, next, fault);
 
-    if (result != QRES_OK) {
-        return fault_set(fault, result, "%s", qres_result_text(result));
+    if (result == QRES_OK && job->tail.source.kind == SOURCE_TYPED) {
+        head->choice.header = QRES_HEADER_NONE;
+        return typed_import(job, next, counts, fault);
     }
-    result = go_on(job, next, fault);
+    if (result == QRES_OK) {
+        result = qres_dialect_unpack(&head->dialect, job->tail.source.detail,
+                                     job->tail.source.detail_size);
+    }
     if (result != QRES_OK) {
-        return result;
+        return fault_code(fault, result);
     }
     next->kind = SOURCE_CSV;
     next->start = &head->start;

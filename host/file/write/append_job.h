@@ -21,6 +21,7 @@ struct append_job {
     struct file_reader reader; /* its schema is the last one */
     struct tail tail;
     uint16_t format; /* that the file tells: nothing newer may follow */
+    bool by_name;    /* the caller's: a typed table matches columns by name */
     bool has_lanes;  /* pages of level archive, in the last group */
 };
 
@@ -36,6 +37,9 @@ int append_lock(int *lock, const char *path, struct fault *fault);
 int append_job_open(struct append_job *job, struct input *file,
                     const struct qres_prior *prior, uint32_t format,
                     struct fault *fault);
+/* Sets the fields of `next` that follow from the file. */
+int append_job_continue(struct append_job *job, struct pack_job *next,
+                        struct fault *fault);
 /*
  * Codes all of next->in behind it. Of `next` the caller has filled in what it
  * wishes; the rest follows from the file. `type` and `channels` are as in

@@ -276,6 +276,11 @@ int joined_follow(struct joined *joined, const struct source_format *source,
     struct qres_dialect dialect = {0};
     int result;
 
+    if (source->kind == SOURCE_TYPED) {
+        /* The joined text has its own header row; see typed_import.h. */
+        memset(choice, 0, sizeof *choice);
+        return QRES_OK;
+    }
     if (source->kind != SOURCE_CSV) {
         return fault_set(fault, QRES_E_ARG,
                          "--join needs a file that was made from text tables");

@@ -1,0 +1,383 @@
+/*
+ * batch_text.c: typed values as text, and back.
+ *
+ * Module: batch.
+ */
+#include "batch_text.h"
+
+#include <errno.h>
+#include <math.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <strings.h>
+
+#include "moment.h"
+#include "number.h"
+
+#define DAY_S       86400
+#define CYCLE_DAYS  146097 /* the Gregorian calendar repeats after 400 years */
+#define CYCLE_YEARS 400
+
+/* ---- numbers ------------------------------------------------------------ */
+
+/* Digits of `value`, at least `least` of them. */
+static size_t write_digits(uint64_t value, unsigned least, char *out) {
+    char digits[20];
+    size_t count = 0;
+
+    do {
+        digits[count++] = (char)('0' + value % 10);
+        value /= 10;
+    } while (value != 0 || count < least);
+    for (size_t i = 0; i < count; i++) {
+        out[i] = digits[count - 1 - i];
+    }
+    return count;
+}
+
+/*
+ * Few decimals, as most readings have: n / 10^d is rounded once, as reading
+ * the text is, if both are whole numbers below 2^53. 0: it has more.
+ */
+static size_t write_decimal(double value, bool is_narrow, char *out) {
+    double size = fabs(value);
+    size_t used = 0;
+
+    for (unsigned decimals = 0; decimals <= 9; decimals++) {
+        double scale = (double)qres_number_power(decimals);
+        double whole = nearbyint(size * scale);
+        double back = whole / scale;
+        uint64_t digits;
+
+        if (whole >= (is_narrow ? 1e7 : 1e15)) {
+            return 0;
+        }
+        if (is_narrow ? (float)back != (float)size : back != size) {
+            continue;
+        }
+        digits = (uint64_t)whole;
+        if (signbit(value) != 0) {
+            out[used++] = '-';
+        }
+        used +=
+            write_digits(digits / qres_number_power(decimals), 1, out + used);
+        if (decimals != 0) {
+            out[used++] = '.';
+            used += write_digits(digits % qres_number_power(decimals), decimals,
+                                 out + used);
+        }
+        return used;
+    }
+    return 0;
+}
+
+/* As %g does, with the fewest digits that identify the value. */
+static size_t write_general(double value, bool is_narrow, char *out) {
+    if (isnan(value)) {
+        return (size_t)snprintf(out, BATCH_TEXT_SIZE, "nan");
+    }
+    for (int digits = is_narrow ? 6 : 15;; digits++) {
+        int size = snprintf(out, BATCH_TEXT_SIZE, "%.*g", digits, value);
+
+        if (is_narrow ? strtof(out, NULL) == (float)value || digits == 9
+                      : strtod(out, NULL) == value || digits == 17) {
+            return (size_t)size;
+        }
+    }
+}
+
+static size_t write_real(double value, bool is_narrow, char *out) {
+    size_t size = isfinite(value) ? write_decimal(value, is_narrow, out) : 0;
+
+    if (size != 0) {
+        return size;
+    }
+    size = write_general(value, is_narrow, out);
+    /* Many readers parse a float32 by way of a float64, which rounds twice. */
+    return is_narrow && isfinite(value) &&
+                   (float)strtod(out, NULL) != (float)value
+               ? (size_t)snprintf(out, BATCH_TEXT_SIZE, "%.9g", value)
+               : size;
+}
+
+/* value / 10^scale, with all of its decimals. */
+static size_t write_scaled(int64_t value, unsigned scale, char *out) {
+    uint64_t size = qres_abs64(value);
+    size_t used = value < 0;
+
+    out[0] = '-';
+    used += write_digits(size / qres_number_power(scale), 1, out + used);
+    if (scale != 0) {
+        out[used++] = '.';
+        used +=
+            write_digits(size % qres_number_power(scale), scale, out + used);
+    }
+    return used;
+}
+
+/* ---- times -------------------------------------------------------------- */
+
+/* Returns the floor of the quotient, and leaves the remainder in *value. */
+static int64_t take_multiples(int64_t *value, int64_t divisor) {
+    int64_t quotient = *value / divisor;
+
+    *value %= divisor;
+    if (*value < 0) {
+        *value += divisor;
+        quotient--;
+    }
+    return quotient;
+}
+
+static unsigned decimals_of(int64_t value, unsigned digits, unsigned least) {
+    while (least < digits &&
+           value % (int64_t)qres_number_power(digits - least) != 0) {
+        least += 3;
+    }
+    return least < digits ? least : digits;
+}
+
+unsigned batch_text_decimals(const struct batch_type *type,
+                             const struct qres_cells *cells, uint64_t count) {
+    unsigned digits = batch_time_digits(type);
+    unsigned decimals = 0;
+
+    for (uint64_t row = 0; row < count && decimals < digits; row++) {
+        struct batch_value value = batch_value_at(type, cells, row);
+
+        if (value.form != BATCH_NULL) {
+            decimals = decimals_of(value.integer, digits, decimals);
+        }
+    }
+    return decimals;
+}
+
+static size_t write_field(char mark, int64_t value, char *out) {
+    out[0] = mark;
+    return 1 + write_digits((uint64_t)value, 2, out + 1);
+}
+
+static size_t write_date(int64_t days, char *out) {
+    int64_t cycles = take_multiples(&days, CYCLE_DAYS);
+    int date[3] = {0};
+    int64_t year;
+    size_t used;
+
+    (void)qres_timestamp_date(days, date);
+    year = date[0] + cycles * CYCLE_YEARS;
+    used = year < 0 || year > 9999;
+    out[0] = year < 0 ? '-' : '+';
+    used += write_digits(qres_abs64(year), 4, out + used);
+    used += write_field('-', date[1], out + used);
+    return used + write_field('-', date[2], out + used);
+}
+
+/* `fraction` has `digits` digits. */
+static size_t write_clock(uint64_t seconds, uint64_t fraction, unsigned digits,
+                          unsigned decimals, char *out) {
+    size_t used = write_digits(seconds / 3600, 2, out);
+
+    used += write_field(':', (int64_t)(seconds / 60 % 60), out + used);
+    used += write_field(':', (int64_t)(seconds % 60), out + used);
+    decimals = decimals_of((int64_t)fraction, digits, decimals);
+    if (decimals != 0) {
+        out[used++] = '.';
+        used += write_digits(fraction / qres_number_power(digits - decimals),
+                             decimals, out + used);
+    }
+    return used;
+}
+
+static size_t write_timestamp(const struct batch_type *type, int64_t value,
+                              unsigned decimals, char *out) {
+    unsigned digits = batch_time_digits(type);
+    int64_t seconds =
+        take_multiples(&value, (int64_t)qres_number_power(digits)) +
+        type->offset_s;
+    size_t used = write_date(take_multiples(&seconds, DAY_S), out);
+    int minutes = abs(type->offset_s) / 60;
+
+    if (type->logical == QRES_LOGICAL_DATE) {
+        return used;
+    }
+    out[used++] = 'T';
+    used += write_clock((uint64_t)seconds, (uint64_t)value, digits, decimals,
+                        out + used);
+    if (type->offset_s != 0) {
+        used += write_field(type->offset_s < 0 ? '-' : '+', minutes / 60,
+                            out + used);
+        used += write_field(':', minutes % 60, out + used);
+    } else if (type->has_zone) {
+        out[used++] = 'Z';
+    }
+    return used;
+}
+
+size_t batch_text_write(const struct batch_type *type,
+                        const struct batch_value *value, unsigned decimals,
+                        char out[BATCH_TEXT_SIZE]) {
+    QRES_ASSERT(value->form != BATCH_NULL && value->form != BATCH_TEXT);
+    if (value->form == BATCH_REAL) {
+        return type->is_general
+                   ? write_general(value->real, type->kind == QRES_F32, out)
+                   : write_real(value->real, type->kind == QRES_F32, out);
+    }
+    if (value->form == BATCH_LARGE) {
+        return write_digits((uint64_t)value->integer, 1, out);
+    }
+    if (batch_is_time(type->kind)) {
+        return write_timestamp(type, value->integer, decimals, out);
+    }
+    if (type->logical == QRES_LOGICAL_BOOLEAN) {
+        return (size_t)snprintf(out, BATCH_TEXT_SIZE, "%s",
+                                value->integer != 0 ? "true" : "false");
+    }
+    if (type->logical == QRES_LOGICAL_CLOCK) {
+        unsigned digits = batch_time_digits(type);
+        uint64_t size = qres_abs64(value->integer);
+        size_t sign = value->integer < 0;
+
+        out[0] = '-';
+        return sign + write_clock(size / qres_number_power(digits),
+                                  size % qres_number_power(digits), digits,
+                                  decimals, out + sign);
+    }
+    return write_scaled(value->integer, type->scale, out);
+}
+
+/* ---- parsing ------------------------------------------------------------ */
+
+static bool read_timestamp(struct qres_cell text, struct batch_type *found,
+                           struct batch_value *value) {
+    struct qres_moment moment;
+
+    if (!qres_moment_read_iso(text, &moment)) {
+        return false;
+    }
+    value->form = BATCH_INTEGER;
+    if (moment.clock_ns != QRES_MOMENT_FAR &&
+        moment.clock_ns != -QRES_MOMENT_FAR) {
+        found->kind = QRES_TIME;
+        value->integer = qres_moment_utc(&moment);
+        return true;
+    }
+    found->kind = QRES_TIME_US;
+    return qres_moment_read_us("%Y-%m-%dT%H:%M:%S", text, &value->integer) ||
+           qres_moment_read_us("%Y-%m-%d %H:%M:%S", text, &value->integer);
+}
+
+static bool read_clock(struct qres_cell text, struct batch_type *found,
+                       struct batch_value *value) {
+    struct qres_moment moment;
+
+    if ((!qres_moment_read("%H:%M:%S", text, &moment) &&
+         !qres_moment_read("%H:%M", text, &moment)) ||
+        moment.has_zone) {
+        return false;
+    }
+    *found = (struct batch_type){.kind = QRES_I64,
+                                 .logical = QRES_LOGICAL_CLOCK,
+                                 .time_unit = QRES_TIME_UNIT_NS};
+    value->form = BATCH_INTEGER;
+    value->integer = moment.clock_ns;
+    return true;
+}
+
+static bool read_integer(const char *digits, struct batch_type *found,
+                         struct batch_value *value) {
+    bool is_negative = digits[0] == '-';
+    char *end;
+
+    errno = 0;
+    value->integer = is_negative ? strtoll(digits, &end, 10)
+                                 : qres_int64(strtoull(digits, &end, 10));
+    value->form =
+        value->integer < 0 && !is_negative ? BATCH_LARGE : BATCH_INTEGER;
+    found->kind = value->form == BATCH_LARGE ? QRES_U64 : QRES_I64;
+    /* -0 is a float. */
+    return end != digits && *end == '\0' && errno == 0 &&
+           (value->integer != 0 || !is_negative);
+}
+
+/* Digit by digit, because a float64 cannot hold 18 of them. */
+static bool read_fixed_point(const char *digits, struct batch_type *found,
+                             struct batch_value *value) {
+    struct qres_number number;
+
+    if (!qres_number_scan(&number, (const uint8_t *)digits, strlen(digits),
+                          '.') ||
+        number.power > 0 || number.power < -18 || number.mantissa > INT64_MAX) {
+        return false;
+    }
+    *found = (struct batch_type){.kind = QRES_I64,
+                                 .logical = QRES_LOGICAL_DECIMAL,
+                                 .scale = (uint8_t)-number.power};
+    value->form = BATCH_INTEGER;
+    value->integer = (int64_t)number.mantissa * (number.sign == '-' ? -1 : 1);
+    return true;
+}
+
+/* Text counts as a float32 if that is how the float32 would be written. */
+static bool read_real(const char *digits, uint64_t wanted,
+                      struct batch_type *found, struct batch_value *value) {
+    char again[BATCH_TEXT_SIZE];
+    char *end;
+    double narrow;
+
+    errno = 0;
+    value->form = BATCH_REAL;
+    value->real = strtod(digits, &end);
+    found->kind = QRES_F64;
+    found->has_nan = true;
+    if (end == digits || *end != '\0' || strpbrk(digits, "xX(") != NULL ||
+        (errno != 0 && isinf(value->real))) {
+        return false;
+    }
+    narrow = (double)strtof(digits, NULL);
+    if (wanted == QRES_F32) {
+        again[write_real(narrow, true, again)] = '\0';
+        value->real = strtod(again, NULL) == value->real ? narrow : value->real;
+    }
+    return true;
+}
+
+bool batch_text_read(struct qres_cell text, bool has_comma,
+                     const struct batch_type *wanted, struct batch_type *found,
+                     struct batch_value *value) {
+    char digits[BATCH_TEXT_SIZE];
+    char *comma;
+
+    memset(found, 0, sizeof *found);
+    if (batch_is_time(wanted->kind)) {
+        return read_timestamp(text, found, value);
+    }
+    if (wanted->logical == QRES_LOGICAL_CLOCK) {
+        return read_clock(text, found, value);
+    }
+    while (text.size != 0 && text.text[0] <= ' ') {
+        text.text++;
+        text.size--;
+    }
+    while (text.size != 0 && text.text[text.size - 1] <= ' ') {
+        text.size--;
+    }
+    if (text.size == 0 || text.size >= sizeof digits ||
+        memchr(text.text, 0, text.size) != NULL) {
+        return false;
+    }
+    memcpy(digits, text.text, text.size);
+    digits[text.size] = '\0';
+    comma = has_comma ? strchr(digits, ',') : NULL;
+    if (comma != NULL) {
+        *comma = '.';
+    }
+    if (wanted->logical == QRES_LOGICAL_BOOLEAN &&
+        (strcasecmp(digits, "true") == 0 || strcasecmp(digits, "false") == 0)) {
+        return read_integer(text.size == 4 ? "1" : "0", found, value);
+    }
+    return read_integer(digits, found, value) ||
+           (wanted->logical == QRES_LOGICAL_DECIMAL &&
+            read_fixed_point(digits, found, value)) ||
+           read_real(digits, wanted->kind, found, value);
+}

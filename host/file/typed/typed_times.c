@@ -1,0 +1,212 @@
+/*
+ * typed_times.c: the time of each row of a typed table.
+ *
+ * Module: file/typed. Spec: spec/table.md 10.5.
+ */
+#include "typed_times.h"
+
+#include <string.h>
+
+#include "batch_text.h"
+
+#define KEY_TEXT_SIZE (TIME_COLUMNS_MAX * (BATCH_TEXT_SIZE + 1))
+
+int typed_times_choose(struct typed_times *times,
+                       const struct typed_table *table,
+                       const struct qres_schema *names,
+                       const struct time_choice *choice,
+                       const struct time_key *noted, struct fault *fault) {
+    static const char iso[] = "%Y-%m-%dT%H:%M:%S";
+    const struct batch_schema *schema = &table->schema;
+    struct time_key *key = &times->key;
+    int result = QRES_OK;
+
+    if (choice->columns != NULL) {
+        result =
+            time_key_columns(key, names, schema->count, choice->columns, fault);
+    } else {
+        *key = *noted;
+    }
+    for (uint32_t i = 0; i < key->count; i++) {
+        key->count = key->columns[i] < schema->count ? key->count : 0;
+    }
+    if (result == QRES_OK && choice->format != NULL &&
+        !qres_moment_format(choice->format, key->format)) {
+        result = fault_set(fault, QRES_E_ARG,
+                           "--time-format: %.60s is not a format of times",
+                           choice->format);
+    }
+    times->is_given = key->count != 0 || key->format[0] != '\0';
+    for (uint32_t i = 0; i < schema->count && key->count == 0; i++) {
+        key->columns[0] = i;
+        key->count = batch_is_time(schema->fields[i].kind);
+    }
+    times->is_timestamp =
+        key->count == 1 && batch_is_time(schema->fields[key->columns[0]].kind);
+    if (times->is_timestamp) {
+        memcpy(key->format, iso, sizeof iso);
+    }
+    return result;
+}
+
+int typed_times_read(struct typed_times *times, struct typed_table *table,
+                     struct file_reader *reader, struct fault *fault) {
+    int result = QRES_OK;
+
+    for (uint32_t i = 0; i < times->key.count && result == QRES_OK; i++) {
+        uint32_t column = times->key.columns[i];
+        struct batch_column *values = &times->columns[i];
+
+        result = batch_column_reset(values, table->schema.fields[column].kind);
+        if (result == QRES_OK) {
+            result =
+                typed_table_read(table, reader, column, NULL, values, fault);
+        }
+        if (result == QRES_OK) {
+            result = batch_column_lend(values, table->rows, &times->cells[i]);
+        }
+    }
+    return fault_code(fault, result);
+}
+
+/* The key's values with spaces between them; empty if one is null. */
+static struct qres_cell key_text(const struct typed_times *times,
+                                 const struct typed_table *table, uint32_t row,
+                                 char out[KEY_TEXT_SIZE]) {
+    size_t used = 0;
+
+    for (uint32_t i = 0; i < times->key.count; i++) {
+        struct batch_type type =
+            batch_schema_type(&table->schema, times->key.columns[i]);
+        struct batch_value value = batch_value_at(&type, &times->cells[i], row);
+
+        if (value.form == BATCH_NULL) {
+            return (struct qres_cell){NULL, 0};
+        }
+        if (value.form == BATCH_TEXT) {
+            size_t size = value.text.size < BATCH_TEXT_SIZE ? value.text.size
+                                                            : BATCH_TEXT_SIZE;
+
+            memcpy(out + used, value.text.text, size);
+            used += size;
+        } else {
+            used += batch_text_write(&type, &value, 0, out + used);
+        }
+        out[used++] = ' ';
+    }
+    return (struct qres_cell){(const uint8_t *)out, used - (used != 0)};
+}
+
+/* Whether the key's format, or else a guessed one, reads every row. */
+static bool find_key_format(struct typed_times *times,
+                            const struct typed_table *table) {
+    char formats[4][QRES_MOMENT_FORMAT_SIZE];
+    bool has_format = times->key.format[0] != '\0';
+    size_t count = has_format;
+    unsigned failed = 0; /* a bit for each format */
+    bool has_rows = false;
+
+    memcpy(formats[0], times->key.format, sizeof formats[0]);
+    for (uint32_t row = 0; row < table->rows; row++) {
+        char room[KEY_TEXT_SIZE];
+        struct qres_cell text = key_text(times, table, row, room);
+        struct qres_moment moment;
+
+        if (text.size != 0 && !has_rows && !has_format) {
+            count = qres_moment_guess(text, formats, 4);
+        }
+        has_rows = has_rows || text.size != 0;
+        for (size_t i = 0; i < count && text.size != 0; i++) {
+            failed |= (unsigned)!qres_moment_read(formats[i], text, &moment)
+                      << i;
+        }
+    }
+    for (size_t i = 0; i < count && has_rows; i++) {
+        if ((failed >> i & 1) == 0) {
+            memcpy(times->key.format, formats[i], sizeof formats[i]);
+            return true;
+        }
+    }
+    return false;
+}
+
+int typed_times_guess(struct typed_times *times, struct typed_table *table,
+                      struct file_reader *reader, struct fault *fault) {
+    bool has_columns = times->key.count != 0;
+    uint32_t tries = has_columns ? 1 : table->schema.count;
+
+    for (uint32_t i = 0; i < tries; i++) {
+        int result;
+
+        if (!has_columns) {
+            times->key.columns[0] = i;
+            times->key.count = 1;
+        }
+        result = typed_times_read(times, table, reader, fault);
+        if (result != QRES_OK || find_key_format(times, table)) {
+            return result;
+        }
+    }
+    times->key.count = 0;
+    return QRES_OK;
+}
+
+static struct qres_moment moment_of(const struct batch_type *type,
+                                    int64_t value) {
+    const int64_t reach_s = INT64_MAX / 1000000000 - 2 * INT64_C(86400);
+    int64_t per_second = type->kind == QRES_TIME ? 1000000000 : 1000000;
+    struct qres_moment moment = {0, type->offset_s, type->has_zone};
+
+    if (value / per_second > reach_s || value / per_second < -reach_s) {
+        moment.clock_ns = value < 0 ? -QRES_MOMENT_FAR : QRES_MOMENT_FAR;
+    } else {
+        moment.clock_ns = value * (1000000000 / per_second) +
+                          type->offset_s * INT64_C(1000000000);
+    }
+    return moment;
+}
+
+uint8_t typed_times_at(const struct typed_times *times,
+                       const struct typed_table *table, uint32_t row,
+                       struct qres_moment *moment) {
+    char room[KEY_TEXT_SIZE];
+    struct qres_cell text;
+
+    if (times->is_timestamp) {
+        struct batch_type type =
+            batch_schema_type(&table->schema, times->key.columns[0]);
+        struct batch_value value = batch_value_at(&type, &times->cells[0], row);
+
+        *moment = moment_of(&type, value.integer);
+        return value.form != BATCH_NULL ? TIME_KNOWN : TIME_MISSING;
+    }
+    text = key_text(times, table, row, room);
+    return text.size == 0                                      ? TIME_MISSING
+           : qres_moment_read(times->key.format, text, moment) ? TIME_KNOWN
+                                                               : TIME_OTHER;
+}
+
+bool typed_times_range(const struct typed_times *times,
+                       const struct typed_table *table,
+                       const struct group_place *place,
+                       struct qres_moment range[2]) {
+    uint32_t column = times->key.columns[0];
+    const struct typed_storage *storage = &table->storage[column];
+    struct batch_type type = batch_schema_type(&table->schema, column);
+
+    if (!times->is_timestamp || !place->has_range || place->missing != 0 ||
+        place->low == INT64_MIN || place->low > place->high ||
+        place->high > INT64_MAX - storage->phase) {
+        return false;
+    }
+    type.kind = storage->type.kind;
+    range[0] = moment_of(&type, place->low + storage->phase);
+    range[1] = moment_of(&type, place->high + storage->phase);
+    return true;
+}
+
+void typed_times_close(struct typed_times *times) {
+    for (unsigned i = 0; i < TIME_COLUMNS_MAX; i++) {
+        batch_column_free(&times->columns[i]);
+    }
+}

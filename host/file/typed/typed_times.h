@@ -1,0 +1,51 @@
+/*
+ * typed_times.h: the time of each row of a typed table.
+ *
+ * Module: file/typed. Spec: spec/table.md 10.5.
+ */
+#ifndef QRES_TYPED_TIMES_H
+#define QRES_TYPED_TIMES_H
+
+#include "time_key.h"
+#include "typed_table.h"
+
+/* Zeroed before the key is found. */
+struct typed_times {
+    struct time_key key; /* count 0: rows have no time */
+    bool is_timestamp;   /* the key is one column of timestamps or dates */
+    bool is_given;       /* by the user or by the file */
+    struct batch_column columns[TIME_COLUMNS_MAX];
+    struct qres_cells cells[TIME_COLUMNS_MAX];
+};
+
+/*
+ * Takes the key from the user's choice, from the file's note of times (`noted`)
+ * or from the first timestamp column. Reads no rows. The key's format is empty
+ * if it must come from typed_times_guess.
+ */
+int typed_times_choose(struct typed_times *times,
+                       const struct typed_table *table,
+                       const struct qres_schema *names,
+                       const struct time_choice *choice,
+                       const struct time_key *noted, struct fault *fault);
+/*
+ * For a table without timestamps: finds numbers or strings that read as times
+ * in the current row group, and their format. Finding none is not an error.
+ */
+int typed_times_guess(struct typed_times *times, struct typed_table *table,
+                      struct file_reader *reader, struct fault *fault);
+/* Decodes the key's columns of the current row group. */
+int typed_times_read(struct typed_times *times, struct typed_table *table,
+                     struct file_reader *reader, struct fault *fault);
+/* Returns an enum time_state, and the time if that is TIME_KNOWN. */
+uint8_t typed_times_at(const struct typed_times *times,
+                       const struct typed_table *table, uint32_t row,
+                       struct qres_moment *moment);
+/* The range of a row group by its index entry; false if that does not tell. */
+bool typed_times_range(const struct typed_times *times,
+                       const struct typed_table *table,
+                       const struct group_place *place,
+                       struct qres_moment range[2]);
+void typed_times_close(struct typed_times *times);
+
+#endif

@@ -1,0 +1,292 @@
+/*
+ * typed_append.c: converts new rows to the columns and types of a typed table.
+ *
+ * Module: file/write. Spec: spec/table.md 10.3.
+ */
+#include "typed_append.h"
+
+#include <stdlib.h>
+#include <string.h>
+#include <strings.h>
+
+#include "batch_text.h"
+#include "typed_table.h"
+
+#define ABSENT_COLUMN   UINT32_MAX
+#define WIDER_TYPES_MAX 4
+
+int typed_append_schema(const struct append_job *job,
+                        struct batch_schema *schema, struct fault *fault) {
+    struct typed_table table = {0};
+    int result = typed_table_schema(&table, &job->reader, fault);
+
+    if (result == QRES_OK) {
+        result =
+            typed_table_finalize(&table, job->reader.in, &job->index, fault);
+    }
+    *schema = table.schema;
+    memset(&table.schema, 0, sizeof table.schema);
+    typed_table_close(&table);
+    return result;
+}
+
+/* ---- names -------------------------------------------------------------- */
+
+static struct qres_cell trim_name(struct qres_cell name) {
+    while (name.size != 0 && (name.text[0] == ' ' || name.text[0] == '#')) {
+        name.text++;
+        name.size--;
+    }
+    while (name.size != 0 && name.text[name.size - 1] == ' ') {
+        name.size--;
+    }
+    return name;
+}
+
+bool typed_append_is_named(struct qres_cell name, const char *other) {
+    struct qres_cell wanted =
+        trim_name((struct qres_cell){(const uint8_t *)other, strlen(other)});
+
+    name = trim_name(name);
+    return name.size == wanted.size &&
+           (name.size == 0 ||
+            strncasecmp((const char *)name.text, (const char *)wanted.text,
+                        name.size) == 0);
+}
+
+/* The search starts at `hint`, where the column usually is. */
+static uint32_t find_target(const struct batch_schema *schema,
+                            const uint32_t *sources, const char *name,
+                            uint32_t hint, bool is_exact) {
+    const struct qres_cell cell = {(const uint8_t *)name, strlen(name)};
+
+    for (uint32_t i = 0; i < schema->count; i++) {
+        uint32_t column = (hint + i) % schema->count;
+        const char *other = schema->fields[column].name;
+
+        if (is_exact ? strcmp(name, other) == 0
+                     : sources[column] == ABSENT_COLUMN &&
+                           typed_append_is_named(cell, other)) {
+            return column;
+        }
+    }
+    return ABSENT_COLUMN;
+}
+
+/* Fills `sources` [schema->count]; exact names go first. */
+static int match_fields(const struct batch_schema *schema,
+                        const struct typed_rows *rows, uint32_t *sources,
+                        struct fault *fault) {
+    memset(sources, 0xff, schema->count * sizeof *sources);
+    for (uint32_t step = 0; step < 2 * rows->count; step++) {
+        uint32_t index = step % rows->count;
+        const struct qres_field *field = &rows->fields[index];
+        uint32_t column =
+            find_target(schema, sources, field->name, index, true);
+        const char *unit;
+
+        if ((column == ABSENT_COLUMN) == (step < rows->count)) {
+            continue;
+        }
+        if (column == ABSENT_COLUMN) {
+            column = find_target(schema, sources, field->name, index, false);
+        }
+        if (column == ABSENT_COLUMN || sources[column] != ABSENT_COLUMN) {
+            return fault_set(fault, QRES_E_DATA,
+                             "the new rows have a column \"%.80s\" that the "
+                             "file does not have; drop or rename it",
+                             field->name);
+        }
+        unit = schema->fields[column].unit;
+        if (unit != NULL && field->unit != NULL &&
+            strcmp(unit, field->unit) != 0) {
+            return fault_set(
+                fault, QRES_E_DATA,
+                "column %.60s is in %.30s, but the new rows are in "
+                "%.30s; convert them",
+                field->name, unit, field->unit);
+        }
+        sources[column] = index;
+    }
+    return QRES_OK;
+}
+
+/* ---- widening ----------------------------------------------------------- */
+
+static size_t list_wider_types(const struct batch_type *type,
+                               struct batch_type wider[WIDER_TYPES_MAX]) {
+    static const uint8_t times[][2] = {{QRES_TIME_US, QRES_TIME_UNIT_MS},
+                                       {QRES_TIME_US, QRES_TIME_UNIT_US},
+                                       {QRES_TIME, QRES_TIME_UNIT_NS}};
+    size_t count = 0;
+
+    if (type->logical != QRES_LOGICAL_PLAIN || type->kind == QRES_F64) {
+        return 0;
+    }
+    if (batch_is_time(type->kind)) {
+        bool is_coarse = type->time_unit == QRES_TIME_UNIT_S ||
+                         type->time_unit == QRES_TIME_UNIT_MS;
+
+        for (size_t i = is_coarse ? 0 : 1; i < 3; i++) {
+            wider[count] = *type;
+            wider[count].kind = times[i][0];
+            wider[count++].time_unit = times[i][1];
+        }
+        return count;
+    }
+    if (batch_is_integer(type->kind) && type->kind != QRES_I64) {
+        wider[count++] = (struct batch_type){.kind = QRES_I64};
+    }
+    wider[count++] =
+        (struct batch_type){.kind = QRES_F64, .has_nan = type->has_nan};
+    return count;
+}
+
+/* Decodes one column of the whole file; QRES_E_RANGE if a value does not fit. */
+static int check_stored_values(const struct append_job *job, uint32_t column,
+                               const struct batch_type *type,
+                               struct fault *fault) {
+    struct input in = *job->reader.in;
+    struct typed_table table = {0};
+    struct batch_column stored = {0};
+    struct batch_column cast = {0};
+    struct file_reader reader;
+    struct file_chunk chunk;
+    int result;
+
+    in.size = job->index.end;
+    input_seek(&in, 0);
+    result = file_reader_open(&reader, &in, &job->reader.own_prior, fault);
+    while (result == QRES_OK && reader.offset + reader.current < in.size) {
+        struct qres_cells cells;
+        struct batch_view view = {.cells = &cells};
+        size_t row;
+
+        result = file_reader_next(&reader, &chunk, fault);
+        if (result == QRES_OK && chunk.view.type == QRES_CHUNK_SCHEMA) {
+            result = typed_table_schema(&table, &reader, fault);
+        }
+        if (result != QRES_OK || chunk.view.type != QRES_CHUNK_GROUP) {
+            continue;
+        }
+        result = typed_table_group(&table, &reader, &chunk, fault);
+        if (result == QRES_OK) {
+            view.type = table.storage[column].type;
+            view.count = table.rows;
+            result = batch_column_reset(&stored, view.type.kind);
+        }
+        if (result == QRES_OK) {
+            result =
+                typed_table_read(&table, &reader, column, NULL, &stored, fault);
+        }
+        if (result == QRES_OK &&
+            (batch_column_lend(&stored, view.count, &cells) != QRES_OK ||
+             batch_column_reset(&cast, type->kind) != QRES_OK)) {
+            result = QRES_E_MEMORY;
+        }
+        result =
+            result == QRES_OK ? batch_cast(&view, type, &cast, &row) : result;
+    }
+    batch_column_free(&stored);
+    batch_column_free(&cast);
+    typed_table_close(&table);
+    file_reader_close(&reader);
+    return result;
+}
+
+static int widen_column(const struct append_job *job,
+                        struct batch_schema *schema, uint32_t column,
+                        const struct batch_view *view, struct batch_column *out,
+                        struct fault *fault) {
+    struct batch_type type = batch_schema_type(schema, column);
+    struct batch_type wider[WIDER_TYPES_MAX];
+    size_t count = list_wider_types(&type, wider);
+    int result = QRES_E_RANGE;
+
+    for (size_t i = 0; i < count && result == QRES_E_RANGE; i++) {
+        size_t row;
+
+        result = batch_column_reset(out, wider[i].kind);
+        if (result == QRES_OK) {
+            result = batch_cast(view, &wider[i], out, &row);
+        }
+        if (result == QRES_OK) {
+            result = check_stored_values(job, column, &wider[i], fault);
+        }
+        if (result == QRES_OK) {
+            schema->fields[column].kind = wider[i].kind;
+            schema->types[column].time_unit = wider[i].time_unit;
+            schema->types[column].origin = NULL;
+        }
+    }
+    return result;
+}
+
+/* ---- columns ------------------------------------------------------------ */
+
+static int reject_value(const struct batch_schema *schema, uint32_t column,
+                        const struct batch_view *view, size_t row,
+                        uint64_t first_row, struct fault *fault) {
+    struct batch_type type = batch_schema_type(schema, column);
+    struct batch_value value = batch_value_at(&view->type, view->cells, row);
+    char name[BATCH_TYPE_NAME_SIZE];
+    char text[BATCH_TEXT_SIZE];
+
+    if (value.form != BATCH_TEXT) {
+        value.text.size = batch_text_write(&view->type, &value, 0, text);
+        value.text.text = (const uint8_t *)text;
+    }
+    return fault_set(fault, QRES_E_RANGE,
+                     "row %llu: column %.50s has the type %s, which cannot "
+                     "hold \"%.*s\"; convert the new values",
+                     (unsigned long long)(first_row + row) + 1,
+                     schema->fields[column].name, batch_type_name(&type, name),
+                     (int)(value.text.size < 40 ? value.text.size : 40),
+                     (const char *)value.text.text);
+}
+
+static int put_nulls(struct batch_column *column, size_t count) {
+    const struct batch_value null = {.form = BATCH_NULL};
+    int result = QRES_OK;
+
+    for (size_t i = 0; i < count && result == QRES_OK; i++) {
+        result = batch_column_put(column, &null);
+    }
+    return result;
+}
+
+int typed_append_conform(const struct append_job *job,
+                         struct batch_schema *schema,
+                         const struct typed_rows *rows,
+                         struct batch_columns *out, struct fault *fault) {
+    uint32_t *sources = malloc(schema->count * sizeof *sources);
+    size_t count = rows->views[0].count;
+    int result = sources != NULL
+                     ? batch_columns_reset(out, schema->fields, schema->count)
+                     : QRES_E_MEMORY;
+
+    if (result == QRES_OK) {
+        result = match_fields(schema, rows, sources, fault);
+    }
+    for (uint32_t i = 0; i < schema->count && result == QRES_OK; i++) {
+        struct batch_type type = batch_schema_type(schema, i);
+        const struct batch_view *view;
+        size_t row = 0;
+
+        if (sources[i] == ABSENT_COLUMN) {
+            result = put_nulls(&out->of[i], count);
+            continue;
+        }
+        view = &rows->views[sources[i]];
+        result = batch_cast(view, &type, &out->of[i], &row);
+        if (result == QRES_E_RANGE && job != NULL) {
+            result = widen_column(job, schema, i, view, &out->of[i], fault);
+        }
+        if (result == QRES_E_RANGE) {
+            (void)reject_value(schema, i, view, row, rows->first_row, fault);
+        }
+    }
+    free(sources);
+    return fault_code(fault, result == QRES_OK ? batch_columns_lend(out, count)
+                                               : result);
+}

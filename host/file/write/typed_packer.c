@@ -1,0 +1,396 @@
+/*
+ * typed_packer.c: column batches to the chunks of a typed table.
+ *
+ * Module: file/write. Spec: spec/table.md 10.
+ */
+#include "typed_packer.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+/* A row group ends early when its strings reach this size. */
+#define GROUP_STRINGS_SIZE ((size_t)1 << 23)
+/* So that the pages of a row group fit into a chunk. */
+#define GROUP_NUMBERS_SIZE ((size_t)28 << 20)
+
+/* ---- the schema --------------------------------------------------------- */
+
+static uint32_t choose_group_rows(const struct typed_packer *packer) {
+    const struct batch_schema *schema = packer->schema;
+    size_t most = packer->has_strings ? QRES_TABLE_CELLS_MAX : QRES_CELLS_MAX;
+    size_t rows = packer->job.group != 0
+                      ? packer->job.group
+                      : QRES_ROWS_DEFAULT_AT(packer->job.level);
+    size_t row_size = 2;
+
+    for (uint32_t i = 0; i < schema->count; i++) {
+        row_size += qres_type_width(batch_page_type(schema->fields[i].kind));
+    }
+    most /= schema->count + 1;
+    most = most < GROUP_NUMBERS_SIZE / row_size ? most
+                                                : GROUP_NUMBERS_SIZE / row_size;
+    return (uint32_t)(rows < most ? rows : most);
+}
+
+static int choose_noted_time(struct typed_packer *packer,
+                             const struct qres_schema *names,
+                             struct fault *fault) {
+    const struct time_choice *choice = &packer->job.time;
+
+    if (choice->format != NULL &&
+        !qres_moment_format(choice->format, packer->time.format)) {
+        return fault_set(fault, QRES_E_ARG,
+                         "--time-format: %.60s is not a format of times",
+                         choice->format);
+    }
+    return choice->columns != NULL
+               ? time_key_columns(&packer->time, names, names->column_count,
+                                  choice->columns, fault)
+               : QRES_OK;
+}
+
+int typed_packer_open(struct typed_packer *packer, const struct pack_job *job,
+                      const struct batch_schema *schema, struct fault *fault) {
+    struct qres_schema names = {.column_count = schema->count};
+    size_t count = schema->count;
+    int result;
+
+    packer->job = *job;
+    packer->schema = schema;
+    packer->columns = calloc(count + 1, sizeof *packer->columns);
+    packer->storage = calloc(count, sizeof *packer->storage);
+    packer->quanta = calloc(count, sizeof *packer->quanta);
+    if (packer->columns == NULL || packer->storage == NULL ||
+        packer->quanta == NULL ||
+        batch_columns_reset(&packer->pending, schema->fields, schema->count) !=
+            QRES_OK) {
+        return fault_code(fault, QRES_E_MEMORY);
+    }
+    for (uint32_t i = 0; i < count; i++) {
+        const struct qres_field *field = &schema->fields[i];
+
+        packer->columns[i].type = (uint8_t)batch_page_type(field->kind);
+        packer->columns[i].name = (const uint8_t *)field->name;
+        packer->columns[i].name_size = (uint16_t)typed_short_name(field->name);
+        packer->storage[i].type = batch_schema_type(schema, i);
+        packer->has_strings |= field->kind == QRES_TEXT;
+    }
+    packer->columns[count].type = QRES_TYPE_BYTES;
+    packer->group_rows = choose_group_rows(packer);
+    names.columns = packer->columns;
+    result = bounds_read(&packer->bounds, &job->choice, &names, fault);
+    return result == QRES_OK ? choose_noted_time(packer, &names, fault)
+                             : result;
+}
+
+/* The first row group decides the quantum; `cells` is scratch for it. */
+static int choose_quantum(struct typed_packer *packer, uint32_t column,
+                          const struct typed_slice *slice, int64_t *cells) {
+    struct typed_storage *storage = &packer->storage[column];
+    struct qres_quantum *quantum = &packer->quanta[column];
+    const struct qres_quantum_goal goal = {
+        .type = batch_page_type(storage->type.kind),
+        .bound = packer->bounds.absolute[column]};
+    int result;
+
+    if (goal.bound == 0 || storage->type.logical != QRES_LOGICAL_PLAIN ||
+        storage->type.kind >= QRES_TEXT ||
+        packer->schema->types[column].categories != NULL) {
+        return QRES_OK;
+    }
+    result = typed_page_fill(&packer->work, column, storage, slice, cells,
+                             &packer->side);
+    if (result == QRES_OK) {
+        result = qres_quantum_init(quantum, &goal, cells, slice->count);
+    }
+    if (result == QRES_OK && quantum->front.step != 0) {
+        packer->columns[column].front = quantum->front;
+        storage->bound =
+            goal.bound > storage->bound ? goal.bound : storage->bound;
+    }
+    return result;
+}
+
+static int choose_storage(struct typed_packer *packer,
+                          const struct typed_slice *rows) {
+    const struct tail *tail = packer->job.tail;
+    int64_t *cells = malloc(((size_t)rows->count + 1) * sizeof *cells);
+    int result = cells != NULL ? QRES_OK : QRES_E_MEMORY;
+
+    for (uint32_t i = 0; i < packer->schema->count && result == QRES_OK; i++) {
+        struct typed_slice slice = {&rows->cells[i], rows->first, rows->count};
+        struct typed_storage *storage = &packer->storage[i];
+        struct typed_storage before = {0};
+
+        /* The last SCHEMA has the largest bound of the file. */
+        if (tail != NULL) {
+            result =
+                typed_field_unpack(&tail->schema->columns[i], &before, NULL, 0);
+            storage->bound = before.bound;
+        }
+        if (result == QRES_OK && batch_is_time(storage->type.kind)) {
+            storage->phase = typed_page_phase(&storage->type, &slice);
+        } else if (result == QRES_OK && slice.count != 0) {
+            result = choose_quantum(packer, i, &slice, cells);
+        }
+    }
+    free(cells);
+    return result;
+}
+
+/* `rows->cells` is the array of all columns. */
+static int begin_chunks(struct typed_packer *packer,
+                        const struct typed_slice *rows, struct fault *fault) {
+    static const uint8_t note[] = {SOURCE_TYPED};
+    uint32_t count = packer->schema->count;
+    struct qres_encoder_config config = {.columns = packer->columns,
+                                         .column_count = count + 1,
+                                         .note = note,
+                                         .note_size = sizeof note,
+                                         .needs = TYPED_FORMAT};
+    struct qres_buffer records = {0};
+    int result = choose_storage(packer, rows);
+
+    for (uint32_t i = 0; i < count && result == QRES_OK; i++) {
+        size_t before = records.size;
+
+        result =
+            typed_field_pack(packer->schema, i, &packer->storage[i], &records);
+        packer->columns[i].note_size = (uint32_t)(records.size - before);
+    }
+    for (size_t i = 0, at = 0; i < count && result == QRES_OK; i++) {
+        packer->columns[i].note = records.data + at;
+        at += packer->columns[i].note_size;
+    }
+    /* A presence bitmap for each column; strings grow a little at worst. */
+    config.blob_max = (size_t)count * (packer->group_rows / 8 + 16) +
+                      (packer->has_strings ? TYPED_STRINGS_MAX / 4 * 5 : 0);
+    packer->job.group = packer->group_rows;
+    if (packer->job.tail == NULL) {
+        packer->job.format = QRES_FORMAT_NEWEST;
+    }
+    if (result == QRES_OK) {
+        result = packer_open(&packer->packer, &packer->job, &config, fault);
+    }
+    qres_buffer_free(&records);
+    return result;
+}
+
+/* ---- row groups --------------------------------------------------------- */
+
+/* No value may become the missing cell, and that cell must stay. */
+static void round_page(const struct qres_quantum *quantum, int64_t *cells,
+                       uint32_t count) {
+    int64_t missing = qres_type_missing(quantum->type);
+
+    for (uint32_t i = 0; i < count; i++) {
+        int64_t rounded = qres_quantum_round(quantum, cells[i]);
+
+        if (cells[i] != missing && rounded != missing) {
+            cells[i] = rounded;
+        }
+    }
+}
+
+static int encode_typed_group(struct typed_packer *packer,
+                              const struct typed_slice *rows,
+                              struct fault *fault) {
+    uint32_t count = packer->schema->count;
+    int result = packer->packer.memory == NULL
+                     ? begin_chunks(packer, rows, fault)
+                     : QRES_OK;
+    struct qres_encoder *encoder = packer->packer.encoder;
+
+    packer->side.size = 0;
+    for (uint32_t i = 0; i < count && result == QRES_OK; i++) {
+        struct typed_slice slice = {&rows->cells[i], rows->first, rows->count};
+        int64_t *cells = qres_encoder_cells(encoder, i);
+
+        result = typed_page_fill(&packer->work, i, &packer->storage[i], &slice,
+                                 cells, &packer->side);
+        if (result == QRES_OK && packer->quanta[i].front.step != 0) {
+            round_page(&packer->quanta[i], cells, slice.count);
+        }
+    }
+    if (result == QRES_OK) {
+        result = qres_encoder_blob(encoder, count, packer->side.data,
+                                   packer->side.size);
+    }
+    if (result == QRES_OK) {
+        result = qres_encoder_commit(encoder, rows->count);
+    }
+    if (result == QRES_OK) {
+        packer->rows += rows->count;
+        result = packer_drain(&packer->packer, fault);
+    }
+    return result == QRES_OK
+               ? progress_tell(&packer->job.progress, packer->rows, 0, fault)
+               : result;
+}
+
+static int encode_pending(struct typed_packer *packer, struct fault *fault) {
+    struct batch_columns *pending = &packer->pending;
+    const struct typed_slice rows = {pending->cells, 0,
+                                     (uint32_t)batch_column_rows(pending->of)};
+    int result = batch_columns_lend(pending, rows.count);
+
+    if (result == QRES_OK && rows.count != 0) {
+        result = encode_typed_group(packer, &rows, fault);
+    } else if (result == QRES_OK && packer->packer.memory == NULL) {
+        result = begin_chunks(packer, &rows, fault);
+    }
+    packer->pending_size = 0;
+    return result == QRES_OK
+               ? batch_columns_reset(pending, packer->schema->fields,
+                                     pending->count)
+               : result;
+}
+
+/*
+ * Shortens `rows` to what the pending row group has room for, and adds the size
+ * of their strings to it. An empty group accepts any first row.
+ */
+static void fit_strings(struct typed_packer *packer, struct typed_slice *rows) {
+    bool is_empty = batch_column_rows(packer->pending.of) == 0;
+
+    for (uint32_t row = 0; row < rows->count; row++) {
+        uint64_t at = rows->first + row;
+        size_t size = packer->pending_size;
+
+        for (uint32_t i = 0; i < packer->schema->count; i++) {
+            const struct qres_cells *cells = &rows->cells[i];
+
+            if (packer->storage[i].type.kind == QRES_TEXT &&
+                batch_is_present(cells, at)) {
+                size += (size_t)(cells->offsets[at + 1] - cells->offsets[at]);
+            }
+        }
+        if (size > GROUP_STRINGS_SIZE && (row != 0 || !is_empty)) {
+            rows->count = row;
+            return;
+        }
+        packer->pending_size = size;
+    }
+}
+
+int typed_packer_push(struct typed_packer *packer,
+                      const struct qres_batch *batch, struct fault *fault) {
+    struct batch_columns *pending = &packer->pending;
+    struct typed_slice rows = {batch->cells, 0, 0};
+    int result = QRES_OK;
+
+    for (; rows.first < batch->row_count && result == QRES_OK;
+         rows.first += rows.count) {
+        uint64_t left = batch->row_count - rows.first;
+        size_t held = batch_column_rows(pending->of);
+        size_t room = packer->group_rows - held;
+        bool is_full;
+
+        rows.count = (uint32_t)(left < room ? left : room);
+        if (packer->has_strings) {
+            fit_strings(packer, &rows);
+        }
+        is_full = rows.count < left || rows.count == room;
+        if (is_full && held == 0) {
+            packer->pending_size = 0;
+            result = encode_typed_group(packer, &rows, fault);
+            continue;
+        }
+        for (uint32_t i = 0; i < pending->count && result == QRES_OK; i++) {
+            result = batch_column_append(&pending->of[i], &batch->cells[i],
+                                         rows.first, rows.count);
+        }
+        if (result == QRES_OK && is_full) {
+            result = encode_pending(packer, fault);
+        }
+    }
+    return fault_code(fault, result);
+}
+
+/* ---- the end ------------------------------------------------------------ */
+
+static int put_meta_chunk(struct qres_buffer *out, const uint8_t *payload,
+                          size_t size) {
+    size_t before = out->size;
+    size_t written = 0;
+    int result = qres_buffer_put(out, NULL, size + QRES_CHUNK_EXTRA);
+
+    if (result == QRES_OK) {
+        result =
+            qres_chunk_pack(QRES_CHUNK_META, payload, size, out->data + before,
+                            out->size - before, &written);
+    }
+    out->size = before + written;
+    return result;
+}
+
+static int put_notes(const struct typed_packer *packer,
+                     struct qres_buffer *out) {
+    struct qres_buffer extras = {0};
+    uint8_t time[TIME_NOTE_SIZE];
+    int result = typed_extras_pack(packer->schema, &extras);
+
+    if (result == QRES_OK && extras.size != 0) {
+        result = put_meta_chunk(out, extras.data, extras.size);
+    }
+    if (result == QRES_OK &&
+        (packer->time.count != 0 || packer->time.format[0] != '\0')) {
+        result = put_meta_chunk(out, time, time_note_pack(&packer->time, time));
+    }
+    qres_buffer_free(&extras);
+    return result;
+}
+
+/* The META chunks of a new file go between the last INDEX and END. */
+static int write_last_chunks(struct typed_packer *packer, struct fault *fault) {
+    struct qres_buffer *last = &packer->side;
+    uint8_t piece[16384];
+    size_t size;
+    int result = qres_encoder_finish(packer->packer.encoder);
+
+    last->size = 0;
+    while (result == QRES_OK &&
+           (size = qres_encoder_pull(packer->packer.encoder, piece,
+                                     sizeof piece)) != 0) {
+        result = qres_buffer_put(last, piece, size);
+    }
+    if (result == QRES_OK && packer->job.tail == NULL) {
+        QRES_ASSERT(last->size >= QRES_END_SIZE);
+        last->size -= QRES_END_SIZE;
+        memcpy(piece, last->data + last->size, QRES_END_SIZE);
+        result = put_notes(packer, last);
+        if (result == QRES_OK) {
+            result = qres_buffer_put(last, piece, QRES_END_SIZE);
+        }
+    }
+    return result == QRES_OK
+               ? output_write(packer->job.out, last->data, last->size, fault)
+               : result;
+}
+
+int typed_packer_finish(struct typed_packer *packer, struct pack_counts *counts,
+                        struct fault *fault) {
+    int result = encode_pending(packer, fault);
+
+    if (result == QRES_OK) {
+        result = write_last_chunks(packer, fault);
+    }
+    if (result == QRES_OK) {
+        counts->rows = packer->rows;
+        counts->columns = packer->schema->count;
+        counts->mended = qres_encoder_mended(packer->packer.encoder);
+    }
+    return fault_code(fault, result);
+}
+
+void typed_packer_close(struct typed_packer *packer) {
+    packer_close(&packer->packer);
+    bounds_close(&packer->bounds);
+    batch_columns_free(&packer->pending);
+    typed_page_free(&packer->work);
+    qres_buffer_free(&packer->side);
+    free(packer->columns);
+    free(packer->storage);
+    free(packer->quanta);
+    memset(packer, 0, sizeof *packer);
+}

@@ -1,0 +1,201 @@
+/*
+ * typed_page.c: turns the values of a column into the cells of a page and its
+ * side data.
+ *
+ * Module: file/write. Spec: spec/table.md 10.2.
+ */
+#include "typed_page.h"
+
+#include <string.h>
+
+#include "qres/hash.h"
+#include "text_coder.h"
+
+/* ---- strings ------------------------------------------------------------ */
+
+/* Returns the index of the word, which is added if it is new. */
+static int64_t intern_word(struct typed_page_work *work,
+                           struct qres_cell word) {
+    struct qres_cell *words = (void *)work->words.data;
+    uint32_t *slots = (void *)work->slots.data;
+    size_t mask = work->slots.size / sizeof *slots - 1;
+    size_t slot = qres_crc32c(0, word.text, word.size) & mask;
+
+    for (; slots[slot] != 0; slot = (slot + 1) & mask) {
+        const struct qres_cell *known = &words[slots[slot] - 1];
+
+        if (known->size == word.size &&
+            memcmp(known->text, word.text, word.size) == 0) {
+            return slots[slot] - 1;
+        }
+    }
+    words[work->words.size / sizeof *words] = word;
+    work->words.size += sizeof *words;
+    slots[slot] = (uint32_t)(work->words.size / sizeof *words);
+    return slots[slot] - 1;
+}
+
+static int fill_strings(struct typed_page_work *work,
+                        const struct batch_type *type,
+                        const struct typed_slice *slice, int64_t *cells) {
+    size_t slot_count = 2;
+    size_t count;
+    int result;
+
+    while (slot_count < 2 * (size_t)slice->count) {
+        slot_count *= 2;
+    }
+    work->slots.size = 0;
+    work->words.size = 0;
+    if (qres_buffer_put(&work->slots, NULL, slot_count * sizeof(uint32_t)) !=
+            QRES_OK ||
+        qres_buffer_put(&work->words, NULL,
+                        slice->count * sizeof(struct qres_cell)) != QRES_OK) {
+        return QRES_E_MEMORY;
+    }
+    memset(work->slots.data, 0, work->slots.size);
+    work->words.size = 0;
+    for (uint32_t i = 0; i < slice->count; i++) {
+        struct batch_value value =
+            batch_value_at(type, slice->cells, slice->first + i);
+
+        cells[i] = value.form == BATCH_NULL ? INT32_MIN
+                                            : intern_word(work, value.text);
+    }
+    count = work->words.size / sizeof(struct qres_cell);
+    if (count == 0) {
+        return QRES_OK;
+    }
+    result = qres_buffer_varint(&work->part, count);
+    return result == QRES_OK ? qres_text_pack((const void *)work->words.data,
+                                              count, &work->part)
+                             : result;
+}
+
+/* ---- numbers ------------------------------------------------------------ */
+
+/* Sets every NaN to the missing cell. */
+static void unify_nans(uint64_t kind, int64_t *cells, uint32_t count) {
+    bool is_narrow = kind == QRES_F32;
+    int64_t magnitude = is_narrow ? INT32_MAX : INT64_MAX;
+    int64_t infinity = is_narrow ? 0x7f800000 : INT64_C(0x7ff0000000000000);
+    int64_t missing = qres_type_missing(batch_page_type(kind));
+
+    for (uint32_t i = 0; i < count; i++) {
+        if ((cells[i] & magnitude) > infinity) {
+            cells[i] = missing;
+        }
+    }
+}
+
+/* One bit for each missing cell, of which some are values: 1 for those. */
+static int put_presence(const struct typed_slice *slice, const int64_t *cells,
+                        int64_t missing, struct qres_buffer *part) {
+    size_t seen = 0;
+    int result = qres_buffer_put(part, "\1", 1);
+
+    for (uint32_t i = 0; i < slice->count && result == QRES_OK; i++) {
+        if (cells[i] == missing && seen++ % 8 == 0) {
+            result = qres_buffer_put(part, "", 1);
+        }
+        if (cells[i] == missing && result == QRES_OK &&
+            batch_is_present(slice->cells, slice->first + i)) {
+            part->data[part->size - 1] |= (uint8_t)(1u << ((seen - 1) % 8));
+        }
+    }
+    return result;
+}
+
+static int fill_numbers(const struct typed_storage *storage,
+                        const struct typed_slice *slice, int64_t *cells,
+                        struct qres_buffer *part) {
+    uint64_t kind = storage->type.kind;
+    const uint8_t *values = slice->cells->values;
+    int64_t missing = qres_type_missing(batch_page_type(kind));
+    bool is_ambiguous = batch_is_integer(kind) || storage->type.has_nan;
+    size_t nulls = 0;
+    size_t same = 0;
+
+    batch_load(kind, values + slice->first * batch_width(kind), slice->count,
+               cells);
+    if (batch_is_real(kind) && !is_ambiguous) {
+        unify_nans(kind, cells, slice->count);
+    }
+    for (uint32_t i = 0; slice->cells->present != NULL && i < slice->count;
+         i++) {
+        if (!batch_is_present(slice->cells, slice->first + i)) {
+            cells[i] = missing;
+            nulls++;
+        }
+    }
+    for (uint32_t i = 0; storage->phase != 0 && i < slice->count; i++) {
+        cells[i] = typed_phase_remove(cells[i], storage->phase);
+    }
+    for (uint32_t i = 0; is_ambiguous && i < slice->count; i++) {
+        same += cells[i] == missing;
+    }
+    if (same <= nulls) {
+        return QRES_OK;
+    }
+    return nulls == 0 ? qres_buffer_put(part, "", 1)
+                      : put_presence(slice, cells, missing, part);
+}
+
+int typed_page_fill(struct typed_page_work *work, uint32_t column,
+                    const struct typed_storage *storage,
+                    const struct typed_slice *slice, int64_t *cells,
+                    struct qres_buffer *side) {
+    bool is_string = storage->type.kind == QRES_TEXT;
+    int result;
+
+    work->part.size = 0;
+    result = is_string ? fill_strings(work, &storage->type, slice, cells)
+                       : fill_numbers(storage, slice, cells, &work->part);
+    if (result != QRES_OK || work->part.size == 0) {
+        return result;
+    }
+    result = qres_buffer_varint(side, 2 * (uint64_t)column + is_string);
+    if (result == QRES_OK) {
+        result = qres_buffer_varint(side, work->part.size);
+    }
+    return result == QRES_OK
+               ? qres_buffer_put(side, work->part.data, work->part.size)
+               : result;
+}
+
+int64_t typed_page_phase(const struct batch_type *type,
+                         const struct typed_slice *slice) {
+    int64_t first = INT64_MIN;
+    uint64_t divisor = 0;
+
+    for (uint32_t i = 0; i < slice->count && divisor != 1; i++) {
+        struct batch_value value =
+            batch_value_at(type, slice->cells, slice->first + i);
+        uint64_t distance;
+
+        if (value.form == BATCH_NULL) {
+            continue;
+        }
+        first = first != INT64_MIN ? first : value.integer;
+        distance = value.integer > first
+                       ? (uint64_t)value.integer - (uint64_t)first
+                       : (uint64_t)first - (uint64_t)value.integer;
+        while (distance != 0) {
+            uint64_t rest = divisor % distance;
+
+            divisor = distance;
+            distance = rest;
+        }
+    }
+    if (divisor < 2 || divisor > INT64_MAX) {
+        return 0;
+    }
+    first %= (int64_t)divisor;
+    return first < 0 ? first + (int64_t)divisor : first;
+}
+
+void typed_page_free(struct typed_page_work *work) {
+    qres_buffer_free(&work->slots);
+    qres_buffer_free(&work->words);
+    qres_buffer_free(&work->part);
+}

@@ -1,0 +1,21 @@
+/*
+ * csv_format.h: the parts of the CSV writer, for rows that are appended to a
+ * text table.
+ *
+ * Module: format.
+ */
+#ifndef QRES_CSV_FORMAT_H
+#define QRES_CSV_FORMAT_H
+
+#include "value_printer.h"
+
+/* Appends the header row, and the units row if there is one; counts both. */
+int csv_put_header(const struct format_writer *writer, struct qres_buffer *out,
+                   uint32_t *lines);
+/* Appends one cell. `is_alone`: it is the only one in its row. */
+int csv_put_cell(const struct format_writer *writer, uint32_t column,
+                 const struct printed_column *printed,
+                 const struct batch_value *value, bool is_alone,
+                 struct qres_buffer *out);
+
+#endif

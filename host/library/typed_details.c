@@ -1,0 +1,97 @@
+/*
+ * typed_details.c: what qres_file_details reports of a typed table.
+ *
+ * Module: library.
+ */
+#include "typed_details.h"
+
+#include <stdio.h>
+
+void typed_details_column(const struct typed_table *table, uint32_t column,
+                          struct qres_stored_column *out,
+                          char spelled[DESCRIBE_SIZE]) {
+    const struct qres_field *field = &table->schema.fields[column];
+    const struct qres_logical *logical = &table->schema.types[column];
+    struct batch_type type = batch_type_of(field, logical);
+    char name[BATCH_TYPE_NAME_SIZE];
+    char categories[48] = "";
+
+    if (logical->categories != NULL) {
+        (void)snprintf(categories, sizeof categories, ", %llu %scategories",
+                       (unsigned long long)logical->category_count,
+                       logical->is_ordered != 0 ? "ordered " : "");
+    }
+    (void)snprintf(spelled, DESCRIBE_SIZE, "%s%s%.40s%s",
+                   batch_type_name(&type, name), type.has_zone ? " " : "",
+                   type.has_zone ? field->zone : "", categories);
+    out->meaning = batch_is_time(type.kind)                      ? "time"
+                   : type.kind == QRES_TEXT                      ? "text"
+                   : batch_is_real(type.kind) || type.scale != 0 ? "real"
+                                                                 : "integer";
+    out->unit = field->unit != NULL ? field->unit : "";
+    out->scale = type.scale;
+    out->max_error = table->storage[column].bound;
+}
+
+static int take_no_row(void *context, struct printer *printer, uint32_t row) {
+    (void)context;
+    (void)printer;
+    (void)row;
+    return QRES_OK;
+}
+
+static int widen_span(void *context, struct printer *printer) {
+    struct time_span *span = context;
+    int result = typed_times_read(&printer->typed_times, &printer->typed,
+                                  &printer->reader, printer->fault);
+
+    for (uint32_t row = 0; result == QRES_OK && row < printer->group_rows;
+         row++) {
+        struct qres_moment moment;
+
+        if (typed_times_at(&printer->typed_times, &printer->typed, row,
+                           &moment) != TIME_KNOWN ||
+            moment.clock_ns == QRES_MOMENT_FAR ||
+            moment.clock_ns == -QRES_MOMENT_FAR) {
+            continue;
+        }
+        if (span->known == 0 ||
+            qres_moment_utc(&moment) < qres_moment_utc(&span->first)) {
+            span->first = moment;
+        }
+        if (span->known == 0 ||
+            qres_moment_utc(&moment) > qres_moment_utc(&span->last)) {
+            span->last = moment;
+        }
+        span->known = 1;
+    }
+    return result;
+}
+
+int typed_details_times(const struct qres_file *file, struct input *in,
+                        struct typed_table *table, struct time_columns *times,
+                        struct time_span *span, struct fault *fault) {
+    const struct print_job job = {.in = in,
+                                  .time = file->time,
+                                  .wants_times = true,
+                                  .prior = &file->prior.prior,
+                                  .take = take_no_row,
+                                  .take_columns = widen_span,
+                                  .context = span};
+    struct qres_counts counts;
+    struct printer printer;
+    bool more = true;
+    int result;
+
+    input_seek(in, 0);
+    result = printer_open(&printer, &job, &counts, fault);
+    *times = printer.times;
+    while (result == QRES_OK && more && times->key.count != 0) {
+        result = printer_next(&printer, &more, fault);
+    }
+    if (result == QRES_OK) {
+        result = typed_table_finalize(table, in, &printer.index, fault);
+    }
+    printer_close(&printer);
+    return result;
+}
