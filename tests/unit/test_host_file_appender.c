@@ -213,72 +213,86 @@ static void test_order(void **state) {
 
 /* ---- files -------------------------------------------------------------- */
 
-/* A file as the reading half exports it. */
-struct qres_file {
-    const char *text;
-    unsigned times; /* its rows again and again */
+static int keep_bytes(void *context, const void *bytes, size_t size) {
+    return qres_buffer_put(context, bytes, size);
+}
+
+static int add_file(struct qres_appender *appender, const void *bytes,
+                    size_t size) {
+    const struct qres_options lent = {.bytes = bytes, .size = size};
+    struct qres_file *file = NULL;
     int result;
-};
 
-int qres_file_export(const struct qres_file *file,
-                     const struct qres_selection *selection,
-                     enum qres_form form,
-                     int (*write)(void *context, const void *bytes,
-                                  size_t size),
-                     void *context, struct qres_error *error) {
-    const char *rows = strchr(file->text, '\n') + 1;
-    int result = write(context, file->text, (size_t)(rows - file->text));
+    assert_int_equal(qres_open(&file, NULL, &lent, NULL), QRES_OK);
+    result = qres_appender_file(appender, file, NULL, NULL);
+    qres_file_close(file);
+    return result;
+}
 
-    (void)selection;
-    assert_int_equal(form, QRES_CSV);
-    for (unsigned i = 0; i < file->times && result == QRES_OK; i++) {
-        result = write(context, rows, strlen(rows));
+static int add_text_file(struct qres_appender *appender, const char *text) {
+    return add_file(appender, text, strlen(text));
+}
+
+/* Its last row group is damaged, after more rows than are held back. */
+static void make_damaged(struct qres_buffer *file) {
+    const struct qres_compression how = {.level = "fast", .write = keep_bytes};
+    struct qres_options lent = {.context = file};
+    struct qres_buffer text = {0};
+    struct qres_compressed made;
+
+    assert_int_equal(qres_buffer_put(&text, HEAD, strlen(HEAD)), QRES_OK);
+    for (unsigned i = 0; i < 250000; i++) {
+        char row[] = ONE;
+
+        row[sizeof row - 3] = (char)('1' + i * i % 7);
+        assert_int_equal(qres_buffer_put(&text, row, strlen(row)), QRES_OK);
     }
-    error->code = result != QRES_OK ? result : file->result;
-    return error->code;
+    lent.bytes = text.data;
+    lent.size = text.size;
+    assert_int_equal(qres_compress_file(NULL, NULL, &how, &lent, &made, NULL),
+                     QRES_OK);
+    file->data[file->size - 1000] ^= 1;
+    qres_buffer_free(&text);
 }
 
 static void test_files(void **state) {
-    static const struct qres_file first = {HEAD ONE, 1, QRES_OK};
-    static const struct qres_file second = {"temp;time\n3;2025-06-02 00:00\n",
-                                            1, QRES_OK};
-    static const struct qres_file other = {"hum\n3\n", 1, QRES_OK};
-    static const struct qres_file damaged = {HEAD ONE, 400000, QRES_E_CHECKSUM};
     struct qres_appender *appender = open_as(QRES_NEW, NULL, 0);
-    struct qres_error error = {0};
+    struct qres_buffer damaged = {0};
 
     (void)state;
-    assert_int_equal(qres_appender_file(appender, &first, NULL, &error),
+    make_damaged(&damaged);
+    assert_int_equal(add_text_file(appender, HEAD ONE), QRES_OK);
+    assert_int_equal(add_text_file(appender, HEAD ONE), QRES_OK);
+    assert_int_equal(add_text_file(appender, "temp;time\n3;2025-06-02 00:00\n"),
                      QRES_OK);
-    assert_int_equal(qres_appender_file(appender, &first, NULL, &error),
-                     QRES_OK);
-    assert_int_equal(qres_appender_file(appender, &second, NULL, &error),
-                     QRES_OK);
-    assert_int_equal(qres_appender_file(appender, &damaged, NULL, &error),
+    assert_int_equal(add_file(appender, damaged.data, damaged.size),
                      QRES_E_CHECKSUM);
-    assert_int_equal(qres_appender_file(appender, &other, NULL, &error),
-                     QRES_E_DATA);
-    assert_int_equal(qres_appender_file(appender, &first, NULL, &error),
-                     QRES_OK);
+    assert_int_equal(add_text_file(appender, "hum\n3\n"), QRES_E_DATA);
+    assert_int_equal(add_text_file(appender, HEAD ONE), QRES_OK);
     finish(appender);
     expect(HEAD ONE ONE "2025-06-02 00:00,3\n" ONE);
+    qres_buffer_free(&damaged);
 }
 
 /* Rows of columns and of files by turns. */
 static void test_mixed(void **state) {
-    static const struct qres_file file = {"temp,time\n3,2025-06-02 00:00\n", 1,
-                                          QRES_OK};
     struct qres_appender *appender = open_as(QRES_NEW, log_fields, 2);
+    struct qres_buffer damaged = {0};
 
     (void)state;
+    make_damaged(&damaged);
     for (unsigned i = 0; i < 2; i++) {
         assert_int_equal(push_one(appender, i, i, NULL), QRES_OK);
-        assert_int_equal(qres_appender_file(appender, &file, NULL, NULL),
-                         QRES_OK);
+        assert_int_equal(
+            add_text_file(appender, "temp,time\n3,2025-06-02 00:00\n"),
+            QRES_OK);
     }
+    assert_int_equal(add_file(appender, damaged.data, damaged.size),
+                     QRES_E_CHECKSUM);
     finish(appender);
-    expect("time,temp\n2025-06-01T00:00:00Z,0\n2025-06-02 00:00,3\n"
-           "2025-06-01T00:01:00Z,1\n2025-06-02 00:00,3\n");
+    expect("time,temp\n2025-06-01T00:00:00Z,0\n2025-06-02T00:00:00Z,3\n"
+           "2025-06-01T00:01:00Z,1\n2025-06-02T00:00:00Z,3\n");
+    qres_buffer_free(&damaged);
 }
 
 /* ---- what is refused ---------------------------------------------------- */
@@ -375,7 +389,8 @@ static void test_bad_push(void **state) {
     static const struct qres_field field = {.name = "t", .kind = QRES_TEXT};
     const int64_t offsets[] = {0, 1, 3};
     const struct qres_cells good = {.values = "xyz", .offsets = offsets};
-    const struct qres_cells bad = {.values = "x\0z", .offsets = offsets};
+    const struct qres_cells bad = {.values = "xyz",
+                                   .offsets = (const int64_t[]){0, 2, 1}};
     const struct qres_cells none = {.values = "xyz"};
     struct qres_appender *appender = open_as(QRES_NEW, &field, 1);
 
