@@ -14,21 +14,15 @@
 
 #include "coding.h"
 #include "heap.h"
+#include "life_cycle.h"
 #include "listening.h"
 #include "own_program.h"
 #include "presets.h"
 #include "rows_apart.h"
 #include "run_result.h"
 #include "settings_show.h"
-#include "source.h"
 #include "state_folder.h"
-#include "status.h"
-#include "tending.h"
 #include "wall_clock.h"
-#include "web.h"
-
-#define TICK_MS    1000
-#define LAST_TICKS 5 /* for a disk that is full when all is over */
 
 static const char usage[] =
     "Usage: qresd SOURCE... [OPTION...]\n"
@@ -99,29 +93,7 @@ static const char usage[] =
 
 enum { SIGNALS = 4 };
 
-struct recorder {
-    struct settings settings;
-    struct source sources[STREAMS_MOST];
-    uv_loop_t loop;
-    uv_timer_t timer;
-    uv_signal_t signals[SIGNALS];
-    struct status status;
-    struct hook hook;
-    struct tending tending;
-    char *state;
-    unsigned last_ticks; /* in vain, since all sources are over */
-    bool is_test;
-    bool is_tending; /* this is the other process */
-    bool is_shown;   /* the settings are, and no more */
-    bool is_stopped; /* somebody waits for its end */
-    bool is_again;   /* with the settings as they are now */
-    bool is_ending;
-    bool is_joining; /* again, once nothing is left of the last time */
-    struct membership *membership; /* or NULL */
-    struct web *web;               /* or NULL */
-    int word_count;
-    char **words;
-};
+static uv_signal_t signals[SIGNALS];
 
 /* ---- options ------------------------------------------------------------ */
 
@@ -249,110 +221,28 @@ static int take_options(struct recorder *recorder, int count, char **words) {
     return bad == 0 ? 0 : bad + 1;
 }
 
-/* ---- the loop ----------------------------------------------------------- */
-
-static void end_all(struct recorder *recorder) {
-    recorder->is_ending = true;
-    for (size_t i = 0; i < recorder->settings.count; i++) {
-        source_end(&recorder->sources[i]);
-    }
-}
-
-/*
- * Settings that are wrong are said, and the old ones hold. Else all ends as
- * ever and the program starts anew: nothing is left of the old settings. Who
- * prints into standard input would lose a line by that.
- */
-static void read_again(struct recorder *recorder) {
+static bool check_settings(const struct recorder *recorder) {
     struct recorder *next = calloc(1, sizeof *next);
+    bool is_valid;
 
-    for (size_t i = 0; i < recorder->settings.count; i++) {
-        if (recorder->settings.streams[i].kind == SOURCE_STDIN) {
-            news("reads standard input, so its settings stay as they are");
-            free(next);
-            return;
-        }
-        if (recorder->sources[i].device != NULL) {
-            news("cannot reload the settings, as data from %s would be lost; "
-                 "restart qresd to apply them",
-                 recorder->sources[i].place);
-            free(next);
-            return;
-        }
-    }
-    optind = 0;
-    recorder->is_again =
-        next != NULL &&
-        take_options(next, recorder->word_count, recorder->words) == 0;
-    if (next != NULL) {
-        settings_free(&next->settings);
-        free(next);
-    }
-    if (recorder->is_again) {
-        news("reads its settings again");
-        for (size_t i = 0; i < recorder->settings.count; i++) {
-            if (recorder->sources[i].kind == SOURCE_UDP) {
-                listening_keep(&recorder->sources[i].uv.handle);
-            }
-        }
-        web_hand_on(recorder->web);
-        end_all(recorder);
-    }
-}
-
-/* `qres node leave`. A node without streams has nothing else to do. */
-static void leave_swarm(struct recorder *recorder) {
-    if (recorder->status.membership == NULL) {
-        return;
-    }
-    news("leaves the swarm until the next start");
-    for (size_t i = 0; i < recorder->settings.count; i++) {
-        recorder->sources[i].membership = NULL;
-    }
-    recorder->status.membership = NULL;
-    membership_end(recorder->membership);
-    if (recorder->settings.count == 0 && recorder->web == NULL) {
-        end_all(recorder);
-    }
-}
-
-static bool join_swarm(struct recorder *recorder) {
-    const char *column;
-    size_t speaker = settings_speaker(&recorder->settings, &column);
-    bool is_right = membership_open(&recorder->membership, &recorder->settings,
-                                    recorder->state, &recorder->hook);
-
-    if (is_right && speaker != recorder->settings.count) {
-        recorder->sources[speaker].membership = recorder->membership;
-    }
-    recorder->status.membership = recorder->membership;
-    return is_right;
-}
-
-/* Asked for by HTTP. */
-static bool steer(void *context, bool is_member) {
-    struct recorder *recorder = context;
-
-    if (is_member ==
-        (recorder->status.membership != NULL || recorder->is_joining)) {
+    if (next == NULL) {
         return false;
     }
-    recorder->is_joining = is_member;
-    if (!is_member) {
-        leave_swarm(recorder);
-    }
-    return true;
+    optind = 0;
+    is_valid = take_options(next, recorder->word_count, recorder->words) == 0;
+    settings_free(&next->settings);
+    free(next);
+    return is_valid;
 }
 
-/* Handles of the last membership are gone by the next second. */
-static void join_again(struct recorder *recorder) {
-    if (recorder->is_joining && !recorder->is_ending &&
-        membership_is_over(recorder->membership)) {
-        recorder->is_joining = false;
-        membership_free(recorder->membership);
-        recorder->membership = NULL;
-        if (!join_swarm(recorder)) {
-            leave_swarm(recorder);
+/* ---- signals ------------------------------------------------------------ */
+
+static void close_signals(struct recorder *recorder) {
+    for (unsigned i = 0; i < SIGNALS; i++) {
+        if (recorder->is_again && signals[i].signum == SIGHUP) {
+            uv_unref((uv_handle_t *)&signals[i]); /* still heard */
+        } else {
+            uv_close((uv_handle_t *)&signals[i], NULL);
         }
     }
 }
@@ -362,66 +252,15 @@ static void is_signalled(uv_signal_t *handle, int number) {
 
     if (number == SIGHUP) {
         if (!recorder->is_ending) {
-            read_again(recorder);
+            recorder_reload(recorder);
         }
     } else if (number == SIGUSR1) {
-        leave_swarm(recorder);
+        recorder_leave_swarm(recorder);
     } else {
         recorder->is_again = false;
-        end_all(recorder);
+        recorder_stop(recorder);
     }
     recorder->is_stopped = recorder->is_ending || recorder->sources[0].is_over;
-}
-
-static void is_second(uv_timer_t *timer) {
-    struct recorder *recorder = timer->data;
-    /* A node without streams goes on until it is stopped. */
-    bool is_over = recorder->settings.count != 0 || recorder->is_ending;
-    bool is_done = is_over;
-    bool is_failing = false;
-    bool is_behind = false;
-    bool was_busy = false; /* a slow attempt is not a failed one */
-
-    process_load_tick(&recorder->status.load);
-    join_again(recorder);
-    if (!recorder->is_test) {
-        tending_trim(&recorder->tending, &recorder->settings, recorder->state);
-    }
-    for (size_t i = 0; i < recorder->settings.count; i++) {
-        was_busy |= recorder->sources[i].is_busy;
-        if (recorder->sources[i].table == NULL) {
-            source_tick(&recorder->sources[i], &recorder->loop);
-        }
-        is_over &= recorder->sources[i].is_over;
-        is_done &= source_is_done(&recorder->sources[i]);
-        is_failing |= recorder->sources[i].is_failing;
-        is_behind |= source_is_behind(&recorder->sources[i]);
-    }
-    recorder->last_ticks += is_over && is_failing && !was_busy;
-    if (!is_over && !recorder->is_test && !is_behind &&
-        recorder->settings.count != 0) {
-        tending_tick(&recorder->tending);
-    }
-    if (!is_done && recorder->last_ticks < LAST_TICKS) {
-        /* What is left need not wait for a second; a slow disk has its time. */
-        (void)uv_timer_start(timer, is_second,
-                             is_over && !is_failing ? 20 : TICK_MS, 0);
-        return;
-    }
-    uv_close((uv_handle_t *)timer, NULL);
-    for (unsigned i = 0; i < SIGNALS; i++) {
-        if (recorder->is_again && recorder->signals[i].signum == SIGHUP) {
-            uv_unref((uv_handle_t *)&recorder->signals[i]); /* still heard */
-        } else {
-            uv_close((uv_handle_t *)&recorder->signals[i], NULL);
-        }
-    }
-    membership_end(recorder->membership);
-    status_close(&recorder->status, recorder->is_again);
-    web_close(recorder->web);
-    tending_stop(&recorder->tending);
-    /* Nothing is recorded until the next start: that waits for no program. */
-    hook_end(&recorder->hook, recorder->is_again ? 0 : LAST_TICKS * TICK_MS);
 }
 
 static int begin(struct recorder *recorder) {
@@ -431,89 +270,17 @@ static int begin(struct recorder *recorder) {
     (void)signal(SIGPIPE, SIG_IGN);
     (void)signal(SIGXFSZ, SIG_IGN); /* a write fails instead */
     for (unsigned i = 0; i < SIGNALS && bad == 0; i++) {
-        recorder->signals[i].data = recorder;
-        bad = uv_signal_init(&recorder->loop, &recorder->signals[i]);
+        signals[i].data = recorder;
+        bad = uv_signal_init(&recorder->loop, &signals[i]);
         if (bad == 0) {
-            bad = uv_signal_start(&recorder->signals[i], is_signalled,
-                                  numbers[i]);
+            bad = uv_signal_start(&signals[i], is_signalled, numbers[i]);
         }
     }
     if (bad == 0) {
-        recorder->timer.data = recorder;
-        bad = uv_timer_init(&recorder->loop, &recorder->timer);
-    }
-    if (bad == 0) {
-        bad = uv_timer_start(&recorder->timer, is_second, 100, 0);
+        bad = recorder_start_timer(recorder);
     }
     if (bad != 0) {
         news("%s", uv_strerror(bad));
-    }
-    return bad;
-}
-
-static void join_parts(struct recorder *recorder) {
-    for (size_t i = recorder->settings.count; i-- > 0;) {
-        const struct stream_setting *setting = &recorder->settings.streams[i];
-        struct source *source = &recorder->sources[i];
-        struct source *table = &recorder->sources[setting->table];
-
-        if (setting->part != NULL) {
-            source->part = setting->part;
-            source->table = table;
-            source->part_number = table->part_count++;
-            source->next_part = table->next_part;
-            table->next_part = source;
-        }
-    }
-}
-
-static bool open_web(struct recorder *recorder) {
-    const struct web_config config = {&recorder->settings,
-                                      &recorder->status,
-                                      &recorder->hook,
-                                      &recorder->loop,
-                                      steer,
-                                      recorder};
-
-    return recorder->settings.http == NULL || web_open(&recorder->web, &config);
-}
-
-static int open_sources(struct recorder *recorder) {
-    int bad = 0;
-
-    recorder->hook =
-        (struct hook){.loop = &recorder->loop, .exec = recorder->settings.exec};
-    recorder->tending.hook = &recorder->hook;
-    recorder->tending.words = recorder->words;
-    join_parts(recorder);
-    for (size_t i = 0; i < recorder->settings.count && bad == 0; i++) {
-        const struct stream_setting *setting = &recorder->settings.streams[i];
-        struct source *source = &recorder->sources[i];
-
-        source->name = setting->name;
-        source->place = setting->place;
-        source->kind = setting->kind;
-        source->state = recorder->state;
-        source->hook = &recorder->hook;
-        source->lines.by_name = setting->by_name;
-        source->is_test = recorder->is_test;
-        bad = source_open(source, &recorder->loop);
-    }
-    if (bad == 0 && recorder->settings.join_count != 0 && !recorder->is_test) {
-        bad = !join_swarm(recorder);
-    }
-    if (bad != 0) {
-        end_all(recorder);
-    } else if (!recorder->is_test) {
-        recorder->status.sources = recorder->sources;
-        recorder->status.count = recorder->settings.count;
-        recorder->status.tending = &recorder->tending;
-        status_open(&recorder->status, &recorder->loop, recorder->state);
-        news("records into %s", recorder->state);
-        bad = !open_web(recorder);
-        if (bad != 0) {
-            end_all(recorder);
-        }
     }
     return bad;
 }
@@ -546,6 +313,8 @@ int main(int argc, char **argv) {
     heap_share();
     recorder.word_count = argc;
     recorder.words = argv;
+    recorder.check_settings = check_settings;
+    recorder.on_finish = close_signals;
     if (bad == 0) {
         recorder.state = state_folder(recorder.settings.state);
         if (recorder.state != NULL && !recorder.is_tending) {
@@ -571,7 +340,7 @@ int main(int argc, char **argv) {
                              "%u times as fast",
              (unsigned)wall_clock_speed());
     }
-    bad = open_sources(&recorder);
+    bad = recorder_open(&recorder);
     listening_settle();
     (void)uv_run(&recorder.loop, UV_RUN_DEFAULT);
     bad = bad != 0 ? 3
@@ -579,15 +348,7 @@ int main(int argc, char **argv) {
               ? run_result_of_test(recorder.sources, recorder.settings.count,
                                    recorder.is_stopped)
               : run_result_say(recorder.sources, recorder.settings.count);
-    for (size_t i = 0; i < recorder.settings.count; i++) {
-        source_close(&recorder.sources[i], !recorder.is_stopped);
-    }
-    membership_free(recorder.membership);
-    web_free(recorder.web);
-    (void)uv_loop_close(&recorder.loop);
-    tending_free(&recorder.tending);
-    free(recorder.state);
-    settings_free(&recorder.settings);
+    recorder_close(&recorder);
     if (recorder.is_again) {
         listening_hand_on();
         own_program_restart(argv);

@@ -1,0 +1,240 @@
+/*
+ * life_cycle.c: starts, ticks, reloads and stops the recorder.
+ *
+ * Module: recorder/daemon.
+ */
+#include "life_cycle.h"
+
+#include <stdlib.h>
+
+#include "listening.h"
+
+#define TICK_MS    1000
+#define LAST_TICKS 5 /* for a disk that is full when all is over */
+
+void recorder_stop(struct recorder *recorder) {
+    recorder->is_ending = true;
+    for (size_t i = 0; i < recorder->settings.count; i++) {
+        source_end(&recorder->sources[i]);
+    }
+}
+
+/*
+ * Settings that are wrong are said, and the old ones hold. Else all ends as
+ * ever and the program starts anew: nothing is left of the old settings. Who
+ * prints into standard input would lose a line by that.
+ */
+void recorder_reload(struct recorder *recorder) {
+    for (size_t i = 0; i < recorder->settings.count; i++) {
+        if (recorder->settings.streams[i].kind == SOURCE_STDIN) {
+            news("reads standard input, so its settings stay as they are");
+            return;
+        }
+        if (recorder->sources[i].device != NULL) {
+            news("cannot reload the settings, as data from %s would be lost; "
+                 "restart qresd to apply them",
+                 recorder->sources[i].place);
+            return;
+        }
+    }
+    recorder->is_again = recorder->check_settings(recorder);
+    if (recorder->is_again) {
+        news("reads its settings again");
+        for (size_t i = 0; i < recorder->settings.count; i++) {
+            if (recorder->sources[i].kind == SOURCE_UDP) {
+                listening_keep(&recorder->sources[i].uv.handle);
+            }
+        }
+        web_hand_on(recorder->web);
+        recorder_stop(recorder);
+    }
+}
+
+/* `qres node leave`. A node without streams has nothing else to do. */
+void recorder_leave_swarm(struct recorder *recorder) {
+    if (recorder->status.membership == NULL) {
+        return;
+    }
+    news("leaves the swarm until the next start");
+    for (size_t i = 0; i < recorder->settings.count; i++) {
+        recorder->sources[i].membership = NULL;
+    }
+    recorder->status.membership = NULL;
+    membership_end(recorder->membership);
+    if (recorder->settings.count == 0 && recorder->web == NULL) {
+        recorder_stop(recorder);
+    }
+}
+
+static bool join_swarm(struct recorder *recorder) {
+    const char *column;
+    size_t speaker = settings_speaker(&recorder->settings, &column);
+    bool is_right = membership_open(&recorder->membership, &recorder->settings,
+                                    recorder->state, &recorder->hook);
+
+    if (is_right && speaker != recorder->settings.count) {
+        recorder->sources[speaker].membership = recorder->membership;
+    }
+    recorder->status.membership = recorder->membership;
+    return is_right;
+}
+
+/* Asked for by HTTP. */
+static bool steer(void *context, bool is_member) {
+    struct recorder *recorder = context;
+
+    if (is_member ==
+        (recorder->status.membership != NULL || recorder->is_joining)) {
+        return false;
+    }
+    recorder->is_joining = is_member;
+    if (!is_member) {
+        recorder_leave_swarm(recorder);
+    }
+    return true;
+}
+
+/* Handles of the last membership are gone by the next second. */
+static void join_again(struct recorder *recorder) {
+    if (recorder->is_joining && !recorder->is_ending &&
+        membership_is_over(recorder->membership)) {
+        recorder->is_joining = false;
+        membership_free(recorder->membership);
+        recorder->membership = NULL;
+        if (!join_swarm(recorder)) {
+            recorder_leave_swarm(recorder);
+        }
+    }
+}
+
+static void is_second(uv_timer_t *timer) {
+    struct recorder *recorder = timer->data;
+    /* A node without streams goes on until it is stopped. */
+    bool is_over = recorder->settings.count != 0 || recorder->is_ending;
+    bool is_done = is_over;
+    bool is_failing = false;
+    bool is_behind = false;
+    bool was_busy = false; /* a slow attempt is not a failed one */
+
+    process_load_tick(&recorder->status.load);
+    join_again(recorder);
+    if (!recorder->is_test) {
+        tending_trim(&recorder->tending, &recorder->settings, recorder->state);
+    }
+    for (size_t i = 0; i < recorder->settings.count; i++) {
+        was_busy |= recorder->sources[i].is_busy;
+        if (recorder->sources[i].table == NULL) {
+            source_tick(&recorder->sources[i], &recorder->loop);
+        }
+        is_over &= recorder->sources[i].is_over;
+        is_done &= source_is_done(&recorder->sources[i]);
+        is_failing |= recorder->sources[i].is_failing;
+        is_behind |= source_is_behind(&recorder->sources[i]);
+    }
+    recorder->last_ticks += is_over && is_failing && !was_busy;
+    if (!is_over && !recorder->is_test && !is_behind &&
+        recorder->settings.count != 0) {
+        tending_tick(&recorder->tending);
+    }
+    if (!is_done && recorder->last_ticks < LAST_TICKS) {
+        /* What is left need not wait for a second; a slow disk has its time. */
+        (void)uv_timer_start(timer, is_second,
+                             is_over && !is_failing ? 20 : TICK_MS, 0);
+        return;
+    }
+    uv_close((uv_handle_t *)timer, NULL);
+    recorder->on_finish(recorder);
+    membership_end(recorder->membership);
+    status_close(&recorder->status, recorder->is_again);
+    web_close(recorder->web);
+    tending_stop(&recorder->tending);
+    /* Nothing is recorded until the next start: that waits for no program. */
+    hook_end(&recorder->hook, recorder->is_again ? 0 : LAST_TICKS * TICK_MS);
+}
+
+int recorder_start_timer(struct recorder *recorder) {
+    int bad;
+
+    recorder->timer.data = recorder;
+    bad = uv_timer_init(&recorder->loop, &recorder->timer);
+    return bad != 0 ? bad : uv_timer_start(&recorder->timer, is_second, 100, 0);
+}
+
+static void join_parts(struct recorder *recorder) {
+    for (size_t i = recorder->settings.count; i-- > 0;) {
+        const struct stream_setting *setting = &recorder->settings.streams[i];
+        struct source *source = &recorder->sources[i];
+        struct source *table = &recorder->sources[setting->table];
+
+        if (setting->part != NULL) {
+            source->part = setting->part;
+            source->table = table;
+            source->part_number = table->part_count++;
+            source->next_part = table->next_part;
+            table->next_part = source;
+        }
+    }
+}
+
+static bool open_web(struct recorder *recorder) {
+    const struct web_config config = {&recorder->settings,
+                                      &recorder->status,
+                                      &recorder->hook,
+                                      &recorder->loop,
+                                      steer,
+                                      recorder};
+
+    return recorder->settings.http == NULL || web_open(&recorder->web, &config);
+}
+
+int recorder_open(struct recorder *recorder) {
+    int bad = 0;
+
+    recorder->hook =
+        (struct hook){.loop = &recorder->loop, .exec = recorder->settings.exec};
+    recorder->tending.hook = &recorder->hook;
+    recorder->tending.words = recorder->words;
+    join_parts(recorder);
+    for (size_t i = 0; i < recorder->settings.count && bad == 0; i++) {
+        const struct stream_setting *setting = &recorder->settings.streams[i];
+        struct source *source = &recorder->sources[i];
+
+        source->name = setting->name;
+        source->place = setting->place;
+        source->kind = setting->kind;
+        source->state = recorder->state;
+        source->hook = &recorder->hook;
+        source->lines.by_name = setting->by_name;
+        source->is_test = recorder->is_test;
+        bad = source_open(source, &recorder->loop);
+    }
+    if (bad == 0 && recorder->settings.join_count != 0 && !recorder->is_test) {
+        bad = !join_swarm(recorder);
+    }
+    if (bad != 0) {
+        recorder_stop(recorder);
+    } else if (!recorder->is_test) {
+        recorder->status.sources = recorder->sources;
+        recorder->status.count = recorder->settings.count;
+        recorder->status.tending = &recorder->tending;
+        status_open(&recorder->status, &recorder->loop, recorder->state);
+        news("records into %s", recorder->state);
+        bad = !open_web(recorder);
+        if (bad != 0) {
+            recorder_stop(recorder);
+        }
+    }
+    return bad;
+}
+
+void recorder_close(struct recorder *recorder) {
+    for (size_t i = 0; i < recorder->settings.count; i++) {
+        source_close(&recorder->sources[i], !recorder->is_stopped);
+    }
+    membership_free(recorder->membership);
+    web_free(recorder->web);
+    (void)uv_loop_close(&recorder->loop);
+    tending_free(&recorder->tending);
+    free(recorder->state);
+    settings_free(&recorder->settings);
+}

@@ -1,0 +1,61 @@
+/*
+ * life_cycle.h: starts, ticks, reloads and stops the recorder.
+ *
+ * Module: recorder/daemon.
+ */
+#ifndef QRESD_LIFE_CYCLE_H
+#define QRESD_LIFE_CYCLE_H
+
+#include "source.h"
+#include "status.h"
+#include "tending.h"
+#include "web.h"
+
+struct recorder {
+    struct settings settings;
+    struct source sources[STREAMS_MOST];
+    uv_loop_t loop;
+    uv_timer_t timer;
+    struct status status;
+    struct hook hook;
+    struct tending tending;
+    char *state;
+    unsigned last_ticks; /* in vain, since all sources are over */
+    bool is_test;
+    bool is_tending; /* this is the other process */
+    bool is_shown;   /* the settings are, and no more */
+    bool is_stopped; /* somebody waits for its end */
+    bool is_again;   /* with the settings as they are now */
+    bool is_ending;
+    bool is_joining; /* again, once nothing is left of the last time */
+    struct membership *membership; /* or NULL */
+    struct web *web;               /* or NULL */
+    int word_count;
+    char **words;
+    /* Supplied by the program: are the settings valid if read again now? */
+    bool (*check_settings)(const struct recorder *recorder);
+    /* Supplied by the program: releases its own handles on the loop. */
+    void (*on_finish)(struct recorder *recorder);
+};
+
+/* Starts the tick on the initialised loop. Returns 0 or a libuv error. */
+int recorder_start_timer(struct recorder *recorder);
+
+/*
+ * Opens the sources, the swarm node and the servers. Returns 0, or non-zero
+ * after logging the failure; run the loop to its end in either case.
+ */
+int recorder_open(struct recorder *recorder);
+
+/* Ends all sources. The loop returns once their rows are durable. */
+void recorder_stop(struct recorder *recorder);
+
+/* Stops with `is_again` set, if the settings are valid and no data is lost. */
+void recorder_reload(struct recorder *recorder);
+
+void recorder_leave_swarm(struct recorder *recorder);
+
+/* Frees everything, after the loop has returned. */
+void recorder_close(struct recorder *recorder);
+
+#endif
