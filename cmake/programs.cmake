@@ -103,8 +103,6 @@ if(QRES_INSTALL AND TARGET qresd)
                    \"\$ENV{DESTDIR}\${unit}\" @ONLY NO_SOURCE_PERMISSIONS)
     list(APPEND CMAKE_INSTALL_MANIFEST_FILES \"\${unit}\")"
     COMPONENT qresd)
-  install(FILES packaging/qresd.8
-          DESTINATION ${CMAKE_INSTALL_MANDIR}/man8 COMPONENT qresd)
   install(DIRECTORY examples/recorder DESTINATION ${CMAKE_INSTALL_DOCDIR}
           COMPONENT qresd)
 endif()
@@ -112,7 +110,7 @@ endif()
 # The manual pages and the completion, as the programs themselves write them.
 if(NOT CMAKE_CROSSCOMPILING OR CMAKE_CROSSCOMPILING_EMULATOR)
   set(documents)
-  foreach(program qres qres-sim)
+  foreach(program qres qres-sim qresd)
     if(TARGET ${program})
       foreach(document man bash)
         set(file ${PROJECT_BINARY_DIR}/${program}.${document})
@@ -121,13 +119,19 @@ if(NOT CMAKE_CROSSCOMPILING OR CMAKE_CROSSCOMPILING_EMULATOR)
           DEPENDS ${program} VERBATIM)
         list(APPEND documents ${file})
       endforeach()
+      set(section 1)
+      set(component qres)
+      if(program STREQUAL qresd)
+        set(section 8)
+        set(component qresd)
+      endif()
       if(QRES_INSTALL)
         install(FILES ${PROJECT_BINARY_DIR}/${program}.man
-                DESTINATION ${CMAKE_INSTALL_MANDIR}/man1
-                RENAME ${program}.1 COMPONENT qres)
+                DESTINATION ${CMAKE_INSTALL_MANDIR}/man${section}
+                RENAME ${program}.${section} COMPONENT ${component})
         install(FILES ${PROJECT_BINARY_DIR}/${program}.bash DESTINATION
                 ${CMAKE_INSTALL_DATADIR}/bash-completion/completions
-                RENAME ${program} COMPONENT qres)
+                RENAME ${program} COMPONENT ${component})
       endif()
     endif()
   endforeach()

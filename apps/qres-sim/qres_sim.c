@@ -6,6 +6,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "cli_help.h"
 #include "qres/base.h"
 #include "sim_options.h"
 
@@ -18,32 +19,31 @@ static int close_output(enum exit_code code) {
 }
 
 int main(int argc, const char **argv) {
+    struct cli_line line = {.program = &sim_program};
     struct sim_options options;
     enum exit_code code;
 
     if (argc < 2) {
-        sim_help_program();
+        cli_print_help(&sim_program);
         return (int)EXIT_CODE_USAGE;
     }
     if (strcmp(argv[1], "--help") == 0 || strcmp(argv[1], "-h") == 0) {
-        sim_help_program();
+        cli_print_help(&sim_program);
         return close_output(EXIT_CODE_DONE);
     }
     if (strcmp(argv[1], "--version") == 0 || strcmp(argv[1], "-V") == 0) {
         (void)printf("qres-sim %s\n", QRES_VERSION_TEXT);
         return close_output(EXIT_CODE_DONE);
     }
-    for (unsigned i = 0; i < SIM_COMMAND_COUNT; i++) {
-        if (strcmp(argv[1], sim_commands[i].name) == 0) {
-            code = sim_options_parse(&options, (enum sim_command_id)i, argc - 2,
-                                     argv + 2);
-            if (code == EXIT_CODE_DONE && options.help) {
-                sim_help_command((enum sim_command_id)i);
-            } else if (code == EXIT_CODE_DONE) {
-                code = sim_commands[i].run(&options);
-            }
-            return close_output(code);
-        }
+    if (!cli_find_command(&line, argv[1])) {
+        return (int)say(EXIT_CODE_USAGE, "%s", line.message);
     }
-    return (int)say(EXIT_CODE_USAGE, "%s is not a command", argv[1]);
+    code = sim_options_parse(&options, (enum sim_command_id)line.command,
+                             argc - 2, argv + 2);
+    if (code == EXIT_CODE_DONE && options.help) {
+        cli_print_command_help(&sim_program, line.command);
+    } else if (code == EXIT_CODE_DONE) {
+        code = sim_command_runs[line.command](&options);
+    }
+    return close_output(code);
 }

@@ -6,9 +6,7 @@
 #ifndef QRES_SIM_OPTIONS_H
 #define QRES_SIM_OPTIONS_H
 
-#include <stdbool.h>
-#include <stddef.h>
-#include <stdint.h>
+#include "cli_table.h"
 
 enum exit_code {
     EXIT_CODE_DONE = 0,
@@ -59,40 +57,15 @@ enum sim_command_id {
     SIM_COMMAND_COUNT
 };
 
-struct sim_command {
-    const char *name;
-    const char *operand; /* as the usage line says it */
-    const char *purpose; /* a line */
-    const char *text;    /* a paragraph for help and man page */
-    bool needs_operand;
-    enum exit_code (*run)(const struct sim_options *options);
-};
+typedef enum exit_code sim_command_run(const struct sim_options *options);
 
-enum sim_option_kind {
-    SIM_OPTION_FLAG,
-    SIM_OPTION_TEXT,
-    SIM_OPTION_COUNT,
-    SIM_OPTION_CHANGE
-};
-
-struct sim_option {
-    const char *name;
-    const char *argument; /* NULL: none */
-    const char *help;
-    size_t field;
-    unsigned commands; /* 1 << enum sim_command_id */
-    char letter;       /* or 0 */
-    uint8_t kind;
-};
-
-extern const struct sim_command sim_commands[SIM_COMMAND_COUNT];
-extern const struct sim_option sim_options[];
-extern const size_t sim_option_count;
+extern const struct cli_program sim_program;
+extern sim_command_run *const sim_command_runs[SIM_COMMAND_COUNT];
 
 /* Reads the words behind the command's name. */
 enum exit_code sim_options_parse(struct sim_options *options,
                                  enum sim_command_id command, int word_count,
-                                 const char *const *words);
+                                 const char **words);
 
 /* Whether standard output is for people, and no report goes there. */
 bool sim_options_talk(const struct sim_options *options);
@@ -100,9 +73,6 @@ bool sim_options_talk(const struct sim_options *options);
 /* Says what is wrong on standard error; returns `code`. */
 __attribute__((format(printf, 2, 3))) enum exit_code
 say(enum exit_code code, const char *format, ...);
-
-void sim_help_program(void);
-void sim_help_command(enum sim_command_id id);
 
 enum exit_code run_run(const struct sim_options *options);
 enum exit_code run_replay(const struct sim_options *options);

@@ -31,7 +31,7 @@
 #define FORMAT_CHOICES "0.2=2 1.0=256 1.1=257 1.2=258"
 _Static_assert(QRES_FORMAT_NEWEST == 258, "FORMAT_CHOICES lacks a version");
 
-const struct command command_table[COMMAND_COUNT] = {
+static const struct cli_command command_table[COMMAND_COUNT] = {
     [COMMAND_COMPRESS] =
         {"compress", "IN...", "code files",
          "Each IN becomes a .qres file beside it. All that is written is "
@@ -46,14 +46,14 @@ const struct command command_table[COMMAND_COUNT] = {
          "in OUT, which decompress gives back instead of the single files: "
          "columns are matched by their names, and a file that does not fit is "
          "named and left out as a whole.",
-         1, SIZE_MAX, run_compress},
+         1, SIZE_MAX},
     [COMMAND_DECOMPRESS] =
         {"decompress", "IN...", "give the original bytes back",
          "Each IN becomes a .csv, .npy or .raw file beside it, by what it was "
          "made from, identical to the original in every byte. An OUT with "
          "another of these endings is converted to: .csv writes floats with "
          "as many digits as it takes to read them back exactly.",
-         1, SIZE_MAX, run_decompress},
+         1, SIZE_MAX},
     [COMMAND_APPEND] =
         {"append", "FILE IN", "code more rows to the end of a file",
          "IN has the columns of FILE; if it begins with their names again, "
@@ -62,18 +62,18 @@ const struct command command_table[COMMAND_COUNT] = {
          "stands behind its last whole group is dropped first. With --join "
          "the columns of a text table may stand in another order, and some "
          "may be missing.",
-         2, 2, run_append},
+         2, 2},
     [COMMAND_INFO] =
         {"info", "FILE...", "say what is in a file",
          "Says which columns tell the time and which line has the names; then "
          "of each column what it means, how its cells are spelled and coded, "
          "within which bound they were rounded, and its size.",
-         1, SIZE_MAX, run_info},
+         1, SIZE_MAX},
     [COMMAND_VERIFY] =
         {"verify", "FILE...", "check every checksum and decode every page",
          "The exit code is 1 if a file is damaged or cut; messages say what "
          "is wrong and at which byte.",
-         1, SIZE_MAX, run_verify},
+         1, SIZE_MAX},
     [COMMAND_CAT] =
         {"cat", "FILE", "print rows and columns",
          "Reads only the groups it needs, through the index of the file; a "
@@ -82,7 +82,7 @@ const struct command command_table[COMMAND_COUNT] = {
          "found, unless --time and --time-format name it. A time with a zone "
          "is an instant, one without is what the clock of the rows shows. The "
          "exit code is 1 if rows were left out that may belong to the answer.",
-         1, 1, run_cat},
+         1, 1},
     [COMMAND_BENCH] =
         {"bench", "FILE...", "measure ratio and speed, against others",
          "Codes as compress does, but for the check of what it writes, then "
@@ -92,14 +92,14 @@ const struct command command_table[COMMAND_COUNT] = {
          "at a time; with --view text all get the file as it is. --summary "
          "FOLDER is about the public sets in FOLDER: every level against the "
          "best published figure of the others.",
-         1, SIZE_MAX, run_bench},
+         1, SIZE_MAX},
     [COMMAND_PACKETS] =
         {"packets", "encode|decode IN", "rows as packets of a link, and back",
          "encode takes what bench takes, writes to OUT the schema of the link, "
          "then each packet behind its size (u16). Cold packets are decoded "
          "from the schema alone, warm ones go on from the packet before. "
          "decode writes the samples, little-endian, interleaved.",
-         2, 2, run_packets},
+         2, 2},
     [COMMAND_TRAIN] =
         {"train", "FILE...", "learn the prior of a fleet from its files",
          "A prior says what the coder of levels 1 and 2 expects before it has "
@@ -108,7 +108,7 @@ const struct command command_table[COMMAND_COUNT] = {
          "Each FILE is what compress takes, or a .qres file. OUT is for "
          "--prior of the other commands; an OUT that ends in .h is a table in "
          "C, for firmware.",
-         1, SIZE_MAX, run_train},
+         1, SIZE_MAX},
     [COMMAND_NEURON] =
         {"neuron", "FILE", "show what the model makes of a file",
          "Of each column: bits a sample as the model expects them and as the "
@@ -119,7 +119,7 @@ const struct command command_table[COMMAND_COUNT] = {
          "bench takes. --json prints a row a sample, --svg draws them, both "
          "of one column, the first if none is named; with --summary there "
          "are figures only.",
-         1, 1, run_neuron},
+         1, 1},
     [COMMAND_GENE] =
         {"gene", "ACTION [GENE...]", "models that travel: show, keep, write",
          "list names the genes of a store, import puts files into it, export "
@@ -130,7 +130,7 @@ const struct command command_table[COMMAND_COUNT] = {
          "file, or 8 or "
          "more digits of the id of one in the store. Every gene is checked "
          "before anything is done with it.",
-         1, SIZE_MAX, run_gene},
+         1, SIZE_MAX},
     [COMMAND_STREAM] =
         {"stream", "send|receive|simulate FILE",
          "telemetry that is silent while it can be",
@@ -146,7 +146,7 @@ const struct command command_table[COMMAND_COUNT] = {
          "each sample: exact, confirmed within the bound, provisional or "
          "unknown. The exit code is 1 if a sample is not what it is said to "
          "be.",
-         2, 2, run_stream},
+         2, 2},
     [COMMAND_WATCH] =
         {"watch", "FILE...", "say which sensor lies, stands still or is dead",
          "Compares columns that measure the same: of one table, or of a file a "
@@ -155,20 +155,20 @@ const struct command command_table[COMMAND_COUNT] = {
          "where it says nothing for six hours or more. Which columns are "
          "neighbours is found; verdicts need ten days, and two neighbours. "
          "FILE is what compress takes, or a .qres file.",
-         1, SIZE_MAX, run_watch},
+         1, SIZE_MAX},
     [COMMAND_QUERY] =
         {"query", "[STREAM]", "print what qresd recorded",
          "Rows that are safe can be asked for at once, while the recorder goes "
          "on. Its lines that fitted no table are in the stream STREAM.text. "
          "Without STREAM the names of all streams are printed.",
-         0, 1, run_query},
+         0, 1},
     [COMMAND_NODE] =
         {"node", "status|peers|leave", "say what recorders are doing",
          "A line a stream of each qresd that runs with this state folder, "
          "below one of its node if it is a member of a swarm. peers tells whom "
          "that speaks with; leave has it say goodbye, while the recorder goes "
          "on. The exit code is 1 if there is none.",
-         1, 1, run_node},
+         1, 1},
     [COMMAND_SWARM] =
         {"swarm", "init NAME|roster FOLDER|replace FILE",
          "found a swarm: a file for each machine",
@@ -181,7 +181,7 @@ const struct command command_table[COMMAND_COUNT] = {
          "to all, and make it anew when machines have come or gone. replace "
          "makes a file for the device that takes the place of the one whose "
          "file is named; authority.key has to be beside it.",
-         2, 2, run_swarm},
+         2, 2},
     [COMMAND_CERT] =
         {"cert", "revoke FOLDER NUMBER... | install FILE...",
          "shut a machine out of its swarm",
@@ -192,7 +192,7 @@ const struct command command_table[COMMAND_COUNT] = {
          "members tell each other. There is no way back. The exit code is 1 if "
          "revoke is given a number that was not issued, or if install finds no "
          "member of that swarm in the state directory.",
-         2, SIZE_MAX, run_cert},
+         2, SIZE_MAX},
     [COMMAND_PROOF] =
         {"proof", "make [FILE] | check FILE...",
          "prove that weights moved little, without showing them",
@@ -205,20 +205,33 @@ const struct command command_table[COMMAND_COUNT] = {
          "no "
          "FILE: the weights are those that the neuron learns. An auditor who "
          "gets secret and readings learns them again.",
-         1, SIZE_MAX, run_proof},
+         1, SIZE_MAX},
     [COMMAND_PRIVACY] =
         {"privacy", "plan", "say what noise does to the model of a fleet",
          "Members of a swarm can blur what they say, so that nobody learns "
          "much of their samples. plan says how much noise an epsilon takes, "
          "what is left of the merged model, and which numbers would do. The "
          "exit code is 1 if the noise makes the model useless.",
-         1, 1, run_privacy},
+         1, 1},
     [COMMAND_HELP] = {"help", "[COMMAND|man|bash]", "explain a command",
                       "man prints the manual page, bash the shell completion.",
-                      0, 1, run_help},
+                      0, 1},
 };
 
-const struct option option_table[] = {
+command_run *const command_runs[COMMAND_COUNT] = {
+    [COMMAND_COMPRESS] = run_compress, [COMMAND_DECOMPRESS] = run_decompress,
+    [COMMAND_APPEND] = run_append,     [COMMAND_INFO] = run_info,
+    [COMMAND_VERIFY] = run_verify,     [COMMAND_CAT] = run_cat,
+    [COMMAND_BENCH] = run_bench,       [COMMAND_PACKETS] = run_packets,
+    [COMMAND_TRAIN] = run_train,       [COMMAND_NEURON] = run_neuron,
+    [COMMAND_GENE] = run_gene,         [COMMAND_STREAM] = run_stream,
+    [COMMAND_WATCH] = run_watch,       [COMMAND_QUERY] = run_query,
+    [COMMAND_NODE] = run_node,         [COMMAND_SWARM] = run_swarm,
+    [COMMAND_CERT] = run_cert,         [COMMAND_PROOF] = run_proof,
+    [COMMAND_PRIVACY] = run_privacy,   [COMMAND_HELP] = run_help,
+};
+
+static const struct cli_option option_table[] = {
     {"output", "OUT", NULL, "write to OUT; - is standard output", FIELD(output),
      WRITERS | KNOWN_BY(CAT) | PACKETS | STREAM | KNOWN_BY(TRAIN) | GENES |
          KNOWN_BY(QUERY) | KNOWN_BY(PROOF),
@@ -417,4 +430,39 @@ const struct option option_table[] = {
     {"help", NULL, NULL, "explain the command", FIELD(help), ALL, 'h',
      OPTION_FLAG},
 };
-const size_t option_count = sizeof option_table / sizeof option_table[0];
+
+const struct cli_program qres_program = {
+    .name = "qres",
+    .commands = command_table,
+    .command_count = COMMAND_COUNT,
+    .options = option_table,
+    .option_count = sizeof option_table / sizeof option_table[0],
+    .help_head =
+        "Usage: qres COMMAND [OPTION...] FILE...\n\n"
+        "Compresses telemetry without loss: CSV, NumPy arrays, raw samples.\n",
+    .help_tail =
+        "A file named - is standard input or output. Exit codes: 0 done, "
+        "1 the answer\nis no, 2 usage, 3 input or output, 4 malformed data, "
+        "5 internal fault.\n`qres COMMAND --help` explains a command.\n",
+    .manual_head = ".TH QRES 1 2026-11-22 \"qres " QRES_VERSION_TEXT
+                   "\" \"User Commands\"\n"
+                   ".SH NAME\nqres \\- compress telemetry without loss\n"
+                   ".SH SYNOPSIS\n",
+    .manual_description =
+        "Codes tables of measurements (CSV files, NumPy arrays, raw\n"
+        "samples) into .qres files, and gives back every byte. A file named\n"
+        "\\- is standard input or output. Data goes to standard output,\n"
+        "messages to standard error. No file is replaced without \\-f, and\n"
+        "a file under its final name is always whole.\n",
+    .manual_tail =
+        ".SH EXIT STATUS\n"
+        ".TP\n0\nDone.\n.TP\n1\nThe answer is no, or it may lack rows.\n"
+        ".TP\n2\nThe command line makes no sense.\n"
+        ".TP\n3\nA file cannot be read, written or found, or exists.\n"
+        ".TP\n4\nThe input is malformed or cut.\n"
+        ".TP\n5\nA fault of the program.\n"
+        ".SH EXAMPLES\n.nf\nqres compress weather.csv\n"
+        "qres cat weather.qres \\-\\-columns T \\-\\-rows 100:200\n"
+        "sensor | qres compress \\-\\-type i16 \\-\\-channels 3 \\- "
+        "> log.qres\n.fi\n",
+};

@@ -8,6 +8,7 @@
 
 #include <stddef.h>
 
+#include "cli_table.h"
 #include "say.h"
 
 /* What the command line said; zeroed or as the defaults below. */
@@ -113,38 +114,8 @@ enum command_id {
 
 typedef enum exit_code command_run(const struct options *options);
 
-struct command {
-    const char *name;
-    const char *operands; /* as the usage line says them */
-    const char *purpose;  /* a line */
-    const char *text;     /* paragraphs for help and man page */
-    size_t operand_min;
-    size_t operand_max;
-    command_run *run;
-};
-
-enum option_kind {
-    OPTION_FLAG,   /* bool */
-    OPTION_TEXT,   /* const char * */
-    OPTION_COUNT,  /* uint32_t, a number of 1 and more */
-    OPTION_NUMBER, /* uint32_t, 0 too */
-    OPTION_CHOICE  /* uint32_t: index in `choices`, see option_choice */
-};
-
-struct option {
-    const char *name;
-    const char *argument; /* as help names it; NULL: none */
-    const char *choices;  /* OPTION_CHOICE: "a=0 b=1 ..." */
-    const char *help;
-    size_t field;      /* offset in struct options */
-    unsigned commands; /* 1 << enum command_id, those that know it */
-    char letter;       /* or 0 */
-    uint8_t kind;
-};
-
-extern const struct command command_table[COMMAND_COUNT];
-extern const struct option option_table[];
-extern const size_t option_count;
+extern const struct cli_program qres_program;
+extern command_run *const command_runs[COMMAND_COUNT];
 
 /* Reads the words behind the command's name; EXIT_CODE_DONE or _USAGE. */
 enum exit_code options_parse(struct options *options, enum command_id command,
@@ -170,11 +141,5 @@ enum exit_code run_cert(const struct options *options);
 enum exit_code run_proof(const struct options *options);
 enum exit_code run_privacy(const struct options *options);
 enum exit_code run_help(const struct options *options);
-
-/* The usage of one command, or of all, on stdout. */
-void help_command(enum command_id id);
-/* Says that there is none of that name, and which was meant. */
-enum exit_code refuse_command(const char *word);
-void help_program(void);
 
 #endif

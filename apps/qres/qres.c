@@ -10,6 +10,7 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "cli_help.h"
 #include "options.h"
 #include "wall_clock.h"
 
@@ -42,6 +43,7 @@ static void hold_streams(void) {
 }
 
 int main(int argc, const char **argv) {
+    struct cli_line line = {.program = &qres_program};
     struct options options;
     enum exit_code code;
 
@@ -55,24 +57,22 @@ int main(int argc, const char **argv) {
         return (int)say_usage(NULL, "which command?");
     }
     if (is_one_of(argv[1], "--help", "-h")) {
-        help_program();
+        cli_print_help(&qres_program);
         return (int)close_output(EXIT_CODE_DONE);
     }
     if (is_one_of(argv[1], "--version", "-V")) {
         (void)printf("qres %s\n", QRES_VERSION_TEXT);
         return (int)close_output(EXIT_CODE_DONE);
     }
-    for (unsigned i = 0; i < COMMAND_COUNT; i++) {
-        if (strcmp(argv[1], command_table[i].name) == 0) {
-            code = options_parse(&options, (enum command_id)i, (size_t)argc - 2,
-                                 argv + 2);
-            if (code == EXIT_CODE_DONE && options.help) {
-                help_command((enum command_id)i);
-            } else if (code == EXIT_CODE_DONE) {
-                code = command_table[i].run(&options);
-            }
-            return (int)close_output(code);
-        }
+    if (!cli_find_command(&line, argv[1])) {
+        return (int)say_usage(NULL, "%s", line.message);
     }
-    return (int)refuse_command(argv[1]);
+    code = options_parse(&options, (enum command_id)line.command,
+                         (size_t)argc - 2, argv + 2);
+    if (code == EXIT_CODE_DONE && options.help) {
+        cli_print_command_help(&qres_program, line.command);
+    } else if (code == EXIT_CODE_DONE) {
+        code = command_runs[line.command](&options);
+    }
+    return (int)close_output(code);
 }

@@ -22,8 +22,6 @@ struct recorder {
     char *state;
     unsigned last_ticks; /* in vain, since all sources are over */
     bool is_test;
-    bool is_tending; /* this is the other process */
-    bool is_shown;   /* the settings are, and no more */
     bool is_stopped; /* somebody waits for its end */
     bool is_again;   /* with the settings as they are now */
     bool is_ending;

@@ -1,0 +1,274 @@
+/*
+ * qresd_options.c: the option table of the recorder.
+ *
+ * Program: qresd.
+ */
+#include "qresd_options.h"
+
+#include <stdlib.h>
+
+#include "cli_parse.h"
+#include "hook.h"
+#include "presets.h"
+
+#define FIELD_OF(name) offsetof(struct qresd_options, name)
+/* The option is a key of the configuration file. */
+#define SETTING FIELD_OF(settings), 0, 0, OPTION_CUSTOM
+
+_Static_assert(CLI_MESSAGE_SIZE == REASON_SIZE, "messages are passed on");
+
+/* A prefix of several settings means the first one, so add new ones last. */
+static const struct cli_option qresd_option_table[] = {
+    {"stdin", "STREAM", NULL, "record lines from standard input until it ends",
+     SETTING},
+    {"follow", "STREAM=FILE", NULL,
+     "record lines appended to a file, FIFO or serial port", SETTING},
+    {"udp", "STREAM=PORT", NULL,
+     "record datagrams of one or more lines from this machine; ADDRESS:PORT "
+     "listens on another address",
+     SETTING},
+    {"post", "STREAM", NULL, "record rows posted over HTTP; requires --http",
+     SETTING},
+    {"by-name", "STREAM", NULL,
+     "each line starts with a name, as in \"north 21.5\"; values that arrive "
+     "together form one row",
+     SETTING},
+    {"state", "DIR", NULL,
+     "state directory (default: $QRES_STATE, else /var/lib/qres for root and "
+     "~/.local/state/qres for other users)",
+     SETTING},
+    {"keep-days", "N", NULL, "delete data older than N days", SETTING},
+    {"keep-size", "BYTES", NULL,
+     "delete the oldest data until the rest fits in BYTES; accepts the "
+     "suffixes K, M and G",
+     SETTING},
+    {"watch-days", "N", NULL,
+     "detect faulty sensors by comparing columns over N days (default 56; 0 "
+     "disables it)",
+     SETTING},
+    {"exec", "PROGRAM", NULL,
+     "run PROGRAM with the arguments KIND STREAM TEXT for each event; kinds: "
+     "storm, calm, still, moves, silent, back, unwritten, written, new-file, "
+     "suspect, frozen, missing, healthy, replaced, joined, banned",
+     SETTING},
+    {"join", "FILE", NULL,
+     "join the swarm of this file from `qres swarm init`; give it twice to "
+     "join a swarm and a neighbourhood",
+     SETTING},
+    {"listen", "PORT", NULL,
+     "port or ADDRESS:PORT for other members (default 7300); a second node "
+     "uses the next port",
+     SETTING},
+    {"speaks", "STREAM", NULL,
+     "train the node on the first numeric column of STREAM, or on "
+     "STREAM:COLUMN (default: the first stream)",
+     SETTING},
+    {"http", "PORT", NULL,
+     "serve HTTP to this machine; ADDRESS:PORT serves there, and requires "
+     "--token-file unless it is a loopback address",
+     SETTING},
+    {"token-file", "FILE", NULL,
+     "require the token in FILE in every HTTP request", SETTING},
+    {"dashboard", "DIR", NULL,
+     "serve the dashboard from DIR (default: the installed one)", SETTING},
+    {"record-events", "FILE", NULL,
+     "log the node's events, without its secret key, for `qres-sim replay`",
+     SETTING},
+    {"events-size", "BYTES", NULL, "size limit of the event log (default 64M)",
+     SETTING},
+    {"privacy", "EPSILON", NULL,
+     "differential privacy budget for everything that the node publishes; see "
+     "docs/PRIVACY.md",
+     SETTING},
+    {"privacy-delta", "P", NULL,
+     "probability of exceeding the budget (default 1e-6)", SETTING},
+    {"privacy-releases", "N", NULL,
+     "number of model updates that share the budget (default 4)", SETTING},
+    {"privacy-bound", "NORM", NULL,
+     "clip each model update to this norm before adding noise (default 0.25)",
+     SETTING},
+    {"privacy-days", "N", NULL,
+     "days for which one update is repeated (default 91)", SETTING},
+    {"masked", "yes|no", "yes no",
+     "share the model only through secure aggregation", SETTING},
+    {"proofs-always", "yes|no", "yes no",
+     "with --masked: join only sums in which every model has a proof, not "
+     "those that are audited on request",
+     SETTING},
+    {"preset", "NAME", "minimal production high-security",
+     "defaults for privacy and HTTP: minimal, production or high-security; see "
+     "docs/PRIVACY.md",
+     SETTING},
+    {"token-always", "yes|no", "yes no",
+     "require the token from this machine too", SETTING},
+    {"http-read-only", "yes|no", "yes no",
+     "reject HTTP requests that post rows, or start or stop the node", SETTING},
+    {"config", "FILE", NULL,
+     "read these options as KEY = VALUE lines; the keys of a stream follow "
+     "[stream NAME]",
+     FIELD_OF(config), 0, 0, OPTION_CUSTOM},
+    {"show", NULL, NULL,
+     "print the effective configuration and the origin of each value",
+     FIELD_OF(show), 0, 0, OPTION_FLAG},
+    {"test", NULL, NULL, "print the first row of each stream and store nothing",
+     FIELD_OF(test), 0, 0, OPTION_FLAG},
+    {"tend", NULL, NULL,
+     "run the hourly maintenance once: compact old days, compare columns and "
+     "report the findings",
+     FIELD_OF(tend), 0, 0, OPTION_FLAG},
+    {"help", NULL, NULL, "print this list of options", FIELD_OF(help), 0, 0,
+     OPTION_FINAL},
+    {"version", NULL, NULL, "print the version", FIELD_OF(version), 0, 0,
+     OPTION_FINAL},
+};
+
+/* `--udp oven=5140` is `udp = 5140` in the section [stream oven]. */
+static bool store_source(struct settings *settings,
+                         const struct cli_option *option, const char *value,
+                         char message[CLI_MESSAGE_SIZE]) {
+    const char *equals = strchr(value, '=');
+    char *stream;
+    bool is_valid;
+
+    if (equals == NULL) {
+        (void)snprintf(message, CLI_MESSAGE_SIZE,
+                       "invalid --%s value \"%.80s\": expected %s",
+                       option->name, value, option->argument);
+        return false;
+    }
+    stream = strndup(value, (size_t)(equals - value));
+    if (stream == NULL) {
+        (void)snprintf(message, CLI_MESSAGE_SIZE, "out of memory");
+        return false;
+    }
+    is_valid =
+        settings_put(settings, stream, option->name, equals + 1, message);
+    free(stream);
+    return is_valid;
+}
+
+static bool store_setting(void *target, const struct cli_option *option,
+                          const char *value, char message[CLI_MESSAGE_SIZE]) {
+    struct qresd_options *options = target;
+    const char *key = option->name;
+
+    if (option->field == FIELD_OF(config)) {
+        options->config = value;
+        return settings_read(options->settings, value, message);
+    }
+    if (strcmp(key, "follow") == 0 || strcmp(key, "udp") == 0) {
+        return store_source(options->settings, option, value, message);
+    }
+    if (strcmp(key, "stdin") == 0 || strcmp(key, "post") == 0 ||
+        strcmp(key, "by-name") == 0) {
+        return settings_put(options->settings, value, key, "yes", message);
+    }
+    return settings_put(options->settings, NULL, key, value, message);
+}
+
+const struct cli_program qresd_program = {
+    .name = "qresd",
+    .options = qresd_option_table,
+    .option_count = sizeof qresd_option_table / sizeof qresd_option_table[0],
+    .store = store_setting,
+    .accepts_prefixes = true,
+    .help_head = "Usage: qresd SOURCE... [OPTION...]\n\n"
+                 "Records lines of numbers until it is stopped. Rows are "
+                 "synced to disk within\n"
+                 "5 seconds; `qres query` reads them.\n",
+    .help_tail = "A SOURCE is --stdin, --follow, --udp or --post. Streams "
+                 "named home/north and\n"
+                 "home/south share the table home.\n"
+                 "`qresd help man` prints the manual page, `qresd help bash` "
+                 "the completion.\n",
+    .manual_head = ".TH QRESD 8 2026-12-21 \"QRES\" \"System Administration\"\n"
+                   ".SH NAME\n"
+                   "qresd \\- record telemetry\n"
+                   ".SH SYNOPSIS\n"
+                   ".B qresd\n"
+                   "\\fISOURCE\\fR... [\\fIOPTION\\fR...]\n"
+                   ".br\n"
+                   ".B qresd \\-\\-config\n"
+                   "\\fIFILE\\fR [\\fB\\-\\-test\\fR]\n",
+    .manual_description =
+        "Keeps what programs print, what is added to files, and datagrams.\n"
+        "What was read is\n"
+        "compressed, and safe on the disk within seconds.\n"
+        ".BR qres (1)\n"
+        "gives it back, also meanwhile.\n"
+        ".PP\n"
+        "A settings file takes the same keys as the options, without\n"
+        "dashes; those of a stream stand below its name:\n"
+        ".PP\n"
+        ".nf\n"
+        "    keep-size = 2G\n"
+        "    [stream oven]\n"
+        "    follow = /var/log/oven.csv\n"
+        ".fi\n",
+    .manual_tail =
+        ".SH AS A SERVICE\n"
+        "Write streams into\n"
+        ".IR /etc/qres/qresd.ini ,\n"
+        "and see their first rows, then start the recorder for now and every "
+        "boot:\n"
+        ".PP\n"
+        ".nf\n"
+        "    qresd --config /etc/qres/qresd.ini --test\n"
+        "    systemctl enable --now qresd\n"
+        ".fi\n"
+        ".PP\n"
+        "It runs as a user of its own, who reads what every user may read.\n"
+        ".B systemctl edit qresd\n"
+        "gives it more, such as the line\n"
+        ".B SupplementaryGroups=adm\n"
+        "below\n"
+        ".BR [Service] .\n"
+        ".SH SIGNALS\n"
+        ".TP\n"
+        ".B SIGHUP\n"
+        "The settings are read again. If a line is wrong, the old ones hold.\n"
+        "Ignored while standard input, a FIFO or a serial port is being read.\n"
+        ".TP\n"
+        ".BR SIGTERM \", \" SIGINT\n"
+        "All rows are written, and the recorder ends.\n"
+        ".SH FILES\n"
+        ".TP\n"
+        ".I /etc/qres/qresd.ini\n"
+        "Settings of the service.\n"
+        ".TP\n"
+        ".I /var/lib/qres\n"
+        "What was recorded. It stays if the package is removed or purged.\n"
+        ".SH SEE ALSO\n"
+        ".BR qres (1)\n",
+};
+
+void qresd_usage_error(const char *reason) {
+    bool is_question = reason[strlen(reason) - 1] == '?';
+
+    news("%s%s qresd --help", reason, is_question ? " See" : "; see");
+}
+
+static bool complete_settings(const struct qresd_options *options,
+                              char reason[REASON_SIZE]) {
+    struct settings *settings = options->settings;
+    /* Presets can be shown before there is anything to record. */
+    bool is_empty = settings->count == 0 && settings->join_count == 0;
+
+    return presets_apply(settings, reason) &&
+           ((options->show && is_empty) || settings_check(settings, reason));
+}
+
+bool qresd_options_parse(struct qresd_options *options, int count,
+                         char **words) {
+    struct cli_line line = {.program = &qresd_program,
+                            .words = (void *)(words + 1),
+                            .word_count = count > 0 ? (size_t)count - 1 : 0};
+
+    if (cli_parse(&line, options) &&
+        (options->help || options->version ||
+         complete_settings(options, line.message))) {
+        return true;
+    }
+    qresd_usage_error(line.message);
+    return false;
+}

@@ -1,0 +1,34 @@
+/*
+ * qresd_options.h: the command line of the recorder.
+ *
+ * Program: qresd.
+ */
+#ifndef QRESD_OPTIONS_H
+#define QRESD_OPTIONS_H
+
+#include "cli_table.h"
+#include "settings.h"
+
+struct qresd_options {
+    struct settings *settings; /* receives the keys; the caller frees it */
+    const char *config;        /* the last configuration file; or NULL */
+    bool show;
+    bool test;
+    bool tend;
+    bool help;
+    bool version;
+};
+
+extern const struct cli_program qresd_program;
+
+/*
+ * Reads the arguments of main and the configuration files that they name, then
+ * validates the settings. Returns false after logging a usage error.
+ */
+bool qresd_options_parse(struct qresd_options *options, int count,
+                         char **words);
+
+/* Logs the reason with a pointer to --help. */
+void qresd_usage_error(const char *reason);
+
+#endif

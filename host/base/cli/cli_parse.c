@@ -1,0 +1,283 @@
+/*
+ * cli_parse.c: parses a command line according to a program's table.
+ *
+ * Module: base/cli.
+ */
+#include "cli_parse.h"
+
+#include <inttypes.h>
+#include <stdarg.h>
+#include <stdio.h>
+#include <stdlib.h>
+
+#include "fault.h"
+#include "near_word.h"
+
+struct cli_parser {
+    struct cli_line *line;
+    const struct cli_program *program;
+    void *target;
+    size_t next; /* index of a word */
+    bool is_final;
+    bool has_help;
+};
+
+/* Appends to the message and returns false. */
+static bool complain(struct cli_line *line, const char *format, ...)
+    PRINTF_LIKE(2, 3);
+static bool complain(struct cli_line *line, const char *format, ...) {
+    size_t size = strlen(line->message);
+    va_list arguments;
+
+    va_start(arguments, format);
+    /* NOLINTNEXTLINE(clang-analyzer-valist.Uninitialized): clang 14 errs */
+    (void)vsnprintf(line->message + size, sizeof line->message - size, format,
+                    arguments);
+    va_end(arguments);
+    return false;
+}
+
+bool cli_find_command(struct cli_line *line, const char *name) {
+    struct near_word meant = {.typed = name, .size = strlen(name)};
+
+    line->message[0] = '\0';
+    for (unsigned i = 0; i < line->program->command_count; i++) {
+        if (strcmp(name, line->program->commands[i].name) == 0) {
+            line->command = i;
+            return true;
+        }
+        near_word_try(&meant, line->program->commands[i].name);
+    }
+    return complain(line, "%s is not a command%s", name, meant.hint);
+}
+
+/* ---- values ------------------------------------------------------------- */
+
+static bool store_number(const struct cli_parser *parser,
+                         const struct cli_option *option, const char *text,
+                         uint32_t *field) {
+    uint32_t min = option->kind == OPTION_COUNT;
+    uint32_t max = parser->program->number_max != 0
+                       ? parser->program->number_max
+                       : UINT32_MAX;
+    size_t digits = strspn(text, "0123456789");
+    unsigned long long number = strtoull(text, NULL, 10); /* saturates */
+
+    if (digits == 0 || text[digits] != '\0' || number < min) {
+        return complain(parser->line,
+                        "--%s: %s is no whole number from %" PRIu32 " on",
+                        option->name, text, min);
+    }
+    if (number > max) {
+        return complain(parser->line,
+                        "--%s: %s is too large; the maximum is %" PRIu32,
+                        option->name, text, max);
+    }
+    *field = (uint32_t)number;
+    return true;
+}
+
+static bool store_choice(struct cli_line *line, const struct cli_option *option,
+                         const char *text, uint32_t *field) {
+    size_t size = strlen(text);
+    const char *at;
+
+    for (at = option->choices; *at != '\0'; at = cli_choice_next(at)) {
+        if ((size_t)cli_choice_size(at) == size &&
+            memcmp(at, text, size) == 0) {
+            *field = (uint32_t)strtoul(at + size + 1, NULL, 10);
+            return true;
+        }
+    }
+    (void)complain(line, "--%s: %s is not a %s:", option->name, text,
+                   option->argument);
+    for (at = option->choices; *at != '\0'; at = cli_choice_next(at)) {
+        (void)complain(line, " %.*s", cli_choice_size(at), at);
+    }
+    return false;
+}
+
+/* `value` is the rest of the option's own word, or NULL. */
+static bool store_option(struct cli_parser *parser,
+                         const struct cli_option *option, const char *value) {
+    struct cli_line *line = parser->line;
+    void *field = (char *)parser->target + option->field;
+
+    if (option->argument == NULL) {
+        if (value != NULL) {
+            return complain(line, "--%s takes no value", option->name);
+        }
+        *(bool *)field = true;
+        parser->is_final = option->kind == OPTION_FINAL;
+        parser->has_help |= strcmp(option->name, "help") == 0;
+        return true;
+    }
+    if (value == NULL && parser->next == line->word_count) {
+        return complain(line, "--%s needs %s", option->name, option->argument);
+    }
+    value = value != NULL ? value : line->words[parser->next++];
+    switch (option->kind) {
+    case OPTION_TEXT:
+        *(const char **)field = value;
+        return true;
+    case OPTION_CHOICE:
+        return store_choice(line, option, value, field);
+    case OPTION_CUSTOM:
+        return parser->program->store(parser->target, option, value,
+                                      line->message);
+    default:
+        return store_number(parser, option, value, field);
+    }
+}
+
+/* ---- names -------------------------------------------------------------- */
+
+/* `word` includes its dashes. */
+static bool reject_option(struct cli_line *line, const char *word,
+                          size_t size) {
+    const struct cli_program *program = line->program;
+    struct near_word meant = {.typed = word, .size = size};
+
+    for (size_t i = 0; i < program->option_count; i++) {
+        char name[64];
+
+        if (cli_accepts(program, line->command, &program->options[i])) {
+            (void)snprintf(name, sizeof name, "--%s", program->options[i].name);
+            near_word_try(&meant, name);
+        }
+    }
+    if (program->command_count == 0) {
+        return complain(line, "unknown option %.*s%s", (int)size, word,
+                        meant.hint);
+    }
+    return complain(line, "%s has no option %.*s%s",
+                    program->commands[line->command].name, (int)size, word,
+                    meant.hint);
+}
+
+static bool has_prefix(const struct cli_line *line,
+                       const struct cli_option *option, const char *prefix,
+                       size_t size) {
+    return cli_accepts(line->program, line->command, option) &&
+           strncmp(option->name, prefix, size) == 0;
+}
+
+static bool reject_prefix(struct cli_line *line, const char *prefix,
+                          size_t size) {
+    const char *before = "; use one of";
+
+    (void)complain(line, "ambiguous option --%.*s", (int)size, prefix);
+    for (size_t i = 0; i < line->program->option_count; i++) {
+        const struct cli_option *option = &line->program->options[i];
+
+        if (has_prefix(line, option, prefix, size)) {
+            (void)complain(line, "%s --%s", before, option->name);
+            before = ",";
+        }
+    }
+    return false;
+}
+
+static bool parse_long_option(struct cli_parser *parser, const char *word) {
+    const struct cli_program *program = parser->program;
+    const char *name = word + 2;
+    size_t size = strcspn(name, "=");
+    const char *value = name[size] == '=' ? name + size + 1 : NULL;
+    const struct cli_option *first = NULL;
+    bool is_ambiguous = false;
+
+    for (size_t i = 0; i < program->option_count; i++) {
+        const struct cli_option *option = &program->options[i];
+
+        if (!has_prefix(parser->line, option, name, size)) {
+            continue;
+        }
+        if (option->name[size] == '\0') {
+            return store_option(parser, option, value);
+        }
+        first = first != NULL ? first : option;
+        is_ambiguous |= option->field != first->field;
+    }
+    if (first == NULL || size == 0 || !program->accepts_prefixes) {
+        return reject_option(parser->line, word, size + 2);
+    }
+    return is_ambiguous ? reject_prefix(parser->line, name, size)
+                        : store_option(parser, first, value);
+}
+
+static const struct cli_option *find_letter(const struct cli_line *line,
+                                            char letter) {
+    for (size_t i = 0; i < line->program->option_count; i++) {
+        const struct cli_option *option = &line->program->options[i];
+
+        if (option->letter == letter &&
+            cli_accepts(line->program, line->command, option)) {
+            return option;
+        }
+    }
+    return NULL;
+}
+
+static bool parse_letters(struct cli_parser *parser, const char *word) {
+    for (const char *at = word + 1; *at != '\0' && !parser->is_final; at++) {
+        const struct cli_option *option = find_letter(parser->line, *at);
+        const char unknown[] = {'-', *at, '\0'};
+
+        if (option == NULL) {
+            /* The whole word may be a long option that lacks a dash. */
+            return at == word + 1
+                       ? reject_option(parser->line, word, strcspn(word, "="))
+                       : reject_option(parser->line, unknown, 2);
+        }
+        if (option->argument != NULL) {
+            return store_option(parser, option, at[1] != '\0' ? at + 1 : NULL);
+        }
+        (void)store_option(parser, option, NULL);
+    }
+    return true;
+}
+
+/* ---- the line ----------------------------------------------------------- */
+
+static bool check_operand_count(struct cli_line *line) {
+    const struct cli_command *command;
+
+    if (line->program->command_count == 0) {
+        return line->operand_count == 0 ||
+               complain(line, "unexpected argument \"%s\": expected an option",
+                        line->words[0]);
+    }
+    command = &line->program->commands[line->command];
+    if (line->operand_count < command->operand_min) {
+        return complain(line, "%s needs %s", command->name, command->operands);
+    }
+    if (line->operand_count <= command->operand_max) {
+        return true;
+    }
+    return command->operands[0] == '\0'
+               ? complain(line, "%s takes options only", command->name)
+               : complain(line, "%s takes %s only", command->name,
+                          command->operands);
+}
+
+bool cli_parse(struct cli_line *line, void *target) {
+    struct cli_parser parser = {
+        .line = line, .program = line->program, .target = target};
+    bool has_only_operands = false;
+
+    line->operand_count = 0;
+    line->message[0] = '\0';
+    while (parser.next < line->word_count && !parser.is_final) {
+        const char *word = line->words[parser.next++];
+
+        if (has_only_operands || word[0] != '-' || word[1] == '\0') {
+            line->words[line->operand_count++] = word;
+        } else if (strcmp(word, "--") == 0) {
+            has_only_operands = true;
+        } else if (word[1] == '-' ? !parse_long_option(&parser, word)
+                                  : !parse_letters(&parser, word)) {
+            return false;
+        }
+    }
+    return parser.has_help || parser.is_final || check_operand_count(line);
+}
