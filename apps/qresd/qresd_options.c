@@ -10,6 +10,7 @@
 #include "cli_parse.h"
 #include "hook.h"
 #include "presets.h"
+#include "settings_address.h"
 
 #define FIELD_OF(name) offsetof(struct qresd_options, name)
 /* The option is a key of the configuration file. */
@@ -178,7 +179,9 @@ const struct cli_program qresd_program = {
                  "5 seconds; `qres query` reads them.\n",
     .help_tail = "A SOURCE is --stdin, --follow, --udp or --post. Streams "
                  "named home/north and\n"
-                 "home/south share the table home.\n"
+                 "home/south share the table home. An ADDRESS is an IPv4 "
+                 "address, an IPv6\n"
+                 "address in brackets or a host name.\n"
                  "`qresd help man` prints the manual page, `qresd help bash` "
                  "the completion.\n",
     .manual_head = ".TH QRESD 8 2026-12-21 \"QRES\" \"System Administration\"\n"
@@ -254,8 +257,15 @@ static bool complete_settings(const struct qresd_options *options,
     /* Presets can be shown before there is anything to record. */
     bool is_empty = settings->count == 0 && settings->join_count == 0;
 
-    return presets_apply(settings, reason) &&
-           ((options->show && is_empty) || settings_check(settings, reason));
+    if (!presets_apply(settings, reason)) {
+        return false;
+    }
+    if (options->show && is_empty) {
+        return true;
+    }
+    /* Maintenance opens no socket, and must work without a name server. */
+    return settings_check(settings, reason) &&
+           (options->tend || settings_check_addresses(settings, reason));
 }
 
 bool qresd_options_parse(struct qresd_options *options, int count,

@@ -6,7 +6,6 @@
 #include "udp_peer.h"
 
 #include <errno.h>
-#include <netdb.h>
 #include <netinet/in.h>
 #include <poll.h>
 #include <string.h>
@@ -14,84 +13,75 @@
 #include <time.h>
 #include <unistd.h>
 
+#include "net_address.h"
+
 #define START_MS 2000 /* for a receiver that begins a little later */
 #define TAKEN_MS 200  /* without refusal: somebody seems to listen */
 
 /* ---- addresses ---------------------------------------------------------- */
 
-/* To be freed; NULL and a fault if there are none. */
-static struct addrinfo *find_addresses(const char *place, int family, int flags,
-                                       struct fault *fault) {
-    struct addrinfo hints = {
-        .ai_family = family, .ai_socktype = SOCK_DGRAM, .ai_flags = flags};
-    struct addrinfo *found = NULL;
-    const char *colon = strrchr(place, ':');
-    const char *name = place;
-    size_t size = colon != NULL ? (size_t)(colon - place) : 0;
-    char host[256];
-    int error;
+/* Returns QRES_OK with at least one endpoint, or a fault. */
+static int find_endpoints(const char *place, bool is_receiver,
+                          struct net_endpoints *found, struct fault *fault) {
+    static const struct net_address wildcards[] = {
+        {NET_HOST_IPV6, 0, "::"}, {NET_HOST_IPV4, 0, "0.0.0.0"}};
+    struct net_address address;
+    const char *error;
 
-    if (size >= 2 && name[0] == '[' && name[size - 1] == ']') {
-        name++;
-        size -= 2;
+    found->count = 0;
+    if (!net_address_parse(&address, place,
+                           NET_LOOSE_HOST | NET_SERVICE_NAME)) {
+        return fault_set(
+            fault, strlen(place) > NET_HOST_SIZE ? QRES_E_ARG : QRES_E_IO,
+            "--udp %.80s: expected PORT, HOST:PORT or [IPV6]:PORT", place);
     }
-    if (size >= sizeof host) {
-        (void)fault_set(fault, QRES_E_ARG, "--udp: the name is too long");
-        return NULL;
+    if (is_receiver && address.kind == NET_HOST_NONE) {
+        for (; found->count < 2; found->count++) {
+            struct net_address wildcard = wildcards[found->count];
+
+            wildcard.port = address.port;
+            (void)net_address_resolve_one(&wildcard,
+                                          &found->list[found->count]);
+        }
+        return QRES_OK;
     }
-    memcpy(host, name, size);
-    host[size] = '\0';
-    error = getaddrinfo(size != 0 ? host : NULL,
-                        colon != NULL ? colon + 1 : place, &hints, &found);
-    if (error != 0) {
-        (void)fault_set(fault, QRES_E_IO, "--udp %s: %s", place,
-                        gai_strerror(error));
-        return NULL;
-    }
-    return found;
+    error = net_address_resolve(&address, found);
+    return error == NULL
+               ? QRES_OK
+               : fault_set(fault, QRES_E_IO, "--udp %s: %s", place, error);
 }
 
 /* ---- receiver ----------------------------------------------------------- */
 
-/* The first address that can be had. */
-static int bind_first(const char *place, int family, struct fault *fault) {
-    struct addrinfo *found = find_addresses(place, family, AI_PASSIVE, fault);
-    int only_6 = 0;
+/* Binds the first endpoint that is available. */
+int udp_bind(const char *place, struct fault *fault) {
+    const int only_6 = 0;
+    struct net_endpoints found;
     int error = 0;
-    int fd = -1;
 
-    for (struct addrinfo *at = found; at != NULL && fd < 0; at = at->ai_next) {
-        fd = socket(at->ai_family, SOCK_DGRAM, 0);
-        if (fd >= 0 && at->ai_family == AF_INET6) {
+    if (find_endpoints(place, true, &found, fault) != QRES_OK) {
+        return -1;
+    }
+    for (size_t i = 0; i < found.count; i++) {
+        const struct net_endpoint *endpoint = &found.list[i];
+        int fd = socket(endpoint->any.sa_family, SOCK_DGRAM, 0);
+
+        if (fd < 0) {
+            error = error != 0 ? error : errno;
+            continue;
+        }
+        if (endpoint->any.sa_family == AF_INET6) {
             (void)setsockopt(fd, IPPROTO_IPV6, IPV6_V6ONLY, &only_6,
                              sizeof only_6);
         }
-        if (fd >= 0 && bind(fd, at->ai_addr, at->ai_addrlen) != 0) {
-            error = errno;
-            (void)close(fd);
-            fd = -1;
+        if (bind(fd, &endpoint->any, endpoint->size) == 0) {
+            return fd;
         }
+        error = errno;
+        (void)close(fd);
     }
-    if (found != NULL) {
-        freeaddrinfo(found);
-    }
-    if (fd < 0) {
-        (void)fault_set(fault, QRES_E_IO, "--udp %s: %s", place,
-                        strerror(error != 0 ? error : errno));
-    }
-    return fd;
-}
-
-int udp_bind(const char *place, struct fault *fault) {
-    const char *colon = strrchr(place, ':');
-
-    if (colon == NULL || colon == place) {
-        struct fault ignored = {0}; /* a machine without IPv6 */
-        int fd = bind_first(place, AF_INET6, &ignored);
-
-        return fd >= 0 ? fd : bind_first(place, AF_INET, fault);
-    }
-    return bind_first(place, AF_UNSPEC, fault);
+    (void)fault_set(fault, QRES_E_IO, "--udp %s: %s", place, strerror(error));
+    return -1;
 }
 
 /* ---- sender ------------------------------------------------------------- */
@@ -105,23 +95,24 @@ int64_t udp_now_ms(void) {
 
 int udp_peer_open(struct udp_peer *peer, const char *place,
                   struct fault *fault) {
-    struct addrinfo *found = find_addresses(place, AF_UNSPEC, 0, fault);
+    struct net_endpoints found;
+    int result = find_endpoints(place, false, &found, fault);
 
     memset(peer, 0, sizeof *peer);
-    if (found == NULL) {
-        return fault->result;
+    if (result != QRES_OK) {
+        return result;
     }
-    for (const struct addrinfo *at = found;
-         at != NULL && peer->count < UDP_ADDRESSES_MAX; at = at->ai_next) {
-        int fd = socket(at->ai_family, SOCK_DGRAM, 0);
+    for (size_t i = 0; i < found.count && peer->count < UDP_ADDRESSES_MAX;
+         i++) {
+        const struct net_endpoint *endpoint = &found.list[i];
+        int fd = socket(endpoint->any.sa_family, SOCK_DGRAM, 0);
 
-        if (fd >= 0 && connect(fd, at->ai_addr, at->ai_addrlen) == 0) {
+        if (fd >= 0 && connect(fd, &endpoint->any, endpoint->size) == 0) {
             peer->sockets[peer->count++] = fd;
         } else if (fd >= 0) {
             (void)close(fd);
         }
     }
-    freeaddrinfo(found);
     peer->start_ms = udp_now_ms();
     return peer->count != 0 ? QRES_OK
                             : fault_set(fault, QRES_E_IO, "--udp %s: %s", place,

@@ -5,14 +5,24 @@ Usage: test_command_line.py BUILD [CASE...]. Prints TAP. Recorders run in tempor
 directories and listen on loopback only; no name is looked up beyond localhost.
 """
 
+import http.client
+import json
 import re
 import shutil
+import signal
+import socket
 import subprocess
 import sys
 import tempfile
+import time
 import traceback
+from contextlib import contextmanager
 from pathlib import Path
 from unittest import SkipTest
+
+sys.path.insert(0, str(Path(__file__).resolve().parents[1] / "support"))
+
+from free_ports import free_ports
 
 BUILD = Path(sys.argv[1]).resolve()
 TIMEOUT_S = 120
@@ -95,13 +105,137 @@ def completes_options_and_choices(work):
         assert found.strip() == expected, (words, found)
 
 
+def wait_for(find):
+    end = time.monotonic() + TIMEOUT_S
+    while not (found := find()):
+        assert time.monotonic() < end, "timed out"
+        time.sleep(0.05)
+    return found
+
+
+@contextmanager
+def recorder(work, *words):
+    """Yields a running qresd, and a function that waits for a pattern in its log."""
+    with (work / "log").open("w") as log:
+        command = [BUILD / "qresd", "--state", "state", *map(str, words)]
+        process = subprocess.Popen(command, cwd=work,
+                                   stdin=subprocess.DEVNULL, stderr=log)
+
+    def logged(pattern):
+        def find():
+            has_ended = process.poll() is not None
+            text = (work / "log").read_text()
+            if "libwebsockets" in text:
+                raise SkipTest("no libwebsockets")
+            found = re.search(pattern, text, re.S)
+            assert found or not has_ended, text
+            return found
+        return wait_for(find)
+
+    try:
+        logged("records into")
+        yield process, logged
+        process.terminate()
+        assert process.wait(TIMEOUT_S) == 0, (work / "log").read_text()
+    finally:
+        process.kill()
+        process.wait()
+
+
+def require_ipv6():
+    try:
+        with socket.socket(socket.AF_INET6, socket.SOCK_DGRAM) as probe:
+            probe.bind(("::1", 0))
+    except OSError as error:
+        raise SkipTest(f"no IPv6: {error}") from error
+
+
+def send(number, port, text):
+    family = socket.AF_INET6 if ":" in number else socket.AF_INET
+    with socket.socket(family, socket.SOCK_DGRAM) as sender:
+        sender.sendto(text.encode(), (number, port))
+
+
+def ask(number, port, host):
+    connection = http.client.HTTPConnection(number, port, timeout=TIMEOUT_S)
+    try:
+        connection.request("GET", "/health", headers={"Host": host})
+        return connection.getresponse().status
+    finally:
+        connection.close()
+
+
+def check_udp(work, host, number):
+    """The socket survives a reload; a reload that cannot resolve it is refused."""
+    port, = free_ports(1)
+    (work / "q.ini").write_text(f"[stream a]\nudp = {host}:{port}\n")
+    with recorder(work, "--config", "q.ini") as (process, logged):
+        send(number, port, "1,2\n")
+        process.send_signal(signal.SIGHUP)
+        logged("reads its settings again")
+        send(number, port, "3,4\n")
+        logged("records into.*records into")
+        (work / "q.ini").write_text(f"[stream a]\nudp = [::1%nonesuch]:{port}\n")
+        process.send_signal(signal.SIGHUP)
+        logged("udp: cannot resolve")
+        send(number, port, "5,6\n")
+    rows = run(work, "qres", "query", "a", "--state", "state").stdout
+    assert all(row in rows for row in ("1,2", "3,4", "5,6")), rows
+
+
+def check_http(work, host, number):
+    with recorder(work, "--post", "a", "--http", f"{host}:0") as (_, logged):
+        port = int(logged(r"answers at http://\S+:(\d+)\n")[1])
+        assert ask(number, port, f"{host}:{port}") == 200
+        assert ask(number, port, f"other.example:{port}") == 403
+
+
+def check_listen(work, host, shown):
+    init = run(work, "qres", "swarm", "init", "s", "--nodes", 1)
+    if "libsodium" in init.stderr:
+        raise SkipTest("no libsodium")
+    port, = free_ports(1)
+    join = next(work.glob("s/*.join"))
+    with recorder(work, "--join", join, "--listen", f"{host}:{port}"):
+        status = run(work, "qres", "node", "status", "--json", "--state", "state")
+        assert json.dumps(f"{shown}:{port}") in status.stdout, status
+
+
+def listens_on_names(work):
+    check_udp(work, "localhost", "127.0.0.1")
+    check_http(work, "localhost", "127.0.0.1")
+    check_http(work, "[::ffff:127.0.0.1]", "127.0.0.1")
+    # The resolver converts this name itself; Host would not accept it by default.
+    check_http(work, "0x7f000001", "127.0.0.1")
+    check_listen(work, "localhost", "127.0.0.1")
+
+
+def listens_on_ipv6(work):
+    require_ipv6()
+    check_udp(work, "[::1]", "::1")
+    check_http(work, "[::1]", "::1")
+    check_listen(work, "[::1]", "[::1]")
+
+
+def requires_a_token_beyond_loopback(work):
+    """--show opens no socket. The resolver converts the name 0x0 to 0.0.0.0."""
+    for host in ("localhost", "127.0.0.2", "[::1]", "[0::1]", "[::ffff:127.0.0.1]"):
+        done = show(work, "--post", "a", "--http", f"{host}:7380")
+        assert done.returncode == 0, (host, done)
+    for host in ("0.0.0.0", "0x0", "[::]", "[::ffff:0.0.0.0]", "[::ffff:192.0.2.7]"):
+        done = show(work, "--post", "a", "--http", f"{host}:7380")
+        assert done.returncode == 2 and "token-file" in done.stderr, (host, done)
+
+
 CASES = (accepts_released_spellings, reports_usage_errors,
          simulator_suggests_corrections, manual_lists_every_option,
-         completes_options_and_choices)
+         completes_options_and_choices, listens_on_names, listens_on_ipv6,
+         requires_a_token_beyond_loopback)
 
 
 def main():
-    cases = [case for case in CASES if case.__name__ in sys.argv[2:] or not sys.argv[2:]]
+    names = sys.argv[2:]
+    cases = [case for case in CASES if case.__name__ in names or not names]
     has_failed = False
     print(f"1..{len(cases)}")
     for number, case in enumerate(cases, 1):

@@ -138,7 +138,7 @@ def errors_name_their_line(work):
             ("\n[stream a\n", "q.ini:2: expected ]"),
             (f"[stream {'n' * 101}]\nudp = 1\n", "named by 1 to 100"),
             ("\nstate = a\0b\n", "q.ini:2: contains a zero byte"),
-            (f"listen = {'1' * 90}:9\n", "q.ini:1: a port is wanted"),
+            (f"listen = {'1' * 90}:9\n", "q.ini:1: invalid listen address"),
             ("\n;" + "c" * 2**20, "q.ini:2: the line is longer")):
         done = show(work, text)
         assert done.returncode == 2 and expected in done.stderr, (expected, done.stderr)

@@ -904,8 +904,8 @@ def refuses_to_start_open() -> None:
         for words, code, wanted in (
                 (("--http", "0.0.0.0:0"), 2, "a token-file is wanted"),
                 (("--http", "[::]:0"), 2, "a token-file is wanted"),
-                (("--http", "hut:7380"), 2, "a port is wanted"),
-                (("--http", "65536"), 2, "a port is wanted"),
+                (("--http", "hut..:7380"), 2, "invalid http address"),
+                (("--http", "65536"), 2, "invalid http address"),
                 (("--post", "box"), 2, "what is posted needs --http"),
                 (("--http", "0", "--token-file", str(token)), 3, "chmod 600"),
                 (("--http", "0", "--token-file", str(short)), 3, "16 letters"),

@@ -168,6 +168,10 @@ static bool is_welcome(struct http_exchange *exchange) {
         is_whole ? http_guard(&visitor, server->config.token, server->machine)
                  : HTTP_WRONG_HOST;
 
+    if (is_whole && verdict == HTTP_WRONG_HOST && server->config.name != NULL) {
+        verdict =
+            http_guard(&visitor, server->config.token, server->config.name);
+    }
     server->counts.requests++;
     if (!take_drop(server)) {
         http_refuse(exchange, 429, "too-many",

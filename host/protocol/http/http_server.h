@@ -47,6 +47,7 @@ struct http_config {
     void *loop;        /* uv_loop_t */
     int socket;        /* of TCP, listens; the server closes it */
     const char *token; /* that each request must bring; or NULL */
+    const char *name;  /* accepted in Host besides the machine's; or NULL */
     /*
      * Answers a request, at once or later; the request is there only as long
      * as this runs. An upgrade is done with http_listen() or refused.

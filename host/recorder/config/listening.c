@@ -17,7 +17,7 @@
 #include <sys/un.h>
 #include <unistd.h>
 
-#include "settings.h"
+#include "settings_address.h"
 #include "status_socket.h"
 
 #define WAITING_SIZE (1 << 20)       /* bytes; the system may allow less */
@@ -55,35 +55,34 @@ static int take(int type, const void *name, size_t size) {
     return -1;
 }
 
+/* A kept IPv4 or IPv6 socket of this type; or -1. */
+static int take_any(int type) {
+    static const sa_family_t families[] = {AF_INET, AF_INET6};
+    int fd = take(type, &families[0], sizeof families[0]);
+
+    return fd >= 0 ? fd : take(type, &families[1], sizeof families[1]);
+}
+
 int listening_udp(uv_udp_t *udp, const char *place) {
-    const char *colon = strrchr(place, ':');
-    const char *port = colon == NULL ? place : colon + 1;
-    char host[64] = "127.0.0.1";
-    char *end;
-    long number = strtol(port, &end, 10);
-    struct sockaddr_in address;
+    struct net_endpoint endpoint;
+    char reason[REASON_SIZE];
     int size = WAITING_SIZE;
     int result;
     int fd;
 
-    if (colon != NULL) {
-        (void)snprintf(host, sizeof host, "%.*s", (int)(colon - place), place);
+    if (!settings_resolve(SOCKET_OF_UDP, place, &endpoint, reason)) {
+        return UV_EAI_NONAME;
     }
-    if (*end != '\0' || number < 1 || number > 65535 ||
-        uv_ip4_addr(host, (int)number, &address) != 0) {
-        return UV_EINVAL;
-    }
-    fd = take(SOCK_DGRAM, &address, sizeof address);
+    fd = take(SOCK_DGRAM, &endpoint.any, endpoint.size);
     if (fd >= 0) {
         return uv_udp_open(udp, fd);
     }
-    result = uv_udp_bind(udp, (struct sockaddr *)&address, 0);
+    result = uv_udp_bind(udp, &endpoint.any, 0);
     if (result == UV_EADDRINUSE) { /* maybe by what the old settings wanted */
-        while ((fd = take(SOCK_DGRAM, &address.sin_family,
-                          sizeof address.sin_family)) >= 0) {
+        while ((fd = take_any(SOCK_DGRAM)) >= 0) {
             (void)close(fd);
         }
-        result = uv_udp_bind(udp, (struct sockaddr *)&address, 0);
+        result = uv_udp_bind(udp, &endpoint.any, 0);
     }
     if (result == 0) {
         (void)uv_recv_buffer_size((uv_handle_t *)udp, &size);
@@ -129,14 +128,10 @@ int listening_local(uv_pipe_t *pipe, const char *path) {
  * do, its own does. Else it is closed, as it may be in the way.
  */
 static int take_tcp(const struct sockaddr_in6 *wanted) {
-    static const sa_family_t families[] = {AF_INET, AF_INET6};
     struct sockaddr_in6 own = {0};
     socklen_t size = sizeof own;
-    int fd = -1;
+    int fd = take_any(SOCK_STREAM);
 
-    for (unsigned i = 0; i < 2 && fd < 0; i++) {
-        fd = take(SOCK_STREAM, &families[i], sizeof families[i]);
-    }
     if (fd >= 0 && getsockname(fd, (struct sockaddr *)&own, &size) == 0 &&
         wanted->sin6_port == 0) { /* at the same place in both families */
         own.sin6_port = 0;
@@ -148,26 +143,18 @@ static int take_tcp(const struct sockaddr_in6 *wanted) {
     return fd;
 }
 
-int listening_tcp(const char *address, int port) {
+int listening_tcp(const struct net_endpoint *endpoint) {
     const int on = 1;
-    struct sockaddr_in6 place = {0};
-    int is_four = uv_ip4_addr(address, port, (struct sockaddr_in *)&place) == 0;
-    int fd;
+    int fd = take_tcp(&endpoint->v6);
 
-    if (!is_four && uv_ip6_addr(address, port, &place) != 0) {
-        errno = EADDRNOTAVAIL;
-        return -1;
-    }
-    fd = take_tcp(&place);
     if (fd >= 0) {
         return fd;
     }
-    fd = socket(place.sin6_family, SOCK_STREAM | SOCK_CLOEXEC | SOCK_NONBLOCK,
-                0);
+    fd = socket(endpoint->any.sa_family,
+                SOCK_STREAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0);
     if (fd >= 0 &&
         (setsockopt(fd, SOL_SOCKET, SO_REUSEADDR, &on, sizeof on) != 0 ||
-         bind(fd, (struct sockaddr *)&place,
-              is_four ? sizeof(struct sockaddr_in) : sizeof place) != 0 ||
+         bind(fd, &endpoint->any, endpoint->size) != 0 ||
          listen(fd, WAITING_MOST) != 0)) {
         int reason = errno;
 

@@ -9,14 +9,16 @@
 
 #include <uv.h>
 
+#include "net_address.h"
+
 /*
  * Both need a handle that is initialised, and return a code of libuv. PLACE is
  * "PORT", which listens on this machine only, or "ADDRESS:PORT".
  */
 int listening_udp(uv_udp_t *udp, const char *place);
 int listening_local(uv_pipe_t *pipe, const char *path);
-/* A socket of TCP at an address, a number, and a port, 0: any. -1: errno. */
-int listening_tcp(const char *address, int port);
+/* Port 0 is any free port. Returns the socket, or -1 with errno. */
+int listening_tcp(const struct net_endpoint *endpoint);
 /* Where it is. */
 int listening_port(int socket);
 

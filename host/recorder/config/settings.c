@@ -5,7 +5,6 @@
  */
 #include "settings.h"
 
-#include <arpa/inet.h>
 #include <errno.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -14,10 +13,10 @@
 #include "archive.h"
 #include "near_word.h"
 #include "presets.h"
+#include "settings_address.h"
 
-#define LISTEN_SIZE_MAX 72 /* more than any address with its zone and port */
-#define DAYS_MOST       100000
-#define WATCH_DAYS      56 /* four weeks to know neighbours by, four to judge */
+#define DAYS_MOST  100000
+#define WATCH_DAYS 56 /* four weeks to know neighbours by, four to judge */
 
 enum key {
     KEY_STATE,
@@ -239,78 +238,11 @@ static struct stream_setting *find_stream(struct settings *settings,
     return part != NULL && is_apart(settings, part, reason) ? part : NULL;
 }
 
-/* What stands behind the last colon, 0 to 65535; -1: no port. */
-static int read_port(const char *place) {
-    const char *colon = strrchr(place, ':');
-    const char *port = colon == NULL ? place : colon + 1;
-    size_t digits = strspn(port, "0123456789");
-    long number = digits != 0 && digits < 6 && port[digits] == '\0'
-                      ? strtol(port, NULL, 10)
-                      : -1;
+static bool check_address(enum settings_socket socket, const char *text,
+                          char reason[REASON_SIZE]) {
+    struct net_address ignored;
 
-    return number > 65535 ? -1 : (int)number;
-}
-
-/* "5140" or "0.0.0.0:5140". */
-static bool check_port(const char *place, char reason[REASON_SIZE]) {
-    const char *colon = strrchr(place, ':');
-    char host[64] = "127.0.0.1";
-    struct in_addr address;
-
-    if (colon != NULL) {
-        (void)snprintf(host, sizeof host, "%.*s", (int)(colon - place), place);
-    }
-    return (read_port(place) >= 1 && inet_pton(AF_INET, host, &address) == 1) ||
-           refuse(reason,
-                  "a port is wanted, as 5140 for this machine or 0.0.0.0:5140 "
-                  "for all",
-                  place);
-}
-
-/* "7300", "192.0.2.7:7300" or "[2001:db8::1]:7300". */
-static bool check_listen(const char *place, char reason[REASON_SIZE]) {
-    return (read_port(place) >= 1 && strlen(place) <= LISTEN_SIZE_MAX) ||
-           refuse(reason,
-                  "a port is wanted, as 7300 or 192.0.2.7:7300 or "
-                  "[2001:db8::1]:7300",
-                  place);
-}
-
-/* "7380", "192.0.2.7:7380" or "[2001:db8::1]:7380"; false: none of these. */
-static bool read_http(const char *place, struct http_place *out) {
-    const char *colon = strrchr(place, ':');
-    size_t size = colon == NULL ? 0 : (size_t)(colon - place);
-    bool has_brackets = size > 2 && place[0] == '[' && colon[-1] == ']';
-    uint8_t address[16];
-
-    (void)snprintf(out->address, sizeof out->address, "%s", "127.0.0.1");
-    if (colon != NULL) {
-        size -= 2u * has_brackets;
-        if (size == 0 || size >= sizeof out->address) {
-            return false;
-        }
-        memcpy(out->address, place + has_brackets, size);
-        out->address[size] = '\0';
-    }
-    out->port = read_port(place);
-    out->is_own = strncmp(out->address, "127.", 4) == 0 ||
-                  strcmp(out->address, "::1") == 0;
-    return out->port >= 0 && inet_pton(has_brackets ? AF_INET6 : AF_INET,
-                                       out->address, address) == 1;
-}
-
-static bool check_http(const char *place, char reason[REASON_SIZE]) {
-    struct http_place ignored;
-
-    return read_http(place, &ignored) ||
-           refuse(reason,
-                  "a port is wanted, as 7380 for this machine or "
-                  "192.0.2.7:7380 or [2001:db8::1]:7380",
-                  place);
-}
-
-bool settings_http(const struct settings *settings, struct http_place *place) {
-    return settings->http != NULL && read_http(settings->http, place);
+    return settings_parse_address(socket, text, &ignored, reason);
 }
 
 static bool put_source(struct settings *settings, const char *name,
@@ -318,7 +250,8 @@ static bool put_source(struct settings *settings, const char *name,
                        char reason[REASON_SIZE]) {
     struct stream_setting *stream = find_stream(settings, name, reason);
 
-    if (stream == NULL || (kind == SOURCE_UDP && !check_port(place, reason))) {
+    if (stream == NULL ||
+        (kind == SOURCE_UDP && !check_address(SOCKET_OF_UDP, place, reason))) {
         return false;
     }
     if (stream->kind != SOURCE_NONE) {
@@ -412,12 +345,12 @@ static bool put_own(struct settings *settings, unsigned key, const char *value,
     case KEY_EXEC:
         return put_text(&settings->exec, value, reason);
     case KEY_LISTEN:
-        return check_listen(value, reason) &&
+        return check_address(SOCKET_OF_NODE, value, reason) &&
                put_text(&settings->listen, value, reason);
     case KEY_SPEAKS:
         return put_text(&settings->speaks, value, reason);
     case KEY_HTTP:
-        return check_http(value, reason) &&
+        return check_address(SOCKET_OF_HTTP, value, reason) &&
                put_text(&settings->http, value, reason);
     case KEY_TOKEN:
         return put_text(&settings->token_file, value, reason);

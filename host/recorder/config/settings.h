@@ -101,15 +101,6 @@ bool settings_read(struct settings *settings, const char *path,
                    char reason[REASON_SIZE]);
 bool settings_take(struct settings *settings, FILE *file, const char *name,
                    char reason[REASON_SIZE]);
-/* Where HTTP is answered. */
-struct http_place {
-    char address[64]; /* a number */
-    int port;         /* 0: any */
-    bool is_own;      /* nobody else reaches it */
-};
-
-/* False: nowhere. */
-bool settings_http(const struct settings *settings, struct http_place *place);
 /* A stream without a source; NULL: there is none. */
 const char *settings_idle(const struct settings *settings);
 /* Over how many days columns are compared; 0: never. */

@@ -58,18 +58,6 @@ static bool check_streams(const struct settings *settings,
 
 static bool check_http(const struct settings *settings,
                        char reason[REASON_SIZE]) {
-    struct http_place place;
-
-    if (settings_http(settings, &place) && settings->token_file == NULL &&
-        (!place.is_own || settings->token_always)) {
-        (void)snprintf(reason, REASON_SIZE,
-                       place.is_own ? "http: with token-always a token-file is "
-                                      "wanted at %.63s, too"
-                                    : "http: others reach %.63s, so a "
-                                      "token-file is wanted",
-                       place.address);
-        return false;
-    }
     for (size_t i = 0; i < settings->count; i++) {
         if (settings->http_read_only &&
             settings->streams[i].kind == SOURCE_POST) {

@@ -13,6 +13,7 @@
 
 #include "link_address.h"
 #include "node_host.h"
+#include "settings_address.h"
 
 _Static_assert(MEMBERSHIP_STATES == FLEET_REGIMES + 2, "and two more");
 
@@ -22,18 +23,21 @@ struct membership {
 };
 
 /* The second node has the next port; false: there is none. */
-static bool find_place(const char *place, size_t index,
-                       char out[LINK_ADDRESS_TEXT]) {
-    const char *colon = strrchr(place, ':');
-    size_t head = colon == NULL ? 0 : (size_t)(colon - place) + 1;
-    unsigned long port = strtoul(place + head, NULL, 10) + index;
+static bool find_place(const char *text, size_t index,
+                       struct net_address *place) {
+    char reason[REASON_SIZE];
 
-    (void)snprintf(out, LINK_ADDRESS_TEXT, "%.*s%lu", (int)head, place, port);
-    if (port > 65535) {
-        news("listen: the second node has the next port, and %lu is none",
-             port);
+    if (!settings_parse_address(SOCKET_OF_NODE, text, place, reason)) {
+        news("%s", reason);
+        return false;
     }
-    return port <= 65535;
+    if (place->port + index > UINT16_MAX) {
+        news("listen: the second node has the next port, and %zu is none",
+             place->port + index);
+        return false;
+    }
+    place->port = (uint16_t)(place->port + index);
+    return true;
 }
 
 bool membership_open(struct membership **membership,
@@ -48,13 +52,13 @@ bool membership_open(struct membership **membership,
     }
     for (size_t i = 0; i < settings->join_count && is_right; i++) {
         struct node_host *node = &all->nodes[all->count++];
-        char place[LINK_ADDRESS_TEXT];
+        struct net_address place;
 
         node->lock = -1;
         is_right = find_place(settings->listen != NULL ? settings->listen
                                                        : LISTEN_PORT,
-                              i, place) &&
-                   node_host_open(node, settings->joins[i], place, settings,
+                              i, &place) &&
+                   node_host_open(node, settings->joins[i], &place, settings,
                                   state, hook);
     }
     if (is_right && all->count == 2 &&

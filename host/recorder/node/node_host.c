@@ -397,32 +397,33 @@ static bool open_disk(struct node_host *host, const char *state) {
            host->blurring.path != NULL;
 }
 
-/* "7300", "192.0.2.7:7300" or "[2001:db8::1]:7300". */
-static bool open_link(struct node_host *host, const char *place,
+/* Without a host, the node listens on all addresses. */
+static bool open_link(struct node_host *host, const struct net_address *place,
                       uv_loop_t *loop) {
     struct link_config *config = member_link_config(host->member);
-    const char *colon = strrchr(place, ':');
-    char address[LINK_ADDRESS_TEXT] = "";
+    struct net_endpoint endpoint;
+    const char *error = net_address_resolve_one(place, &endpoint);
+    struct net_address numeric;
+    char text[NET_TEXT_SIZE];
     int result;
 
-    if (colon != NULL) {
-        bool has_brackets = place[0] == '[' && colon[-1] == ']';
-
-        (void)snprintf(address, sizeof address, "%.*s",
-                       (int)(colon - place) - 2 * has_brackets,
-                       place + has_brackets);
+    net_address_format(place, text);
+    if (error != NULL) {
+        news("cannot listen on %s: %s", text, error);
+        return false;
     }
+    net_endpoint_address(&endpoint, &numeric);
     config->effect = is_told;
     config->is_refused = is_refused;
     config->context = host;
     (void)uv_timer_init(loop, &host->timer);
     host->timer.data = host;
     host->is_open = true;
-    result = link_udp_open(
-        &host->link, loop, config, colon == NULL ? NULL : address,
-        (unsigned)strtoul(colon == NULL ? place : colon + 1, NULL, 10));
+    result = link_udp_open(&host->link, loop, config,
+                           place->kind == NET_HOST_NONE ? NULL : numeric.host,
+                           place->port);
     if (result != 0) {
-        news("cannot listen on %s: %s", place, uv_strerror(result));
+        news("cannot listen on %s: %s", text, uv_strerror(result));
     }
     return result == 0;
 }
@@ -508,11 +509,14 @@ static bool open_member(struct node_host *host, const struct settings *settings,
                          hook->loop);
 }
 
-bool node_host_open(struct node_host *host, const char *file, const char *place,
+bool node_host_open(struct node_host *host, const char *file,
+                    const struct net_address *place,
                     const struct settings *settings, const char *state,
                     struct hook *hook) {
     struct member_past past;
+    char text[NET_TEXT_SIZE];
 
+    net_address_format(place, text);
     host->work.data = host;
     host->state = state;
     host->speaker = (struct speaker){.column = NULL};
@@ -531,7 +535,7 @@ bool node_host_open(struct node_host *host, const char *file, const char *place,
     host->is_started = true;
     fleet_begin(host);
     news("node %" PRIu64 " of %s, at port %s", host->file.certificate.serial,
-         host->file.name, place);
+         host->file.name, text);
     member_start(host->member, link_udp_now(), &past);
     masked_start(&host->masked, hook->loop);
     set_timer(host);

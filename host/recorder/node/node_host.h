@@ -19,6 +19,7 @@
 #include "neighbour_news.h"
 #include "settings.h"
 #include "speaker.h"
+#include "net_address.h"
 
 /* Zeroed, but for `lock`, which is -1. */
 struct node_host {
@@ -71,7 +72,8 @@ struct node_host {
  * cannot be, which is said. End and free it in any case. `settings` and `hook`
  * must outlive it.
  */
-bool node_host_open(struct node_host *host, const char *file, const char *place,
+bool node_host_open(struct node_host *host, const char *file,
+                    const struct net_address *place,
                     const struct settings *settings, const char *state,
                     struct hook *hook);
 /*

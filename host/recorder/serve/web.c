@@ -15,6 +15,7 @@
 #include "json_text.h"
 #include "listening.h"
 #include "secret_file.h"
+#include "settings_address.h"
 #include "web_parts.h"
 #include "wall_clock.h"
 
@@ -224,11 +225,20 @@ static bool begin(struct web *web) {
     char reason[REASON_SIZE] = "out of memory";
     struct http_config config = {
         .loop = web->config.loop, .ask = is_asked, .context = web};
-    struct http_place place;
+    struct net_endpoint endpoint;
+    struct net_address bound;
+    char text[NET_TEXT_SIZE];
 
-    if (!settings_http(settings, &place)) {
+    if (settings->http == NULL) {
         return true;
     }
+    if (!settings_parse_address(SOCKET_OF_HTTP, settings->http, &web->address,
+                                reason) ||
+        !settings_resolve_http(settings, &endpoint, reason)) {
+        news("%s", reason);
+        return false;
+    }
+    config.name = web->address.kind == NET_HOST_NAME ? web->address.host : NULL;
     if (settings->token_file != NULL) {
         if (!read_token(web, settings->token_file)) {
             return false;
@@ -241,7 +251,7 @@ static bool begin(struct web *web) {
              settings->dashboard);
         return false;
     }
-    config.socket = listening_tcp(place.address, place.port);
+    config.socket = listening_tcp(&endpoint);
     if (config.socket < 0) {
         (void)snprintf(reason, sizeof reason, "%s", strerror(errno));
     } else {
@@ -255,10 +265,10 @@ static bool begin(struct web *web) {
     web->config.hook->hear = is_told;
     web->config.hook->has_written = has_written;
     web->config.hook->context = web;
-    news("answers at http://%s%s%s:%d",
-         strchr(place.address, ':') == NULL ? "" : "[", place.address,
-         strchr(place.address, ':') == NULL ? "" : "]",
-         listening_port(config.socket));
+    net_endpoint_address(&endpoint, &bound);
+    bound.port = (uint16_t)listening_port(config.socket);
+    net_address_format(&bound, text);
+    news("answers at http://%s", text);
     return true;
 }
 

@@ -7,6 +7,7 @@
 #define QRESD_WEB_PARTS_H
 
 #include "http_server.h"
+#include "net_address.h"
 #include "unique_names.h"
 #include "web.h"
 
@@ -15,8 +16,9 @@
 struct web {
     struct web_config config;
     struct http_server *server;
-    int socket;    /* the server's */
-    int dashboard; /* its folder; -1: there is none */
+    struct net_address address; /* as configured */
+    int socket;                 /* the server's */
+    int dashboard;              /* its folder; -1: there is none */
     char token[TOKEN_MOST + 1];
     struct post *posts; /* web_posts.c */
     unsigned readers;

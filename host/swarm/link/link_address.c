@@ -8,8 +8,9 @@
 #include <arpa/inet.h>
 #include <net/if.h>
 #include <stdio.h>
-#include <stdlib.h>
 #include <string.h>
+
+#include "net_address.h"
 
 static const uint8_t mapped[12] = {0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0xff, 0xff};
 
@@ -71,66 +72,22 @@ size_t link_address_cost(const struct qres_address *to, size_t size) {
 
 /* ---- text --------------------------------------------------------------- */
 
-/* The number of an IPv6 address, "%eth0" behind one of a network link. */
-static int read_six(const char *host, struct qres_address *address) {
-    uint8_t *bytes = address->bytes;
-    char number[LINK_ADDRESS_TEXT];
-    size_t size = strcspn(host, "%");
-    unsigned scope = 0;
-
-    (void)snprintf(number, sizeof number, "%.*s", (int)size, host);
-    if (inet_pton(AF_INET6, number, bytes) != 1) {
-        return QRES_E_DATA;
-    }
-    if (host[size] != '\0') {
-        scope = if_nametoindex(host + size + 1);
-    }
-    if (link_address_is_local(address) != (scope != 0) || scope > UINT16_MAX) {
-        return QRES_E_DATA;
-    }
-    if (scope != 0) {
-        bytes[2] = (uint8_t)(scope >> 8);
-        bytes[3] = (uint8_t)scope;
-    }
-    return QRES_OK;
-}
-
-static int read_port(const char *text, uint8_t *bytes) {
-    char *end;
-    long port = text[0] >= '0' && text[0] <= '9' ? strtol(text, &end, 10) : 0;
-
-    if (port < 1 || port > UINT16_MAX || *end != '\0') {
-        return QRES_E_DATA;
-    }
-    bytes[0] = (uint8_t)(port >> 8);
-    bytes[1] = (uint8_t)port;
-    return QRES_OK;
-}
-
+/* A link-local address needs a zone, and no other address may have one. */
 int link_address_read(struct qres_address *address, const char *text) {
-    const char *colon = strrchr(text, ':');
-    char host[LINK_ADDRESS_TEXT] = "";
-    struct qres_address found = {{0}};
-    size_t size = colon == NULL ? 0 : (size_t)(colon - text);
+    struct net_address parsed;
+    struct net_endpoint endpoint;
+    struct qres_address found;
+    uint32_t scope;
 
-    if (size == 0 || size >= sizeof host ||
-        read_port(colon + 1, found.bytes + 16) != QRES_OK) {
+    if (!net_address_parse(&parsed, text, 0) || parsed.port == 0 ||
+        (parsed.kind != NET_HOST_IPV4 && parsed.kind != NET_HOST_IPV6) ||
+        net_address_resolve_one(&parsed, &endpoint) != NULL) {
         return QRES_E_DATA;
     }
-    memcpy(host, text, size);
-    if (host[0] == '[') {
-        if (host[size - 1] != ']') {
-            return QRES_E_DATA;
-        }
-        host[size - 1] = '\0';
-        if (read_six(host + 1, &found) != QRES_OK) {
-            return QRES_E_DATA;
-        }
-    } else {
-        memcpy(found.bytes, mapped, sizeof mapped);
-        if (inet_pton(AF_INET, host, found.bytes + sizeof mapped) != 1) {
-            return QRES_E_DATA;
-        }
+    scope = endpoint.any.sa_family == AF_INET6 ? endpoint.v6.sin6_scope_id : 0;
+    link_address_take(&found, &endpoint.any);
+    if (link_address_is_local(&found) != (scope != 0) || scope > UINT16_MAX) {
+        return QRES_E_DATA;
     }
     *address = found;
     return QRES_OK;
