@@ -9,7 +9,6 @@
 #include <string.h>
 #include <time.h>
 
-#include "json_text.h"
 #include "link_address.h"
 
 enum { TIME_SIZE = 40 };
@@ -164,62 +163,48 @@ static void say_part(const struct events_report *report,
 
 /* ---- JSON --------------------------------------------------------------- */
 
-static void write_tally(FILE *out, const struct events_tally *tally) {
-    (void)fprintf(
-        out, "\"events\": %" PRIu64 ", \"others\": %" PRIu64 ", \"first\": ",
-        tally->events, tally->others);
-    if (tally->first == 0) {
-        (void)fputs("null", out);
-    } else {
-        (void)fprintf(out, "%" PRIu64, tally->first);
-    }
+static void write_tally(struct json *json, const struct events_tally *tally) {
+    json_count(json, "events", tally->events);
+    json_count(json, "others", tally->others);
+    json_count_or_null(json, "first", tally->first != 0, tally->first);
 }
 
-static void write_start(const struct events_report *report,
-                        const struct event_replay *replay) {
+static void write_start(struct json *json, const struct event_replay *replay) {
     const struct join_file *file = &replay->node.file;
 
-    (void)fprintf(report->json, "%s\n    {\"serial\": %" PRIu64 ", \"swarm\": ",
-                  report->starts > 1 ? "," : "", file->certificate.serial);
-    json_write_text(report->json, file->name, strlen(file->name));
-    (void)fprintf(report->json,
-                  ", \"time_us\": %" PRIu64 ", \"goes_on\": %s, \"states\": [",
-                  replay->event.now_us, replay->goes_on ? "true" : "false");
+    json_open(json, NULL, '{');
+    json_count(json, "serial", file->certificate.serial);
+    json_text(json, "swarm", file->name);
+    json_count(json, "time_us", replay->event.now_us);
+    json_bool(json, "goes_on", replay->goes_on);
+    json_open(json, "states", '[');
 }
 
 /* Each model that was computed, and each event that differs. */
-static void write_event(const struct events_report *report,
+static void write_event(struct events_report *report,
                         const struct event_replay *replay, unsigned found) {
     const struct event_effects *own = &replay->tap.effects;
     const struct qres_node_event *event = &replay->event;
-    FILE *out = report->json;
-    const char *comma = "";
+    struct json *json = &report->json;
 
     if (own->authors == 0 && found == 0) {
         return;
     }
-    (void)fprintf(out,
-                  "%s\n      {\"event\": %" PRIu64 ", \"kind\": \"%s\", "
-                  "\"time_us\": %" PRIu64 ", \"round\": %" PRIu64
-                  ", \"authors\": %u, \"model\": ",
-                  report->has_states ? "," : "", report->all.events,
-                  kind_names[event->kind], event->now_us,
-                  replay->inside.node->round, own->authors);
-    if (own->authors == 0) {
-        (void)fputs("null", out);
-    } else {
-        (void)fputc('"', out);
-        print_state(out, own->digest);
-        (void)fputc('"', out);
-    }
-    (void)fputs(", \"differs\": [", out);
+    json_open_compact(json, NULL, '{');
+    json_count(json, "event", report->all.events);
+    json_text(json, "kind", kind_names[event->kind]);
+    json_count(json, "time_us", event->now_us);
+    json_count(json, "round", replay->inside.node->round);
+    json_count(json, "authors", own->authors);
+    json_hex(json, "model", own->authors == 0 ? NULL : own->digest, 8);
+    json_open(json, "differs", '[');
     for (unsigned i = 0; i < DIFFERENCES; i++) {
         if ((found >> i & 1) != 0) {
-            (void)fprintf(out, "%s\"%s\"", comma, difference_names[i]);
-            comma = ", ";
+            json_text(json, NULL, difference_names[i]);
         }
     }
-    (void)fputs("]}", out);
+    json_close(json, ']');
+    json_close(json, '}');
 }
 
 /* ---- both --------------------------------------------------------------- */
@@ -231,9 +216,10 @@ static void count(struct events_tally *tally, uint64_t number, unsigned found) {
 }
 
 void events_report_begin(struct events_report *report) {
-    if (report->json != NULL) {
-        (void)fprintf(report->json, "{\n  \"version\": \"%s\",\n  \"nodes\": [",
-                      QRES_VERSION_TEXT);
+    if (report->json.to != NULL) {
+        json_open(&report->json, NULL, '{');
+        json_text(&report->json, "version", QRES_VERSION_TEXT);
+        json_open(&report->json, "nodes", '[');
     }
 }
 
@@ -249,8 +235,8 @@ void events_report_event(struct events_report *report,
         if (report->words != NULL) {
             say_start(report->words, replay);
         }
-        if (report->json != NULL) {
-            write_start(report, replay);
+        if (report->json.to != NULL) {
+            write_start(&report->json, replay);
         }
     }
     count(&report->all, report->all.events + 1, found);
@@ -258,7 +244,7 @@ void events_report_event(struct events_report *report,
     if (report->words != NULL) {
         say_event(report, replay, found);
     }
-    if (report->json != NULL) {
+    if (report->json.to != NULL) {
         write_event(report, replay, found);
     }
     if (own->authors != 0) {
@@ -273,19 +259,19 @@ void events_report_part(struct events_report *report,
     if (report->is_open && report->words != NULL) {
         say_part(report, replay);
     }
-    if (report->is_open && report->json != NULL) {
-        (void)fputs("], ", report->json);
-        write_tally(report->json, &report->part);
-        (void)fputc('}', report->json);
+    if (report->is_open && report->json.to != NULL) {
+        json_close(&report->json, ']');
+        write_tally(&report->json, &report->part);
+        json_close(&report->json, '}');
     }
     report->is_open = false;
 }
 
 void events_report_end(struct events_report *report, size_t left_out) {
-    if (report->json != NULL) {
-        (void)fputs("\n  ],\n  ", report->json);
-        write_tally(report->json, &report->all);
-        (void)fprintf(report->json, ",\n  \"left_out_bytes\": %zu\n}\n",
-                      left_out);
+    if (report->json.to != NULL) {
+        json_close(&report->json, ']');
+        write_tally(&report->json, &report->all);
+        json_count(&report->json, "left_out_bytes", left_out);
+        json_close(&report->json, '}');
     }
 }

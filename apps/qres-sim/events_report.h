@@ -10,6 +10,7 @@
 #include <stdio.h>
 
 #include "event_replay.h"
+#include "json_writer.h"
 
 /* Of the log, or of a part of it between two starts of the daemon. */
 struct events_tally {
@@ -19,8 +20,8 @@ struct events_tally {
 };
 
 struct events_report {
-    FILE *words; /* or NULL */
-    FILE *json;  /* or NULL */
+    FILE *words;      /* or NULL */
+    struct json json; /* `to` is NULL: no report */
     struct events_tally all;
     struct events_tally part;
     uint64_t starts;

@@ -67,10 +67,9 @@ void outcome_close(struct outcome *outcome);
 /* The command that repeats a run, as a shell takes it. */
 void print_replay(FILE *file, const struct sim_options *options,
                   const struct sim_scenario *scenario);
-/* The same, in the spelling of a report. */
-void put_replay(FILE *file, const struct sim_options *options,
-                const struct sim_scenario *scenario,
-                void (*put)(FILE *file, const char *text));
+/* The same as a string, to be freed; NULL without memory. */
+char *replay_text(const struct sim_options *options,
+                  const struct sim_scenario *scenario);
 /* Cuts one into words, in place. Returns how many. */
 int cut_replay(char *command, const char **words, int most);
 void print_verdict(const struct outcome *outcome,

@@ -25,6 +25,15 @@ static char *value_of(char *line, const char *key) {
         return NULL;
     }
     for (at = value; *at != '"' && *at != '\0'; at++) {
+        if (strncmp(at, "\\u00", 4) == 0 &&
+            strspn(at + 4, "0123456789abcdef") >= 2) {
+            const char digits[] = {at[4], at[5],
+                                   '\0'}; /* a control character */
+
+            *out++ = (char)strtoul(digits, NULL, 16);
+            at += 5;
+            continue;
+        }
         at += *at == '\\' && at[1] != '\0';
         *out++ = *at;
     }

@@ -105,8 +105,8 @@ enum exit_code replay_events(const struct sim_options *options,
     }
     report.words = sim_options_talk(options) ? stdout : NULL;
     if (code == EXIT_CODE_DONE && options->json != NULL) {
-        report.json = report_open(options->json);
-        code = report.json == NULL ? EXIT_CODE_IO : code;
+        report.json.to = report_open(options->json);
+        code = report.json.to == NULL ? EXIT_CODE_IO : code;
     }
     if (code != EXIT_CODE_DONE) {
         return code;
@@ -117,8 +117,8 @@ enum exit_code replay_events(const struct sim_options *options,
     left_out = run(&replay, &report, options, stop, &code);
     event_replay_close(&replay);
     events_report_end(&report, left_out);
-    if (report.json != NULL &&
-        report_close(report.json, options->json) != EXIT_CODE_DONE) {
+    if (report.json.to != NULL &&
+        report_close(report.json.to, options->json) != EXIT_CODE_DONE) {
         return EXIT_CODE_IO;
     }
     return report.all.others != 0 && code != EXIT_CODE_FAULT ? EXIT_CODE_NO

@@ -50,9 +50,8 @@ void print_replay(FILE *file, const struct sim_options *options,
     }
 }
 
-void put_replay(FILE *file, const struct sim_options *options,
-                const struct sim_scenario *scenario,
-                void (*put)(FILE *file, const char *text)) {
+char *replay_text(const struct sim_options *options,
+                  const struct sim_scenario *scenario) {
     char *text = NULL;
     size_t size;
     FILE *memory = open_memstream(&text, &size);
@@ -61,8 +60,7 @@ void put_replay(FILE *file, const struct sim_options *options,
         print_replay(memory, options, scenario);
         (void)fclose(memory);
     }
-    put(file, text != NULL ? text : "");
-    free(text);
+    return text;
 }
 
 int cut_replay(char *command, const char **words, int most) {

@@ -3,6 +3,7 @@
  *
  * Program: qres-sim.
  */
+#include <stdlib.h>
 #include <string.h>
 
 #include "outcome.h"
@@ -122,6 +123,14 @@ static void put_figure(FILE *file, double value, const char *unit,
                   unit, name);
 }
 
+static void put_command(FILE *file, const struct session *session,
+                        const struct outcome *outcome) {
+    char *command = replay_text(session->options, outcome->scenario);
+
+    put_text(file, command != NULL ? command : "");
+    free(command);
+}
+
 static void put_outcome(FILE *file, const struct session *session,
                         const struct outcome *outcome) {
     const struct sim_verdict *verdict = &outcome->verdict;
@@ -148,7 +157,7 @@ static void put_outcome(FILE *file, const struct session *session,
     put_figure(file, (double)outcome->events / 1e6, "M", "events");
     put_figure(file, outcome->seconds, "s", "to run");
     (void)fputs("</div>\n<code>", file);
-    put_replay(file, session->options, outcome->scenario, put_text);
+    put_command(file, session, outcome);
     (void)fputs("</code>\n", file);
     put_plots(file, outcome);
     (void)fputs("</section>\n", file);

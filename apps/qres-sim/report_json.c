@@ -3,114 +3,100 @@
  *
  * Program: qres-sim. Keys have one order; `replay` reads it back by lines.
  */
+#include <stdlib.h>
+
+#include "json_writer.h"
 #include "outcome.h"
+
+enum { REPORT_DIGEST_SIZE = 16 }; /* as print_digest */
 
 static const char *const end_names[SIM_END_COUNT] = {
     "arrived", "lost",     "out_of_reach",  "parted", "large",
     "jammed",  "sleeping", "without_power", "dropped"};
 
-static void put_text(FILE *file, const char *text) {
-    (void)fputc('"', file);
-    for (; *text != '\0'; text++) {
-        if (*text == '"' || *text == '\\') {
-            (void)fputc('\\', file);
-        }
-        if ((unsigned char)*text >= ' ') {
-            (void)fputc(*text, file);
-        }
-    }
-    (void)fputc('"', file);
-}
-
-static void put_count(FILE *file, const char *key, uint64_t value) {
-    (void)fprintf(file, "      \"%s\": %llu,\n", key,
-                  (unsigned long long)value);
-}
-
-static void put_findings(FILE *file, const struct sim_verdict *verdict) {
-    (void)fprintf(file, "      \"findings\": [");
+static void put_findings(struct json *json, const struct sim_verdict *verdict) {
+    json_open(json, "findings", '[');
     for (uint32_t i = 0; i < verdict->count; i++) {
-        (void)fprintf(
-            file, "%s\n        {\"holds\": %s, \"text\": ", i != 0 ? "," : "",
-            verdict->findings[i].broken ? "false" : "true");
-        put_text(file, verdict->findings[i].text);
-        (void)fputc('}', file);
+        json_open_compact(json, NULL, '{');
+        json_bool(json, "holds", !verdict->findings[i].broken);
+        json_text(json, "text", verdict->findings[i].text);
+        json_close(json, '}');
     }
-    (void)fprintf(file, "\n      ],\n");
+    json_close(json, ']');
 }
 
-static void put_rows(FILE *file, const struct outcome *outcome) {
-    (void)fprintf(file, "      \"rounds\": [");
+static void put_rows(struct json *json, const struct outcome *outcome) {
+    json_open(json, "rounds", '[');
     for (uint32_t i = 0; i < outcome->row_count; i++) {
         const struct sim_row *row = &outcome->rows[i];
 
-        (void)fprintf(file,
-                      "%s\n        {\"time_s\": %.3f, \"awake\": %u, "
-                      "\"joined\": %u, \"equal\": %u, \"states\": %u, "
-                      "\"authors\": %u, \"changed\": %s, \"sent_bytes\": %llu}",
-                      i != 0 ? "," : "", (double)row->time_us / 1e6, row->awake,
-                      row->joined, row->equal, row->groups, row->authors,
-                      row->changed ? "true" : "false",
-                      (unsigned long long)row->sent_bytes);
+        json_open_compact(json, NULL, '{');
+        json_real(json, "time_s", (double)row->time_us / 1e6, 3);
+        json_count(json, "awake", row->awake);
+        json_count(json, "joined", row->joined);
+        json_count(json, "equal", row->equal);
+        json_count(json, "states", row->groups);
+        json_count(json, "authors", row->authors);
+        json_bool(json, "changed", row->changed);
+        json_count(json, "sent_bytes", row->sent_bytes);
+        json_close(json, '}');
     }
-    (void)fprintf(file, "\n      ]\n");
+    json_close(json, ']');
 }
 
-static void put_outcome(FILE *file, const struct session *session,
+static void put_outcome(struct json *json, const struct session *session,
                         const struct outcome *outcome) {
     const struct sim_verdict *verdict = &outcome->verdict;
+    char *command = replay_text(session->options, outcome->scenario);
 
-    (void)fprintf(file, "    {\n      \"name\": ");
-    put_text(file, outcome->scenario->name);
-    (void)fprintf(file, ",\n      \"command\": ");
-    put_replay(file, session->options, outcome->scenario, put_text);
-    (void)fprintf(file, ",\n      \"digest\": \"");
-    print_digest(file, verdict->digest);
-    (void)fprintf(file, "\",\n");
-    (void)fprintf(file, "      \"signatures\": \"%s\",\n",
-                  sim_signature_names[outcome->scenario->swarm.signatures]);
-    put_count(file, "violations", verdict->violations);
-    put_count(file, "nodes", outcome->scenario->world.nodes);
-    put_count(file, "events", outcome->events);
-    put_count(file, "member_bytes", outcome->sizes.packed);
-    put_count(file, "slots", verdict->total.notes[0]); /* QRES_NOTE_SPOKE */
-    put_count(file, "datagrams", verdict->total.sent);
-    put_count(file, "copies", verdict->total.copies);
+    json_open(json, NULL, '{');
+    json_text(json, "name", outcome->scenario->name);
+    json_text(json, "command", command != NULL ? command : "");
+    free(command);
+    json_hex(json, "digest", verdict->digest, REPORT_DIGEST_SIZE);
+    json_text(json, "signatures",
+              sim_signature_names[outcome->scenario->swarm.signatures]);
+    json_count(json, "violations", verdict->violations);
+    json_count(json, "nodes", outcome->scenario->world.nodes);
+    json_count(json, "events", outcome->events);
+    json_count(json, "member_bytes", outcome->sizes.packed);
+    json_count(json, "slots", verdict->total.notes[0]); /* QRES_NOTE_SPOKE */
+    json_count(json, "datagrams", verdict->total.sent);
+    json_count(json, "copies", verdict->total.copies);
     for (unsigned i = 0; i < SIM_END_COUNT; i++) {
-        put_count(file, end_names[i], verdict->total.ends[i]);
+        json_count(json, end_names[i], verdict->total.ends[i]);
     }
-    put_count(file, "sent_bytes_a_day", verdict->bytes_mean);
-    put_count(file, "sent_bytes_a_day_worst", verdict->bytes_worst);
-    put_count(file, "received_bytes_a_day", verdict->received_mean);
-    (void)fprintf(file, "      \"sent_bytes\": {");
+    json_count(json, "sent_bytes_a_day", verdict->bytes_mean);
+    json_count(json, "sent_bytes_a_day_worst", verdict->bytes_worst);
+    json_count(json, "received_bytes_a_day", verdict->received_mean);
+    json_open_compact(json, "sent_bytes", '{');
     for (unsigned i = 0; i < WIRE_KINDS; i++) {
-        (void)fprintf(file, "%s\"%s\": %llu", i != 0 ? ", " : "", wire_names[i],
-                      (unsigned long long)outcome->kinds[i]);
+        json_count(json, wire_names[i], outcome->kinds[i]);
     }
-    (void)fprintf(file, "},\n");
-    put_findings(file, verdict);
-    put_rows(file, outcome);
-    (void)fprintf(file, "    }");
+    json_close(json, '}');
+    put_findings(json, verdict);
+    put_rows(json, outcome);
+    json_close(json, '}');
 }
 
 enum exit_code report_json(const struct session *session, const char *path) {
-    FILE *file = report_open(path);
+    struct json json = {.to = report_open(path), .splits_empty = true};
 
-    if (file == NULL) {
+    if (json.to == NULL) {
         return EXIT_CODE_IO;
     }
-    (void)fprintf(file, "{\n  \"version\": \"%s\",\n  \"seed\": %u,\n",
-                  QRES_VERSION_TEXT, session->scenarios.runs[0].world.seed);
-    (void)fprintf(file, "  \"digest\": \"");
-    print_digest(file, session->digest);
-    (void)fprintf(file, "\",\n  \"violations\": %u,\n  \"runs\": [\n",
-                  session->violations);
+    json_open(&json, NULL, '{');
+    json_text(&json, "version", QRES_VERSION_TEXT);
+    json_count(&json, "seed", session->scenarios.runs[0].world.seed);
+    json_hex(&json, "digest", session->digest, REPORT_DIGEST_SIZE);
+    json_count(&json, "violations", session->violations);
+    json_open(&json, "runs", '[');
     for (uint32_t i = 0; i < session->count; i++) {
-        put_outcome(file, session, &session->outcomes[i]);
-        (void)fprintf(file, "%s\n", i + 1 < session->count ? "," : "");
+        put_outcome(&json, session, &session->outcomes[i]);
     }
-    (void)fprintf(file, "  ]\n}\n");
-    return report_close(file, path);
+    json_close(&json, ']');
+    json_close(&json, '}');
+    return report_close(json.to, path);
 }
 
 enum exit_code report_csv(const struct session *session, const char *path) {

@@ -5,35 +5,49 @@
  */
 #include "reputation_file.h"
 
+#include <stdlib.h>
+
+#include "json_writer.h"
 #include "output.h"
 
-static int print_author(struct output *output,
-                        const struct qres_reputation *reputation, uint32_t at,
-                        struct fault *fault) {
-    unsigned wait = qres_reputation_wait(reputation, reputation->authors[at]);
+static void write_authors(const struct qres_reputation *reputation,
+                          struct json *json) {
+    json_open(json, NULL, '{');
+    json_open(json, "authors", '[');
+    for (uint32_t i = 0; i < reputation->count; i++) {
+        unsigned wait =
+            qres_reputation_wait(reputation, reputation->authors[i]);
 
-    return output_print(
-        output, fault,
-        "%s\n    {\"author\": %llu, \"points\": %.2f, \"words\": %u, "
-        "\"trusted\": %s, \"trusted_in_windows\": %u}",
-        at != 0 ? "," : "", (unsigned long long)reputation->authors[at],
-        reputation->points[at] / (double)QRES_POINTS_MOST,
-        reputation->words[at], wait == 0 ? "true" : "false", wait);
+        json_open_compact(json, NULL, '{');
+        json_count(json, "author", reputation->authors[i]);
+        json_real(json, "points",
+                  reputation->points[i] / (double)QRES_POINTS_MOST, 2);
+        json_count(json, "words", reputation->words[i]);
+        json_bool(json, "trusted", wait == 0);
+        json_count(json, "trusted_in_windows", wait);
+        json_close(json, '}');
+    }
+    json_close(json, ']');
+    json_close(json, '}');
 }
 
 int reputation_write(const struct qres_reputation *reputation, const char *path,
                      struct fault *fault) {
+    enum { LINE_SIZE = 160 }; /* more than the longest line */
+    size_t size = ((size_t)reputation->count + 1) * LINE_SIZE;
+    struct json json = {
+        .memory = malloc(size), .memory_size = size, .splits_empty = true};
     struct output output;
-    int result = output_open(&output, path, true, fault);
+    int result;
 
+    if (json.memory == NULL) {
+        return fault_set(fault, QRES_E_MEMORY, "out of memory");
+    }
+    write_authors(reputation, &json);
+    result = output_open(&output, path, true, fault);
     if (result == QRES_OK) {
-        result = output_print(&output, fault, "{\n  \"authors\": [");
+        result = output_write(&output, json.memory, json.size, fault);
     }
-    for (uint32_t i = 0; i < reputation->count && result == QRES_OK; i++) {
-        result = print_author(&output, reputation, i, fault);
-    }
-    if (result == QRES_OK) {
-        result = output_print(&output, fault, "\n  ]\n}\n");
-    }
+    free(json.memory);
     return output_finish(&output, result, fault);
 }

@@ -94,6 +94,56 @@ static void finds_what_was_written(void **state) {
     free(text);
 }
 
+static void writes_compact_values(void **state) {
+    static const uint8_t bytes[] = {0x0f, 0xa0};
+    char text[512] = "";
+    struct json json = {.memory = text, .memory_size = sizeof text - 1};
+
+    (void)state;
+    json_open(&json, NULL, '[');
+    json_open_compact(&json, NULL, '{');
+    json_open(&json, "a\"", '[');
+    json_integer(&json, NULL, INT64_MIN);
+    json_count_or_null(&json, NULL, false, 1);
+    json_text(&json, NULL, NULL);
+    json_close(&json, ']');
+    json_hex(&json, "hex", bytes, sizeof bytes);
+    json_bytes(&json, "text", "\0\xff", 2);
+    json_close(&json, '}');
+    json_open(&json, NULL, '[');
+    json_exact(&json, NULL, 1.0000000000000002);
+    json_exact(&json, NULL, (double)INFINITY);
+    json_approximate(&json, NULL, 1e-6);
+    json_close(&json, ']');
+    json_close(&json, ']');
+    json_open_compact(&json, NULL, '{');
+    json_close(&json, '}');
+    assert_string_equal(
+        text,
+        "[\n  {\"a\\\"\": [-9223372036854775808, null, null], "
+        "\"hex\": \"0fa0\", \"text\": \"\\u0000\\ufffd\"},\n"
+        "  [\n    1.0000000000000002,\n    null,\n    1e-06\n  ]\n]\n{}\n");
+    assert_int_equal(json.size, strlen(text));
+}
+
+/* Escapes fall on every position around the writer's internal buffer. */
+static void writes_long_strings(void **state) {
+    uint8_t plain[600];
+    char expected[JSON_QUOTE_BOUND(sizeof plain)];
+    char text[sizeof expected];
+
+    (void)state;
+    for (size_t letters = 0; letters < sizeof plain; letters++) {
+        struct json json = {.memory = text, .memory_size = sizeof text};
+
+        memset(plain, 1, sizeof plain);
+        memset(plain, 'a', letters);
+        json_bytes(&json, NULL, plain, sizeof plain);
+        assert_int_equal(json.size, json_quote(plain, sizeof plain, expected));
+        assert_memory_equal(text, expected, json.size);
+    }
+}
+
 static void prints_texts(void **state) {
     char *text = NULL;
     size_t size = 0;
@@ -115,6 +165,8 @@ int main(void) {
     ROWS_TEST(&rows, walks_arrays);
     ROWS_TEST(&rows, survives_every_cut);
     ROWS_TEST(&rows, finds_what_was_written);
+    ROWS_TEST(&rows, writes_compact_values);
+    ROWS_TEST(&rows, writes_long_strings);
     ROWS_TEST(&rows, prints_texts);
     return rows_run("io", &rows);
 }

@@ -241,33 +241,23 @@ static void print_column(const struct trace *trace, const char *gene,
 
 /* ---- JSON ---------------------------------------------------------------- */
 
-/* With as few digits as read back to the same number. */
-static void print_number(const char *key, double value) {
-    char text[32] = "null";
-
-    for (int digits = 15; !isnan(value) && digits <= 17; digits++) {
-        (void)snprintf(text, sizeof text, "%.*g", digits, value);
-        if (strtod(text, NULL) == value) {
-            break;
-        }
-    }
-    (void)printf(", \"%s\": %s", key, text);
-}
-
 /* One row a sample, each an object on a line of its own. */
 static void print_rows(const struct trace *trace) {
     for (size_t i = 0; i < trace->count; i++) {
         const struct trace_row *row = &trace->rows[i];
+        struct json json = {0};
 
-        (void)printf("{\"row\": %zu", i);
-        print_number("value", row->value);
-        print_number("prediction", row->prediction);
-        (void)printf(", \"surprise\": %.4f, \"alarm\": %.3f, \"regime\": "
-                     "\"%s\", \"spike\": %s, \"still\": %s}\n",
-                     row->surprise / 256.0, row->alarm / 256.0,
-                     qres_regime_policy((enum qres_regime)row->regime)->name,
-                     row->is_spike ? "true" : "false",
-                     row->is_still ? "true" : "false");
+        json_open_compact(&json, NULL, '{');
+        json_count(&json, "row", i);
+        json_exact(&json, "value", row->value);
+        json_exact(&json, "prediction", row->prediction);
+        json_real(&json, "surprise", row->surprise / 256.0, 4);
+        json_real(&json, "alarm", row->alarm / 256.0, 3);
+        json_text(&json, "regime",
+                  qres_regime_policy((enum qres_regime)row->regime)->name);
+        json_bool(&json, "spike", row->is_spike);
+        json_bool(&json, "still", row->is_still);
+        json_close(&json, '}');
     }
 }
 

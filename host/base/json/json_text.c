@@ -9,11 +9,7 @@
 
 #include "utf8.h"
 
-/*
- * One character or bad byte at `text`, escaped, in at most 7 bytes of `out`;
- * returns the bytes taken.
- */
-static size_t quote_one(const uint8_t *text, size_t rest, char *out,
+size_t json_escape_next(const uint8_t *text, size_t rest, char *out,
                         size_t *written) {
     size_t count = utf8_sequence_size(text, rest);
 
@@ -40,28 +36,12 @@ size_t json_quote(const uint8_t *text, size_t size, char *out) {
         char piece[8];
         size_t written;
 
-        i += quote_one(text + i, size - i, piece, &written);
+        i += json_escape_next(text + i, size - i, piece, &written);
         memcpy(out + used, piece, written);
         used += written;
     }
     out[used] = '"';
     return used + 1;
-}
-
-void json_write_text(FILE *out, const void *text, size_t size) {
-    const uint8_t *at = text;
-
-    (void)fputc('"', out);
-    while (size != 0) {
-        char piece[8];
-        size_t written;
-        size_t taken = quote_one(at, size, piece, &written);
-
-        (void)fwrite(piece, 1, written, out);
-        at += taken;
-        size -= taken;
-    }
-    (void)fputc('"', out);
 }
 
 static size_t skip_digits(const uint8_t *text, size_t size, size_t at) {

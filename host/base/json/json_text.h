@@ -11,13 +11,17 @@
 #include <stdio.h>
 
 /*
+ * Escapes the character or invalid byte at `text` into at most 7 bytes of
+ * `out`. Returns the number of bytes consumed.
+ */
+size_t json_escape_next(const uint8_t *text, size_t rest, char *out,
+                        size_t *written);
+/*
  * Text with quotes, escaped, into `out`; returns its size, at most
  * JSON_QUOTE_BOUND.
  */
 #define JSON_QUOTE_BOUND(size) (6 * (size) + 2)
 size_t json_quote(const uint8_t *text, size_t size, char *out);
-/* The same to a file. */
-void json_write_text(FILE *out, const void *text, size_t size);
 /* Whether the text is a number as JSON spells them. */
 int json_is_number(const uint8_t *text, size_t size);
 

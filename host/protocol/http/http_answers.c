@@ -9,7 +9,7 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "json_text.h"
+#include "json_writer.h"
 
 #define PIECE_SIZE 16384 /* bytes that are written at a time */
 
@@ -93,15 +93,14 @@ void http_answer(struct http_exchange *exchange, unsigned status,
 
 void http_refuse(struct http_exchange *exchange, unsigned status,
                  const char *code, const char *message) {
-    char quoted[JSON_QUOTE_BOUND(512)];
-    size_t size =
-        json_quote((const uint8_t *)message, strnlen(message, 512), quoted);
-    char text[sizeof quoted + 96];
-    int whole = snprintf(text, sizeof text,
-                         "{\"code\": \"%.40s\", \"message\": %.*s}\n", code,
-                         (int)size, quoted);
+    char text[JSON_QUOTE_BOUND(40 + 512) + 32];
+    struct json json = {.memory = text, .memory_size = sizeof text};
 
-    http_answer(exchange, status, HTTP_JSON, text, (size_t)whole);
+    json_open_compact(&json, NULL, '{');
+    json_bytes(&json, "code", code, strnlen(code, 40));
+    json_bytes(&json, "message", message, strnlen(message, 512));
+    json_close(&json, '}');
+    http_answer(exchange, status, HTTP_JSON, text, json.size);
 }
 
 void http_wait(struct http_exchange *exchange,

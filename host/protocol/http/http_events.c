@@ -9,6 +9,8 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "json_writer.h"
+
 #define EVENT_MOST 4096 /* bytes */
 
 void http_listen(struct http_exchange *exchange) {
@@ -45,10 +47,15 @@ int http_write_event(struct http_exchange *exchange) {
         return 0;
     }
     if (behind > EVENTS_KEPT) {
+        struct json json = {.memory = (char *)piece + LWS_PRE,
+                            .memory_size = EVENT_MOST};
+
         behind -= EVENTS_KEPT;
-        size = (size_t)snprintf((char *)piece + LWS_PRE, EVENT_MOST,
-                                "{\"kind\": \"missed\", \"count\": %llu}",
-                                (unsigned long long)behind);
+        json_open_compact(&json, NULL, '{');
+        json_text(&json, "kind", "missed");
+        json_count(&json, "count", behind);
+        json_close(&json, '}');
+        size = json.size - 1; /* without the line break */
         exchange->next_event += behind;
     } else {
         const struct event *event =

@@ -170,21 +170,23 @@ double blurring_epsilon(const struct blurring *blurring) {
            (double)QRES_LOSS_ONE;
 }
 
-void blurring_write(const struct blurring *blurring, FILE *out) {
+void blurring_write(const struct blurring *blurring, struct json *json,
+                    const char *key) {
     const struct privacy_budget *budget = &blurring->budget;
 
     if (!blurring->is_on) {
-        (void)fputs("null", out);
+        json_null(json, key);
         return;
     }
-    (void)fprintf(
-        out,
-        "{\"epsilon\": %g, \"delta\": %g, \"spent_epsilon\": %.6f, "
-        "\"releases\": %" PRIu64 ", \"releases_left\": %" PRIu64
-        ", \"speaks\": %s}",
-        budget->terms.epsilon, budget->terms.delta, blurring_epsilon(blurring),
-        budget->made, privacy_budget_left(budget),
-        blurring_release(blurring, link_udp_now()) != NULL ? "true" : "false");
+    json_open(json, key, '{');
+    json_approximate(json, "epsilon", budget->terms.epsilon);
+    json_approximate(json, "delta", budget->terms.delta);
+    json_real(json, "spent_epsilon", blurring_epsilon(blurring), 6);
+    json_count(json, "releases", budget->made);
+    json_count(json, "releases_left", privacy_budget_left(budget));
+    json_bool(json, "speaks",
+              blurring_release(blurring, link_udp_now()) != NULL);
+    json_close(json, '}');
 }
 
 #endif

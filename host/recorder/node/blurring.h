@@ -11,6 +11,7 @@
 #include "member.h"
 #include "privacy_budget.h"
 #include "settings.h"
+#include "json_writer.h"
 
 /* Zeroed: the node says what its model is. */
 struct blurring {
@@ -48,6 +49,7 @@ void blurring_free(struct blurring *blurring);
 /* The epsilon of all that was said. */
 double blurring_epsilon(const struct blurring *blurring);
 /* A JSON object, or null. */
-void blurring_write(const struct blurring *blurring, FILE *out);
+void blurring_write(const struct blurring *blurring, struct json *json,
+                    const char *key);
 
 #endif

@@ -12,7 +12,6 @@
 #include <string.h>
 
 #include "archive_paths.h"
-#include "json_text.h"
 #include "link_address.h"
 #include "member_words.h"
 #include "node_host.h"
@@ -293,49 +292,34 @@ static const char *regime_name(unsigned regime) {
     return qres_regime_policy((enum qres_regime)regime)->name;
 }
 
-static void write_number(FILE *out, const char *key, bool is_known,
-                         uint64_t value) {
-    if (is_known) {
-        (void)fprintf(out, ", \"%s\": %" PRIu64, key, value);
-    } else {
-        (void)fprintf(out, ", \"%s\": null", key);
-    }
-}
-
-static void write_member(const struct fleet_member *member, FILE *out) {
+static void write_member(const struct fleet_member *member, struct json *json) {
     static const struct qres_address unknown;
     bool is_known = member->regime != FLEET_UNKNOWN;
+    bool has_address = memcmp(&member->address, &unknown, sizeof unknown) != 0;
     char address[LINK_ADDRESS_TEXT];
 
-    (void)fprintf(out,
-                  "{\"serial\": %" PRIu64 ", \"address\": ", member->serial);
-    if (memcmp(&member->address, &unknown, sizeof unknown) == 0) {
-        (void)fputs("null", out);
-    } else {
-        link_address_write(&member->address, address);
-        (void)fprintf(out, "\"%s\"", address);
-    }
-    (void)fprintf(out, ", \"regime\": %s%s%s", is_known ? "\"" : "",
-                  is_known ? regime_name(member->regime) : "null",
-                  is_known ? "\"" : "");
-    write_number(out, "since_s", is_known && member->since_us != 0,
-                 seconds_since(member->since_us));
-    write_number(out, "heard_s", member->heard_us != 0,
-                 seconds_since(member->heard_us));
-    (void)fprintf(out, ", \"is_silent\": %s",
-                  member->is_silent ? "true" : "false");
-    write_number(out, "sent_bytes", member->has_answered, member->sent_bytes);
-    write_number(out, "healed_by", member->healer != 0, member->healer);
-    write_number(out, "storm_s", member->storm_s != 0, member->storm_s);
-    (void)fputs(", \"trouble\": ", out);
-    if (member->trouble == MEMBER_WELL) {
-        (void)fputs("null}", out);
-    } else {
-        (void)fprintf(out, "\"%s\"}", member_trouble_words(member->trouble));
-    }
+    link_address_write(&member->address, address);
+    json_open(json, NULL, '{');
+    json_count(json, "serial", member->serial);
+    json_text(json, "address", has_address ? address : NULL);
+    json_text(json, "regime", is_known ? regime_name(member->regime) : NULL);
+    json_count_or_null(json, "since_s", is_known && member->since_us != 0,
+                       seconds_since(member->since_us));
+    json_count_or_null(json, "heard_s", member->heard_us != 0,
+                       seconds_since(member->heard_us));
+    json_bool(json, "is_silent", member->is_silent);
+    json_count_or_null(json, "sent_bytes", member->has_answered,
+                       member->sent_bytes);
+    json_count_or_null(json, "healed_by", member->healer != 0, member->healer);
+    json_count_or_null(json, "storm_s", member->storm_s != 0, member->storm_s);
+    json_text(json, "trouble",
+              member->trouble == MEMBER_WELL
+                  ? NULL
+                  : member_trouble_words(member->trouble));
+    json_close(json, '}');
 }
 
-void fleet_write(struct node_host *host, uint64_t stamp, FILE *out) {
+void fleet_write(struct node_host *host, uint64_t stamp, struct json *json) {
     const struct fleet_member *list[FLEET_LISTED];
     const struct fleet_view *view = &host->fleet.view;
     const struct fleet_member *own;
@@ -349,33 +333,27 @@ void fleet_write(struct node_host *host, uint64_t stamp, FILE *out) {
     changed = fleet_view_changed(view, stamp > view->stamp ? 0 : stamp, list,
                                  FLEET_LISTED);
     listed = changed < FLEET_LISTED ? changed : FLEET_LISTED;
-    (void)fputs("\"healed_by\": ", out);
-    if (own == NULL || own->healer == 0) {
-        (void)fputs("null", out);
-    } else {
-        (void)fprintf(out, "%" PRIu64, own->healer);
-    }
-    (void)fprintf(out, ", \"fleet\": {\"members\": %" PRIu32, counts.members);
+    json_count_or_null(json, "healed_by", own != NULL && own->healer != 0,
+                       own != NULL ? own->healer : 0);
+    json_open(json, "fleet", '{');
+    json_count(json, "members", counts.members);
     for (unsigned i = 0; i < FLEET_REGIMES; i++) {
-        (void)fprintf(out, ", \"%s\": %" PRIu32, regime_name(i),
-                      counts.regimes[i]);
+        json_count(json, regime_name(i), counts.regimes[i]);
     }
-    (void)fprintf(out,
-                  ", \"unknown\": %" PRIu32 ", \"silent\": %" PRIu32
-                  ", \"stamp\": %" PRIu64 ", \"left\": %" PRIu32
-                  ", \"is_gathering\": %s}, \"members\": [",
-                  counts.regimes[FLEET_UNKNOWN], counts.silent,
-                  changed == listed ? view->stamp : list[listed - 1]->stamp,
-                  changed - listed,
-                  census_state(&host->fleet.census, link_udp_now()) ==
-                          CENSUS_GATHERING
-                      ? "true"
-                      : "false");
+    json_count(json, "unknown", counts.regimes[FLEET_UNKNOWN]);
+    json_count(json, "silent", counts.silent);
+    json_count(json, "stamp",
+               changed == listed ? view->stamp : list[listed - 1]->stamp);
+    json_count(json, "left", changed - listed);
+    json_bool(json, "is_gathering",
+              census_state(&host->fleet.census, link_udp_now()) ==
+                  CENSUS_GATHERING);
+    json_close(json, '}');
+    json_open(json, "members", '[');
     for (uint32_t i = 0; i < listed; i++) {
-        (void)fputs(i == 0 ? "" : ", ", out);
-        write_member(list[i], out);
+        write_member(list[i], json);
     }
-    (void)fputc(']', out);
+    json_close(json, ']');
 }
 
 #endif

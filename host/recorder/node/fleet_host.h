@@ -7,11 +7,11 @@
 #define QRESD_FLEET_HOST_H
 
 #include <stdbool.h>
-#include <stdio.h>
 
 #include "census.h"
 #include "fleet_roll.h"
 #include "member.h"
+#include "json_writer.h"
 
 struct node_host;
 
@@ -46,6 +46,6 @@ void fleet_count(struct node_host *host, struct fleet_counts *counts);
  * and "members" that changed after a stamp; 0: all. FLEET_LISTED at most.
  */
 enum { FLEET_LISTED = 1000 };
-void fleet_write(struct node_host *host, uint64_t stamp, FILE *out);
+void fleet_write(struct node_host *host, uint64_t stamp, struct json *json);
 
 #endif

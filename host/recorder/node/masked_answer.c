@@ -7,7 +7,6 @@
 
 #include "masked_rounds.h"
 
-#include <inttypes.h>
 #include <stdlib.h>
 #include <unistd.h>
 
@@ -67,64 +66,62 @@ unsigned masked_owing(const struct masked_rounds *masked) {
     return count;
 }
 
-static void write_owing(const struct masked_rounds *masked, FILE *out) {
+static void write_owing(const struct masked_rounds *masked, struct json *json) {
     uint32_t owing = find_owing(masked);
-    const char *before = "";
 
-    (void)fputs(", \"owing\": [", out);
+    json_open(json, "owing", '[');
     for (unsigned i = 0; i < masked->round.count; i++) {
         if ((owing >> i & 1u) != 0) {
-            (void)fprintf(out, "%s%" PRIu64, before,
-                          masked->round.parties[i].serial);
-            before = ", ";
+            json_count(json, NULL, masked->round.parties[i].serial);
         }
     }
-    (void)fputs("]", out);
+    json_close(json, ']');
 }
 
-static void write_values(const int32_t *values, unsigned count, FILE *out) {
-    for (unsigned i = 0; i < count; i++) {
-        (void)fprintf(out, "%s%" PRId32, i == 0 ? "[" : ", ", values[i]);
+static void write_values(struct json *json, const char *key,
+                         const int32_t *values, unsigned count) {
+    if (count == 0) {
+        json_null(json, key);
+        return;
     }
-    (void)fputs(count == 0 ? "null" : "]", out);
+    json_open(json, key, '[');
+    for (unsigned i = 0; i < count; i++) {
+        json_integer(json, NULL, values[i]);
+    }
+    json_close(json, ']');
 }
 
 /* Values in units of 2^-16. The owner may see what this node handed in. */
-void masked_write(const struct masked_rounds *masked, FILE *out) {
+void masked_write(const struct masked_rounds *masked, struct json *json,
+                  const char *key) {
     const struct mask_memory *shown = &masked->shown;
     uint8_t dimension = shown->count == 0 ? 0 : shown->dimension;
 
     if (!masked->is_on) {
-        (void)fputs("null", out);
+        json_null(json, key);
         return;
     }
-    (void)fprintf(out,
-                  "{\"roster\": %" PRIu64 ", \"group\": %u, \"members\": %u, "
-                  "\"done\": %" PRIu64 ", \"void\": {",
-                  masked->roster.roster.rules.number, masked->round.group,
-                  masked->round.count, masked->done);
+    json_open(json, key, '{');
+    json_count(json, "roster", masked->roster.roster.rules.number);
+    json_count(json, "group", masked->round.group);
+    json_count(json, "members", masked->round.count);
+    json_count(json, "done", masked->done);
+    json_open(json, "void", '{');
     for (unsigned i = MASK_FEW_KEYS; i < MASKED_REASONS; i++) {
-        (void)fprintf(out, "%s\"%s\": %" PRIu64, i == MASK_FEW_KEYS ? "" : ", ",
-                      reasons[i], masked->voids[i]);
+        json_count(json, reasons[i], masked->voids[i]);
     }
-    (void)fprintf(out,
-                  "}, \"sent_bytes\": %" PRIu64
-                  ", \"aggregator_bytes\": %" PRIu64 ", \"round\": ",
-                  masked->sent, masked->passed_on);
-    if (masked->last_round == 0) {
-        (void)fputs("null", out);
-    } else {
-        (void)fprintf(out, "%" PRIu32, masked->last_round - 1);
-    }
-    (void)fprintf(out, ", \"updates\": %u, \"own\": ", shown->count);
-    write_values(masked->own, masked->is_in ? dimension : 0, out);
-    (void)fputs(", \"sum\": ", out);
-    write_values(shown->sums, dimension, out);
-    (void)fprintf(out, ", \"proofs\": \"%s\"",
-                  masked->roster.roster.rules.share == 0 ? "always"
-                                                         : "on demand");
-    write_owing(masked, out);
-    (void)fputs("}", out);
+    json_close(json, '}');
+    json_count(json, "sent_bytes", masked->sent);
+    json_count(json, "aggregator_bytes", masked->passed_on);
+    json_count_or_null(json, "round", masked->last_round != 0,
+                       masked->last_round - 1);
+    json_count(json, "updates", shown->count);
+    write_values(json, "own", masked->own, masked->is_in ? dimension : 0);
+    write_values(json, "sum", shown->sums, dimension);
+    json_text(json, "proofs",
+              masked->roster.roster.rules.share == 0 ? "always" : "on demand");
+    write_owing(masked, json);
+    json_close(json, '}');
 }
 
 #endif

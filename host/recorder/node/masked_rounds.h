@@ -19,6 +19,7 @@
 #include "mask_roster_file.h"
 #include "mask_seat.h"
 #include "member.h"
+#include "json_writer.h"
 
 enum { MASKED_REASONS = MASK_LEFT_OUT + 1, MASKED_BLAMES = 8 };
 
@@ -149,7 +150,8 @@ uint64_t masked_void(const struct masked_rounds *masked);
 /* Members that owe the proof of an update. */
 unsigned masked_owing(const struct masked_rounds *masked);
 /* A JSON object, or null. */
-void masked_write(const struct masked_rounds *masked, FILE *out);
+void masked_write(const struct masked_rounds *masked, struct json *json,
+                  const char *key);
 
 /* ---- masked_work.c ------------------------------------------------------- */
 

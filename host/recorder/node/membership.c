@@ -80,31 +80,27 @@ void membership_row(struct membership *membership, const struct gauges *gauges,
 }
 
 void membership_write(struct membership *membership, uint64_t stamp,
-                      FILE *out) {
+                      struct json *json) {
     for (size_t i = 0; i < membership->count; i++) {
         struct node_host *node = &membership->nodes[i];
 
-        (void)fputs(node->neighbours == NULL ? "\"node\": "
-                                             : "\"neighbourhood\": ",
-                    out);
-        node_host_write(node, stamp, out);
-        (void)fputs(", ", out);
+        json_open(json, node->neighbours == NULL ? "node" : "neighbourhood",
+                  '{');
+        node_host_write(node, stamp, json);
+        json_close(json, '}');
     }
 }
 
 void membership_write_list(struct membership *membership,
-                           enum membership_list list, FILE *out) {
+                           enum membership_list list, struct json *json) {
     static node_list *const lists[] = {
         [MEMBERSHIP_ROUNDS] = node_host_write_rounds,
         [MEMBERSHIP_REPUTATION] = node_host_write_reputation,
         [MEMBERSHIP_GENES] = node_host_write_genes};
-    const char *before = "";
 
-    (void)fputc('[', out);
     for (size_t i = 0; i < membership->count; i++) {
-        lists[list](&membership->nodes[i], &before, out);
+        lists[list](&membership->nodes[i], json);
     }
-    (void)fputc(']', out);
 }
 
 bool membership_count(struct membership *membership, size_t number,
@@ -221,17 +217,17 @@ void membership_row(struct membership *membership, const struct gauges *gauges,
 }
 
 void membership_write(struct membership *membership, uint64_t stamp,
-                      FILE *out) {
+                      struct json *json) {
     (void)membership;
     (void)stamp;
-    (void)out;
+    (void)json;
 }
 
 void membership_write_list(struct membership *membership,
-                           enum membership_list list, FILE *out) {
+                           enum membership_list list, struct json *json) {
     (void)membership;
     (void)list;
-    (void)out;
+    (void)json;
 }
 
 bool membership_count(struct membership *membership, size_t number,

@@ -8,10 +8,9 @@
 #ifndef QRESD_MEMBERSHIP_H
 #define QRESD_MEMBERSHIP_H
 
-#include <stdio.h>
-
 #include "gauges.h"
 #include "settings.h"
+#include "json_writer.h"
 
 struct membership;
 
@@ -30,19 +29,20 @@ void membership_row(struct membership *membership, const struct gauges *gauges,
                     struct qres_cell head, struct qres_cell row, int64_t time_s,
                     bool is_live);
 /*
- * "node" and "neighbourhood" of a JSON object, each with a comma behind it. Of
- * members of the swarm they have those that changed after `stamp`.
+ * Adds "node" and "neighbourhood" to the open JSON object. They list the
+ * members of the swarm that changed after `stamp`.
  */
-void membership_write(struct membership *membership, uint64_t stamp, FILE *out);
+void membership_write(struct membership *membership, uint64_t stamp,
+                      struct json *json);
 
-/* A JSON array of what the nodes know, each object with its swarm. */
+/* Adds objects to the open JSON array, each with the name of its swarm. */
 enum membership_list {
     MEMBERSHIP_ROUNDS,     /* the last ones */
     MEMBERSHIP_REPUTATION, /* of other members */
     MEMBERSHIP_GENES       /* in use */
 };
 void membership_write_list(struct membership *membership,
-                           enum membership_list list, FILE *out);
+                           enum membership_list list, struct json *json);
 
 /* Numbers of the node, or of its neighbourhood. */
 struct membership_counts {

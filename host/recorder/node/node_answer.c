@@ -7,37 +7,34 @@
 
 #ifdef QRES_HAVE_SODIUM
 
-#include <inttypes.h>
-#include <math.h>
 #include <string.h>
 
-#include "json_text.h"
 #include "link_address.h"
 #include "member_words.h"
 #include "node_host.h"
-
-static void write_text(FILE *out, const char *text) {
-    json_write_text(out, text, strlen(text));
-}
 
 static const char *regime_name(uint8_t regime) {
     return qres_regime_policy((enum qres_regime)regime)->name;
 }
 
 static void write_peer(const struct node_host *host,
-                       const struct qres_link_report *link, FILE *out) {
+                       const struct qres_link_report *link, struct json *json) {
     char address[LINK_ADDRESS_TEXT];
     int64_t period_s = (int64_t)(host->policy.period_us / 1000000);
 
     link_address_write(&link->peer, address);
-    (void)fprintf(
-        out,
-        "{\"serial\": %" PRIu64 ", \"address\": \"%s\", \"linked\": "
-        "%s, \"loss\": %.2f, \"ahead_s\": %" PRId64 ", \"regime\": \"%s\"}",
-        link->serial, address, link->is_open ? "true" : "false",
+    json_open(json, NULL, '{');
+    json_count(json, "serial", link->serial);
+    json_text(json, "address", address);
+    json_bool(json, "linked", link->is_open);
+    json_real(
+        json, "loss",
         (link->loss_in > link->loss_out ? link->loss_in : link->loss_out) /
             256.0,
-        link->ahead * period_s, regime_name(link->regime));
+        2);
+    json_integer(json, "ahead_s", link->ahead * period_s);
+    json_text(json, "regime", regime_name(link->regime));
+    json_close(json, '}');
 }
 
 /* Bound to all addresses: the first one that others may reach. */
@@ -82,137 +79,109 @@ bool node_host_address(const struct node_host *host,
     return true;
 }
 
-static void write_own(const struct node_host *host, FILE *out) {
+static void write_own(const struct node_host *host, struct json *json) {
     struct qres_address address;
     char text[LINK_ADDRESS_TEXT];
 
     if (node_host_address(host, &address)) {
         link_address_write(&address, text);
-        write_text(out, text);
+        json_text(json, "address", text);
     } else {
-        (void)fputs("null", out);
-    }
-}
-
-static void write_number(FILE *out, const char *key, double value,
-                         int decimals) {
-    if (isnan(value)) {
-        (void)fprintf(out, ", \"%s\": null", key);
-    } else {
-        (void)fprintf(out, ", \"%s\": %.*f", key, decimals, value);
+        json_null(json, "address");
     }
 }
 
 static void write_place(const struct node_host *host, uint32_t place,
-                        uint32_t column, FILE *out) {
+                        uint32_t column, struct json *json) {
     const struct join_column *terms = &host->file.columns[column];
     int decimals = neighbours_decimals(terms);
     struct neighbour_view view;
 
     neighbours_look(host->neighbours, place, column, &view);
-    (void)fprintf(out, "{\"place\": %" PRIu64 ", \"column\": ", view.author);
-    write_text(out, terms->name);
-    (void)fprintf(out, ", \"state\": \"%s\"", neighbour_news_state(view.state));
-    write_number(out, "value", view.value, decimals);
-    write_number(out, "expected", view.expected, decimals);
-    write_number(out, "bound", view.bound, decimals);
-    (void)fprintf(out, ", \"since_s\": %" PRId64 "}", view.since_s);
+    json_open(json, NULL, '{');
+    json_count(json, "place", view.author);
+    json_text(json, "column", terms->name);
+    json_text(json, "state", neighbour_news_state(view.state));
+    json_real(json, "value", view.value, decimals);
+    json_real(json, "expected", view.expected, decimals);
+    json_real(json, "bound", view.bound, decimals);
+    json_integer(json, "since_s", view.since_s);
+    json_close(json, '}');
 }
 
 /* In the order of the nodes; the place of the last one is 0. */
-static void write_places(const struct node_host *host, FILE *out) {
+static void write_places(const struct node_host *host, struct json *json) {
     uint32_t places = neighbours_places(host->neighbours);
-    const char *before = "";
 
-    (void)fprintf(out, ", \"hours_to_verdicts\": %" PRIu32 ", \"places\": [",
-                  neighbours_wait(host->neighbours));
+    json_count(json, "hours_to_verdicts", neighbours_wait(host->neighbours));
+    json_open(json, "places", '[');
     for (uint32_t node = 1; node <= places; node++) {
         for (uint32_t i = 0; i < host->file.column_count; i++) {
-            (void)fputs(before, out);
-            write_place(host, node % places, i, out);
-            before = ", ";
+            write_place(host, node % places, i, json);
         }
     }
-    (void)fputs("]", out);
+    json_close(json, ']');
 }
 
-static void write_speakers(const struct node_host *host, FILE *out) {
+static void write_speakers(const struct node_host *host, struct json *json) {
     struct member_speaker speaker;
     uint32_t slot = 0;
-    const char *before = "";
 
-    (void)fputs("], \"speakers\": [", out);
+    json_open(json, "speakers", '[');
     while (member_next_speaker(host->member, &slot, &speaker)) {
-        (void)fprintf(out,
-                      "%s{\"serial\": %" PRIu64 ", \"round\": %" PRIu64 "}",
-                      before, speaker.author, speaker.round);
-        before = ", ";
+        json_open(json, NULL, '{');
+        json_count(json, "serial", speaker.author);
+        json_count(json, "round", speaker.round);
+        json_close(json, '}');
     }
+    json_close(json, ']');
 }
 
-void node_host_write(struct node_host *host, uint64_t stamp, FILE *out) {
+void node_host_write(struct node_host *host, uint64_t stamp,
+                     struct json *json) {
     struct member_status status;
     const struct qres_report *report = &status.report;
     char words[MEMBER_WORDS_SIZE];
 
     node_host_look(host, &status);
-    (void)fprintf(out, "{\"serial\": %" PRIu64 ", \"address\": ",
-                  host->file.certificate.serial);
-    write_own(host, out);
-    (void)fputs(", \"swarm\": ", out);
-    write_text(out, host->file.name);
-    (void)fprintf(out, ", \"round\": %" PRIu64 ", \"spoken\": ", report->round);
-    if (report->spoken == 0) {
-        (void)fputs("null", out);
-    } else {
-        (void)fprintf(out, "%" PRIu64, report->spoken - 1);
-    }
-    (void)fputs(", \"model\": ", out);
-    if (report->authors == 0) {
-        (void)fputs("null", out);
-    } else {
-        (void)fputc('"', out);
-        for (unsigned i = 0; i < sizeof report->digest; i++) {
-            (void)fprintf(out, "%02x", report->digest[i]);
-        }
-        (void)fputc('"', out);
-    }
-    (void)fprintf(out,
-                  ", \"authors\": %u, \"shown\": %u, \"same\": %u, "
-                  "\"banned\": %" PRIu32 ", \"trouble\": ",
-                  report->authors, report->shown, report->same, report->banned);
+    json_count(json, "serial", host->file.certificate.serial);
+    write_own(host, json);
+    json_text(json, "swarm", host->file.name);
+    json_count(json, "round", report->round);
+    json_count_or_null(json, "spoken", report->spoken != 0, report->spoken - 1);
+    json_hex(json, "model", report->authors == 0 ? NULL : report->digest,
+             sizeof report->digest);
+    json_count(json, "authors", report->authors);
+    json_count(json, "shown", report->shown);
+    json_count(json, "same", report->same);
+    json_count(json, "banned", report->banned);
     if (status.trouble == MEMBER_WELL) {
-        (void)fputs("null", out);
+        json_null(json, "trouble");
     } else {
         member_words(&status, &host->file, words);
-        write_text(out, words);
+        json_text(json, "trouble", words);
     }
-    (void)fputs(", \"peers\": [", out);
+    json_open(json, "peers", '[');
     for (unsigned i = 0; i < report->link_count; i++) {
-        (void)fputs(i == 0 ? "" : ", ", out);
-        write_peer(host, &report->links[i], out);
+        write_peer(host, &report->links[i], json);
     }
-    write_speakers(host, out);
-    (void)fprintf(out,
-                  "], \"regime\": \"%s\", \"sent_bytes\": %" PRIu64
-                  ", \"alive_bytes\": %" PRIu64 ", \"revoked\": [",
-                  regime_name(report->regime), host->link.sent_bytes,
-                  host->link.session.kept_bytes);
+    json_close(json, ']');
+    write_speakers(host, json);
+    json_text(json, "regime", regime_name(report->regime));
+    json_count(json, "sent_bytes", host->link.sent_bytes);
+    json_count(json, "alive_bytes", host->link.session.kept_bytes);
+    json_open(json, "revoked", '[');
     for (uint32_t i = 0; i < host->link.session.revoked_count; i++) {
-        (void)fprintf(out, "%s%" PRIu64, i == 0 ? "" : ", ",
-                      qres_load64(host->link.session.revoked[i]));
+        json_count(json, NULL, qres_load64(host->link.session.revoked[i]));
     }
-    (void)fputs("], \"privacy\": ", out);
-    blurring_write(&host->blurring, out);
-    (void)fputs(", \"masked\": ", out);
-    masked_write(&host->masked, out);
+    json_close(json, ']');
+    blurring_write(&host->blurring, json, "privacy");
+    masked_write(&host->masked, json, "masked");
     if (host->neighbours != NULL) {
-        write_places(host, out);
+        write_places(host, json);
     } else {
-        (void)fputs(", ", out);
-        fleet_write(host, stamp, out);
+        fleet_write(host, stamp, json);
     }
-    (void)fputs("}", out);
 }
 
 #endif

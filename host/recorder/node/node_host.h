@@ -20,6 +20,7 @@
 #include "settings.h"
 #include "speaker.h"
 #include "net_address.h"
+#include "json_writer.h"
 
 /* Zeroed, but for `lock`, which is -1. */
 struct node_host {
@@ -95,14 +96,11 @@ void node_host_note(void *context, const struct qres_notice *notice);
 /* node_answer.c: where it is reached; false: it is closed. */
 bool node_host_address(const struct node_host *host,
                        struct qres_address *address);
-/* A JSON object. Of members it has those that changed after `stamp`. */
-void node_host_write(struct node_host *host, uint64_t stamp, FILE *out);
+/* Fills the open JSON object; lists members that changed after `stamp`. */
+void node_host_write(struct node_host *host, uint64_t stamp, struct json *json);
 
-/*
- * node_lists.c: objects of a JSON array. `before` is what stands before the
- * next one, "" at first.
- */
-typedef void node_list(struct node_host *host, const char **before, FILE *out);
+/* node_lists.c: adds objects to the open JSON array. */
+typedef void node_list(struct node_host *host, struct json *json);
 node_list node_host_write_rounds;
 node_list node_host_write_reputation;
 node_list node_host_write_genes;

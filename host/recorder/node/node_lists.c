@@ -7,68 +7,47 @@
 
 #ifdef QRES_HAVE_SODIUM
 
-#include <inttypes.h>
 #include <string.h>
 
-#include "json_text.h"
 #include "node_host.h"
 
-/* An object of an array begins; `before` is "" for the first one. */
-static void begin(const struct node_host *host, const char **before,
-                  FILE *out) {
-    (void)fprintf(out, "%s{\"swarm\": ", *before);
-    json_write_text(out, host->file.name, strlen(host->file.name));
-    *before = ", ";
+static void open_list_item(const struct node_host *host, struct json *json) {
+    json_open(json, NULL, '{');
+    json_text(json, "swarm", host->file.name);
 }
 
-static void write_hex(FILE *out, const char *key, const uint8_t *bytes,
-                      size_t size) {
-    (void)fprintf(out, ", \"%s\": ", key);
-    if (bytes == NULL) {
-        (void)fputs("null", out);
-        return;
-    }
-    (void)fputc('"', out);
-    for (size_t i = 0; i < size; i++) {
-        (void)fprintf(out, "%02x", bytes[i]);
-    }
-    (void)fputc('"', out);
-}
-
-void node_host_write_rounds(struct node_host *host, const char **before,
-                            FILE *out) {
+void node_host_write_rounds(struct node_host *host, struct json *json) {
     struct member_round round;
 
     for (unsigned i = 0; member_round(host->member, i, &round); i++) {
-        begin(host, before, out);
-        (void)fprintf(out, ", \"round\": %" PRIu64 ", \"words\": %" PRIu32,
-                      round.round, round.words);
-        write_hex(out, "model", round.model, 8);
-        (void)fprintf(out, ", \"shown\": %" PRIu32 ", \"same\": %" PRIu32 "}",
-                      round.shown, round.same);
+        open_list_item(host, json);
+        json_count(json, "round", round.round);
+        json_count(json, "words", round.words);
+        json_hex(json, "model", round.model, 8);
+        json_count(json, "shown", round.shown);
+        json_count(json, "same", round.same);
+        json_close(json, '}');
     }
 }
 
 /* The keys are those of reputation.json. */
-void node_host_write_reputation(struct node_host *host, const char **before,
-                                FILE *out) {
+void node_host_write_reputation(struct node_host *host, struct json *json) {
     const struct qres_reputation *all = member_reputation(host->member);
 
     for (uint32_t i = 0; all != NULL && i < all->count; i++) {
         unsigned wait = qres_reputation_wait(all, all->authors[i]);
 
-        begin(host, before, out);
-        (void)fprintf(out,
-                      ", \"author\": %" PRIu64 ", \"points\": %.2f, \"words\": "
-                      "%u, \"trusted\": %s, \"trusted_in_windows\": %u}",
-                      all->authors[i],
-                      all->points[i] / (double)QRES_POINTS_MOST, all->words[i],
-                      wait == 0 ? "true" : "false", wait);
+        open_list_item(host, json);
+        json_count(json, "author", all->authors[i]);
+        json_real(json, "points", all->points[i] / (double)QRES_POINTS_MOST, 2);
+        json_count(json, "words", all->words[i]);
+        json_bool(json, "trusted", wait == 0);
+        json_count(json, "trusted_in_windows", wait);
+        json_close(json, '}');
     }
 }
 
-void node_host_write_genes(struct node_host *host, const char **before,
-                           FILE *out) {
+void node_host_write_genes(struct node_host *host, struct json *json) {
     static const uint8_t orphan[QRES_GENE_PARENT_SIZE];
     uint8_t bytes[QRES_GENE_SIZE_MAX];
     uint8_t id[QRES_BLAKE3_SIZE];
@@ -78,16 +57,16 @@ void node_host_write_genes(struct node_host *host, const char **before,
     if (size == 0 || qres_gene_unpack(&gene, bytes, size) != QRES_OK) {
         return;
     }
-    begin(host, before, out);
-    write_hex(out, "id", id, sizeof id);
-    write_hex(out, "parent",
-              memcmp(gene.parent, orphan, sizeof orphan) == 0 ? NULL
-                                                              : gene.parent,
-              sizeof gene.parent);
-    (void)fprintf(out, ", \"epoch\": %" PRIu32 ", \"bits_per_sample\": %.2f",
-                  gene.epoch, gene.fitness / 256.0);
-    write_hex(out, "bytes", bytes, size);
-    (void)fputc('}', out);
+    open_list_item(host, json);
+    json_hex(json, "id", id, sizeof id);
+    json_hex(json, "parent",
+             memcmp(gene.parent, orphan, sizeof orphan) == 0 ? NULL
+                                                             : gene.parent,
+             sizeof gene.parent);
+    json_count(json, "epoch", gene.epoch);
+    json_real(json, "bits_per_sample", gene.fitness / 256.0, 2);
+    json_hex(json, "bytes", bytes, size);
+    json_close(json, '}');
 }
 
 #endif

@@ -14,7 +14,6 @@
 #include <unistd.h>
 
 #include "archive_paths.h"
-#include "json_text.h"
 #include "listening.h"
 #include "status_socket.h"
 #include "wall_clock.h"
@@ -40,9 +39,8 @@ static void is_said(uv_write_t *write, int result) {
 }
 
 /* Of the lines "KIND STREAM: TEXT" those of a stream. */
-static void write_events(FILE *out, const char *lines, const char *stream) {
-    const char *before = "";
-
+static void write_events(struct json *json, const char *lines,
+                         const char *stream) {
     for (; lines != NULL && *lines != '\0'; lines += strcspn(lines, "\n") + 1) {
         size_t kind = strcspn(lines, " ");
         const char *text = lines + kind + 1 + strlen(stream) + 2;
@@ -52,82 +50,74 @@ static void write_events(FILE *out, const char *lines, const char *stream) {
             strncmp(text - 2, ": ", 2) != 0) {
             continue;
         }
-        (void)fprintf(out, "%s{\"kind\": \"%.*s\", \"text\": ", before,
-                      (int)kind, lines);
-        json_write_text(out, text, size - (size_t)(text - lines));
-        (void)fputc('}', out);
-        before = ", ";
+        json_open(json, NULL, '{');
+        json_bytes(json, "kind", lines, kind);
+        json_bytes(json, "text", text, size - (size_t)(text - lines));
+        json_close(json, '}');
     }
 }
 
-/* Names need no escapes: archive_is_name. */
 static void write_stream(const struct status *status,
-                         const struct source *source, FILE *out) {
-    (void)fprintf(out,
-                  "{\"name\": \"%s\", \"columns\": %zu, \"rows_read\": "
-                  "%llu, \"rows_safe\": %llu, \"text_lines_safe\": %llu, "
-                  "\"silent_s\": ",
-                  source->name, source->lines.columns,
-                  (unsigned long long)source->read[KEPT_ROWS],
-                  (unsigned long long)source->safe[KEPT_ROWS],
-                  (unsigned long long)source->safe[KEPT_TEXT]);
+                         const struct source *source, struct json *json) {
+    json_open(json, NULL, '{');
+    json_text(json, "name", source->name);
+    json_count(json, "columns", source->lines.columns);
+    json_count(json, "rows_read", source->read[KEPT_ROWS]);
+    json_count(json, "rows_safe", source->safe[KEPT_ROWS]);
+    json_count(json, "text_lines_safe", source->safe[KEPT_TEXT]);
     if (source->last_s == 0) {
-        (void)fputs("null", out);
+        json_null(json, "silent_s");
     } else {
-        (void)fprintf(out, "%lld",
-                      (long long)(wall_clock_s() - source->last_s));
+        json_integer(json, "silent_s", wall_clock_s() - source->last_s);
     }
-    (void)fprintf(out,
-                  ", \"is_silent\": %s, \"is_storm\": %s, \"writes\": %s, "
-                  "\"datagrams_dropped\": %llu, \"time_outliers\": %llu, "
-                  "\"events\": [",
-                  source->is_silent ? "true" : "false",
-                  source->gauges.is_storm ? "true" : "false",
-                  source->is_failing ? "false" : "true",
-                  (unsigned long long)source->dropped,
-                  (unsigned long long)source->time_outliers);
-    write_events(out, status->tending->lasting, source->name);
-    (void)fputs("]}", out);
+    json_bool(json, "is_silent", source->is_silent);
+    json_bool(json, "is_storm", source->gauges.is_storm);
+    json_bool(json, "writes", !source->is_failing);
+    json_count(json, "datagrams_dropped", source->dropped);
+    json_count(json, "time_outliers", source->time_outliers);
+    json_open(json, "events", '[');
+    write_events(json, status->tending->lasting, source->name);
+    json_close(json, ']');
+    json_close(json, '}');
 }
 
-void status_write_streams(const struct status *status, FILE *out) {
-    (void)fputc('[', out);
+void status_write_streams(const struct status *status, struct json *json) {
+    json_open(json, "streams", '[');
     for (size_t i = 0; i < status->count; i++) {
-        (void)fputs(i == 0 ? "" : ", ", out);
-        write_stream(status, &status->sources[i], out);
+        write_stream(status, &status->sources[i], json);
     }
-    (void)fputc(']', out);
+    json_close(json, ']');
 }
 
-static void write_load(struct process_load *load, FILE *out) {
+static void write_load(struct process_load *load, struct json *json) {
     process_load_look(load);
-    (void)fprintf(out,
-                  "{\"uptime_s\": %.1f, \"cpu_s\": %.2f, \"load\": %.4f, "
-                  "\"resident_bytes\": %llu, \"anonymous_bytes\": %llu}",
-                  (double)(load->now_us - load->start_us) / 1e6,
-                  (double)load->cpu_us / 1e6, load->load,
-                  (unsigned long long)load->resident,
-                  (unsigned long long)load->anonymous);
+    json_open(json, "process", '{');
+    json_real(json, "uptime_s", (double)(load->now_us - load->start_us) / 1e6,
+              1);
+    json_real(json, "cpu_s", (double)load->cpu_us / 1e6, 2);
+    json_real(json, "load", load->load, 4);
+    json_count(json, "resident_bytes", load->resident);
+    json_count(json, "anonymous_bytes", load->anonymous);
+    json_close(json, '}');
 }
 
 char *status_text(struct status *status, uint64_t stamp) {
     char *text = NULL;
     size_t size = 0;
-    FILE *out = open_memstream(&text, &size);
+    struct json json = {.to = open_memstream(&text, &size)};
 
-    if (out == NULL) {
+    if (json.to == NULL) {
         return NULL;
     }
-    (void)fprintf(out, "{\"pid\": %ld, \"process\": ", (long)getpid());
-    write_load(&status->load, out);
-    (void)fputs(", ", out);
+    json_open_compact(&json, NULL, '{');
+    json_integer(&json, "pid", getpid());
+    write_load(&status->load, &json);
     if (status->membership != NULL) {
-        membership_write(status->membership, stamp, out);
+        membership_write(status->membership, stamp, &json);
     }
-    (void)fputs("\"streams\": ", out);
-    status_write_streams(status, out);
-    (void)fputs("}\n", out);
-    if (fclose(out) != 0) {
+    status_write_streams(status, &json);
+    json_close(&json, '}');
+    if (fclose(json.to) != 0) {
         free(text);
         return NULL;
     }

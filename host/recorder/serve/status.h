@@ -7,12 +7,12 @@
 #ifndef QRESD_STATUS_H
 #define QRESD_STATUS_H
 
-#include <stdio.h>
 #include <uv.h>
 
 #include "process_load.h"
 #include "source.h"
 #include "tending.h"
+#include "json_writer.h"
 
 #define STATUS_REASON 320
 
@@ -41,8 +41,8 @@ void status_close(struct status *status, bool is_again);
  * see membership_write().
  */
 char *status_text(struct status *status, uint64_t stamp);
-/* A JSON array with an object for each stream. */
-void status_write_streams(const struct status *status, FILE *out);
+/* Adds the array "streams" to the open JSON object. */
+void status_write_streams(const struct status *status, struct json *json);
 /*
  * Whether all that comes can be kept; else `reason` says what is wrong with
  * the disk.

@@ -12,7 +12,6 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "json_text.h"
 #include "listening.h"
 #include "secret_file.h"
 #include "settings_address.h"
@@ -29,23 +28,19 @@ static const struct route {
     enum http_method method;
     const char *path;
     web_page *page;
-    /* Without a page: {"KEY": and what this writes. */
-    const char *key;
-    web_writer *write;
+    web_writer *write; /* without a page: fills a JSON object */
 } routes[] = {
     {HTTP_GET, "/health", .page = web_health},
     {HTTP_GET, "/metrics", .page = web_metrics},
-    {HTTP_GET, "/api", .key = "routes", .write = write_routes},
+    {HTTP_GET, "/api", .write = write_routes},
     {HTTP_GET, "/api/status", .page = web_status},
-    {HTTP_GET, "/api/stats", .key = "stats", .write = web_write_stats},
-    {HTTP_GET, "/api/analytics", .key = "streams",
-     .write = web_write_analytics},
-    {HTTP_GET, "/api/config", .key = "settings", .write = web_write_settings},
-    {HTTP_GET, "/api/brain/wisdom", .key = "streams",
-     .write = web_write_wisdom},
+    {HTTP_GET, "/api/stats", .write = web_write_stats},
+    {HTTP_GET, "/api/analytics", .write = web_write_analytics},
+    {HTTP_GET, "/api/config", .write = web_write_settings},
+    {HTTP_GET, "/api/brain/wisdom", .write = web_write_wisdom},
     {HTTP_POST, "/api/swarm/start", .page = web_swarm_start},
     {HTTP_POST, "/api/swarm/stop", .page = web_swarm_stop},
-    {HTTP_GET, "/api/v1/streams", .key = "streams", .write = web_write_streams},
+    {HTTP_GET, "/api/v1/streams", .write = web_write_streams},
     {HTTP_GET, "/api/v1/streams/{name}/samples", .page = web_rows},
     {HTTP_POST, "/api/v1/streams/{name}/samples", .page = web_post},
     {HTTP_GET, "/api/v1/peers", .page = web_peers},
@@ -55,14 +50,18 @@ static const struct route {
     {HTTP_GET, "/api/v1/events", .page = listen_to_events},
 };
 
-static void write_routes(struct web *web, FILE *out) {
+static void write_routes(struct web *web, struct json *json) {
     (void)web;
+    json_open(json, "routes", '[');
     for (unsigned i = 0; i < sizeof routes / sizeof routes[0]; i++) {
-        (void)fprintf(out, "%s\"%s %s\"", i == 0 ? "[" : ", ",
-                      routes[i].method == HTTP_GET ? "GET" : "POST",
-                      routes[i].path);
+        char text[128];
+
+        (void)snprintf(text, sizeof text, "%s %s",
+                       routes[i].method == HTTP_GET ? "GET" : "POST",
+                       routes[i].path);
+        json_text(json, NULL, text);
     }
-    (void)fputc(']', out);
+    json_close(json, ']');
 }
 
 /* ---- events ------------------------------------------------------------- */
@@ -79,22 +78,21 @@ static void listen_to_events(struct web *web,
     }
 }
 
-/* Names of streams need no escapes. */
 static void is_told(void *context, const char *kind, const char *stream,
                     const char *text) {
     struct web *web = context;
-    char quoted[JSON_QUOTE_BOUND(HOOK_TEXT_SIZE)];
-    char event[sizeof quoted + 256];
+    char event[JSON_QUOTE_BOUND(30 + 120 + HOOK_TEXT_SIZE) + 128];
+    struct json json = {.memory = event, .memory_size = sizeof event};
     char now[40];
-    int size = (int)json_quote((const uint8_t *)text,
-                               strnlen(text, HOOK_TEXT_SIZE), quoted);
 
     wall_clock_text(now);
-    size = snprintf(event, sizeof event,
-                    "{\"time\": \"%s\", \"kind\": \"%.30s\", \"stream\": "
-                    "\"%.120s\", \"text\": %.*s}",
-                    now, kind, stream, size, quoted);
-    http_tell(web->server, event, (size_t)size);
+    json_open_compact(&json, NULL, '{');
+    json_text(&json, "time", now);
+    json_bytes(&json, "kind", kind, strnlen(kind, 30));
+    json_bytes(&json, "stream", stream, strnlen(stream, 120));
+    json_bytes(&json, "text", text, strnlen(text, HOOK_TEXT_SIZE));
+    json_close(&json, '}');
+    http_tell(web->server, event, json.size - 1); /* without the line break */
 }
 
 static void has_written(void *context) {
@@ -130,14 +128,14 @@ static void answer_value(struct web *web, const struct route *route,
                          struct http_exchange *exchange) {
     char *text = NULL;
     size_t size = 0;
-    FILE *out = open_memstream(&text, &size);
+    struct json json = {.to = open_memstream(&text, &size)};
 
-    if (out != NULL) {
-        (void)fprintf(out, "{\"%s\": ", route->key);
-        route->write(web, out);
-        (void)fputs("}\n", out);
+    if (json.to != NULL) {
+        json_open_compact(&json, NULL, '{');
+        route->write(web, &json);
+        json_close(&json, '}');
     }
-    web_answer(exchange, HTTP_JSON, out, &text, &size);
+    web_answer(exchange, HTTP_JSON, json.to, &text, &size);
 }
 
 static void is_asked(void *context, const struct http_request *request,

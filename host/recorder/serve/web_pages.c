@@ -8,18 +8,21 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "json_text.h"
 #include "web_parts.h"
 
 void web_health(struct web *web, const struct http_request *request,
                 const char *name, struct http_exchange *exchange) {
-    static const char well[] = "{\"status\": \"ok\"}\n";
+    char text[32];
+    struct json json = {.memory = text, .memory_size = sizeof text};
     char reason[STATUS_REASON];
 
     (void)request;
     (void)name;
     if (status_writes(web->config.status, reason)) {
-        http_answer(exchange, 200, HTTP_JSON, well, sizeof well - 1);
+        json_open_compact(&json, NULL, '{');
+        json_text(&json, "status", "ok");
+        json_close(&json, '}');
+        http_answer(exchange, 200, HTTP_JSON, text, json.size);
     } else {
         http_refuse(exchange, 503, "unwritten", reason);
     }
@@ -53,8 +56,8 @@ void web_status(struct web *web, const struct http_request *request,
     free(text);
 }
 
-void web_write_streams(struct web *web, FILE *out) {
-    status_write_streams(web->config.status, out);
+void web_write_streams(struct web *web, struct json *json) {
+    status_write_streams(web->config.status, json);
 }
 
 static bool is_member(const struct web *web, struct http_exchange *exchange) {
@@ -71,18 +74,20 @@ static void answer_list(struct web *web, const char *key,
                         struct http_exchange *exchange) {
     char *text = NULL;
     size_t size = 0;
-    FILE *out;
+    struct json json = {0};
 
     if (!is_member(web, exchange)) {
         return;
     }
-    out = open_memstream(&text, &size);
-    if (out != NULL) {
-        (void)fprintf(out, "{\"%s\": ", key);
-        membership_write_list(web->config.status->membership, list, out);
-        (void)fputs("}\n", out);
+    json.to = open_memstream(&text, &size);
+    if (json.to != NULL) {
+        json_open_compact(&json, NULL, '{');
+        json_open(&json, key, '[');
+        membership_write_list(web->config.status->membership, list, &json);
+        json_close(&json, ']');
+        json_close(&json, '}');
     }
-    web_answer(exchange, HTTP_JSON, out, &text, &size);
+    web_answer(exchange, HTTP_JSON, json.to, &text, &size);
 }
 
 void web_rounds(struct web *web, const struct http_request *request,
@@ -111,27 +116,27 @@ void web_peers(struct web *web, const struct http_request *request,
                const char *name, struct http_exchange *exchange) {
     char *text = NULL;
     size_t size = 0;
-    FILE *out;
+    struct json json = {0};
 
     (void)name;
     if (!is_member(web, exchange)) {
         return;
     }
-    out = open_memstream(&text, &size);
-    if (out != NULL) {
-        (void)fputc('{', out);
+    json.to = open_memstream(&text, &size);
+    if (json.to != NULL) {
+        json_open_compact(&json, NULL, '{');
         membership_write(web->config.status->membership, find_stamp(request),
-                         out);
-        (void)fprintf(out, "\"pid\": %ld}\n", (long)getpid());
+                         &json);
+        json_integer(&json, "pid", getpid());
+        json_close(&json, '}');
     }
-    web_answer(exchange, HTTP_JSON, out, &text, &size);
+    web_answer(exchange, HTTP_JSON, json.to, &text, &size);
 }
 
 static void steer(struct web *web, struct http_exchange *exchange,
                   bool is_member) {
     char text[32];
-    int size = snprintf(text, sizeof text, "{\"member\": %s}\n",
-                        is_member ? "true" : "false");
+    struct json json = {.memory = text, .memory_size = sizeof text};
 
     if (web->config.settings->join_count == 0) {
         http_refuse(exchange, 409, "alone",
@@ -140,7 +145,10 @@ static void steer(struct web *web, struct http_exchange *exchange,
         http_refuse(exchange, 409, "swarm",
                     is_member ? "it is a member" : "it is no member");
     } else {
-        http_answer(exchange, 202, HTTP_JSON, text, (size_t)size);
+        json_open_compact(&json, NULL, '{');
+        json_bool(&json, "member", is_member);
+        json_close(&json, '}');
+        http_answer(exchange, 202, HTTP_JSON, text, json.size);
     }
 }
 
@@ -158,7 +166,7 @@ void web_swarm_stop(struct web *web, const struct http_request *request,
     steer(web, exchange, false);
 }
 
-void web_write_stats(struct web *web, FILE *out) {
+void web_write_stats(struct web *web, struct json *json) {
     const struct status *status = web->config.status;
     struct http_counts counts;
     unsigned long long read = 0;
@@ -176,14 +184,15 @@ void web_write_stats(struct web *web, FILE *out) {
         }
     }
     http_count(web->server, &counts);
-    (void)fprintf(out,
-                  "{\"rows_read\": %llu, \"rows_safe\": %llu, \"text_bytes\": "
-                  "%llu, \"coded_bytes\": %llu, \"requests\": %llu, "
-                  "\"requests_refused\": %llu, \"connections\": %u}",
-                  read, safe, (unsigned long long)gain.before,
-                  (unsigned long long)gain.after,
-                  (unsigned long long)counts.requests,
-                  (unsigned long long)counts.refused, counts.connected);
+    json_open(json, "stats", '{');
+    json_count(json, "rows_read", read);
+    json_count(json, "rows_safe", safe);
+    json_count(json, "text_bytes", gain.before);
+    json_count(json, "coded_bytes", gain.after);
+    json_count(json, "requests", counts.requests);
+    json_count(json, "requests_refused", counts.refused);
+    json_count(json, "connections", counts.connected);
+    json_close(json, '}');
 }
 
 /* ---- columns ------------------------------------------------------------ */
@@ -206,162 +215,155 @@ struct unique_names web_column_names(const struct gauges *gauges) {
 
 /* Columns whose model has begun: the others are no numbers, or too few. */
 static void write_columns(const struct source *source,
-                          void (*write)(const struct gauge *gauge, FILE *out),
-                          FILE *out) {
+                          void (*write)(const struct gauge *gauge,
+                                        struct json *json),
+                          struct json *json) {
     const struct gauges *gauges = &source->gauges;
     struct unique_names columns = web_column_names(gauges);
-    const char *before = "";
 
     for (size_t i = 0; i < columns.count; i++) {
         if (gauges->columns[i].seen == GAUGE_FIRST) {
-            (void)fprintf(out, "%s{\"name\": ", before);
-            json_write_text(out, columns.names[i].data, columns.names[i].size);
-            write(&gauges->columns[i], out);
-            (void)fputc('}', out);
-            before = ", ";
+            json_open(json, NULL, '{');
+            json_bytes(json, "name", columns.names[i].data,
+                       columns.names[i].size);
+            write(&gauges->columns[i], json);
+            json_close(json, '}');
         }
     }
     unique_names_free(&columns);
 }
 
 static void write_models(struct web *web,
-                         void (*write)(const struct gauge *gauge, FILE *out),
-                         FILE *out) {
+                         void (*write)(const struct gauge *gauge,
+                                       struct json *json),
+                         struct json *json) {
     const struct status *status = web->config.status;
 
-    (void)fputc('[', out);
+    json_open(json, "streams", '[');
     for (size_t i = 0; i < status->count; i++) {
-        (void)fprintf(out, "%s{\"name\": \"%s\", \"columns\": [",
-                      i == 0 ? "" : ", ", status->sources[i].name);
-        write_columns(&status->sources[i], write, out);
-        (void)fputs("]}", out);
+        json_open(json, NULL, '{');
+        json_text(json, "name", status->sources[i].name);
+        json_open(json, "columns", '[');
+        write_columns(&status->sources[i], write, json);
+        json_close(json, ']');
+        json_close(json, '}');
     }
-    (void)fputc(']', out);
+    json_close(json, ']');
 }
 
-static void write_regime(const struct gauge *gauge, FILE *out) {
+static void write_regime(const struct gauge *gauge, struct json *json) {
     double unit = pow(10, gauge->decimals);
 
-    (void)fprintf(
-        out,
-        ", \"regime\": \"%s\", \"alarm\": %.3f, \"is_still\": %s, "
-        "\"value\": %.*f, \"expected\": %.*f",
-        qres_regime_policy((enum qres_regime)gauge->detector.regime)->name,
-        qres_detector_alarm(&gauge->detector) / 256.0,
-        gauge->was_still ? "true" : "false", (int)gauge->decimals,
-        (double)gauge->model.last / unit, (int)gauge->decimals,
-        (double)qres_model_predict(&gauge->model) / unit);
+    json_text(
+        json, "regime",
+        qres_regime_policy((enum qres_regime)gauge->detector.regime)->name);
+    json_real(json, "alarm", qres_detector_alarm(&gauge->detector) / 256.0, 3);
+    json_bool(json, "is_still", gauge->was_still);
+    json_real(json, "value", (double)gauge->model.last / unit,
+              (int)gauge->decimals);
+    json_real(json, "expected",
+              (double)qres_model_predict(&gauge->model) / unit,
+              (int)gauge->decimals);
 }
 
-void web_write_analytics(struct web *web, FILE *out) {
-    write_models(web, write_regime, out);
+void web_write_analytics(struct web *web, struct json *json) {
+    write_models(web, write_regime, json);
 }
 
 /* As integers: pages in a browser compute with the same bits. */
-static void write_model(const struct gauge *gauge, FILE *out) {
+static void write_model(const struct gauge *gauge, struct json *json) {
     const struct qres_neuron *neuron = &gauge->model.neuron;
 
-    (void)fprintf(out,
-                  ", \"decimals\": %u, \"last\": %lld, \"expected\": %lld, "
-                  "\"shift\": %u, \"weights\": [",
-                  gauge->decimals, (long long)gauge->model.last,
-                  (long long)qres_model_predict(&gauge->model), neuron->shift);
+    json_count(json, "decimals", gauge->decimals);
+    json_integer(json, "last", gauge->model.last);
+    json_integer(json, "expected", qres_model_predict(&gauge->model));
+    json_count(json, "shift", neuron->shift);
+    json_open(json, "weights", '[');
     for (unsigned i = 0; i < QRES_LAG_COUNT; i++) {
-        (void)fprintf(out, "%s%d", i == 0 ? "" : ", ", neuron->weights[i]);
+        json_integer(json, NULL, neuron->weights[i]);
     }
-    (void)fputs("], \"inputs\": [", out);
+    json_close(json, ']');
+    json_open(json, "inputs", '[');
     for (unsigned i = 0; i < QRES_LAG_COUNT; i++) {
-        (void)fprintf(out, "%s%d", i == 0 ? "" : ", ", neuron->inputs[i]);
+        json_integer(json, NULL, neuron->inputs[i]);
     }
-    (void)fputc(']', out);
+    json_close(json, ']');
 }
 
-void web_write_wisdom(struct web *web, FILE *out) {
-    write_models(web, write_model, out);
+void web_write_wisdom(struct web *web, struct json *json) {
+    write_models(web, write_model, json);
 }
 
 /* ---- settings ----------------------------------------------------------- */
 
-static void write_or_null(FILE *out, const char *key, const char *text) {
-    (void)fprintf(out, "\"%s\": ", key);
-    if (text == NULL) {
-        (void)fputs("null", out);
-    } else {
-        json_write_text(out, text, strlen(text));
-    }
-    (void)fputs(", ", out);
-}
-
-static void write_membership(const struct settings *settings, FILE *out) {
-    (void)fputs("\"join\": [", out);
+static void write_membership(const struct settings *settings,
+                             struct json *json) {
+    json_open(json, "join", '[');
     for (size_t i = 0; i < settings->join_count; i++) {
-        (void)fputs(i == 0 ? "" : ", ", out);
-        json_write_text(out, settings->joins[i], strlen(settings->joins[i]));
+        json_text(json, NULL, settings->joins[i]);
     }
-    (void)fputs("], ", out);
-    write_or_null(out, "listen",
-                  settings->listen != NULL    ? settings->listen
-                  : settings->join_count != 0 ? LISTEN_PORT
-                                              : NULL);
-    write_or_null(out, "speaks", settings->speaks);
-    write_or_null(out, "record-events", settings->record_events);
-    (void)fprintf(out, "\"events-size\": %llu, ",
-                  (unsigned long long)(settings->events_size != 0
-                                           ? settings->events_size
-                                           : EVENTS_SIZE));
+    json_close(json, ']');
+    json_text(json, "listen",
+              settings->listen != NULL    ? settings->listen
+              : settings->join_count != 0 ? LISTEN_PORT
+                                          : NULL);
+    json_text(json, "speaks", settings->speaks);
+    json_text(json, "record-events", settings->record_events);
+    json_count(json, "events-size",
+               settings->events_size != 0 ? settings->events_size
+                                          : EVENTS_SIZE);
 }
 
-static void write_privacy(const struct settings *settings, FILE *out) {
+static void write_privacy(const struct settings *settings, struct json *json) {
     struct privacy_terms terms = settings->privacy;
 
     terms_complete(&terms);
     if (!(terms.epsilon > 0)) {
-        (void)fputs("\"privacy\": null, ", out);
+        json_null(json, "privacy");
         return;
     }
-    (void)fprintf(out,
-                  "\"privacy\": {\"epsilon\": %g, \"delta\": %g, "
-                  "\"releases\": %u, \"bound\": %g, \"days\": %g}, ",
-                  terms.epsilon, terms.delta, terms.releases, terms.bound,
-                  (double)terms.standing_s / 86400);
+    json_open(json, "privacy", '{');
+    json_approximate(json, "epsilon", terms.epsilon);
+    json_approximate(json, "delta", terms.delta);
+    json_count(json, "releases", terms.releases);
+    json_approximate(json, "bound", terms.bound);
+    json_approximate(json, "days", (double)terms.standing_s / 86400);
+    json_close(json, '}');
 }
 
 /* As they hold, defaults too. Files of secrets are named, not read. */
-void web_write_settings(struct web *web, FILE *out) {
+void web_write_settings(struct web *web, struct json *json) {
     static const char *const kinds[] = {"none", "stdin", "follow",
                                         "udp",  "post",  "parts"};
     const struct settings *settings = web->config.settings;
 
-    (void)fputc('{', out);
-    write_or_null(out, "state", web->config.status->state);
-    write_or_null(out, "exec", settings->exec);
-    write_or_null(out, "http", settings->http);
-    write_or_null(out, "token-file", settings->token_file);
-    write_or_null(out, "dashboard", settings->dashboard);
-    write_membership(settings, out);
-    write_privacy(settings, out);
-    write_or_null(out, "preset", settings->preset);
-    (void)fprintf(
-        out,
-        "\"masked\": %s, \"proofs-always\": %s, \"token-always\": %s, "
-        "\"http-read-only\": %s, ",
-        settings->masked ? "true" : "false",
-        settings->proofs_always ? "true" : "false",
-        settings->token_always ? "true" : "false",
-        settings->http_read_only ? "true" : "false");
-    (void)fprintf(out,
-                  "\"keep-days\": %u, \"keep-size\": %llu, \"watch-days\": %u, "
-                  "\"streams\": [",
-                  settings->keep_days, (unsigned long long)settings->keep_size,
-                  settings_watch_days(settings));
+    json_open(json, "settings", '{');
+    json_text(json, "state", web->config.status->state);
+    json_text(json, "exec", settings->exec);
+    json_text(json, "http", settings->http);
+    json_text(json, "token-file", settings->token_file);
+    json_text(json, "dashboard", settings->dashboard);
+    write_membership(settings, json);
+    write_privacy(settings, json);
+    json_text(json, "preset", settings->preset);
+    json_bool(json, "masked", settings->masked);
+    json_bool(json, "proofs-always", settings->proofs_always);
+    json_bool(json, "token-always", settings->token_always);
+    json_bool(json, "http-read-only", settings->http_read_only);
+    json_count(json, "keep-days", settings->keep_days);
+    json_count(json, "keep-size", settings->keep_size);
+    json_count(json, "watch-days", settings_watch_days(settings));
+    json_open(json, "streams", '[');
     for (size_t i = 0; i < settings->count; i++) {
         const struct stream_setting *stream = &settings->streams[i];
 
-        (void)fputs(i == 0 ? "{" : ", {", out);
-        write_or_null(out, "name", stream->name);
-        write_or_null(out, "place", stream->place);
-        (void)fprintf(out, "\"source\": \"%s\", \"by-name\": %s}",
-                      kinds[stream->kind], stream->by_name ? "true" : "false");
+        json_open(json, NULL, '{');
+        json_text(json, "name", stream->name);
+        json_text(json, "place", stream->place);
+        json_text(json, "source", kinds[stream->kind]);
+        json_bool(json, "by-name", stream->by_name);
+        json_close(json, '}');
     }
-    (void)fputs("]}", out);
+    json_close(json, ']');
+    json_close(json, '}');
 }

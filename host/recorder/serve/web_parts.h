@@ -27,8 +27,8 @@ struct web {
 /* `name`: what stands in the path for {name}; or NULL. */
 typedef void web_page(struct web *web, const struct http_request *request,
                       const char *name, struct http_exchange *exchange);
-/* Writes a JSON value. */
-typedef void web_writer(struct web *web, FILE *out);
+/* Adds members to the open JSON object. */
+typedef void web_writer(struct web *web, struct json *json);
 
 /* web_pages.c */
 web_page web_health;

@@ -78,14 +78,16 @@ static const char *try_rows(const struct http_request *request,
 
 static void answer_post(struct post *post, bool is_safe) {
     char text[64];
-    int size =
-        snprintf(text, sizeof text, "{\"rows\": %llu, \"safe\": %s}\n",
-                 (unsigned long long)post->rows, is_safe ? "true" : "false");
+    struct json json = {.memory = text, .memory_size = sizeof text};
 
+    json_open_compact(&json, NULL, '{');
+    json_count(&json, "rows", post->rows);
+    json_bool(&json, "safe", is_safe);
+    json_close(&json, '}');
     if (post->exchange != NULL) {
         http_wait(post->exchange, &(struct http_worker){0});
         http_answer(post->exchange, is_safe ? 200 : 202, HTTP_JSON, text,
-                    (size_t)size);
+                    json.size);
     }
 }
 

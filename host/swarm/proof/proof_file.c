@@ -5,7 +5,6 @@
  */
 #include "proof_file.h"
 
-#include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -13,20 +12,11 @@
 #include "json_look.h"
 #include "output.h"
 #include "secret_file.h"
+#include "json_writer.h"
 
 enum { TEXT_MAX = 4096 };
 
 /* ---- hexadecimal digits -------------------------------------------------- */
-
-static void print_hex(const uint8_t *bytes, size_t size, char *out) {
-    static const char digits[] = "0123456789abcdef";
-
-    for (size_t i = 0; i < size; i++) {
-        out[2 * i] = digits[bytes[i] >> 4];
-        out[2 * i + 1] = digits[bytes[i] & 15];
-    }
-    out[2 * size] = '\0';
-}
 
 static int digit_of(char letter) {
     return letter >= '0' && letter <= '9'   ? letter - '0'
@@ -93,27 +83,24 @@ void proof_file_context(const struct proof_file *file,
 
 int proof_file_write(const struct proof_file *file, const char *path,
                      bool force, struct fault *fault) {
-    char parent[65];
-    char commitment[2 * POINT_SIZE + 1];
-    char proof[2 * NORM_PROOF_SIZE_MAX + 1];
     char text[TEXT_MAX];
+    struct json json = {.memory = text, .memory_size = sizeof text};
     struct output output;
-    int size;
     int result = output_open(&output, path, force, fault);
 
-    print_hex(file->parent, sizeof file->parent, parent);
-    print_hex(file->commitment, POINT_SIZE, commitment);
-    print_hex(file->proof, file->size, proof);
-    size = snprintf(text, sizeof text,
-                    "{\"format\": \"qres-proof\",\n \"version\": 1,\n"
-                    " \"sender\": \"%s\",\n \"round\": %" PRIu64 ",\n"
-                    " \"values\": %" PRIu32 ",\n \"bound_squared\": %" PRIu64
-                    ",\n \"parent\": \"%s\",\n \"commitment\": \"%s\",\n"
-                    " \"proof\": \"%s\"}\n",
-                    file->sender, file->round, file->dimension,
-                    file->bound_squared, parent, commitment, proof);
+    json_open(&json, NULL, '{');
+    json_text(&json, "format", "qres-proof");
+    json_count(&json, "version", 1);
+    json_text(&json, "sender", file->sender);
+    json_count(&json, "round", file->round);
+    json_count(&json, "values", file->dimension);
+    json_count(&json, "bound_squared", file->bound_squared);
+    json_hex(&json, "parent", file->parent, sizeof file->parent);
+    json_hex(&json, "commitment", file->commitment, POINT_SIZE);
+    json_hex(&json, "proof", file->proof, file->size);
+    json_close(&json, '}');
     if (result == QRES_OK) {
-        result = output_write(&output, text, (size_t)size, fault);
+        result = output_write(&output, text, json.size, fault);
     }
     if (result == QRES_OK) {
         result = output_commit(&output, fault);
@@ -182,29 +169,24 @@ int proof_file_read(struct proof_file *file, const char *path,
 
 int proof_secret_write(const struct proof_secret *secret, const char *path,
                        struct fault *fault) {
-    char blinding[2 * SCALAR_SIZE + 1];
     char text[TEXT_MAX];
-    int size;
+    struct json json = {.memory = text, .memory_size = sizeof text};
     int result;
 
-    print_hex(secret->blinding.bytes, SCALAR_SIZE, blinding);
-    size = snprintf(text, sizeof text,
-                    "{\"format\": \"qres-opening\",\n \"version\": 1,\n"
-                    " \"blinding\": \"%s\",\n \"values\": [",
-                    blinding);
+    json_open(&json, NULL, '{');
+    json_text(&json, "format", "qres-opening");
+    json_count(&json, "version", 1);
+    json_hex(&json, "blinding", secret->blinding.bytes, SCALAR_SIZE);
+    json_open_compact(&json, "values", '[');
     for (uint32_t i = 0; i < secret->dimension; i++) {
-        size += snprintf(text + size, sizeof text - (size_t)size, "%s%" PRId32,
-                         i == 0 ? "" : ", ", secret->values[i]);
+        json_integer(&json, NULL, secret->values[i]);
     }
-    size += snprintf(text + size, sizeof text - (size_t)size, "]");
+    json_close(&json, ']');
     if (secret->is_learned) {
-        print_hex(secret->nonce, sizeof secret->nonce, blinding);
-        size += snprintf(text + size, sizeof text - (size_t)size,
-                         ",\n \"nonce\": \"%s\"", blinding);
+        json_hex(&json, "nonce", secret->nonce, sizeof secret->nonce);
     }
-    size += snprintf(text + size, sizeof text - (size_t)size, "}\n");
-    result = secret_file_write(path, (const uint8_t *)text, (size_t)size);
-    ristretto_wipe(blinding, sizeof blinding);
+    json_close(&json, '}');
+    result = secret_file_write(path, (const uint8_t *)text, json.size);
     ristretto_wipe(text, sizeof text);
     if (result == QRES_E_EXISTS) {
         return fault_set(fault, result,
