@@ -7,9 +7,9 @@
 
 #include <inttypes.h>
 #include <string.h>
-#include <time.h>
 
 #include "link_address.h"
+#include "wall_clock.h"
 
 enum { TIME_SIZE = 40 };
 
@@ -26,18 +26,6 @@ static const char *const difference_words[] = {
     "another model", "it signs something else", "it sends something else",
     "it waits for another time, or stores or notes something else"};
 enum { DIFFERENCES = 4 };
-
-static void write_time(uint64_t time_us, char out[TIME_SIZE]) {
-    time_t seconds = (time_t)(time_us / 1000000);
-    struct tm date;
-    size_t size = 0;
-
-    if (gmtime_r(&seconds, &date) != NULL) {
-        size = strftime(out, TIME_SIZE, "%Y-%m-%dT%H:%M:%S", &date);
-    }
-    (void)snprintf(out + size, TIME_SIZE - size, ".%06uZ",
-                   (unsigned)(time_us % 1000000));
-}
 
 static void print_state(FILE *out, const uint8_t digest[8]) {
     for (unsigned i = 0; i < 8; i++) {
@@ -71,7 +59,7 @@ static void print_event(FILE *out, uint64_t number,
                         const struct event_replay *replay) {
     char time[TIME_SIZE];
 
-    write_time(replay->event.now_us, time);
+    wall_clock_format_us(replay->event.now_us, 6, time);
     (void)fprintf(out, "event %" PRIu64 ", %s, round %" PRIu64 ": ", number,
                   time, replay->inside.node->round);
     print_what(out, &replay->event);
@@ -133,7 +121,7 @@ static void say_event(const struct events_report *report,
 static void say_start(FILE *out, const struct event_replay *replay) {
     char time[TIME_SIZE];
 
-    write_time(replay->event.now_us, time);
+    wall_clock_format_us(replay->event.now_us, 6, time);
     (void)fprintf(out, "%s: node %" PRIu64 " of %s %s\n", time,
                   replay->node.file.certificate.serial, replay->node.file.name,
                   replay->goes_on ? "goes on from another file" : "starts");
@@ -144,7 +132,7 @@ static void say_part(const struct events_report *report,
     FILE *out = report->words;
     char time[TIME_SIZE];
 
-    write_time(replay->last_us, time);
+    wall_clock_format_us(replay->last_us, 6, time);
     (void)fprintf(out, "%s: %" PRIu64 " events, ", time, report->part.events);
     if (!report->has_states) {
         (void)fputs("no model", out);

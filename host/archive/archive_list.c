@@ -17,6 +17,7 @@
 #include "files_door.h"
 #include "folder.h"
 #include "recorded_names.h"
+#include "wall_clock.h"
 
 #define DAY_LENGTH (ARCHIVE_DAY_SIZE - 1)
 
@@ -109,15 +110,13 @@ bool archive_day(const char *text, int days, char out[ARCHIVE_DAY_SIZE]) {
     date.tm_mon = month - 1;
     date.tm_mday = day + days;
     return mktime(&date) != (time_t)-1 &&
-           strftime(out, ARCHIVE_DAY_SIZE, "%Y-%m-%d", &date) == DAY_LENGTH;
+           wall_clock_format_date(&date, WALL_CLOCK_DAY, out,
+                                  ARCHIVE_DAY_SIZE) == DAY_LENGTH;
 }
 
 void archive_day_of(int64_t time_s, char out[ARCHIVE_DAY_SIZE]) {
-    time_t time = (time_t)time_s;
-    struct tm date;
-
-    if (gmtime_r(&time, &date) == NULL ||
-        strftime(out, ARCHIVE_DAY_SIZE, "%Y-%m-%d", &date) != DAY_LENGTH) {
+    if (wall_clock_format(time_s, WALL_CLOCK_DAY, out, ARCHIVE_DAY_SIZE) !=
+        DAY_LENGTH) {
         memcpy(out, "9999-12-31", ARCHIVE_DAY_SIZE);
     }
 }

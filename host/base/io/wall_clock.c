@@ -89,13 +89,42 @@ uint64_t wall_clock_wait_ms(uint64_t due_us) {
     return wait_us >= SECOND_US ? 1000 : (wait_us + 999) / 1000;
 }
 
-void wall_clock_text(char out[40]) {
-    uint64_t now_us = wall_clock_us();
-    time_t now = (time_t)(now_us / 1000000);
-    struct tm date;
-    char text[24];
+size_t wall_clock_format_date(const struct tm *date, enum wall_clock_form form,
+                              char *out, size_t size) {
+    size_t length = strftime(out, size,
+                             form == WALL_CLOCK_DAY      ? "%Y-%m-%d"
+                             : form == WALL_CLOCK_MINUTE ? "%Y-%m-%d %H:%M UTC"
+                                                         : "%Y-%m-%dT%H:%M:%SZ",
+                             date);
 
-    (void)gmtime_r(&now, &date);
-    (void)strftime(text, sizeof text, "%Y-%m-%dT%H:%M:%S", &date);
-    (void)snprintf(out, 40, "%s.%03uZ", text, (unsigned)(now_us / 1000 % 1000));
+    out[length] = '\0';
+    return length;
+}
+
+size_t wall_clock_format(int64_t time_s, enum wall_clock_form form, char *out,
+                         size_t size) {
+    time_t seconds = (time_t)time_s;
+    struct tm date;
+
+    out[0] = '\0';
+    if (seconds != time_s || gmtime_r(&seconds, &date) == NULL) {
+        return 0;
+    }
+    return wall_clock_format_date(&date, form, out, size);
+}
+
+void wall_clock_format_us(uint64_t time_us, int decimals, char out[40]) {
+    size_t length = wall_clock_format((int64_t)(time_us / SECOND_US),
+                                      WALL_CLOCK_SECOND, out, 32);
+    char fraction[8];
+
+    (void)snprintf(fraction, sizeof fraction, "%06u",
+                   (unsigned)(time_us % SECOND_US));
+    if (length != 0) { /* replaces the Z */
+        (void)snprintf(out + length - 1, 9, ".%.*sZ", decimals, fraction);
+    }
+}
+
+void wall_clock_text(char out[40]) {
+    wall_clock_format_us(wall_clock_us(), 3, out);
 }

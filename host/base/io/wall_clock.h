@@ -7,7 +7,9 @@
 #ifndef WALL_CLOCK_H
 #define WALL_CLOCK_H
 
+#include <stddef.h>
 #include <stdint.h>
+#include <time.h>
 
 /*
  * "REAL,TOLD,SPEED": at the real time REAL, in seconds since 1970, this clock
@@ -31,6 +33,24 @@ uint64_t wall_clock_us(void); /* since 1970 */
 int64_t wall_clock_s(void);
 /* The current time in ISO 8601, UTC, with milliseconds. */
 void wall_clock_text(char out[40]);
+
+enum wall_clock_form {
+    WALL_CLOCK_DAY,    /* 2026-12-20 */
+    WALL_CLOCK_MINUTE, /* 2026-12-20 10:00 UTC */
+    WALL_CLOCK_SECOND  /* 2026-12-20T10:00:00Z */
+};
+
+/*
+ * Formats seconds since 1970 in UTC. Returns the length; 0, with an empty
+ * string, if the time is out of range or `size` is too small.
+ */
+size_t wall_clock_format(int64_t time_s, enum wall_clock_form form, char *out,
+                         size_t size);
+/* The same for a broken-down time. */
+size_t wall_clock_format_date(const struct tm *date, enum wall_clock_form form,
+                              char *out, size_t size);
+/* ISO 8601 in UTC, with 1 to 6 decimals of the second, truncated. */
+void wall_clock_format_us(uint64_t time_us, int decimals, char out[40]);
 
 /* How often it is as fast as a real one, mostly 1. */
 uint32_t wall_clock_speed(void);

@@ -9,10 +9,10 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <time.h>
 
 #include "lines.h"
 #include "qres/hash.h"
+#include "wall_clock.h"
 
 #define DIGITS_MOST   18
 #define LATE_MOST     100
@@ -134,17 +134,17 @@ static int write_hour(struct gauges *gauges, const struct gauge *gauge,
 }
 
 void gauges_end_hour(struct gauges *gauges, struct qres_cell head) {
-    time_t start =
-        gauges->hour == INT64_MIN ? 0 : (time_t)(gauges->hour * HOUR_S);
-    struct tm date;
+    int64_t start = gauges->hour == INT64_MIN ? 0 : gauges->hour * HOUR_S;
     struct qres_cell name;
     char time[32];
+    size_t length =
+        wall_clock_format(start, WALL_CLOCK_SECOND, time, sizeof time - 1);
 
-    gauges->past_s = (int64_t)start;
-    if (gmtime_r(&start, &date) == NULL ||
-        strftime(time, sizeof time, "%Y-%m-%dT%H:%M:%SZ,", &date) == 0) {
+    gauges->past_s = start;
+    if (length == 0) {
         return;
     }
+    memcpy(time + length, ",", 2);
     for (size_t i = 0; i < gauges->count && lines_next_cell(&head, ',', &name);
          i++) {
         struct gauge *gauge = &gauges->columns[i];

@@ -10,7 +10,6 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
-#include <time.h>
 
 #include "archive.h"
 #include "archive_paths.h"
@@ -200,12 +199,10 @@ static void read_stream(struct review *review, const char *state) {
     struct fault fault = {0};
     char hours[128];
     char first[ARCHIVE_DAY_SIZE];
-    time_t start = (time_t)review->watcher.clock.start_s;
-    struct tm date;
 
     (void)snprintf(hours, sizeof hours, "%s.hours", name);
-    if (gmtime_r(&start, &date) == NULL ||
-        strftime(first, sizeof first, "%Y-%m-%d", &date) == 0 ||
+    if (wall_clock_format(review->watcher.clock.start_s, WALL_CLOCK_DAY, first,
+                          sizeof first) == 0 ||
         archive_list(&list, state, hours, first, "9999-99-99", &fault) !=
             QRES_OK) {
         return;

@@ -8,11 +8,11 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <time.h>
 
 #include "archive_paths.h"
 #include "event_words.h"
 #include "hook.h"
+#include "wall_clock.h"
 
 static const char *const kinds[] = {"missing", "frozen", "suspect"};
 
@@ -82,13 +82,10 @@ static void print_event(const struct review *review, const char *what,
     const char *stream = review->settings->streams[column->stream].name;
     const char *name = name_of(review, event);
     char words[WATCH_WORDS_SIZE] = "";
-    char time[32] = "";
-    time_t from = (time_t)event->from_s;
-    struct tm date;
+    char time[32];
 
-    if (gmtime_r(&from, &date) != NULL) {
-        (void)strftime(time, sizeof time, "%Y-%m-%d %H:%M UTC", &date);
-    }
+    (void)wall_clock_format(event->from_s, WALL_CLOCK_MINUTE, time,
+                            sizeof time);
     if (!is_common(review, event)) {
         watch_event_words(&review->watcher, event, words);
     }

@@ -14,9 +14,9 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <time.h>
 
 #include "coding.h"
+#include "wall_clock.h"
 
 enum { TEXT = 200 };
 
@@ -31,22 +31,12 @@ const char *neighbour_news_state(unsigned state) {
 
 /* "2026-12-20T10:00:00Z", as rows have it. */
 static void write_time(int64_t time_s, char out[32]) {
-    time_t time = (time_t)time_s;
-    struct tm date;
-
-    out[0] = '\0';
-    if (gmtime_r(&time, &date) != NULL) {
-        (void)strftime(out, 32, "%Y-%m-%dT%H:%M:%SZ", &date);
-    }
+    (void)wall_clock_format(time_s, WALL_CLOCK_SECOND, out, 32);
 }
 
 /* "2026-12-20 10:00 UTC" */
 static void write_since(int64_t time_s, char out[32]) {
-    write_time(time_s, out);
-    if (out[0] != '\0') {
-        out[10] = ' ';
-        (void)snprintf(out + 16, 16, " UTC");
-    }
+    (void)wall_clock_format(time_s, WALL_CLOCK_MINUTE, out, 32);
 }
 
 /* "; neighbours say 17.8, within 1.2" */

@@ -9,7 +9,6 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <time.h>
 #include <unistd.h>
 
 #include "archive.h"
@@ -244,15 +243,12 @@ static void pack_stream(const char *state, const char *stream,
 
 int tend(const struct settings *settings, const char *state) {
     /* Rows may come an hour late. */
-    time_t yesterday = (time_t)wall_clock_s() - HOUR_S - 24 * HOUR_S;
-    struct tm date;
-    char day[ARCHIVE_DAY_SIZE] = "";
+    int64_t yesterday = wall_clock_s() - HOUR_S - 24 * HOUR_S;
+    char day[ARCHIVE_DAY_SIZE];
     int result = QRES_OK;
 
     (void)uv_os_setpriority(0, UV_PRIORITY_LOW);
-    if (gmtime_r(&yesterday, &date) != NULL) {
-        (void)strftime(day, sizeof day, "%Y-%m-%d", &date);
-    }
+    (void)wall_clock_format(yesterday, WALL_CLOCK_DAY, day, sizeof day);
     if (settings_watch_days(settings) != 0) {
         result = review(settings, state);
     }
