@@ -51,10 +51,7 @@ static int64_t read_span(const char *text) {
 }
 
 static void print_time(time_t when, char out[TIME_SIZE]) {
-    struct tm date;
-
-    (void)gmtime_r(&when, &date);
-    (void)strftime(out, TIME_SIZE, "%Y-%m-%dT%H:%M:%SZ", &date);
+    (void)wall_clock_format(when, WALL_CLOCK_SECOND, out, TIME_SIZE);
 }
 
 /* ---- printing ----------------------------------------------------------- */
