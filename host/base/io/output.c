@@ -350,20 +350,6 @@ int output_print(struct output *output, struct fault *fault, const char *format,
     return output_write(output, text, (size_t)size, fault);
 }
 
-int output_patch(struct output *output, uint64_t offset, const void *bytes,
-                 size_t size, struct fault *fault) {
-    int result = output_flush(output, fault);
-
-    QRES_ASSERT(!output->in_memory && output->sink == NULL &&
-                offset + size <= output->size);
-    if (result == QRES_OK &&
-        pwrite(output->fd, bytes, size, (off_t)offset) != (ssize_t)size) {
-        output->is_broken = true;
-        result = output_blame(fault, "cannot go back to write");
-    }
-    return result;
-}
-
 bool output_can_restart(const struct output *output) {
     return output->in_memory || output->temporary != NULL;
 }

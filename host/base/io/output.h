@@ -79,9 +79,6 @@ int output_write(struct output *output, const void *bytes, size_t size,
                  struct fault *fault);
 int output_print(struct output *output, struct fault *fault, const char *format,
                  ...) PRINTF_LIKE(3, 4);
-/* Replaces bytes already written; not for pipes. */
-int output_patch(struct output *output, uint64_t offset, const void *bytes,
-                 size_t size, struct fault *fault);
 /* Takes back all behind the first `size` bytes, where nobody has seen them. */
 bool output_can_restart(const struct output *output);
 int output_restart(struct output *output, uint64_t size, struct fault *fault);

@@ -307,14 +307,6 @@ QRES_MUST_CHECK int qres_table_encoder_open(struct qres_table_encoder **encoder,
                                             uint32_t group_rows,
                                             qres_table_read *read,
                                             void *context);
-/*
- * Begins a text that goes on a table: rows are cut by its dialect, and its
- * head is left out if it comes again. QRES_E_ARG also if the dialect has no
- * columns and the text has bytes.
- */
-QRES_MUST_CHECK int qres_table_encoder_resume(
-    struct qres_table_encoder **encoder, const struct qres_dialect *dialect,
-    uint32_t group_rows, qres_table_read *read, void *context);
 
 /* What is known of a text before it is read. */
 struct qres_table_start {
@@ -322,7 +314,10 @@ struct qres_table_start {
     size_t skip;                        /* bytes on top that are no rows */
     bool joins; /* the table's last row has no line ending yet */
 };
-/* The same, for a caller who knows where the rows begin. */
+/*
+ * Begins a text that continues a table, in that table's dialect. QRES_E_ARG
+ * also if the dialect has no columns and the text is not empty.
+ */
 QRES_MUST_CHECK int qres_table_encoder_start(
     struct qres_table_encoder **encoder, const struct qres_table_start *start,
     uint32_t group_rows, qres_table_read *read, void *context);

@@ -430,9 +430,9 @@ static int begin_rows(struct qres_table_encoder *encoder,
     return result;
 }
 
-/* NULL: nothing is known; no skip is known in a text that just goes on. */
+/* `start` is NULL if nothing is known of the text. */
 static int begin(struct qres_table_encoder *encoder,
-                 const struct qres_table_start *start, bool knows_skip) {
+                 const struct qres_table_start *start) {
     struct qres_row_reader *rows_in = &encoder->rows_in;
     struct qres_table_start rows = {0};
     int result = qres_row_reader_fill(rows_in, DETECT_SIZE);
@@ -451,7 +451,7 @@ static int begin(struct qres_table_encoder *encoder,
     if (result != QRES_OK) {
         return result;
     }
-    if (start != NULL && knows_skip) {
+    if (start != NULL) {
         rows = *start;
     } else if (has_head(rows_in, &encoder->dialect.head)) {
         rows.skip = encoder->dialect.head.size;
@@ -460,7 +460,7 @@ static int begin(struct qres_table_encoder *encoder,
 }
 
 static int open_encoder(struct qres_table_encoder **encoder,
-                        const struct qres_table_start *start, bool knows_skip,
+                        const struct qres_table_start *start,
                         uint32_t group_rows,
                         const struct qres_row_reader *source) {
     struct qres_table_encoder *made;
@@ -477,7 +477,7 @@ static int open_encoder(struct qres_table_encoder **encoder,
     made->rows_in = *source;
     made->rows_in.most = QRES_ROW_READER_MOST;
     made->format = QRES_FORMAT_NEWEST;
-    result = begin(made, start, knows_skip);
+    result = begin(made, start);
     if (result != QRES_OK) {
         qres_table_encoder_close(made);
         return result;
@@ -491,17 +491,7 @@ int qres_table_encoder_open(struct qres_table_encoder **encoder,
                             void *context) {
     struct qres_row_reader source = {.read = read, .context = context};
 
-    return open_encoder(encoder, NULL, false, group_rows, &source);
-}
-
-int qres_table_encoder_resume(struct qres_table_encoder **encoder,
-                              const struct qres_dialect *dialect,
-                              uint32_t group_rows, qres_table_read *read,
-                              void *context) {
-    struct qres_row_reader source = {.read = read, .context = context};
-    struct qres_table_start start = {dialect, 0, false};
-
-    return open_encoder(encoder, &start, false, group_rows, &source);
+    return open_encoder(encoder, NULL, group_rows, &source);
 }
 
 int qres_table_encoder_start(struct qres_table_encoder **encoder,
@@ -510,7 +500,7 @@ int qres_table_encoder_start(struct qres_table_encoder **encoder,
                              void *context) {
     struct qres_row_reader source = {.read = read, .context = context};
 
-    return open_encoder(encoder, start, true, group_rows, &source);
+    return open_encoder(encoder, start, group_rows, &source);
 }
 
 void qres_table_encoder_limit(struct qres_table_encoder *encoder,
