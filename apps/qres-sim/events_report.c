@@ -3,6 +3,10 @@
  *
  * Program: qres-sim.
  */
+#include "qres/base.h"
+
+#ifdef QRES_HAVE_SODIUM
+
 #include "events_report.h"
 
 #include <inttypes.h>
@@ -263,3 +267,5 @@ void events_report_end(struct events_report *report, size_t left_out) {
         json_close(&report->json, '}');
     }
 }
+
+#endif
