@@ -11,6 +11,7 @@
 #include "hook.h"
 #include "presets.h"
 #include "settings_address.h"
+#include "source_table.h"
 
 #define FIELD_OF(name) offsetof(struct qresd_options, name)
 /* The option is a key of the configuration file. */
@@ -152,16 +153,17 @@ static bool store_setting(void *target, const struct cli_option *option,
                           const char *value, char message[CLI_MESSAGE_SIZE]) {
     struct qresd_options *options = target;
     const char *key = option->name;
+    const struct source_type *type =
+        settings_source_type(options->settings, key);
 
     if (option->field == FIELD_OF(config)) {
         options->config = value;
         return settings_read(options->settings, value, message);
     }
-    if (strcmp(key, "follow") == 0 || strcmp(key, "udp") == 0) {
+    if (type != NULL && type->has_place) {
         return store_source(options->settings, option, value, message);
     }
-    if (strcmp(key, "stdin") == 0 || strcmp(key, "post") == 0 ||
-        strcmp(key, "by-name") == 0) {
+    if (type != NULL || strcmp(key, "by-name") == 0) {
         return settings_put(options->settings, value, key, "yes", message);
     }
     return settings_put(options->settings, NULL, key, value, message);
@@ -274,6 +276,7 @@ bool qresd_options_parse(struct qresd_options *options, int count,
                             .words = (void *)(words + 1),
                             .word_count = count > 0 ? (size_t)count - 1 : 0};
 
+    options->settings->source_types = source_table;
     if (cli_parse(&line, options) &&
         (options->help || options->version ||
          complete_settings(options, line.message))) {

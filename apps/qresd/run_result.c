@@ -10,27 +10,29 @@ int run_result_say(const struct source *sources, size_t count) {
 
     for (size_t i = 0; i < count; i++) {
         const struct source *source = &sources[i];
+        const struct stream *stream = &source->stream;
+        const struct stream_stats *stats = &stream->stats;
+        const char *name = stream->config.name;
         unsigned long long rows =
-            source->safe[KEPT_ROWS] + source->put[KEPT_ROWS];
+            stats->durable[STREAM_ROWS] + stream->writer.appended[STREAM_ROWS];
         unsigned long long texts =
-            source->safe[KEPT_TEXT] + source->put[KEPT_TEXT];
+            stats->durable[STREAM_TEXT] + stream->writer.appended[STREAM_TEXT];
         unsigned long long lost =
-            source->read[KEPT_ROWS] + source->read[KEPT_TEXT] - rows - texts;
+            stats->read[STREAM_ROWS] + stats->read[STREAM_TEXT] - rows - texts;
 
         if (texts == 0) {
-            news("%s: %llu rows safe", source->name, rows);
+            news("%s: %llu rows safe", name, rows);
         } else {
-            news("%s: %llu rows safe, %llu line%s of text", source->name, rows,
-                 texts, texts == 1 ? "" : "s");
+            news("%s: %llu rows safe, %llu line%s of text", name, rows, texts,
+                 texts == 1 ? "" : "s");
         }
         if (lost != 0) {
-            news("%s: %llu rows lost: %s", source->name, lost,
-                 source->table != NULL ? source->table->fault.reason
-                                       : source->fault.reason);
+            news("%s: %llu rows lost: %s", name, lost,
+                 stream_owner(stream)->writer.fault.reason);
+            code = 3;
         }
-        source_report_drops(source);
-        if (lost != 0 || source->dropped != 0 ||
-            (source->kind == SOURCE_STDIN && source->read_error != 0)) {
+        if (source->type->report_loss != NULL &&
+            source->type->report_loss(source)) {
             code = 3;
         }
     }
@@ -42,8 +44,8 @@ int run_result_of_test(const struct source *sources, size_t count,
     int code = 0;
 
     for (size_t i = 0; i < count; i++) {
-        if (sources[i].read[KEPT_ROWS] == 0 && !is_stopped) {
-            news("%s: no row came", sources[i].name);
+        if (sources[i].stream.stats.read[STREAM_ROWS] == 0 && !is_stopped) {
+            news("%s: no row came", sources[i].stream.config.name);
             code = 3;
         }
     }

@@ -47,7 +47,7 @@ foreach(source ${targets})
     set(labels fuzz)
     set(library ${host_libraries})
     if(name STREQUAL settings)
-      set(library qres_host_config)
+      set(library qres_host_source)
     endif()
   endif()
 

@@ -5,9 +5,10 @@
  */
 #include "fuzz.h"
 #include "settings.h"
+#include "source_table.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size) {
-    struct settings settings = {.count = 0};
+    struct settings settings = {.source_types = source_table};
     char reason[REASON_SIZE] = "";
     FILE *file =
         size == 0 ? NULL : fmemopen((void *)(uintptr_t)data, size, "r");

@@ -42,33 +42,49 @@ enum key {
     KEY_TOKEN_ALWAYS,
     KEY_READ_ONLY,
     KEY_DASHBOARD,
-    KEY_STDIN,
-    KEY_FOLLOW,
-    KEY_UDP,
-    KEY_POST,
     KEY_NAME,
     KEY_COUNT
 };
 
 static const char *const keys[KEY_COUNT] = {
-    "state",          "keep-days",     "keep-size",
-    "watch-days",     "exec",          "join",
-    "listen",         "speaks",        "http",
-    "token-file",     "record-events", "events-size",
-    "privacy",        "privacy-delta", "privacy-releases",
-    "privacy-bound",  "privacy-days",  "masked",
-    "proofs-always",  "preset",        "token-always",
-    "http-read-only", "dashboard",     "stdin",
-    "follow",         "udp",           "post",
-    "by-name"};
+    "state",        "keep-days",      "keep-size",        "watch-days",
+    "exec",         "join",           "listen",           "speaks",
+    "http",         "token-file",     "record-events",    "events-size",
+    "privacy",      "privacy-delta",  "privacy-releases", "privacy-bound",
+    "privacy-days", "masked",         "proofs-always",    "preset",
+    "token-always", "http-read-only", "dashboard",        "by-name"};
 
 /* ---- keys ---------------------------------------------------------------- */
 
-static bool is_of_stream(unsigned key) {
-    return key >= KEY_STDIN;
+const struct source_type *settings_source_type(const struct settings *settings,
+                                               const char *key) {
+    for (size_t i = 0; settings->source_types[i] != NULL; i++) {
+        const struct source_type *type = settings->source_types[i];
+
+        if (!type->is_joined && strcmp(type->key, key) == 0) {
+            return type;
+        }
+    }
+    return NULL;
 }
 
-static unsigned find_key(const char *word, char reason[REASON_SIZE]) {
+/* The type of a stream that has parts. */
+static const struct source_type *joined_type(const struct settings *settings) {
+    const struct source_type *const *type = settings->source_types;
+
+    while (*type != NULL && !(*type)->is_joined) {
+        type++;
+    }
+    QRES_ASSERT(*type != NULL);
+    return *type;
+}
+
+static bool has_parts(const struct stream_setting *stream) {
+    return stream->type != NULL && stream->type->is_joined;
+}
+
+static unsigned find_key(const struct settings *settings, const char *word,
+                         char reason[REASON_SIZE]) {
     struct near_word meant = {.typed = word, .size = strlen(word)};
 
     for (unsigned i = 0; i < KEY_COUNT; i++) {
@@ -76,6 +92,11 @@ static unsigned find_key(const char *word, char reason[REASON_SIZE]) {
             return i;
         }
         near_word_try(&meant, keys[i]);
+    }
+    for (size_t i = 0; settings->source_types[i] != NULL; i++) {
+        if (!settings->source_types[i]->is_joined) {
+            near_word_try(&meant, settings->source_types[i]->key);
+        }
     }
     (void)snprintf(reason, REASON_SIZE, "no key \"%.40s\"%s", word, meant.hint);
     return KEY_COUNT;
@@ -216,9 +237,8 @@ static struct stream_setting *find_stream(struct settings *settings,
     }
     own[slash - name] = '\0';
     table = find_name(settings, own, reason);
-    if (table != NULL &&
-        (table->by_name || table->part != NULL ||
-         (table->kind != SOURCE_NONE && table->kind != SOURCE_PARTS))) {
+    if (table != NULL && (table->by_name || table->part != NULL ||
+                          (table->type != NULL && !has_parts(table)))) {
         (void)refuse(reason, "a stream has a source or parts", own);
         table = NULL;
     }
@@ -226,12 +246,12 @@ static struct stream_setting *find_stream(struct settings *settings,
     part = table == NULL ? NULL : find_name(settings, own, reason);
     free(own);
     if (part != NULL) {
-        if (part->part == NULL && part->kind != SOURCE_NONE) {
+        if (part->part == NULL && part->type != NULL) {
             (void)refuse(reason, "another stream has that name with a point",
                          name);
             return NULL;
         }
-        table->kind = SOURCE_PARTS;
+        table->type = joined_type(settings);
         part->part = part->name + (slash - name) + 1;
         part->table = (size_t)(table - settings->streams);
     }
@@ -246,31 +266,35 @@ static bool check_address(enum settings_socket socket, const char *text,
 }
 
 static bool put_source(struct settings *settings, const char *name,
-                       enum stream_kind kind, const char *place,
+                       const struct source_type *type, const char *place,
                        char reason[REASON_SIZE]) {
     struct stream_setting *stream = find_stream(settings, name, reason);
 
     if (stream == NULL ||
-        (kind == SOURCE_UDP && !check_address(SOCKET_OF_UDP, place, reason))) {
+        (type->check != NULL && !type->check(place, reason))) {
         return false;
     }
-    if (stream->kind != SOURCE_NONE) {
+    if (stream->type != NULL) {
         return refuse(reason,
-                      stream->kind == SOURCE_PARTS
+                      has_parts(stream)
                           ? "a stream has a source or parts"
                           : "a stream has one source; several are its parts, "
                             "as in home/north",
                       name);
     }
-    for (size_t i = 0; i < settings->count && kind == SOURCE_STDIN; i++) {
-        if (settings->streams[i].kind == kind) {
-            return refuse(reason, "standard input is one stream", name);
+    for (size_t i = 0; i < settings->count && type->is_unique; i++) {
+        if (settings->streams[i].type == type) {
+            (void)snprintf(reason, REASON_SIZE,
+                           "stream %s: stream %s already reads %s; only one "
+                           "stream can",
+                           name, settings->streams[i].name, type->key);
+            return false;
         }
     }
-    stream->kind = kind;
+    stream->type = type;
     stream->was_truncated =
         settings->origin.file != NULL && strlen(name) > SETTINGS_OLD_NAME_MAX;
-    return place == NULL || put_text(&stream->place, place, reason);
+    return !type->has_place || put_text(&stream->place, place, reason);
 }
 
 static bool put_by_name(struct settings *settings, const char *name,
@@ -280,7 +304,7 @@ static bool put_by_name(struct settings *settings, const char *name,
     if (stream == NULL) {
         return false;
     }
-    if (stream->part != NULL || stream->kind == SOURCE_PARTS) {
+    if (stream->part != NULL || has_parts(stream)) {
         return refuse(reason, "by-name is for a stream without parts", name);
     }
     return put_choice(&stream->by_name, value, reason);
@@ -288,10 +312,9 @@ static bool put_by_name(struct settings *settings, const char *name,
 
 const char *settings_idle(const struct settings *settings) {
     for (size_t i = 0; i < settings->count; i++) {
-        enum stream_kind kind = settings->streams[i].kind;
+        const struct source_type *type = settings->streams[i].type;
 
-        if (kind == SOURCE_NONE ||
-            (kind == SOURCE_POST && settings->http == NULL)) {
+        if (type == NULL || (type->post != NULL && settings->http == NULL)) {
             return settings->streams[i].name;
         }
     }
@@ -390,22 +413,20 @@ static bool put_own(struct settings *settings, unsigned key, const char *value,
 bool settings_put(struct settings *settings, const char *stream,
                   const char *key, const char *value,
                   char reason[REASON_SIZE]) {
-    unsigned found = find_key(key, reason);
+    const struct source_type *type = settings_source_type(settings, key);
+    unsigned found = type != NULL ? KEY_COUNT : find_key(settings, key, reason);
 
+    if (stream == NULL && (type != NULL || found == KEY_NAME)) {
+        return refuse(reason, "this key belongs below a [stream NAME]", key);
+    }
+    if (type != NULL) {
+        return put_source(settings, stream, type, value, reason);
+    }
     if (found == KEY_COUNT) {
         return false;
     }
-    if (is_of_stream(found)) {
-        return stream == NULL
-                   ? refuse(reason, "this key belongs below a [stream NAME]",
-                            key)
-               : found == KEY_NAME
-                   ? put_by_name(settings, stream, value, reason)
-                   : put_source(settings, stream,
-                                (enum stream_kind)(found - KEY_STDIN + 1),
-                                found == KEY_STDIN || found == KEY_POST ? NULL
-                                                                        : value,
-                                reason);
+    if (found == KEY_NAME) {
+        return put_by_name(settings, stream, value, reason);
     }
     if (stream != NULL ||
         (found != KEY_JOIN && (settings->seen >> found & 1) != 0)) {
@@ -422,7 +443,7 @@ bool settings_put(struct settings *settings, const char *stream,
 const struct setting_origin *settings_origin(const struct settings *settings,
                                              const char *key) {
     char reason[REASON_SIZE];
-    unsigned found = find_key(key, reason);
+    unsigned found = find_key(settings, key, reason);
 
     return found != KEY_COUNT && (settings->seen >> found & 1) != 0
                ? &settings->origins[found]
@@ -457,5 +478,5 @@ void settings_free(struct settings *settings) {
     free(settings->record_events);
     free(settings->exec);
     free(settings->preset);
-    *settings = (struct settings){.count = 0};
+    *settings = (struct settings){.source_types = settings->source_types};
 }

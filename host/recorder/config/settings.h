@@ -13,6 +13,7 @@
 #include <stdint.h>
 #include <stdio.h>
 
+#include "source_type.h"
 #include "terms.h"
 
 #define STREAMS_MOST 200 /* four open files each, of 1,024 */
@@ -26,21 +27,12 @@
 /* Release 0.3 truncated the NAME of [stream NAME] to this size. */
 #define SETTINGS_OLD_NAME_MAX 42
 
-enum stream_kind {
-    SOURCE_NONE,
-    SOURCE_STDIN,
-    SOURCE_FOLLOW,
-    SOURCE_UDP,
-    SOURCE_POST, /* what HTTP brings */
-    SOURCE_PARTS /* the table of others */
-};
-
 struct stream_setting {
     char *name;
-    char *place; /* file, or address and port; NULL: standard input */
-    enum stream_kind kind;
-    bool by_name;       /* lines begin with names, see lines.h */
-    bool was_truncated; /* its name, by release 0.3 */
+    char *place;                    /* file, or address and port; or NULL */
+    const struct source_type *type; /* NULL: none yet */
+    bool by_name;                   /* lines begin with names, see lines.h */
+    bool was_truncated;             /* its name, by release 0.3 */
     /* "home/north" is named home.north, and is part north of table home. */
     const char *part; /* in `name`; or NULL */
     size_t table;     /* its index, where there is a part */
@@ -55,7 +47,9 @@ struct setting_origin {
 
 #define SETTING_KEYS 32 /* bits of `seen` */
 
+/* Zeroed but for `source_types`, it has the defaults. */
 struct settings {
+    const struct source_type *const *source_types; /* ends with NULL */
     struct stream_setting streams[STREAMS_MOST];
     size_t count;
     char *state;             /* NULL: the default */
@@ -93,6 +87,9 @@ struct settings {
  */
 bool settings_put(struct settings *settings, const char *stream,
                   const char *key, const char *value, char reason[REASON_SIZE]);
+/* The type of source that a key selects, or NULL. */
+const struct source_type *settings_source_type(const struct settings *settings,
+                                               const char *key);
 /* Who said a key outside streams; NULL: nobody, so its default holds. */
 const struct setting_origin *settings_origin(const struct settings *settings,
                                              const char *key);

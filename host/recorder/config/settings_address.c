@@ -83,9 +83,8 @@ bool settings_check_addresses(const struct settings *settings,
     for (size_t i = 0; i < settings->count; i++) {
         const struct stream_setting *stream = &settings->streams[i];
 
-        if (stream->kind == SOURCE_UDP &&
-            !settings_resolve(SOCKET_OF_UDP, stream->place, &endpoint,
-                              reason)) {
+        if (stream->type->resolve != NULL &&
+            !stream->type->resolve(stream->place, reason)) {
             return false;
         }
     }

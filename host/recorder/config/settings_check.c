@@ -60,7 +60,7 @@ static bool check_http(const struct settings *settings,
                        char reason[REASON_SIZE]) {
     for (size_t i = 0; i < settings->count; i++) {
         if (settings->http_read_only &&
-            settings->streams[i].kind == SOURCE_POST) {
+            settings->streams[i].type->post != NULL) {
             (void)snprintf(reason, REASON_SIZE,
                            "stream %.80s: with http-read-only nothing can be "
                            "posted",

@@ -211,24 +211,29 @@ static char *unquote(char *value) {
 static bool take_value(struct settings_reader *reader, const char *name,
                        char *value) {
     static const char *const texts[] = {
-        "state",      "exec",      "join",          "speaks", "follow",
+        "state",      "exec",      "join",          "speaks",
         "token-file", "dashboard", "record-events", NULL};
-    static const char *const flags[] = {"stdin", "post", NULL};
+    const struct source_type *type =
+        settings_source_type(reader->settings, name);
+    bool is_flag = type != NULL && !type->has_place;
+    /* An argument that is not checked can be any text, such as a path. */
+    bool is_text = is_one_of(name, texts) ||
+                   (type != NULL && !is_flag && type->check == NULL);
     bool is_command = strcmp(name, "exec") == 0;
     const char *comment = cut_comment(value, is_command);
 
     value = trim(value);
     value = is_command ? value : unquote(value);
-    if (is_one_of(name, texts) && *comment != '\0' && !is_blank(*comment)) {
+    if (is_text && *comment != '\0' && !is_blank(*comment)) {
         warn(reader, "the value ends before the comment", comment,
              "put it in quotes to include the semicolon");
     }
-    if (is_one_of(name, texts) &&
+    if (is_text &&
         (strstr(value, " #") != NULL || strstr(value, "\t#") != NULL)) {
         warn(reader, "# is part of the value", value,
              "a comment after a value starts with a semicolon");
     }
-    if (is_one_of(name, flags) && strcmp(value, "no") == 0) {
+    if (is_flag && strcmp(value, "no") == 0) {
         warn(reader, "this key enables its source whatever its value:", name,
              "remove the section to disable the stream");
     }

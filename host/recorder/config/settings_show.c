@@ -99,10 +99,9 @@ static void show_members(const struct shown *shown) {
 
 static void show_stream(const struct stream_setting *stream,
                         const struct stream_setting *streams, FILE *out) {
-    static const char *const kinds[] = {"", "stdin", "follow", "udp", "post"};
     const char *place = stream->place == NULL ? "yes" : stream->place;
 
-    if (stream->kind == SOURCE_PARTS) {
+    if (stream->type->is_joined) {
         return;
     }
     if (stream->part == NULL) {
@@ -111,8 +110,8 @@ static void show_stream(const struct stream_setting *stream,
         (void)fprintf(out, "\n[stream %s/%s]\n", streams[stream->table].name,
                       stream->part);
     }
-    (void)fprintf(out, "%s = %s%s%s\n", kinds[stream->kind],
-                  choose_quote(place), place, choose_quote(place));
+    (void)fprintf(out, "%s = %s%s%s\n", stream->type->key, choose_quote(place),
+                  place, choose_quote(place));
     if (stream->by_name) {
         (void)fputs("by-name = yes\n", out);
     }

@@ -7,7 +7,7 @@
 
 #include <stdlib.h>
 
-#include "listening.h"
+#include "parts.h"
 
 #define TICK_MS    1000
 #define LAST_TICKS 5 /* for a disk that is full when all is over */
@@ -15,25 +15,20 @@
 void recorder_stop(struct recorder *recorder) {
     recorder->is_ending = true;
     for (size_t i = 0; i < recorder->settings.count; i++) {
-        source_end(&recorder->sources[i]);
+        source_close(&recorder->sources[i]);
     }
 }
 
 /*
  * Settings that are wrong are said, and the old ones hold. Else all ends as
- * ever and the program starts anew: nothing is left of the old settings. Who
- * prints into standard input would lose a line by that.
+ * ever and the program starts anew: nothing is left of the old settings.
  */
 void recorder_reload(struct recorder *recorder) {
     for (size_t i = 0; i < recorder->settings.count; i++) {
-        if (recorder->settings.streams[i].kind == SOURCE_STDIN) {
-            news("reads standard input, so its settings stay as they are");
-            return;
-        }
-        if (recorder->sources[i].device != NULL) {
-            news("cannot reload the settings, as data from %s would be lost; "
-                 "restart qresd to apply them",
-                 recorder->sources[i].place);
+        const struct source *source = &recorder->sources[i];
+
+        if (source->type->can_restart != NULL &&
+            !source->type->can_restart(source)) {
             return;
         }
     }
@@ -41,8 +36,10 @@ void recorder_reload(struct recorder *recorder) {
     if (recorder->is_again) {
         news("reads its settings again");
         for (size_t i = 0; i < recorder->settings.count; i++) {
-            if (recorder->sources[i].kind == SOURCE_UDP) {
-                listening_keep(&recorder->sources[i].uv.handle);
+            struct source *source = &recorder->sources[i];
+
+            if (source->type->hand_over != NULL) {
+                source->type->hand_over(source);
             }
         }
         web_hand_on(recorder->web);
@@ -56,9 +53,7 @@ void recorder_leave_swarm(struct recorder *recorder) {
         return;
     }
     news("leaves the swarm until the next start");
-    for (size_t i = 0; i < recorder->settings.count; i++) {
-        recorder->sources[i].membership = NULL;
-    }
+    recorder->sink_context.membership = NULL;
     recorder->status.membership = NULL;
     membership_end(recorder->membership);
     if (recorder->settings.count == 0 && recorder->web == NULL) {
@@ -67,14 +62,10 @@ void recorder_leave_swarm(struct recorder *recorder) {
 }
 
 static bool join_swarm(struct recorder *recorder) {
-    const char *column;
-    size_t speaker = settings_speaker(&recorder->settings, &column);
     bool is_right = membership_open(&recorder->membership, &recorder->settings,
                                     recorder->state, &recorder->hook);
 
-    if (is_right && speaker != recorder->settings.count) {
-        recorder->sources[speaker].membership = recorder->membership;
-    }
+    recorder->sink_context.membership = is_right ? recorder->membership : NULL;
     recorder->status.membership = recorder->membership;
     return is_right;
 }
@@ -122,13 +113,13 @@ static void is_second(uv_timer_t *timer) {
         tending_trim(&recorder->tending, &recorder->settings, recorder->state);
     }
     for (size_t i = 0; i < recorder->settings.count; i++) {
-        was_busy |= recorder->sources[i].is_busy;
-        if (recorder->sources[i].table == NULL) {
-            source_tick(&recorder->sources[i], &recorder->loop);
+        was_busy |= recorder->sources[i].stream.is_busy;
+        if (recorder->sources[i].part == NULL) { /* a table ticks its parts */
+            source_tick(&recorder->sources[i]);
         }
         is_over &= recorder->sources[i].is_over;
         is_done &= source_is_done(&recorder->sources[i]);
-        is_failing |= recorder->sources[i].is_failing;
+        is_failing |= recorder->sources[i].stream.is_failing;
         is_behind |= source_is_behind(&recorder->sources[i]);
     }
     recorder->last_ticks += is_over && is_failing && !was_busy;
@@ -160,20 +151,34 @@ int recorder_start_timer(struct recorder *recorder) {
     return bad != 0 ? bad : uv_timer_start(&recorder->timer, is_second, 100, 0);
 }
 
-static void join_parts(struct recorder *recorder) {
-    for (size_t i = recorder->settings.count; i-- > 0;) {
-        const struct stream_setting *setting = &recorder->settings.streams[i];
-        struct source *source = &recorder->sources[i];
-        struct source *table = &recorder->sources[setting->table];
+/* Every source is initialised, so that all can be closed after a failure. */
+static bool init_sources(struct recorder *recorder) {
+    const struct settings *settings = &recorder->settings;
+    struct source *sources = recorder->sources;
+    bool has_memory = true;
 
-        if (setting->part != NULL) {
-            source->part = setting->part;
-            source->table = table;
-            source->part_number = table->part_count++;
-            source->next_part = table->next_part;
-            table->next_part = source;
-        }
+    for (size_t i = 0; i < settings->count; i++) {
+        const struct stream_config config = {.name = settings->streams[i].name,
+                                             .state = recorder->state,
+                                             .hook = &recorder->hook,
+                                             .is_test = recorder->is_test};
+
+        has_memory &= source_init(&sources[i], &settings->streams[i],
+                                  &config) == QRES_OK &&
+                      sink_table_attach(&sources[i].stream,
+                                        &recorder->sink_context) == QRES_OK;
     }
+    for (size_t i = settings->count; i-- > 0 && has_memory;) {
+        const struct stream_setting *setting = &settings->streams[i];
+
+        has_memory = setting->part == NULL ||
+                     parts_add(&sources[setting->table], &sources[i],
+                               setting->part) == QRES_OK;
+    }
+    if (!has_memory) {
+        news("out of memory");
+    }
+    return has_memory;
 }
 
 static bool open_web(struct recorder *recorder) {
@@ -188,25 +193,16 @@ static bool open_web(struct recorder *recorder) {
 }
 
 int recorder_open(struct recorder *recorder) {
-    int bad = 0;
+    int bad;
 
     recorder->hook =
         (struct hook){.loop = &recorder->loop, .exec = recorder->settings.exec};
     recorder->tending.hook = &recorder->hook;
     recorder->tending.words = recorder->words;
-    join_parts(recorder);
+    recorder->sink_context.settings = &recorder->settings;
+    bad = !init_sources(recorder);
     for (size_t i = 0; i < recorder->settings.count && bad == 0; i++) {
-        const struct stream_setting *setting = &recorder->settings.streams[i];
-        struct source *source = &recorder->sources[i];
-
-        source->name = setting->name;
-        source->place = setting->place;
-        source->kind = setting->kind;
-        source->state = recorder->state;
-        source->hook = &recorder->hook;
-        source->lines.by_name = setting->by_name;
-        source->is_test = recorder->is_test;
-        bad = source_open(source, &recorder->loop);
+        bad = source_open(&recorder->sources[i]);
     }
     if (bad == 0 && recorder->settings.join_count != 0 && !recorder->is_test) {
         bad = !join_swarm(recorder);
@@ -229,7 +225,7 @@ int recorder_open(struct recorder *recorder) {
 
 void recorder_close(struct recorder *recorder) {
     for (size_t i = 0; i < recorder->settings.count; i++) {
-        source_close(&recorder->sources[i], !recorder->is_stopped);
+        source_free(&recorder->sources[i], !recorder->is_stopped);
     }
     membership_free(recorder->membership);
     web_free(recorder->web);

@@ -6,6 +6,7 @@
 #ifndef QRESD_LIFE_CYCLE_H
 #define QRESD_LIFE_CYCLE_H
 
+#include "sink_table.h"
 #include "source.h"
 #include "status.h"
 #include "tending.h"
@@ -18,6 +19,7 @@ struct recorder {
     uv_timer_t timer;
     struct status status;
     struct hook hook;
+    struct sink_context sink_context;
     struct tending tending;
     char *state;
     unsigned last_ticks; /* in vain, since all sources are over */

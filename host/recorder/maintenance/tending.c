@@ -15,7 +15,7 @@
 #include "own_program.h"
 #include "retention.h"
 #include "review.h"
-#include "source.h"
+#include "stream.h"
 #include "wall_clock.h"
 
 #define FIRST_MS  3000
@@ -257,12 +257,11 @@ int tend(const struct settings *settings, const char *state) {
         (void)fflush(stdout);
     }
     for (size_t i = 0; i < settings->count; i++) {
-        for (unsigned kind = 0; kind < KEPT_COUNT; kind++) {
-            char name[128];
+        for (unsigned kind = 0; kind < STREAM_CONTENT_COUNT; kind++) {
+            char name[STREAM_NAME_SIZE];
 
-            (void)snprintf(name, sizeof name, "%s%s", settings->streams[i].name,
-                           kept_endings[kind]);
-            if (kind == KEPT_HOURS) { /* which are small anyway */
+            stream_archive_name(settings->streams[i].name, kind, name);
+            if (kind == STREAM_HOURS) { /* which are small anyway */
                 archive_code_left(state, name);
             } else {
                 pack_stream(state, name, day);

@@ -15,6 +15,7 @@
 
 #include "archive_paths.h"
 #include "listening.h"
+#include "monitor_sink.h"
 #include "status_socket.h"
 #include "wall_clock.h"
 
@@ -58,25 +59,26 @@ static void write_events(struct json *json, const char *lines,
 }
 
 static void write_stream(const struct status *status,
-                         const struct source *source, struct json *json) {
+                         const struct stream *stream, struct json *json) {
     json_open(json, NULL, '{');
-    json_text(json, "name", source->name);
-    json_count(json, "columns", source->lines.columns);
-    json_count(json, "rows_read", source->read[KEPT_ROWS]);
-    json_count(json, "rows_safe", source->safe[KEPT_ROWS]);
-    json_count(json, "text_lines_safe", source->safe[KEPT_TEXT]);
-    if (source->last_s == 0) {
+    json_text(json, "name", stream->config.name);
+    json_count(json, "columns", stream->stats.columns);
+    json_count(json, "rows_read", stream->stats.read[STREAM_ROWS]);
+    json_count(json, "rows_safe", stream->stats.durable[STREAM_ROWS]);
+    json_count(json, "text_lines_safe", stream->stats.durable[STREAM_TEXT]);
+    if (stream->stats.last_input_s == 0) {
         json_null(json, "silent_s");
     } else {
-        json_integer(json, "silent_s", wall_clock_s() - source->last_s);
+        json_integer(json, "silent_s",
+                     wall_clock_s() - stream->stats.last_input_s);
     }
-    json_bool(json, "is_silent", source->is_silent);
-    json_bool(json, "is_storm", source->gauges.is_storm);
-    json_bool(json, "writes", !source->is_failing);
-    json_count(json, "datagrams_dropped", source->dropped);
-    json_count(json, "time_outliers", source->time_outliers);
+    json_bool(json, "is_silent", stream->stats.is_silent);
+    json_bool(json, "is_storm", monitor_sink_gauges(stream)->is_storm);
+    json_bool(json, "writes", !stream->is_failing);
+    json_count(json, "datagrams_dropped", stream->stats.dropped);
+    json_count(json, "time_outliers", stream->stats.time_outliers);
     json_open(json, "events", '[');
-    write_events(json, status->tending->lasting, source->name);
+    write_events(json, status->tending->lasting, stream->config.name);
     json_close(json, ']');
     json_close(json, '}');
 }
@@ -84,7 +86,7 @@ static void write_stream(const struct status *status,
 void status_write_streams(const struct status *status, struct json *json) {
     json_open(json, "streams", '[');
     for (size_t i = 0; i < status->count; i++) {
-        write_stream(status, &status->sources[i], json);
+        write_stream(status, &status->sources[i].stream, json);
     }
     json_close(json, ']');
 }
@@ -132,10 +134,10 @@ bool status_writes(const struct status *status, char reason[STATUS_REASON]) {
     struct statvfs disk;
 
     for (size_t i = 0; i < status->count; i++) {
-        if (status->sources[i].is_failing) {
+        if (status->sources[i].stream.is_failing) {
             (void)snprintf(reason, STATUS_REASON, "%s: %s",
-                           status->sources[i].name,
-                           status->sources[i].failed.reason);
+                           status->sources[i].stream.config.name,
+                           status->sources[i].stream.failure.reason);
             return false;
         }
     }

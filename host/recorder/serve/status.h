@@ -9,6 +9,7 @@
 
 #include <uv.h>
 
+#include "membership.h"
 #include "process_load.h"
 #include "source.h"
 #include "tending.h"

@@ -8,6 +8,7 @@
 #include <string.h>
 
 #include "metrics_text.h"
+#include "monitor_sink.h"
 #include "web_parts.h"
 
 struct stream_metric {
@@ -15,60 +16,61 @@ struct stream_metric {
     const char *type;
     const char *help;
     /* False: there is none yet. */
-    bool (*read)(const struct source *source, double *value);
+    bool (*read)(const struct stream *stream, double *value);
 };
 
-static bool rows_read(const struct source *source, double *value) {
-    *value = (double)source->read[KEPT_ROWS];
+static bool rows_read(const struct stream *stream, double *value) {
+    *value = (double)stream->stats.read[STREAM_ROWS];
     return true;
 }
 
-static bool rows_safe(const struct source *source, double *value) {
-    *value = (double)source->safe[KEPT_ROWS];
+static bool rows_safe(const struct stream *stream, double *value) {
+    *value = (double)stream->stats.durable[STREAM_ROWS];
     return true;
 }
 
-static bool lines_of_text(const struct source *source, double *value) {
-    *value = (double)source->safe[KEPT_TEXT];
+static bool lines_of_text(const struct stream *stream, double *value) {
+    *value = (double)stream->stats.durable[STREAM_TEXT];
     return true;
 }
 
-static bool dropped(const struct source *source, double *value) {
-    *value = (double)source->dropped;
+static bool dropped(const struct stream *stream, double *value) {
+    *value = (double)stream->stats.dropped;
     return true;
 }
 
-static bool time_outliers(const struct source *source, double *value) {
-    *value = (double)source->time_outliers;
+static bool time_outliers(const struct stream *stream, double *value) {
+    *value = (double)stream->stats.time_outliers;
     return true;
 }
 
-static bool last_time(const struct source *source, double *value) {
-    *value = (double)source->last_s;
-    return source->last_s != 0;
+static bool last_time(const struct stream *stream, double *value) {
+    *value = (double)stream->stats.last_input_s;
+    return stream->stats.last_input_s != 0;
 }
 
-static bool writes(const struct source *source, double *value) {
-    *value = !source->is_failing;
+static bool writes(const struct stream *stream, double *value) {
+    *value = !stream->is_failing;
     return true;
 }
 
-static bool bits_per_sample(const struct source *source, double *value) {
-    double samples =
-        (double)source->gain_rows * (double)(source->gauges.count - 1);
+static bool bits_per_sample(const struct stream *stream, double *value) {
+    size_t columns = monitor_sink_gauges(stream)->count;
+    double samples = (double)stream->stats.gain_rows * (double)(columns - 1);
 
-    if (source->gauges.count < 2 || source->gain_rows == 0) {
+    if (columns < 2 || stream->stats.gain_rows == 0) {
         return false;
     }
-    *value = 8 * (double)source->gain.after / samples;
+    *value = 8 * (double)stream->stats.gain.after / samples;
     return true;
 }
 
-static bool ratio(const struct source *source, double *value) {
-    if (source->gain.after == 0) {
+static bool ratio(const struct stream *stream, double *value) {
+    if (stream->stats.gain.after == 0) {
         return false;
     }
-    *value = (double)source->gain.before / (double)source->gain.after;
+    *value =
+        (double)stream->stats.gain.before / (double)stream->stats.gain.after;
     return true;
 }
 
@@ -102,12 +104,12 @@ static void write_streams(const struct status *status, FILE *out) {
 
         metric_begin(out, metric->name, metric->type, metric->help);
         for (size_t k = 0; k < status->count; k++) {
-            const struct source *source = &status->sources[k];
-            struct metric_label label = {"stream", source->name,
-                                         strlen(source->name)};
+            const struct stream *stream = &status->sources[k].stream;
+            struct metric_label label = {"stream", stream->config.name,
+                                         strlen(stream->config.name)};
             double value;
 
-            if (metric->read(source, &value)) {
+            if (metric->read(stream, &value)) {
                 metric_put(out, metric->name, &label, 1, value);
             }
         }
@@ -129,17 +131,18 @@ static void write_regimes(const struct status *status, FILE *out) {
                  "0 calm, 1 prestorm, 2 storm, 3 adapting: what a column's "
                  "model makes of it.");
     for (size_t i = 0; i < status->count; i++) {
-        const struct source *source = &status->sources[i];
-        struct unique_names columns = web_column_names(&source->gauges);
+        const struct stream *stream = &status->sources[i].stream;
+        const struct gauges *gauges = monitor_sink_gauges(stream);
+        struct unique_names columns = web_column_names(gauges);
 
         for (size_t k = 0; k < columns.count; k++) {
             struct metric_label labels[] = {
-                {"stream", source->name, strlen(source->name)},
+                {"stream", stream->config.name, strlen(stream->config.name)},
                 label_of("column", &columns, k)};
 
-            if (source->gauges.columns[k].seen == GAUGE_FIRST) {
+            if (gauges->columns[k].seen == GAUGE_FIRST) {
                 metric_put(out, name, labels, 2,
-                           source->gauges.columns[k].detector.regime);
+                           gauges->columns[k].detector.regime);
             }
         }
         unique_names_free(&columns);

@@ -8,6 +8,7 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "monitor_sink.h"
 #include "web_parts.h"
 
 void web_health(struct web *web, const struct http_request *request,
@@ -174,13 +175,13 @@ void web_write_stats(struct web *web, struct json *json) {
     struct archive_gain gain = {0};
 
     for (size_t i = 0; i < status->count; i++) {
-        const struct source *source = &status->sources[i];
+        const struct stream *stream = &status->sources[i].stream;
 
-        if (source->table == NULL) { /* what parts have is in their table */
-            read += source->read[KEPT_ROWS];
-            safe += source->safe[KEPT_ROWS];
-            gain.before += source->gain.before;
-            gain.after += source->gain.after;
+        if (stream->table == NULL) { /* what parts have is in their table */
+            read += stream->stats.read[STREAM_ROWS];
+            safe += stream->stats.durable[STREAM_ROWS];
+            gain.before += stream->stats.gain.before;
+            gain.after += stream->stats.gain.after;
         }
     }
     http_count(web->server, &counts);
@@ -214,11 +215,11 @@ struct unique_names web_column_names(const struct gauges *gauges) {
 }
 
 /* Columns whose model has begun: the others are no numbers, or too few. */
-static void write_columns(const struct source *source,
+static void write_columns(const struct stream *stream,
                           void (*write)(const struct gauge *gauge,
                                         struct json *json),
                           struct json *json) {
-    const struct gauges *gauges = &source->gauges;
+    const struct gauges *gauges = monitor_sink_gauges(stream);
     struct unique_names columns = web_column_names(gauges);
 
     for (size_t i = 0; i < columns.count; i++) {
@@ -242,9 +243,9 @@ static void write_models(struct web *web,
     json_open(json, "streams", '[');
     for (size_t i = 0; i < status->count; i++) {
         json_open(json, NULL, '{');
-        json_text(json, "name", status->sources[i].name);
+        json_text(json, "name", status->sources[i].stream.config.name);
         json_open(json, "columns", '[');
-        write_columns(&status->sources[i], write, json);
+        write_columns(&status->sources[i].stream, write, json);
         json_close(json, ']');
         json_close(json, '}');
     }
@@ -333,8 +334,6 @@ static void write_privacy(const struct settings *settings, struct json *json) {
 
 /* As they hold, defaults too. Files of secrets are named, not read. */
 void web_write_settings(struct web *web, struct json *json) {
-    static const char *const kinds[] = {"none", "stdin", "follow",
-                                        "udp",  "post",  "parts"};
     const struct settings *settings = web->config.settings;
 
     json_open(json, "settings", '{');
@@ -360,7 +359,7 @@ void web_write_settings(struct web *web, struct json *json) {
         json_open(json, NULL, '{');
         json_text(json, "name", stream->name);
         json_text(json, "place", stream->place);
-        json_text(json, "source", kinds[stream->kind]);
+        json_text(json, "source", stream->type->key);
         json_bool(json, "by-name", stream->by_name);
         json_close(json, '}');
     }

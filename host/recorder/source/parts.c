@@ -1,7 +1,7 @@
 /*
- * parts.c: rows of several sources wait for each other, and become one.
+ * parts.c: joins the rows of several sources into one table.
  *
- * Program: qresd.
+ * Module: recorder/source.
  */
 #include "parts.h"
 
@@ -9,6 +9,7 @@
 #include <string.h>
 
 #include "moment.h"
+#include "source_table.h"
 
 #define SECOND_NS  INT64_C(1000000000)
 #define LOOKS_MOST 2 /* seconds for which a row waits */
@@ -23,6 +24,31 @@ struct parts_row {
     size_t size;
     uint8_t text[];
 };
+
+struct part {
+    struct source *source;
+    struct source *table;
+    struct part *next;
+    const char *name;       /* "north" */
+    struct parts_row *rows; /* that wait for other parts, oldest first */
+    struct parts_row *last_row;
+    struct qres_buffer head;  /* their header row */
+    struct qres_buffer names; /* the same in the table */
+    int64_t latest_ns;
+    uint64_t texts; /* lines kept as text */
+};
+
+/* The state of the table's source. */
+struct parts_table {
+    struct part *first;
+    unsigned looks; /* seconds so far */
+};
+
+static struct parts_table *state_of(const struct source *table) {
+    return table->state;
+}
+
+static void join_rows(struct source *table, bool is_end);
 
 /* ---- names -------------------------------------------------------------- */
 
@@ -60,11 +86,11 @@ static bool has_name(struct qres_cell names, struct qres_cell wanted) {
 }
 
 /* The table has one column of a name: the part's second one is "temp.2". */
-static int add_name(struct source *part, struct qres_cell name) {
+static int add_name(struct part *part, struct qres_cell name) {
     struct qres_buffer *names = &part->names;
     struct qres_buffer own = {0};
     size_t before = names->size;
-    int result = put_name(&own, part->part, name);
+    int result = put_name(&own, part->name, name);
     bool is_free = false;
 
     for (size_t number = 1; result == QRES_OK && !is_free; number++) {
@@ -83,14 +109,14 @@ static int add_name(struct source *part, struct qres_cell name) {
 }
 
 /* A part has other columns than before: the table goes on with those in use. */
-static int rename_columns(struct source *part, struct qres_cell head) {
+static int rename_columns(struct part *part, struct qres_cell head) {
     struct source *table = part->table;
     bool is_first = part->head.size == 0;
     struct qres_cell name;
     int result;
 
     if (!is_first) { /* rows that wait have the old names */
-        parts_end_rows(table);
+        join_rows(table, true);
     }
     part->head.size = 0;
     part->names.size = 0;
@@ -105,8 +131,8 @@ static int rename_columns(struct source *part, struct qres_cell head) {
         tick_free(&table->lines.tick);
         table->lines.tick = (struct tick){0};
     }
-    for (struct source *each = table->next_part;
-         each != NULL && result == QRES_OK; each = each->next_part) {
+    for (struct part *each = state_of(table)->first;
+         each != NULL && result == QRES_OK; each = each->next) {
         result = tick_know(&table->lines.tick, cell_of(&each->names));
     }
     return result;
@@ -114,32 +140,26 @@ static int rename_columns(struct source *part, struct qres_cell head) {
 
 /* ---- a row comes -------------------------------------------------------- */
 
-static int64_t time_of(const struct source *part, struct qres_cell row) {
+static int64_t time_of(const struct part *part, struct qres_cell row) {
     struct qres_cell time = {NULL, 0};
     struct qres_moment moment = {0};
 
     (void)lines_next_cell(&row, ',', &time);
-    if (part->lines.has_time
-            ? !qres_moment_read(part->lines.time_format, time, &moment)
+    if (part->source->lines.has_time
+            ? !qres_moment_read(part->source->lines.time_format, time, &moment)
             : !qres_moment_read_iso(time, &moment)) {
         return part->latest_ns;
     }
     return qres_moment_utc(&moment);
 }
 
-int parts_put(void *context, bool is_text, struct qres_cell head,
-              struct qres_cell row) {
-    struct source *part = context;
+void parts_count_text(struct part *part) {
+    part->texts++;
+}
+
+int parts_put(struct part *part, struct qres_cell head, struct qres_cell row) {
     struct parts_row *made;
 
-    if (is_text) {
-        part->texts++;
-        return source_put(part, true, head, row);
-    }
-    if (part->skip[KEPT_ROWS] != 0) {
-        part->skip[KEPT_ROWS]--;
-        return QRES_OK;
-    }
     if ((part->head.size != head.size ||
          memcmp(part->head.data, head.text, head.size) != 0) &&
         rename_columns(part, head) != QRES_OK) {
@@ -150,37 +170,37 @@ int parts_put(void *context, bool is_text, struct qres_cell head,
         return QRES_E_MEMORY;
     }
     *made = (struct parts_row){.time_ns = time_of(part, row),
-                               .line_at = part->lines.line_at,
+                               .line_at = part->source->lines.line_at,
                                .texts = part->texts,
-                               .look = part->table->looks,
-                               .has_time = part->lines.has_time,
+                               .look = state_of(part->table)->looks,
+                               .has_time = part->source->lines.has_time,
                                .size = row.size};
     memcpy(made->text, row.text, row.size);
     part->latest_ns = made->time_ns;
     *(part->rows == NULL ? &part->rows : &part->last_row->next) = made;
     part->last_row = made;
-    part->rows_size += sizeof *made + row.size;
-    part->read[KEPT_ROWS]++;
+    part->source->stream.upstream_size += sizeof *made + row.size;
+    part->source->stream.stats.read[STREAM_ROWS]++;
     return QRES_OK;
 }
 
-uint64_t parts_waiting(const struct source *part) {
-    return part->rows == NULL ? part->lines.begun.size
-                              : part->lines.read - part->rows->line_at;
+uint64_t parts_waiting(const struct part *part) {
+    return part->rows == NULL ? part->source->lines.begun.size
+                              : part->source->lines.read - part->rows->line_at;
 }
 
-uint64_t parts_texts(const struct source *part) {
+uint64_t parts_texts(const struct part *part) {
     return part->rows == NULL ? 0 : part->texts - part->rows->texts;
 }
 
 /* ---- rows become one ---------------------------------------------------- */
 
 /* Whose row is the earliest; NULL: nobody has one. */
-static struct source *find_first(const struct source *table) {
-    struct source *first = NULL;
+static struct part *find_first(const struct source *table) {
+    struct part *first = NULL;
 
-    for (struct source *each = table->next_part; each != NULL;
-         each = each->next_part) {
+    for (struct part *each = state_of(table)->first; each != NULL;
+         each = each->next) {
         if (each->rows != NULL &&
             (first == NULL || each->rows->time_ns < first->rows->time_ns)) {
             first = each;
@@ -203,31 +223,33 @@ static bool belongs(const struct parts_row *first,
             first->next->time_ns == first->time_ns); /* read at once */
 }
 
-static bool is_behind(const struct source *part) {
-    return part->is_cut_short && !part->is_over;
+static bool is_behind(const struct part *part) {
+    return part->source->stream.has_backlog && !part->source->is_over;
 }
 
 /* Whether no part that is silent may still have something for this row. */
-static bool is_ready(const struct source *table, const struct source *first) {
+static bool is_ready(const struct source *table, const struct part *first) {
     const struct parts_row *row = first->rows;
 
-    for (const struct source *each = table->next_part; each != NULL;
-         each = each->next_part) {
-        if (each->rows != NULL || each->is_over ||
+    for (const struct part *each = state_of(table)->first; each != NULL;
+         each = each->next) {
+        if (each->rows != NULL || each->source->is_over ||
             each->latest_ns >= row->time_ns + SECOND_NS ||
             (each->latest_ns >= row->time_ns && row->has_time) ||
-            (row->next != NULL && !row->has_time && !each->lines.has_time)) {
+            (row->next != NULL && !row->has_time &&
+             !each->source->lines.has_time)) {
             continue;
         }
         if (is_behind(each) ||
-            (!is_behind(first) && table->looks - row->look < LOOKS_MOST)) {
+            (!is_behind(first) &&
+             state_of(table)->looks - row->look < LOOKS_MOST)) {
             return false;
         }
     }
     return true;
 }
 
-static int put_cells(struct source *part, struct tick *tick) {
+static int put_cells(struct part *part, struct tick *tick) {
     struct parts_row *row = part->rows;
     struct qres_cell rest = {row->text, row->size};
     struct qres_cell names = cell_of(&part->names);
@@ -245,33 +267,33 @@ static int put_cells(struct source *part, struct tick *tick) {
             result = qres_buffer_put(&tick->time, cell.text, cell.size);
         }
     }
-    part->is_in_row = true;
+    part->source->stream.is_in_row = true;
     part->rows = row->next;
-    part->rows_size -= sizeof *row + row->size;
+    part->source->stream.upstream_size -= sizeof *row + row->size;
     free(row);
     return result;
 }
 
-static int join(struct source *table, struct source *first) {
+static int join(struct source *table, struct part *first) {
     struct lines *lines = &table->lines;
     struct parts_row row = *first->rows; /* it is gone below */
     int result;
 
     lines->has_time = true;
-    if (first->lines.has_time) {
-        memcpy(lines->time_format, first->lines.time_format,
+    if (first->source->lines.has_time) {
+        memcpy(lines->time_format, first->source->lines.time_format,
                sizeof lines->time_format);
     } else {
         memcpy(lines->time_format, "%Y-%m-%dT%H:%M:%S",
                sizeof "%Y-%m-%dT%H:%M:%S");
     }
-    for (struct source *each = table->next_part; each != NULL;
-         each = each->next_part) {
-        each->is_in_row = false;
+    for (struct part *each = state_of(table)->first; each != NULL;
+         each = each->next) {
+        each->source->stream.is_in_row = false;
     }
     result = put_cells(first, &lines->tick);
-    for (struct source *each = table->next_part;
-         each != NULL && result == QRES_OK; each = each->next_part) {
+    for (struct part *each = state_of(table)->first;
+         each != NULL && result == QRES_OK; each = each->next) {
         if (each != first && belongs(&row, each->rows)) {
             result = put_cells(each, &lines->tick);
         }
@@ -280,53 +302,124 @@ static int join(struct source *table, struct source *first) {
 }
 
 static void join_rows(struct source *table, bool is_end) {
-    struct source *first = find_first(table);
+    struct part *first = find_first(table);
 
     while (first != NULL && (is_end || is_ready(table, first))) {
         if (join(table, first) != QRES_OK) {
-            news("%s: out of memory: rows were lost", table->name);
+            news("%s: out of memory: rows were lost",
+                 table->stream.config.name);
         }
         first = find_first(table);
     }
 }
 
-void parts_end_rows(struct source *table) {
-    join_rows(table, true);
+void parts_join_all(const struct part *part) {
+    join_rows(part->table, true);
 }
 
 /* ---- the table ---------------------------------------------------------- */
 
-void parts_read(struct source *table) {
+int parts_add(struct source *table, struct source *source, const char *name) {
+    struct parts_table *own = state_of(table);
+
+    QRES_ASSERT(table->type == &parts_source);
+    source->part = malloc(sizeof *source->part);
+    if (source->part == NULL) {
+        return QRES_E_MEMORY;
+    }
+    *source->part = (struct part){
+        .source = source, .table = table, .next = own->first, .name = name};
+    own->first = source->part;
+    stream_add_part(&table->stream, &source->stream);
+    return QRES_OK;
+}
+
+void parts_free(struct part *part) {
+    if (part == NULL) {
+        return;
+    }
+    while (part->rows != NULL) {
+        struct parts_row *row = part->rows;
+
+        part->rows = row->next;
+        free(row);
+    }
+    qres_buffer_free(&part->head);
+    qres_buffer_free(&part->names);
+    free(part);
+}
+
+static int open_table(struct source *table) {
+    table->stream.config.is_ordered = true; /* a position counts rows */
+    table->stream.is_history = true;
+    source_recall_columns(table);
+    return 0;
+}
+
+static bool read_parts(struct source *table) {
     bool is_more = true;
 
     while (is_more) {
         is_more = false;
-        for (struct source *each = table->next_part; each != NULL;
-             each = each->next_part) {
-            is_more |= source_read_on(each);
+        for (struct part *each = state_of(table)->first; each != NULL;
+             each = each->next) {
+            is_more |= source_read_backlog(each->source);
         }
         join_rows(table, false);
     }
+    return true;
 }
 
-void parts_tick(struct source *table, uv_loop_t *loop) {
+static void poll_table(struct source *table) {
+    struct stream *stream = &table->stream;
     bool is_over = true;
 
-    table->is_at_end = true;
-    for (struct source *each = table->next_part; each != NULL;
-         each = each->next_part) {
-        source_look(each, loop);
-        table->is_at_end &= !source_is_behind(each);
-        table->last_s =
-            each->last_s > table->last_s ? each->last_s : table->last_s;
-        is_over &= each->is_over;
+    stream->is_history = false;
+    for (struct part *each = state_of(table)->first; each != NULL;
+         each = each->next) {
+        const struct stream_stats *stats = &each->source->stream.stats;
+
+        source_tick(each->source);
+        stream->is_history |= source_is_behind(each->source);
+        if (stats->last_input_s > stream->stats.last_input_s) {
+            stream->stats.last_input_s = stats->last_input_s;
+        }
+        is_over &= each->source->is_over;
     }
-    parts_read(table);
-    table->looks++;
+    (void)read_parts(table);
+    state_of(table)->looks++;
     if (is_over) {
-        source_end(table);
+        source_close(table);
     }
 }
+
+/* Each part counts the table's buffer together with its own. */
+static void pause_parts(struct source *table, bool is_paused) {
+    (void)is_paused;
+    for (struct part *each = state_of(table)->first; each != NULL;
+         each = each->next) {
+        source_throttle(each->source);
+    }
+}
+
+static void close_table(struct source *table) {
+    for (struct part *each = state_of(table)->first; each != NULL;
+         each = each->next) {
+        source_close(each->source);
+    }
+    join_rows(table, true);
+}
+
+const struct source_type parts_source = {
+    .key = "parts",
+    .is_joined = true,
+    .state_size = sizeof(struct parts_table),
+    .open = open_table,
+    .poll = poll_table,
+    .pause = pause_parts,
+    .close = close_table,
+    .read_backlog = read_parts,
+};
 
 /* ---- after a kill ------------------------------------------------------- */
 
@@ -354,8 +447,8 @@ static bool speaks(struct qres_cell names, struct qres_cell row,
     return false;
 }
 
-uint64_t parts_count(const struct source *part, const char *path,
-                     uint64_t first, struct fault *fault) {
+uint64_t parts_count(const struct part *part, const char *path, uint64_t first,
+                     struct fault *fault) {
     struct qres_buffer text = {0};
     struct qres_cell names = {NULL, 0};
     uint64_t count = 0;
@@ -370,7 +463,7 @@ uint64_t parts_count(const struct source *part, const char *path,
                 names = (struct qres_cell){line, size};
             } else {
                 count +=
-                    speaks(names, (struct qres_cell){line, size}, part->part);
+                    speaks(names, (struct qres_cell){line, size}, part->name);
             }
             at += size + 1;
         }

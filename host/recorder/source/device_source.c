@@ -1,7 +1,8 @@
 /*
  * device_source.c: reads FIFOs and serial ports without blocking.
  *
- * Module: qresd. Their bytes can be read only once, so no position is stored.
+ * Module: recorder/source. Their bytes can be read only once, so no position is
+ * stored. follow_source.c selects this reader when its path leads to a device.
  */
 #include <errno.h>
 #include <fcntl.h>
@@ -12,7 +13,7 @@
 #include <termios.h>
 #include <unistd.h>
 
-#include "source_kinds.h"
+#include "follow.h"
 
 /* A line that is being sent continues within this time, also at 300 baud. */
 #define LINE_PAUSE_NS UINT64_C(50000000)
@@ -22,6 +23,7 @@
 struct device {
     uv_poll_t poll;
     struct source *source;
+    struct device_port *port;
     int fd;
     uint64_t opened_ns; /* of a serial port, until its first byte; else 0 */
     bool is_terminal;
@@ -35,10 +37,10 @@ struct device {
  * commands, and interprets control characters. The speed and framing remain as
  * stty has set them, and are restored when an adapter is plugged in again.
  */
-static int set_raw(struct source *source, int fd) {
-    struct termios mode = source->serial_mode;
+static int set_raw(struct device_port *port, int fd) {
+    struct termios mode = port->serial_mode;
 
-    if (!source->has_serial_mode && tcgetattr(fd, &mode) != 0) {
+    if (!port->has_serial_mode && tcgetattr(fd, &mode) != 0) {
         return -1;
     }
     mode.c_iflag = (mode.c_iflag & ISTRIP) | IGNBRK | ICRNL;
@@ -46,8 +48,8 @@ static int set_raw(struct source *source, int fd) {
     mode.c_cflag |= CLOCAL | CREAD;
     mode.c_cc[VMIN] = 1;
     mode.c_cc[VTIME] = 0;
-    source->serial_mode = mode;
-    source->has_serial_mode = true;
+    port->serial_mode = mode;
+    port->has_serial_mode = true;
     return tcsetattr(fd, TCSANOW, &mode);
 }
 
@@ -75,7 +77,7 @@ static void take_bytes(struct device *device, size_t size) {
     }
     device->has_read = true;
     source->read_error = 0;
-    source_take(source, source_buffer, size);
+    source_put_text(source, source_buffer, size);
 }
 
 static ssize_t read_some(struct device *device) {
@@ -87,13 +89,15 @@ static ssize_t read_some(struct device *device) {
     return size;
 }
 
-void device_close(struct source *source) {
-    struct device *device = source->device;
+void device_close(struct device_port *port) {
+    struct device *device = port->device;
+    struct source *source;
     ssize_t size = 1;
 
     if (device == NULL) {
         return;
     }
+    source = device->source;
     for (unsigned i = 0; i < DRAIN_MAX && size > 0; i++) {
         size = read_some(device);
     }
@@ -103,7 +107,7 @@ void device_close(struct source *source) {
     source_end_line(source);
     uv_close((uv_handle_t *)&device->poll, on_closed);
     (void)close(device->fd);
-    source->device = NULL;
+    port->device = NULL;
 }
 
 /*
@@ -118,7 +122,7 @@ static void await_writer(struct device *device) {
 
     (void)uv_poll_stop(&device->poll);
     if (source->lines.begun.size != 0) {
-        source_take(source, "\n", 1);
+        source_put_text(source, "\n", 1);
     }
     if (!device->has_read) {
         return;
@@ -128,10 +132,10 @@ static void await_writer(struct device *device) {
     if (fd < 0) {
         return;
     }
-    if (fstat(fd, &facts) == 0 && device_is_at(source, &facts) &&
+    if (fstat(fd, &facts) == 0 && device_is_at(device->port, &facts) &&
         dup2(fd, device->fd) >= 0) {
         (void)fcntl(device->fd, F_SETFD, FD_CLOEXEC);
-        device_resume(source);
+        device_pause(device->port, stream_is_full(&source->stream));
     }
     (void)close(fd);
 }
@@ -143,33 +147,34 @@ static void on_readable(uv_poll_t *poll, int status, int events) {
     int error = size < 0 ? errno : EIO;
 
     (void)events;
-    if (size > 0 && source_is_full(source)) {
+    if (size > 0 && stream_is_full(&source->stream)) {
         (void)uv_poll_stop(poll); /* the writer of a FIFO now waits */
-        source_write(source, poll->loop);
+        stream_flush(&source->stream);
     } else if (size == 0 && !device->is_terminal) {
         await_writer(device);
     } else if (size == 0 || (size < 0 && (status < 0 || (error != EAGAIN &&
                                                          error != EINTR)))) {
         source_report(source, "cannot read", error);
-        device_close(source);
+        device_close(device->port);
     }
 }
 
-void device_resume(struct source *source) {
-    struct device *device = source->device;
+void device_pause(struct device_port *port, bool is_paused) {
+    struct device *device = port->device;
 
-    if (device != NULL && !source_is_full(source) &&
-        !uv_is_active((uv_handle_t *)&device->poll)) {
+    if (device != NULL && is_paused) {
+        (void)uv_poll_stop(&device->poll);
+    } else if (device != NULL && !uv_is_active((uv_handle_t *)&device->poll)) {
         (void)uv_poll_start(&device->poll, UV_READABLE, on_readable);
     }
 }
 
 /* ---- opening ------------------------------------------------------------ */
 
-bool device_is_at(const struct source *source, const struct stat *facts) {
+bool device_is_at(const struct device_port *port, const struct stat *facts) {
     struct stat own;
 
-    return source->device != NULL && fstat(source->device->fd, &own) == 0 &&
+    return port->device != NULL && fstat(port->device->fd, &own) == 0 &&
            own.st_ino == facts->st_ino && own.st_dev == facts->st_dev;
 }
 
@@ -179,7 +184,7 @@ static int prepare(struct device *device, uv_loop_t *loop) {
 
     device->is_terminal = isatty(fd) == 1;
     if (device->is_terminal && tcgetsid(fd) < 0 &&
-        set_raw(device->source, fd) != 0) {
+        set_raw(device->port, fd) != 0) {
         return errno;
     }
     if (device->is_terminal && has_modem_lines(fd)) {
@@ -188,13 +193,13 @@ static int prepare(struct device *device, uv_loop_t *loop) {
     return uv_poll_init(loop, &device->poll, fd) == 0 ? 0 : ENOTSUP;
 }
 
-void device_open(struct source *source, uv_loop_t *loop, int fd) {
+void device_open(struct device_port *port, struct source *source, int fd) {
     struct device *device = malloc(sizeof *device);
     int error = ENOMEM;
 
     if (device != NULL) {
-        *device = (struct device){.source = source, .fd = fd};
-        error = prepare(device, loop);
+        *device = (struct device){.source = source, .port = port, .fd = fd};
+        error = prepare(device, source->loop);
     }
     if (error != 0) {
         source_report(source, "cannot read", error);
@@ -203,6 +208,6 @@ void device_open(struct source *source, uv_loop_t *loop, int fd) {
         return;
     }
     device->poll.data = device;
-    source->device = device;
-    device_resume(source);
+    port->device = device;
+    device_pause(port, stream_is_full(&source->stream));
 }

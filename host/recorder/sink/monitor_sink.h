@@ -1,0 +1,15 @@
+/*
+ * monitor_sink.h: the state of the monitor of a stream.
+ *
+ * Module: recorder/sink.
+ */
+#ifndef QRESD_MONITOR_SINK_H
+#define QRESD_MONITOR_SINK_H
+
+#include "gauges.h"
+#include "stream.h"
+
+/* The models of the stream's columns. The stream must have a monitor sink. */
+const struct gauges *monitor_sink_gauges(const struct stream *stream);
+
+#endif

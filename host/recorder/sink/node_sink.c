@@ -1,0 +1,32 @@
+/*
+ * node_sink.c: passes the rows of one stream to the swarm node.
+ *
+ * Module: recorder/sink.
+ */
+#include <string.h>
+
+#include "monitor_sink.h"
+#include "sink_table.h"
+
+/* The setting `speaks` names the stream. */
+static bool accepts(const struct stream *stream,
+                    const struct sink_context *context) {
+    const struct settings *settings = context->settings;
+    const char *column;
+    size_t index = settings_speaker(settings, &column);
+
+    return settings->join_count != 0 && index != settings->count &&
+           strcmp(settings->streams[index].name, stream->config.name) == 0;
+}
+
+static void put_row(struct sink *sink, const struct stream_row *row) {
+    struct membership *membership = sink->context->membership;
+
+    if (membership != NULL) {
+        membership_row(membership, monitor_sink_gauges(sink->stream),
+                       row->header, row->cells, row->time_s,
+                       !sink->stream->is_history);
+    }
+}
+
+const struct sink_type node_sink = {.accepts = accepts, .put = put_row};

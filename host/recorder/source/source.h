@@ -1,0 +1,78 @@
+/*
+ * source.h: reads one input and puts its rows into a stream.
+ *
+ * Module: recorder/source. This is the part that all kinds of source share;
+ * source_type.h describes what each of them adds.
+ */
+#ifndef QRESD_SOURCE_H
+#define QRESD_SOURCE_H
+
+#include "lines.h"
+#include "settings.h"
+#include "stream.h"
+
+#define SOURCE_READ_SIZE 65536
+
+struct part;
+
+struct source {
+    const struct source_type *type;
+    void *state;       /* [type->state_size] */
+    const char *place; /* the argument of its key, for messages too; or NULL */
+    uv_loop_t *loop;
+    struct stream stream;
+    struct lines lines; /* the parser of text input */
+    struct part *part;  /* if its rows are joined into a table; or NULL */
+    /* Replayed rows that the archive has already. */
+    uint64_t skip[STREAM_INPUT_COUNT];
+    int read_error;     /* the errno that was logged last; or 0 */
+    bool is_replayable; /* the next run reads what this one leaves */
+    bool is_open;
+    bool is_over; /* no more input follows */
+    bool has_logged_wait;
+};
+
+/* ---- for the recorder --------------------------------------------------- */
+
+/*
+ * Prepares a zeroed source; `config` is that of its stream. Returns 0 or
+ * QRES_E_MEMORY. The other functions accept a source that was never opened.
+ */
+int source_init(struct source *source, const struct stream_setting *setting,
+                const struct stream_config *config);
+/* Starts reading. Returns 0, or a libuv error after logging it. */
+int source_open(struct source *source);
+/* Once a second: polls the source and flushes its stream. */
+void source_tick(struct source *source);
+/* Whether input from before the start is not durable yet. */
+bool source_is_behind(const struct source *source);
+/* Stops reading. Later ticks still write the buffered rows. */
+void source_close(struct source *source);
+/* Whether it is closed and all of its rows are durable. */
+bool source_is_done(const struct source *source);
+/* After the event loop has ended. For `has_time`, see stream_close(). */
+void source_free(struct source *source, bool has_time);
+
+/* ---- for source types --------------------------------------------------- */
+
+/* The one read buffer: sources are read one at a time. */
+extern char source_buffer[SOURCE_READ_SIZE];
+/* A uv_alloc_cb that returns it. */
+void source_lend(uv_handle_t *handle, size_t size, uv_buf_t *buffer);
+
+/* Parses text, which may be split anywhere, into rows. */
+void source_put_text(struct source *source, const char *bytes, size_t size);
+/* The same for a message of complete lines. False if the stream is full. */
+bool source_put_message(struct source *source, const char *bytes, size_t size);
+/* Ends an incomplete line and row, so that the next bytes begin new ones. */
+void source_end_line(struct source *source);
+/* Makes the parser start with the columns of the stream's latest file. */
+void source_recall_columns(struct source *source);
+/* Pauses the source if its stream is full, and resumes it otherwise. */
+void source_throttle(struct source *source);
+/* Calls `read_backlog` of its type; false if there was nothing to read. */
+bool source_read_backlog(struct source *source);
+/* Logs an error of opening or reading once, until `read_error` is cleared. */
+void source_report(struct source *source, const char *action, int error);
+
+#endif

@@ -1,0 +1,29 @@
+/*
+ * row_buffer.h: rows of one header and day that wait for the disk.
+ *
+ * Module: recorder/stream. Internal to the module.
+ */
+#ifndef QRESD_ROW_BUFFER_H
+#define QRESD_ROW_BUFFER_H
+
+#include "stream.h"
+
+struct row_buffer {
+    struct row_buffer *next;
+    struct qres_buffer header;
+    struct qres_buffer rows; /* each with its line ending */
+    uint64_t count;
+    uint64_t *count_by_part; /* [part_count] of a table; or NULL */
+    char day[ARCHIVE_DAY_SIZE];
+    enum stream_content content;
+};
+
+/* Adds a row to stream->pending. Returns its buffer, or NULL without memory. */
+struct row_buffer *row_buffer_add(struct stream *stream,
+                                  enum stream_content content,
+                                  const struct stream_row *row);
+/* Frees a list of written buffers, but may keep one as stream->spare. */
+void row_buffer_recycle(struct stream *stream, struct row_buffer *list);
+void row_buffer_free(struct row_buffer *list);
+
+#endif

@@ -1,0 +1,182 @@
+/*
+ * stream.c: accepts rows, counts them and passes them to the sinks.
+ *
+ * Module: recorder/stream.
+ */
+#include "stream.h"
+
+#include <stdio.h>
+#include <stdlib.h>
+
+#include "row_buffer.h"
+#include "sink.h"
+#include "wall_clock.h"
+
+#define BUFFER_SIZE         ((size_t)1 << 20)
+#define FAILING_BUFFER_SIZE ((size_t)32 << 20) /* while the disk is full */
+
+#define TEXT_LINES_LOGGED 3 /* a banner has fewer */
+
+#define PAUSE_COUNT_MIN 3 /* before silence is judged */
+#define SILENCE_MIN_S   60
+#define SILENCE_FACTOR  10 /* times the longest pause so far */
+
+void stream_archive_name(const char *stream, enum stream_content content,
+                         char out[STREAM_NAME_SIZE]) {
+    static const char *const suffixes[STREAM_CONTENT_COUNT] = {"", ".text",
+                                                               ".hours"};
+
+    (void)snprintf(out, STREAM_NAME_SIZE, "%s%s", stream, suffixes[content]);
+}
+
+/* ---- tables of parts ---------------------------------------------------- */
+
+void stream_add_part(struct stream *table, struct stream *part) {
+    QRES_ASSERT(table->table == NULL && part->next_part == NULL);
+    part->table = table;
+    part->part_number = table->part_count++;
+    part->next_part = table->next_part;
+    table->next_part = part;
+}
+
+const struct stream *stream_owner(const struct stream *stream) {
+    return stream->table != NULL ? stream->table : stream;
+}
+
+static bool count_parts(const struct stream *table, struct row_buffer *buffer) {
+    if (buffer->count_by_part == NULL) {
+        buffer->count_by_part =
+            calloc(table->part_count, sizeof *buffer->count_by_part);
+    }
+    if (buffer->count_by_part == NULL) {
+        return false;
+    }
+    for (const struct stream *part = table->next_part; part != NULL;
+         part = part->next_part) {
+        buffer->count_by_part[part->part_number] += part->is_in_row;
+    }
+    return true;
+}
+
+/* ---- input -------------------------------------------------------------- */
+
+static void count_outliers(struct stream *stream, int64_t time_s) {
+    uint64_t found = time_outliers_add(&stream->times, time_s, wall_clock_s());
+
+    if (found != 0 && stream->stats.time_outliers == 0) {
+        news("%s: received a timestamp far from those of the other rows; "
+             "check the clock of the device. Such rows are stored under their "
+             "own date, and retention counts from their arrival",
+             stream->config.name);
+    }
+    stream->stats.time_outliers += found;
+}
+
+static void print_first_row(struct stream *stream, enum stream_content content,
+                            const struct stream_row *row) {
+    if (content < STREAM_INPUT_COUNT && stream->stats.read[content]++ == 0 &&
+        content == STREAM_ROWS) {
+        (void)printf("%s\n%.*s\n%.*s\n", stream->config.name,
+                     (int)row->header.size, (const char *)row->header.text,
+                     (int)row->cells.size, (const char *)row->cells.text);
+    }
+}
+
+int stream_put_row(struct stream *stream, enum stream_content content,
+                   const struct stream_row *row) {
+    struct row_buffer *buffer;
+
+    QRES_ASSERT(content < STREAM_CONTENT_COUNT);
+    if (stream->config.is_test) {
+        print_first_row(stream, content, row);
+        return QRES_OK;
+    }
+    buffer = row_buffer_add(stream, content, row);
+    if (buffer == NULL) {
+        return QRES_E_MEMORY;
+    }
+    if (content < STREAM_INPUT_COUNT) {
+        stream->stats.read[content]++;
+    }
+    if (content != STREAM_ROWS) {
+        return QRES_OK;
+    }
+    if (row->has_own_time) {
+        count_outliers(stream, row->time_s);
+    }
+    if (stream->part_count != 0 && !count_parts(stream, buffer)) {
+        return QRES_E_MEMORY;
+    }
+    for (struct sink *sink = stream->sinks; sink != NULL; sink = sink->next) {
+        sink->type->put(sink, row);
+    }
+    return QRES_OK;
+}
+
+bool stream_is_full(const struct stream *stream) {
+    const struct stream *table = stream->table;
+    size_t size =
+        stream->pending_size + stream->writing_size + stream->upstream_size;
+    bool is_failing = stream->is_failing || stream_owner(stream)->is_failing;
+
+    if (table != NULL) {
+        size += table->pending_size + table->writing_size;
+    }
+    return size > (is_failing || stream->config.is_lossy ? FAILING_BUFFER_SIZE
+                                                         : BUFFER_SIZE);
+}
+
+void stream_end(struct stream *stream) {
+    for (struct sink *sink = stream->sinks; sink != NULL; sink = sink->next) {
+        if (sink->type->close != NULL) {
+            sink->type->close(sink);
+        }
+    }
+}
+
+/* ---- events ------------------------------------------------------------- */
+
+void stream_note_input(struct stream *stream) {
+    struct stream_stats *stats = &stream->stats;
+    int64_t now = wall_clock_s();
+    int64_t pause = stats->last_input_s == 0 ? 0 : now - stats->last_input_s;
+
+    if (stats->is_silent) {
+        stats->is_silent = false;
+        hook_tell(stream->config.hook, "back", stream->config.name,
+                  "speaks again");
+    }
+    if (pause > stream->pause_max_s) {
+        stream->pause_max_s = pause;
+    }
+    stream->pause_count += pause > 0;
+    stats->last_input_s = now;
+}
+
+void stream_check_silence(struct stream *stream) {
+    struct stream_stats *stats = &stream->stats;
+    int64_t pause = wall_clock_s() - stats->last_input_s;
+
+    if (!stats->is_silent && stats->last_input_s != 0 &&
+        stream->pause_count >= PAUSE_COUNT_MIN && pause > SILENCE_MIN_S &&
+        pause > SILENCE_FACTOR * stream->pause_max_s) {
+        stats->is_silent = true;
+        hook_tell(stream->config.hook, "silent", stream->config.name,
+                  "says nothing since %lld s", (long long)pause);
+    }
+}
+
+void stream_log_format(struct stream *stream) {
+    const char *name = stream->config.name;
+    size_t columns = stream->stats.columns;
+
+    if (!stream->has_logged_columns && columns != 0) {
+        stream->has_logged_columns = true;
+        news("stream %s: %zu column%s", name, columns, columns == 1 ? "" : "s");
+    }
+    if (!stream->has_logged_text && columns == 0 &&
+        stream->stats.read[STREAM_TEXT] >= TEXT_LINES_LOGGED) {
+        stream->has_logged_text = true;
+        news("%s: its lines fit no table, and are kept as %s.text", name, name);
+    }
+}

@@ -1,0 +1,190 @@
+/*
+ * stream.h: buffers the rows of one stream and makes them durable.
+ *
+ * Module: recorder/stream. All functions run on the thread of the event loop.
+ * stream_flush() hands the buffered rows to a worker thread, because a disk can
+ * be slow. A stream does not know where its rows come from.
+ */
+#ifndef QRESD_STREAM_H
+#define QRESD_STREAM_H
+
+#include <uv.h>
+
+#include "archive.h"
+#include "hook.h"
+#include "row_time.h"
+
+/* A stream has one archive for each of these. */
+enum stream_content {
+    STREAM_ROWS,
+    STREAM_TEXT,  /* lines that fit no table */
+    STREAM_HOURS, /* hourly summaries of the columns */
+    STREAM_CONTENT_COUNT
+};
+
+#define STREAM_INPUT_COUNT 2 /* rows and text, which come from a source */
+#define STREAM_NAME_SIZE   128
+
+/* The name of an archive: "oven", "oven.text" or "oven.hours". */
+void stream_archive_name(const char *stream, enum stream_content content,
+                         char out[STREAM_NAME_SIZE]);
+
+/* One row in the form of the write-ahead log: CSV without a line ending. */
+struct stream_row {
+    struct qres_cell header;
+    struct qres_cell cells; /* the first is the timestamp */
+    int64_t time_s;         /* since 1970; selects the day file */
+    bool has_own_time;      /* otherwise `time_s` is the time of arrival */
+};
+
+/*
+ * Lets a source that can replay its input store its position in step with the
+ * archive. Errors are QRES_E_* codes; the stream then retries the flush.
+ */
+struct stream_checkpoint {
+    /* Loop: every row that was put so far is about to be written. */
+    void (*prepare)(void *context);
+    /* Worker: the next rows go to the open file of this archive. */
+    int (*before_append)(void *context, enum stream_content content,
+                         const struct archive *archive, struct fault *fault);
+    /* Worker: so many rows of the source are durable. */
+    void (*after_append)(void *context, enum stream_content content,
+                         uint64_t row_count);
+    /* Worker: all rows up to the last `prepare` are durable. */
+    int (*commit)(void *context, struct fault *fault);
+    /* Loop: the stream is being closed and every row is durable. */
+    void (*finish)(void *context);
+};
+
+/* The caller fills in the first four; a source may set the others. */
+struct stream_config {
+    const char *name;
+    const char *state; /* directory */
+    struct hook *hook;
+    bool is_test;    /* print the first row and store nothing */
+    bool is_ordered; /* write rows in order of arrival, also across days */
+    bool is_lossy;   /* input cannot wait, so buffer more before dropping it */
+    const struct stream_checkpoint *checkpoint; /* or NULL */
+    void *checkpoint_context;
+    void (*on_flushed)(void *context); /* there is room again; or NULL */
+    void *context;
+};
+
+/* What the status and the metrics report. */
+struct stream_stats {
+    size_t columns; /* of the input; 0: unknown */
+    uint64_t read[STREAM_INPUT_COUNT];
+    uint64_t durable[STREAM_INPUT_COUNT]; /* with all rows before them */
+    struct archive_gain gain; /* of rows that were compressed in this run */
+    uint64_t gain_rows;
+    uint64_t dropped;       /* messages that the source had to drop */
+    uint64_t time_outliers; /* rows with an implausible timestamp */
+    int64_t last_input_s;   /* 0: never */
+    bool is_silent;
+};
+
+struct row_buffer;
+struct sink;
+
+/* The worker owns this while the stream, or its table, is busy. */
+struct stream_writer {
+    uv_work_t work;
+    struct archive archives[STREAM_CONTENT_COUNT];
+    struct row_buffer *queue; /* oldest first */
+    struct row_buffer *spent;
+    uint64_t appended[STREAM_INPUT_COUNT]; /* earlier rows may be missing */
+    struct fault fault;                    /* of the last flush */
+};
+
+/* Zeroed, with its config filled in, is ready for rows. */
+struct stream {
+    struct stream_config config;
+    struct stream_stats stats;
+    struct stream_writer writer;
+    struct sink *sinks;
+
+    struct row_buffer *pending; /* oldest first */
+    struct row_buffer *spare;
+    size_t pending_size; /* bytes */
+    size_t writing_size;
+    bool is_busy;
+    bool is_failing;
+    struct fault failure; /* if `is_failing` */
+
+    /* The source keeps these up to date. */
+    size_t upstream_size; /* bytes of rows that it still holds back */
+    bool is_history;      /* rows are from the past and raise no events */
+    bool has_backlog;     /* more input is ready than the buffer holds */
+    bool is_recovering;   /* it retries after stream_fail(), not the stream */
+
+    /* A table's worker also writes for its parts; see stream_add_part(). */
+    struct stream *table;     /* of a part; otherwise NULL */
+    struct stream *next_part; /* the first of a table, the next of a part */
+    size_t part_count;        /* of a table */
+    size_t part_number;
+    bool is_in_row; /* the part contributes to the table's next row */
+
+    struct time_outliers times;
+    int64_t pause_max_s;  /* between inputs */
+    unsigned pause_count; /* of at least a second */
+    bool has_logged_columns;
+    bool has_logged_text;
+};
+
+/* ---- input -------------------------------------------------------------- */
+
+/*
+ * Buffers a row and, if it is STREAM_ROWS, passes it to the sinks. Returns 0 or
+ * QRES_E_MEMORY.
+ */
+int stream_put_row(struct stream *stream, enum stream_content content,
+                   const struct stream_row *row);
+
+/* Whether the source must pause, or drop its input. */
+bool stream_is_full(const struct stream *stream);
+/* Input arrived, even if it is not a row yet. */
+void stream_note_input(struct stream *stream);
+/* No more rows follow: the sinks put what they hold back. */
+void stream_end(struct stream *stream);
+
+/* ---- once a second ------------------------------------------------------ */
+
+/* Logs the number of columns, or that the input is only text, once each. */
+void stream_log_format(struct stream *stream);
+/* Raises the event `silent` after an unusually long pause. */
+void stream_check_silence(struct stream *stream);
+/* Closes the files of past days, unless the worker is busy. */
+void stream_release_files(struct stream *stream);
+
+/* ---- durability --------------------------------------------------------- */
+
+/* Starts the worker if it is idle and has work. Does nothing for a part. */
+void stream_flush(struct stream *stream);
+/* Reports that rows cannot be written, until a flush succeeds. */
+void stream_fail(struct stream *stream, const struct fault *fault);
+/* Whether no row is buffered and the worker is idle. */
+bool stream_is_flushed(const struct stream *stream);
+/* The same, and the last flush succeeded. Also valid after stream_close(). */
+bool stream_is_durable(const struct stream *stream);
+/*
+ * Frees the stream and its sinks. The worker must be idle. With `has_time`, it
+ * first compresses the days that a backlog left in write-ahead logs.
+ */
+void stream_close(struct stream *stream, bool has_time);
+
+/* ---- tables of parts ---------------------------------------------------- */
+
+/* Makes `part` the first part of `table`. Call it before the first row. */
+void stream_add_part(struct stream *table, struct stream *part);
+/* The stream that stores the rows: the table of a part, otherwise itself. */
+const struct stream *stream_owner(const struct stream *stream);
+
+/* ---- earlier runs ------------------------------------------------------- */
+
+/* The start of the latest recorded day up to today; false if there is none. */
+bool stream_last_day(const struct stream *stream, int64_t *time_s);
+/* Appends the header row of the latest file; false if none can be read. */
+bool stream_last_header(const struct stream *stream,
+                        struct qres_buffer *header);
+
+#endif

@@ -1,0 +1,59 @@
+/*
+ * stream_history.c: what earlier runs recorded of a stream.
+ *
+ * Module: recorder/stream.
+ */
+#include <string.h>
+
+#include "moment.h"
+#include "stream.h"
+#include "wall_clock.h"
+
+/* The path of the latest file up to a day, which `days` owns; or NULL. */
+static const char *find_latest(const struct stream *stream,
+                               const char *last_day,
+                               struct archive_list *days) {
+    const struct stream_config *config = &stream_owner(stream)->config;
+    struct fault fault = {0};
+
+    if (archive_list(days, config->state, config->name, "0000-00-00", last_day,
+                     &fault) != QRES_OK ||
+        days->count == 0) {
+        return NULL;
+    }
+    return days->paths[days->count - 1];
+}
+
+bool stream_last_day(const struct stream *stream, int64_t *time_s) {
+    struct archive_list days;
+    struct qres_moment moment;
+    char today[40];
+    const char *path;
+    bool is_found = false;
+
+    wall_clock_text(today);
+    path = find_latest(stream, today, &days);
+    if (path != NULL) {
+        struct qres_cell day = {(const uint8_t *)strrchr(path, '/') + 1,
+                                ARCHIVE_DAY_SIZE - 1};
+
+        is_found = qres_moment_read("%Y-%m-%d", day, &moment);
+    }
+    if (is_found) {
+        *time_s = moment.clock_ns / 1000000000;
+    }
+    archive_list_free(&days);
+    return is_found;
+}
+
+bool stream_last_header(const struct stream *stream,
+                        struct qres_buffer *header) {
+    struct archive_list days;
+    struct fault fault = {0};
+    const char *path = find_latest(stream, "9999-99-99", &days);
+    bool is_found =
+        path != NULL && archive_names(path, header, &fault) == QRES_OK;
+
+    archive_list_free(&days);
+    return is_found;
+}
