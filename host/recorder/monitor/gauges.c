@@ -5,14 +5,12 @@
  */
 #include "gauges.h"
 
-#include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
 #include "lines.h"
 #include "qres/hash.h"
-#include "wall_clock.h"
 
 #define DIGITS_MOST   18
 #define LATE_MOST     100
@@ -112,47 +110,17 @@ static void count_in(struct sensor_hour *hour, uint32_t second,
     hour->count++;
 }
 
-static int write_hour(struct gauges *gauges, const struct gauge *gauge,
-                      const char *time, struct qres_cell name) {
-    const struct sensor_hour *hour = &gauge->hour;
-    char text[160];
-    int size =
-        snprintf(text, sizeof text,
-                 ",%" PRIu32 ",%" PRIu32 ",%" PRId64 ",%" PRId64 ",%" PRIu32
-                 ",%" PRIu32 ",%" PRId64 ",%" PRIu32 "\n",
-                 gauge->decimals, hour->count, hour->sum, hour->last,
-                 hour->first_s, hour->last_s,
-                 hour->changes ? (int64_t)hour->change_s : -1, hour->same_s);
-    int result = qres_buffer_put(&gauges->past, time, strlen(time));
-
-    if (result == QRES_OK) {
-        result = qres_buffer_put(&gauges->past, name.text, name.size);
-    }
-    return result == QRES_OK
-               ? qres_buffer_put(&gauges->past, text, (size_t)size)
-               : result;
-}
-
-void gauges_end_hour(struct gauges *gauges, struct qres_cell head) {
-    int64_t start = gauges->hour == INT64_MIN ? 0 : gauges->hour * HOUR_S;
+void gauges_end_hour(struct gauges *gauges) {
+    struct qres_cell head = {gauges->names.data, gauges->names.size};
     struct qres_cell name;
-    char time[32];
-    size_t length =
-        wall_clock_format(start, WALL_CLOCK_SECOND, time, sizeof time - 1);
 
-    gauges->past_s = start;
-    if (length == 0) {
-        return;
-    }
-    memcpy(time + length, ",", 2);
     for (size_t i = 0; i < gauges->count && lines_next_cell(&head, ',', &name);
          i++) {
         struct gauge *gauge = &gauges->columns[i];
-        size_t before = gauges->past.size;
 
-        if (gauge->hour.count != 0 &&
-            write_hour(gauges, gauge, time, name) != QRES_OK) {
-            gauges->past.size = before; /* out of memory */
+        if (gauge->hour.count != 0) { /* lost if memory runs out */
+            (void)hour_batch_add(&gauges->past, gauges->hour * HOUR_S, name,
+                                 gauge->decimals, &gauge->hour);
         }
         gauge->hour = (struct sensor_hour){0};
     }
@@ -250,14 +218,13 @@ static void begin(struct gauges *gauges, struct qres_cell head, uint32_t sum) {
  * late do not count, or each might begin another; many of them in a row are a
  * clock that was set.
  */
-static bool is_of_hour(struct gauges *gauges, struct qres_cell head,
-                       int64_t hour) {
+static bool is_of_hour(struct gauges *gauges, int64_t hour) {
     if (hour < gauges->hour && ++gauges->late < LATE_MOST) {
         return false;
     }
     gauges->late = 0;
     if (hour != gauges->hour) {
-        gauges_end_hour(gauges, head);
+        gauges_end_hour(gauges);
         gauges->hour = hour;
     }
     return true;
@@ -276,7 +243,7 @@ void gauges_row(struct gauges *gauges, struct qres_cell head,
     if (gauges->columns == NULL || sum != gauges->head) {
         begin(gauges, head, sum);
     }
-    second = is_of_hour(gauges, head, hour) ? second : NO_SECOND;
+    second = is_of_hour(gauges, hour) ? second : NO_SECOND;
     for (size_t i = 0;
          i < gauges->count && lines_next_cell(&names, ',', &name) &&
          lines_next_cell(&row, ',', &cell);
@@ -302,6 +269,6 @@ bool gauges_reading(const struct gauges *gauges, size_t column,
 void gauges_free(struct gauges *gauges) {
     free(gauges->columns);
     qres_buffer_free(&gauges->names);
-    qres_buffer_free(&gauges->past);
+    hour_batch_free(&gauges->past);
     *gauges = (struct gauges){0};
 }

@@ -8,6 +8,7 @@
 #define QRESD_GAUGES_H
 
 #include "hook.h"
+#include "hour_batch.h"
 #include "qres/model.h"
 #include "qres/regime.h"
 #include "qres/still.h"
@@ -38,13 +39,8 @@ struct gauges {
     bool is_storm;
     int64_t hour;  /* since 1970; INT64_MIN: no row came */
     unsigned late; /* rows of earlier hours, without another between them */
-    struct qres_buffer past; /* rows of an hour that is over, for the caller */
-    int64_t past_s;          /* when that began */
+    struct hour_batch past; /* hours that are over, for the caller to take */
 };
-
-/* Names of the columns of `past`; times are seconds of the hour, -1: never. */
-#define GAUGES_HOURS                                                           \
-    "time,column,decimals,readings,sum,last,first_s,last_s,change_s,same_s"
 
 /*
  * One row, as CSV below `head`; tells of a storm, of its end, and of columns
@@ -55,7 +51,7 @@ void gauges_row(struct gauges *gauges, struct qres_cell head,
                 struct qres_cell row, int64_t time_s, struct hook *hook,
                 const char *stream);
 /* Puts what came in this hour to `past`. */
-void gauges_end_hour(struct gauges *gauges, struct qres_cell head);
+void gauges_end_hour(struct gauges *gauges);
 /*
  * The same of a column's cell, behind its row; false also for -9999 and the
  * like, which stand for nothing.

@@ -119,7 +119,18 @@ static int find_column(struct review *review, struct qres_cell name,
     return add_column(review, name);
 }
 
-/* A row below GAUGES_HOURS. */
+/* One name can be stored with and without quotes that it does not require. */
+static struct qres_cell strip_optional_quotes(struct qres_cell name) {
+    if (name.size >= 2 && name.text[0] == '"' &&
+        memchr(name.text + 1, '"', name.size - 1) ==
+            name.text + name.size - 1 &&
+        memchr(name.text, ',', name.size) == NULL) {
+        return (struct qres_cell){name.text + 1, name.size - 2};
+    }
+    return name;
+}
+
+/* A row with the columns of hour_fields. */
 static int take_hour(struct review *review, struct qres_cell row) {
     struct qres_cell time = {NULL, 0};
     struct qres_cell name = {NULL, 0};
@@ -156,7 +167,7 @@ static int take_hour(struct review *review, struct qres_cell row) {
                                 .change_s = (uint32_t)numbers[6],
                                 .same_s = (uint32_t)numbers[7],
                                 .changes = numbers[6] >= 0};
-    result = find_column(review, name, &sensor);
+    result = find_column(review, strip_optional_quotes(name), &sensor);
     if (result == QRES_OK) {
         result =
             sensor_put(&review->watcher.sensors[sensor], &review->watcher.clock,

@@ -119,15 +119,21 @@ static char *read_told(const char *path) {
     return text != NULL ? text : strdup("");
 }
 
-/* Takes a line out of the text; false: it is not there. */
+/*
+ * Takes a line out of the text; false: it is not there. Release 0.3 kept the
+ * quotes of a header row around the name.
+ */
 static bool cross_out(char *text, const char *kind, const char *name) {
     size_t size = strlen(kind) + strlen(name) + 1;
 
     while (*text != '\0') {
         size_t line = strcspn(text, "\n");
+        size_t quote = line == size + 2 && text[strlen(kind) + 1] == '"' &&
+                       text[line - 1] == '"';
 
-        if (line == size && strncmp(text, kind, strlen(kind)) == 0 &&
-            memcmp(text + strlen(kind) + 1, name, strlen(name)) == 0) {
+        if (line == size + 2 * quote &&
+            strncmp(text, kind, strlen(kind)) == 0 &&
+            memcmp(text + strlen(kind) + 1 + quote, name, strlen(name)) == 0) {
             memset(text, ' ', line);
             return true;
         }

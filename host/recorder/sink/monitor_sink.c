@@ -8,18 +8,21 @@
 #include "sink_table.h"
 
 static void store_hours(struct sink *sink) {
-    static const char header[] = GAUGES_HOURS;
-    struct gauges *gauges = sink->state;
-    struct qres_buffer *past = &gauges->past;
+    struct hour_batch *past = &((struct gauges *)sink->state)->past;
 
-    if (past->size != 0) {
-        const struct stream_row rows = {
-            .header = {(const uint8_t *)header, sizeof header - 1},
-            .cells = {past->data, past->size - 1},
-            .time_s = gauges->past_s};
+    if (past->row_count != 0) {
+        struct qres_cells cells[HOUR_FIELD_COUNT];
+        const struct stream_batch batch = {hour_fields, cells, HOUR_FIELD_COUNT,
+                                           past->row_count};
+        struct fault fault = {0};
 
-        (void)stream_put_row(sink->stream, STREAM_HOURS, &rows);
-        past->size = 0;
+        hour_batch_cells(past, cells);
+        if (stream_put_batch(sink->stream, STREAM_HOURS, &batch, &fault) !=
+            QRES_OK) {
+            news("%s: an hourly summary was lost: %s",
+                 sink->stream->config.name, fault.reason);
+        }
+        hour_batch_free(past);
     }
 }
 
@@ -34,10 +37,7 @@ static void put_row(struct sink *sink, const struct stream_row *row) {
 
 /* The current hour is stored too, although it is incomplete. */
 static void close_monitor(struct sink *sink) {
-    struct gauges *gauges = sink->state;
-
-    gauges_end_hour(gauges,
-                    (struct qres_cell){gauges->names.data, gauges->names.size});
+    gauges_end_hour(sink->state);
     store_hours(sink);
 }
 

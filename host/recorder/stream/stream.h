@@ -12,6 +12,7 @@
 
 #include "archive.h"
 #include "hook.h"
+#include "qres-files.h"
 #include "row_time.h"
 
 /* A stream has one archive for each of these. */
@@ -35,6 +36,14 @@ struct stream_row {
     struct qres_cell cells; /* the first is the timestamp */
     int64_t time_s;         /* since 1970; selects the day file */
     bool has_own_time;      /* otherwise `time_s` is the time of arrival */
+};
+
+/* Typed columns. The first is a QRES_TIME or QRES_TIME_US without nulls. */
+struct stream_batch {
+    const struct qres_field *fields; /* [field_count] */
+    const struct qres_cells *cells;  /* [field_count] */
+    uint64_t field_count;
+    uint64_t row_count;
 };
 
 /*
@@ -139,6 +148,19 @@ struct stream {
  */
 int stream_put_row(struct stream *stream, enum stream_content content,
                    const struct stream_row *row);
+
+/*
+ * The same for typed columns. Each row goes to the day of its timestamp. Units
+ * are not stored. The batch is not used after the call.
+ *
+ * Returns 0, or an error with its reason in `fault`: QRES_E_ARG for invalid
+ * fields or a null timestamp, QRES_E_DATA for a string with a line feed or NUL
+ * byte, QRES_E_RANGE for a year outside 1 to 9999, QRES_E_LIMIT for a row that
+ * is too long. The stream is then unchanged. Only QRES_E_MEMORY can leave the
+ * first rows buffered.
+ */
+int stream_put_batch(struct stream *stream, enum stream_content content,
+                     const struct stream_batch *batch, struct fault *fault);
 
 /* Whether the source must pause, or drop its input. */
 bool stream_is_full(const struct stream *stream);
