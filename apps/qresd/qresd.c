@@ -16,7 +16,7 @@
 #include "life_cycle.h"
 #include "listening.h"
 #include "own_program.h"
-#include "rows_apart.h"
+#include "query_child.h"
 #include "run_result.h"
 #include "settings_show.h"
 #include "state_folder.h"

@@ -14,8 +14,8 @@
 
 #include "archive.h"
 #include "archive_paths.h"
-#include "files_door.h"
 #include "folder.h"
+#include "qres-files.h"
 #include "recorded_names.h"
 #include "wall_clock.h"
 

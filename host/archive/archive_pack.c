@@ -15,7 +15,6 @@
 #include "append_job.h"
 #include "archive.h"
 #include "archive_paths.h"
-#include "files_door.h"
 #include "fold.h"
 #include "folder.h"
 #include "group_index.h"

@@ -77,6 +77,9 @@ if(sodium)
             ${PROJECT_BINARY_DIR} 1000)
 endif()
 if(websockets)
+  qres_test(daemon.query LABELS cli
+    COMMAND ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/test_query.py
+            ${PROJECT_BINARY_DIR})
   qres_test(daemon.web LABELS cli
     COMMAND ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/test_web.py
             ${PROJECT_BINARY_DIR})

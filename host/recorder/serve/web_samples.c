@@ -8,7 +8,7 @@
 #include <string.h>
 
 #include "own_program.h"
-#include "rows_apart.h"
+#include "query_child.h"
 #include "web_parts.h"
 
 #define READERS_MOST 4 /* processes at a time */

@@ -1,0 +1,156 @@
+#!/usr/bin/env python3
+"""test_query.py: `qres query` and the HTTP API return the same rows.
+
+Usage: test_query.py BUILD [CASE...]. Prints TAP.
+"""
+
+import http.client
+import itertools
+import os
+import re
+import subprocess
+import sys
+import time
+import urllib.parse
+
+from test_recorder import BUILD, PATIENCE_S, main
+
+
+def day(number, header="time,temp"):
+    cells = header.count(",")
+    return (
+        header
+        + "\n"
+        + "".join(
+            f"2025-03-{number:02}T{hour:02}:00:00Z"
+            + f",{number}.{hour:02}" * cells
+            + "\n"
+            for hour in range(24)
+        )
+    )
+
+
+def serve(node):
+    process = node.start("--http", "0", "--post", "live")
+    node.hear(process, "answers at")
+    while not re.search(r"answers at \S+\n", node.heard):
+        node.heard += os.read(process.stderr.fileno(), 4096).decode()
+    return int(re.search(r"answers at http://\S*:(\d+)\n", node.heard)[1])
+
+
+def request(port, stream, query="", body=None):
+    """The status, the body, and whether the body is complete."""
+    while True:
+        connection = http.client.HTTPConnection("127.0.0.1", port, timeout=PATIENCE_S)
+        try:
+            connection.request(
+                "POST" if body else "GET",
+                f"/api/v1/streams/{stream}/samples{query}",
+                body,
+                {"Content-Type": "text/csv"} if body else {},
+            )
+            response = connection.getresponse()
+            result = response.status, response.read(), True
+        except http.client.IncompleteRead as error:
+            result = response.status, error.partial, False
+        finally:
+            connection.close()
+        if result[0] != 429:  # the server's rate limit
+            return result
+        time.sleep(0.1)
+
+
+def command(node, stream, *words, **variables):
+    return subprocess.run(
+        [BUILD / "qres", "query", "-q", "--state", node.state, stream, *words],
+        capture_output=True,
+        check=False,
+        env=dict(os.environ, **variables),
+    )
+
+
+def ask_both(node, port, stream, start=None, stop=None, form="csv"):
+    times = {name: text for name, text in (("from", start), ("to", stop)) if text}
+    words = [word for name, text in times.items() for word in (f"--{name}", text)]
+    return (
+        command(node, stream, f"--{form}", *words),
+        request(port, stream, "?" + urllib.parse.urlencode({**times, "form": form})),
+    )
+
+
+def same_rows_for_the_same_request(node):
+    """Several days, changing columns, a counter like a time, the write-ahead log."""
+    assert node.record(day(1) + day(2) + day(4, "time,temp,wind") + day(5)) == 0
+    assert (
+        node.end(
+            node.start("--stdin", "counter"),
+            "n,v\n" + "".join(f"{1500000000 + i},{i}\n" for i in range(20)),
+        )
+        == 0
+    )
+    port = serve(node)
+    assert request(port, "live", body=day(2))[0] == 200
+    ranges = (
+        (None, None, 96),
+        ("2025-03-02T06:00", None, 66),
+        (None, "2025-03-02", 24),
+        ("2025-03-02T23:00", "2025-03-04T01:00", 2),
+        ("2025-03-02T01:00+02:00", "2025-03-02T03:00+02:00", 2),
+        ("2025-03-03", "2025-03-04", 0),
+        ("2001-01-01", "2001-01-02", 0),
+    )
+    for stream, (start, stop, count), form in itertools.product(
+        ("x", "live", "counter", "x.hours"), ranges, ("csv", "jsonl")
+    ):
+        done, answer = ask_both(node, port, stream, start, stop, form)
+        assert done.returncode == 0, done
+        assert answer == (200, done.stdout, True), (done, answer)
+        if stream == "x":
+            assert done.stdout.count(b"2025-03-") == count, done
+        assert form != "csv" or done.stdout.startswith(b"time,"), done
+    assert request(port, "live")[1].decode() == day(2)
+
+
+def same_requests_are_refused(node):
+    assert node.record(day(1)) == 0
+    port = serve(node)
+    for stream, start, status, reason in (
+        ("x", "yesterday", 400, b"yesterday is no time"),
+        ("none", None, 404, b"no stream of that name"),
+    ):
+        done, answer = ask_both(node, port, stream, start)
+        assert done.returncode != 0 and done.stdout == b"" and reason in done.stderr, (
+            done
+        )
+        assert answer[0] == status and reason in answer[1], answer
+
+
+def damaged_day_does_not_hide_later_days(node):
+    assert node.record(day(1) + day(2) + day(3)) == 0
+    damaged = node.state / "archive/x/2025-03-02.qres"
+    damaged.write_bytes(damaged.read_bytes()[:20] + b"damaged")
+    done, answer = ask_both(node, serve(node), "x")
+    assert done.returncode != 0 and b"2025-03-02.qres" in done.stderr, done
+    assert done.stdout.decode() == day(1) + day(3).split("\n", 1)[1], done
+    assert answer == (200, done.stdout, False), answer
+
+
+def array_of_several_days_uses_tmpdir(node):
+    assert node.record(day(1) + day(2)) == 0
+    done = command(node, "x", "--npy", "--columns", "temp")
+    assert done.returncode == 0 and b"(48," in done.stdout[:128], done
+    done = command(node, "x", "--npy", TMPDIR=str(node.folder / "none"))
+    assert done.returncode != 0 and b"set TMPDIR" in done.stderr, done
+
+
+if __name__ == "__main__":
+    sys.exit(
+        main(
+            (
+                same_rows_for_the_same_request,
+                same_requests_are_refused,
+                damaged_day_does_not_hide_later_days,
+                array_of_several_days_uses_tmpdir,
+            )
+        )
+    )
