@@ -10,6 +10,7 @@
 #include <string.h>
 
 #include "json_text.h"
+#include "unique_names.h"
 #include "utf8.h"
 #include "row_reader.h"
 
@@ -33,36 +34,8 @@ static int put_clean(struct qres_buffer *out, const char *name) {
     return result;
 }
 
-static bool is_taken(const struct printer *printer, uint32_t index) {
-    const struct qres_buffer *own = &printer->names[index];
-
-    for (uint32_t i = 0; i < printer->chosen_count; i++) {
-        const struct qres_buffer *other = &printer->names[i];
-
-        if (i != index && own->size == other->size &&
-            (own->size == 0 ||
-             memcmp(own->data, other->data, own->size) == 0)) {
-            return true;
-        }
-    }
-    return false;
-}
-
-static int number_name(struct printer *printer, uint32_t index) {
-    char tail[16];
-    int size = snprintf(tail, sizeof tail, "_%u", (unsigned)index);
-    int result = qres_buffer_put(&printer->names[index], tail, (size_t)size);
-
-    /* "a,a,a_1" has that name already. */
-    while (result == QRES_OK && is_taken(printer, index)) {
-        result = qres_buffer_put(&printer->names[index], "_", 1);
-    }
-    return result;
-}
-
 int field_names_make(struct printer *printer) {
-    bool *repeats = calloc((size_t)printer->chosen_count + 1, sizeof *repeats);
-    int result = repeats != NULL ? QRES_OK : QRES_E_MEMORY;
+    int result = QRES_OK;
 
     for (uint32_t i = 0; result == QRES_OK && i < printer->chosen_count; i++) {
         char name[COLUMN_NAME_SIZE];
@@ -71,14 +44,10 @@ int field_names_make(struct printer *printer) {
             &printer->names[i],
             column_name(&printer->reader.schema, printer->chosen[i], name));
     }
-    for (uint32_t i = 0; result == QRES_OK && i < printer->chosen_count; i++) {
-        repeats[i] = is_taken(printer, i);
-    }
-    for (uint32_t i = 0; result == QRES_OK && i < printer->chosen_count; i++) {
-        result = repeats[i] ? number_name(printer, i) : QRES_OK;
-    }
-    free(repeats);
-    return result;
+    return result != QRES_OK
+               ? result
+               : unique_names_number(printer->names, printer->chosen_count,
+                                     UNIQUE_ALL_BY_INDEX);
 }
 
 /* ---- fields of the library ---------------------------------------------- */
@@ -140,44 +109,45 @@ static int list_schema_names(const struct printer *printer,
     return result;
 }
 
-static bool is_listed(const struct qres_buffer *names, const char *name) {
-    for (size_t at = 0; at < names->size;) {
-        const char *listed = (const char *)names->data + at;
+/* `given` has a name for each column, each followed by a zero byte. */
+static int put_unique(const struct qres_buffer *given, uint32_t count,
+                      struct qres_buffer *out) {
+    struct unique_names list = {calloc((size_t)count + 1, sizeof *list.names),
+                                count};
+    size_t at = 0;
+    int result = QRES_OK;
 
-        if (strcmp(listed, name) == 0) {
-            return true;
-        }
-        at += strlen(listed) + 1;
-    }
-    return false;
-}
-
-static int put_unique(struct qres_buffer *names, const char *name,
-                      uint32_t column) {
-    size_t room = strlen(name) + 32;
-    char *unique = malloc(room);
-    unsigned number = 1;
-    size_t size;
-    int result;
-
-    if (unique == NULL) {
+    if (list.names == NULL) {
         return QRES_E_MEMORY;
     }
-    size = (size_t)(name[0] == '\0'
-                        ? snprintf(unique, room, "c%u", (unsigned)column)
-                        : snprintf(unique, room, "%s", name));
-    while (is_listed(names, unique)) {
-        (void)snprintf(unique + size, room - size, "_%u", ++number);
+    for (uint32_t i = 0; i < count && result == QRES_OK; i++) {
+        const char *name =
+            at < given->size ? (const char *)given->data + at : "";
+        char unnamed[16];
+
+        at += strlen(name) + 1;
+        if (name[0] == '\0') {
+            (void)snprintf(unnamed, sizeof unnamed, "c%u", (unsigned)i);
+            name = unnamed;
+        }
+        result = qres_buffer_put(&list.names[i], name, strlen(name));
     }
-    result = qres_buffer_put(names, unique, strlen(unique) + 1);
-    free(unique);
+    if (result == QRES_OK) {
+        result = unique_names_number(list.names, count, UNIQUE_BY_OCCURRENCE);
+    }
+    for (uint32_t i = 0; i < count && result == QRES_OK; i++) {
+        result = qres_buffer_put(out, list.names[i].data, list.names[i].size);
+        if (result == QRES_OK) {
+            result = qres_buffer_put(out, "", 1);
+        }
+    }
+    unique_names_free(&list);
     return result;
 }
 
 int field_names_unique(const struct printer *printer, bool is_verbatim,
                        struct qres_buffer *names) {
     struct qres_buffer given = {0};
-    size_t at = 0;
     int result = is_verbatim
                      ? field_names_verbatim(&printer->table.dialect, &given)
                      : QRES_E_DATA;
@@ -186,11 +156,8 @@ int field_names_unique(const struct printer *printer, bool is_verbatim,
         given.size = 0;
         result = list_schema_names(printer, &given);
     }
-    for (uint32_t i = 0; i < printer->column_count && result == QRES_OK; i++) {
-        const char *name = at < given.size ? (const char *)given.data + at : "";
-
-        result = put_unique(names, name, i);
-        at += strlen(name) + 1;
+    if (result == QRES_OK) {
+        result = put_unique(&given, printer->column_count, names);
     }
     qres_buffer_free(&given);
     return result;
