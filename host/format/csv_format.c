@@ -113,6 +113,26 @@ int csv_put_cell(const struct format_writer *writer, uint32_t column,
                : value_printer_put(printed, value, out);
 }
 
+int csv_put_row(const struct format_writer *writer,
+                const struct printed_column *columns,
+                const struct qres_cells *cells, uint64_t row,
+                struct qres_buffer *out) {
+    bool is_alone = writer->count == 1 && !writer->is_array;
+    int result = QRES_OK;
+
+    for (uint32_t i = 0; i < writer->count && result == QRES_OK; i++) {
+        struct batch_value value =
+            batch_value_at(&columns[i].type, &cells[i], row);
+
+        result = csv_put_cell(writer, i, &columns[i], &value, is_alone, out);
+        if (result == QRES_OK) {
+            result =
+                qres_buffer_put(out, i + 1 < writer->count ? "," : "\n", 1);
+        }
+    }
+    return result;
+}
+
 static int csv_begin(struct format_writer *writer) {
     uint32_t lines;
     int result;
@@ -127,22 +147,11 @@ static int csv_begin(struct format_writer *writer) {
 static int csv_write(struct format_writer *writer,
                      const struct qres_batch *batch) {
     struct printed_column *columns = writer->state;
-    bool is_alone = writer->count == 1 && !writer->is_array;
     int result = QRES_OK;
 
     value_printer_prepare(writer, batch, columns);
     for (uint64_t row = 0; row < batch->row_count && result == QRES_OK; row++) {
-        for (uint32_t i = 0; i < writer->count && result == QRES_OK; i++) {
-            struct batch_value value =
-                batch_value_at(&columns[i].type, &batch->cells[i], row);
-
-            result = csv_put_cell(writer, i, &columns[i], &value, is_alone,
-                                  &writer->text);
-            if (result == QRES_OK) {
-                result = qres_buffer_put(&writer->text,
-                                         i + 1 < writer->count ? "," : "\n", 1);
-            }
-        }
+        result = csv_put_row(writer, columns, batch->cells, row, &writer->text);
         if (result == QRES_OK) {
             result = format_flush(writer, FORMAT_FLUSH_SIZE);
         }

@@ -9,9 +9,18 @@
 
 #include "value_printer.h"
 
+/* Seconds since 1970 of the years 1 and 10000: text tables hold no others. */
+#define CSV_SECONDS_MIN INT64_C(-62135596800)
+#define CSV_SECONDS_END INT64_C(253402300800)
+
 /* Appends the header row, and the units row if there is one; counts both. */
 int csv_put_header(const struct format_writer *writer, struct qres_buffer *out,
                    uint32_t *lines);
+/* Appends a row with its line ending; see value_printer_prepare. */
+int csv_put_row(const struct format_writer *writer,
+                const struct printed_column *columns,
+                const struct qres_cells *cells, uint64_t row,
+                struct qres_buffer *out);
 /* Appends one cell. `is_alone`: it is the only one in its row. */
 int csv_put_cell(const struct format_writer *writer, uint32_t column,
                  const struct printed_column *printed,

@@ -189,10 +189,6 @@ static int align_layout(struct qres_appender *appender, struct fault *fault) {
 
 /* ---- rows --------------------------------------------------------------- */
 
-/* Seconds since 1970 of the years 1 and 10000. */
-#define TEXT_SECONDS_MIN INT64_C(-62135596800)
-#define TEXT_SECONDS_END INT64_C(253402300800)
-
 /* A text table has no logical types: a Boolean is printed as 0 or 1. */
 static int open_layout(struct text_layout *layout,
                        const struct batch_schema *plan) {
@@ -230,8 +226,8 @@ static int check_text_value(const struct batch_type *type,
         return QRES_E_DATA;
     }
     if (value->form != BATCH_NULL && type->kind == QRES_TIME_US &&
-        (value->integer < (TEXT_SECONDS_MIN - type->offset_s) * 1000000 ||
-         value->integer >= (TEXT_SECONDS_END - type->offset_s) * 1000000)) {
+        (value->integer < (CSV_SECONDS_MIN - type->offset_s) * 1000000 ||
+         value->integer >= (CSV_SECONDS_END - type->offset_s) * 1000000)) {
         return QRES_E_RANGE;
     }
     return QRES_OK;

@@ -7,7 +7,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "cells_text.h"
+#include "csv_format.h"
 #include "stream.h"
 
 /* False for a null. */
@@ -26,28 +26,27 @@ static bool read_time(const struct stream_batch *batch, uint64_t row,
 }
 
 /* Units are left out: a day file has a single header row. */
-static int open_formatter(struct cells_text *formatter,
-                          const struct stream_batch *batch,
-                          struct fault *fault) {
-    struct qres_field *fields;
-    int result;
+static int format_batch(const struct batch_schema *schema,
+                        const struct qres_batch *batch,
+                        struct qres_buffer *text) {
+    const struct format_writer writer = {.fields = schema->fields,
+                                         .types = schema->types,
+                                         .count = schema->count};
+    struct printed_column *columns = calloc(schema->count, sizeof *columns);
+    uint32_t lines;
+    int result =
+        columns != NULL ? csv_put_header(&writer, text, &lines) : QRES_E_MEMORY;
 
-    if (batch->field_count == 0 || (batch->fields[0].kind != QRES_TIME &&
-                                    batch->fields[0].kind != QRES_TIME_US)) {
-        return fault_set(fault, QRES_E_ARG,
-                         "the first column is not a timestamp column; put the "
-                         "timestamps first");
+    if (result == QRES_OK && batch->row_count != 0) {
+        value_printer_prepare(&writer, batch, columns);
+        for (uint32_t i = 0; i < schema->count; i++) {
+            columns[i].type.has_zone = true; /* without one, it is UTC */
+        }
     }
-    fields = calloc(batch->field_count, sizeof *fields);
-    if (fields == NULL) {
-        return fault_set(fault, QRES_E_MEMORY, "out of memory");
+    for (uint64_t row = 0; row < batch->row_count && result == QRES_OK; row++) {
+        result = csv_put_row(&writer, columns, batch->cells, row, text);
     }
-    for (uint64_t i = 0; i < batch->field_count; i++) {
-        fields[i] = batch->fields[i];
-        fields[i].unit = NULL;
-    }
-    result = cells_text_open(formatter, fields, batch->field_count, fault);
-    free(fields);
+    free(columns);
     return result;
 }
 
@@ -61,18 +60,29 @@ static struct qres_cell next_line(struct qres_cell *text) {
     return line;
 }
 
-static bool ends_within_quotes(struct qres_cell line) {
+/* The write-ahead log counts rows by their line endings. */
+static const char *line_problem(struct qres_cell line) {
     bool is_quoted = false;
 
     for (size_t i = 0; i < line.size; i++) {
         is_quoted ^= line.text[i] == '"';
+        if (line.text[i] == '\0') {
+            return "a string contains a NUL byte; remove or escape it";
+        }
     }
-    return is_quoted;
+    return is_quoted ? "a string contains a line feed; remove or escape it"
+           : line.size >= QRES_TABLE_LINE_MAX
+               ? "it exceeds 1 MiB; shorten its strings"
+               : NULL;
 }
 
-/* The write-ahead log counts rows by their line endings. */
 static int check_rows(const struct stream_batch *batch, struct qres_cell text,
                       struct fault *fault) {
+    const char *problem = line_problem(next_line(&text));
+
+    if (problem != NULL) {
+        return fault_set(fault, QRES_E_ARG, "header row: %s", problem);
+    }
     for (uint64_t i = 0; i < batch->row_count; i++) {
         int64_t time_s;
 
@@ -82,21 +92,23 @@ static int check_rows(const struct stream_batch *batch, struct qres_cell text,
                              "of arrival instead",
                              (unsigned long long)i + 1);
         }
-        if (ends_within_quotes(next_line(&text))) {
-            return fault_set(fault, QRES_E_DATA,
-                             "row %llu: a string contains a line feed; remove "
-                             "or escape it",
+        if (time_s < CSV_SECONDS_MIN || time_s >= CSV_SECONDS_END) {
+            return fault_set(fault, QRES_E_RANGE,
+                             "row %llu: the year is not 1 to 9999",
                              (unsigned long long)i + 1);
+        }
+        problem = line_problem(next_line(&text));
+        if (problem != NULL) {
+            return fault_set(fault, QRES_E_DATA, "row %llu: %s",
+                             (unsigned long long)i + 1, problem);
         }
     }
     return QRES_OK;
 }
 
 static int put_rows(struct stream *stream, enum stream_content content,
-                    const struct stream_batch *batch, struct qres_cell header,
-                    struct qres_cell text) {
-    struct stream_row row = {.header = next_line(&header),
-                             .has_own_time = true};
+                    const struct stream_batch *batch, struct qres_cell text) {
+    struct stream_row row = {.header = next_line(&text), .has_own_time = true};
     int result = QRES_OK;
 
     if (content == STREAM_ROWS) {
@@ -113,25 +125,34 @@ static int put_rows(struct stream *stream, enum stream_content content,
 
 int stream_put_batch(struct stream *stream, enum stream_content content,
                      const struct stream_batch *batch, struct fault *fault) {
-    struct cells_text formatter = {0};
-    struct qres_buffer rows = {0};
-    int result = open_formatter(&formatter, batch, fault);
+    const struct qres_batch rows = {batch->cells, batch->row_count, 0};
+    struct batch_schema schema;
+    struct qres_buffer text = {0};
+    int result = batch_schema_copy(&schema, batch->fields, NULL,
+                                   batch->field_count, NULL, fault);
 
+    if (result == QRES_OK && !batch_is_time(schema.fields[0].kind)) {
+        result =
+            fault_set(fault, QRES_E_ARG,
+                      "the first column is not a timestamp column; put the "
+                      "timestamps first");
+    }
     if (result == QRES_OK) {
-        result = cells_text_put(&formatter, batch->cells, batch->row_count,
-                                &rows, fault);
+        result =
+            batch_check_cells(&schema, &rows, 0, QRES_TABLE_LINE_MAX, fault);
     }
-    if (result == QRES_OK && rows.size != 0) {
-        struct qres_cell header = {formatter.head.data, formatter.head.size};
-        struct qres_cell text = {rows.data, rows.size};
-
-        result = check_rows(batch, text, fault);
-        if (result == QRES_OK &&
-            put_rows(stream, content, batch, header, text) != QRES_OK) {
-            result = fault_set(fault, QRES_E_MEMORY, "out of memory");
-        }
+    if (result == QRES_OK) {
+        result = format_batch(&schema, &rows, &text);
     }
-    cells_text_close(&formatter);
-    qres_buffer_free(&rows);
-    return result;
+    if (result == QRES_OK) {
+        result =
+            check_rows(batch, (struct qres_cell){text.data, text.size}, fault);
+    }
+    if (result == QRES_OK && batch->row_count != 0) {
+        result = put_rows(stream, content, batch,
+                          (struct qres_cell){text.data, text.size});
+    }
+    batch_schema_free(&schema);
+    qres_buffer_free(&text);
+    return fault_code(fault, result);
 }
