@@ -9,7 +9,7 @@ endif()
 
 # Those that read what only host knows; the others need core alone.
 set(of_host census csv events http lines link masking npy proof restore
-            rewrite settings shape table)
+            rewrite settings shape table typed)
 
 # link_target(program library)
 function(link_target program library)

@@ -14,6 +14,9 @@ if(TARGET qres AND NOT CMAKE_CROSSCOMPILING AND NOT QRES_SANITIZE)
   qres_test(reference.packets LABELS reference
     COMMAND ${Python3_EXECUTABLE} tests/reference/reference_packets.py
             $<TARGET_FILE:qres>)
+  qres_test(reference.typed LABELS reference
+    COMMAND ${Python3_EXECUTABLE} tests/reference/reference_typed.py
+            $<TARGET_FILE:qres>)
   set(faults ${Python3_EXECUTABLE} tests/reference/reference_faults.py
       $<TARGET_FILE:qres> ${CMAKE_C_COMPILER} $<TARGET_FILE:libqres>)
   qres_test(reference.faults LABELS reference COMMAND ${faults})

@@ -36,6 +36,27 @@ static void expect_export(const struct qres_selection *selection,
     qres_file_close(file);
 }
 
+static void read_whole(const char *name, struct qres_buffer *bytes) {
+    FILE *file = fopen(name, "rb");
+
+    assert_non_null(file);
+    must(qres_buffer_put(bytes, NULL, 1 << 16));
+    bytes->size = fread(bytes->data, 1, bytes->size, file);
+    assert_int_equal(fclose(file), 0);
+}
+
+static void expect_golden(const char *name) {
+    struct qres_buffer made = {0};
+    struct qres_buffer golden = {0};
+
+    read_whole(path, &made);
+    read_whole(name, &golden);
+    assert_int_equal(made.size, golden.size);
+    assert_memory_equal(made.data, golden.data, made.size);
+    qres_buffer_free(&made);
+    qres_buffer_free(&golden);
+}
+
 /* ---- random tables ------------------------------------------------------ */
 
 /* Mostly small steps, with nulls and the values that pages use for null. */
@@ -178,6 +199,9 @@ static void random_table_round_trips(void **state) {
     expect_columns(&all, row->rows / 3, row->rows - row->rows / 5);
     must(qres_verify(path, NULL, &checked, &error));
     assert_int_equal(checked.row_count, row->rows);
+    if (row->rows == 300) {
+        expect_golden("tests/golden/1.2/kinds.qres");
+    }
     batch_columns_free(&all);
     (void)remove_path(state);
 }
@@ -229,6 +253,7 @@ static void logical_types_are_kept(void **state) {
 
     (void)make_path(state);
     write_logical_table();
+    expect_golden("tests/golden/1.2/logical.qres");
     must(qres_open(&file, path, NULL, &error));
     types = qres_file_logical(file);
     assert_string_equal(qres_file_info(file)->fields[0].zone, "+05:30");
