@@ -208,7 +208,7 @@ static int pass_file(struct arrival *arrival, const struct qres_file *file,
     return result;
 }
 
-/* A large file is checked first, or taken back, so that all of it goes in or none. */
+/* All rows go in or none, so a large file is checked first or taken back. */
 static int copy_batches(struct arrival *arrival, const struct qres_file *file,
                         struct qres_selection selection,
                         struct qres_error *error) {

@@ -14,7 +14,7 @@
 void typed_details_column(const struct typed_table *table, uint32_t column,
                           struct qres_stored_column *out,
                           char spelled[DESCRIBE_SIZE]);
-/* Finds the time key and its range; `in` can seek. Adds categories to `table`. */
+/* Finds the time key and its range, and adds the categories to `table`. */
 int typed_details_times(const struct qres_file *file, struct input *in,
                         struct typed_table *table, struct time_columns *times,
                         struct time_span *span, struct fault *fault);

@@ -43,7 +43,8 @@ static struct qres_file *check_info(const uint64_t *kinds, uint64_t rows) {
 
 /* Texts that look like numbers or like nothing, numbers like times. */
 static void test_kinds_stay(void **state) {
-    static const uint64_t kinds[] = {QRES_TEXT, QRES_F64, QRES_I64, QRES_U64, QRES_TIME};
+    static const uint64_t kinds[] = {QRES_TEXT, QRES_F64, QRES_I64, QRES_U64,
+                                     QRES_TIME};
     const int64_t offsets[] = {0, 5, 7, 7, 7};
     const uint8_t present = 7;
     const double whole[] = {1, 2, NAN, 4};
@@ -82,7 +83,8 @@ static void test_kinds_stay(void **state) {
 }
 
 static void test_no_rows(void **state) {
-    static const uint64_t kinds[] = {QRES_TEXT, QRES_F64, QRES_I64, QRES_U64, QRES_TIME};
+    static const uint64_t kinds[] = {QRES_TEXT, QRES_F64, QRES_I64, QRES_U64,
+                                     QRES_TIME};
     const struct qres_cells none[5] = {{0}};
 
     (void)state;

@@ -142,7 +142,7 @@ static size_t list_wider_types(const struct batch_type *type,
     return count;
 }
 
-/* Decodes one column of the whole file; QRES_E_RANGE if a value does not fit. */
+/* Decodes a column of the whole file; QRES_E_RANGE if a value does not fit. */
 static int check_stored_values(const struct append_job *job, uint32_t column,
                                const struct batch_type *type,
                                struct fault *fault) {

@@ -21,7 +21,7 @@ struct typed_rows {
 /* Compares names without case, surrounding spaces and a leading '#'. */
 bool typed_append_is_named(struct qres_cell name, const char *other);
 
-/* The last schema of the job's file, with its categories; the caller frees it. */
+/* The last schema of the job's file, with its categories; to be freed. */
 int typed_append_schema(const struct append_job *job,
                         struct batch_schema *schema, struct fault *fault);
 /*
