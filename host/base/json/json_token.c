@@ -1,0 +1,226 @@
+/*
+ * json_token.c: splits JSON into tokens, and decodes string escapes.
+ *
+ * Module: base/json. Syntax: RFC 8259.
+ */
+#include "json_token.h"
+
+#include <string.h>
+
+#define UNICODE_ESCAPE_SIZE 6 /* \u and four digits */
+
+/* ---- tokens -------------------------------------------------------------- */
+
+static uint8_t peek_byte(struct qres_cell input, size_t at) {
+    return at < input.size ? input.text[at] : 0;
+}
+
+static bool is_json_space(uint8_t byte) {
+    return byte == ' ' || byte == '\t' || byte == '\r' || byte == '\n';
+}
+
+static enum json_token_kind classify_byte(uint8_t byte) {
+    switch (byte) {
+    case 0:
+        return JSON_TOKEN_END;
+    case '"':
+        return JSON_TOKEN_STRING;
+    case '{':
+        return JSON_TOKEN_OBJECT;
+    case '}':
+        return JSON_TOKEN_OBJECT_END;
+    case '[':
+        return JSON_TOKEN_ARRAY;
+    case ']':
+        return JSON_TOKEN_ARRAY_END;
+    case ':':
+        return JSON_TOKEN_COLON;
+    case ',':
+        return JSON_TOKEN_COMMA;
+    default:
+        return JSON_TOKEN_LITERAL;
+    }
+}
+
+/* The offset of the closing quote, or of the end of the input. */
+static size_t find_closing_quote(struct qres_cell input, size_t at) {
+    for (uint8_t byte; (byte = peek_byte(input, at)) != '"' && byte != 0;) {
+        at += byte == '\\' && peek_byte(input, at + 1) != 0 ? 2 : 1;
+    }
+    return at;
+}
+
+/* A colon continues a literal: some devices print times without quotes. */
+static size_t find_literal_end(struct qres_cell input, size_t at) {
+    for (;; at++) {
+        uint8_t byte = peek_byte(input, at);
+
+        if ((uint8_t)(byte - '-') > ':' - '-' &&
+            (classify_byte(byte) != JSON_TOKEN_LITERAL ||
+             is_json_space(byte))) {
+            return at;
+        }
+    }
+}
+
+struct json_token json_token_next(struct json_scanner *scanner) {
+    struct qres_cell input = scanner->input;
+    size_t from = scanner->at;
+    struct json_token token = {JSON_TOKEN_END, {input.text, 0}};
+    size_t end;
+
+    if (input.size == 0) {
+        return token;
+    }
+    while (is_json_space(peek_byte(input, from))) {
+        from++;
+    }
+    token.kind = classify_byte(peek_byte(input, from));
+    end = from + (token.kind != JSON_TOKEN_END);
+    if (token.kind == JSON_TOKEN_LITERAL) {
+        end = find_literal_end(input, end);
+    } else if (token.kind == JSON_TOKEN_STRING) {
+        end = find_closing_quote(input, end);
+        if (peek_byte(input, end) == '"') {
+            end++;
+        } else {
+            token.kind = JSON_TOKEN_END;
+        }
+    }
+    token.span = (struct qres_cell){input.text + from, end - from};
+    scanner->at = end;
+    return token;
+}
+
+static bool opens_container(enum json_token_kind kind) {
+    return kind == JSON_TOKEN_OBJECT || kind == JSON_TOKEN_ARRAY;
+}
+
+struct json_token json_token_value(struct json_scanner *scanner) {
+    struct json_token value = json_token_next(scanner);
+    size_t from = scanner->at - value.span.size;
+    size_t depth = opens_container(value.kind);
+
+    if (depth == 0 && value.kind != JSON_TOKEN_STRING &&
+        value.kind != JSON_TOKEN_LITERAL) {
+        value.kind = JSON_TOKEN_END;
+    }
+    while (depth != 0 && value.kind != JSON_TOKEN_END) {
+        enum json_token_kind kind = json_token_next(scanner).kind;
+
+        depth += opens_container(kind);
+        depth -= kind == JSON_TOKEN_OBJECT_END || kind == JSON_TOKEN_ARRAY_END;
+        value.kind = kind == JSON_TOKEN_END ? kind : value.kind;
+    }
+    value.span.size = scanner->at - from;
+    return value;
+}
+
+static struct qres_cell span_between(const uint8_t *from, const uint8_t *to) {
+    return (struct qres_cell){from, (size_t)(to - from)};
+}
+
+bool json_token_member(struct json_scanner *scanner,
+                       struct json_token_member *member) {
+    struct json_scanner ahead = *scanner;
+    struct json_token key;
+    struct json_token value;
+
+    if (json_token_next(&ahead).kind !=
+        (scanner->at == 0 ? JSON_TOKEN_OBJECT : JSON_TOKEN_COMMA)) {
+        return false;
+    }
+    key = json_token_next(&ahead);
+    if (key.kind != JSON_TOKEN_STRING ||
+        json_token_next(&ahead).kind != JSON_TOKEN_COLON) {
+        return false;
+    }
+    value = json_token_value(&ahead);
+    if (value.kind == JSON_TOKEN_END) {
+        return false;
+    }
+    member->before =
+        span_between(scanner->input.text + scanner->at, key.span.text);
+    member->key = key.span;
+    member->colon =
+        span_between(key.span.text + key.span.size, value.span.text);
+    member->value = value;
+    *scanner = ahead;
+    return true;
+}
+
+/* ---- escapes ------------------------------------------------------------- */
+
+/* The UTF-16 code unit of the \u escape at `at`; -1 if there is none. */
+static int32_t read_code_unit(struct qres_cell body, size_t at) {
+    int32_t unit = 0;
+
+    if (body.size - at < UNICODE_ESCAPE_SIZE || body.text[at] != '\\' ||
+        body.text[at + 1] != 'u') {
+        return -1;
+    }
+    for (size_t i = at + 2; i < at + UNICODE_ESCAPE_SIZE; i++) {
+        uint8_t digit = (uint8_t)(body.text[i] - '0');
+        uint8_t letter = (uint8_t)((body.text[i] | 0x20u) - 'a');
+
+        if (digit > 9 && letter > 5) {
+            return -1;
+        }
+        unit = unit * 16 + (digit <= 9 ? digit : letter + 10);
+    }
+    return unit;
+}
+
+static size_t encode_utf8(uint32_t code, uint8_t *out) {
+    static const uint8_t leads[] = {0, 0, 0xc0, 0xe0, 0xf0};
+    size_t size = 1u + (code >= 0x80) + (code >= 0x800) + (code >= 0x10000);
+
+    for (size_t i = size - 1; i != 0; i--) {
+        out[i] = (uint8_t)(0x80u | (code & 0x3fu));
+        code >>= 6;
+    }
+    out[0] = (uint8_t)(leads[size] | code);
+    return size;
+}
+
+/* The code point that begins with `unit`; *at is after that unit's escape. */
+static uint32_t join_surrogates(struct qres_cell body, uint32_t unit,
+                                size_t *at) {
+    int32_t low;
+
+    if (unit < 0xd800 || unit > 0xdfff) {
+        return unit;
+    }
+    low = read_code_unit(body, *at);
+    if (unit > 0xdbff || low < 0xdc00 || low > 0xdfff) {
+        return 0xfffd;
+    }
+    *at += UNICODE_ESCAPE_SIZE;
+    return 0x10000 + ((unit - 0xd800) << 10) + ((uint32_t)low - 0xdc00);
+}
+
+size_t json_token_unescape(struct qres_cell body, uint8_t *out) {
+    static const char letters[] = "\"\\/bfnrt";
+    static const char bytes[] = "\"\\/\b\f\n\r\t";
+    size_t size = 0;
+
+    for (size_t at = 0; at < body.size;) {
+        int32_t unit = read_code_unit(body, at);
+        const char *letter =
+            body.text[at] == '\\' && at + 1 < body.size
+                ? memchr(letters, body.text[at + 1], sizeof letters - 1)
+                : NULL;
+
+        if (unit >= 0) {
+            at += UNICODE_ESCAPE_SIZE;
+            size += encode_utf8(join_surrogates(body, (uint32_t)unit, &at),
+                                out + size);
+        } else if (letter != NULL) {
+            out[size++] = (uint8_t)bytes[letter - letters];
+            at += 2;
+        } else {
+            out[size++] = body.text[at++];
+        }
+    }
+    return size;
+}
