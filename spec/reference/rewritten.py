@@ -4,8 +4,9 @@ Turns lines whose cells have tabs between them into those of the file.
 """
 from entropy import Bytes, require
 
-PLAIN, SPACES, JSON = range(3)
-GAPS = {SPACES: 1, JSON: 4}  # beside one a column
+PLAIN, SPACES, JSON, NESTED = range(4)
+GAPS = {SPACES: 1, JSON: 4, NESTED: 8}  # beside one a column
+BEGIN, COLON, COMMA, END = range(4)
 AS_IT_IS = b"\x1b\t"
 SWAP = bytes.maketrans(b"\r\n", b"\n\r")
 
@@ -15,14 +16,14 @@ class Rewrite:
         data = Bytes(note)
         head = data.number(1)
         self.kind, self.swaps = head % 16, head // 16 % 2 == 1
-        require(head < 64 and self.kind <= JSON, "VERSION", "a rewrite")
+        require(head < 64 and self.kind <= NESTED, "VERSION", "a rewrite")
         self.rest, self.begun, self.orders = b"", False, []
         if self.kind != PLAIN:
             self.read_columns(data)
         require(not data.left(), "DATA", "bytes behind a rewrite")
 
     def read_columns(self, data):
-        orders = data.number(1) if self.kind == JSON else 0
+        orders = data.number(1) if self.kind >= JSON else 0
         count = data.varint(4095 + GAPS[self.kind], "gaps")
         self.keys = count - GAPS[self.kind]
         require(self.keys > 0 and orders <= 15, "DATA", "columns")
@@ -59,7 +60,7 @@ class Rewrite:
     def line(self, line):
         text = line.removesuffix(b"\n").removesuffix(b"\r")
         ending = line[len(text):]
-        is_names = self.kind == JSON and not self.begun
+        is_names = self.kind >= JSON and not self.begun
         self.begun = True
         if is_names:
             return b""
@@ -67,7 +68,7 @@ class Rewrite:
         if text.startswith(AS_IT_IS):
             text = text[len(AS_IT_IS):]
         elif len(cells) == self.columns:
-            text = self.object(cells) if self.kind == JSON else \
+            text = self.object(cells) if self.kind >= JSON else \
                 self.row(cells)
         return text + ending
 
@@ -92,17 +93,34 @@ class Rewrite:
         least = place != 0 and column >= 0
         return b" " * max(edge - place - (size if is_end else 0), least)
 
-    # 8.2
+    # 8.2 and 8.3
 
     def object(self, cells):
-        begin, colon, comma, end, *keys = self.gaps
+        marks, keys = self.gaps[:GAPS[self.kind]], self.gaps[GAPS[self.kind]:]
         letter = cells.pop() if self.orders else b"a"
         order = letter[0] - ord("a") if len(letter) == 1 else 0
         orders = [range(self.keys), *self.orders]
-        members = [keys[column] + colon + value(cells[column])
-                   for column in (orders[order] if 0 <= order < len(orders)
-                                  else orders[0]) if cells[column]]
-        return (begin if members else b"") + comma.join(members) + end
+        out, inside, begun = b"", [], False
+
+        def mark(which):
+            return marks[4 * bool(inside) + which]
+
+        for column in orders[order] if 0 <= order < len(orders) else orders[0]:
+            if not cells[column]:
+                continue
+            *outer, key = keys[column].split(b"\t") if self.kind == NESTED \
+                else [keys[column]]
+            while inside != outer[:len(inside)]:
+                out += mark(END)
+                inside.pop()
+            out += mark(COMMA if begun else BEGIN)
+            begun = True
+            for name in outer[len(inside):]:
+                out += name + mark(COLON)
+                inside.append(name)
+                out += mark(BEGIN)
+            out += key + mark(COLON) + value(cells[column])
+        return out + mark(END) * len(inside) + marks[END]
 
 
 def width(text):

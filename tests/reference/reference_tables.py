@@ -307,3 +307,7 @@ def later_sources(seed):
         f'{{"t":{b},"at":"{a}"}}\n' for a, b, c, d in rows).encode(), [])
     yield Source("lines that end in CR", "".join(
         f"{a},{b},{d}\r" for a, b, _, d in rows).encode(), [])
+    yield Source("lines of nested JSON", "".join(
+        f'{{"at":"{a}","m":{{ "t": {b}, "x": {{ "n": "{c}" }} }},"d":{d}}}\n' if d % 3
+        else f'{{"m":{{ "x": {{ "n": "{c}" }} }},"at":"{a}"}}\n'
+        for a, b, c, d in rows).encode(), [])

@@ -6,7 +6,7 @@
 #ifndef QRES_REWRITE_ROUND_H
 #define QRES_REWRITE_ROUND_H
 
-#include "rewrite.h"
+#include "rewrite_nested.h"
 
 /* All of a text, `piece` bytes at a time. */
 static inline int rewrite_all(const struct qres_rewrite *how, bool back,
@@ -41,6 +41,16 @@ static inline int rewrite_find(struct qres_rewrite *how, struct qres_cell text,
         return result;
     }
     result = qres_rewrite_detect(&seen, &dialect, text, true, found);
+    if (result == QRES_OK && *found) {
+        struct qres_json_nesting nesting;
+
+        result = qres_json_nesting_begin(&nesting, &seen, text);
+        for (bool is_due = nesting.is_possible; result == QRES_OK && is_due;
+             is_due = qres_json_nesting_repeat(&nesting)) {
+            result = qres_json_nesting_put(&nesting, text);
+        }
+        qres_json_nesting_end(&nesting);
+    }
     if (result == QRES_OK && *found) {
         result = qres_rewrite_pack(&seen, &note);
         qres_rewrite_free(&seen);

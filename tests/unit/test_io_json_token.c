@@ -60,7 +60,7 @@ static const struct {
 
 static void finds_member_spans(void **state) {
     size_t i = (size_t)*state;
-    struct json_scanner scanner = {cell(objects[i].object), 0};
+    struct json_scanner scanner = {.input = cell(objects[i].object)};
     struct json_token_member member;
     char found[128];
     size_t size = 0;

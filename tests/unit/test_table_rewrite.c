@@ -67,6 +67,18 @@ static const struct text_row text_rows[] = {
      "\"a\"|\"b\"|order\n1|2|a\n4|3|b\n5|6|a\n"},
     {"objects of one key", "{\"v\":1}\n{\"v\":2}\n\n{\"v\":3}\n",
      "\"v\"\n1\n2\n\x1b|\n3\n"},
+    {"inner objects",
+     OBJECT("{\"x\":1,\"y\":{\"z\":2}}", "{\"x\":3}")
+         OBJECT("{\"y\":{\"z\":4}}", "null") OBJECT("{\"x\":5}", "{}"),
+     "\"a.x\"|\"a.y.z\"|\"b\"|\"b.x\"\n1|2||3\n|4|null|\n5||{}|\n"},
+    {"inner objects with their own spacing",
+     OBJECT("{ \"x\": 1, \"y\": 2 }", "3") OBJECT("{ \"y\": 4 }", "5")
+         OBJECT("{ \"x\": 6 }", "7"),
+     "\"a.x\"|\"a.y\"|\"b\"\n1|2|3\n|4|5\n6||7\n"},
+    {"inner objects whose spacing varies stay whole",
+     OBJECT("{\"x\":1}", "2") OBJECT("{\"x\": 3}", "4")
+         OBJECT("{\"x\":5}", "6"),
+     "\"a\"|\"b\"\n{\"x\":1}|2\n{\"x\": 3}|4\n{\"x\":5}|6\n"},
     {"a key twice",
      OBJECT("1", "2") OBJECT("3", "4") OBJECT("5", "6") "{\"a\":1,\"a\":1}\n",
      "\"a\"|\"b\"\n1|2\n3|4\n5|6\n{\"a\":1,\"a\":1}\n"},
@@ -155,7 +167,7 @@ static void long_line_comes_back(void **state) {
 
 struct note_row {
     const char *name;
-    uint8_t bytes[24];
+    uint8_t bytes[32];
     size_t size;
     int result;
     const char *lines;
@@ -176,9 +188,16 @@ static const struct note_row note_rows[] = {
      QRES_OK,
      "t\tv\n1\t2.5\n\t3\n\t\n",
      "{\"t\":1,\"v\":2.5}\n{\"v\":3}\n}\n"},
+    {"the example of nested JSON",
+     {3,   0, 10,  2, '{', 2,   ':', 2,  ',', 2,   '}', 2, '{', 2,   ':', 2,
+      ',', 2, '}', 6, '"', 't', '"', 14, '"', 'a', '"', 9, '"', 'v', '"'},
+     31,
+     QRES_OK,
+     "t\ta.v\n1\t2.5\n\t3\n4\t\n",
+     "{\"t\":1,\"a\":{\"v\":2.5}}\n{\"a\":{\"v\":3}}\n{\"t\":4}\n"},
     {"CR and LF", {0x10}, 1, QRES_OK, "a\nb\r", "a\rb\n"},
     {"nothing", {0}, 0, QRES_E_END, NULL, NULL},
-    {"a kind to come", {3}, 1, QRES_E_VERSION, NULL, NULL},
+    {"a kind to come", {4}, 1, QRES_E_VERSION, NULL, NULL},
     {"a bit to come", {0x40}, 1, QRES_E_VERSION, NULL, NULL},
     {"no columns", {1, 1, 0}, 3, QRES_E_DATA, NULL, NULL},
     {"gaps that run out", {1, 3, 0x0f}, 3, QRES_E_END, NULL, NULL},

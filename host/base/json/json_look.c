@@ -1,79 +1,47 @@
 /*
- * json_look.c: steps over values, and so finds those that are wanted.
+ * json_look.c: looks up members and array items in a NUL-terminated text.
  *
- * Host room: io.
+ * Module: base/json.
  */
 #include "json_look.h"
 
 #include <stdlib.h>
 #include <string.h>
 
-static const char *skip_space(const char *at) {
-    return at + strspn(at, " \t\r\n");
-}
+#include "json_token.h"
 
-/* Behind the quote that ends a text. */
-static const char *skip_text(const char *at) {
-    for (at++; *at != '"' && *at != '\0'; at++) {
-        at += *at == '\\' && at[1] != '\0';
-    }
-    return at + (*at == '"');
-}
-
-/* Behind a value of any depth, and the space that follows. */
-static const char *skip_value(const char *at) {
-    unsigned depth = 0;
-
-    do {
-        if (*at == '"') {
-            at = skip_text(at);
-            continue;
-        }
-        if (depth == 0 && strchr(",]}", *at) != NULL) { /* also at the end */
-            break;
-        }
-        depth += *at == '{' || *at == '[';
-        depth -= *at == '}' || *at == ']';
-        at++;
-    } while (*at != '\0' && (depth != 0 || strchr(",]}", *at) == NULL));
-    return skip_space(at);
-}
-
-/* What follows a comma; NULL: there is none. */
-static const char *behind_comma(const char *at) {
-    return *at == ',' ? skip_space(at + 1) : NULL;
+static struct json_scanner scan_string(const char *text) {
+    return (struct json_scanner){
+        .input = {(const uint8_t *)text, text != NULL ? SIZE_MAX : 0}};
 }
 
 const char *json_member(const char *object, const char *key) {
-    const char *at =
-        object != NULL && *object == '{' ? skip_space(object + 1) : NULL;
+    struct json_scanner scanner = scan_string(object);
+    struct json_token_member member;
     size_t size = strlen(key);
 
-    while (at != NULL && *at == '"') {
-        const char *end = skip_text(at);
-        const char *value = skip_space(end);
-
-        if (*value != ':') {
-            return NULL;
+    while (json_token_member(&scanner, &member)) {
+        if (member.key.size == size + 2 &&
+            memcmp(member.key.text + 1, key, size) == 0) {
+            return (const char *)member.value.span.text;
         }
-        value = skip_space(value + 1);
-        if ((size_t)(end - at) == size + 2 && memcmp(at + 1, key, size) == 0) {
-            return value;
-        }
-        at = behind_comma(skip_value(value));
     }
     return NULL;
 }
 
 const char *json_next(const char *array, const char *item) {
+    struct json_scanner scanner = scan_string(item != NULL ? item : array);
+    struct json_token next;
+
     if (item != NULL) {
-        return behind_comma(skip_value(item));
+        (void)json_token_value(&scanner);
     }
-    if (array == NULL || *array != '[') {
+    if (json_token_next(&scanner).kind !=
+        (item != NULL ? JSON_TOKEN_COMMA : JSON_TOKEN_ARRAY)) {
         return NULL;
     }
-    array = skip_space(array + 1);
-    return *array == ']' || *array == '\0' ? NULL : array;
+    next = json_token_value(&scanner);
+    return next.kind != JSON_TOKEN_END ? (const char *)next.span.text : NULL;
 }
 
 long long json_number(const char *object, const char *key) {
@@ -83,23 +51,25 @@ long long json_number(const char *object, const char *key) {
 }
 
 bool json_is(const char *value, const char *word) {
+    struct json_scanner scanner = scan_string(value);
+    struct json_token token = json_token_next(&scanner);
+    size_t quotes = token.kind == JSON_TOKEN_STRING;
     size_t size = strlen(word);
 
-    if (value == NULL) {
-        return false;
-    }
-    value += *value == '"';
-    return strncmp(value, word, size) == 0 &&
-           strchr("\", \t\r\n]}", value[size]) != NULL;
+    return token.kind != JSON_TOKEN_END &&
+           token.span.size == size + 2 * quotes &&
+           memcmp(token.span.text + quotes, word, size) == 0;
 }
 
-/* Escapes of control characters are printed as they are. */
+/* Escapes of control characters are printed as they are, for terminals. */
 void json_print(const char *value, FILE *out) {
-    if (value == NULL || *value != '"') {
-        return;
-    }
-    for (value++; *value != '"' && *value != '\0'; value++) {
-        value += *value == '\\' && (value[1] == '"' || value[1] == '\\');
-        (void)fputc(*value, out);
+    struct json_scanner scanner = scan_string(value);
+    struct json_token token = json_token_next(&scanner);
+    const uint8_t *text = token.span.text;
+
+    for (size_t i = 1;
+         token.kind == JSON_TOKEN_STRING && i + 1 < token.span.size; i++) {
+        i += text[i] == '\\' && (text[i + 1] == '"' || text[i + 1] == '\\');
+        (void)fputc(text[i], out);
     }
 }

@@ -16,30 +16,18 @@ static uint8_t peek_byte(struct qres_cell input, size_t at) {
 }
 
 static bool is_json_space(uint8_t byte) {
-    return byte == ' ' || byte == '\t' || byte == '\r' || byte == '\n';
+    return byte <= ' ' &&
+           (byte == ' ' || byte == '\t' || byte == '\r' || byte == '\n');
 }
 
 static enum json_token_kind classify_byte(uint8_t byte) {
-    switch (byte) {
-    case 0:
-        return JSON_TOKEN_END;
-    case '"':
-        return JSON_TOKEN_STRING;
-    case '{':
-        return JSON_TOKEN_OBJECT;
-    case '}':
-        return JSON_TOKEN_OBJECT_END;
-    case '[':
-        return JSON_TOKEN_ARRAY;
-    case ']':
-        return JSON_TOKEN_ARRAY_END;
-    case ':':
-        return JSON_TOKEN_COLON;
-    case ',':
-        return JSON_TOKEN_COMMA;
-    default:
-        return JSON_TOKEN_LITERAL;
-    }
+    static const uint8_t kinds[256] = {
+        [0] = JSON_TOKEN_END,      ['"'] = JSON_TOKEN_STRING,
+        ['{'] = JSON_TOKEN_OBJECT, ['}'] = JSON_TOKEN_OBJECT_END,
+        ['['] = JSON_TOKEN_ARRAY,  [']'] = JSON_TOKEN_ARRAY_END,
+        [':'] = JSON_TOKEN_COLON,  [','] = JSON_TOKEN_COMMA};
+
+    return (enum json_token_kind)kinds[byte];
 }
 
 /* The offset of the closing quote, or of the end of the input. */
@@ -63,7 +51,7 @@ static size_t find_literal_end(struct qres_cell input, size_t at) {
     }
 }
 
-struct json_token json_token_next(struct json_scanner *scanner) {
+static inline struct json_token scan_token(struct json_scanner *scanner) {
     struct qres_cell input = scanner->input;
     size_t from = scanner->at;
     struct json_token token = {JSON_TOKEN_END, {input.text, 0}};
@@ -92,12 +80,16 @@ struct json_token json_token_next(struct json_scanner *scanner) {
     return token;
 }
 
+struct json_token json_token_next(struct json_scanner *scanner) {
+    return scan_token(scanner);
+}
+
 static bool opens_container(enum json_token_kind kind) {
     return kind == JSON_TOKEN_OBJECT || kind == JSON_TOKEN_ARRAY;
 }
 
 struct json_token json_token_value(struct json_scanner *scanner) {
-    struct json_token value = json_token_next(scanner);
+    struct json_token value = scan_token(scanner);
     size_t from = scanner->at - value.span.size;
     size_t depth = opens_container(value.kind);
 
@@ -106,7 +98,7 @@ struct json_token json_token_value(struct json_scanner *scanner) {
         value.kind = JSON_TOKEN_END;
     }
     while (depth != 0 && value.kind != JSON_TOKEN_END) {
-        enum json_token_kind kind = json_token_next(scanner).kind;
+        enum json_token_kind kind = scan_token(scanner).kind;
 
         depth += opens_container(kind);
         depth -= kind == JSON_TOKEN_OBJECT_END || kind == JSON_TOKEN_ARRAY_END;
@@ -120,22 +112,46 @@ static struct qres_cell span_between(const uint8_t *from, const uint8_t *to) {
     return (struct qres_cell){from, (size_t)(to - from)};
 }
 
+/* Skips the brace or comma before a member, and returns the next token. */
+static struct json_token next_key(struct json_scanner *scanner) {
+    bool is_first = scanner->at == 0;
+    struct json_token token = scan_token(scanner);
+
+    if (token.kind == (is_first ? JSON_TOKEN_OBJECT : JSON_TOKEN_COMMA)) {
+        token = scan_token(scanner);
+    } else if (is_first || !scanner->is_lenient) {
+        token.kind = JSON_TOKEN_END;
+    }
+    while (scanner->is_lenient && token.kind == JSON_TOKEN_COMMA) {
+        token = scan_token(scanner);
+    }
+    return token;
+}
+
+static struct json_token next_member_value(struct json_scanner *scanner) {
+    if (scanner->is_lenient) {
+        struct json_scanner ahead = *scanner;
+        struct json_token next = scan_token(&ahead);
+
+        if (next.kind == JSON_TOKEN_COMMA ||
+            next.kind == JSON_TOKEN_OBJECT_END) {
+            return (struct json_token){JSON_TOKEN_LITERAL, {next.span.text, 0}};
+        }
+    }
+    return json_token_value(scanner);
+}
+
 bool json_token_member(struct json_scanner *scanner,
                        struct json_token_member *member) {
     struct json_scanner ahead = *scanner;
-    struct json_token key;
+    struct json_token key = next_key(&ahead);
     struct json_token value;
 
-    if (json_token_next(&ahead).kind !=
-        (scanner->at == 0 ? JSON_TOKEN_OBJECT : JSON_TOKEN_COMMA)) {
-        return false;
-    }
-    key = json_token_next(&ahead);
     if (key.kind != JSON_TOKEN_STRING ||
-        json_token_next(&ahead).kind != JSON_TOKEN_COLON) {
+        scan_token(&ahead).kind != JSON_TOKEN_COLON) {
         return false;
     }
-    value = json_token_value(&ahead);
+    value = next_member_value(&ahead);
     if (value.kind == JSON_TOKEN_END) {
         return false;
     }

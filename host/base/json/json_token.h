@@ -13,9 +13,9 @@
 #include "buffer.h"
 
 enum json_token_kind {
+    JSON_TOKEN_LITERAL, /* a number, true, null or any other bare word */
     JSON_TOKEN_END,     /* of the input; also a truncated string or container */
     JSON_TOKEN_STRING,  /* with its quotes and escapes */
-    JSON_TOKEN_LITERAL, /* a number, true, null or any other bare word */
     JSON_TOKEN_OBJECT,
     JSON_TOKEN_OBJECT_END,
     JSON_TOKEN_ARRAY,
@@ -33,6 +33,8 @@ struct json_token {
 struct json_scanner {
     struct qres_cell input;
     size_t at; /* offset after the last token */
+    /* Members may lack a value or the comma before them, as firmware prints. */
+    bool is_lenient;
 };
 
 /* Returns the next token, skipping white space. */

@@ -10,6 +10,8 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "cell_form.h"
+#include "json_columns.h"
 #include "qres/file.h"
 
 #define START_SIZE ((size_t)1 << 16)
@@ -80,8 +82,30 @@ static int open_part(struct joined *joined, struct joined_part *part,
     return joined->in.can_seek ? QRES_OK : copy_pipe(joined, part, fault);
 }
 
-/* Tables in another spelling are joined as others are. */
-static int find_rewrite(struct joined_part *part, struct qres_cell text) {
+/* Whether the table that is continued stores an inner object as one column. */
+static bool has_object_column(const struct qres_buffer *head,
+                              const struct qres_rewrite *nested) {
+    for (uint32_t i = 0; i < nested->keys; i++) {
+        struct qres_cell path = qres_json_key(nested, i);
+        struct qres_cell names = {head->data, head->size};
+        struct qres_cell key;
+        struct qres_cell name;
+        size_t at = 0;
+
+        (void)qres_rewrite_cell(path, &at, &key);
+        names =
+            head->size != 0 ? qres_rewrite_line(names, &(size_t){0}) : names;
+        for (at = 0;
+             key.size != path.size && qres_rewrite_cell(names, &at, &name);) {
+            if (qres_cell_same(name, key)) {
+                return true;
+            }
+        }
+    }
+    return false;
+}
+
+static int detect_rewrite(struct joined_part *part, struct qres_cell text) {
     struct qres_dialect dialect;
     int result = qres_dialect_detect(&dialect, text.text, text.size,
                                      text.size < START_SIZE);
@@ -92,6 +116,23 @@ static int find_rewrite(struct joined_part *part, struct qres_cell text) {
                                 text.size < START_SIZE, &part->is_rewritten);
     }
     qres_dialect_free(&dialect);
+    return result;
+}
+
+/* Tables in another spelling are joined as others are. */
+static int find_rewrite(struct joined *joined, struct joined_part *part,
+                        struct qres_cell text, struct fault *fault) {
+    int result = detect_rewrite(part, text);
+
+    if (result == QRES_OK && part->is_rewritten) {
+        result = json_columns_nest(&part->rewrite, text, &joined->in,
+                                   joined->in.offset + text.size, fault);
+    }
+    if (result == QRES_OK && part->rewrite.nested &&
+        has_object_column(&joined->head, &part->rewrite)) {
+        qres_rewrite_free(&part->rewrite);
+        result = detect_rewrite(part, text);
+    }
     return result;
 }
 
@@ -119,7 +160,7 @@ static int check_kind(struct joined *joined, struct joined_part *part,
     } else if (joined->table.choice.separator == 0) {
         struct qres_cell text = {start, size};
 
-        result = find_rewrite(part, text);
+        result = find_rewrite(joined, part, text, fault);
     }
     free(start);
     return result;

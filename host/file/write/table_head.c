@@ -10,6 +10,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "json_columns.h"
 #include "table_restorer.h"
 
 #define LONG_LINE_CELLS 64                /* prose has fewer commas */
@@ -111,7 +112,7 @@ static int rewrite_first(struct table_head *head, struct pack_job *job,
  * spaces. Readers of version 0.2 get them as they are.
  */
 static int find_rewrite(struct table_head *head, struct pack_job *job,
-                        struct qres_cell *text) {
+                        struct qres_cell *text, struct fault *fault) {
     static const struct qres_head_choice first_line = {.header = 1};
     bool is_found = false;
     int result = QRES_OK;
@@ -126,7 +127,15 @@ static int find_rewrite(struct table_head *head, struct pack_job *job,
         (head->rewrite.kind == QRES_REWRITE_JSON && is_chosen(head))) {
         return result;
     }
-    result = rewrite_first(head, job, text);
+    if (job->format == 0 || job->format >= QRES_FORMAT(1, 2)) {
+        result =
+            json_columns_nest(&head->rewrite, *text,
+                              text->size < PACK_DETECT_SIZE ? NULL : job->in,
+                              job->in->offset, fault);
+    }
+    if (result == QRES_OK) {
+        result = rewrite_first(head, job, text);
+    }
     if (result == QRES_OK) {
         qres_dialect_free(&head->dialect);
         result = qres_dialect_detect_as(
@@ -156,7 +165,7 @@ int table_head_detect(struct table_head *head, struct pack_job *job,
                                     job->before_size,
                                     job->before_size < PACK_DETECT_SIZE);
     if (result == QRES_OK && head->choice.separator == 0) {
-        result = find_rewrite(head, job, &text);
+        result = find_rewrite(head, job, &text, fault);
     }
     if (result == QRES_OK && head->dialect.crlf && job->in->can_seek &&
         !head->rewrite.swaps) {

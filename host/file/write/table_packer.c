@@ -196,7 +196,7 @@ static int begin(struct table_packer *table,
     config.note_size = table->head.size;
     config.note_max = (size_t)config.column_count * QRES_SHAPE_PACK_MAX;
     config.blob_max = BLOB_MAX;
-    config.needs = job.rewrite != NULL ? QRES_FORMAT(1, 0) : 0;
+    config.needs = job.rewrite != NULL ? qres_rewrite_format(job.rewrite) : 0;
     job.group = group_rows(table);
     raise_format(table, group, &config);
     if (result == QRES_OK) {

@@ -14,6 +14,9 @@
 #include <string.h>
 
 #include "qres/bits.h"
+#include "qres/file.h"
+
+#define KIND_NESTED_JSON 3 /* in a note */
 
 /* Before a line that is as it was but would be taken for a row. */
 static const uint8_t plain_mark[2] = {0x1b, '\t'};
@@ -21,14 +24,14 @@ static const uint8_t plain_mark[2] = {0x1b, '\t'};
 /* ---- bytes ----------------------------------------------------------- */
 
 /* Gaps that belong to no column. */
-static uint32_t count_ends(uint8_t kind) {
-    static const uint32_t counts[QRES_REWRITE_KINDS] = {0, 1, QRES_JSON_MARKS};
-
-    return counts[kind];
+static uint32_t count_ends(const struct qres_rewrite *rewrite) {
+    return rewrite->kind == QRES_REWRITE_JSON
+               ? qres_json_marks(rewrite)
+               : rewrite->kind == QRES_REWRITE_SPACES;
 }
 
 static uint32_t count_gaps(const struct qres_rewrite *rewrite) {
-    return rewrite->keys + count_ends(rewrite->kind);
+    return rewrite->keys + count_ends(rewrite);
 }
 
 const struct qres_gap *qres_rewrite_gap(const struct qres_rewrite *rewrite,
@@ -72,8 +75,8 @@ static int pack_gap(const struct qres_rewrite *rewrite,
 
 int qres_rewrite_pack(const struct qres_rewrite *rewrite,
                       struct qres_buffer *out) {
-    uint8_t head =
-        (uint8_t)(rewrite->kind | rewrite->swaps << 4 | rewrite->wide << 5);
+    uint8_t kind = rewrite->nested ? KIND_NESTED_JSON : rewrite->kind;
+    uint8_t head = (uint8_t)(kind | rewrite->swaps << 4 | rewrite->wide << 5);
     uint8_t orders = (uint8_t)rewrite->order_count;
     const uint32_t *columns = (const void *)rewrite->orders.data;
     size_t places = (size_t)rewrite->order_count * rewrite->keys;
@@ -95,6 +98,10 @@ int qres_rewrite_pack(const struct qres_rewrite *rewrite,
         result = qres_buffer_varint(out, columns[i]);
     }
     return result;
+}
+
+uint16_t qres_rewrite_format(const struct qres_rewrite *rewrite) {
+    return rewrite->nested ? QRES_FORMAT(1, 2) : QRES_FORMAT(1, 0);
 }
 
 static int unpack_gap(struct qres_rewrite *rewrite,
@@ -145,7 +152,7 @@ static int unpack_order(struct qres_rewrite *rewrite,
 /* How many gaps there are tells the columns. */
 static int unpack_columns(struct qres_rewrite *rewrite,
                           struct qres_reader *reader) {
-    uint32_t ends = count_ends(rewrite->kind);
+    uint32_t ends = count_ends(rewrite);
     uint32_t gaps;
 
     if (rewrite->kind == QRES_REWRITE_JSON) {
@@ -168,7 +175,8 @@ static int unpack_fields(struct qres_rewrite *rewrite,
     uint8_t head = qres_reader_u8(reader);
     int result = reader->error;
 
-    rewrite->kind = head & 15u;
+    rewrite->nested = (head & 15u) == KIND_NESTED_JSON;
+    rewrite->kind = rewrite->nested ? QRES_REWRITE_JSON : head & 15u;
     rewrite->swaps = (head >> 4 & 1u) != 0;
     rewrite->wide = (head >> 5 & 1u) != 0;
     if (result == QRES_OK &&
@@ -292,29 +300,50 @@ static void strip_cells(const struct qres_rewrite *how, size_t start,
     out->size = end;
 }
 
+/* Appends the cells of a line; QRES_E_RANGE unless they restore it. */
+static int cut_checked(struct qres_rewriter *rewriter, struct qres_cell line,
+                       struct qres_buffer *out) {
+    const struct qres_rewrite *how = rewriter->how;
+    bool is_json = how->kind == QRES_REWRITE_JSON;
+    size_t start = out->size;
+    struct qres_cell cells;
+    int result = is_json ? qres_json_cut(how, line, out)
+                         : qres_spaces_cut(how, line, out);
+
+    if (result != QRES_OK) {
+        return result;
+    }
+    cells = (struct qres_cell){out->data + start, out->size - start};
+    rewriter->line.size = 0;
+    result = is_json && !is_marked(cells)
+                 ? qres_json_join(how, cells, &rewriter->line)
+                 : join_line(how, cells, &rewriter->line);
+    if (result == QRES_OK &&
+        (rewriter->line.size != line.size ||
+         memcmp(rewriter->line.data, line.text, line.size) != 0)) {
+        return QRES_E_RANGE;
+    }
+    return result == QRES_OK && is_json
+               ? qres_json_layout_offer(&rewriter->layout, how, line, cells)
+               : result;
+}
+
 /* As cells if they give the line back, else as it is. */
 static int cut_line(struct qres_rewriter *rewriter, struct qres_cell line,
                     struct qres_buffer *out) {
     size_t start = out->size;
-    int result = rewriter->how->kind == QRES_REWRITE_JSON
-                     ? qres_json_cut(rewriter->how, line, out)
-                     : qres_spaces_cut(rewriter->how, line, out);
+    int result = qres_json_layout_cut(&rewriter->layout, line, out);
 
+    if (result == QRES_E_RANGE) {
+        result = cut_checked(rewriter, line, out);
+    }
     if (result == QRES_OK) {
-        struct qres_cell cells = {out->data + start, out->size - start};
-
-        rewriter->line.size = 0;
-        result = join_line(rewriter->how, cells, &rewriter->line);
-        if (result == QRES_OK && rewriter->line.size == line.size &&
-            memcmp(rewriter->line.data, line.text, line.size) == 0) {
-            rewriter->rows++;
-            if (rewriter->one_way) {
-                strip_cells(rewriter->how, start, out);
-            }
-            return QRES_OK;
+        rewriter->rows++;
+        if (rewriter->one_way) {
+            strip_cells(rewriter->how, start, out);
         }
     }
-    if (result != QRES_OK && result != QRES_E_RANGE) {
+    if (result != QRES_E_RANGE) {
         return result;
     }
     rewriter->others += line.size != 0;
@@ -492,6 +521,7 @@ int qres_rewriter_end(struct qres_rewriter *rewriter, struct qres_buffer *out) {
 void qres_rewriter_free(struct qres_rewriter *rewriter) {
     qres_buffer_free(&rewriter->rest);
     qres_buffer_free(&rewriter->line);
+    qres_json_layout_free(&rewriter->layout);
     memset(rewriter, 0, sizeof *rewriter);
 }
 
@@ -505,7 +535,7 @@ static int detect_lines(struct qres_rewrite *rewrite,
     while (!whole && text.size != 0 && text.text[text.size - 1] != '\n') {
         text.size--;
     }
-    result = qres_json_detect(rewrite, text, found);
+    result = qres_json_detect(rewrite, text, QRES_JSON_SAMPLE_LINES, found);
     if (result == QRES_OK && !*found) {
         qres_rewrite_free(rewrite);
         result = qres_spaces_detect(rewrite, dialect, text, found);

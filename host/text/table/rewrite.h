@@ -11,6 +11,7 @@
 #ifndef QRES_REWRITE_H
 #define QRES_REWRITE_H
 
+#include "json_layout.h"
 #include "row_reader.h"
 
 enum qres_rewrite_kind {
@@ -28,8 +29,12 @@ enum qres_gap_side {
     QRES_GAP_END    /* spaces, so that the cell ends there */
 };
 
-/* Gaps of JSON before the keys: how an object begins, what stands behind a key
- * and between members, how it ends. */
+/*
+ * Gaps of JSON before the keys: how an object begins, what follows a key, what
+ * separates members, and how it ends. A nested rewrite has a second set for
+ * inner objects.
+ */
+enum qres_json_mark { MARK_OPEN, MARK_COLON, MARK_COMMA, MARK_CLOSE };
 #define QRES_JSON_MARKS  4
 #define QRES_JSON_ORDERS 15 /* of keys, besides the first */
 
@@ -44,12 +49,14 @@ struct qres_rewrite {
     uint8_t kind;
     bool swaps; /* CR and LF change places */
     bool wide;  /* spaces: a single one is a part of its cell */
+    /* JSON: each key is a path, with tabs between its parts. */
+    bool nested;
     uint32_t columns;
     uint32_t keys;             /* columns, but for one that says their order */
     uint32_t order_count;      /* more than that of the columns */
     struct qres_buffer orders; /* uint32_t [order_count][keys] columns */
     struct qres_buffer texts;
-    struct qres_buffer gaps; /* struct qres_gap [columns and 1 or MARKS more] */
+    struct qres_buffer gaps; /* struct qres_gap [marks or 1, and keys] */
 };
 
 /*
@@ -63,6 +70,8 @@ QRES_MUST_CHECK int qres_rewrite_detect(struct qres_rewrite *rewrite,
                                         bool *found);
 QRES_MUST_CHECK int qres_rewrite_pack(const struct qres_rewrite *rewrite,
                                       struct qres_buffer *out);
+/* The lowest format version whose readers know this rewrite. */
+uint16_t qres_rewrite_format(const struct qres_rewrite *rewrite);
 /* QRES_E_DATA, QRES_E_END, QRES_E_LIMIT or QRES_E_VERSION. */
 QRES_MUST_CHECK int qres_rewrite_unpack(struct qres_rewrite *rewrite,
                                         const uint8_t *data, size_t size);
@@ -81,6 +90,7 @@ struct qres_rewriter {
     bool passes;             /* in the rest of a line that is as it was */
     struct qres_buffer rest; /* of a line whose end is to come */
     struct qres_buffer line;
+    struct qres_json_layout layout;
 };
 
 /* Appends to `out` what comes of these bytes. */
@@ -122,8 +132,20 @@ int qres_spaces_cut(const struct qres_rewrite *rewrite, struct qres_cell line,
 int qres_spaces_join(const struct qres_rewrite *rewrite, struct qres_cell line,
                      struct qres_buffer *out);
 
+#define QRES_JSON_SAMPLE_LINES 200
+
+/* Finds the keys of the first `lines_max` lines; the caller sets `nested`. */
 int qres_json_detect(struct qres_rewrite *rewrite, struct qres_cell text,
-                     bool *found);
+                     uint32_t lines_max, bool *found);
+/* The number of gaps before the first key. */
+uint32_t qres_json_marks(const struct qres_rewrite *rewrite);
+/* The key or path of a column, with its quotes. */
+struct qres_cell qres_json_key(const struct qres_rewrite *rewrite,
+                               uint32_t column);
+struct json_leaves;
+void qres_json_walk(const struct qres_rewrite *rewrite, struct qres_cell line,
+                    struct json_leaves *leaves);
+bool qres_json_is_at(const struct json_leaves *leaves, struct qres_cell path);
 int qres_json_cut(const struct qres_rewrite *rewrite, struct qres_cell line,
                   struct qres_buffer *out);
 int qres_json_join(const struct qres_rewrite *rewrite, struct qres_cell line,

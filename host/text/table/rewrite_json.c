@@ -1,22 +1,24 @@
 /*
  * rewrite_json.c: lines of JSON, an object each.
  *
- * Room: host/table. Spec: spec/table.md 8.2.
+ * Module: text/table. Spec: spec/table.md 8.2 and 8.3.
  *
- * Members are columns. Their values stay as they are spelled, objects and lists
- * among them, but for quotes in texts, which are doubled as in other tables.
+ * Members are columns, and so are those of inner objects in a nested rewrite.
+ * Values keep their bytes, except that quotes in strings are doubled as in CSV.
  * Where members come in several orders one more column says which.
  */
-#include "json_member.h"
+#include "json_leaves.h"
 #include "rewrite.h"
 
+#include <stdlib.h>
 #include <string.h>
 
 /* ---- the note -------------------------------------------------------- */
 
 static struct qres_cell text_of(const struct qres_rewrite *rewrite,
                                 uint32_t index) {
-    const struct qres_gap *gap = qres_rewrite_gap(rewrite, index);
+    const struct qres_gap *gaps = (const void *)rewrite->gaps.data;
+    const struct qres_gap *gap = &gaps[index];
     struct qres_cell text = {(const uint8_t *)"", gap->text.size};
 
     if (text.size != 0) {
@@ -25,9 +27,35 @@ static struct qres_cell text_of(const struct qres_rewrite *rewrite,
     return text;
 }
 
-static struct qres_cell key_of(const struct qres_rewrite *rewrite,
+uint32_t qres_json_marks(const struct qres_rewrite *rewrite) {
+    return rewrite->nested ? 2 * QRES_JSON_MARKS : QRES_JSON_MARKS;
+}
+
+struct qres_cell qres_json_key(const struct qres_rewrite *rewrite,
                                uint32_t column) {
-    return text_of(rewrite, QRES_JSON_MARKS + column);
+    return text_of(rewrite, qres_json_marks(rewrite) + column);
+}
+
+void qres_json_walk(const struct qres_rewrite *rewrite, struct qres_cell line,
+                    struct json_leaves *leaves) {
+    json_leaves_begin(leaves, (struct json_scanner){.input = line},
+                      rewrite->nested ? JSON_DEPTH_MAX : 1);
+}
+
+bool qres_json_is_at(const struct json_leaves *leaves, struct qres_cell path) {
+    size_t at = 0;
+
+    for (unsigned i = 0; i <= leaves->depth; i++) {
+        struct qres_cell key = leaves->path[i].key;
+
+        if (at + key.size > path.size ||
+            (i != 0 && path.text[at - 1] != '\t') ||
+            memcmp(path.text + at, key.text, key.size) != 0) {
+            return false;
+        }
+        at += key.size + 1;
+    }
+    return at == path.size + 1;
 }
 
 /* The column that comes at a place in some order; 0 is that of the columns. */
@@ -37,6 +65,25 @@ static uint32_t column_at(const struct qres_rewrite *rewrite, uint32_t order,
 
     return order == 0 ? place
                       : orders[(size_t)(order - 1) * rewrite->keys + place];
+}
+
+/* Room for the cells of one line, on the stack unless the table is wide. */
+struct cell_array {
+    struct qres_cell *cells;
+    struct qres_cell local[64];
+};
+
+static int cell_array_open(struct cell_array *array, uint32_t count) {
+    array->cells = count <= sizeof array->local / sizeof *array->local
+                       ? array->local
+                       : malloc(count * sizeof *array->cells);
+    return array->cells != NULL ? QRES_OK : QRES_E_MEMORY;
+}
+
+static void cell_array_close(struct cell_array *array) {
+    if (array->cells != array->local) {
+        free(array->cells);
+    }
 }
 
 /* ---- to lines with tabs ---------------------------------------------- */
@@ -62,23 +109,25 @@ static int put_value(struct qres_cell value, struct qres_buffer *out) {
 static int sort_values(const struct qres_rewrite *rewrite,
                        struct qres_cell line, uint32_t order,
                        struct qres_cell *values) {
-    struct qres_member member;
+    struct json_leaves leaves;
     uint32_t place = 0;
-    size_t at = 0;
 
     memset(values, 0, rewrite->keys * sizeof *values);
-    while (qres_json_member(line, &at, &member)) {
-        while (
-            place < rewrite->keys &&
-            !qres_json_same(key_of(rewrite, column_at(rewrite, order, place)),
-                            member.key)) {
+    qres_json_walk(rewrite, line, &leaves);
+    while (json_leaves_next(&leaves)) {
+        struct qres_cell value = leaves.path[leaves.depth].value.span;
+
+        while (place < rewrite->keys &&
+               !qres_json_is_at(
+                   &leaves,
+                   qres_json_key(rewrite, column_at(rewrite, order, place)))) {
             place++;
         }
         if (place == rewrite->keys ||
-            memchr(member.value.text, '\t', member.value.size) != NULL) {
+            memchr(value.text, '\t', value.size) != NULL) {
             return QRES_E_RANGE;
         }
-        values[column_at(rewrite, order, place++)] = member.value;
+        values[column_at(rewrite, order, place++)] = value;
     }
     return place != 0 ? QRES_OK : QRES_E_RANGE;
 }
@@ -106,20 +155,19 @@ int qres_json_cut(const struct qres_rewrite *rewrite, struct qres_cell line,
                   struct qres_buffer *out) {
     uint32_t orders =
         rewrite->keys != rewrite->columns ? rewrite->order_count : 0;
-    struct qres_buffer values = {0};
+    struct cell_array values;
     uint32_t order = 0;
-    int result = qres_buffer_put(&values, NULL,
-                                 rewrite->keys * sizeof(struct qres_cell));
+    int result = cell_array_open(&values, rewrite->keys);
 
     if (result == QRES_OK) {
         do {
-            result = sort_values(rewrite, line, order, (void *)values.data);
+            result = sort_values(rewrite, line, order, values.cells);
         } while (result == QRES_E_RANGE && order++ < orders);
     }
     if (result == QRES_OK) {
-        result = put_values(rewrite, (const void *)values.data, order, out);
+        result = put_values(rewrite, values.cells, order, out);
     }
-    qres_buffer_free(&values);
+    cell_array_close(&values);
     return result;
 }
 
@@ -142,11 +190,78 @@ int qres_json_value(struct qres_cell cell, struct qres_buffer *out) {
     return QRES_OK;
 }
 
-static int put_text(const struct qres_rewrite *rewrite, uint32_t index,
-                    struct qres_buffer *out) {
-    struct qres_cell text = text_of(rewrite, index);
+/* The state of a line while its members are written. */
+struct object_writer {
+    const struct qres_rewrite *rewrite;
+    struct qres_buffer *out;
+    struct qres_cell open; /* path of the open inner objects, with a last tab */
+    uint32_t depth;        /* their number */
+    bool has_members;
+    int result;
+};
 
-    return qres_buffer_put(out, text.text, text.size);
+static inline void write_bytes(struct object_writer *writer,
+                               struct qres_cell text) {
+    struct qres_buffer *out = writer->out;
+
+    if (text.size < out->capacity - out->size) { /* most pieces are tiny */
+        memcpy(out->data + out->size, text.text, text.size);
+        out->size += text.size;
+    } else if (writer->result == QRES_OK) {
+        writer->result = qres_buffer_put(out, text.text, text.size);
+    }
+}
+
+static inline void write_mark(struct object_writer *writer,
+                              enum qres_json_mark mark) {
+    uint32_t first = writer->depth != 0 ? QRES_JSON_MARKS : 0;
+
+    write_bytes(writer, text_of(writer->rewrite, first + (uint32_t)mark));
+}
+
+/* Closes the objects that `path` is not in; returns the size of the others. */
+static size_t close_objects(struct object_writer *writer,
+                            struct qres_cell path) {
+    size_t shared = 0;
+    uint32_t depth = 0;
+
+    for (size_t i = 0; i < writer->open.size && i < path.size &&
+                       writer->open.text[i] == path.text[i];
+         i++) {
+        if (path.text[i] == '\t') {
+            shared = i + 1;
+            depth++;
+        }
+    }
+    for (; writer->depth > depth; writer->depth--) {
+        write_mark(writer, MARK_CLOSE);
+    }
+    return shared;
+}
+
+static void write_member(struct object_writer *writer, struct qres_cell path,
+                         struct qres_cell cell) {
+    size_t at = close_objects(writer, path);
+    const uint8_t *tab;
+
+    write_mark(writer, writer->has_members ? MARK_COMMA : MARK_OPEN);
+    writer->has_members = true;
+    while (writer->rewrite->nested &&
+           (tab = memchr(path.text + at, '\t', path.size - at)) != NULL) {
+        size_t end = (size_t)(tab - path.text);
+
+        write_bytes(writer, (struct qres_cell){path.text + at, end - at});
+        write_mark(writer, MARK_COLON);
+        writer->depth++;
+        write_mark(writer, MARK_OPEN);
+        at = end + 1;
+    }
+    writer->open = (struct qres_cell){path.text, at};
+    write_bytes(writer, (struct qres_cell){path.text + at, path.size - at});
+    write_mark(writer, MARK_COLON);
+    if (writer->result == QRES_OK) {
+        writer->result = qres_json_value(cell, writer->out);
+    }
 }
 
 /* a is that of the columns; others that there are not are as good. */
@@ -159,42 +274,54 @@ static uint32_t read_order(const struct qres_rewrite *rewrite,
 
 int qres_json_join(const struct qres_rewrite *rewrite, struct qres_cell line,
                    struct qres_buffer *out) {
-    struct qres_buffer buffer = {0};
-    uint32_t mark = MARK_OPEN;
+    struct cell_array array;
+    struct object_writer writer = {.rewrite = rewrite, .out = out};
     uint32_t order = 0;
     struct qres_cell *cells;
     size_t at = 0;
-    int result =
-        qres_buffer_put(&buffer, NULL, rewrite->columns * sizeof *cells);
+    int result = cell_array_open(&array, rewrite->columns);
 
-    cells = (void *)buffer.data;
+    cells = array.cells;
     for (uint32_t i = 0; result == QRES_OK && i < rewrite->columns; i++) {
+        cells[i] = (struct qres_cell){NULL, 0};
         (void)qres_rewrite_cell(line, &at, &cells[i]);
     }
     if (result == QRES_OK && rewrite->keys != rewrite->columns) {
         order = read_order(rewrite, cells[rewrite->keys]);
     }
-    for (uint32_t i = 0; result == QRES_OK && i < rewrite->keys; i++) {
+    writer.result = result;
+    for (uint32_t i = 0; writer.result == QRES_OK && i < rewrite->keys; i++) {
         uint32_t column = column_at(rewrite, order, i);
-        struct qres_cell cell = cells[column];
 
-        if (cell.size == 0) {
-            continue;
-        }
-        result = put_text(rewrite, mark, out);
-        mark = MARK_COMMA;
-        if (result == QRES_OK) {
-            result = put_text(rewrite, QRES_JSON_MARKS + column, out);
-        }
-        if (result == QRES_OK) {
-            result = put_text(rewrite, MARK_COLON, out);
-        }
-        if (result == QRES_OK) {
-            result = qres_json_value(cell, out);
+        if (cells[column].size != 0) {
+            write_member(&writer, qres_json_key(rewrite, column),
+                         cells[column]);
         }
     }
-    qres_buffer_free(&buffer);
-    return result == QRES_OK ? put_text(rewrite, MARK_CLOSE, out) : result;
+    cell_array_close(&array);
+    (void)close_objects(&writer, (struct qres_cell){NULL, 0});
+    write_mark(&writer, MARK_CLOSE);
+    return writer.result;
+}
+
+/* The path "a", tab, "b" has the name "a.b". */
+static int put_name(struct qres_cell path, struct qres_buffer *out) {
+    struct qres_cell key;
+    int result = QRES_OK;
+
+    for (size_t at = 0;
+         result == QRES_OK && qres_rewrite_cell(path, &at, &key);) {
+        size_t start = out->size;
+
+        result = key.size != 0 ? put_value(key, out) : QRES_OK;
+        if (result == QRES_OK && key.text != path.text && key.size != 0 &&
+            start != 0) {
+            out->data[start - 1] = '.';
+            memmove(out->data + start, out->data + start + 1, key.size - 1);
+            out->size--;
+        }
+    }
+    return result;
 }
 
 int qres_json_names(const struct qres_rewrite *rewrite,
@@ -204,7 +331,9 @@ int qres_json_names(const struct qres_rewrite *rewrite,
     for (uint32_t i = 0; result == QRES_OK && i < rewrite->keys; i++) {
         result = i != 0 ? qres_buffer_put(out, "\t", 1) : QRES_OK;
         if (result == QRES_OK) {
-            result = put_value(key_of(rewrite, i), out);
+            result = rewrite->nested
+                         ? put_name(qres_json_key(rewrite, i), out)
+                         : put_value(qres_json_key(rewrite, i), out);
         }
     }
     if (result == QRES_OK && rewrite->keys != rewrite->columns) {
