@@ -28,12 +28,22 @@ size_t rows_end(const uint8_t *text, size_t size) {
 }
 
 uint64_t rows_count(const uint8_t *text, size_t size) {
-    uint64_t lines = 0;
+    static const struct qres_cut cut = {',', false, true};
+    uint64_t rows = 0;
+    struct qres_row row;
 
-    for (size_t i = 0; i < size; i++) {
-        lines += text[i] == '\n';
+    if (size == 0 || memchr(text, '"', size) == NULL) {
+        for (size_t i = 0; i < size; i++) {
+            rows += text[i] == '\n';
+        }
+        return rows;
     }
-    return lines;
+    for (size_t at = 0;
+         at < size && qres_row_cut(&row, &cut, text + at, size - at, NULL, 0);
+         at += row.size) {
+        rows += text[at + row.size - 1] == '\n';
+    }
+    return rows;
 }
 
 /* ---- the first rows ----------------------------------------------------- */

@@ -26,7 +26,7 @@ struct row_text {
 
 /* Up to which byte the rows are whole. */
 size_t rows_end(const uint8_t *text, size_t size);
-/* Lines, which are about as many. */
+/* Rows with a line ending; quoted cells are recognised between commas. */
 uint64_t rows_count(const uint8_t *text, size_t size);
 /*
  * Codes the rows as what follows `file`, which may be empty.
