@@ -217,3 +217,41 @@ bool qres_cell_is_name(struct qres_cell cell) {
     }
     return is_listed(name_words, last);
 }
+
+bool qres_cell_is_time_name(struct qres_cell cell) {
+    return is_listed(" time timestamp date datetime date_time epoch ts utc ",
+                     cell);
+}
+
+/* After an optional sign and at least one digit; 0 if they are not there. */
+static size_t skip_integer(struct qres_cell cell, size_t at, bool is_signed) {
+    size_t from;
+
+    at += is_signed && at < cell.size &&
+          (cell.text[at] == '+' || cell.text[at] == '-');
+    for (from = at; at < cell.size && is_digit(cell.text[at]);) {
+        at++;
+    }
+    return at != from ? at : 0;
+}
+
+size_t qres_cell_decimal_comma(struct qres_cell cell) {
+    size_t comma = 0;
+    size_t end;
+
+    while (comma < cell.size && cell.text[comma] == ' ') {
+        comma++;
+    }
+    comma = skip_integer(cell, comma, true);
+    if (comma == 0 || comma == cell.size || cell.text[comma] != ',') {
+        return 0;
+    }
+    end = skip_integer(cell, comma + 1, false);
+    if (end != 0 && end < cell.size && (cell.text[end] | 0x20u) == 'e') {
+        end = skip_integer(cell, end + 1, true);
+    }
+    while (end != 0 && end < cell.size && cell.text[end] == ' ') {
+        end++;
+    }
+    return end == cell.size ? comma : 0;
+}

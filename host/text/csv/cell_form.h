@@ -29,5 +29,9 @@ bool qres_cell_is_blank(struct qres_cell cell);
 bool qres_cell_is_unit(struct qres_cell cell);
 /* Ends in a word that columns are often called by. */
 bool qres_cell_is_name(struct qres_cell cell);
+/* Is a usual name of a timestamp column. */
+bool qres_cell_is_time_name(struct qres_cell cell);
+/* The offset of the comma in a number such as -12,5 or 1,5e-3; otherwise 0. */
+size_t qres_cell_decimal_comma(struct qres_cell cell);
 
 #endif

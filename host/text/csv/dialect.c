@@ -16,9 +16,9 @@
 
 #define PROBE_ROWS 100
 
-static const uint8_t separators[4] = {'\t', ';', ',', '|'};
+#define SEPARATOR_COUNT (sizeof QRES_SEPARATORS - 1)
 
-static size_t mark_size(const uint8_t *text, size_t size) {
+size_t qres_dialect_mark_size(const uint8_t *text, size_t size) {
     static const uint8_t mark[3] = {0xef, 0xbb, 0xbf};
 
     return size >= sizeof mark && memcmp(text, mark, sizeof mark) == 0
@@ -150,13 +150,14 @@ static int take_wish(struct qres_header *header,
     size_t skipped = skip_lines(text, size, choice->skip);
 
     memset(header, 0, sizeof *header);
-    header->rows_from = choice->skip != 0 ? skipped : mark_size(text, size);
+    header->rows_from =
+        choice->skip != 0 ? skipped : qres_dialect_mark_size(text, size);
     if (choice->header != 0 && choice->header != QRES_HEADER_NONE) {
         size_t behind = skip_lines(text, size, choice->header);
 
         header->is_there = true;
         header->from = choice->header == 1
-                           ? mark_size(text, size)
+                           ? qres_dialect_mark_size(text, size)
                            : skip_lines(text, size, choice->header - 1);
         header->rows_from = behind > skipped ? behind : skipped;
         if (header->from == size) {
@@ -227,12 +228,12 @@ static void find_separator(struct qres_dialect *dialect, struct qres_cut *cut,
                            uint8_t known, const uint8_t *text, size_t size) {
     struct probe best = {0};
 
-    for (unsigned i = 0; i < 2 * sizeof separators; i++) {
-        uint8_t separator = separators[i % sizeof separators];
+    for (unsigned i = 0; i < 2 * SEPARATOR_COUNT; i++) {
+        uint8_t separator = (uint8_t)QRES_SEPARATORS[i % SEPARATOR_COUNT];
         struct probe probe;
         bool is_table;
 
-        if (i == sizeof separators && best.agree != 0) {
+        if (i == SEPARATOR_COUNT && best.agree != 0) {
             break;
         }
         if (known != 0 && separator != known) {
@@ -240,7 +241,7 @@ static void find_separator(struct qres_dialect *dialect, struct qres_cut *cut,
         }
         cut->separator = separator;
         probe = probe_rows(cut, text, size);
-        is_table = i < sizeof separators
+        is_table = i < SEPARATOR_COUNT
                        ? probe.columns > 1 && probe.agree * 2 > probe.rows &&
                              probe.columns <= QRES_TABLE_COLUMNS_MAX
                        : ends_in_table(cut, text, size, &probe);

@@ -35,6 +35,7 @@ struct lines {
     uint32_t body; /* lines from here on tell what the columns hold */
     uint32_t rows; /* regular lines among them */
     bool has_values;
+    bool is_stream; /* the body is the last line alone */
     struct line line[LINES_MAX];
     struct qres_buffer spans; /* [count][columns + 1] */
 };
@@ -62,7 +63,7 @@ static void find_body(struct lines *lines) {
     for (uint32_t i = 0; i < lines->count; i++) {
         regular += lines->line[i].is_regular;
     }
-    lines->rows = regular / 2;
+    lines->rows = lines->is_stream ? regular != 0 : regular / 2;
     lines->body = lines->count;
     for (uint32_t rows = 0; rows < lines->rows;) {
         lines->body--;
@@ -510,15 +511,16 @@ static uint32_t find_rows(const struct lines *lines, uint32_t names) {
     return rows;
 }
 
-int qres_header_find(struct qres_header *header, const struct qres_cut *cut,
-                     uint32_t columns, const uint8_t *text, size_t size) {
+static int find_head(struct qres_header *header, const struct qres_cut *cut,
+                     uint32_t columns, struct qres_cell text, bool is_stream) {
     struct lines lines = {0};
     int result;
 
-    lines.text = text;
+    lines.text = text.text;
+    lines.is_stream = is_stream;
     lines.columns = columns;
     memset(header, 0, sizeof *header);
-    result = cut_lines(&lines, cut, text, size);
+    result = cut_lines(&lines, cut, text.text, text.size);
     if (result == QRES_OK && lines.count != 0) {
         uint32_t names;
         uint32_t rows;
@@ -535,4 +537,17 @@ int qres_header_find(struct qres_header *header, const struct qres_cut *cut,
     }
     qres_buffer_free(&lines.spans);
     return result;
+}
+
+int qres_header_find(struct qres_header *header, const struct qres_cut *cut,
+                     uint32_t columns, const uint8_t *text, size_t size) {
+    return find_head(header, cut, columns, (struct qres_cell){text, size},
+                     false);
+}
+
+int qres_header_find_above(struct qres_header *header,
+                           const struct qres_cut *cut, uint32_t columns,
+                           const uint8_t *text, size_t size) {
+    return find_head(header, cut, columns, (struct qres_cell){text, size},
+                     true);
 }

@@ -8,6 +8,12 @@
 
 #include "row_reader.h"
 
+/* The separators that are detected; the earlier one wins a tie. */
+#define QRES_SEPARATORS "\t;,|"
+
+/* The size of the UTF-8 byte order mark that the text begins with, or 0. */
+size_t qres_dialect_mark_size(const uint8_t *text, size_t size);
+
 /* What stands above the first row, as offsets in the text. */
 struct qres_header {
     size_t rows_from; /* the first row of data */
@@ -20,6 +26,12 @@ QRES_MUST_CHECK int qres_header_find(struct qres_header *header,
                                      const struct qres_cut *cut,
                                      uint32_t columns, const uint8_t *text,
                                      size_t size);
+
+/* The same for a stream: only the last line of the text is known as a row. */
+QRES_MUST_CHECK int qres_header_find_above(struct qres_header *header,
+                                           const struct qres_cut *cut,
+                                           uint32_t columns,
+                                           const uint8_t *text, size_t size);
 
 /* Takes over what stands above the rows of a text, and cuts the names. */
 QRES_MUST_CHECK int qres_dialect_take(struct qres_dialect *dialect,

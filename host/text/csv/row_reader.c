@@ -5,6 +5,7 @@
  */
 #include <string.h>
 
+#include "blank_cells.h"
 #include "row_reader.h"
 
 #define CHUNK_SIZE   ((size_t)1 << 16)
@@ -116,6 +117,64 @@ bool qres_row_cut(struct qres_row *row, const struct qres_cut *cut,
         }
         at++;
     }
+}
+
+/* ---- one cell at a time ---------------------------------------------- */
+
+/* After the closing quote of the row's first cell; 0 if it is not quoted. */
+static size_t skip_first_quoted(struct qres_cell row, uint8_t separator) {
+    size_t at = 0;
+    size_t end;
+
+    while (at < row.size && row.text[at] == ' ') {
+        at++;
+    }
+    if (at == row.size || row.text[at] != '"') {
+        return 0;
+    }
+    end = at = skip_quoted(row.text, row.size, at);
+    while (at < row.size && row.text[at] == ' ') {
+        at++;
+    }
+    return at == row.size || (at < row.size && row.text[at] == separator) ? end
+                                                                          : 0;
+}
+
+bool qres_row_next_cell(struct qres_cell *row, uint8_t separator,
+                        struct qres_cell *cell) {
+    size_t at;
+
+    if (row->text == NULL) {
+        return false;
+    }
+    if (separator == QRES_BLANKS) {
+        *cell = qres_blank_cells_next(row);
+        return true;
+    }
+    at = skip_first_quoted(*row, separator);
+    while (at < row->size && row->text[at] != separator) {
+        at++;
+    }
+    *cell = (struct qres_cell){row->text, at};
+    *row = at < row->size
+               ? (struct qres_cell){row->text + at + 1, row->size - at - 1}
+               : (struct qres_cell){NULL, 0};
+    return true;
+}
+
+size_t qres_row_count_cells(struct qres_cell row, uint8_t separator) {
+    struct qres_cell cell;
+    size_t count = 0;
+
+    while (qres_row_next_cell(&row, separator, &cell)) {
+        count++;
+    }
+    return count;
+}
+
+bool qres_row_is_quoted(struct qres_cell cell) {
+    return cell.size >= 2 && cell.text[0] == '"' &&
+           skip_quoted(cell.text, cell.size, 0) == cell.size;
 }
 
 /* ---- the stream ------------------------------------------------------ */

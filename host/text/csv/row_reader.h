@@ -38,6 +38,20 @@ bool qres_row_cut(struct qres_row *row, const struct qres_cut *cut,
                   const uint8_t *text, size_t size, struct qres_span *spans,
                   uint32_t room);
 
+#define QRES_BLANKS ' ' /* as a separator: any run of spaces and tabs */
+
+/*
+ * Takes the next cell, with its quotes, off a row that has no line ending. The
+ * row's text becomes NULL with its last cell; then the result is false. Spaces
+ * may precede an opening quote, and a quote that is not closed at the end of a
+ * cell is an ordinary byte.
+ */
+bool qres_row_next_cell(struct qres_cell *row, uint8_t separator,
+                        struct qres_cell *cell);
+size_t qres_row_count_cells(struct qres_cell row, uint8_t separator);
+/* Whether the cell is in quotes, and those inside it are doubled. */
+bool qres_row_is_quoted(struct qres_cell cell);
+
 /*
  * Cuts rows that have all cells and no quotes, up to the first that is not
  * known to be such.
