@@ -893,6 +893,19 @@ def takes_rows_for_posted_streams_only() -> None:
         assert wrong["message"].startswith("start: gestern is no time"), wrong
 
 
+def accepts_posts_as_compress_does() -> None:
+    """A units row, a quoted line break, and CR after a body with LF."""
+    path = SAMPLES.replace("{name}", "box")
+    body = 'time|note|10m_wind\ns|-|m/s\n2026-12-20T10:00:00Z|"x y"|1\n'
+    with recorder("--post", "box") as it:
+        for each in body.replace(" ", "\n"), body.replace("\n", "\r"):
+            answer = it.ask(path, "POST", each.encode(), {"Content-Type": "text/csv"})
+            assert answer.json() == {"rows": 1, "safe": True}, answer.body
+        assert it.ask(path).body == (
+            b'time,note,10m_wind\n2026-12-20T10:00:00Z,"x\ny",1\n'
+            b'2026-12-20T10:00:00Z,"x y",1\n')
+
+
 def refuses_to_start_open() -> None:
     with tempfile.TemporaryDirectory() as folder:
         token = Path(folder) / "token"
@@ -929,7 +942,7 @@ CASES: tuple[Callable[[], None], ...] = (
     refuses_a_crowd_for_now, bears_any_request, has_metrics, tells_who_may_ask,
     names_are_unique_utf8, swarm_labels_are_unique_utf8,
     wants_its_token, refuses_to_start_open, says_that_its_port_is_taken,
-    takes_rows_for_posted_streams_only)
+    takes_rows_for_posted_streams_only, accepts_posts_as_compress_does)
 
 
 def run(case: Callable[[], None]) -> str:

@@ -144,6 +144,50 @@ static const struct {
      "time,\"\"\"a\"\"b\"\"\"|NOW,\"\"\"5\"\"\"\"\"\n"},
     {"words only", "one \"two\"\nthree\n",
      "text|NOW,\"one \"\"two\"\"\"\ntext|NOW,three\n"},
+    {"names that begin with a digit", "pm25,10m_wind\n1,2\n",
+     "time,pm25,10m_wind|NOW,1,2\n"},
+    {"names that look like quantities", "wind,10m,20m\n1,2,3\n",
+     "time,wind,10m,20m|NOW,1,2,3\n"},
+    {"quantities without names", "kitchen,21C\nbath,22.5C\n",
+     "time,c1,c2|NOW,kitchen,21C\ntime,c1,c2|NOW,bath,22.5C\n"},
+    {"a single row of quantities", "21C 40kW\n", "time,c1,c2|NOW,21C,40kW\n"},
+    {"quantities among numbers", "a b\n12k 3M\n900 5\n1k 2M\n",
+     "time,a,b|NOW,12k,3M\ntime,a,b|NOW,900,5\ntime,a,b|NOW,1k,2M\n"},
+    {"a row that looks like names", "a,b\ndoor,1st floor\n",
+     "time,a,b|NOW,door,1st floor\n"},
+    {"another table with such names", "a,b\n1,2\nx,2m_temp\n3,4\n",
+     "time,a,b|NOW,1,2\ntime,x,2m_temp|NOW,3,4\n"},
+    {"pipes", "a|b\n1,5|2\n", "time,a,b|NOW,1.5,2\n"},
+    {"bars that group cells", "temp 21 | hum 40\ntemp 22 | hum 41\n",
+     "time,c1,c2,c3,c4,c5|NOW,temp,21,|,hum,40\n"
+     "time,c1,c2,c3,c4,c5|NOW,temp,22,|,hum,41\n"},
+    {"a units row, twice", "x,y\ns,1/min\n1,2\nx,y\ns,1/min\n3,4\n",
+     "text|NOW,\"s,1/min\"\ntime,x,y|NOW,1,2\n"
+     "text|NOW,\"s,1/min\"\ntime,x,y|NOW,3,4\n"},
+    {"a comment between rows", "a,b\n1,2\n# door, window\n3,4\n",
+     "time,a,b|NOW,1,2\ntext|NOW,\"# door, window\"\ntime,a,b|NOW,3,4\n"},
+    {"a comment with a number", "# serial 12\nx,y\n1,2\n",
+     "text|NOW,# serial 12\ntime,x,y|NOW,1,2\n"},
+    {"hexadecimal values", "ok,3fa9\nbad,1234\n",
+     "time,c1,c2|NOW,ok,3fa9\ntime,c1,c2|NOW,bad,1234\n"},
+    {"numbered sensors", "#1 21.5\n", "time,c1,c2|NOW,#1,21.5\n"},
+    {"names after a comment mark", "# x y\n1 2\n", "time,x,y|NOW,1,2\n"},
+    {"a separator after the last name", "x,y,\n1,2\n", "time,x,y|NOW,1,2\n"},
+    {"a byte order mark before JSON", "\xef\xbb\xbf{\"v\":1}\n",
+     "time,v|NOW,1\n"},
+    {"CR endings", "a,b\r1,\"x\ry\"\r2,z",
+     "time,a,b|NOW,1,\"x\ry\"\ntime,a,b|NOW,2,z\n"},
+    {"a CR in a cell", "a,b\n1,x\ry\n", "time,a,b|NOW,1,\"x\ry\"\n"},
+    {"a line break in a name", "\"a\n(C)\";b\n1;2\n",
+     "time,\"a (C)\",b|NOW,1,2\n"},
+    {"a stray quote", "a,b\n1,\"x\n2,y\n3,\"z\"\n",
+     "time,a,b|NOW,1,\"\"\"x\"\ntime,a,b|NOW,2,y\ntime,a,b|NOW,3,\"z\"\n"},
+    {"a space before a quote", "1, \"x,y\"\n",
+     "time,c1,c2|NOW,1,\" \"\"x,y\"\"\"\n"},
+    {"JSON escapes", "{\"\\u00fc\\n\":1,\"s\":\"\\\"a\\u0000\\\"\"}\n",
+     "time,\"\xc3\xbc \",s|NOW,1,\"\"\"a?\"\"\"\n"},
+    {"JSON as firmware prints it", "{\"a\":,\"b\":1 \"c\":nan,}\n",
+     "time,a,b,c|NOW,,1,nan\n"},
     {"ends of lines of Windows, blank lines", "a,b\r\n\r\n1,2\r\n",
      "time,a,b|NOW,1,2\n"},
 };
@@ -182,6 +226,49 @@ static void waits_for_rows(void **state) {
     assert_int_equal(lines_settle(&lines, false, "3"), QRES_OK);
     assert_int_equal(lines_take(&lines, "1,2\n", 4, "4"), QRES_OK);
     assert_string_equal(came, "text|2,\"a,b\"\ntime,a,b|4,1,2\n");
+    lines_free(&lines);
+}
+
+/* What has been put after two ticks without input, and after more input. */
+static const struct {
+    const char *name;
+    const char *before;
+    const char *early;
+    const char *after;
+    const char *all;
+} pauses[] = {
+    {"likely names wait for their row", "x,10m_wind\n",
+     "text|3,\"x,10m_wind\"\n", "1,2\n",
+     "text|3,\"x,10m_wind\"\ntime,x,10m_wind|4,1,2\n"},
+    {"a likely row does not wait", "x,21C\n", "time,c1,c2|1,x,21C\n", "",
+     "time,c1,c2|1,x,21C\n"},
+    {"likely names turn out to be a row", "x,1st floor\n",
+     "text|3,\"x,1st floor\"\n", "y,2nd floor\n",
+     "text|3,\"x,1st floor\"\ntime,c1,c2|1,x,1st floor\n"
+     "time,c1,c2|4,y,2nd floor\n"},
+    {"a pause inside a quoted cell", "1,\"x\ny", "", "z\"\n",
+     "time,c1,c2|4,1,\"x\nyz\"\n"},
+    {"a quote that stays open", "1,\"x\n", "time,c1,c2|3,1,\"\"\"x\"\n", "",
+     "time,c1,c2|3,1,\"\"\"x\"\n"},
+};
+
+static void decides_in_a_pause(void **state) {
+    size_t i = (size_t)*state;
+    struct lines lines = {.put = note};
+
+    came[0] = '\0';
+    assert_int_equal(
+        lines_take(&lines, pauses[i].before, strlen(pauses[i].before), "1"),
+        QRES_OK);
+    assert_int_equal(lines_settle(&lines, false, "2"), QRES_OK);
+    assert_int_equal(lines_waiting(&lines), strlen(pauses[i].before));
+    assert_int_equal(lines_settle(&lines, false, "3"), QRES_OK);
+    assert_string_equal(came, pauses[i].early);
+    assert_int_equal(
+        lines_take(&lines, pauses[i].after, strlen(pauses[i].after), "4"),
+        QRES_OK);
+    assert_string_equal(came, pauses[i].all);
+    assert_int_equal(lines_waiting(&lines), 0);
     lines_free(&lines);
 }
 
@@ -261,7 +348,7 @@ static int note_row(void *context, bool is_text, struct qres_cell head,
                     struct qres_cell row) {
     size_t *columns = context;
 
-    *columns = is_text ? *columns : lines_count_cells(head, ',');
+    *columns = is_text ? *columns : qres_row_count_cells(head, ',');
     return is_text ? note(context, is_text, head, row) : QRES_OK;
 }
 
@@ -295,6 +382,9 @@ int main(void) {
     }
     for (size_t i = 0; i < sizeof ticks / sizeof ticks[0]; i++) {
         rows_add(&rows, ticks[i].name, gathers_a_tick, (void *)i);
+    }
+    for (size_t i = 0; i < sizeof pauses / sizeof pauses[0]; i++) {
+        rows_add(&rows, pauses[i].name, decides_in_a_pause, (void *)i);
     }
     ROWS_TEST(&rows, ends_a_tick);
     ROWS_TEST(&rows, bounds_the_names);

@@ -1,24 +1,55 @@
 /*
- * lines.h: what a program prints, line by line, as rows of tables.
+ * lines.h: turns the lines that a program prints into rows of tables.
  *
- * Host room: ingest. Lines may be cut by commas, semicolons, tabs or blanks. A
- * line without numbers right above rows of as many cells has their names; so
- * a program may begin another table at any time. What fits nowhere is kept as
- * text: nothing that was read is lost.
+ * Module: protocol/lines. A line is a JSON object, key=value words, or cells
+ * with the delimiter and header that dialect_line.h detects. A header may begin
+ * another table at any time. Lines that fit no table are kept as text.
  */
 #ifndef QRES_INGEST_LINES_H
 #define QRES_INGEST_LINES_H
 
 #include <stdbool.h>
 
+#include "dialect_line.h"
 #include "row_time.h"
 #include "tick.h"
 
-#define LINE_MOST 65536 /* bytes; longer ones are cut into several */
+#define LINE_MOST        65536 /* bytes; longer ones are cut into several */
+#define HEADER_LINES_MAX 8     /* above a row, among which names are sought */
 
-/* A row as CSV, without its end of line. Not 0 ends the work. */
+/*
+ * A row as CSV, without its line ending; quoted cells may contain line breaks,
+ * but `head` has none. A result other than 0 stops the parser.
+ */
 typedef int lines_put(void *context, bool is_text, struct qres_cell head,
                       struct qres_cell row);
+
+/* A message for the log: the stored column names were kept, or replaced. */
+typedef void lines_notify(void *context, const char *message);
+
+/* Where the next line ends; offsets count from the start of that line. */
+struct line_framing {
+    size_t scanned;
+    size_t first_break; /* inside a quoted cell, if breaks != 0 */
+    unsigned breaks;
+    bool ends_in_lf; /* the last line did, so a CR alone is part of a cell */
+    bool is_old;     /* the quote was already open at the last tick */
+};
+
+/* The lines since the last row: titles, names, units. */
+struct header_lines {
+    struct {
+        struct qres_buffer text;
+        uint64_t offset; /* in the input */
+    } line[HEADER_LINES_MAX];
+    size_t count;
+    size_t kept; /* the first ones, which need not be put as text any more */
+    /* The last one may as well be a row; the next line or a timeout decides. */
+    bool is_held;
+    bool is_old; /* it was already held at the last tick */
+    enum qres_line_kind held_kind;
+    char held_time[40];
+};
 
 /* Zeroed, but for the first two, is a start. */
 struct lines {
@@ -26,19 +57,26 @@ struct lines {
     void *context;
     struct row_clock clock;   /* the caller keeps it up to date */
     struct qres_buffer begun; /* a line whose end is to come */
-    struct qres_buffer title; /* the last line without numbers */
-    struct qres_buffer named; /* the one that has the names in use */
-    struct qres_buffer head;  /* "time,r,b" of the table, if columns != 0 */
+    struct line_framing framing;
+    struct header_lines above;
+    struct qres_buffer named;  /* the line that has the names in use */
+    struct qres_buffer sample; /* the first row of the table */
+    struct qres_buffer head;   /* "time,r,b" of the table, if columns != 0 */
     struct qres_buffer row;
-    size_t columns;  /* of the program's own cells */
-    char separator;  /* ' ': any blanks */
-    bool has_commas; /* 1,5 is one and a half, and is put as 1.5 */
-    bool has_time;   /* the first cell of each line, as `time_format` says */
+    size_t columns;    /* of the program's own cells */
+    uint8_t separator; /* may be QRES_BLANKS */
+    bool has_commas;   /* 1,5 is one and a half, and is put as 1.5 */
+    bool has_time;     /* the first cell of each line, as `time_format` says */
     char time_format[QRES_MOMENT_FORMAT_SIZE];
-    bool is_fresh; /* no row came since the title */
-    bool is_kept;  /* the title was put as text */
+    bool is_below_names; /* the text being put is a units row or the like */
     /* The line that ends next lacks its start or its end, so it is text. */
     bool is_fragment;
+
+    /* The head of the stream's last file, if any; see table_start.c. */
+    struct qres_buffer stored;
+    lines_notify *notify; /* may be NULL */
+    bool is_resumed;      /* the input begins in the middle of a file */
+    unsigned notified;    /* a bit for each notice, which is given once */
 
     /*
      * A line begins with a name, as "north 21.5": names that speak at a time
@@ -70,19 +108,25 @@ QRES_MUST_CHECK int lines_take(struct lines *lines, const char *bytes,
  */
 QRES_MUST_CHECK int lines_settle(struct lines *lines, bool is_end,
                                  const char *time);
+/* A datagram, request or file has ended; its last line needs no ending. */
+QRES_MUST_CHECK int lines_end_input(struct lines *lines, const char *time);
 /* The row that is begun is whole. */
 QRES_MUST_CHECK int lines_end_row(struct lines *lines);
 /* Bytes at the end that no row stands for yet. */
 uint64_t lines_waiting(const struct lines *lines);
 /*
- * Takes the next cell off a line, which ends as NULL; false behind the last
- * one. ' ' stands for any blanks.
+ * Sets the head of the stream's last file. If the input is a `part` of the
+ * stream (else NULL), its columns are those that begin with "part.".
  */
-bool lines_next_cell(struct qres_cell *line, char separator,
-                     struct qres_cell *cell);
-/* Puts a cell of CSV: between quotes where it needs them. */
-int lines_put_cell(struct qres_buffer *out, struct qres_cell cell);
-size_t lines_count_cells(struct qres_cell line, char separator);
+QRES_MUST_CHECK int lines_know_stored(struct lines *lines,
+                                      struct qres_cell head, const char *part);
+/*
+ * Appends the header line that lines_resume needs to continue before the
+ * waiting bytes. It has no line break, and is empty if there is none.
+ */
+QRES_MUST_CHECK int lines_save_names(const struct lines *lines,
+                                     struct qres_buffer *out);
+QRES_MUST_CHECK int lines_resume(struct lines *lines, struct qres_cell names);
 /*
  * A row's own time, in seconds since 1970; false if it has none that can be
  * read.

@@ -8,18 +8,19 @@
 #include <ctype.h>
 #include <string.h>
 
-#include "lines.h"
-
-#define DEPTH_MOST 8 /* objects within objects */
+#include "cell_form.h"
+#include "csv_output.h"
+#include "json_leaves.h"
+#include "row_reader.h"
 
 struct scan {
     const uint8_t *at;
     const uint8_t *end;
+    struct qres_cell stored;
     struct qres_buffer *names;
     struct qres_buffer *values;
-    struct qres_buffer prefix; /* "AM2301." */
-    struct qres_buffer text;   /* of a name or value, without its escapes */
-    size_t count;              /* of values */
+    struct qres_buffer text; /* of a name or value, without its escapes */
+    size_t count;            /* of values */
     bool has_number;
 };
 
@@ -29,49 +30,141 @@ static struct qres_cell cell_of(const struct qres_buffer *buffer) {
 
 /* ---- a pair ------------------------------------------------------------- */
 
-static bool is_known(const struct qres_buffer *names, size_t before) {
-    struct qres_cell all = {names->data, before};
-    struct qres_cell last = {names->data + before + 1,
-                             names->size - before - 1};
+static bool is_listed_name(struct qres_cell names, struct qres_cell wanted) {
     struct qres_cell name;
 
-    while (before != 0 && lines_next_cell(&all, ',', &name)) {
-        if (name.size == last.size &&
-            memcmp(name.text, last.text, name.size) == 0) {
+    while (names.size != 0 && qres_row_next_cell(&names, ',', &name)) {
+        if (qres_cell_same(name, wanted)) {
             return true;
         }
     }
     return false;
 }
 
-static bool put_name(struct scan *scan, struct qres_cell name) {
-    struct qres_buffer *prefix = &scan->prefix;
-    size_t outer = prefix->size;
-    size_t before = scan->names->size;
-    bool is_put =
-        name.size != 0 &&
-        qres_buffer_put(prefix, name.text, name.size) == QRES_OK &&
-        (before == 0 || qres_buffer_put(scan->names, ",", 1) == QRES_OK) &&
-        lines_put_cell(scan->names, cell_of(prefix)) == QRES_OK;
+/* The name that was put when the list had `before` bytes. */
+static struct qres_cell last_name(const struct scan *scan, size_t before) {
+    size_t from = before + (before != 0);
 
-    prefix->size = outer;
-    return is_put && !is_known(scan->names, before);
+    return (struct qres_cell){scan->names->data + from,
+                              scan->names->size - from};
+}
+
+static bool put_name(struct scan *scan, struct qres_cell name) {
+    size_t before = scan->names->size;
+
+    return name.size != 0 &&
+           (before == 0 || csv_output_plain(scan->names, ",") == QRES_OK) &&
+           csv_output_name(scan->names, name) == QRES_OK &&
+           !is_listed_name((struct qres_cell){scan->names->data, before},
+                           last_name(scan, before));
 }
 
 static bool put_value(struct scan *scan, struct qres_cell value,
-                      bool is_quoted) {
+                      bool is_string) {
     size_t sign = value.size > 1 && value.text[0] == '-';
 
     scan->has_number |= value.size != 0 && isdigit(value.text[sign]) != 0;
-    if (!is_quoted && value.size == 4 && memcmp(value.text, "null", 4) == 0) {
+    if (!is_string && value.size == 4 && memcmp(value.text, "null", 4) == 0) {
         value.size = 0;
     }
     return (scan->count++ == 0 ||
-            qres_buffer_put(scan->values, ",", 1) == QRES_OK) &&
-           lines_put_cell(scan->values, value) == QRES_OK;
+            csv_output_plain(scan->values, ",") == QRES_OK) &&
+           (is_string ? csv_output_string(scan->values, value)
+                      : csv_output_cell(scan->values, value)) == QRES_OK;
 }
 
 /* ---- JSON --------------------------------------------------------------- */
+
+/* Release 0.3 decoded only \", \\ and \/. */
+static size_t unescape_as_released(uint8_t *text, size_t size) {
+    size_t used = 0;
+
+    for (size_t i = 0; i < size; i++) {
+        i += text[i] == '\\' && i + 1 < size &&
+             strchr("\"\\/", text[i + 1]) != NULL;
+        text[used++] = text[i];
+    }
+    return used;
+}
+
+/* Appends the contents of a string token to scan->text. */
+static bool decode_string(struct scan *scan, struct qres_cell string,
+                          bool as_released) {
+    struct qres_buffer *text = &scan->text;
+    size_t from = text->size;
+    struct qres_cell body;
+
+    if (qres_buffer_put(text, string.text + 1, string.size - 1) != QRES_OK) {
+        return false;
+    }
+    body = (struct qres_cell){text->data + from, string.size - 2};
+    text->size =
+        from + (as_released ? unescape_as_released(text->data + from, body.size)
+                            : json_token_unescape(body, text->data + from));
+    csv_output_replace_nul(text, from);
+    return true;
+}
+
+static bool put_path(struct scan *scan, const struct json_leaves *leaves,
+                     bool as_released) {
+    bool is_put = leaves->path[leaves->depth].key.size > 2;
+
+    scan->text.size = 0;
+    for (unsigned i = 0; is_put && i <= leaves->depth; i++) {
+        is_put = (i == 0 || csv_output_plain(&scan->text, ".") == QRES_OK) &&
+                 decode_string(scan, leaves->path[i].key, as_released);
+    }
+    return is_put && put_name(scan, cell_of(&scan->text));
+}
+
+static bool put_key(struct scan *scan, const struct json_leaves *leaves,
+                    bool has_escapes) {
+    size_t before = scan->names->size;
+
+    if (has_escapes && put_path(scan, leaves, true) &&
+        is_listed_name(scan->stored, last_name(scan, before))) {
+        return true;
+    }
+    scan->names->size = before;
+    return put_path(scan, leaves, false);
+}
+
+static bool is_empty_object(struct json_token value) {
+    struct json_scanner scanner = {.input = value.span};
+
+    (void)json_token_next(&scanner); /* the opening brace */
+    return json_token_next(&scanner).kind == JSON_TOKEN_OBJECT_END;
+}
+
+static bool read_object(struct scan *scan, struct qres_cell line) {
+    bool has_escapes = memchr(line.text, '\\', line.size) != NULL;
+    struct json_leaves leaves;
+    struct json_token rest;
+
+    json_leaves_begin(&leaves,
+                      (struct json_scanner){.input = line, .is_lenient = true},
+                      JSON_DEPTH_MAX);
+    while (json_leaves_next(&leaves)) {
+        struct json_token value = leaves.path[leaves.depth].value;
+        bool is_string = value.kind == JSON_TOKEN_STRING;
+
+        if (value.kind == JSON_TOKEN_OBJECT && is_empty_object(value)) {
+            continue;
+        }
+        if (!put_key(scan, &leaves, has_escapes)) {
+            return false;
+        }
+        scan->text.size = 0;
+        if ((is_string && !decode_string(scan, value.span, false)) ||
+            !put_value(scan, is_string ? cell_of(&scan->text) : value.span,
+                       is_string)) {
+            return false;
+        }
+    }
+    return json_leaves_end(&leaves, &rest) && rest.span.size == 0;
+}
+
+/* ---- words -------------------------------------------------------------- */
 
 static uint8_t next(struct scan *scan) {
     while (scan->at < scan->end && isspace(*scan->at) != 0) {
@@ -79,84 +172,6 @@ static uint8_t next(struct scan *scan) {
     }
     return scan->at < scan->end ? *scan->at : '\0';
 }
-
-/* Behind the quote; other escapes than \" \\ and \/ stay as they are. */
-static bool read_string(struct scan *scan) {
-    scan->text.size = 0;
-    for (scan->at++; scan->at < scan->end && *scan->at != '"'; scan->at++) {
-        if (*scan->at == '\\' && scan->at + 1 < scan->end &&
-            strchr("\"\\/", scan->at[1]) != NULL && scan->at[1] != '\0') {
-            scan->at++;
-        }
-        if (qres_buffer_put(&scan->text, scan->at, 1) != QRES_OK) {
-            return false;
-        }
-    }
-    return scan->at++ < scan->end;
-}
-
-/* A number or a word, or a list with all that is in it. */
-static struct qres_cell read_plain(struct scan *scan) {
-    const uint8_t *start = scan->at;
-    unsigned depth = 0;
-    bool is_quoted = false;
-
-    for (; scan->at < scan->end; scan->at++) {
-        uint8_t byte = *scan->at;
-
-        if (depth == 0 &&
-            (byte == ',' || byte == '}' || byte == '"' || isspace(byte) != 0)) {
-            break;
-        }
-        is_quoted ^= byte == '"';
-        depth += !is_quoted && byte == '[';
-        depth -= !is_quoted && byte == ']' && depth != 0;
-    }
-    return (struct qres_cell){start, (size_t)(scan->at - start)};
-}
-
-static bool read_object(struct scan *scan) {
-    size_t outer[DEPTH_MOST];
-    unsigned depth = 0;
-
-    do {
-        uint8_t byte = next(scan);
-
-        if (byte == '{' && depth < DEPTH_MOST) {
-            outer[depth++] = scan->prefix.size;
-            scan->at++;
-            if (depth > 1 &&
-                (qres_buffer_put(&scan->prefix, scan->text.data,
-                                 scan->text.size) != QRES_OK ||
-                 qres_buffer_put(&scan->prefix, ".", 1) != QRES_OK)) {
-                return false;
-            }
-        } else if (byte == '}') {
-            scan->prefix.size = outer[--depth];
-            scan->at++;
-        } else if (byte == ',') {
-            scan->at++;
-        } else if (byte != '"' || !read_string(scan) || next(scan) != ':') {
-            return false;
-        } else {
-            scan->at++;
-            byte = next(scan);
-            if (byte == '{') {
-                continue;
-            }
-            if (!put_name(scan, cell_of(&scan->text)) ||
-                (byte == '"' && !read_string(scan)) ||
-                !put_value(
-                    scan, byte == '"' ? cell_of(&scan->text) : read_plain(scan),
-                    byte == '"')) {
-                return false;
-            }
-        }
-    } while (depth != 0);
-    return next(scan) == '\0';
-}
-
-/* ---- words -------------------------------------------------------------- */
 
 static bool read_words(struct scan *scan) {
     while (next(scan) != '\0') {
@@ -183,20 +198,22 @@ static bool read_words(struct scan *scan) {
     return true;
 }
 
-bool pairs_read(struct qres_cell line, struct qres_buffer *names,
-                struct qres_buffer *values) {
+bool pairs_read(struct qres_cell line, struct qres_cell stored,
+                struct qres_buffer *names, struct qres_buffer *values) {
     struct scan scan = {.at = line.text,
                         .end = line.text + line.size,
+                        .stored = stored,
                         .names = names,
                         .values = values};
-    bool is_object = line.size != 0 && line.text[0] == '{';
+    struct json_scanner first = {.input = line};
+    bool is_object = json_token_next(&first).kind == JSON_TOKEN_OBJECT;
     bool is_read = is_object || (line.size != 0 &&
                                  memchr(line.text, '=', line.size) != NULL);
 
     names->size = 0;
     values->size = 0;
-    is_read = is_read && (is_object ? read_object(&scan) : read_words(&scan));
-    qres_buffer_free(&scan.prefix);
+    is_read =
+        is_read && (is_object ? read_object(&scan, line) : read_words(&scan));
     qres_buffer_free(&scan.text);
     return is_read && scan.has_number;
 }

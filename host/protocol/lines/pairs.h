@@ -13,9 +13,10 @@
 
 /*
  * Puts the names and the values as two lines of CSV. False: it is no such line,
- * has no number, or a name twice; the outputs are of no use then.
+ * has no number, or a name twice; the outputs are of no use then. A key keeps
+ * its escapes if it has them in `stored`, the head of the stream's last file.
  */
-bool pairs_read(struct qres_cell line, struct qres_buffer *names,
-                struct qres_buffer *values);
+bool pairs_read(struct qres_cell line, struct qres_cell stored,
+                struct qres_buffer *names, struct qres_buffer *values);
 
 #endif

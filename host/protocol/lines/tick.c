@@ -9,7 +9,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "lines.h"
+#include "row_reader.h"
 
 static struct tick_column *find(const struct tick *tick,
                                 struct qres_cell name) {
@@ -119,7 +119,7 @@ int tick_know(struct tick *tick, struct qres_cell head) {
     int result = QRES_OK;
     bool is_time = true;
 
-    while (result == QRES_OK && lines_next_cell(&head, ',', &name)) {
+    while (result == QRES_OK && qres_row_next_cell(&head, ',', &name)) {
         if (!is_time && find(tick, name) == NULL) {
             result = add(tick, name);
         }

@@ -114,8 +114,8 @@ void gauges_end_hour(struct gauges *gauges) {
     struct qres_cell head = {gauges->names.data, gauges->names.size};
     struct qres_cell name;
 
-    for (size_t i = 0; i < gauges->count && lines_next_cell(&head, ',', &name);
-         i++) {
+    for (size_t i = 0;
+         i < gauges->count && qres_row_next_cell(&head, ',', &name); i++) {
         struct gauge *gauge = &gauges->columns[i];
 
         if (gauge->hour.count != 0) { /* lost if memory runs out */
@@ -178,8 +178,8 @@ static void say_regime(struct gauges *gauges, struct qres_cell head,
     size_t storms = 0;
     struct qres_cell name;
 
-    for (size_t i = 0; i < gauges->count && lines_next_cell(&head, ',', &name);
-         i++) {
+    for (size_t i = 0;
+         i < gauges->count && qres_row_next_cell(&head, ',', &name); i++) {
         if (gauges->columns[i].detector.regime != QRES_REGIME_STORM) {
             continue;
         }
@@ -201,7 +201,7 @@ static void say_regime(struct gauges *gauges, struct qres_cell head,
 
 static void begin(struct gauges *gauges, struct qres_cell head, uint32_t sum) {
     free(gauges->columns);
-    gauges->count = lines_count_cells(head, ',');
+    gauges->count = qres_row_count_cells(head, ',');
     gauges->columns = calloc(gauges->count + 1, sizeof *gauges->columns);
     gauges->count = gauges->columns == NULL ? 0 : gauges->count;
     gauges->head = sum;
@@ -245,8 +245,8 @@ void gauges_row(struct gauges *gauges, struct qres_cell head,
     }
     second = is_of_hour(gauges, hour) ? second : NO_SECOND;
     for (size_t i = 0;
-         i < gauges->count && lines_next_cell(&names, ',', &name) &&
-         lines_next_cell(&row, ',', &cell);
+         i < gauges->count && qres_row_next_cell(&names, ',', &name) &&
+         qres_row_next_cell(&row, ',', &cell);
          i++) {
         if (i != 0) { /* the time */
             take_cell(&gauges->columns[i], name, cell, second, hook, stream);

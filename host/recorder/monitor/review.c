@@ -143,12 +143,12 @@ static int take_hour(struct review *review, struct qres_cell row) {
     int64_t time_s;
     int result;
 
-    if (!lines_next_cell(&row, ',', &time) ||
-        !lines_next_cell(&row, ',', &name) ||
+    if (!qres_row_next_cell(&row, ',', &time) ||
+        !qres_row_next_cell(&row, ',', &name) ||
         !qres_moment_read("%Y-%m-%dT%H:%M:%SZ", time, &moment)) {
         return QRES_OK;
     }
-    while (count < 8 && lines_next_cell(&row, ',', &cell)) {
+    while (count < 8 && qres_row_next_cell(&row, ',', &cell)) {
         char text[24] = "";
 
         (void)snprintf(text, sizeof text, "%.*s", (int)cell.size,

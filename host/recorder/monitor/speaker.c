@@ -22,8 +22,8 @@ bool speaker_read(struct speaker *speaker, struct qres_cell head,
     struct qres_cell cell;
     bool is_time = true;
 
-    while (lines_next_cell(&head, ',', &name) &&
-           lines_next_cell(&row, ',', &cell)) {
+    while (qres_row_next_cell(&head, ',', &name) &&
+           qres_row_next_cell(&row, ',', &cell)) {
         bool is_wanted =
             !is_time && (speaker->column == NULL || is_named(speaker, name));
         bool has_number = is_wanted && gauges_number(cell, &decimals, sample);

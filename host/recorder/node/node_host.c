@@ -281,8 +281,8 @@ static size_t find_cell(struct qres_cell head, struct qres_cell row,
     struct qres_cell name;
     size_t column = 0;
 
-    while (lines_next_cell(&head, ',', &name) &&
-           lines_next_cell(&row, ',', cell)) {
+    while (qres_row_next_cell(&head, ',', &name) &&
+           qres_row_next_cell(&row, ',', cell)) {
         if (name.size == strlen(wanted) &&
             memcmp(name.text, wanted, name.size) == 0) {
             return column;

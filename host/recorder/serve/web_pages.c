@@ -205,7 +205,7 @@ struct unique_names web_column_names(const struct gauges *gauges) {
     bool is_right = true;
 
     while (is_right && list.count < gauges->count &&
-           lines_next_cell(&head, ',', &name)) {
+           qres_row_next_cell(&head, ',', &name)) {
         is_right = unique_names_add(&list, name.text, name.size);
     }
     if (!is_right || !unique_names_finish(&list)) {

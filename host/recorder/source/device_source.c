@@ -121,9 +121,7 @@ static void await_writer(struct device *device) {
     int fd;
 
     (void)uv_poll_stop(&device->poll);
-    if (source->lines.begun.size != 0) {
-        source_put_text(source, "\n", 1);
-    }
+    source_end_input(source);
     if (!device->has_read) {
         return;
     }

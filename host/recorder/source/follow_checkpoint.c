@@ -75,8 +75,9 @@ static int load_position(struct follow *follow, struct fault *fault) {
         position_free(saved);
         return fault->result;
     }
-    if (qres_buffer_put(&source->lines.title, saved->title.data,
-                        saved->title.size) != QRES_OK) {
+    if (lines_resume(&source->lines, (struct qres_cell){saved->title.data,
+                                                        saved->title.size}) !=
+        QRES_OK) {
         position_free(saved);
         return fault_set(fault, QRES_E_MEMORY, "out of memory");
     }
@@ -85,8 +86,6 @@ static int load_position(struct follow *follow, struct fault *fault) {
     for (unsigned i = 0; i < STREAM_INPUT_COUNT; i++) {
         saved->kept[i].done = source->skip[i] = follow->checkpoint.since[i];
     }
-    source->lines.is_fresh = source->lines.title.size != 0;
-    source->lines.is_kept = true;
     follow->at = saved->place;
     line_marks_copy(&follow->marks, &saved->marks, saved->place.offset);
     return QRES_OK;
@@ -134,10 +133,6 @@ static void prepare(void *context) {
     struct follow_checkpoint *own = &follow->checkpoint;
     const struct source *source = follow->source;
     const struct lines *lines = &source->lines;
-    /* The first names may still wait for their first row. */
-    const struct qres_buffer *title = lines->is_fresh && lines->named.size == 0
-                                          ? &lines->title
-                                          : &lines->named;
     struct position *next = &own->next;
     uint64_t waiting = source->part != NULL ? parts_waiting(source->part)
                                             : lines_waiting(lines);
@@ -150,7 +145,7 @@ static void prepare(void *context) {
     }
     line_marks_copy(&next->marks, &follow->marks, next->place.offset);
     next->title.size = 0;
-    if (qres_buffer_put(&next->title, title->data, title->size) != QRES_OK) {
+    if (lines_save_names(lines, &next->title) != QRES_OK) {
         news("%s: out of memory", source->stream.config.name);
     }
     memcpy(own->next_skip, source->skip, sizeof source->skip);

@@ -76,7 +76,7 @@ static struct qres_cell cell_of(const struct qres_buffer *buffer) {
 static bool has_name(struct qres_cell names, struct qres_cell wanted) {
     struct qres_cell name;
 
-    while (lines_next_cell(&names, ',', &name)) {
+    while (qres_row_next_cell(&names, ',', &name)) {
         if (name.size == wanted.size &&
             memcmp(name.text, wanted.text, name.size) == 0) {
             return true;
@@ -122,7 +122,7 @@ static int rename_columns(struct part *part, struct qres_cell head) {
     part->names.size = 0;
     result = qres_buffer_put(&part->head, head.text, head.size);
     for (bool is_time = true;
-         result == QRES_OK && lines_next_cell(&head, ',', &name);
+         result == QRES_OK && qres_row_next_cell(&head, ',', &name);
          is_time = false) {
         result = is_time ? qres_buffer_put(&part->names, "time", 4)
                          : add_name(part, name);
@@ -144,7 +144,7 @@ static int64_t time_of(const struct part *part, struct qres_cell row) {
     struct qres_cell time = {NULL, 0};
     struct qres_moment moment = {0};
 
-    (void)lines_next_cell(&row, ',', &time);
+    (void)qres_row_next_cell(&row, ',', &time);
     if (part->source->lines.has_time
             ? !qres_moment_read(part->source->lines.time_format, time, &moment)
             : !qres_moment_read_iso(time, &moment)) {
@@ -184,8 +184,12 @@ int parts_put(struct part *part, struct qres_cell head, struct qres_cell row) {
     return QRES_OK;
 }
 
+const char *parts_name(const struct part *part) {
+    return part->name;
+}
+
 uint64_t parts_waiting(const struct part *part) {
-    return part->rows == NULL ? part->source->lines.begun.size
+    return part->rows == NULL ? lines_waiting(&part->source->lines)
                               : part->source->lines.read - part->rows->line_at;
 }
 
@@ -258,8 +262,8 @@ static int put_cells(struct part *part, struct tick *tick) {
     int result = QRES_OK;
 
     for (bool is_time = true;
-         result == QRES_OK && lines_next_cell(&names, ',', &name) &&
-         lines_next_cell(&rest, ',', &cell);
+         result == QRES_OK && qres_row_next_cell(&names, ',', &name) &&
+         qres_row_next_cell(&rest, ',', &cell);
          is_time = false) {
         if (!is_time) {
             result = tick_put(tick, name, 1, cell);
@@ -434,8 +438,8 @@ static bool speaks(struct qres_cell names, struct qres_cell row,
     struct qres_cell name;
     struct qres_cell cell;
 
-    while (lines_next_cell(&names, ',', &name) &&
-           lines_next_cell(&row, ',', &cell)) {
+    while (qres_row_next_cell(&names, ',', &name) &&
+           qres_row_next_cell(&row, ',', &cell)) {
         size_t quote = name.size != 0 && name.text[0] == '"';
 
         if (cell.size != 0 && name.size > size + quote &&
@@ -454,18 +458,21 @@ uint64_t parts_count(const struct part *part, const char *path, uint64_t first,
     uint64_t count = 0;
 
     if (archive_text(path, first, take_text, &text, fault) == QRES_OK) {
-        for (size_t at = 0; at < text.size;) {
-            const uint8_t *line = text.data + at;
-            const uint8_t *end = memchr(line, '\n', text.size - at);
-            size_t size = end == NULL ? text.size - at : (size_t)(end - line);
+        static const struct qres_cut cut = {',', false, true};
+        struct qres_row row;
 
+        for (size_t at = 0;
+             at < text.size &&
+             qres_row_cut(&row, &cut, text.data + at, text.size - at, NULL, 0);
+             at += row.size) {
+            struct qres_cell line = {text.data + at, row.size};
+
+            line.size -= line.text[line.size - 1] == '\n';
             if (at == 0) {
-                names = (struct qres_cell){line, size};
+                names = line;
             } else {
-                count +=
-                    speaks(names, (struct qres_cell){line, size}, part->name);
+                count += speaks(names, line, part->name);
             }
-            at += size + 1;
         }
     }
     qres_buffer_free(&text);

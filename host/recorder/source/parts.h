@@ -17,6 +17,7 @@
 int parts_add(struct source *table, struct source *source, const char *name);
 /* `part` may be NULL. */
 void parts_free(struct part *part);
+const char *parts_name(const struct part *part);
 
 /* Queues a row of the part. Returns 0 or QRES_E_MEMORY. */
 int parts_put(struct part *part, struct qres_cell head, struct qres_cell row);

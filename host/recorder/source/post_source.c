@@ -11,6 +11,7 @@
 
 /* A body is tried first, so that it is taken whole or not at all. */
 struct trial {
+    const struct lines *lines;
     struct qres_buffer head;
     uint64_t rows;
     const char *fault;
@@ -21,6 +22,9 @@ static int try_row(void *context, bool is_text, struct qres_cell head,
     struct trial *trial = context;
 
     (void)row;
+    if (is_text && trial->lines->is_below_names) {
+        return QRES_OK;
+    }
     if (is_text) {
         trial->fault = "a line fits no table";
     } else if (trial->rows == 0) {
@@ -42,8 +46,10 @@ static const char *try_rows(const char *body, size_t size, uint64_t *rows) {
     struct trial trial = {0};
     struct lines lines = {
         .put = try_row, .context = &trial, .clock = {.now_s = wall_clock_s()}};
-    int result = lines_take(&lines, body, size, now);
+    int result;
 
+    trial.lines = &lines;
+    result = lines_take(&lines, body, size, now);
     if (result == QRES_OK) {
         result = lines_settle(&lines, true, now);
     }

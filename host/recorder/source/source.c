@@ -69,15 +69,22 @@ void source_put_text(struct source *source, const char *bytes, size_t size) {
     source->stream.stats.columns = source->lines.columns;
 }
 
+void source_end_input(struct source *source) {
+    char now[40];
+
+    wall_clock_text(now);
+    if (!source->is_over && lines_end_input(&source->lines, now) != QRES_OK) {
+        news("%s: out of memory: lines were lost", source->stream.config.name);
+    }
+}
+
 bool source_put_message(struct source *source, const char *bytes, size_t size) {
     QRES_ASSERT(size != 0);
     if (stream_is_full(&source->stream)) {
         return false;
     }
     source_put_text(source, bytes, size);
-    if (bytes[size - 1] != '\n') {
-        source_put_text(source, "\n", 1);
-    }
+    source_end_input(source);
     return true;
 }
 
@@ -85,9 +92,7 @@ void source_end_line(struct source *source) {
     if (source->lines.read == 0) {
         return;
     }
-    if (source->lines.begun.size != 0) {
-        source_put_text(source, "\n", 1);
-    }
+    source_end_input(source);
     if (lines_end_row(&source->lines) != QRES_OK) {
         news("%s: out of memory: lines were lost", source->stream.config.name);
     }
@@ -114,6 +119,28 @@ void source_recall_columns(struct source *source) {
         tick_know(&source->lines.tick,
                   (struct qres_cell){header.data, header.size}) != QRES_OK) {
         news("%s: does not know all names from before",
+             source->stream.config.name);
+    }
+    qres_buffer_free(&header);
+}
+
+static void on_names_notice(void *context, const char *message) {
+    const struct source *source = context;
+
+    news("%s: %s", source->stream.config.name, message);
+}
+
+/* Lets the parser keep the stream's column names, or report new ones. */
+static void recall_header(struct source *source) {
+    const char *part = source->part != NULL ? parts_name(source->part) : NULL;
+    struct qres_buffer header = {0};
+
+    source->lines.notify = on_names_notice;
+    if (stream_last_header(&source->stream, &header) &&
+        lines_know_stored(&source->lines,
+                          (struct qres_cell){header.data, header.size},
+                          part) != QRES_OK) {
+        news("%s: out of memory: column names may change",
              source->stream.config.name);
     }
     qres_buffer_free(&header);
@@ -170,6 +197,8 @@ int source_open(struct source *source) {
     (void)stream_last_day(&source->stream, &source->lines.clock.recorded_s);
     if (source->lines.by_name) {
         source_recall_columns(source);
+    } else {
+        recall_header(source);
     }
     source->is_open = true;
     result = source->type->open == NULL ? 0 : source->type->open(source);

@@ -62,7 +62,9 @@ void source_lend(uv_handle_t *handle, size_t size, uv_buf_t *buffer);
 
 /* Parses text, which may be split anywhere, into rows. */
 void source_put_text(struct source *source, const char *bytes, size_t size);
-/* The same for a message of complete lines. False if the stream is full. */
+/* Parses the last line of a message or writer, whether it has ended or not. */
+void source_end_input(struct source *source);
+/* Both, for a message of complete lines. False if the stream is full. */
 bool source_put_message(struct source *source, const char *bytes, size_t size);
 /* Ends an incomplete line and row, so that the next bytes begin new ones. */
 void source_end_line(struct source *source);

@@ -1,0 +1,194 @@
+/*
+ * header_lines.c: holds the lines since the last row, which may name the next.
+ *
+ * Module: protocol/lines.
+ */
+#include <string.h>
+
+#include "cell_form.h"
+#include "csv_output.h"
+#include "header.h"
+#include "line_parsers.h"
+
+struct qres_cell header_lines_get(const struct lines *lines, size_t index,
+                                  uint8_t separator) {
+    struct qres_cell line =
+        qres_line_unmarked(lines_view(&lines->above.line[index].text));
+
+    return separator == QRES_BLANKS && line.size > 2 &&
+                   memcmp(line.text, "# ", 2) == 0
+               ? (struct qres_cell){line.text + 2, line.size - 2}
+               : line;
+}
+
+struct qres_cell header_lines_last(const struct lines *lines,
+                                   uint8_t separator) {
+    return lines->above.count != 0
+               ? header_lines_get(lines, lines->above.count - 1, separator)
+               : (struct qres_cell){NULL, 0};
+}
+
+bool header_lines_fit(const struct lines *lines, struct qres_cell row,
+                      uint8_t separator) {
+    return lines->above.count != 0 &&
+           qres_row_count_cells(header_lines_last(lines, separator),
+                                separator) ==
+               qres_row_count_cells(row, separator);
+}
+
+/* "date clock temp" stands above "2026-12-20 10:15:00 21.5": two cells. */
+void header_lines_join_clock(struct lines *lines, struct qres_cell row) {
+    struct qres_cell rest = header_lines_last(lines, QRES_BLANKS);
+    size_t cells = qres_row_count_cells(row, QRES_BLANKS);
+    struct qres_cell first;
+    struct qres_cell clock;
+
+    if (cells > 1 && qres_row_count_cells(rest, QRES_BLANKS) == cells + 1 &&
+        qres_row_next_cell(&row, QRES_BLANKS, &first) &&
+        memchr(first.text, ' ', first.size) != NULL &&
+        qres_row_next_cell(&rest, QRES_BLANKS, &first) &&
+        qres_row_next_cell(&rest, QRES_BLANKS, &clock) && rest.text != NULL) {
+        struct qres_buffer *text =
+            &lines->above.line[lines->above.count - 1].text;
+
+        memmove(text->data + (clock.text - text->data), rest.text, rest.size);
+        text->size -= (size_t)(rest.text - clock.text);
+    }
+}
+
+int header_lines_find(const struct lines *lines, struct qres_cell row,
+                      uint8_t separator, struct qres_line_header *header) {
+    struct qres_cell above[HEADER_LINES_MAX];
+    size_t cells = qres_row_count_cells(row, separator);
+    size_t first = 0;
+    int result;
+
+    for (size_t i = 0; i < lines->above.count; i++) {
+        above[i] = header_lines_get(lines, i, separator);
+        /* Any message has words between blanks: names must adjoin the row. */
+        if (separator == QRES_BLANKS &&
+            qres_row_count_cells(above[i], separator) != cells) {
+            first = i + 1;
+        }
+    }
+    result = qres_line_find_header(header, above + first,
+                                   lines->above.count - first, row, separator);
+    header->names += first;
+    header->rows_from += first;
+    return result;
+}
+
+/* ---- text ---------------------------------------------------------------- */
+
+static int keep_lines(struct lines *lines, size_t end, const char *time) {
+    struct header_lines *above = &lines->above;
+    int result = QRES_OK;
+
+    while (result == QRES_OK && above->kept < end) {
+        struct qres_cell line = lines_view(&above->line[above->kept++].text);
+
+        /* Some programs print their names again on each screen. */
+        if (lines->named.size == 0 ||
+            !qres_cell_same(qres_line_unmarked(line),
+                            qres_line_unmarked(lines_view(&lines->named)))) {
+            result = lines_keep_text(lines, line, time);
+        }
+    }
+    return result;
+}
+
+int header_lines_flush(struct lines *lines, bool with_held, const char *time) {
+    int result = with_held ? delimited_release(lines, false) : QRES_OK;
+    size_t end = lines->above.count - (lines->above.is_held && !with_held);
+
+    return result == QRES_OK ? keep_lines(lines, end, time) : result;
+}
+
+int header_lines_drop(struct lines *lines, size_t names, const char *time) {
+    struct header_lines *above = &lines->above;
+    int result = keep_lines(lines, names, time);
+
+    above->kept += above->kept == names;
+    lines->is_below_names = true;
+    if (result == QRES_OK) {
+        result = keep_lines(lines, above->count, time);
+    }
+    lines->is_below_names = false;
+    above->count = 0;
+    above->kept = 0;
+    above->is_held = false;
+    return result;
+}
+
+int header_lines_finish(struct lines *lines, const char *time) {
+    int result = delimited_release(lines, true);
+
+    return result == QRES_OK
+               ? header_lines_drop(lines, lines->above.count, time)
+               : result;
+}
+
+int header_lines_add(struct lines *lines, struct qres_cell line,
+                     const char *time) {
+    struct header_lines *above = &lines->above;
+    int result = QRES_OK;
+
+    if (above->count == HEADER_LINES_MAX) {
+        struct qres_buffer oldest = above->line[0].text;
+
+        result = keep_lines(lines, 1, time);
+        above->count--;
+        above->kept--;
+        memmove(above->line, above->line + 1,
+                above->count * sizeof *above->line);
+        above->line[above->count].text = oldest;
+    }
+    above->is_held = false;
+    above->is_old = false;
+    above->line[above->count].offset = lines->line_at;
+    above->line[above->count].text.size = 0;
+    if (result == QRES_OK) {
+        result = qres_buffer_put(&above->line[above->count].text, line.text,
+                                 line.size);
+    }
+    above->count += result == QRES_OK;
+    return result;
+}
+
+/* ---- across restarts ----------------------------------------------------- */
+
+static bool is_units_row(struct qres_cell line) {
+    return qres_line_has_units(
+        line, qres_line_first_separator(line, QRES_SEPARATORS, false));
+}
+
+int lines_save_names(const struct lines *lines, struct qres_buffer *out) {
+    const struct header_lines *above = &lines->above;
+    struct qres_cell names = lines_view(&lines->named);
+    size_t from = out->size;
+    int result;
+
+    /* The first names may still wait for their first row. */
+    if (names.size == 0 && above->kept != 0) {
+        size_t last = above->kept - 1;
+
+        while (last != 0 && is_units_row(lines_view(&above->line[last].text))) {
+            last--;
+        }
+        names = lines_view(&above->line[last].text);
+    }
+    result = qres_buffer_put(out, names.text, names.size);
+    csv_output_replace_breaks(out, from);
+    return result;
+}
+
+int lines_resume(struct lines *lines, struct qres_cell names) {
+    int result = QRES_OK;
+
+    lines->is_resumed = true;
+    if (qres_line_unmarked(names).size != 0 && !lines->by_name) {
+        result = header_lines_add(lines, names, "");
+        lines->above.kept = lines->above.count;
+    }
+    return result;
+}

@@ -1,0 +1,274 @@
+/*
+ * table_start.c: names the columns of a table, or keeps the stream's names.
+ *
+ * Module: protocol/lines. Release 0.3 knew no pipe delimiter, byte order mark
+ * or units row, and took every line with a leading digit in a cell for a row.
+ * If reading a table that way gives the names of the stream's last file, it is
+ * read that way again, so that an upgrade never renames columns.
+ */
+#include <stdio.h>
+#include <string.h>
+
+#include "cell_form.h"
+#include "csv_output.h"
+#include "header.h"
+#include "line_parsers.h"
+
+#define RELEASED_SEPARATORS ";\t,"
+#define NAMES_SHOWN_MAX     160 /* bytes in a message */
+
+enum names_notice { NAMES_KEPT, NAMES_CHANGED };
+
+struct table_reading {
+    struct qres_cell row;
+    uint8_t separator;
+    struct qres_cell names; /* empty: the columns are numbered */
+    bool ignores_time;      /* the first cell is never the row's time */
+};
+
+static int put_numbered_names(struct lines *lines) {
+    char name[32];
+    int result = csv_output_plain(&lines->head, "time");
+
+    for (size_t i = 1;
+         i <= lines->columns - lines->has_time && result == QRES_OK; i++) {
+        (void)snprintf(name, sizeof name, ",c%zu", i);
+        result = csv_output_plain(&lines->head, name);
+    }
+    return result;
+}
+
+/* The names may have an empty last cell more or fewer than the rows. */
+static int put_given_names(struct lines *lines, struct qres_cell names) {
+    int result =
+        lines->has_time ? QRES_OK : csv_output_plain(&lines->head, "time");
+
+    for (size_t i = 0; i < lines->columns && result == QRES_OK; i++) {
+        struct qres_cell name = {NULL, 0};
+
+        (void)qres_row_next_cell(&names, lines->separator, &name);
+        if (i != 0 || !lines->has_time) {
+            result = csv_output_plain(&lines->head, ",");
+        }
+        if (result == QRES_OK) {
+            result = csv_output_name(&lines->head, name);
+        }
+    }
+    return result;
+}
+
+static int apply_reading(struct lines *lines, struct table_reading reading) {
+    struct qres_cell names = reading.names;
+    struct qres_cell name = {NULL, 0};
+    struct qres_cell first = {NULL, 0};
+
+    lines->separator = reading.separator;
+    lines->columns = qres_row_count_cells(reading.row, reading.separator);
+    (void)qres_row_next_cell(&reading.row, reading.separator, &first);
+    (void)qres_row_next_cell(&names, reading.separator, &name);
+    lines->has_time =
+        !reading.ignores_time &&
+        row_time_detect(&lines->clock, name, first, lines->time_format);
+    lines->head.size = 0;
+    return reading.names.size != 0 ? put_given_names(lines, reading.names)
+                                   : put_numbered_names(lines);
+}
+
+static int finish_start(struct lines *lines, const struct table_start *start) {
+    int result;
+
+    lines->has_commas = false;
+    lines->named.size = 0;
+    lines->sample.size = 0;
+    result = qres_buffer_put(&lines->sample, start->row.text, start->row.size);
+    if (result == QRES_OK && start->names != lines->above.count) {
+        struct qres_cell names =
+            lines_view(&lines->above.line[start->names].text);
+
+        result = qres_buffer_put(&lines->named, names.text, names.size);
+    }
+    return result;
+}
+
+/* ---- the stored names ---------------------------------------------------- */
+
+/* Parts of a stream do not store the name of their time column. */
+static bool has_same_names(struct qres_cell a, struct qres_cell b) {
+    struct qres_cell time;
+
+    (void)qres_row_next_cell(&a, ',', &time);
+    (void)qres_row_next_cell(&b, ',', &time);
+    return a.size == b.size && (a.size == 0 || qres_cell_same(a, b));
+}
+
+static bool has_stored_names(const struct lines *lines) {
+    return lines->stored.size != 0 && lines->head.size != 0 &&
+           has_same_names(lines_view(&lines->head), lines_view(&lines->stored));
+}
+
+int lines_know_stored(struct lines *lines, struct qres_cell head,
+                      const char *part) {
+    size_t size = part != NULL ? strlen(part) : 0;
+    struct qres_buffer *stored = &lines->stored;
+    struct qres_cell name;
+    int result = QRES_OK;
+
+    stored->size = 0;
+    if (part == NULL) {
+        return qres_buffer_put(stored, head.text, head.size);
+    }
+    while (result == QRES_OK && qres_row_next_cell(&head, ',', &name)) {
+        size_t quote = name.size != 0 && name.text[0] == '"';
+        size_t own = quote + size + 1;
+
+        if (name.size < own || memcmp(name.text + quote, part, size) != 0 ||
+            name.text[own - 1] != '.') {
+            continue;
+        }
+        result = csv_output_plain(stored, stored->size == 0 ? "time," : ",");
+        if (result == QRES_OK) {
+            result = qres_buffer_put(stored, "\"", quote);
+        }
+        if (result == QRES_OK) {
+            result = qres_buffer_put(stored, name.text + own, name.size - own);
+        }
+    }
+    return result;
+}
+
+static int shown_size(struct qres_cell names) {
+    return names.size < NAMES_SHOWN_MAX ? (int)names.size : NAMES_SHOWN_MAX;
+}
+
+/* `head` has the names that the input gives. */
+static void notify_once(struct lines *lines, enum names_notice notice,
+                        struct qres_cell head) {
+    struct qres_cell stored = lines_view(&lines->stored);
+    char message[2 * NAMES_SHOWN_MAX + 160];
+
+    if (lines->notify == NULL || (lines->notified >> notice & 1u) != 0) {
+        return;
+    }
+    lines->notified |= 1u << notice;
+    (void)snprintf(message, sizeof message,
+                   notice == NAMES_KEPT
+                       ? "keeping the recorded column names '%.*s' instead of "
+                         "'%.*s'; record to a new stream to use those"
+                       : "column names changed from '%.*s' to '%.*s'",
+                   shown_size(stored), (const char *)stored.text,
+                   shown_size(head), (const char *)head.text);
+    lines->notify(lines->context, message);
+}
+
+/* Reads the table as release 0.3 did, and changes `start` to match. */
+static int read_as_released(struct lines *lines, struct table_start *start) {
+    size_t count = lines->above.count;
+    struct table_reading reading = {.row = start->row,
+                                    .separator = qres_line_first_separator(
+                                        start->row, RELEASED_SEPARATORS, false),
+                                    .ignores_time = start->is_marked};
+    int result;
+
+    start->separator = reading.separator;
+    start->names = count;
+    if (count != 0) {
+        struct qres_cell last = lines_view(&lines->above.line[count - 1].text);
+
+        if (qres_line_numbers(last, reading.separator) == 0 &&
+            qres_row_count_cells(last, reading.separator) ==
+                qres_row_count_cells(start->row, reading.separator)) {
+            reading.names = last;
+            start->names = count - 1;
+        }
+    }
+    result = apply_reading(lines, reading);
+    /* A header that was taken for the first row had no time. */
+    if (result == QRES_OK && !has_stored_names(lines) && lines->is_resumed &&
+        reading.names.size == 0) {
+        reading.ignores_time = true;
+        result = apply_reading(lines, reading);
+    }
+    return result;
+}
+
+/* Replaces the reading that was just applied, if that keeps the names. */
+static int prefer_stored(struct lines *lines, struct table_start *start,
+                         struct table_reading reading) {
+    struct table_start released = *start;
+    struct qres_buffer head = lines->head;
+    int result;
+
+    lines->head = (struct qres_buffer){0};
+    result = read_as_released(lines, &released);
+    if (result == QRES_OK && has_stored_names(lines)) {
+        *start = released;
+        if (!has_same_names(lines_view(&head), lines_view(&lines->head))) {
+            notify_once(lines, NAMES_KEPT, lines_view(&head));
+        }
+    } else if (result == QRES_OK) {
+        result = apply_reading(lines, reading);
+        if (!has_stored_names(lines)) {
+            notify_once(lines, NAMES_CHANGED, lines_view(&head));
+        }
+    }
+    qres_buffer_free(&head);
+    return result;
+}
+
+/* ---- a new table --------------------------------------------------------- */
+
+static struct qres_cell drop_comment_mark(struct qres_cell names) {
+    size_t at = 0;
+
+    while (at < names.size && names.text[at] == '#') {
+        at++;
+    }
+    while (at != 0 && at < names.size && names.text[at] == ' ') {
+        at++;
+    }
+    /* "#" alone is the name of a counter. */
+    return at != 0 && at < names.size &&
+                   strchr(QRES_SEPARATORS, names.text[at]) == NULL
+               ? (struct qres_cell){names.text + at, names.size - at}
+               : names;
+}
+
+int table_start_begin(struct lines *lines, struct table_start *start) {
+    struct table_reading reading = {.row = start->row,
+                                    .separator = start->separator};
+    int result;
+
+    if (start->names != lines->above.count) {
+        reading.names = drop_comment_mark(
+            header_lines_get(lines, start->names, start->separator));
+    }
+    result = apply_reading(lines, reading);
+    if (result == QRES_OK && lines->stored.size != 0 &&
+        !qres_cell_same(lines_view(&lines->head), lines_view(&lines->stored))) {
+        result = prefer_stored(lines, start, reading);
+    }
+    lines->columns = result == QRES_OK ? lines->columns : 0;
+    return result == QRES_OK ? finish_start(lines, start) : result;
+}
+
+int table_start_as_stored(struct lines *lines, struct qres_cell line,
+                          enum qres_line_kind kind, bool *is_row) {
+    struct table_start start = {.row = line};
+    int result = QRES_OK;
+
+    if (lines->columns != 0) {
+        *is_row =
+            lines->named.size == 0 && has_stored_names(lines) &&
+            qres_row_count_cells(line, lines->separator) == lines->columns;
+    } else if (lines->stored.size != 0) {
+        result = read_as_released(lines, &start);
+        *is_row = result == QRES_OK && start.names == lines->above.count &&
+                  has_stored_names(lines);
+        lines->columns = *is_row ? lines->columns : 0;
+        result = *is_row ? finish_start(lines, &start) : result;
+    }
+    if (*is_row && kind == QRES_LINE_LIKELY_NAMES) {
+        notify_once(lines, NAMES_KEPT, line);
+    }
+    return result;
+}

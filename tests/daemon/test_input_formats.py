@@ -1,0 +1,207 @@
+#!/usr/bin/env python3
+"""test_input_formats.py: qresd reads what qres compress reads, and keeps old names.
+
+Usage: test_input_formats.py BUILD [CASE...]. Prints TAP.
+
+state_0_3.json has the files that qresd 0.3 wrote for the first three rows of each
+input in RELEASED: from standard input in `piped`, from a file in `followed`, and
+as the part `p` in `parts`. It is frozen.
+"""
+
+import csv
+import io
+import json
+import signal
+import subprocess
+import sys
+from pathlib import Path
+
+from test_recorder import BUILD, main
+
+STATE_0_3 = Path(__file__).resolve().parent / "state_0_3.json"
+
+
+def table(head, row, count=6, ending="\n"):
+    rows = [row.replace("T", f"2026-01-02T03:04:{i:02}Z").replace("N", str(i + 1))
+            for i in range(count)]
+    return "".join(line + ending for line in [*head, *rows])
+
+
+DELIMITED = {
+    "digit_name": (["time,pm25,10m_wind"], "T,N,2.5"),
+    "heights": (["time,10m,20m"], "T,N,2.5"),
+    "channels": (["time,101,102"], "T,N,7"),
+    "pipe": (["time|a|b"], "T|N|x,y"),
+    "pipe_name": (["time|sensor 1"], "T|N"),
+    "semicolon": (["time;a;b"], "T;N,5;-0,25"),
+    "tab": (["time\ta\tb"], "T\tN\t"),
+    "semicolon_in_cell": (["time,a,b"], "T,N,x;y"),
+    "blanks": (["time  a  b"], "T  N  2.5"),
+    "quoted_names": (['"time","a, b","c ""d"""'], "T,N,2"),
+    "quoted_newline": (["time,note,a"], 'T,"x\n1,2,y",N'),
+    "inch_mark": (["time,size,a"], 'T,5" pipe,N'),
+    "bom": (["\ufefftime,a"], "T,N"),
+    "bom_before_value": (["\ufeffa,b"], "N,2"),
+    "units": (["time,a,b", "s,degC,%"], "T,N,2"),
+    "title": (["Logger export", "time,a", "# calibrated"], "T,N"),
+    "comment_mark": (["# a,b"], "N,2"),
+}
+INPUTS = {name: table(*form) for name, form in DELIMITED.items()} | {
+    "cr": table(["time;a"], "T;N,5", ending="\r"),
+    "crlf": table(["time,note,a"], 'T,"x\r\ny",N', ending="\r\n"),
+    "nulls": table(["a,b"], "N,2") + "nan,nan\n7,2\n",
+    "nested": table([], '{"time":"T","AM":{"t":N,"x":{"h":2}},"l":[1,2]}'),
+}
+RELEASED = {name: DELIMITED[name] for name in (
+    "digit_name", "channels", "pipe", "bom", "bom_before_value", "units",
+    "comment_mark", "semicolon")} | {
+    "escaped_key": ([], '{"time":"T","K\\u00fcche":N}')}
+RELEASED["pipe"] = (["a|b"], "N|2")
+
+
+def qres(*words):
+    return subprocess.run([BUILD / "qres", *words], capture_output=True,
+                          check=True).stdout.decode()
+
+
+def objects(text):
+    return [json.loads(line) for line in text.split("\n") if line]
+
+
+def recorded(node, stream):
+    return objects(qres("query", "--state", node.state, stream, "--jsonl"))
+
+
+def stored_rows(node, stream):
+    text = qres("query", "--state", node.state, stream)
+    return list(csv.reader(io.StringIO(text, newline="")))
+
+
+def write_inputs(node, inputs, suffix=""):
+    """Returns the options that follow them."""
+    words = []
+    for name, text in inputs.items():
+        (node.folder / name).write_bytes(text.encode())
+        words += ["--follow", f"{name}{suffix}={node.folder / name}"]
+    return words
+
+
+def await_streams(node, process, streams):
+    for stream in streams:
+        node.hear(process, f"stream {stream}: ")
+    process.terminate()
+    assert node.end(process) == 0, node.said
+
+
+def same_table_as_compress(node):
+    await_streams(node, node.start(*write_inputs(node, INPUTS)), INPUTS)
+    for name in INPUTS:
+        packed = node.folder / f"{name}.qres"
+        qres("compress", node.folder / name, "-o", packed)
+        wanted = objects(qres("cat", "--jsonl", packed))
+        found = recorded(node, name)
+        for row in found if "time" not in wanted[0] else []:
+            del row["time"]  # of arrival
+        for row in wanted if name == "nested" else []:
+            row["l"] = "[1,2]"  # the archive stores an array as text
+        assert [list(row.items()) for row in found] == [
+            list(row.items()) for row in wanted], (name, found, wanted)
+
+
+def json_escapes_are_decoded(node):
+    row = {"time": "2026-01-02T03:04:05Z", "Küche": 1, "s": '"a\n\t\\😀"'}
+    assert node.record(json.dumps(row) + "\n") == 0
+    assert recorded(node, "x") == [row]
+
+
+def first_row_needs_no_second(node):
+    inputs = {"plain": "1,2\n", "unit": "kitchen,21C\n", "quote": '1,"x\n2,y\n'}
+    process = node.start(*write_inputs(node, inputs))
+    node.wait_for(lambda: [len(node.query(name)) for name in inputs] == [2, 2, 3])
+    process.terminate()
+    assert node.end(process) == 0, node.said
+
+
+def rows_of_several_lines_survive_kills(node):
+    """Rows are counted, not lines; and a units row does not replace the names."""
+    head, row = ["time|note|10m_wind", "s|-|m/s"], 'T|"x\ny"|N'
+    for count in (2, 4, 6, 8):
+        words = write_inputs(node, {"x": table(head, row, count)})
+        words += write_inputs(node, {"y": table(head, row, count)}, "/p")
+        process = node.start(*words)
+        node.wait_for(lambda n=count: all(
+            f",{n}" in "".join(node.query(stream)[-1:]) for stream in "xy"))
+        process.send_signal(signal.SIGKILL)
+        node.end(process)
+    for stream, part in ("x", ""), ("y", "p."):
+        rows = stored_rows(node, stream)
+        assert rows[0] == ["time", f"{part}note", f"{part}10m_wind"], rows
+        assert [row[1:] for row in rows[1:]] == [
+            ["x\ny", str(i + 1)] for i in range(8)], rows
+
+
+def restore_released(node, kind):
+    for name, text in json.loads(STATE_0_3.read_text())[kind].items():
+        (node.state / name).parent.mkdir(parents=True, exist_ok=True)
+        (node.state / name).write_bytes(text.encode())
+    return {name: stored_rows(node, name) for name in RELEASED}
+
+
+def check_continued(node, before, added):
+    for name, old in before.items():
+        rows = stored_rows(node, name)
+        assert all(row in rows for row in old), (name, rows)
+        assert len(rows) == len(old) + added(old), (name, rows)
+        assert {len(row) for row in rows} == {len(old[0])}, (name, rows)
+        assert [row for row in rows if row[0] == old[0][0]] == old[:1], (name, rows)
+
+
+def piped_streams_of_0_3_keep_their_names(node):
+    before = restore_released(node, "piped")
+    for name, form in RELEASED.items():
+        assert node.end(node.start("--stdin", name), table(*form, 3)) == 0
+        is_misread = name not in ("bom", "semicolon", "escaped_key")
+        assert ("keeping the recorded column names" in node.said) == is_misread, name
+    check_continued(node, before, lambda old: len(old) - 1)
+
+
+def continue_files(node, kind, suffix):
+    before = restore_released(node, kind)
+    inputs = {name: table(*form, 5) for name, form in RELEASED.items()}
+    process = node.start(*write_inputs(node, inputs, suffix))
+    node.wait_for(lambda: all(len(node.query(name)) >= len(old) + 2
+                              for name, old in before.items()))
+    process.terminate()
+    assert node.end(process) == 0, node.said
+    check_continued(node, before, lambda _: 2)
+
+
+def followed_streams_of_0_3_keep_their_names(node):
+    continue_files(node, "followed", "")
+
+
+def parts_of_0_3_keep_their_names(node):
+    continue_files(node, "parts", "/p")
+
+
+def other_names_are_reported(node):
+    assert node.record("a,b\n1,2\n") == 0
+    assert node.record("a,b\n3,4\n") == 0
+    assert "column names" not in node.said
+    assert node.record("a,c\n5,6\n") == 0
+    assert "column names changed from 'time,a,b' to 'time,a,c'" in node.said
+
+
+CASES = (
+    same_table_as_compress,
+    json_escapes_are_decoded,
+    first_row_needs_no_second,
+    rows_of_several_lines_survive_kills,
+    piped_streams_of_0_3_keep_their_names,
+    followed_streams_of_0_3_keep_their_names,
+    parts_of_0_3_keep_their_names,
+    other_names_are_reported,
+)
+
+if __name__ == "__main__":
+    sys.exit(main(CASES))
