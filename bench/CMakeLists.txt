@@ -65,7 +65,7 @@ endif()
 # A prior that a swarm trained, on nodes that it never heard.
 if(TARGET qres_host_samples AND TARGET qres_host_crypto
    AND NOT CMAKE_CROSSCOMPILING)
-  add_executable(swarm_prior swarm_prior.c)
+  add_executable(swarm_prior swarm_prior.c share.c)
   target_link_libraries(swarm_prior PRIVATE qres_host_samples qres_host_crypto
     libqres qres_flags m)
   qres_test(bench.swarm_prior LABELS long:sets TIMEOUT 600

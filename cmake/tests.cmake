@@ -120,6 +120,8 @@ if(hosted AND NOT CMAKE_CROSSCOMPILING)
     foreach(source ${unit_tests})
       add_unit_test(${source})
     endforeach()
+    target_sources(test_prior PRIVATE bench/share.c)
+    target_include_directories(test_prior PRIVATE bench)
     # Once more, as a firmware may compile windows (qres/window.h).
     set(name test_swarm_small_lean)
     add_executable(${name} tests/unit/test_swarm_small.c

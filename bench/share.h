@@ -1,15 +1,15 @@
 /*
  * share.h: a prior that a swarm trains without a server.
  *
- * Host room: prior. Spec: spec/protocol.md 12.
+ * Bench. Spec: spec/protocol.md 12.
  *
  * Each node says the prior of its own streams, a part to each of three swarms,
  * whose states together are the prior of all. A node that has hardly met an
  * estimate says a value far too low or far too high, as chance has it: what
  * merging trims away at both ends is then ignorance.
  */
-#ifndef QRES_HOST_SHARE_H
-#define QRES_HOST_SHARE_H
+#ifndef QRES_BENCH_SHARE_H
+#define QRES_BENCH_SHARE_H
 
 #include "trainer.h"
 

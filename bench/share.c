@@ -1,7 +1,7 @@
 /*
  * share.c: a prior that a swarm trains without a server.
  *
- * Host room: prior. Spec: spec/protocol.md 12.
+ * Bench. Spec: spec/protocol.md 12.
  */
 #include "share.h"
 
