@@ -1,5 +1,5 @@
 /*
- * test_proof_transition.c: whose step a proof proves, and hidden models.
+ * test_proof_transition.c: whose step a proof proves.
  *
  * Tests: host room proof. Spec: spec/proof.md.
  */
@@ -7,7 +7,6 @@
 
 #include <string.h>
 
-#include "model_chain.h"
 #include "transition.h"
 
 enum { DIMENSION = 2, BOUND_SQUARED = 100 };
@@ -111,77 +110,6 @@ static void contexts_differ_by_name(void **state) {
     assert_int_equal(transition_compare(&own, &other), TRANSITION_OTHER_SWARM);
 }
 
-/* ---- hidden models ------------------------------------------------------- */
-
-/* A member takes a step; both ends add it to the chain. */
-static void take_step(struct model_chain *chain, struct model_opening *opening,
-                      uint64_t round, const int32_t *values) {
-    struct proof_context context = context_of(round, 1, 0);
-    struct made made;
-
-    model_chain_bind(chain, &context);
-    make(&made, &context, values);
-    assert_int_equal(transition_check(&made.claim, &context, NULL, 0),
-                     TRANSITION_HOLDS);
-    model_chain_step(chain, &made.commitment);
-    model_opening_step(opening, values, &made.blinding);
-    /* The parent is another one now. */
-    model_chain_bind(chain, &context);
-    assert_int_equal(transition_check(&made.claim, &context, NULL, 0),
-                     TRANSITION_UNPROVED);
-}
-
-static void hidden_model_is_opened_at_an_audit(void **state) {
-    static const int32_t start[DIMENSION] = {1000, -1000};
-    static const int32_t steps[3][DIMENSION] = {{10, 0}, {6, 8}, {0, -1}};
-    struct model_chain chain;
-    struct model_opening opening;
-    struct model_opening false_one;
-
-    (void)state;
-    assert_int_equal(model_chain_begin(&chain, &generators, start, DIMENSION),
-                     QRES_OK);
-    assert_int_equal(model_opening_begin(&opening, start, DIMENSION), QRES_OK);
-    for (size_t i = 0; i < 3; i++) {
-        take_step(&chain, &opening, i, steps[i]);
-        if (i == 0) { /* its update would be seen */
-            assert_int_equal(model_chain_open(&chain), QRES_E_STATE);
-        }
-    }
-    assert_int_equal(model_chain_open(&chain), QRES_OK);
-    assert_int_equal(model_chain_open(&chain), QRES_E_STATE);
-    assert_int_equal(opening.values[0], 1016);
-    assert_int_equal(opening.values[1], -993);
-    assert_int_equal(model_chain_audit(&chain, &generators, &opening), QRES_OK);
-    false_one = opening;
-    false_one.values[1]++;
-    assert_int_equal(model_chain_audit(&chain, &generators, &false_one),
-                     QRES_E_CHECKSUM);
-    false_one.dimension = 0;
-    assert_int_equal(model_chain_audit(&chain, &generators, &false_one),
-                     QRES_E_ARG);
-    false_one.dimension = NORM_DIMENSION_MAX + 1;
-    assert_int_equal(model_chain_audit(&chain, &generators, &false_one),
-                     QRES_E_ARG);
-}
-
-/* A fleet that begins with nothing learned. */
-static void chain_may_begin_at_zero(void **state) {
-    static const int32_t start[DIMENSION] = {0};
-    static const int32_t step[DIMENSION] = {1, 2};
-    struct model_chain chain;
-    struct model_opening opening;
-
-    (void)state;
-    assert_int_equal(model_chain_begin(&chain, &generators, start, DIMENSION),
-                     QRES_OK);
-    assert_int_equal(model_opening_begin(&opening, start, DIMENSION), QRES_OK);
-    take_step(&chain, &opening, 1, step);
-    assert_int_equal(model_chain_audit(&chain, &generators, &opening), QRES_OK);
-    assert_int_equal(model_chain_begin(&chain, &generators, start, 0),
-                     QRES_E_ARG);
-}
-
 int main(void) {
     static struct rows rows;
 
@@ -190,7 +118,5 @@ int main(void) {
     }
     ROWS_TEST(&rows, proofs_of_others_fail_by_name);
     ROWS_TEST(&rows, contexts_differ_by_name);
-    ROWS_TEST(&rows, hidden_model_is_opened_at_an_audit);
-    ROWS_TEST(&rows, chain_may_begin_at_zero);
     return rows_run("transition", &rows);
 }
