@@ -65,13 +65,17 @@ class Samples:
 
 class Array(Samples):
     def __init__(self, schema, data):
-        form, kind, flat = (data.number(1) for _ in range(3))
-        require(form <= 2 and kind < BYTES and flat <= 1, "DATA", "array")
+        form, kind, layout = (data.number(1) for _ in range(3))
+        require(form <= 2 and kind < BYTES and layout <= (7 if form else 1),
+                "DATA", "array")
+        self.step = -1 if layout & 2 else 1
+        self.is_fortran = layout & 4
+        self.held = {}
         channels, self.total = data.varint(4096, "channels"), data.varint()
         self.kinds = [kind] * channels
         super().__init__(schema)
         if form == 1:
-            self.head = numpy_head(kind, channels, self.total, flat)
+            self.head = numpy_head(kind, channels, self.total, layout)
         else:
             self.head = data.take(data.left())
         require(form or not self.head, "DATA", "header of raw samples")
@@ -85,19 +89,30 @@ class Array(Samples):
             note.varint()
             self.total = note.varint()
 
-    def finish(self):
-        require(self.rows == self.total, "DATA", "rows of an array")
+    def group(self, group):
+        self.rows += group.rows
+        columns = [[sample(kind, cell)[::self.step] for cell in cells]
+                   for kind, cells in zip(self.kinds, group.columns())]
+        if not self.is_fortran:
+            return b"".join(cell for row in zip(*columns) for cell in row)
+        for index, cells in enumerate(columns):
+            self.held.setdefault(index, []).extend(cells)
         return b""
 
+    def finish(self):
+        require(self.rows == self.total, "DATA", "rows of an array")
+        return b"".join(b"".join(cells) for cells in self.held.values())
 
-def numpy_head(kind, channels, rows, flat):
+
+def numpy_head(kind, channels, rows, layout):
     """The header that NumPy writes, format 1.0."""
     name = NAMES[kind]
     bits = int(name[1:])
     order = "|" if bits == 8 else "<"
-    shape = f"({rows},)" if flat else f"({rows}, {channels})"
+    order = ">" if layout & 2 else order
+    shape = f"({rows},)" if layout & 1 else f"({rows}, {channels})"
     text = (f"{{'descr': '{order}{name[0]}{bits // 8}', 'fortran_order': "
-            f"False, 'shape': {shape}, }}").encode()
+            f"{bool(layout & 4)}, 'shape': {shape}, }}").encode()
     text += b" " * (-(len(text) + 11) % 64) + b"\n"
     return b"\x93NUMPY\1\0" + len(text).to_bytes(2, "little") + text
 

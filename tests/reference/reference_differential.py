@@ -292,6 +292,9 @@ def append_cases(test, seed):
     for source in list(tables.numpy_sources(seed))[::2]:
         if ", 1)" not in source.name:
             samples = source.content[10 + source.content[8]:]
+            if b"'fortran_order': True" in source.content:  # its last column
+                channels = int(source.name.split(", ")[1].rstrip(")"))
+                samples = samples[-len(samples) // channels:]
             yield (f"append to {source.name}",
                    lambda s=source, w=samples: appended_by_qres(
                        test, s, s, w + w))

@@ -195,11 +195,13 @@ def plain_source(name, kind, column, level=1):
 
 def numpy_sources(seed):
     r = random.Random(seed)
-    for kind, descr, shape in (("f64le", "<f8", (40,)), ("u8", "|u1", (33, 3)),
-                               ("i32", "<i4", (1, 1)), ("f32le", "<f4",
-                                                        (20, 2))):
+    for kind, descr, shape, fortran in (
+            ("f64le", "<f8", (40,), False), ("u8", "|u1", (33, 3), False),
+            ("i32", "<i4", (1, 1), False), ("f32le", "<f4", (20, 2), False),
+            ("i32", ">i4", (40,), False), ("f32le", "<f4", (35, 3), True),
+            ("f64le", ">f8", (17, 2), True)):
         count = shape[0] * (shape + (1,))[1]
-        head = (f"{{'descr': '{descr}', 'fortran_order': False, 'shape': "
+        head = (f"{{'descr': '{descr}', 'fortran_order': {fortran}, 'shape': "
                 f"{shape}, }}").encode()
         for spaces in (-(len(head) + 11) % 64, 5):
             text = head + b" " * spaces + b"\n"

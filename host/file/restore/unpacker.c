@@ -56,26 +56,19 @@ static bool is_array_of(const struct qres_array *array,
 }
 
 static int write_head(struct restorer *restorer, struct fault *fault) {
-    struct qres_array array = {0};
-    int result = qres_array_unpack(&array, restorer->source.detail,
+    struct qres_array *array = &restorer->npy.array;
+    int result = qres_array_unpack(array, restorer->source.detail,
                                    restorer->source.detail_size);
 
     if (result == QRES_OK && restorer->job->in->can_seek) {
-        result = find_last_note(restorer, &array, fault);
+        result = find_last_note(restorer, array, fault);
     }
-    if (result == QRES_OK && !is_array_of(&array, &restorer->reader.schema)) {
-        result = QRES_E_DATA;
+    if (result != QRES_OK || !is_array_of(array, &restorer->reader.schema)) {
+        return fault_at(fault, QRES_E_DATA, restorer->chunk.offset,
+                        "SCHEMA: its note is no header of an array");
     }
-    if (result == QRES_OK) {
-        restorer->promised = array.rows;
-        result = output_write(restorer->job->out, array.head.data,
-                              array.head.size, fault);
-    } else {
-        result = fault_at(fault, QRES_E_DATA, restorer->chunk.offset,
-                          "SCHEMA: its note is no header of an array");
-    }
-    qres_array_free(&array);
-    return result;
+    return output_write(restorer->job->out, array->head.data, array->head.size,
+                        fault);
 }
 
 /* ---- text --------------------------------------------------------------- */
@@ -257,8 +250,9 @@ static int restore_samples(struct restorer *restorer, struct fault *fault) {
     if (result == QRES_OK) {
         restorer->counts->rows += group.view.row_count;
         restorer->counts->groups++;
-        result = output_write(restorer->job->out, restorer->rows,
-                              row_size * group.view.row_count, fault);
+        result = npy_output_write(&restorer->npy, restorer->rows,
+                                  group.view.row_count, row_size,
+                                  restorer->job->out, fault);
     }
     return result;
 }
@@ -325,13 +319,17 @@ int unpack(const struct unpack_job *job, struct unpack_counts *counts,
                           "is cut: it does not end with END");
     }
     if (result == QRES_OK && restorer.source.kind == SOURCE_NPY &&
-        job->wanted != SOURCE_RAW && counts->rows != restorer.promised) {
+        job->wanted != SOURCE_RAW && counts->rows != restorer.npy.array.rows) {
         result = fault_set(fault, QRES_E_DATA,
                            job->in->can_seek
                                ? "its header has another number of rows"
                                : "was appended to, and cannot be read from "
                                  "a pipe");
     }
+    if (result == QRES_OK) {
+        result = npy_output_finish(&restorer.npy, job->out, fault);
+    }
+    npy_output_close(&restorer.npy);
     qres_table_decoder_close(restorer.text);
     table_restorer_close(&restorer.table);
     typed_export_close(&restorer.export);

@@ -8,6 +8,7 @@
 
 #include "source_format.h"
 #include "threads.h"
+#include "npy_output.h"
 #include "output.h"
 #include "rewritten.h"
 #include "table_restorer.h"
@@ -45,7 +46,7 @@ struct restorer {
     struct file_reader reader;
     struct file_chunk chunk; /* the current one */
     struct source_format source;
-    uint64_t promised;  /* rows that the header of an array tells */
+    struct npy_output npy;
     uint64_t cell_room; /* bytes */
     int64_t *cells;
     uint8_t *rows; /* in the output if that is memory, else own_rows */

@@ -8,6 +8,7 @@
 #include "array.h"
 #include "bound_compare.h"
 #include "bound_samples.h"
+#include "npy_input.h"
 #include "packed_input.h"
 
 #include <stdlib.h>
@@ -48,6 +49,7 @@ static int check_group(const struct pack_job *job,
     size_t row_size = 1;
     size_t most;
 
+    QRES_ASSERT(config->column_count != 0);
     for (uint32_t i = 0; i < config->column_count; i++) {
         size_t width = qres_type_width((enum qres_type)config->columns[i].type);
 
@@ -159,29 +161,47 @@ struct samples {
     size_t row_size;
 };
 
+/* One array in the file's layout, with the header that NumPy would write. */
+static int extend_header(const struct tail *tail, struct qres_array *array) {
+    struct qres_array stored = {0};
+    int result = qres_array_unpack(&stored, tail->source.detail,
+                                   tail->source.detail_size);
+
+    array->is_big_endian = stored.is_big_endian;
+    array->is_fortran = stored.is_fortran;
+    array->rows += tail->rows;
+    array->head.size = 0;
+    qres_array_free(&stored);
+    return result == QRES_OK ? qres_array_write_npy(array, &array->head)
+                             : result;
+}
+
 /* The header of an .npy file is in the bytes that were looked at. */
+static int parse_npy_header(const struct pack_job *job,
+                            struct qres_array *array, struct fault *fault) {
+    const char *problem = NULL;
+    int result =
+        qres_array_read_npy(array, job->before, job->before_size, &problem);
+
+    return result == QRES_OK
+               ? result
+               : fault_at(fault, result, 0, "%s",
+                          problem != NULL ? problem : qres_result_text(result));
+}
+
 static int read_header(const struct pack_job *job, struct pack_counts *counts,
                        struct samples *samples, struct fault *fault) {
-    const char *problem = NULL;
     uint8_t kind = SOURCE_NPY;
-    int result = qres_array_read_npy(&samples->array, job->before,
-                                     job->before_size, &problem);
+    int result = parse_npy_header(job, &samples->array, fault);
 
     if (result != QRES_OK) {
-        return fault_at(fault, result, 0, "%s",
-                        problem != NULL ? problem : qres_result_text(result));
+        return result;
     }
     counts->bytes = samples->array.head.size;
     result = qres_buffer_put(&samples->note, &kind, 1);
     samples->row_limit = samples->array.rows;
-    if (job->tail != NULL) {
-        /* One array: the header that NumPy writes for all its rows. */
-        samples->array.rows += job->tail->rows;
-        samples->array.head.size = 0;
-        if (result == QRES_OK) {
-            result =
-                qres_array_write_npy(&samples->array, &samples->array.head);
-        }
+    if (result == QRES_OK && job->tail != NULL) {
+        result = extend_header(job->tail, &samples->array);
     }
     if (result == QRES_OK) {
         result = qres_array_pack(&samples->array, &samples->note);
@@ -289,6 +309,9 @@ static int code_samples(const struct pack_job *wanted,
     config.column_count = samples->array.channels;
     config.note = samples->note.data;
     config.note_size = samples->note.size;
+    if (job.tail == NULL && qres_array_is_converted(&samples->array)) {
+        config.needs = QRES_ARRAY_FORMAT_LAYOUTS;
+    }
     if (bound_is_chosen(&job.choice)) {
         result = bound_samples_open(&bound, &job, counts, columns,
                                     config.column_count, fault);
@@ -392,12 +415,53 @@ int pack_detect(struct pack_job *job, uint32_t type, uint32_t channels,
     return QRES_OK;
 }
 
-int pack(const struct pack_job *job, struct pack_counts *counts,
-         struct fault *fault) {
+static int pack_rows(const struct pack_job *job, struct pack_counts *counts,
+                     struct fault *fault) {
     pack_once *code = job->kind == SOURCE_CSV ? pack_table : pack_samples;
 
-    memset(counts, 0, sizeof *counts);
     return bound_is_chosen(&job->choice)
                ? bound_compare(job, code, counts, fault)
                : code(job, counts, fault);
+}
+
+/* A big-endian or Fortran-order array is read through a converting view. */
+static int pack_converted(const struct pack_job *original,
+                          const struct qres_array *array,
+                          struct pack_counts *counts, struct fault *fault) {
+    struct pack_job job = *original;
+    struct npy_input input;
+    int result;
+
+    if (job.tail == NULL && job.format != 0 &&
+        job.format < QRES_ARRAY_FORMAT_LAYOUTS) {
+        return fault_set(fault, QRES_E_ARG,
+                         "format %u.%u cannot store a %s array; use format "
+                         "1.2, or save the array little-endian in C order",
+                         job.format >> 8, job.format & 255u,
+                         array->is_fortran ? "Fortran-order" : "big-endian");
+    }
+    result = npy_input_open(&input, array, &job, fault);
+    if (result == QRES_OK) {
+        result = pack_rows(&job, counts, fault);
+    }
+    npy_input_close(&input);
+    return result;
+}
+
+int pack(const struct pack_job *job, struct pack_counts *counts,
+         struct fault *fault) {
+    struct qres_array array = {0};
+    int result = QRES_OK;
+
+    memset(counts, 0, sizeof *counts);
+    if (job->kind == SOURCE_NPY) {
+        result = parse_npy_header(job, &array, fault);
+    }
+    if (result == QRES_OK) {
+        result = qres_array_is_converted(&array)
+                     ? pack_converted(job, &array, counts, fault)
+                     : pack_rows(job, counts, fault);
+    }
+    qres_array_free(&array);
+    return result;
 }

@@ -47,6 +47,25 @@ size_t qres_array_row_size(const struct qres_array *array) {
     return qres_type_width(array->type) * array->channels;
 }
 
+bool qres_array_is_converted(const struct qres_array *array) {
+    return array->is_big_endian || array->is_fortran;
+}
+
+void qres_array_swap_bytes(const struct qres_array *array, uint8_t *samples,
+                           size_t size) {
+    size_t width = qres_type_width(array->type);
+
+    for (size_t at = 0; array->is_big_endian && at < size; at += width) {
+        for (size_t low = at, high = at + width - 1; low < high;
+             low++, high--) {
+            uint8_t byte = samples[low];
+
+            samples[low] = samples[high];
+            samples[high] = byte;
+        }
+    }
+}
+
 /* ---- reading the header: a Python dictionary in one line --------------- */
 
 struct dictionary {
@@ -171,12 +190,9 @@ static int read_dictionary(struct qres_array *array,
             }
             seen |= 1u;
         } else if (strcmp(key, "fortran_order") == 0) {
-            if (take_word(dictionary, "True")) {
-                return fail(problem, QRES_E_RANGE,
-                            "Fortran order is not supported: save a copy in "
-                            "C order");
-            }
-            seen |= take_word(dictionary, "False") ? 2u : 0u;
+            array->is_fortran = take_word(dictionary, "True");
+            seen |=
+                array->is_fortran || take_word(dictionary, "False") ? 2u : 0u;
         } else if (strcmp(key, "shape") == 0) {
             if (!take_shape(dictionary, array)) {
                 return fail(problem, QRES_E_RANGE,
@@ -190,16 +206,13 @@ static int read_dictionary(struct qres_array *array,
     if (seen != 7u) {
         return fail(problem, QRES_E_DATA, "the NumPy header lacks an entry");
     }
-    if (descr[0] == '>' && descr[2] != '1') {
-        return fail(problem, QRES_E_RANGE,
-                    "big-endian samples are not supported: save them with "
-                    "astype('<f4') or alike");
-    }
     for (unsigned i = 0; i < QRES_TYPE_BYTES; i++) {
         /* One byte has no order: |i1 and <i1 are the same. */
-        if (strcmp(descr + 1, names[i].npy + 1) == 0 &&
-            (descr[0] == '<' || descr[0] == names[i].npy[0])) {
+        if ((descr[0] == '<' || descr[0] == '>' ||
+             descr[0] == names[i].npy[0]) &&
+            strcmp(descr + 1, names[i].npy + 1) == 0) {
             array->type = (enum qres_type)i;
+            array->is_big_endian = descr[0] == '>' && names[i].npy[0] != '|';
             return QRES_OK;
         }
     }
@@ -255,6 +268,7 @@ int qres_array_read_npy(struct qres_array *array, const uint8_t *data,
 int qres_array_write_npy(const struct qres_array *array,
                          struct qres_buffer *out) {
     char text[192];
+    char channels[16] = "";
     uint8_t head[10] = {0x93, 'N', 'U', 'M', 'P', 'Y', 1, 0, 0, 0};
     int size;
     size_t before = out->size;
@@ -262,19 +276,17 @@ int qres_array_write_npy(const struct qres_array *array,
     int result;
 
     QRES_ASSERT(array->type < QRES_TYPE_BYTES);
-    if (array->flat) {
-        size =
-            snprintf(text, sizeof text,
-                     "{'descr': '%s', 'fortran_order': False, 'shape': "
-                     "(%llu,), }",
-                     names[array->type].npy, (unsigned long long)array->rows);
-    } else {
-        size = snprintf(text, sizeof text,
-                        "{'descr': '%s', 'fortran_order': False, 'shape': "
-                        "(%llu, %lu), }",
-                        names[array->type].npy, (unsigned long long)array->rows,
-                        (unsigned long)array->channels);
+    if (!array->flat) {
+        (void)snprintf(channels, sizeof channels, " %lu",
+                       (unsigned long)array->channels);
     }
+    size = snprintf(text, sizeof text,
+                    "{'descr': '%c%s', 'fortran_order': %s, 'shape': "
+                    "(%llu,%s), }",
+                    array->is_big_endian ? '>' : names[array->type].npy[0],
+                    names[array->type].npy + 1,
+                    array->is_fortran ? "True" : "False",
+                    (unsigned long long)array->rows, channels);
     /* Spaces up to the newline that ends the header on a multiple of 64. */
     total = sizeof head + (size_t)size + 1;
     total += (HEAD_ALIGN - total % HEAD_ALIGN) % HEAD_ALIGN;
@@ -295,6 +307,11 @@ int qres_array_write_npy(const struct qres_array *array,
 #define FORM_NPY  1 /* the header is the one that this file writes */
 #define FORM_HEAD 2 /* NumPy with the header that follows */
 
+#define LAYOUT_FLAT       1u
+#define LAYOUT_BIG_ENDIAN 2u
+#define LAYOUT_FORTRAN    4u
+#define LAYOUT_ALL        7u
+
 static bool writes_same_head(const struct qres_array *array) {
     struct qres_buffer head = {0};
     bool same = qres_array_write_npy(array, &head) == QRES_OK &&
@@ -309,7 +326,10 @@ int qres_array_pack(const struct qres_array *array, struct qres_buffer *out) {
     uint8_t form = array->head.size == 0     ? FORM_RAW
                    : writes_same_head(array) ? FORM_NPY
                                              : FORM_HEAD;
-    uint8_t bytes[3] = {form, (uint8_t)array->type, array->flat};
+    unsigned layout = (array->flat ? LAYOUT_FLAT : 0) |
+                      (array->is_big_endian ? LAYOUT_BIG_ENDIAN : 0) |
+                      (array->is_fortran ? LAYOUT_FORTRAN : 0);
+    uint8_t bytes[3] = {form, (uint8_t)array->type, (uint8_t)layout};
     int result = qres_buffer_put(out, bytes, sizeof bytes);
 
     if (result == QRES_OK) {
@@ -329,26 +349,29 @@ int qres_array_unpack(struct qres_array *array, const uint8_t *data,
     struct qres_reader reader;
     uint8_t form;
     uint8_t type;
-    uint8_t flat;
+    uint8_t layout;
     int result;
 
     memset(&found, 0, sizeof found);
     qres_reader_init(&reader, data, size);
     form = qres_reader_u8(&reader);
     type = qres_reader_u8(&reader);
-    flat = qres_reader_u8(&reader);
+    layout = qres_reader_u8(&reader);
     found.channels = (uint32_t)qres_reader_size(&reader, QRES_COLUMNS_MAX);
     found.rows = qres_reader_varint(&reader);
     if (reader.error != QRES_OK) {
         return reader.error;
     }
-    if (form > FORM_HEAD || type >= QRES_TYPE_BYTES || flat > 1 ||
-        found.channels == 0 || (form != FORM_HEAD && reader.position != size) ||
+    if (form > FORM_HEAD || type >= QRES_TYPE_BYTES || layout > LAYOUT_ALL ||
+        (form == FORM_RAW && layout > LAYOUT_FLAT) || found.channels == 0 ||
+        (form != FORM_HEAD && reader.position != size) ||
         size - reader.position > QRES_ARRAY_HEAD_MAX) {
         return QRES_E_DATA;
     }
     found.type = (enum qres_type)type;
-    found.flat = flat != 0;
+    found.flat = (layout & LAYOUT_FLAT) != 0;
+    found.is_big_endian = (layout & LAYOUT_BIG_ENDIAN) != 0;
+    found.is_fortran = (layout & LAYOUT_FORTRAN) != 0;
     result = form == FORM_HEAD
                  ? qres_buffer_put(&found.head, data + reader.position,
                                    size - reader.position)
