@@ -114,20 +114,20 @@ def compress(array: Any, *, max_error: Optional[float] = None,
     return pack(array, bound, level, threads, progress)
 
 
-def read_head(data: bytes) -> tuple[int, np.ndarray, tuple[int, ...]]:
-    """Where the samples begin, an empty array of their type, the shape."""
+def read_head(data: bytes) -> tuple[int, np.ndarray, tuple[int, ...], bool]:
+    """The samples' offset, an empty array of their type, the shape, Fortran order."""
     if not data.startswith(b"\x93NUMPY"):
         raise DataError("the bytes hold no array: open them by qres.open")
     stream = io.BytesIO(data[:1 << 16])
     version = np.lib.format.read_magic(stream)
     read = (np.lib.format.read_array_header_1_0 if version == (1, 0)
             else np.lib.format.read_array_header_2_0)
-    shape, _, dtype = read(stream)
+    shape, is_fortran, dtype = read(stream)
     remark = REMARK.search(data, 0, stream.tell())
     if remark:
         name, shape = ast.literal_eval(remark[1].decode("ascii"))
         dtype = np.dtype(name)
-    return stream.tell(), np.empty(0, dtype), shape
+    return stream.tell(), np.empty(0, dtype), shape, is_fortran
 
 
 def decompress(data: Any, *, threads: Optional[int] = None,
@@ -144,6 +144,7 @@ def decompress(data: Any, *, threads: Optional[int] = None,
               lib.on_write, calls.handle)
     ffi.release(file)
     whole = bytearray().join(calls.bytes)
-    begin, kind, shape = read_head(bytes(whole[:1 << 16]))
+    begin, kind, shape, is_fortran = read_head(bytes(whole[:1 << 16]))
     count = math.prod(shape)
-    return np.frombuffer(whole, kind.dtype, count, begin).reshape(shape)
+    return np.frombuffer(whole, kind.dtype, count, begin).reshape(
+        shape, order="F" if is_fortran else "C")
