@@ -8,8 +8,8 @@
 #include <string.h>
 
 #include "chunks.h"
+#include "compress_job.h"
 #include "files_door.h"
-#include "packer.h"
 #include "recorded.h"
 #include "threads.h"
 
@@ -247,27 +247,21 @@ struct qres_threads *files_threads(const struct qres_file *file) {
  * is large, and read from there: so there is one reader.
  */
 static int convert(struct qres_file *file, struct fault *fault) {
+    static const struct input_choice detected;
+    struct compress_job job = {
+        .pack = {.in = &file->in,
+                 .out = &file->kept,
+                 .progress = {file->options.progress, file->options.context},
+                 .level = QRES_LEVEL_FAST,
+                 .no_check = true}};
     struct qres_threads *threads = NULL;
     struct pack_counts counts;
-    struct pack_job job = {0};
-    uint8_t *first = malloc(PACK_DETECT_SIZE);
-    int result = first != NULL
-                     ? QRES_OK
-                     : fault_set(fault, QRES_E_MEMORY, "out of memory");
+    int result = compress_job_open(&job, &detected, fault);
 
-    job.in = &file->in;
-    job.out = &file->kept;
-    job.level = QRES_LEVEL_FAST;
-    job.no_check = true;
-    job.progress.call = file->options.progress;
-    job.progress.context = file->options.context;
-    job.time = file->time;
-    if (result == QRES_OK) {
-        result = pack_detect(&job, 0, 0, first, fault);
-    }
     if (result == QRES_OK) {
         threads = files_threads(file);
-        job.crew = qres_threads_crew(threads);
+        job.pack.crew = qres_threads_crew(threads);
+        job.pack.time = file->time; /* an array ignores it */
     }
     if (result == QRES_OK && file->in.can_seek &&
         file->in.size <= file->options.memory_max / 4) {
@@ -276,7 +270,7 @@ static int convert(struct qres_file *file, struct fault *fault) {
         result = output_scratch(&file->kept, fault);
     }
     if (result == QRES_OK) {
-        result = pack(&job, &counts, fault);
+        result = pack(&job.pack, &counts, fault);
     }
     if (result == QRES_OK && file->kept.in_memory) {
         input_memory(&file->qres, file->kept.memory, (size_t)file->kept.size);
@@ -286,7 +280,7 @@ static int convert(struct qres_file *file, struct fault *fault) {
     file->is_converted = true;
     file->qres.name = file->name;
     qres_threads_close(threads);
-    free(first);
+    compress_job_close(&job);
     return result;
 }
 
