@@ -5,6 +5,8 @@
  */
 #include "prior_file.h"
 #include "file_reader.h"
+#include "json_token.h"
+#include "source_format.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -136,6 +138,26 @@ void file_reader_seek(struct file_reader *reader, uint64_t offset) {
 
 /* ---- chunks ------------------------------------------------------------- */
 
+/* The columns of JSON Lines are stored under their keys, escapes included. */
+static void unescape_json_keys(struct file_reader *reader) {
+    struct fault ignored = {0};
+    struct source_format source;
+
+    if (source_format_read(&reader->schema, &source, &ignored) != QRES_OK ||
+        !source_is_json(&source)) {
+        return;
+    }
+    for (uint32_t i = 0; i < reader->schema.column_count; i++) {
+        struct qres_column *column = &reader->columns[i];
+
+        if (column->name_size != 0) {
+            column->name_size = (uint16_t)json_token_unescape(
+                (struct qres_cell){column->name, column->name_size},
+                reader->schema_bytes + (column->name - reader->schema_bytes));
+        }
+    }
+}
+
 static int adopt_schema(struct file_reader *reader,
                         const struct file_chunk *chunk, struct fault *fault) {
     const struct qres_chunk_view *view = &chunk->view;
@@ -175,6 +197,7 @@ static int adopt_schema(struct file_reader *reader,
     for (size_t i = 0; i < column_count; i++) {
         reader->columns[i].prior = reader->prior;
     }
+    unescape_json_keys(reader);
     reader->has_schema = true;
     reader->schema_offset = chunk->offset;
     return QRES_OK;

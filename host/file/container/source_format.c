@@ -12,6 +12,7 @@
 
 #include "format_table.h"
 #include "qres/bits.h"
+#include "rewrite.h"
 
 static const char *const suffixes[] = {".raw", ".npy", ".csv"};
 
@@ -49,6 +50,11 @@ int source_format_read(const struct qres_schema *schema,
     source->detail_size = schema->note_size - 1;
     return source->kind == SOURCE_REWRITTEN ? take_rewrite(source, fault)
                                             : QRES_OK;
+}
+
+bool source_is_json(const struct source_format *source) {
+    return source->rewrite_size != 0 &&
+           (source->rewrite[0] & 15) >= QRES_REWRITE_JSON;
 }
 
 const char *source_suffix(enum source_kind kind) {

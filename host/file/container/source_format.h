@@ -36,6 +36,8 @@ struct source_format {
 /* QRES_E_DATA or QRES_E_VERSION if the note is not one of ours. */
 int source_format_read(const struct qres_schema *schema,
                        struct source_format *source, struct fault *fault);
+/* Whether the file was made from JSON Lines. */
+bool source_is_json(const struct source_format *source);
 /* ".raw", ".npy", ".csv"; and the kind that a name ends in, or COUNT. */
 const char *source_suffix(enum source_kind kind);
 enum source_kind source_by_name(const char *path);

@@ -56,7 +56,7 @@ bool qres_meaning_rounds(const struct qres_meaning *meaning,
 
 /* ---- all columns of a table --------------------------------------------- */
 
-#define QRES_MEANING_COUNT_MAX 19
+#define QRES_MEANING_COUNT_MAX 20
 
 /* What was seen of a column; zeroed: nothing. */
 struct qres_meaning_counts {
@@ -65,6 +65,7 @@ struct qres_meaning_counts {
     uint16_t tails; /* the last decimals behind a comma, a bit each */
     uint8_t unit;
     uint8_t digits;
+    bool is_json;
     struct qres_cell name; /* of the column, from its dialect */
     uint64_t names;        /* cells that repeat it: a header line again */
 };
@@ -74,6 +75,7 @@ struct qres_meanings {
     struct qres_meaning_counts *counts; /* [dialect->columns] */
     struct qres_meaning *of;            /* [dialect->columns] */
     bool *wanted;                       /* [dialect->columns] */
+    bool is_json; /* set after opening: a quoted cell is never a number */
 };
 
 /* `dialect` must outlive them. QRES_E_MEMORY; close them in any case. */

@@ -115,8 +115,11 @@ void qres_meaning_count_cell(struct qres_meaning_counts *counts,
     struct qres_shape time;
     bool is_point;
     bool is_comma;
+    bool is_string = counts->is_json && cell.size != 0 && cell.text[0] == '"';
 
     if (qres_meaning_is_null(&real, cell)) {
+        /* JSON has no NaN: "NaN" is null among numbers, and text otherwise. */
+        counts->names += is_string ? weight : 0;
         return;
     }
     if (is_name(counts->name, cell)) {
@@ -134,6 +137,7 @@ void qres_meaning_count_cell(struct qres_meaning_counts *counts,
             true, weight);
         return;
     }
+    add(counts, COUNT_STRING, is_string, weight);
     note_figure(counts, is_point ? &point : &comma, text[!is_point], weight);
     if (is_point && is_comma) {
         add(counts, COUNT_COMMA_3, comma.marked, weight);
@@ -281,6 +285,8 @@ void qres_meaning_counts_decide(const struct qres_meaning_counts *counts,
             is_common(counts, COUNT_NUMBER) || is_common(counts, COUNT_OTHER)
                 ? QRES_MEANING_TEXT
                 : QRES_MEANING_TIME;
+    } else if (counts->count[COUNT_STRING] != 0) {
+        meaning->kind = QRES_MEANING_TEXT;
     } else if (counts->count[COUNT_NUMBER] != 0) {
         decide_number(counts, marks, meaning);
     } else {

@@ -25,8 +25,9 @@ enum qres_meaning_count {
     COUNT_LABEL,   /* 007 */
     COUNT_BARE_E,  /* 12E4: an exponent, or a name */
     COUNT_E,
-    COUNT_HUGE,  /* an integer beyond 64 bits */
-    COUNT_LOOSE, /* 12A */
+    COUNT_HUGE,   /* an integer beyond 64 bits */
+    COUNT_LOOSE,  /* 12A */
+    COUNT_STRING, /* "12" in JSON */
     COUNT_UNIT,
     COUNT_NO_UNIT
 };

@@ -17,6 +17,7 @@ int qres_meanings_open(struct qres_meanings *meanings,
     size_t room = (size_t)dialect->columns + 1;
 
     meanings->dialect = dialect;
+    meanings->is_json = false;
     meanings->counts = calloc(room, sizeof *meanings->counts);
     meanings->of = calloc(room, sizeof *meanings->of);
     meanings->wanted = calloc(room, sizeof *meanings->wanted);
@@ -39,6 +40,7 @@ static struct qres_meaning_counts *counts_of(struct qres_meanings *meanings,
     struct qres_cell *name = &meanings->counts[column].name;
 
     name->text = qres_dialect_name(meanings->dialect, column, &name->size);
+    meanings->counts[column].is_json = meanings->is_json;
     return &meanings->counts[column];
 }
 
@@ -95,8 +97,10 @@ static int note_page(struct qres_meaning_counts *counts, const uint8_t *page,
 /* How often each word comes is not known: names among them are no slips. */
 static int note_words(struct qres_meaning_counts *counts,
                       const struct qres_buffer *words, uint32_t rows) {
-    struct qres_meaning_counts seen = {
-        .unit = counts->unit, .tails = counts->tails, .name = counts->name};
+    struct qres_meaning_counts seen = {.unit = counts->unit,
+                                       .tails = counts->tails,
+                                       .is_json = counts->is_json,
+                                       .name = counts->name};
     struct qres_reader reader;
     size_t count;
     int result;
@@ -145,6 +149,10 @@ static void note_shape(struct qres_meaning_counts *counts,
     if (shape->kind == QRES_SHAPE_DECIMAL) {
         note_number(counts, shape, example_of(shape), count);
         return;
+    }
+    if (counts->is_json && shape->prefix.size != 0 &&
+        shape->prefix.text[0] == '"') {
+        counts->count[COUNT_STRING] += count;
     }
     counts->count[COUNT_NUMBER] += count;
     counts->count[COUNT_NO_UNIT] += count;
