@@ -13,6 +13,7 @@
 
 #include "files_rows.h"
 #include "json_text.h"
+#include "json_token.h"
 #include "meaning.h"
 #include "number_text.h"
 
@@ -35,8 +36,9 @@ static int put_real(struct batch_column *column, double real, bool is_there) {
 
 /* Without the quotes around it; two inside are one. */
 static int put_text(struct batch_column *column, struct qres_cell cell,
-                    bool is_there) {
+                    bool is_json, bool is_there) {
     struct qres_buffer *out = &column->values;
+    size_t start = out->size;
     bool is_quoted = cell.size >= 2 && cell.text[0] == '"' &&
                      cell.text[cell.size - 1] == '"';
     uint8_t mark = is_there;
@@ -55,6 +57,10 @@ static int put_text(struct batch_column *column, struct qres_cell cell,
             out->data[out->size++] = cell.text[i];
             i += cell.text[i] == '"' && i + 2 < cell.size &&
                  cell.text[i + 1] == '"';
+        }
+        if (result == QRES_OK && is_json) {
+            cell = (struct qres_cell){out->data + start, out->size - start};
+            out->size = start + json_token_unescape(cell, out->data + start);
         }
     }
     end = (int64_t)out->size;
@@ -102,7 +108,8 @@ int files_rows_cell(struct qres_rows *rows, uint32_t index) {
         cell.text = printer->texts.data + place->from;
     }
     if (column->kind == QRES_TEXT) {
-        return put_text(column, cell, !qres_meaning_is_null(meaning, cell));
+        return put_text(column, cell, printer->is_json,
+                        !qres_meaning_is_null(meaning, cell));
     }
     if (stored == QRES_TIME || stored == QRES_TIME_US) {
         time = stored == QRES_TIME ? selection_time_ns(printer, index)
