@@ -342,7 +342,8 @@ int files_fields(struct qres_file *file, struct fault *fault) {
         file->info.note = schema->note;
     }
     file->info.fields = file->fields;
-    file->info.field_count = count;
+    /* Without the column that records the key order of JSON objects. */
+    file->info.field_count = file->printer.chosen_count;
     file->info.row_count =
         groups->count != 0 ? groups->list[groups->count - 1].first_row +
                                  groups->list[groups->count - 1].group.row_count
