@@ -276,7 +276,7 @@ int qres_json_detect(struct qres_rewrite *rewrite, struct qres_cell text,
             result = take_line(&finder, line, &good);
         }
     }
-    if (result == QRES_OK && good >= 3 && good * 2 > lines &&
+    if (result == QRES_OK && (good >= 3 || good == lines) && good * 2 > lines &&
         !is_too_large(&finder)) {
         result = make_rewrite(rewrite, &finder);
         *found = rewrite->texts.size <= QRES_TABLE_HEAD_MAX / 4 &&
