@@ -118,7 +118,8 @@ static void say_timeless(const struct watch_tables *all) {
 }
 
 enum exit_code run_watch(const struct options *options) {
-    struct time_choice time = {options->time, options->time_format};
+    const struct qres_options time = {.time = options->time,
+                                      .time_format = options->time_format};
     struct watch_tables all;
     struct qres_error error = {0};
     enum exit_code code = check(options);

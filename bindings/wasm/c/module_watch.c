@@ -10,6 +10,7 @@
 #include <string.h>
 
 #include "event_words.h"
+#include "files_door.h"
 #include "lent_file.h"
 #include "module.h"
 #include "watch_tables.h"
@@ -65,13 +66,12 @@ static int take_events(struct suspicions *found,
 EXPORT("watch")
 struct suspicions *module_watch(const struct module_table *table) {
     const char *const names[] = {NAME};
-    const struct time_choice time = {0};
     struct watch_tables all;
     struct suspicions *found = calloc(1, sizeof *found);
     int result;
 
     lend_file(NAME, table->bytes, table->size);
-    result = watch_tables_read(&all, names, 1, &time, &module_error);
+    result = watch_tables_read(&all, names, 1, NULL, &module_error);
     if (result == QRES_OK) {
         result = found != NULL ? watcher_judge(&all.watcher) : QRES_E_MEMORY;
         if (result == QRES_OK) {

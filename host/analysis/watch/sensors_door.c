@@ -10,6 +10,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "c_locale.h"
 #include "event_words.h"
 #include "watch_tables.h"
 
@@ -60,17 +61,15 @@ static int fill_info(struct qres_sensors *sensors) {
 int qres_sensors_open(struct qres_sensors **sensors, const char *const *paths,
                       uint64_t path_count, const struct qres_options *options,
                       struct qres_error *error) {
-    struct time_choice time = {options != NULL ? options->time : NULL,
-                               options != NULL ? options->time_format : NULL};
     struct qres_sensors *made = calloc(1, sizeof *made);
     struct qres_error found = {0};
-    struct files_locale locale;
+    struct c_locale locale;
     int result = QRES_E_MEMORY;
 
-    files_enter(&locale);
+    c_locale_enter(&locale);
     if (made != NULL) {
         result = watch_tables_read(&made->tables, paths, (size_t)path_count,
-                                   &time, &found);
+                                   options, &found);
     }
     if (result == QRES_OK) {
         result = watcher_judge(&made->tables.watcher);
@@ -78,7 +77,7 @@ int qres_sensors_open(struct qres_sensors **sensors, const char *const *paths,
     if (result == QRES_OK) {
         result = fill_info(made);
     }
-    files_leave(&locale);
+    c_locale_leave(&locale);
     if (result == QRES_OK) {
         *sensors = made;
         return QRES_OK;

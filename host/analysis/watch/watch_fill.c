@@ -60,8 +60,6 @@ static bool estimate(const struct fill *fill, uint32_t field, size_t row,
                      char out[64]) {
     const struct watch_table *table = fill->table;
     uint32_t index = fill->sensors[field];
-    const struct qres_meaning *meaning =
-        file_meanings_of(&table->file->printer.meanings, field);
     struct watch_estimate expected;
     char *point;
 
@@ -73,8 +71,8 @@ static bool estimate(const struct fill *fill, uint32_t field, size_t row,
     (void)snprintf(out, 64, "%.*f", (int)table->sensors[index].decimals,
                    expected.value);
     point = strchr(out, '.');
-    if (point != NULL && meaning != NULL && meaning->comma) {
-        *point = ',';
+    if (point != NULL) {
+        *point = files_text_decimal_mark(table->file, field);
     }
     return true;
 }
@@ -238,10 +236,9 @@ static int write_table(struct fill *fill) {
 static int begin(struct fill *fill, const char *path) {
     const struct watch_table *table = fill->table;
     const struct qres_info *info = qres_file_info(table->file);
-    uint8_t separator = table->file->printer.table.dialect.separator;
 
     QRES_ASSERT(fill->all->count == 1);
-    fill->separator = separator != 0 ? (char)separator : ',';
+    fill->separator = files_text_delimiter(table->file);
     fill->sensors =
         malloc((size_t)(info->field_count + 1) * sizeof *fill->sensors);
     if (fill->sensors == NULL) {
@@ -268,7 +265,7 @@ int watch_fill_csv(const struct watch_tables *all, struct output *out,
     int result = begin(&fill, out->name);
 
     if (result == QRES_OK) {
-        output_like(out, &fill.table->file->in, false);
+        output_like(out, files_text_source(fill.table->file), false);
         result = write_table(&fill);
     }
     end(&fill);

@@ -6,6 +6,7 @@
 #ifndef QRES_SENSORS_WATCH_FILL_H
 #define QRES_SENSORS_WATCH_FILL_H
 
+#include "output.h"
 #include "watch_tables.h"
 
 /*

@@ -13,6 +13,8 @@
 #define YEAR_S  (366 * 86400)
 #define BILLION INT64_C(1000000000)
 #define BATCH   16384
+/* Reports write times as nanoseconds, in any zone. */
+#define TIME_MAX_S (INT64_MAX / BILLION - 2 * INT64_C(86400))
 
 static int fail(struct qres_error *error, int result, const char *path,
                 const char *reason) {
@@ -24,35 +26,46 @@ static int fail(struct qres_error *error, int result, const char *path,
 
 /* ---- times -------------------------------------------------------------- */
 
-static int find_key(struct watch_table *table, const struct time_choice *time,
-                    struct qres_error *error) {
-    struct time_columns columns = {0};
-    struct table_groups groups = {0};
-    struct fault fault = {0};
-    int result = files_know(table->file, &fault);
+/* The column of typed timestamps with that name or number, or the first. */
+static void find_typed_key(struct watch_table *table, const char *name) {
+    const struct qres_info *info = qres_file_info(table->file);
 
-    if (result == QRES_OK) {
-        result = table_groups_open(&groups, &table->file->qres, NULL, &fault);
+    for (uint32_t i = 0; i < info->field_count && table->key.count == 0; i++) {
+        const struct qres_field *field = &info->fields[i];
+        char number[16];
+
+        (void)snprintf(number, sizeof number, "%u", (unsigned)i);
+        if ((field->kind == QRES_TIME || field->kind == QRES_TIME_US) &&
+            (name == NULL || strcmp(name, field->name) == 0 ||
+             strcmp(name, number) == 0)) {
+            table->key = (struct time_key){{i}, 1, ""};
+        }
     }
-    if (result == QRES_OK) {
-        result = time_columns_find(&columns, &groups, time, &fault);
-    }
-    table_groups_close(&groups);
+}
+
+static int find_key(struct watch_table *table,
+                    const struct qres_options *options,
+                    struct qres_error *error) {
+    struct qres_rows *rows = NULL;
+    /* Unlike qres_file_info, this reports why a file cannot be read. */
+    int result = qres_file_read(table->file, NULL, &rows, error);
+
+    qres_rows_close(rows);
     if (result != QRES_OK) {
-        return fail(error, result, table->path,
-                    result == QRES_E_ARG && time->columns == NULL
-                        ? "is no table with a column of times"
-                        : fault.reason);
+        return result;
     }
-    if (columns.key.count == 0) {
+    table->key = files_text_times(table->file);
+    if (options->time_format == NULL) {
+        find_typed_key(table, options->time);
+    }
+    if (table->key.count == 0) {
         return fail(error, QRES_E_ARG, table->path,
-                    time->columns != NULL
+                    options->time != NULL
                         ? "what --time names does not read as times: say how "
                           "they are written by --time-format"
                         : "no column reads as times: name it by --time COLUMN, "
                           "and how it is written by --time-format");
     }
-    table->key = columns.key;
     return QRES_OK;
 }
 
@@ -102,9 +115,49 @@ static int64_t floor_divide(int64_t a, int64_t b) {
     return a / b - (a % b < 0);
 }
 
+/* A zone such as "+02:00" as seconds east of UTC; other zones count as UTC. */
+static int32_t parse_zone_offset(const char *zone) {
+    int32_t hours;
+    int32_t minutes;
+
+    if (zone == NULL || strlen(zone) != 6 || zone[3] != ':' ||
+        (zone[0] != '+' && zone[0] != '-')) {
+        return 0;
+    }
+    hours = 10 * (zone[1] - '0') + zone[2] - '0';
+    minutes = 10 * (zone[4] - '0') + zone[5] - '0';
+    return (zone[0] == '-' ? -60 : 60) * (60 * hours + minutes);
+}
+
+/* Returns NO_TIME if the row has none; otherwise sets the zone in `moment`. */
+static int64_t read_row_time(const struct watch_table *table,
+                             const struct qres_batch *batch, size_t row,
+                             struct qres_moment *moment) {
+    char text[TIME_COLUMNS_MAX * TIME_CELL_MAX];
+    const struct qres_field *field;
+    int64_t time;
+
+    if (table->key.format[0] != '\0') {
+        return qres_moment_read(table->key.format,
+                                join_cells(table, batch, row, text), moment) &&
+                       moment->clock_ns != QRES_MOMENT_FAR &&
+                       moment->clock_ns != -QRES_MOMENT_FAR
+                   ? floor_divide(qres_moment_utc(moment), BILLION)
+                   : NO_TIME;
+    }
+    field = &qres_file_info(table->file)->fields[table->key.columns[0]];
+    time = ((const int64_t *)batch->cells[0].values)[row];
+    if (time == INT64_MIN) {
+        return NO_TIME;
+    }
+    *moment = (struct qres_moment){0, parse_zone_offset(field->zone),
+                                   field->zone != NULL};
+    time = floor_divide(time, field->kind == QRES_TIME ? BILLION : 1000000);
+    return time > -TIME_MAX_S && time < TIME_MAX_S ? time : NO_TIME;
+}
+
 static int take_times(struct watch_tables *all, struct watch_table *table,
                       const struct qres_batch *batch) {
-    char text[TIME_COLUMNS_MAX * TIME_CELL_MAX];
     int64_t *times =
         realloc(table->times,
                 (table->row_count + (size_t)batch->row_count) * sizeof *times);
@@ -116,16 +169,10 @@ static int take_times(struct watch_tables *all, struct watch_table *table,
     table->times = times;
     for (size_t i = 0; i < batch->row_count && result == QRES_OK; i++) {
         struct qres_moment moment;
-        int64_t time = NO_TIME;
+        int64_t time = read_row_time(table, batch, i, &moment);
 
-        if (qres_moment_read(table->key.format,
-                             join_cells(table, batch, i, text), &moment) &&
-            moment.clock_ns != QRES_MOMENT_FAR &&
-            moment.clock_ns != -QRES_MOMENT_FAR) {
-            time = floor_divide(qres_moment_utc(&moment), BILLION);
-            if (table == all->tables) {
-                result = note_zone(all, &moment, time);
-            }
+        if (time != NO_TIME && table == all->tables) {
+            result = note_zone(all, &moment, time);
         }
         table->times[table->row_count++] = time;
     }
@@ -136,7 +183,9 @@ static int read_times(struct watch_tables *all, struct watch_table *table,
                       struct qres_error *error) {
     const char *names[TIME_COLUMNS_MAX + 1] = {NULL};
     struct qres_selection selection = {
-        .names = names, .as = QRES_AS_TEXT, .batch_rows = BATCH};
+        .names = names,
+        .as = table->key.format[0] != '\0' ? QRES_AS_TEXT : QRES_AS_IS,
+        .batch_rows = BATCH};
     const struct qres_info *info = qres_file_info(table->file);
     const struct qres_batch *batch;
     struct qres_rows *rows = NULL;
@@ -412,15 +461,14 @@ static int read_values(struct watch_tables *all, struct watch_table *table,
 /* ---- all of them -------------------------------------------------------- */
 
 static int open_table(struct watch_tables *all, struct watch_table *table,
-                      const struct time_choice *time,
+                      const struct qres_options *options,
                       struct qres_error *error) {
-    struct qres_options options = {.time = time->columns};
     const char *path =
         strcmp(table->path, "-") == 0 ? "/dev/stdin" : table->path;
-    int result = qres_open(&table->file, path, &options, error);
+    int result = qres_open(&table->file, path, options, error);
 
     if (result == QRES_OK) {
-        result = find_key(table, time, error);
+        result = find_key(table, options, error);
     }
     if (result == QRES_OK) {
         result = read_times(all, table, error);
@@ -439,8 +487,11 @@ static int open_table(struct watch_tables *all, struct watch_table *table,
 }
 
 int watch_tables_read(struct watch_tables *all, const char *const *paths,
-                      size_t count, const struct time_choice *time,
+                      size_t count, const struct qres_options *options,
                       struct qres_error *error) {
+    const struct qres_options time = {
+        .time = options != NULL ? options->time : NULL,
+        .time_format = options != NULL ? options->time_format : NULL};
     int result = QRES_OK;
 
     memset(all, 0, sizeof *all);
@@ -453,7 +504,7 @@ int watch_tables_read(struct watch_tables *all, const char *const *paths,
     for (size_t i = 0; i < count && result == QRES_OK; i++) {
         all->tables[i].path = paths[i];
         all->tables[i].last_s = INT64_MIN;
-        result = open_table(all, &all->tables[i], time, error);
+        result = open_table(all, &all->tables[i], &time, error);
     }
     if (result == QRES_OK && make_sensors(all) != QRES_OK) {
         result = fail(error, QRES_E_MEMORY, paths[0], "out of memory");

@@ -6,8 +6,7 @@
 #ifndef QRES_SENSORS_WATCH_TABLES_H
 #define QRES_SENSORS_WATCH_TABLES_H
 
-#include "files_door.h"
-#include "time_columns.h"
+#include "files_text.h"
 #include "watcher.h"
 #include "watch_absent.h"
 
@@ -22,7 +21,7 @@ struct zone_change {
 struct watch_table {
     const char *path;
     struct qres_file *file;
-    struct time_key key; /* the columns that tell the time */
+    struct time_key key; /* timestamp columns; no format: they are typed */
     int64_t *times;      /* [row_count] seconds since 1970, or NO_TIME */
     size_t row_count;
     size_t timeless;        /* rows without a time */
@@ -47,9 +46,10 @@ struct watch_tables {
 
 /*
  * Reads all files. Errors have their file's name; the caller frees in any case.
+ * `options` may be NULL; only `time` and `time_format` are used.
  */
 int watch_tables_read(struct watch_tables *all, const char *const *paths,
-                      size_t count, const struct time_choice *time,
+                      size_t count, const struct qres_options *options,
                       struct qres_error *error);
 void watch_tables_free(struct watch_tables *all);
 
