@@ -8,7 +8,7 @@
 #include <time.h>
 
 #include "bench.h"
-#include "packer.h"
+#include "compress_job.h"
 #include "unpacker.h"
 
 #define RUNS_MAX    5
@@ -88,22 +88,28 @@ struct table {
 
 static int encode(const struct table *table, const struct bench_coder *coder,
                   struct output *out, struct fault *fault) {
-    struct pack_job job = {0};
+    const struct input_choice choice = {
+        .type = table->is_text ? 0 : (uint32_t)table->type + 1,
+        .channels = table->is_text ? 0 : table->channels};
+    struct compress_job job = {0};
     struct pack_counts counts;
     struct input in;
+    int result;
 
     input_memory(&in, table->samples, table->size);
-    job.in = &in;
-    job.out = out;
-    job.kind = table->is_text ? SOURCE_CSV : SOURCE_RAW;
-    job.type = table->type;
-    job.channels = table->channels;
-    job.level = coder->level;
-    job.format = QRES_FORMAT_NEWEST; /* as qres compress */
-    job.no_cross = coder->no_cross;
-    job.group = coder->group;
-    job.no_check = true;
-    return pack(&job, &counts, fault);
+    job.pack.in = &in;
+    job.pack.out = out;
+    job.pack.level = coder->level;
+    job.pack.format = QRES_FORMAT_NEWEST; /* as qres compress */
+    job.pack.no_cross = coder->no_cross;
+    job.pack.group = coder->group;
+    job.pack.no_check = true;
+    result = compress_job_open(&job, &choice, fault);
+    if (result == QRES_OK) {
+        result = pack(&job.pack, &counts, fault);
+    }
+    compress_job_close(&job);
+    return result;
 }
 
 static int decode_text(const struct output *file, struct output *out,

@@ -8,8 +8,8 @@
 #include <inttypes.h>
 #include <stdlib.h>
 
+#include "compress_job.h"
 #include "file_reader.h"
-#include "packer.h"
 
 /* Less says nothing that the shipped prior does not know. */
 #define RESIDUALS_MIN 4096
@@ -94,22 +94,19 @@ static int learn_coded(struct fleet *fleet, struct input *in,
 /* A table, an array or samples. */
 static int learn_plain(struct fleet *fleet, struct input *in,
                        struct fault *fault) {
-    struct pack_job job = {.in = in, .level = QRES_LEVEL_EDGE};
-    struct pack_counts counts;
+    const struct input_choice choice = {fleet->type, fleet->channels, NULL, 0};
     struct output scratch = {.fd = -1};
+    struct compress_job job = {
+        .pack = {.in = in, .out = &scratch, .level = QRES_LEVEL_EDGE}};
+    struct pack_counts counts;
     struct input coded;
-    uint8_t *first = malloc(PACK_DETECT_SIZE);
-    int result =
-        first != NULL
-            ? pack_detect(&job, fleet->type, fleet->channels, first, fault)
-            : fault_set(fault, QRES_E_MEMORY, "out of memory");
+    int result = compress_job_open(&job, &choice, fault);
 
-    job.out = &scratch;
     if (result == QRES_OK) {
         result = output_scratch(&scratch, fault);
     }
     if (result == QRES_OK) {
-        result = pack(&job, &counts, fault);
+        result = pack(&job.pack, &counts, fault);
     }
     if (result == QRES_OK) {
         result = output_reread(&scratch, &coded, fault);
@@ -118,28 +115,42 @@ static int learn_plain(struct fleet *fleet, struct input *in,
         result = learn_coded(fleet, &coded, fault);
     }
     output_close(&scratch);
-    free(first);
+    compress_job_close(&job);
     return result;
 }
 
-int fleet_learn(struct fleet *fleet, const char *path, struct fault *fault) {
+/* `in` can seek. */
+static int learn_input(struct fleet *fleet, struct input *in,
+                       struct fault *fault) {
     uint8_t magic[QRES_MAGIC_SIZE];
-    struct input in;
     size_t size = 0;
+    int result = input_read_at(in, 0, magic, sizeof magic, &size, fault);
+
+    if (result != QRES_OK) {
+        return result;
+    }
+    return size == sizeof magic && qres_magic_check(magic) != QRES_E_DATA
+               ? learn_coded(fleet, in, fault)
+               : learn_plain(fleet, in, fault);
+}
+
+int fleet_learn(struct fleet *fleet, const char *path, struct fault *fault) {
+    struct output spool = {.fd = -1};
+    struct input spooled;
+    struct input in;
     int result = input_open(&in, path, fault);
 
     if (result == QRES_OK && fleet->trainer == NULL &&
         qres_trainer_open(&fleet->trainer, BITS_MAX) != QRES_OK) {
         result = fault_set(fault, QRES_E_MEMORY, "out of memory");
     }
-    if (result == QRES_OK && in.can_seek) {
-        result = input_read_at(&in, 0, magic, sizeof magic, &size, fault);
+    if (result == QRES_OK && !in.can_seek) {
+        result = output_keep(&spool, &in, &spooled, fault);
     }
     if (result == QRES_OK) {
-        result = size == sizeof magic && qres_magic_check(magic) != QRES_E_DATA
-                     ? learn_coded(fleet, &in, fault)
-                     : learn_plain(fleet, &in, fault);
+        result = learn_input(fleet, in.can_seek ? &in : &spooled, fault);
     }
+    output_close(&spool);
     input_close(&in);
     return result;
 }
