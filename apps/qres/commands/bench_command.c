@@ -14,6 +14,7 @@
 #include "json_writer.h"
 #include "source_format.h"
 #include "output.h"
+#include "sample_input.h"
 
 #define CODERS_MAX 16
 
@@ -209,7 +210,7 @@ static enum exit_code bench_file(struct bench *bench, const char *path) {
     struct sample_set set = {0};
     struct fault fault = {0};
     const struct sample_choice samples = choice_of_samples(bench->options);
-    int result = sample_set_load(&set, path, &samples, &fault);
+    int result = sample_input_load(&set, path, &samples, &fault);
 
     if (bench->options->json) {
         json_open(&bench->json, NULL, '{');

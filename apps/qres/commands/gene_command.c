@@ -14,6 +14,7 @@
 #include "gene_shelf.h"
 #include "interrupt.h"
 #include "json_writer.h"
+#include "sample_input.h"
 
 /* ---- what a gene is ----------------------------------------------------- */
 
@@ -322,7 +323,7 @@ static enum exit_code train(const char *name, const struct options *options) {
     if (options->output == NULL || strcmp(options->output, "-") == 0) {
         return say_usage("gene", "train-bottleneck needs -o OUT");
     }
-    result = sample_set_load(&set, name, &samples, &fault);
+    result = sample_input_load(&set, name, &samples, &fault);
     if (result == QRES_OK) {
         result = train_on(&set, gene, &size, options, &fault);
     }

@@ -16,6 +16,7 @@
 #include "json_writer.h"
 #include "options.h"
 #include "trace_svg.h"
+#include "sample_input.h"
 
 #define WIDTH      72 /* places of the timeline */
 #define EVENTS_MAX 12 /* that are told one by one */
@@ -349,7 +350,7 @@ static int show_all(struct show *show, struct fault *fault) {
     }
     if (result == QRES_OK && shown == 0) {
         result =
-            fault_set(fault, QRES_E_FOUND, "has no column %s",
+            fault_set(fault, QRES_E_FOUND, "has no numeric column %s",
                       options->column != NULL ? options->column : "of numbers");
     }
     return result;
@@ -388,7 +389,7 @@ enum exit_code run_neuron(const struct options *options) {
     if (result != QRES_OK) {
         path = options->gene;
     } else {
-        result = sample_set_load(&set, path, &samples, &fault);
+        result = sample_input_load(&set, path, &samples, &fault);
     }
     if (result == QRES_OK) {
         result = show_all(&show, &fault);

@@ -13,6 +13,7 @@
 #include "json_writer.h"
 #include "options.h"
 #include "packet_file.h"
+#include "sample_input.h"
 
 static void report(const struct packet_link *own,
                    const struct packet_counts *counts,
@@ -66,7 +67,7 @@ static enum exit_code encode(const char *path, const struct options *options) {
         packet_link_free(&own);
         return fault_say(&fault, options->link);
     }
-    result = sample_set_load(&set, path, &samples, &fault);
+    result = sample_input_load(&set, path, &samples, &fault);
     if (result == QRES_OK) {
         result = options->link != NULL
                      ? packet_link_fits(&own, &set, &fault)

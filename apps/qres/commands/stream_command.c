@@ -9,6 +9,7 @@
 #include "choices.h"
 #include "stream_simulate.h"
 #include "telemetry.h"
+#include "sample_input.h"
 
 /* The link by itself, for a receiver that gets datagrams. */
 static int write_link(const struct telemetry_link *link,
@@ -51,7 +52,7 @@ static enum exit_code send_stream(const char *path,
     struct fault fault = {0};
     struct sample_set set;
     const struct sample_choice samples = choice_of_samples(options);
-    int result = sample_set_load(&set, path, &samples, &fault);
+    int result = sample_input_load(&set, path, &samples, &fault);
 
     choice.one_way |= options->udp == NULL; /* nobody asks through a pipe */
     if (result == QRES_OK) {

@@ -12,6 +12,7 @@
 #include "stream_simulate.h"
 #include "telemetry_rivals.h"
 #include "telemetry_trial.h"
+#include "sample_input.h"
 
 static const char *const status_names[TRIAL_STATUSES] = {
     "unknown", "provisional", "confirmed", "exact"};
@@ -161,7 +162,7 @@ enum exit_code stream_simulate(const char *path,
     struct sample_set set;
     struct telemetry_trial trial = {.link = &link, .set = &set};
     struct fault fault = {0};
-    int result = sample_set_load(&set, path, &samples, &fault);
+    int result = sample_input_load(&set, path, &samples, &fault);
 
     if (result == QRES_OK) {
         result = telemetry_link_learn(&link, &set, &choice, &fault);

@@ -65,6 +65,11 @@ static int take_cells(const struct sample_set *set, double *numbers, size_t max,
         return fault_set(fault, QRES_E_DATA,
                          "has cells that are no numbers, or too large");
     }
+    if (set->malformed_rows != 0) {
+        return fault_set(fault, QRES_E_DATA,
+                         "has rows of different lengths; separate the numbers "
+                         "with spaces, or complete each row");
+    }
     *count = (size_t)set->rows * set->series_count;
     if (*count == 0 || *count > max) {
         return QRES_OK; /* the caller says so */
@@ -85,7 +90,7 @@ static int take_cells(const struct sample_set *set, double *numbers, size_t max,
 
 static int take(const uint8_t *bytes, size_t size, double *numbers, size_t max,
                 size_t *count, struct fault *fault) {
-    const struct sample_choice choice = {.view = VIEW_F64};
+    struct input in;
     struct sample_set set = {0};
     struct fault own = {0}; /* tables are not what is asked for */
     int result;
@@ -98,7 +103,8 @@ static int take(const uint8_t *bytes, size_t size, double *numbers, size_t max,
         /* UTF-16 begins with 0xfe or 0xff, and gets better advice below. */
         return fault_set(fault, QRES_E_DATA, "is neither text nor .npy");
     }
-    result = sample_set_take(&set, bytes, size, &choice, &own);
+    input_memory(&in, bytes, size);
+    result = sample_set_read(&set, in.name, &in, VIEW_F64, &own);
     if (result == QRES_E_DATA && source_detect(bytes, size) == SOURCE_CSV) {
         result = fault_set(fault, result, "is no list of numbers");
     } else if (result != QRES_OK) {

@@ -8,11 +8,9 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "array.h"
 #include "packed_input.h"
 #include "sample_set.h"
 #include "source_format.h"
-#include "output.h"
 
 /* ---- the sensor's own width --------------------------------------------- */
 
@@ -88,7 +86,7 @@ void sample_set_values(const struct sample_set *set, uint32_t index,
 
 /* ---- loading ------------------------------------------------------------ */
 
-static int name_series(struct sample_set *set, struct fault *fault) {
+int sample_set_number_series(struct sample_set *set, struct fault *fault) {
     double *values = malloc((size_t)set->rows * sizeof *values + 1);
     double scale;
 
@@ -113,7 +111,6 @@ static int name_series(struct sample_set *set, struct fault *fault) {
     return fault_set(fault, QRES_E_MEMORY, "out of memory");
 }
 
-/* Takes the bytes behind `skip` as samples. */
 static int take_samples(struct sample_set *set, const uint8_t *bytes,
                         size_t size, struct fault *fault) {
     size_t row_size = qres_type_width(set->type) * set->series_count;
@@ -134,70 +131,60 @@ static int take_samples(struct sample_set *set, const uint8_t *bytes,
     if (bytes != NULL) {
         memcpy(set->samples, bytes, size);
     }
-    return name_series(set, fault);
+    return sample_set_number_series(set, fault);
 }
 
-static int take_npy(struct sample_set *set, const uint8_t *bytes, size_t size,
-                    struct fault *fault) {
-    struct qres_array array = {0};
-    const char *problem = NULL;
-    int result = qres_array_read_npy(&array, bytes, size, &problem);
-
-    if (result != QRES_OK) {
-        return fault_at(fault, result, 0, "%s",
-                        problem != NULL ? problem : qres_result_text(result));
-    }
-    set->type = array.type;
-    set->series_count = array.channels;
-    result = take_samples(set, bytes + array.head.size, size - array.head.size,
-                          fault);
-    qres_array_free(&array);
-    return result;
+static bool is_plain_text(const uint8_t *bytes, size_t size) {
+    return (size < QRES_MAGIC_SIZE || qres_magic_check(bytes) == QRES_E_DATA) &&
+           source_detect(bytes, size < 65536 ? size : 65536) == SOURCE_CSV;
 }
 
-int sample_set_take(struct sample_set *set, const uint8_t *bytes, size_t size,
-                    const struct sample_choice *choice, struct fault *fault) {
-    enum source_kind kind = source_detect(bytes, size < 65536 ? size : 65536);
-
-    if (kind == SOURCE_NPY) {
-        return take_npy(set, bytes, size, fault);
-    }
-    if (kind != SOURCE_CSV) {
-        return source_refuse(bytes, size, fault);
-    }
-    if (choice->view == VIEW_TEXT) {
-        set->is_text = true;
-        set->type = QRES_TYPE_U8;
-        set->series_count = 1;
-        return take_samples(set, bytes, size, fault);
-    }
-    return sample_set_read_csv(set, bytes, size, choice->view, fault);
-}
-
-int sample_set_load(struct sample_set *set, const char *path,
-                    const struct sample_choice *choice, struct fault *fault) {
+/* Raw samples, or the bytes of a text table as one series. */
+static int load_bytes(struct sample_set *set, struct input *in,
+                      const struct sample_choice *choice, struct fault *fault) {
     uint8_t *bytes = NULL;
-    size_t size;
-    struct input in;
-    int result = input_open(&in, path, fault);
+    size_t size = 0;
+    struct input held;
+    int result = choice->type == 0 ? input_unpack(in, fault) : QRES_OK;
 
-    memset(set, 0, sizeof *set);
-    set->path = path;
-    if (result == QRES_OK && choice->type == 0) {
-        result = input_unpack(&in, fault);
-    }
     if (result == QRES_OK) {
-        result = input_take_all(&in, &bytes, &size, fault);
+        result = input_take_all(in, &bytes, &size, fault);
     }
-    input_close(&in);
     if (result == QRES_OK && choice->type != 0) {
         set->type = (enum qres_type)(choice->type - 1);
         set->series_count = choice->channels != 0 ? choice->channels : 1;
         result = take_samples(set, bytes, size, fault);
+    } else if (result == QRES_OK && is_plain_text(bytes, size)) {
+        set->is_text = true;
+        set->type = QRES_TYPE_U8;
+        set->series_count = 1;
+        result = take_samples(set, bytes, size, fault);
     } else if (result == QRES_OK) {
-        result = sample_set_take(set, bytes, size, choice, fault);
+        input_memory(&held, bytes, size);
+        result = sample_set_read(set, in->name, &held, choice->view, fault);
     }
     free(bytes);
+    return result;
+}
+
+int sample_set_load(struct sample_set *set, const char *path,
+                    const struct sample_choice *choice, struct fault *fault) {
+    bool wants_bytes = choice->type != 0 || choice->view == VIEW_TEXT;
+    struct input in;
+    int result;
+
+    memset(set, 0, sizeof *set);
+    set->path = path;
+    if (!wants_bytes && strcmp(path, "-") != 0) {
+        return sample_set_read(set, path, NULL, choice->view, fault);
+    }
+    result = input_open(&in, path, fault);
+    if (result == QRES_OK) {
+        result = wants_bytes
+                     ? load_bytes(set, &in, choice, fault)
+                     : sample_set_read(set, in.name, &in, choice->view, fault);
+    }
+    input_close(&in);
     return result;
 }
 

@@ -6,7 +6,7 @@
 #ifndef QRES_SAMPLE_SET_H
 #define QRES_SAMPLE_SET_H
 
-#include "fault.h"
+#include "input.h"
 #include "qres/codec.h"
 
 /* Bytes and seconds of one coder. */
@@ -36,24 +36,28 @@ struct sample_set {
     uint32_t series_count;
     uint32_t left_out; /* columns that hold no numbers */
     uint64_t rows;
+    uint64_t malformed_rows; /* omitted: they lack the table's columns */
     enum qres_type type;
     bool is_text; /* the bytes of a CSV file, as one series of u8 */
 };
 /* How a file is read. */
-enum sample_view { VIEW_F32, VIEW_F64, VIEW_TEXT }; /* of CSV */
+enum sample_view { VIEW_F32, VIEW_F64, VIEW_TEXT }; /* of a table */
 struct sample_choice {
     uint32_t type;     /* of raw samples: enum qres_type + 1; 0: by content */
     uint32_t channels; /* of raw samples; 0: one */
     uint32_t view;     /* enum sample_view */
 };
-/* CSV, .npy, or raw samples. */
+/* Raw samples, or any file that qres_open accepts. "-" is standard input. */
 int sample_set_load(struct sample_set *set, const char *path,
                     const struct sample_choice *choice, struct fault *fault);
-/* The same of bytes that are read, into a set of zeros; `type` is 0. */
-int sample_set_take(struct sample_set *set, const uint8_t *bytes, size_t size,
-                    const struct sample_choice *choice, struct fault *fault);
-int sample_set_read_csv(struct sample_set *set, const uint8_t *text,
-                        size_t size, uint32_t view, struct fault *fault);
+/*
+ * Reads the numeric columns through qres_open into a zeroed set. The bytes come
+ * from `in`, or from `path` if that is NULL.
+ */
+int sample_set_read(struct sample_set *set, const char *path, struct input *in,
+                    uint32_t view, struct fault *fault);
+/* Describes the series of an array's samples, naming them c0, c1 and so on. */
+int sample_set_number_series(struct sample_set *set, struct fault *fault);
 /* Column `index` as numbers, NaN where none is; into values[rows]. */
 void sample_set_values(const struct sample_set *set, uint32_t index,
                        double *values);
