@@ -234,6 +234,16 @@ endif()
 qres_test(long.boundaries LABELS long:boundaries TIMEOUT 7200
   COMMAND ${boundaries} 300 2)
 
+# Every reader gets the same table from the same input.
+add_executable(table_client table_client.c)
+target_link_libraries(table_client PRIVATE qres_host_library qres_flags)
+set(same_table ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/same_table.py
+    $<TARGET_FILE:qres> $<TARGET_FILE:table_client>)
+qres_test(property.same_table LABELS property TIMEOUT 600 COMMAND ${same_table})
+qres_test(property.array_layouts LABELS property TIMEOUT 600
+  COMMAND ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/array_layouts.py
+          $<TARGET_FILE:qres>)
+
 # Error bounds, as a user checks them.
 set(error_bounds ${Python3_EXECUTABLE}
     ${CMAKE_CURRENT_SOURCE_DIR}/error_bounds.py $<TARGET_FILE:qres>)
