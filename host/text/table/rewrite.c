@@ -13,6 +13,7 @@
 
 #include <string.h>
 
+#include "json_cells.h"
 #include "qres/bits.h"
 #include "qres/file.h"
 
@@ -296,6 +297,9 @@ static void strip_cells(const struct qres_rewrite *how, size_t start,
         }
     }
     while (how->order_count != 0 && end != start && out->data[--end] != '\t') {
+    }
+    if (how->kind == QRES_REWRITE_JSON) {
+        end = start + qres_json_cells_unescape(out->data + start, end - start);
     }
     out->size = end;
 }
