@@ -161,6 +161,12 @@ void file_meanings_declare(struct file_meanings *meanings, uint32_t column,
     }
 }
 
+bool file_meanings_has_digit_strings(const struct file_meanings *meanings,
+                                     uint32_t column) {
+    return column < meanings->count &&
+           meanings->known.counts[column].count[COUNT_STRING] != 0;
+}
+
 const struct qres_meaning *
 file_meanings_of(const struct file_meanings *meanings, uint32_t column) {
     return column < meanings->count ? &meanings->known.of[column] : NULL;

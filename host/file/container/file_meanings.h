@@ -32,6 +32,9 @@ int file_meanings_read(struct file_meanings *meanings, struct input *in,
  */
 void file_meanings_declare(struct file_meanings *meanings, uint32_t column,
                            bool is_real);
+/* Whether the column has JSON strings that look like numbers. */
+bool file_meanings_has_digit_strings(const struct file_meanings *meanings,
+                                     uint32_t column);
 /* NULL: the column is none of a table. */
 const struct qres_meaning *
 file_meanings_of(const struct file_meanings *meanings, uint32_t column);
