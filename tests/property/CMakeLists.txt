@@ -240,6 +240,10 @@ target_link_libraries(table_client PRIVATE qres_host_library qres_flags)
 set(same_table ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/same_table.py
     $<TARGET_FILE:qres> $<TARGET_FILE:table_client>)
 qres_test(property.same_table LABELS property TIMEOUT 600 COMMAND ${same_table})
+if(TARGET qresd)
+  qres_test(property.same_table.recorder LABELS property TIMEOUT 600
+    COMMAND ${same_table} $<TARGET_FILE:qresd>)
+endif()
 qres_test(property.array_layouts LABELS property TIMEOUT 600
   COMMAND ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/array_layouts.py
           $<TARGET_FILE:qres>)

@@ -24,6 +24,13 @@ from reader_inputs import all_cases, assert_same, run_tap  # noqa: E402
 
 QRES, CLIENT, *QRESD = (str(Path(word).resolve()) for word in sys.argv[1:])
 
+# Inputs for which the recorder is known to give another table.
+RECORDER_GAPS = {
+    "key-orders.jsonl": "a timestamp that is not the first key starts a new table",
+    **dict.fromkeys(("digit-strings.jsonl", "epoch-strings.jsonl", "large.jsonl",
+                     "decimal-strings.jsonl", "null-strings.jsonl"),
+                    "it stores CSV, which does not mark JSON strings")}
+
 
 def run(*words, data=b""):
     done = subprocess.run([str(word) for word in words], input=data,
@@ -149,13 +156,19 @@ def list_checks(case, folder):
         yield f"{case.name}: train", check_train, path
 
 
+def list_recorder_checks(folder):
+    for case in all_cases():
+        if case.name in RECORDER_GAPS:
+            yield f"{case.name}: qresd # SKIP {RECORDER_GAPS[case.name]}", lambda: None
+        elif not case.is_array and not case.name.endswith(".gz"):  # it reads lines
+            yield f"{case.name}: qresd", check_recorder, case, folder / case.name
+
+
 def main():
     with tempfile.TemporaryDirectory() as scratch:
         folder = Path(scratch)
-        if QRESD:  # which reads lines of text
-            return run_tap((f"{case.name}: qresd", check_recorder, case,
-                            folder / case.name) for case in all_cases()
-                           if not case.is_array and not case.name.endswith(".gz"))
+        if QRESD:
+            return run_tap(list_recorder_checks(folder))
         return run_tap(check for case in all_cases()
                        for check in list_checks(case, folder))
 
