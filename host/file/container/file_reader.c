@@ -12,6 +12,7 @@
 #include <string.h>
 
 #define STEP_SIZE ((size_t)1 << 16)
+#define STEP_MIN  ((size_t)1 << 12) /* opening a file needs only its head */
 #define HEAD_SIZE (1 + QRES_VARINT_MAX)
 
 const char *chunk_name(unsigned type) {
@@ -81,8 +82,9 @@ static int fill(struct file_reader *reader, size_t size, struct fault *fault) {
     }
     while (result == QRES_OK && reader->end - reader->start < size) {
         size_t have = reader->end - reader->start;
-        size_t room = 2 * have + STEP_SIZE; /* not what a length promises */
-        size_t most = size < STEP_SIZE ? STEP_SIZE : size;
+        size_t step = reader->has_schema ? STEP_SIZE : STEP_MIN;
+        size_t room = 2 * have + step; /* not what a length promises */
+        size_t most = size < step ? step : size;
         size_t got = 0;
 
         room = room < most ? room : most;
