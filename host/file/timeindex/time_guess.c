@@ -18,6 +18,9 @@ static int look_at_cell(void *context, uint32_t row, uint32_t column,
     struct qres_moment moment;
     uint32_t step = texts->groups->table.group.rows / TIME_TRIES + 1;
 
+    if (texts->pending == 0) {
+        return QRES_E_END; /* stops the decoder */
+    }
     if (column == QRES_TABLE_ODD) {
         return QRES_OK;
     }
@@ -30,6 +33,7 @@ static int look_at_cell(void *context, uint32_t row, uint32_t column,
     guess->is_hour = (guess->is_hour || guess->tries == 0) &&
                      qres_moment_read_whole("%H%M", cell, &moment);
     guess->tries++;
+    texts->pending -= guess->tries == TIME_TRIES;
     for (unsigned i = 0; i < guess->count; i++) {
         if (qres_moment_read(guess->formats[i], cell, &moment)) {
             return QRES_OK;
@@ -63,7 +67,9 @@ int time_texts_look(struct time_texts *texts, struct fault *fault) {
         }
     }
     texts->has_rows = result == QRES_OK;
+    texts->pending = 0;
     for (uint32_t i = 0; i < groups->column_count; i++) {
+        texts->pending += texts->wanted[i];
         texts->guesses[i].count = 0;
         texts->guesses[i].tries = 0;
         texts->guesses[i].is_hour = false;

@@ -24,6 +24,7 @@ struct time_texts {
     struct table_groups *groups;
     bool *wanted;               /* [columns] to be looked at */
     struct time_guess *guesses; /* [columns] */
+    uint32_t pending;           /* wanted columns that need more cells */
     bool has_rows;              /* groups->table.group is decoded */
 };
 

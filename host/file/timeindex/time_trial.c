@@ -17,7 +17,9 @@ static int compare_times(const void *a, const void *b) {
 }
 
 static void sort_times(struct time_trial *trial, int64_t *times) {
-    qsort(times, trial->known, sizeof *times, compare_times);
+    if (trial->falls != 0) {
+        qsort(times, trial->known, sizeof *times, compare_times);
+    }
     trial->distinct = 1;
     for (uint32_t i = 1; i < trial->known; i++) {
         uint64_t gap = (uint64_t)times[i] - (uint64_t)times[i - 1];
@@ -65,7 +67,7 @@ int time_trial_run(struct time_trial *trial, const struct qres_dialect *dialect,
                    const struct qres_table_group *group) {
     struct time_key key = trial->key;
     struct time_rows rows;
-    int64_t *times = malloc(((size_t)group->rows + 1) * sizeof *times);
+    int64_t *times = calloc((size_t)group->rows + 1, sizeof *times);
     int result = time_rows_open(&rows, dialect, &key);
 
     memset(trial, 0, sizeof *trial);
