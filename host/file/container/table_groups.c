@@ -67,8 +67,8 @@ int table_groups_schema(struct table_groups *groups, size_t index,
                : take_schema(groups, offset, fault);
 }
 
-int table_groups_read(struct table_groups *groups, size_t index,
-                      const bool *wanted, struct fault *fault) {
+static int decode_group_at(struct table_groups *groups, size_t index,
+                           const bool *wanted, struct fault *fault) {
     uint64_t offset = groups->index.list[index].group.offset;
     struct file_chunk chunk = {0};
     int result = table_groups_schema(groups, index, fault);
@@ -85,6 +85,12 @@ int table_groups_read(struct table_groups *groups, size_t index,
                ? table_restorer_group(&groups->table, &groups->reader, &chunk,
                                       wanted, fault)
                : result;
+}
+
+int table_groups_read(struct table_groups *groups, size_t index,
+                      const bool *wanted, struct fault *fault) {
+    return groups->load != NULL ? groups->load(groups, index)
+                                : decode_group_at(groups, index, wanted, fault);
 }
 
 void table_groups_close(struct table_groups *groups) {

@@ -16,6 +16,10 @@ struct table_groups {
     struct table_restorer table;
     struct group_index index;
     uint32_t column_count; /* of the table */
+    /* For row groups that are not in a file yet: replaces the decoding in
+     * table_groups_read and fills in table.group. Or NULL. */
+    int (*load)(struct table_groups *groups, size_t index);
+    void *context; /* of `load` */
 };
 
 /* A file made from a table, else QRES_E_ARG. */

@@ -78,27 +78,6 @@ static int refuse(const struct printer *printer,
         column_name(&printer->reader.schema, times->looked_at, name));
 }
 
-/* Numbers that are no times by their shape stay numbers, unless it was said. */
-static bool is_count(const struct time_columns *times, uint8_t kind) {
-    return !times->is_given && kind < QRES_SHAPE_TIME &&
-           qres_moment_parts(times->key.format) == QRES_MOMENT_EPOCH;
-}
-
-/* Of "%d %b %y %H:%M" what the first of two columns has: "%d %b %y". */
-static void take_day(const char *format, char out[QRES_MOMENT_FORMAT_SIZE]) {
-    char day[QRES_MOMENT_FORMAT_SIZE];
-
-    for (size_t i = 0; format[i] != '\0'; i++) {
-        if (format[i] == ' ') {
-            memcpy(day, format, i);
-            day[i] = '\0';
-            if (qres_moment_parts(day) == QRES_MOMENT_DAY) {
-                memcpy(out, day, i + 1);
-            }
-        }
-    }
-}
-
 /* The formats of all columns of times that go into an array. */
 static int find_formats(struct printer *printer, struct table_groups *groups,
                         const struct time_columns *times, struct fault *fault) {
@@ -108,13 +87,8 @@ static int find_formats(struct printer *printer, struct table_groups *groups,
         uint32_t column = printer->chosen[i];
         uint8_t kind = printer->table.group.column[column].shape.kind;
 
-        if (times->key.count == 1 && times->key.columns[0] == column &&
-            !is_count(times, kind)) {
-            memcpy(printer->time_formats[column], times->key.format,
-                   QRES_MOMENT_FORMAT_SIZE);
-        } else if (times->key.count == 2 && times->key.columns[0] == column) {
-            take_day(times->key.format, printer->time_formats[column]);
-        } else if (kind == QRES_SHAPE_TIME || kind == QRES_SHAPE_EPOCH) {
+        if (!time_columns_derive(times, column, kind,
+                                 printer->time_formats[column])) {
             result = time_columns_format(groups, column,
                                          printer->time_formats[column], fault);
         }

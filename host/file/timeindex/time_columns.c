@@ -211,9 +211,9 @@ static void widen(struct time_trial *whole, const struct time_trial *part) {
  * Two readings of one group are alike: other groups may tell, by rows that
  * one of them does not read, or by the span of all.
  */
-static int settle(struct finder *finder) {
-    struct time_columns *times = finder->times;
-    size_t count = finder->groups->index.count;
+static int settle(struct time_columns *times, struct table_groups *groups,
+                  const bool *wanted) {
+    size_t count = groups->index.count;
     struct time_trial whole[2] = {{.known = 0}, {.known = 0}};
     size_t before = count;
     int order = 0;
@@ -224,8 +224,7 @@ static int settle(struct finder *finder) {
         struct fault ignored = {0};
 
         if (group == before ||
-            table_groups_read(finder->groups, group, finder->texts.wanted,
-                              &ignored) != QRES_OK) {
+            table_groups_read(groups, group, wanted, &ignored) != QRES_OK) {
             continue;
         }
         before = group;
@@ -233,8 +232,8 @@ static int settle(struct finder *finder) {
             struct time_trial trial = {.key =
                                            k == 0 ? times->key : times->other};
 
-            result = time_trial_run(&trial, &finder->groups->table.dialect,
-                                    &finder->groups->table.group);
+            result = time_trial_run(&trial, &groups->table.dialect,
+                                    &groups->table.group);
             if (result == QRES_OK && trial.known != 0) {
                 widen(&whole[k], &trial);
             }
@@ -248,6 +247,27 @@ static int settle(struct finder *finder) {
         memset(&times->other, 0, sizeof times->other);
     }
     return result;
+}
+
+int time_columns_settle(struct time_columns *times, struct table_groups *groups,
+                        struct fault *fault) {
+    bool *wanted;
+    int result = QRES_E_MEMORY;
+
+    if (times->other.count == 0) {
+        return QRES_OK;
+    }
+    wanted = calloc((size_t)groups->column_count + 1, sizeof *wanted);
+    if (wanted != NULL) {
+        for (uint32_t i = 0; i < times->key.count; i++) {
+            wanted[times->key.columns[i]] = true;
+        }
+        result = settle(times, groups, wanted);
+    }
+    free(wanted);
+    return result == QRES_OK
+               ? result
+               : fault_set(fault, result, "%s", qres_result_text(result));
 }
 
 /* ---- wishes ------------------------------------------------------------- */
@@ -290,16 +310,11 @@ static int find_unit(struct finder *finder, const struct time_key *key,
 /* By columns that are named (or none) and the finder's format (or none). */
 static int find(struct finder *finder, const struct time_key *key,
                 struct fault *fault) {
-    int result;
-
     if (finder->format != NULL && strcmp(finder->format, "%s") == 0) {
-        result = find_unit(finder, key, fault);
-    } else {
-        result = key->count != 0 ? try_wish(finder, key, fault)
-                                 : search(finder, fault);
+        return find_unit(finder, key, fault);
     }
-    return result == QRES_OK && finder->times->other.count != 0 ? settle(finder)
-                                                                : result;
+    return key->count != 0 ? try_wish(finder, key, fault)
+                           : search(finder, fault);
 }
 
 /* What is asked for, else what the file remembers. */
@@ -329,18 +344,22 @@ static int read_wish(struct time_key *key, const struct table_groups *groups,
     return result;
 }
 
-static int open_finder(struct finder *finder, struct time_columns *times,
-                       struct table_groups *groups, struct fault *fault) {
-    memset(finder, 0, sizeof *finder);
-    memset(times, 0, sizeof *times);
-    finder->times = times;
-    finder->groups = groups;
-    return time_texts_open(&finder->texts, groups, &times->looked_at, fault);
-}
+int time_columns_guess(struct time_columns *times, struct table_groups *groups,
+                       const struct time_key *given, struct fault *fault) {
+    struct finder finder = {.times = times, .groups = groups};
+    int result;
 
-static int close_finder(struct finder *finder, int result,
-                        struct fault *fault) {
-    time_texts_close(&finder->texts);
+    memset(times, 0, sizeof *times);
+    result = time_texts_open(&finder.texts, groups, &times->looked_at, fault);
+    if (result == QRES_OK) {
+        times->is_given = given->count != 0 || given->format[0] != '\0';
+        if (given->count != 0) {
+            times->looked_at = given->columns[0];
+        }
+        finder.format = given->format[0] != '\0' ? given->format : NULL;
+        result = find(&finder, given, fault);
+    }
+    time_texts_close(&finder.texts);
     return result == QRES_OK
                ? result
                : fault_set(fault, result, "%s", qres_result_text(result));
@@ -349,35 +368,66 @@ static int close_finder(struct finder *finder, int result,
 int time_columns_find(struct time_columns *times, struct table_groups *groups,
                       const struct time_choice *choice, struct fault *fault) {
     struct time_key key = {{0}, 0, ""};
-    struct finder finder;
-    int result = open_finder(&finder, times, groups, fault);
+    int result = read_wish(&key, groups, choice, fault);
 
+    memset(times, 0, sizeof *times);
     if (result == QRES_OK) {
-        result = read_wish(&key, groups, choice, fault);
+        result = time_columns_guess(times, groups, &key, fault);
     }
-    if (result == QRES_OK) {
-        times->is_given = key.count != 0 || key.format[0] != '\0';
-        times->looked_at = key.count != 0 ? key.columns[0] : times->looked_at;
-        finder.format = key.format[0] != '\0' ? key.format : NULL;
-        result = find(&finder, &key, fault);
+    return result == QRES_OK ? time_columns_settle(times, groups, fault)
+                             : result;
+}
+
+/* ---- the format of each column ------------------------------------------ */
+
+/* Numbers that are no times by their shape stay numbers, unless it was said. */
+static bool is_count(const struct time_columns *times, uint8_t kind) {
+    return !times->is_given && kind < QRES_SHAPE_TIME &&
+           qres_moment_parts(times->key.format) == QRES_MOMENT_EPOCH;
+}
+
+/* Of "%d %b %y %H:%M" what the first of two columns has: "%d %b %y". */
+static void take_day(const char *format, char out[QRES_MOMENT_FORMAT_SIZE]) {
+    char day[QRES_MOMENT_FORMAT_SIZE];
+
+    for (size_t i = 0; format[i] != '\0'; i++) {
+        if (format[i] == ' ') {
+            memcpy(day, format, i);
+            day[i] = '\0';
+            if (qres_moment_parts(day) == QRES_MOMENT_DAY) {
+                memcpy(out, day, i + 1);
+            }
+        }
     }
-    return close_finder(&finder, result, fault);
+}
+
+bool time_columns_derive(const struct time_columns *times, uint32_t column,
+                         uint8_t kind, char format[QRES_MOMENT_FORMAT_SIZE]) {
+    const struct time_key *key = &times->key;
+
+    format[0] = '\0';
+    if (key->count == 1 && key->columns[0] == column &&
+        !is_count(times, kind)) {
+        memcpy(format, key->format, QRES_MOMENT_FORMAT_SIZE);
+        return true;
+    }
+    if (key->count == 2 && key->columns[0] == column) {
+        take_day(key->format, format);
+        return true;
+    }
+    return kind != QRES_SHAPE_TIME && kind != QRES_SHAPE_EPOCH;
 }
 
 int time_columns_format(struct table_groups *groups, uint32_t column,
                         char format[QRES_MOMENT_FORMAT_SIZE],
                         struct fault *fault) {
-    struct time_key key = {{column}, 1, ""};
-    struct finder finder;
+    const struct time_key key = {{column}, 1, ""};
     struct time_columns times;
-    int result = open_finder(&finder, &times, groups, fault);
+    int result = time_columns_guess(&times, groups, &key, fault);
 
     if (result == QRES_OK) {
-        result = try_wish(&finder, &key, fault);
-    }
-    if (result == QRES_OK && times.other.count != 0) {
-        result = settle(&finder);
+        result = time_columns_settle(&times, groups, fault);
     }
     memcpy(format, times.key.format, QRES_MOMENT_FORMAT_SIZE);
-    return close_finder(&finder, result, fault);
+    return result;
 }

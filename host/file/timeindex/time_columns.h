@@ -29,6 +29,24 @@ struct time_columns {
 int time_columns_find(struct time_columns *times, struct table_groups *groups,
                       const struct time_choice *choice, struct fault *fault);
 
+/*
+ * The two steps of time_columns_find. The first reads only the first row group
+ * and leaves any ambiguity in times->other; `given` is zeroed if neither
+ * columns nor a format were specified. The second samples all row groups, and
+ * reads only the columns of the key.
+ */
+int time_columns_guess(struct time_columns *times, struct table_groups *groups,
+                       const struct time_key *given, struct fault *fault);
+int time_columns_settle(struct time_columns *times, struct table_groups *groups,
+                        struct fault *fault);
+
+/*
+ * The time format of a column, or "", as far as it follows from the time key
+ * and from `kind`, the column's shape in the first row group. Returns false if
+ * it does not follow and time_columns_format has to find it.
+ */
+bool time_columns_derive(const struct time_columns *times, uint32_t column,
+                         uint8_t kind, char format[QRES_MOMENT_FORMAT_SIZE]);
 /* The format that one column reads by, "" if it reads as no times. */
 int time_columns_format(struct table_groups *groups, uint32_t column,
                         char format[QRES_MOMENT_FORMAT_SIZE],

@@ -59,17 +59,26 @@ static void widen(struct time_span *span, const struct qres_moment *first,
     span->known++;
 }
 
-/* By the cells themselves. */
-static int look_at_rows(struct time_span *span, struct time_rows *rows,
-                        struct table_groups *groups, size_t index) {
-    struct fault ignored = {0};
-    int result = table_groups_read(groups, index, rows->wanted, &ignored);
+/* By the index record; false if that does not suffice. */
+static bool add_place(struct time_span *span, const struct time_key *key,
+                      const struct qres_shape *shape,
+                      const struct group_place *place) {
+    struct time_span own;
 
-    if (result == QRES_OK) {
-        result = time_rows_read(rows, &groups->table.group);
+    if (key->count != 1 || !time_span_place(&own, key, shape, place) ||
+        is_far(&own.first) || is_far(&own.last)) {
+        return false;
     }
-    for (uint32_t i = 0; result == QRES_OK && i < groups->table.group.rows;
-         i++) {
+    widen(span, &own.first, &own.last);
+    return true;
+}
+
+/* By the cells themselves. */
+static int add_rows(struct time_span *span, struct time_rows *rows,
+                    const struct qres_table_group *group) {
+    int result = time_rows_read(rows, group);
+
+    for (uint32_t i = 0; result == QRES_OK && i < group->rows; i++) {
         if (rows->states[i] != TIME_KNOWN) {
             continue;
         }
@@ -78,6 +87,17 @@ static int look_at_rows(struct time_span *span, struct time_rows *rows,
         } else {
             widen(span, &rows->moments[i], &rows->moments[i]);
         }
+    }
+    return result;
+}
+
+static int look_at_rows(struct time_span *span, struct time_rows *rows,
+                        struct table_groups *groups, size_t index) {
+    struct fault ignored = {0};
+    int result = table_groups_read(groups, index, rows->wanted, &ignored);
+
+    if (result == QRES_OK) {
+        result = add_rows(span, rows, &groups->table.group);
     }
     return result == QRES_E_MEMORY ? result : QRES_OK;
 }
@@ -98,15 +118,9 @@ int time_span_find(struct time_span *span, const struct time_key *key,
         const struct qres_table_column *column =
             &groups->table.group.column[key->columns[0]];
         struct fault ignored = {0};
-        struct time_span own;
 
-        if (key->count == 1 &&
-            table_groups_schema(groups, i, &ignored) == QRES_OK &&
-            time_span_place(&own, key, &column->shape,
-                            &groups->index.list[i]) &&
-            !is_far(&own.first) && !is_far(&own.last)) {
-            widen(span, &own.first, &own.last);
-        } else {
+        if (table_groups_schema(groups, i, &ignored) != QRES_OK ||
+            !add_place(span, key, &column->shape, &groups->index.list[i])) {
             result = look_at_rows(span, &rows, groups, i);
         }
     }
@@ -114,4 +128,41 @@ int time_span_find(struct time_span *span, const struct time_key *key,
     return result == QRES_OK
                ? result
                : fault_set(fault, result, "%s", qres_result_text(result));
+}
+
+int time_span_add(struct time_span *span, const struct time_key *key,
+                  const struct qres_dialect *dialect,
+                  const struct qres_table_group *group) {
+    const struct qres_table_column *column = &group->column[key->columns[0]];
+    struct group_place place = {.low = INT64_MAX, .high = INT64_MIN};
+    struct time_rows rows;
+    int result;
+
+    /* What the INDEX will contain. */
+    place.has_range = column->shape.type == QRES_TYPE_I64;
+    for (uint32_t i = 0; place.has_range && i < group->rows; i++) {
+        int64_t cell = column->cells[i];
+
+        place.low = cell < place.low ? cell : place.low;
+        place.high = cell > place.high ? cell : place.high;
+    }
+    place.missing = place.low == qres_type_missing(QRES_TYPE_I64);
+    if (add_place(span, key, &column->shape, &place)) {
+        return QRES_OK;
+    }
+    result = time_rows_open(&rows, dialect, key);
+    if (result == QRES_OK) {
+        result = add_rows(span, &rows, group);
+    }
+    time_rows_close(&rows);
+    return result;
+}
+
+int32_t time_span_zone(const struct time_span *span) {
+    if (span->known == 0 || !span->first.has_zone) {
+        return TIME_SPAN_NO_ZONE;
+    }
+    return span->last.offset_s == span->first.offset_s
+               ? span->first.offset_s / 60
+               : 0;
 }

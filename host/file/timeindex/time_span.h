@@ -27,5 +27,16 @@ bool time_span_place(struct time_span *span, const struct time_key *key,
 /* Of all rows. What cannot be decoded is left out. */
 int time_span_find(struct time_span *span, const struct time_key *key,
                    struct table_groups *groups, struct fault *fault);
+/*
+ * Extends a span by a row group that is not in a file yet, with the same result
+ * as time_span_find. Returns 0 or an error code.
+ */
+int time_span_add(struct time_span *span, const struct time_key *key,
+                  const struct qres_dialect *dialect,
+                  const struct qres_table_group *group);
+
+#define TIME_SPAN_NO_ZONE INT32_MIN
+/* The UTC offset in minutes; 0 also if the first and last offset differ. */
+int32_t time_span_zone(const struct time_span *span);
 
 #endif
