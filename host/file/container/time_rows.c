@@ -12,6 +12,8 @@
 #include "survey.h"
 #include "table_restorer.h"
 
+#define HALF_DAY_NS INT64_C(43200000000000)
+
 static int write_nothing(void *context, const uint8_t *text, size_t size) {
     (void)context;
     (void)text;
@@ -80,6 +82,51 @@ static enum time_state join_row(const struct time_rows *rows,
                : TIME_OTHER;
 }
 
+/*
+ * A format may read the day, the month or AM and PM differently from the shape,
+ * but within half a day the two differ by a constant if they agree on one step.
+ */
+static bool is_near_anchor(const struct time_anchor *anchor, int64_t time_ns) {
+    return anchor->is_set &&
+           anchor->stored_ns / HALF_DAY_NS == time_ns / HALF_DAY_NS;
+}
+
+static enum time_state extrapolate(struct time_rows *rows, int64_t time_ns,
+                                   struct qres_moment *moment) {
+    struct time_anchor *anchor = &rows->anchor;
+    bool is_near = is_near_anchor(anchor, time_ns);
+    int64_t step = time_ns - anchor->stored_ns;
+    int64_t expected = qres_add64_wrap(anchor->moment.clock_ns, step);
+    enum time_state state;
+
+    if (is_near && (anchor->is_linear || step == 0)) {
+        *moment = anchor->moment;
+        moment->clock_ns = expected;
+        return TIME_KNOWN;
+    }
+    state = join_row(rows, moment);
+    anchor->is_set = state == TIME_KNOWN;
+    if (anchor->is_set) {
+        anchor->is_linear = is_near && moment->clock_ns == expected;
+        anchor->stored_ns = time_ns;
+        anchor->moment = *moment;
+    }
+    return state;
+}
+
+static enum time_state read_row_time(struct time_rows *rows, uint32_t row) {
+    const struct qres_table_column *stored = rows->stored;
+    int64_t time_ns;
+
+    return stored != NULL &&
+                   stored->cells[row] != qres_type_missing(QRES_TYPE_I64) &&
+                   qres_shape_time(&stored->shape, (uint64_t)stored->cells[row],
+                                   &time_ns) &&
+                   time_ns >= 0
+               ? extrapolate(rows, time_ns, &rows->moments[row])
+               : join_row(rows, &rows->moments[row]);
+}
+
 static int take_cell(void *context, uint32_t row, uint32_t column,
                      struct qres_cell cell) {
     struct time_rows *rows = context;
@@ -90,7 +137,7 @@ static int take_cell(void *context, uint32_t row, uint32_t column,
     }
     keep_piece(rows, column, cell);
     if (column == rows->last) {
-        rows->states[row] = (uint8_t)join_row(rows, &rows->moments[row]);
+        rows->states[row] = (uint8_t)read_row_time(rows, row);
     }
     return QRES_OK;
 }
@@ -121,6 +168,13 @@ int time_rows_open(struct time_rows *rows, const struct qres_dialect *dialect,
 
 int time_rows_read(struct time_rows *rows,
                    const struct qres_table_group *group) {
+    const struct qres_table_column *column = &group->column[rows->last];
+
+    rows->stored = rows->extrapolates && rows->key.count == 1 &&
+                           column->shape.type == QRES_TYPE_I64
+                       ? column
+                       : NULL;
+    rows->anchor.is_set = false;
     if (group->rows > rows->room) {
         free(rows->moments);
         free(rows->states);

@@ -31,6 +31,14 @@ struct time_piece {
     size_t size;
 };
 
+/* The row that was parsed last. */
+struct time_anchor {
+    int64_t stored_ns; /* by the column's shape */
+    struct qres_moment moment;
+    bool is_set;
+    bool is_linear; /* since the row before, both advanced by the same amount */
+};
+
 struct time_rows {
     struct time_key key;
     struct qres_table_decoder *decoder;
@@ -40,6 +48,11 @@ struct time_rows {
     uint32_t room;
     uint32_t last; /* the highest column */
     struct time_piece pieces[TIME_COLUMNS_MAX];
+    /* Set by the caller: derive most times from the stored numbers instead of
+     * parsing each text, which is several times faster. */
+    bool extrapolates;
+    const struct qres_table_column *stored; /* the key's column; or NULL */
+    struct time_anchor anchor;
 };
 
 /* Both return 0 or an error without words. The dialect must stay. */

@@ -76,8 +76,10 @@ static bool add_place(struct time_span *span, const struct time_key *key,
 /* By the cells themselves. */
 static int add_rows(struct time_span *span, struct time_rows *rows,
                     const struct qres_table_group *group) {
-    int result = time_rows_read(rows, group);
+    int result;
 
+    rows->extrapolates = true;
+    result = time_rows_read(rows, group);
     for (uint32_t i = 0; result == QRES_OK && i < group->rows; i++) {
         if (rows->states[i] != TIME_KNOWN) {
             continue;

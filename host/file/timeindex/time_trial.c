@@ -72,6 +72,7 @@ int time_trial_run(struct time_trial *trial, const struct qres_dialect *dialect,
 
     memset(trial, 0, sizeof *trial);
     trial->key = key;
+    rows.extrapolates = true;
     if (times == NULL) {
         result = QRES_E_MEMORY;
     }
