@@ -155,6 +155,7 @@ int append_job_open(struct append_job *job, struct input *file,
     if (result == QRES_OK) {
         result = look_at_end(job, file, prior, fault);
     }
+    job->tail.file = file;
     job->tail.schema = &job->reader.schema;
     job->tail.offset = job->index.end;
     job->tail.index_offset = job->index.index_offset;

@@ -136,12 +136,34 @@ int packer_flush(struct packer *packer, struct fault *fault) {
                : fault_set(fault, result, "%s", qres_result_text(result));
 }
 
+/* Holds back the last bytes, which are END, until the trailer is written. */
+static int drain_to_end(struct packer *packer, struct fault *fault) {
+    uint8_t piece[16384];
+    size_t size = qres_encoder_pull(packer->encoder, piece, QRES_END_SIZE);
+    int result = QRES_OK;
+
+    QRES_ASSERT(size == QRES_END_SIZE);
+    while (size != 0 && result == QRES_OK) {
+        size = qres_encoder_pull(packer->encoder, piece + QRES_END_SIZE,
+                                 sizeof piece - QRES_END_SIZE);
+        result = output_write(packer->out, piece, size, fault);
+        memmove(piece, piece + size, QRES_END_SIZE);
+    }
+    if (result == QRES_OK && packer->trailer.size != 0) {
+        result = output_write(packer->out, packer->trailer.data,
+                              packer->trailer.size, fault);
+    }
+    return result == QRES_OK
+               ? output_write(packer->out, piece, QRES_END_SIZE, fault)
+               : result;
+}
+
 int packer_finish(struct packer *packer, struct pack_counts *counts,
                   struct fault *fault) {
     int result = qres_encoder_finish(packer->encoder);
 
     result = result == QRES_OK
-                 ? packer_drain(packer, fault)
+                 ? drain_to_end(packer, fault)
                  : fault_set(fault, result, "%s", qres_result_text(result));
     counts->mended += qres_encoder_mended(packer->encoder);
     return result;
@@ -150,6 +172,7 @@ int packer_finish(struct packer *packer, struct pack_counts *counts,
 void packer_close(struct packer *packer) {
     free(packer->memory);
     packer->memory = NULL;
+    qres_buffer_free(&packer->trailer);
 }
 
 /* ---- samples ------------------------------------------------------------ */

@@ -36,10 +36,16 @@ struct pack_job {
     struct time_choice time; /* of a table, to be remembered; or zeroed */
     struct qres_prior prior; /* zeroed: the shipped one */
     uint16_t format;         /* as that of struct qres_encoder_config */
+    /* Bytes of text from which a new table gets a schema record; 0: the
+     * default. With PACK_NO_RECORD an append does not continue one either. */
+    uint64_t record_min;
 };
+
+#define PACK_NO_RECORD UINT64_MAX
 
 /* What an append goes on from. */
 struct tail {
+    const struct input *file;
     const struct qres_schema *schema; /* the last in the file */
     struct source_format source;
     uint64_t offset;
@@ -87,6 +93,7 @@ struct packer {
     void *memory;
     struct output *out;
     const struct bound_samples *bound; /* of samples; or NULL */
+    struct qres_buffer trailer;        /* chunks to write just before END */
 };
 /* Fills in what all kinds share (level, rows, append) and begins. */
 int packer_open(struct packer *packer, const struct pack_job *job,

@@ -9,6 +9,7 @@
 #include "bound_table.h"
 #include "repeat.h"
 #include "rewritten_input.h"
+#include "schema_builder.h"
 #include "side.h"
 #include "table_ahead.h"
 #include "table_check.h"
@@ -31,6 +32,7 @@ struct table_packer {
     struct bound_table bound;
     struct table_check check;
     struct rewritten_input text; /* as the source reads it */
+    struct schema_builder schema;
 };
 
 /* What is in the table is no state of any object: the program is wrong. */
@@ -214,28 +216,72 @@ static int begin(struct table_packer *table,
 
 /* Behind the first group: what is cut off at the end leaves it alone. */
 static int remember_times(struct table_packer *table,
-                          const struct qres_table_group *group) {
+                          const struct qres_schema *names,
+                          const struct qres_table_group *group,
+                          struct time_key *key) {
     const struct time_choice *choice = &table->job->time;
-    struct qres_schema schema = {0, table->dialect->columns, 0, NULL,
-                                 table->columns};
     uint8_t note[TIME_NOTE_SIZE];
-    struct time_key key;
     int result;
 
     if (choice->columns == NULL && choice->format == NULL) {
         return QRES_OK;
     }
-    result = time_choice_check(choice, &key, &schema, table->dialect, group,
+    result = time_choice_check(choice, key, names, table->dialect, group,
                                table->fault);
     if (result == QRES_OK) {
         result = packer_flush(&table->packer, table->fault);
     }
     if (result == QRES_OK) {
         result = qres_encoder_meta(table->packer.encoder, note,
-                                   time_note_pack(&key, note));
+                                   time_note_pack(key, note));
     }
     return result == QRES_OK ? packer_drain(&table->packer, table->fault)
                              : tell(table->fault, result);
+}
+
+/* ---- the schema record -------------------------------------------------- */
+
+static uint64_t record_text_min(const struct pack_job *job) {
+    return job->record_min != 0 ? job->record_min : SCHEMA_RECORD_TEXT_MIN;
+}
+
+/* False if the input is already known to be too small for a record. */
+static bool may_need_record(const struct table_packer *table,
+                            const struct qres_table_group *first) {
+    const struct pack_job *job = table->job;
+
+    return table->counts->bytes >= record_text_min(job) ||
+           (first->rows == group_rows(table) &&
+            (!job->in->can_seek || job->in->size >= record_text_min(job)));
+}
+
+static void begin_record(struct table_packer *table,
+                         const struct qres_schema *names,
+                         const struct time_key *given,
+                         const struct qres_table_group *first) {
+    const struct pack_job *job = table->job;
+
+    if (job->record_min == PACK_NO_RECORD) {
+        return;
+    }
+    if (job->tail == NULL && first != NULL && may_need_record(table, first)) {
+        schema_builder_begin(&table->schema, table->dialect, names, given,
+                             first);
+    } else if (job->tail != NULL && given->count == 0 &&
+               given->format[0] == '\0') {
+        schema_builder_resume(&table->schema, table->dialect, job->tail->file);
+    }
+    if (first != NULL) {
+        schema_builder_add(&table->schema, first);
+    }
+}
+
+static int finish_table(struct table_packer *table) {
+    if (table->job->tail != NULL ||
+        table->counts->bytes >= record_text_min(table->job)) {
+        schema_builder_finish(&table->schema, &table->packer.trailer);
+    }
+    return packer_finish(&table->packer, table->counts, table->fault);
 }
 
 /* ---- groups ------------------------------------------------------------- */
@@ -347,6 +393,8 @@ static int code_group(struct table_packer *table,
         result = qres_encoder_commit(table->packer.encoder, group->rows);
     }
     if (result == QRES_OK) {
+        /* Ignores the first group, after which begin_record starts it. */
+        schema_builder_add(&table->schema, group);
         table->counts->rows += group->rows;
         result = packer_drain(&table->packer, table->fault);
     }
@@ -404,13 +452,21 @@ static int put_ahead(struct table_packer *table, struct table_ahead *ahead) {
 
 static int put_first(struct table_packer *table,
                      const struct qres_table_group *group) {
+    const struct qres_schema names = {0, table->dialect->columns, 0, NULL,
+                                      table->columns};
+    struct time_key given = {{0}, 0, ""};
     int result = begin(table, group);
 
     if (result == QRES_OK && group != NULL) {
         result = put_group(table, group, false);
     }
-    return result == QRES_OK && group != NULL ? remember_times(table, group)
-                                              : result;
+    if (result == QRES_OK && group != NULL) {
+        result = remember_times(table, &names, group, &given);
+    }
+    if (result == QRES_OK) {
+        begin_record(table, &names, &given, group);
+    }
+    return result;
 }
 
 static int put_groups(struct table_packer *table) {
@@ -435,9 +491,7 @@ static int put_groups(struct table_packer *table) {
             result = put_group(table, group, true);
         }
     }
-    return result == QRES_OK
-               ? packer_finish(&table->packer, table->counts, table->fault)
-               : result;
+    return result == QRES_OK ? finish_table(table) : result;
 }
 
 static int open_source(struct table_packer *table) {
@@ -484,6 +538,7 @@ int pack_table(const struct pack_job *job, struct pack_counts *counts,
                      : put_groups(&table);
     }
     packer_close(&table.packer);
+    schema_builder_close(&table.schema);
     bound_table_close(&table.bound);
     table_check_close(&table.check);
     rewritten_input_close(&table.text);

@@ -1,0 +1,222 @@
+/*
+ * schema_builder.c: runs the steps of inference on row groups in memory.
+ *
+ * Module: file/write. Spec: spec/table.md 7.2.
+ *
+ * Logical types follow from counts, and time formats usually from the first
+ * row group. If that is ambiguous (06/01/2025), inference samples row groups
+ * that depend on their final number, so the timestamp columns are spooled.
+ */
+#include "schema_builder.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+struct column_guess {
+    struct time_columns times; /* if the format does not follow from the key */
+    uint8_t kind;              /* of its shape in the first row group */
+};
+
+void schema_builder_close(struct schema_builder *builder) {
+    schema_record_close(&builder->record);
+    qres_meanings_close(&builder->meanings);
+    group_spool_close(&builder->spool);
+    free(builder->guesses);
+    builder->guesses = NULL;
+}
+
+static void close_on_error(struct schema_builder *builder, int result) {
+    if (result != QRES_OK) {
+        schema_builder_close(builder);
+    }
+}
+
+/* ---- time formats ------------------------------------------------------- */
+
+static int keep_first_group(struct table_groups *groups, size_t index) {
+    (void)groups;
+    (void)index;
+    return QRES_OK;
+}
+
+/* One step for the formats of all columns: guessing, or else settling. */
+static int find_column_formats(struct schema_builder *builder, bool settles) {
+    struct schema_record *record = &builder->record;
+    struct fault ignored = {0};
+    int result = QRES_OK;
+
+    for (uint32_t i = 0; result == QRES_OK && i < record->column_count; i++) {
+        const struct time_key key = {{i}, 1, ""};
+        struct time_columns *own = &builder->guesses[i].times;
+        char *format = record->columns[i].time_format;
+
+        if (time_columns_derive(&record->times, i, builder->guesses[i].kind,
+                                format)) {
+            continue;
+        }
+        result =
+            settles ? time_columns_settle(own, &builder->groups, &ignored)
+                    : time_columns_guess(own, &builder->groups, &key, &ignored);
+        memcpy(format, own->key.format, sizeof own->key.format);
+        record->has_state = record->has_state && own->other.count == 0;
+    }
+    return result;
+}
+
+static int open_spool(struct schema_builder *builder) {
+    const struct schema_record *record = &builder->record;
+    int result = group_spool_open(&builder->spool, record->column_count);
+
+    if (result != QRES_OK) {
+        return result;
+    }
+    for (uint32_t i = 0; i < record->column_count; i++) {
+        builder->spool.wanted[i] = record->columns[i].time_format[0] != '\0';
+    }
+    for (uint32_t i = 0; i < record->times.key.count; i++) {
+        builder->spool.wanted[record->times.key.columns[i]] = true;
+    }
+    return QRES_OK;
+}
+
+static int guess_times(struct schema_builder *builder,
+                       const struct time_key *given) {
+    struct schema_record *record = &builder->record;
+    struct fault ignored = {0};
+    int result;
+
+    builder->guesses = calloc(record->column_count, sizeof *builder->guesses);
+    if (builder->guesses == NULL) {
+        return QRES_E_MEMORY;
+    }
+    for (uint32_t i = 0; i < record->column_count; i++) {
+        builder->guesses[i].kind =
+            builder->groups.table.group.column[i].shape.kind;
+    }
+    result =
+        time_columns_guess(&record->times, &builder->groups, given, &ignored);
+    record->has_state = record->times.other.count == 0;
+    if (result == QRES_OK) {
+        result = find_column_formats(builder, false);
+    }
+    return result == QRES_OK && !record->has_state ? open_spool(builder)
+                                                   : result;
+}
+
+static int extend_spans(struct schema_builder *builder,
+                        const struct qres_table_group *group) {
+    int result = QRES_OK;
+
+    for (uint32_t i = 0; result == QRES_OK && i < group->columns; i++) {
+        struct recorded_column *column = &builder->record.columns[i];
+        struct time_key key = {{i}, 1, ""};
+
+        if (column->time_format[0] != '\0') {
+            memcpy(key.format, column->time_format, sizeof key.format);
+            result = time_span_add(&column->span, &key,
+                                   builder->meanings.dialect, group);
+        }
+    }
+    return result;
+}
+
+static int settle_times(struct schema_builder *builder) {
+    struct table_groups *groups = &builder->groups;
+    struct fault ignored = {0};
+    int result;
+
+    group_spool_attach(&builder->spool, groups);
+    result = time_columns_settle(&builder->record.times, groups, &ignored);
+    if (result == QRES_OK) {
+        result = find_column_formats(builder, true);
+    }
+    for (size_t i = 0; result == QRES_OK && i < groups->index.count; i++) {
+        result = table_groups_read(groups, i, NULL, &ignored);
+        if (result == QRES_OK) {
+            result = extend_spans(builder, &groups->table.group);
+        }
+    }
+    return result;
+}
+
+/* ---- the table ---------------------------------------------------------- */
+
+void schema_builder_begin(struct schema_builder *builder,
+                          const struct qres_dialect *dialect,
+                          const struct qres_schema *names,
+                          const struct time_key *given,
+                          const struct qres_table_group *first) {
+    struct table_groups *groups = &builder->groups;
+    int result = dialect->columns != 0
+                     ? schema_record_open(&builder->record, dialect->columns)
+                     : QRES_E_ARG;
+
+    groups->reader.schema = *names;
+    groups->table.dialect = *dialect;
+    groups->table.group = *first;
+    groups->column_count = dialect->columns;
+    groups->index.count = 1;
+    groups->load = keep_first_group;
+    if (result == QRES_OK) {
+        result = qres_meanings_open(&builder->meanings, dialect);
+    }
+    close_on_error(builder,
+                   result == QRES_OK ? guess_times(builder, given) : result);
+}
+
+void schema_builder_resume(struct schema_builder *builder,
+                           const struct qres_dialect *dialect,
+                           const struct input *file) {
+    struct schema_record *record = &builder->record;
+    int result = schema_record_read(record, file, dialect->columns);
+
+    if (result == QRES_OK) {
+        result = record->has_state
+                     ? qres_meanings_open(&builder->meanings, dialect)
+                     : QRES_E_STATE;
+    }
+    for (uint32_t i = 0; result == QRES_OK && i < dialect->columns; i++) {
+        builder->meanings.counts[i] = record->columns[i].counts;
+    }
+    close_on_error(builder, result);
+}
+
+void schema_builder_add(struct schema_builder *builder,
+                        const struct qres_table_group *group) {
+    int result;
+
+    if (builder->record.columns == NULL) {
+        return;
+    }
+    builder->record.row_count += group->rows;
+    qres_meanings_choose(&builder->meanings, group);
+    result = qres_meanings_take(&builder->meanings, group);
+    if (result == QRES_OK) {
+        result = builder->record.has_state
+                     ? extend_spans(builder, group)
+                     : group_spool_add(&builder->spool, group);
+    }
+    close_on_error(builder, result);
+}
+
+void schema_builder_finish(struct schema_builder *builder,
+                           struct qres_buffer *out) {
+    struct schema_record *record = &builder->record;
+
+    if (record->columns == NULL ||
+        (!record->has_state && settle_times(builder) != QRES_OK)) {
+        return;
+    }
+    qres_meanings_decide(&builder->meanings);
+    for (uint32_t i = 0; i < record->column_count; i++) {
+        struct recorded_column *column = &record->columns[i];
+
+        column->meaning = builder->meanings.of[i];
+        column->counts = builder->meanings.counts[i];
+        column->zone = time_span_zone(&column->span);
+        column->is_far = column->span.far != 0;
+    }
+    if (schema_record_pack(record, out) != QRES_OK) {
+        out->size = 0;
+    }
+}
