@@ -68,7 +68,9 @@ int archive_open(struct archive *archive, const char *state, const char *stream,
 
 /* ---- the file that grows ------------------------------------------------ */
 
-static const struct pack_job by_day = {.level = QRES_LEVEL_DEFAULT};
+/* Appends stay small; compaction records the schema. */
+static const struct pack_job by_day = {.level = QRES_LEVEL_DEFAULT,
+                                       .record_min = PACK_NO_RECORD};
 
 static void leave_file(struct archive *archive) {
     if (archive->tail != NULL) {
