@@ -186,20 +186,21 @@ static void find_kinds(struct qres_file *file, const char *letters) {
 
 /* ---- times -------------------------------------------------------------- */
 
-/* "+02:00", or "UTC" where rows differ; nothing if no text tells a zone. */
-static void write_zone(const struct time_span *span, char out[16]) {
-    int minutes = span->first.offset_s / 60;
-    char sign = minutes < 0 ? '-' : '+';
+/* The zone is "+02:00", or "UTC"; see time_span_zone for `minutes`. */
+static int keep_time_type(struct qres_file *file, uint32_t index, bool is_far,
+                          int32_t minutes, struct places *places) {
+    char zone[16] = "UTC";
 
-    minutes = minutes < 0 ? -minutes : minutes;
-    if (span->known == 0 || !span->first.has_zone) {
-        out[0] = '\0';
-    } else if (minutes == 0 || span->last.offset_s != span->first.offset_s) {
-        (void)snprintf(out, 16, "UTC");
-    } else {
-        (void)snprintf(out, 16, "%c%02d:%02d", sign, minutes / 60 % 100,
-                       minutes % 60);
+    file->fields[index].kind = is_far ? QRES_TIME_US : QRES_TIME;
+    if (minutes == TIME_SPAN_NO_ZONE) {
+        return QRES_OK;
     }
+    if (minutes != 0) {
+        (void)snprintf(zone, sizeof zone, "%c%02d:%02d",
+                       minutes < 0 ? '-' : '+', abs(minutes) / 60 % 100,
+                       abs(minutes) % 60);
+    }
+    return keep(file, zone, strlen(zone), &places[index].zone);
 }
 
 /* Which times are too far for nanoseconds, and in which zone they are. */
@@ -211,7 +212,6 @@ static int look_at_times(struct qres_file *file, struct table_groups *groups,
     for (uint32_t i = 0; i < printer->column_count && result == QRES_OK; i++) {
         struct time_key key = {{i}, 1, ""};
         struct time_span span;
-        char zone[16];
 
         if (file->fields[i].kind != QRES_TIME ||
             printer->time_formats[i][0] == '\0') {
@@ -220,11 +220,8 @@ static int look_at_times(struct qres_file *file, struct table_groups *groups,
         memcpy(key.format, printer->time_formats[i], sizeof key.format);
         result = time_span_find(&span, &key, groups, fault);
         if (result == QRES_OK) {
-            file->fields[i].kind = span.far != 0 ? QRES_TIME_US : QRES_TIME;
-            write_zone(&span, zone);
-            result = zone[0] != '\0'
-                         ? keep(file, zone, strlen(zone), &places[i].zone)
-                         : QRES_OK;
+            result = keep_time_type(file, i, span.far != 0,
+                                    time_span_zone(&span), places);
         }
     }
     return result;
@@ -291,6 +288,25 @@ static int look_at_table(struct qres_file *file, struct places *places,
     return result;
 }
 
+/* A file with a schema record has no fields note. */
+static int look_at_record(struct qres_file *file, struct places *places) {
+    const struct schema_record *record = &file->printer.record;
+    int result;
+
+    find_kinds(file, NULL);
+    result = keep_names(file, places, false);
+    for (uint32_t i = 0; i < record->column_count && result == QRES_OK; i++) {
+        const struct recorded_column *column = &record->columns[i];
+
+        if (file->fields[i].kind == QRES_TIME &&
+            column->time_format[0] != '\0') {
+            result =
+                keep_time_type(file, i, column->is_far, column->zone, places);
+        }
+    }
+    return result;
+}
+
 /* Of a text table or an array. */
 static int infer_fields(struct qres_file *file, struct fault *fault) {
     struct printer *printer = &file->printer;
@@ -303,7 +319,9 @@ static int infer_fields(struct qres_file *file, struct fault *fault) {
         memset(places, 0xff, (count + 1) * sizeof *places); /* NO_TEXT */
         result = QRES_OK;
     }
-    if (result == QRES_OK && printer->source.kind == SOURCE_CSV) {
+    if (result == QRES_OK && selection_has_recorded_times(printer)) {
+        result = look_at_record(file, places);
+    } else if (result == QRES_OK && printer->source.kind == SOURCE_CSV) {
         result = look_at_table(file, places, &note, fault);
     } else if (result == QRES_OK) {
         find_kinds(file, NULL);

@@ -6,6 +6,7 @@
 #include <stdlib.h>
 
 #include "files_door.h"
+#include "schema_record.h"
 #include "verify.h"
 
 /* The first fault in `error`, each of them to the program. */
@@ -41,6 +42,11 @@ int qres_verify(const char *path, const struct qres_options *options,
             check_note(check, &fault);
         } else {
             check_all(check, &file->in, &file->prior.prior, &progress);
+        }
+        if (check->fault_count == 0 &&
+            schema_record_verify(&file->in, &file->prior.prior, &fault) !=
+                QRES_OK) {
+            check_note(check, &fault);
         }
         result = tell(file, check, checked, error);
         check_close(check);

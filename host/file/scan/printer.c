@@ -388,6 +388,17 @@ static int read_needed_index(struct printer *printer, struct fault *fault) {
                                        printer->end_row, fault);
 }
 
+/* Without a usable record the schema is inferred. */
+static void read_record(struct printer *printer) {
+    const struct print_job *job = printer->job;
+
+    if (printer->source.kind == SOURCE_CSV && job->known == NULL &&
+        (job->format != &csv_format || job->from != NULL || job->to != NULL)) {
+        (void)schema_record_read(&printer->record, job->in,
+                                 printer->column_count);
+    }
+}
+
 /* The first chunk must be a SCHEMA; all else follows from it. */
 static int begin(struct printer *printer, struct fault *fault) {
     int result = file_reader_open(&printer->reader, printer->job->in,
@@ -417,10 +428,14 @@ static int begin(struct printer *printer, struct fault *fault) {
         result = read_logical_schema(printer, fault);
     }
     if (result == QRES_OK) {
+        read_record(printer);
         result = selection_begin(printer, fault);
     }
     if (result == QRES_OK && printer->job->known != NULL) {
         printer->meanings = printer->job->known->meanings;
+    } else if (result == QRES_OK && printer->record.columns != NULL) {
+        result = schema_record_meanings(
+            &printer->record, &printer->table.dialect, &printer->meanings);
     } else if (result == QRES_OK && printer->source.kind == SOURCE_CSV &&
                printer->job->format != &csv_format) {
         result = file_meanings_read(&printer->meanings, printer->job->in,
@@ -467,6 +482,7 @@ void printer_close(struct printer *printer) {
     if (printer->job->known == NULL) {
         file_meanings_close(&printer->meanings);
     }
+    schema_record_close(&printer->record);
     group_index_free(&printer->index);
     file_reader_close(&printer->reader);
 }

@@ -14,6 +14,7 @@
 #include "progress.h"
 #include "qres-files.h"
 #include "rewritten.h"
+#include "schema_record.h"
 #include "table_restorer.h"
 #include "time_columns.h"
 #include "file_reader.h"
@@ -100,6 +101,7 @@ struct printer {
     struct rewritten spelled; /* whole rows, as they were */
     struct group_index index; /* if the input can seek */
     size_t next_place;
+    struct schema_record record;   /* replaces inference, if it has columns */
     struct file_meanings meanings; /* of a table that becomes JSON or batches */
 
     uint32_t column_count; /* of the file, without side data */
@@ -138,6 +140,8 @@ bool selection_has_place(const struct printer *printer,
                          const struct group_place *place);
 
 /* selection_times.c */
+/* Whether the recorded times apply: there are some, and no user override. */
+bool selection_has_recorded_times(const struct printer *printer);
 int selection_times(struct printer *printer, struct fault *fault);
 int selection_rows_by_time(struct printer *printer);
 bool selection_has_place_by_time(const struct printer *printer,

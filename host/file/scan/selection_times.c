@@ -100,6 +100,23 @@ static bool has_types(const struct print_job *job) {
     return job->format == NULL;
 }
 
+bool selection_has_recorded_times(const struct printer *printer) {
+    const struct time_choice *choice = &printer->job->time;
+
+    return printer->record.columns != NULL && choice->columns == NULL &&
+           choice->format == NULL;
+}
+
+static void take_recorded_times(struct printer *printer,
+                                struct time_columns *times) {
+    *times = printer->record.times;
+    for (uint32_t i = 0; has_types(printer->job) && i < printer->column_count;
+         i++) {
+        memcpy(printer->time_formats[i], printer->record.columns[i].time_format,
+               sizeof *printer->time_formats);
+    }
+}
+
 static int find_times(struct printer *printer, struct time_columns *times,
                       struct fault *fault) {
     const struct print_job *job = printer->job;
@@ -112,6 +129,10 @@ static int find_times(struct printer *printer, struct time_columns *times,
         memcpy(printer->time_formats, job->known->time_formats,
                printer->column_count * sizeof *printer->time_formats);
         has_rows = job->known->index.count != 0;
+        result = QRES_OK;
+    } else if (selection_has_recorded_times(printer)) {
+        take_recorded_times(printer, times);
+        has_rows = true;
         result = QRES_OK;
     } else {
         result = table_groups_open(&groups, job->in, job->prior, fault);
