@@ -285,6 +285,21 @@ qres_test(property.times LABELS property TIMEOUT 600
 qres_test(long.times LABELS long:times TIMEOUT 7200
   COMMAND ${time_selection} 5000 100)
 
+# A recorded schema equals inference on the finished file.
+add_executable(record_client record_client.c)
+target_compile_definitions(record_client PRIVATE _POSIX_C_SOURCE=200809L
+  _FILE_OFFSET_BITS=64)
+target_link_libraries(record_client PRIVATE qres_host_library qres_flags)
+set(recorded_schemas ${Python3_EXECUTABLE}
+    ${CMAKE_CURRENT_SOURCE_DIR}/recorded_schemas.py
+    $<TARGET_FILE:record_client>)
+set_seeds(schemas 100)
+qres_test(property.schemas LABELS property TIMEOUT 600
+  COMMAND ${recorded_schemas} ${schemas} tests/fuzz/corpus/csv
+          tests/fuzz/corpus/rewrite)
+qres_test(long.schemas LABELS long:schemas TIMEOUT 7200
+  COMMAND ${recorded_schemas} 20000 samples)
+
 # More than memory holds; the rows come from a program, as fast as they go.
 add_executable(rows rows.c)
 target_link_libraries(rows PRIVATE qres_flags)
