@@ -17,7 +17,7 @@ from cffi import FFI
 
 HERE = Path(__file__).resolve().parent
 TREE = HERE / "tree" if (HERE / "tree").is_dir() else HERE.parent.parent
-DOORS = ("qres-files.h", "qres-sensors.h")
+DOORS = ("qres-files.h", "qres-schema.h", "qres-sensors.h")
 HOST_MODULE = "watch"  # and the modules that it uses
 CORE_ROOMS = ("file", "watch")  # and what lies below them
 
@@ -46,6 +46,7 @@ extern "Python" int on_write(void *, const void *, size_t);
 CODE = """
 #include <stdlib.h>
 #include "arrow_abi.h"
+#include "qres-schema.h"
 #include "qres-sensors.h"
 #include "recorded_names.h"
 

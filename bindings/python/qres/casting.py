@@ -6,6 +6,7 @@ import numpy as np
 from numpy.typing import NDArray
 
 Array = NDArray[Any]
+TICKS = {("s", 1): 10 ** 9, ("ms", 1): 10 ** 6, ("us", 1): 1000, ("ns", 1): 1}
 
 
 def null_mask(values: Array) -> Array:
@@ -41,3 +42,23 @@ def cast_exactly(values: Array, dtype: Union[str, "np.dtype[Any]"]) -> Optional[
                     same &= other.astype("f8") != end
         same |= (values != values) & (cast != cast)
     return cast if same.all() else None
+
+
+def cast_times(values: Array, dtype: "np.dtype[Any]") -> Optional[Array]:
+    """`cast_exactly` for timestamps and durations, faster between s, ms, us and ns."""
+    old, new = (TICKS.get(np.datetime_data(one)) for one in (values.dtype, dtype))
+    if old is None or new is None or old == new or not values.size:
+        return cast_exactly(values, dtype)
+    counts, nulls = values.view("i8"), np.isnat(values)
+    if nulls.any():
+        counts = np.where(nulls, 0, counts)
+    if old > new:
+        if max(-int(counts.min()), int(counts.max())) * (old // new) >= 1 << 63:
+            return None
+        cast = counts * (old // new)
+    else:
+        cast = counts // (new // old)
+        if not np.array_equal(cast * (new // old), counts):
+            return None
+    cast[nulls] = np.iinfo("i8").min
+    return cast.view(dtype)

@@ -12,6 +12,7 @@ import numpy as np
 from ._native import ffi, lib
 from .casting import null_mask
 from .errors import UsageError
+from .logical import Logical
 from .names import decode
 
 DTYPES: dict[int, str] = {
@@ -115,6 +116,7 @@ class Column:
     spec: str = ""  # what Python had; see notes.py
     is_exact: bool = False  # no error bound applies, whatever its type
     categories: Optional[list[Any]] = None  # their values, and whether ordered
+    logical: Logical = Logical()
 
     @property
     def kind(self) -> int:

@@ -22,6 +22,7 @@ from .errors import ColumnError, DataError, MissingFileError, UsageError, notify
 from .frames import from_array, to_pandas
 from .joining import common_spec, join
 from .listing import PathLike, find_files, given_files, is_absent, is_single
+from .logical import Logical, read_logical
 from .names import decode, listed_names, stored_names, with_column
 from .notes import Note, numpy_type, read_note, restore, spec_zone
 
@@ -39,6 +40,7 @@ class Field:
     dtype: "np.dtype[Any]"
     unit: Optional[str] = None
     zone: Optional[str] = None  # of times: "+02:00"; None: no text tells one
+    logical: Logical = Logical()
 
 
 @dataclass(frozen=True)
@@ -118,10 +120,13 @@ class File:
         fields = info.fields[0:info.field_count]
         names = self.list_names([ffi.string(field.name) for field in fields])
         self.kinds = {name: field.kind for name, field in zip(names, fields)}
+        types = lib.qres_file_logical(self.file)
         self.fields = [
             Field(name, numpy_type(spec) or np.dtype(DTYPES[field.kind]),
-                  name_of(field.unit) or None, text_of(field.zone) or None)
-            for name, field, spec in zip(names, fields, self.note.specs)]
+                  name_of(field.unit) or None, text_of(field.zone) or None,
+                  read_logical(types[i]))
+            for i, (name, field, spec)
+            in enumerate(zip(names, fields, self.note.specs))]
         self.row_count = info.row_count
         damage = self.look_behind() if self.fields else None
         if damage is not None:
