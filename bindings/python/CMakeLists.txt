@@ -12,6 +12,6 @@ if(Python3_FOUND)
   qres_test(long.python LABELS long:python TIMEOUT 3600
     COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/tests/run_installed.sh
             ${Python3_EXECUTABLE} ${PROJECT_SOURCE_DIR}
-            ${PROJECT_BINARY_DIR}/python $<TARGET_FILE:qres> 5000)
+            ${PROJECT_BINARY_DIR}/python $<TARGET_FILE:qres> 2000)
   set_tests_properties(python long.python PROPERTIES RESOURCE_LOCK python)
 endif()

@@ -38,6 +38,8 @@ void *arrow_capsule_end(void);
 size_t recorded_name_size(const char *path);
 int recorded_name_compare(const char *left, const char *right);
 _Bool recorded_is_absent(const char *path);
+_Bool files_is_typed(const struct qres_file *file);
+static char *const QRES_VERSION_TEXT;
 extern "Python" int on_progress(void *, uint64_t, uint64_t);
 extern "Python" void on_notice(void *, const struct qres_error *);
 extern "Python" int on_write(void *, const void *, size_t);
@@ -46,9 +48,16 @@ extern "Python" int on_write(void *, const void *, size_t);
 CODE = """
 #include <stdlib.h>
 #include "arrow_abi.h"
+#include "files_door.h"
 #include "qres-schema.h"
 #include "qres-sensors.h"
 #include "recorded_names.h"
+
+/* Whether it is a typed table; neither a text table nor an array. */
+static _Bool files_is_typed(const struct qres_file *file) {
+    return qres_file_info(file)->field_count != 0 &&
+           file->printer.source.kind == SOURCE_TYPED;
+}
 
 static struct ArrowArrayStream *arrow_stream_new(void) {
     return calloc(1, sizeof(struct ArrowArrayStream));

@@ -6,6 +6,8 @@
     qres.write("out.qres", frame, max_error={"temp_c": 0.05})
 """
 
+from ._native import ffi as _ffi
+from ._native import lib as _lib
 from .arrays import compress, decompress
 from .errors import (
                      ColumnError,
@@ -18,10 +20,13 @@ from .errors import (
                      SpaceError,
                      UsageError,
 )
-from .tables import Field, Rows, Table
+from .fields import Field
+from .tables import Rows, Table
 from .tables import open_table as open
 from .watching import Event, Watched, watch
 from .writing import append, write
+
+__version__: str = _ffi.string(_lib.QRES_VERSION_TEXT).decode()
 
 # The names under which QRES was published.
 compress_adaptive = compress

@@ -1,29 +1,34 @@
 """appending.py: converts new rows to the types of the file that they are added to.
 
-A file stores digits; its note says what they mean. A value is converted if that
+The library converts values for a typed table. A text table stores digits, and only
+its note says what they mean, so they are converted here: a value is converted if that
 keeps it. Otherwise the append fails, or warns where the rows are still usable.
 """
 
-from typing import Any, NoReturn, Optional
+from typing import Any, NoReturn
 
 import numpy as np
 
 from ._native import lib
+from .calls import text_of
 from .casting import Array, cast_exactly
-from .columns import DTYPES, Column
+from .columns import Column
 from .errors import UsageError, notify
+from .logical import Logical
 from .names import listed_names
-from .notes import Note, numpy_type
+from .notes import Note
 from .tables import Choice, File
+from .zones import OFFSET
 
 CLASSES = {"O": "texts", "M": "times", "m": "durations"}
+LOGICAL_CLASSES = {"decimal": "numbers", "clock": "times of day", "binary": "bytes"}
 
 
 class Target:
     """A column of the file."""
 
     def __init__(self, file: File, place: int) -> None:
-        self.file = file
+        self.file, self.place = file, place
         self.field = file.fields[place]
         self.spec = file.note.specs[place]
         self.kind = file.kinds[self.field.name]
@@ -54,15 +59,21 @@ class Target:
         return cast
 
 
-def fit_times(column: Column, target: Target) -> None:
-    has_zone = target.file.has_zone(target.field.name)
+def check_zones(column: Column, target: Target) -> None:
+    has_zone = target.field.zone is not None
     if has_zone and column.zone is None:
         notify(f"{target.where} has a time zone, but the new timestamps have none and "
                "are taken as UTC; set their zone with tz_localize")
     elif not has_zone and column.zone is not None:
         notify(f"{target.where} has no time zone, so the new timestamps are stored as "
                "UTC; remove their zone with tz_localize(None) to keep local time")
-    column.zone = (target.field.zone or column.zone) if has_zone else None
+
+
+# ---- text tables ------------------------------------------------------------
+
+def fit_times(column: Column, target: Target) -> None:
+    written = text_of(lib.qres_file_info(target.file.file).fields[target.place].zone)
+    column.zone = (written or column.zone) if target.field.zone else None
     # One timestamp outside the range of nanoseconds makes the column microseconds.
     if target.kind == lib.QRES_TIME_US:
         column.values = target.cast(column.values, np.dtype("M8[us]"))
@@ -98,10 +109,12 @@ def fit_floats(values: Array, target: Target) -> Array:
     return wide
 
 
-def fit_numbers(column: Column, target: Target, given: "np.dtype[Any]") -> None:
+def fit_numbers(column: Column, target: Target) -> None:
     nulls = column.nulls()
     values = np.where(nulls, column.values.dtype.type(0), column.values)
     if target.dtype.kind == "m":
+        unit = column.logical.time_unit
+        given = np.dtype(f"m8[{unit}]") if unit else column.dtype
         values = target.cast(values.view(given), target.dtype).view("i8")
     elif target.dtype.kind == "b":
         values = target.cast(values, target.dtype).view("u1")
@@ -112,35 +125,86 @@ def fit_numbers(column: Column, target: Target, given: "np.dtype[Any]") -> None:
     column.values, column.missing = values, nulls if nulls.any() else None
 
 
-def fit_column(column: Column, target: Target) -> None:
-    given = numpy_type(column.spec) or np.dtype(DTYPES[column.kind])
-    if column.kind == lib.QRES_TEXT:
-        given = np.dtype(object)
-    has, gets = (CLASSES.get(dtype.kind, "numbers") for dtype in (target.dtype, given))
+def fit_text_column(column: Column, target: Target, has: str, gets: str) -> None:
+    if column.logical.type == "decimal":
+        raise UsageError(f"{target.where} is in a text table, which has no decimals: "
+                         "convert them to floats, or rewrite the file")
     if has == gets == "times":
         fit_times(column, target)
     elif has == gets != "texts":
-        fit_numbers(column, target, given)
-    elif (has, gets, target.spec) == ("times", "numbers", ""):
-        column.is_exact = True  # a text file may count seconds since 1970
-    elif has == "texts" and gets in ("numbers", "times"):
-        column.is_exact = True
+        fit_numbers(column, target)
+
+
+# ---- all tables -------------------------------------------------------------
+
+def class_of(dtype: "np.dtype[Any]", logical: Logical) -> str:
+    return LOGICAL_CLASSES.get(logical.type) or CLASSES.get(dtype.kind, "numbers")
+
+
+def check_labels(column: Column, target: Target) -> None:
+    """The note of the file has one type of period, and all intervals or tuples."""
+    flavors = (target.file.note.flavors[target.place], column.flavor)
+    if flavors[0] != flavors[1] and all(one.startswith("period[") for one in flavors):
+        raise UsageError(f"{target.where} has the type {flavors[0]}, not {flavors[1]}; "
+                         "convert the new values with asfreq")
+    listed = target.field.categories
+    if "labels" in column.traits and listed is not None:
+        new = set(column.values[~column.nulls()].tolist()) - set(listed.tolist())
+        if new:
+            raise UsageError(f"{target.where} has no category {min(new)}; rewrite the "
+                             "file to add it")
+
+
+def fit_column(column: Column, target: Target) -> None:
+    has = class_of(target.dtype, target.field.logical)
+    gets = class_of(column.dtype, column.logical)
+    if (has, gets) == ("texts", "bytes"):
+        gets = has  # as in a NumPy array of the type S
+    if has == gets == "times":
+        check_zones(column, target)
+    if has == "texts" and gets in ("numbers", "times"):
         notify(f"{target.where} has texts, so the new {gets} are read back as texts; "
                "convert them with astype(str)")
-    elif has != gets:
+    # A text file may count seconds since 1970.
+    elif has != gets and ((has, gets, target.spec) != ("times", "numbers", "")
+                          or target.file.is_typed):
         raise UsageError(f"{target.where} has {has}, and these are {gets}: convert "
                          "them, or use another name")
-    column.spec = target.spec or str(target.dtype)
+    check_labels(column, target)
+    if not target.file.is_typed:
+        fit_text_column(column, target, has, gets)
+    elif has == "durations" and not (column.logical.time_unit
+                                     and target.field.logical.time_unit):
+        fit_counts(column, target)
 
 
-def fit_columns(columns: list[Column], note: Note, file: File) -> None:
-    """Gives the columns the stored names and types of the file's columns."""
+def fit_counts(column: Column, target: Target) -> None:
+    """The library does not know the unit of months or picoseconds."""
+    if target.field.logical.time_unit:
+        target.dtype = np.dtype(f"m8[{target.field.logical.time_unit}]")
+    fit_numbers(column, target)
+    column.logical, column.categories = target.field.logical, None
+
+
+def fit_columns(columns: list[Column], note: Note,
+                file: File) -> dict[str, "np.dtype[Any]"]:
+    """Gives the columns the stored names of the file's. Returns their types there."""
     names = listed_names([column.name.encode() for column in columns], note.names)
+    dtypes = {}
     for column, name in zip(columns, names):
-        place: Optional[int] = file.places.get(name, file.places.get(column.name))
-        if place is None:
-            continue  # the library ignores spaces in names, or reports the column
-        column.name = file.stored[place]
-        column.is_exact |= place < file.note.index
-        if not column.nulls().all():
-            fit_column(column, Target(file, place))
+        spellings = [name, column.name]
+        if not file.is_typed:  # a header row has single spaces
+            spellings.append(" ".join(name.split()))
+        place = next((file.places[one] for one in spellings if one in file.places), -1)
+        if place >= 0:  # otherwise the library reports the column
+            target = Target(file, place)
+            column.name, dtypes[file.stored[place]] = file.stored[place], target.dtype
+            column.is_exact |= (place < file.note.index
+                                or target.field.categories is not None)
+            if not column.nulls().all():
+                fit_column(column, target)
+        if not file.is_typed:
+            column.logical, column.categories = Logical(), None
+            if column.zone and not OFFSET.fullmatch(column.zone):
+                column.zone = "UTC"
+    return dtypes

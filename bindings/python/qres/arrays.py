@@ -15,7 +15,9 @@ import numpy as np
 
 from ._native import ffi, lib
 from .calls import Calls, Progress
+from .casting import round_float16
 from .errors import DataError, UsageError
+from .masked import pack_masked, unpack_masked
 
 REMARK = re.compile(rb"# qres (.*)\n")
 COLUMNS_MAX = 4096
@@ -66,19 +68,12 @@ def read_bound(max_error: Any) -> float:
     return bound
 
 
-def round_float16(array: np.ndarray, bound: float) -> np.ndarray:
-    """Rounds to multiples of a power of two, which float16 holds exactly."""
-    step = 2.0 ** min(max(math.frexp(bound)[1], -24), 16)
-    with np.errstate(all="ignore"):
-        wide = array.astype("f8")
-        rounded = (np.rint(wide / step) * step + 0.0).astype(array.dtype)
-        return np.where(np.abs(rounded - wide) <= bound, rounded, array)
-
-
 def pack(array: np.ndarray, bound: Optional[float], level: Optional[str],
          threads: Optional[int], progress: Optional[Progress]) -> bytes:
     """Compresses a contiguous array; `bound` applies to `flat(array)`."""
-    plain = flat(array)
+    plain = flat(np.ma.getdata(array))
+    if np.ma.is_masked(array):
+        return pack_masked(array, plain, bound, level, threads, progress)
     calls = Calls("compress", progress)
     options = calls.options(threads=threads)
     data = calls.hold(npy_head(array, plain) + plain.tobytes())
@@ -94,24 +89,27 @@ def pack(array: np.ndarray, bound: Optional[float], level: Optional[str],
 def compress(array: Any, *, max_error: Optional[float] = None,
              level: Optional[str] = None, threads: Optional[int] = None,
              progress: Optional[Progress] = None) -> bytes:
-    """An array of numbers or times as the bytes of a .qres file.
+    """An array of numbers or times as the bytes of a .qres file; a mask is kept.
 
     max_error  abs(restored - original) is at most this, computed in float64
                or complex128. Booleans, datetimes and timedeltas stay exact.
     level      "fast", "edge", "best" or "archive", which is the default
     """
+    mask = np.ma.getmask(array) if isinstance(array, np.ma.MaskedArray) else None
     array = np.asarray(array)
     array = np.ascontiguousarray(
         array, array.dtype.newbyteorder("<")).reshape(array.shape)
     bound = 0.0 if max_error is None else read_bound(max_error)
-    if bound == 0 or array.dtype.kind not in "iufc":
-        return pack(array, None, level, threads, progress)
-    if array.dtype == np.float16:  # stored as bit patterns
-        return min((pack(each, None, level, threads, progress)
-                    for each in (array, round_float16(array, bound))), key=len)
-    if array.dtype.kind == "c":
+    candidates = [array]
+    if bound and array.dtype == np.float16:  # stored as bit patterns
+        candidates.append(round_float16(array, bound))
+    if array.dtype == np.float16 or array.dtype.kind not in "iufc":
+        bound = 0
+    elif array.dtype.kind == "c":
         bound *= COMPLEX_SHARE
-    return pack(array, bound, level, threads, progress)
+    return min((pack(each if mask is None else np.ma.MaskedArray(each, mask),
+                     bound or None, level, threads, progress)
+                for each in candidates), key=len)
 
 
 def read_head(data: bytes) -> tuple[int, np.ndarray, tuple[int, ...], bool]:
@@ -140,6 +138,8 @@ def decompress(data: Any, *, threads: Optional[int] = None,
     place = ffi.new("struct qres_file **")
     calls.run(lib.qres_open, place, ffi.NULL, options)
     file = ffi.gc(place[0], lib.qres_file_close)
+    if lib.files_is_typed(file):
+        return unpack_masked(data, threads, progress)
     calls.run(lib.qres_file_export, file, ffi.NULL, lib.QRES_ORIGINAL,
               lib.on_write, calls.handle)
     ffi.release(file)

@@ -1,8 +1,7 @@
 """bounds.py: max_error as a bound for each column that may be rounded.
 
-The library sees Booleans, categories and durations as integers, and float32 as
-decimal text. Only this package knows which numbers are measurements, and what
-converting them back to their type adds to the error.
+The library does not know the index of a frame or round float16, and a text table
+stores Booleans, categories and durations as integers and float32 as decimal text.
 """
 
 import math
@@ -10,10 +9,10 @@ from typing import Any, Optional, Union
 
 import numpy as np
 
+from .casting import cast_exactly, round_float16
 from .columns import Column
 from .errors import ColumnError, UsageError
 from .names import stored_names
-from .notes import numpy_type
 
 Bound = Union[float, str, dict[str, float], None]
 
@@ -77,11 +76,17 @@ def fit_narrow(bound: float, column: Column, top: float,
     return bound / 2 * (1 - 2 ** -20)
 
 
-def fit_bound(bound: float, column: Column) -> float:
-    """The bound for the library; 0 if the column stays exact."""
-    dtype = numpy_type(column.spec) or column.values.dtype
-    if (not bound or column.is_exact or column.spec.startswith("category")
-            or dtype.kind not in "iuf" or column.values.dtype.kind not in "iuf"):
+def fit_bound(bound: float, column: Column, dtype: "np.dtype[Any]",
+              is_typed: bool) -> float:
+    """The bound for the library; 0 if the library must not round the column."""
+    if (not bound or column.is_exact or column.categories is not None
+            or dtype.kind not in "iuf" or column.values.dtype.kind not in "iuf"
+            or column.logical.type not in ("plain", "float16")):
+        return 0
+    if is_typed and dtype == np.float16:
+        halves = cast_exactly(column.values, dtype)
+        if halves is not None:
+            column.values = round_float16(halves, bound).astype(column.values.dtype)
         return 0
     known = ~column.nulls()
     values = column.values[known & np.isfinite(column.values)]
@@ -89,17 +94,19 @@ def fit_bound(bound: float, column: Column) -> float:
         return 0
     if dtype.kind in "iu" and values.dtype.kind in "iu":
         return fit_integers(bound, int(values.min()), int(values.max()), dtype)
-    if dtype.kind == "f" and dtype.itemsize < 8:
+    if dtype.kind == "f" and dtype.itemsize < 8 and not is_typed:
         return fit_narrow(bound, column, float(np.abs(values).max()), dtype)
     return bound
 
 
 def bound_text(bound: Bound, columns: list[Column], stored: list[str],
-               places: dict[str, int]) -> Optional[str]:
+               places: dict[str, int], dtypes: dict[str, "np.dtype[Any]"],
+               is_typed: bool) -> Optional[str]:
     """The bounds as the library reads them: "1=0.05,2=0.5", by column number.
 
     stored  the names in the file's header row
     places  the column number of each name that a user may give
+    dtypes  the type of each column in the file, by its stored name
     """
     if bound is None:
         return None
@@ -117,7 +124,7 @@ def bound_text(bound: Bound, columns: list[Column], stored: list[str],
         number = numbers.get(column.name)
         if number is None:
             continue
-        size = fit_bound(sizes[number], column)
+        size = fit_bound(sizes[number], column, dtypes[column.name], is_typed)
         free = [digits for digits in (f"{number:0{width}}" for width in range(1, 6))
                 if digits not in taken]
         if size > 0 and free:

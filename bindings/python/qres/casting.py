@@ -1,5 +1,6 @@
 """casting.py: conversions between types that change no value."""
 
+import math
 from typing import Any, Optional, Union
 
 import numpy as np
@@ -20,6 +21,13 @@ def null_array(count: int, dtype: "np.dtype[Any]") -> Array:
     """The values under the mask of missing cells: NaN, NaT, None or 0."""
     filler = {"f": np.nan, "m": "NaT", "M": "NaT", "O": None}.get(dtype.kind, 0)
     return np.full(count, filler, dtype)
+
+
+def with_none(objects: Array) -> Array:
+    """An array of objects with None in place of its masked cells."""
+    values: Array = np.ma.getdata(objects).copy()
+    values[np.ma.getmaskarray(objects)] = None
+    return values
 
 
 def cast_exactly(values: Array, dtype: Union[str, "np.dtype[Any]"]) -> Optional[Array]:
@@ -61,4 +69,14 @@ def cast_times(values: Array, dtype: "np.dtype[Any]") -> Optional[Array]:
         if not np.array_equal(cast * (new // old), counts):
             return None
     cast[nulls] = np.iinfo("i8").min
-    return cast.view(dtype)
+    found: Array = cast.view(dtype)
+    return found
+
+
+def round_float16(array: Array, bound: float) -> Array:
+    """Rounds to multiples of a power of two, which float16 holds exactly."""
+    step = 2.0 ** min(max(math.frexp(bound)[1], -24), 16)
+    with np.errstate(all="ignore"):
+        wide = array.astype("f8")
+        rounded = (np.rint(wide / step) * step + 0.0).astype(array.dtype)
+        return np.where(np.abs(rounded - wide) <= bound, rounded, array)

@@ -4,15 +4,16 @@ Both ways: what it decodes becomes NumPy arrays, and arrays become what it write
 """
 
 import contextlib
-from dataclasses import dataclass
+import re
+from dataclasses import dataclass, field, replace
 from typing import Any, Callable, Optional
 
 import numpy as np
 
 from ._native import ffi, lib
-from .casting import null_mask
+from .casting import null_array, null_mask
 from .errors import UsageError
-from .logical import Logical
+from .logical import Logical, fill_logical, logical_dtype
 from .names import decode
 
 DTYPES: dict[int, str] = {
@@ -25,6 +26,17 @@ DTYPES: dict[int, str] = {
     lib.QRES_TIME: "M8[ns]", lib.QRES_TIME_US: "M8[us]",
 }
 KINDS = {np.dtype(name): kind for kind, name in DTYPES.items()}
+NUMPY_UNIT = re.compile(
+    r"numpy:((?:datetime|timedelta)64\[\d*(?:[YMWDhms]|[munpfa]s)])")
+
+
+def flavored_dtype(stored: "np.dtype[Any]", logical: Logical,
+                   flavor: str) -> "np.dtype[Any]":
+    """The NumPy type of a column, in the unit that it was written from."""
+    unit = NUMPY_UNIT.fullmatch(flavor)
+    if unit and stored.kind in "iM":
+        return np.dtype(unit[1])
+    return logical_dtype(stored, logical)
 
 
 # ---- from the library -------------------------------------------------------
@@ -32,10 +44,12 @@ KINDS = {np.dtype(name): kind for kind, name in DTYPES.items()}
 class Gathered:
     """A column while its batches come."""
 
-    def __init__(self, kind: int, rows: int, is_escaped: bool) -> None:
+    def __init__(self, kind: int, rows: int, is_escaped: bool,
+                 logical: Logical) -> None:
         """is_escaped: Python wrote it, so bytes that are not UTF-8 were surrogates."""
         self.dtype = np.dtype(DTYPES[kind])
         self.is_escaped = is_escaped
+        self.is_binary = logical.type == "binary"
         self.guessed = 0  # cells that were decoded as Windows-1252
         self.values = np.empty(rows, self.dtype)
         self.missing: Optional[np.ndarray] = None
@@ -46,7 +60,8 @@ class Gathered:
         if end > len(self.values):
             self.resize(max(end, 2 * len(self.values)))
         if self.dtype.kind == "O":
-            self.values[begin:end] = read_texts(cells, rows, self.decode)
+            self.values[begin:end] = read_texts(
+                cells, rows, None if self.is_binary else self.decode)
         else:
             size = rows * self.dtype.itemsize
             self.values[begin:end] = np.frombuffer(
@@ -86,14 +101,16 @@ class Gathered:
 
 
 def read_texts(cells: Any, rows: int,
-               decode_cell: Callable[[bytes], str]) -> np.ndarray:
-    """Strings; words that come often are one object each."""
+               decode_cell: Optional[Callable[[bytes], str]]) -> np.ndarray:
+    """Strings, or else bytes; words that come often are one object each."""
     ends = np.frombuffer(ffi.buffer(cells.offsets, 8 * (rows + 1)),
                          "i8").tolist()
     data = ffi.buffer(cells.values, ends[-1])[:] if ends[-1] else b""
     known: dict[Any, str] = {}
     texts = np.empty(rows, object)
-    if data.isascii():
+    if decode_cell is None:
+        texts[:] = [data[a:b] for a, b in zip(ends, ends[1:])]
+    elif data.isascii():
         whole = data.decode("ascii")
         found = [whole[a:b] for a, b in zip(ends, ends[1:])]
         texts[:] = [known.setdefault(text, text) for text in found]
@@ -111,42 +128,78 @@ class Column:
     name: str
     values: np.ndarray  # of a dtype of DTYPES
     missing: Optional[np.ndarray] = None
-    zone: Optional[str] = None  # of times: "+02:00"
+    zone: Optional[str] = None  # of timestamps: "Europe/Berlin" or "+02:00"
     unit: Optional[str] = None
-    spec: str = ""  # what Python had; see notes.py
-    is_exact: bool = False  # no error bound applies, whatever its type
-    categories: Optional[list[Any]] = None  # their values, and whether ordered
     logical: Logical = Logical()
+    categories: Optional[np.ndarray] = None  # of the same dtype as the values
+    flavor: str = ""  # for the note, as the next; see notes.py
+    traits: dict[str, Any] = field(default_factory=dict)
+    is_exact: bool = False  # no error bound applies, whatever its type
 
     @property
     def kind(self) -> int:
         return KINDS[self.values.dtype]
 
+    @property
+    def dtype(self) -> "np.dtype[Any]":
+        """The type in which it is read back."""
+        return flavored_dtype(self.values.dtype, self.logical, self.flavor)
+
     def nulls(self) -> np.ndarray:
-        found = null_mask(self.values)
+        found = (np.zeros(len(self.values), bool) if self.logical.has_nan
+                 else null_mask(self.values))
         return found if self.missing is None else found | self.missing
+
+    def take(self, codes: np.ndarray) -> "Column":
+        """The rows of these numbers; -1 is null."""
+        values = np.append(self.values, null_array(1, self.values.dtype))
+        return replace(self, values=values[codes],
+                       missing=np.append(self.nulls(), True)[codes])
 
 
 class Lent:
-    """Arrays as cells of the library, for as long as this object lives."""
+    """Arrays as structs of the library, for as long as this object lives."""
 
-    def __init__(self, columns: list[Column], begin: int, end: int) -> None:
+    def __init__(self) -> None:
         self.keep: list[Any] = []
-        self.cells = ffi.new("struct qres_cells[]", len(columns))
-        for cells, column in zip(self.cells, columns):
-            values = column.values[begin:end]
-            missing = (None if column.missing is None
-                       else column.missing[begin:end])
-            if column.values.dtype.kind == "O":
-                data, offsets = write_texts(column.name, values, missing)
-                cells.offsets = self.lend("int64_t[]", offsets)
-                cells.values = self.lend("char[]", data or b"\0")
-            else:
-                raw = np.ascontiguousarray(values).view("u1")
-                cells.values = self.lend("char[]", raw)
-            if missing is not None and missing.any():
-                cells.present = self.lend("uint8_t[]", np.packbits(
-                    ~missing, bitorder="little"))
+
+    def rows(self, columns: list[Column], begin: int, end: int) -> Any:
+        """An array of struct qres_cells."""
+        self.keep.append(ffi.new("struct qres_cells[]", len(columns)))
+        found = self.keep[-1]
+        for cells, column in zip(found, columns):
+            self.fill(cells, column, column.values[begin:end],
+                      None if column.missing is None else column.missing[begin:end])
+        return found
+
+    def types(self, columns: list[Column]) -> Any:
+        """An array of struct qres_logical."""
+        self.keep.append(ffi.new("struct qres_logical[]", len(columns)))
+        found = self.keep[-1]
+        for target, column in zip(found, columns):
+            fill_logical(target, column.logical)
+            if column.logical.origin is not None:
+                target.origin = self.lend("char[]",
+                                          column.logical.origin.encode() + b"\0")
+            if column.categories is not None:
+                self.keep.append(ffi.new("struct qres_cells *"))
+                target.categories = self.keep[-1]
+                target.category_count = len(column.categories)
+                self.fill(target.categories, column, column.categories, None)
+        return found
+
+    def fill(self, cells: Any, column: Column, values: np.ndarray,
+             missing: Optional[np.ndarray]) -> None:
+        if values.dtype.kind == "O":
+            data, offsets = write_texts(column, values, missing)
+            cells.offsets = self.lend("int64_t[]", offsets)
+            cells.values = self.lend("char[]", data or b"\0")
+        else:
+            cells.values = self.lend("char[]",
+                                     np.require(values, None, ["C", "A"]).view("u1"))
+        if missing is not None and missing.any():
+            cells.present = self.lend("uint8_t[]",
+                                      np.packbits(~missing, bitorder="little"))
 
     def lend(self, kind: str, data: Any) -> Any:
         self.keep.append(ffi.from_buffer(kind, data))
@@ -166,18 +219,20 @@ def encode_cell(name: str, text: str) -> bytes:
                      "cannot represent; replace them")
 
 
-def write_texts(name: str, texts: np.ndarray, missing: Optional[np.ndarray]) -> Any:
+def write_texts(column: Column, texts: np.ndarray,
+                missing: Optional[np.ndarray]) -> Any:
     """All texts in a row, and where each ends."""
-    found = texts.tolist()
-    if missing is not None:
-        found = ["" if gone else text for text, gone in zip(found, missing)]
-    offsets = np.zeros(len(found) + 1, "i8")
-    whole = "".join(found)
-    if whole.isascii():
-        data = whole.encode("ascii")
-        sizes = list(map(len, found))
-    else:
-        parts = [encode_cell(name, text) for text in found]
-        data, sizes = b"".join(parts), list(map(len, parts))
-    np.cumsum(np.array(sizes, "i8"), out=offsets[1:])
+    empty: Any = b"" if column.logical.type == "binary" else ""
+    if missing is not None and missing.any():
+        texts = texts.copy()
+        texts[missing] = empty
+    parts = texts.tolist()
+    data = empty.join(parts)
+    if isinstance(data, str) and data.isascii():
+        data = data.encode("ascii")
+    elif isinstance(data, str):
+        parts = [encode_cell(column.name, text) for text in parts]
+        data = b"".join(parts)
+    offsets = np.zeros(len(parts) + 1, "i8")
+    np.cumsum(np.fromiter(map(len, parts), "i8", len(parts)), out=offsets[1:])
     return data, offsets

@@ -1,7 +1,7 @@
 """names.py: column names as a file stores them and as a table lists them.
 
-A header row holds unique names of one line, 64 KiB in total. A frame's labels that
-do not fit these rules are stored under a substitute, and the note has the original.
+A file has unique, non-empty names without NUL. A frame's labels that do not fit these
+rules are stored under a substitute, and the note has the original.
 """
 
 import codecs
@@ -10,7 +10,7 @@ from typing import Any, Optional, TypeVar, Union
 
 from .errors import UsageError
 
-HEADER_MAX = 1 << 16  # bytes
+NAMES_MAX = 1 << 19  # bytes; half of a file's limit, which includes units
 WINDOWS_1252 = "".join(bytes([byte]).decode("cp1252", "ignore") or chr(byte)
                        for byte in range(256))
 Result = TypeVar("Result")
@@ -57,29 +57,24 @@ def make_unique(preferred: Sequence[Optional[str]],
     return found
 
 
-def header_size(name: str) -> int:
-    """An upper bound of its bytes in the header row, with quotes and separator."""
-    return len(name.encode()) + name.count('"') + 3
-
-
 def shorten(names: list[str]) -> list[str]:
-    """Truncates the long names if the header row cannot hold all of them."""
-    if sum(map(header_size, names)) <= HEADER_MAX:
+    """Truncates the long names if a file cannot hold all of them."""
+    if sum(len(name.encode()) for name in names) <= NAMES_MAX:
         return names
-    share = max(HEADER_MAX // len(names), 16)
-    return [name if header_size(name) <= share else
-            name.replace('"', "").encode()[:share - 8].decode("utf-8", "ignore")
-            + f"~{i}" for i, name in enumerate(names)]
+    share = max(NAMES_MAX // len(names), 16)
+    return [name if len(name.encode()) <= share else
+            name.encode()[:share - 8].decode("utf-8", "ignore") + f"~{i}"
+            for i, name in enumerate(names)]
 
 
 def stored_names(labels: Iterable[Any], index: int = 0) -> list[str]:
-    """Names for the header row. The first `index` labels are a frame's index."""
+    """Names for a file. The first `index` labels are a frame's index."""
     preferred: list[Optional[str]] = []
     fallbacks = []
     for i, label in enumerate(labels):
         text = "index" if i < index else ""
         if label is not None:
-            text = " ".join(str(label).split()).replace("\0", "")
+            text = str(label).replace("\0", "")
         text = text.encode("utf-8", "backslashreplace").decode() or f"c{i + 1}"
         preferred.append(text if isinstance(label, str) and text == label else None)
         fallbacks.append(text)

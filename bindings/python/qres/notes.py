@@ -1,9 +1,21 @@
-"""notes.py: what Python had before it became a column of a file.
+"""notes.py: what a frame had that the schema of a file does not record.
 
-A file keeps numbers, times and texts. The rest, such as int8, categories, names
-that come twice or the index of a frame, is in its note, as JSON.
+The note of a file is JSON. It holds the index of a frame, labels that are not the
+stored names, and the flavor of each column, which selects among equivalent types:
+
+    masked                     Int8, Float64, boolean
+    object, object:nan         Python objects, and their null (NA, NaT; else None)
+    str[pyarrow], string[...]  the string types of pandas, with their storage
+    arrow:TYPE                 ArrowDtype
+    period[M]                  periods, which are stored as their start
+    dateutil, pytz             the library of the time zone
+    numpy:timedelta64[D]       a unit that only NumPy has
+
+A text table has no logical types. Its note has version 1 and lists each column's
+dtype, called its spec, from which `restore` converts the values.
 """
 
+import itertools
 import json
 from dataclasses import dataclass, field
 from typing import Any, Optional, Union
@@ -12,65 +24,90 @@ import numpy as np
 
 from .casting import cast_exactly, null_array
 from .columns import Column
-from .labels import pack_label
+from .labels import Traits, pack_label
 
 
 @dataclass
 class Note:
-    """What `qres.write` remembers."""
+    """Its lists and the keys of its dicts follow the columns of the file."""
 
-    specs: list[str] = field(default_factory=list)  # a dtype for each column
+    flavors: list[str] = field(default_factory=list)
     names: dict[int, Any] = field(default_factory=dict)  # unlike the file's
-    index: int = 0  # so many of the first columns are the frame's index
     labels: dict[int, Any] = field(default_factory=dict)  # typed; see labels.py
-    categories: dict[int, list[Any]] = field(default_factory=dict)  # as in Column
+    index: int = 0  # so many of the first columns are the frame's index
+    is_multi: bool = False  # it is a MultiIndex, even with one level
+    traits: dict[int, Traits] = field(default_factory=dict)  # of index or categories
+    header: list[Traits] = field(default_factory=list)  # the levels of frame.columns
+    has_levels: bool = False  # frame.columns is a MultiIndex
     levels: list[Any] = field(default_factory=list)  # frame.columns.names
-    freq: Optional[str] = None  # of the index
+    is_python: bool = False  # this package wrote the file
+    specs: list[str] = field(default_factory=list)  # version 1 only, as the next
+    categories: dict[int, list[Any]] = field(default_factory=dict)  # values, ordered
 
     def pack(self) -> str:
-        runs: list[list[Any]] = []
-        for spec in self.specs:
-            if runs and runs[-1][0] == spec:
-                runs[-1][1] += 1
-            else:
-                runs.append([spec, 1])
-        more = {"labels": list(self.labels.items()), "levels": self.levels,
-                "categories": list(self.categories.items()), "freq": self.freq}
-        return json.dumps({"python": 1, "types": runs, "index": self.index,
-                           "names": list(self.names.items()),
-                           **{key: value for key, value in more.items() if value}},
-                          separators=(",", ":"))
+        parts = {
+            "flavors": [[flavor, len(list(run))]
+                        for flavor, run in itertools.groupby(self.flavors)],
+            "names": list(self.names.items()), "labels": list(self.labels.items()),
+            "index": self.index, "multi": self.is_multi,
+            "traits": list(self.traits.items()), "header": self.header,
+            "multi_header": self.has_levels, "levels": self.levels}
+        return json.dumps(
+            {"python": 2, **{key: value for key, value in parts.items() if value}},
+            separators=(",", ":"))
+
+
+def spec_flavor(spec: str) -> str:
+    spec = spec.removeprefix("category|")
+    if spec in ("object", "str", "string") or spec.startswith("string["):
+        return spec
+    if spec.startswith(("Int", "UInt", "Float", "boolean")):
+        return "masked"
+    return "dateutil" if "dateutil/" in spec else ""
+
+
+def parse_note(found: Any, column_count: int) -> Note:
+    runs = found["types" if found["python"] == 1 else "flavors"]
+    if sum(count for _, count in runs) != column_count or not all(
+            count > 0 for _, count in runs):
+        raise ValueError("the note describes other columns")
+    each = [str(name) for name, count in runs for _ in range(count)]
+    note = Note(each, dict(found.get("names", ())), dict(found.get("labels", ())),
+                min(int(found.get("index", 0)), column_count),
+                found.get("multi", False), dict(found.get("traits", ())),
+                found.get("header", []), found.get("multi_header", False),
+                found.get("levels", []), True, [""] * column_count)
+    if found["python"] == 1:
+        note.flavors, note.specs = list(map(spec_flavor, each)), each
+        note.categories = dict(found.get("categories", ()))
+        if found.get("freq") and note.index == 1:
+            note.traits[0] = {"freq": found["freq"]}
+    return note
 
 
 def read_note(text: str, column_count: int) -> Note:
-    """Of a file; one that others wrote, or that does not fit, says nothing."""
+    """An empty note if another program wrote it, or if it does not fit the file."""
     try:
-        found = json.loads(text) if text else {}
-        note = Note([spec for spec, count in found["types"]
-                     for _ in range(count)],
-                    dict(found["names"]), found["index"],
-                    dict(found.get("labels", ())), dict(found.get("categories", ())),
-                    found.get("levels", []), found.get("freq"))
+        return parse_note(json.loads(text or "{}"), column_count)
     except (ValueError, KeyError, TypeError):
-        note = Note()
-    if len(note.specs) != column_count:
-        return Note([""] * column_count)
-    return note
+        return Note([""] * column_count, specs=[""] * column_count)
 
 
 def make_note(columns: list[Column], labels: list[Any], index: int) -> Note:
     """`labels` are those of the frame, before each got a name of its own."""
-    note = Note([column.spec for column in columns], index=index)
+    note = Note([column.flavor for column in columns], index=index)
     for i, (column, label) in enumerate(zip(columns, labels)):
         packed = pack_label(label)
         if isinstance(packed, dict):
             note.labels[i] = packed
         elif column.name != packed:
             note.names[i] = packed
-        if column.categories is not None:
-            note.categories[i] = column.categories
+        if column.traits:
+            note.traits[i] = column.traits
     return note
 
+
+# ---- text tables ------------------------------------------------------------
 
 def spec_zone(spec: str) -> Optional[str]:
     """Europe/Berlin of "datetime64[ns, Europe/Berlin]"."""

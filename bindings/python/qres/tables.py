@@ -16,31 +16,23 @@ import numpy as np
 
 from ._native import ffi, lib
 from .arrow import Stream, concat_arrow, concat_polars, make_capsule
-from .calls import Calls, Progress, name_of, text_of
+from .calls import Calls, Progress, text_of
 from .columns import DTYPES, Column, Gathered
 from .errors import ColumnError, DataError, MissingFileError, UsageError, notify
-from .frames import from_array, to_pandas
-from .joining import common_spec, join
+from .fields import Field, from_field, read_field
+from .joining import common_field, common_flavor, join
 from .listing import PathLike, find_files, given_files, is_absent, is_single
-from .logical import Logical, read_logical
+from .logical import decode_values
 from .names import decode, listed_names, stored_names, with_column
-from .notes import Note, numpy_type, read_note, restore, spec_zone
+from .notes import Note, read_note, restore
+from .pandas_frames import to_pandas
 
 if TYPE_CHECKING:
     import pandas
     import polars
     import pyarrow
 
-
-@dataclass(frozen=True)
-class Field:
-    """What is known of a column."""
-
-    name: str
-    dtype: "np.dtype[Any]"
-    unit: Optional[str] = None
-    zone: Optional[str] = None  # of times: "+02:00"; None: no text tells one
-    logical: Logical = Logical()
+OPEN_MAX = 64  # files of a table that stay open; the others are opened for each read
 
 
 @dataclass(frozen=True)
@@ -78,13 +70,33 @@ class File:
         self.path = os.fspath(path)
         self.data, self.options = data, options
         self.calls = Calls(os.path.basename(self.path), progress)
-        self.file = with_column(options.get("time"), self.open)
+        self.source = self.path  # to open again
+        self.handle = with_column(options.get("time"), self.open)
         self.stored: list[str] = []  # the library's names, with surrogates for bytes
         self.places: dict[str, int] = {}  # by listed or else by stored name
         self.kinds: dict[str, int] = {}
         self.fields: list[Field] = []
         self.note = Note()
         self.row_count = -1
+        self.is_typed = False  # a typed table, not a text table or an array
+        self.layout: list[Any] = []
+
+    @property
+    def file(self) -> Any:
+        """The struct qres_file, which stays open as long as it is referred to."""
+        if self.handle is not None:
+            return self.handle
+        handle = with_column(self.options.get("time"), self.open)
+        info = lib.qres_file_info(handle)
+        if info.row_count < self.row_count or layout_of(handle) != self.layout:
+            raise DataError(f"{self.path}: has changed since the table was opened; "
+                            "open the table again")
+        return handle
+
+    def release(self) -> None:
+        """Closes the file between reads. Rows that are appended later stay unread."""
+        self.layout = layout_of(self.look().handle)
+        self.source, self.handle = os.path.abspath(self.path), None
 
     def open(self, time: Union[str, bytes, None]) -> Any:
         given = self.calls.options(**{**self.options, "time": time})
@@ -92,7 +104,7 @@ class File:
             held = self.calls.hold(self.data)
             given.bytes, given.size = held, len(held)
         place = ffi.new("struct qres_file **")
-        self.calls.run(lib.qres_open, place, self.calls.text(self.path), given)
+        self.calls.run(lib.qres_open, place, self.calls.text(self.source), given)
         return ffi.gc(place[0], lib.qres_file_close)
 
     def __reduce__(self) -> Any:
@@ -100,9 +112,9 @@ class File:
         options = {name: os.path.abspath(value) if name == "prior" and value
                    else value for name, value in self.options.items()}
         return reopen, (self.path if self.data is not None else
-                        os.path.abspath(self.path),
+                        os.path.abspath(self.source),
                         None if self.data is None else bytes(self.data),
-                        options, self.row_count >= 0)
+                        options, self.row_count >= 0, self.handle is None)
 
     def look(self, fate: str = "read") -> "File":
         """Finds out what the columns are, once.
@@ -121,12 +133,9 @@ class File:
         names = self.list_names([ffi.string(field.name) for field in fields])
         self.kinds = {name: field.kind for name, field in zip(names, fields)}
         types = lib.qres_file_logical(self.file)
-        self.fields = [
-            Field(name, numpy_type(spec) or np.dtype(DTYPES[field.kind]),
-                  name_of(field.unit) or None, text_of(field.zone) or None,
-                  read_logical(types[i]))
-            for i, (name, field, spec)
-            in enumerate(zip(names, fields, self.note.specs))]
+        self.fields = [read_field(name, fields[i], types[i], self.note, i)
+                       for i, name in enumerate(names)]
+        self.is_typed = bool(lib.files_is_typed(self.file))
         self.row_count = info.row_count
         damage = self.look_behind() if self.fields else None
         if damage is not None:
@@ -144,11 +153,6 @@ class File:
                        f"decoded as Windows-1252, such as \"{name}\"")
                 break
         return names
-
-    def has_zone(self, name: str) -> bool:
-        """The text always has one if Python wrote it; then the note decides."""
-        spec = self.note.specs[self.places[name]]
-        return bool(spec_zone(spec) if spec else self.fields[self.places[name]].zone)
 
     def lend(self, choice: Choice, keep: list[Any]) -> Any:
         """The choice with stored names. To the library, end 0 means all rows."""
@@ -177,16 +181,19 @@ class File:
         """Columns as arrays, in the types that they were written from."""
         end = self.row_count if choice.end is None else choice.end
         count = 0 if choice.start or choice.stop else max(end - choice.first, 0)
-        columns = [Gathered(self.kinds[name], count, any(self.note.specs))
-                   for name in choice.names]
+        fields = [self.fields[self.places[name]] for name in choice.names]
+        columns = [Gathered(self.kinds[field.name], count, self.note.is_python,
+                            field.logical) for field in fields]
         if end > choice.first and columns:
             self.gather(choice, columns)
         for name, column in zip(choice.names, columns):
             if column.guessed:
                 notify(f"{self.path}: column {name}: {column.guessed} cells are not "
                        "valid UTF-8 and are decoded as Windows-1252")
-        return {name: restore(column.array(), self.note.specs[self.places[name]])
-                for name, column in zip(choice.names, columns)}
+        return {name: decode_values(column.array(), field.logical, field.dtype)
+                if self.is_typed else
+                restore(column.array(), self.note.specs[self.places[name]])
+                for name, field, column in zip(choice.names, fields, columns)}
 
     def count(self, choice: Choice) -> int:
         """The number of chosen rows, for a file that has none of the columns."""
@@ -231,9 +238,18 @@ class File:
                       self.read(replace(choice, names=typed)))
 
 
+def layout_of(handle: Any) -> list[Any]:
+    """What decoding relies on: the names, kinds and logical types of the columns."""
+    info, types = lib.qres_file_info(handle), lib.qres_file_logical(handle)
+    return [(ffi.string(info.fields[i].name), info.fields[i].kind, types[i].type,
+             types[i].time_unit, types[i].scale) for i in range(info.field_count)]
+
+
 def reopen(path: str, data: Optional[bytes], options: dict[str, Any],
-           is_known: bool) -> File:
+           is_known: bool, is_released: bool = False) -> File:
     file = File(path, data, None, options)
+    if is_released:
+        file.release()
     return file.look() if is_known else file
 
 
@@ -246,15 +262,6 @@ def listed_name(files: list[File], name: str) -> str:
     return name
 
 
-def check_zones(name: str, sources: list[tuple[File, int]]) -> None:
-    """Timestamps without a zone are UTC to the library."""
-    has_zone = {file.has_zone(name) for file, i in sources
-                if file.fields[i].dtype.kind == "M"}
-    if len(has_zone) > 1:
-        notify(f"column {name} has a time zone in only some of the files; timestamps "
-               "without one are taken as UTC")
-
-
 class Rows:
     """Chosen rows and columns. They are decoded when they are asked for."""
 
@@ -265,21 +272,20 @@ class Rows:
         self._choices = choices
         self._arrays: Optional[dict[str, np.ndarray]] = None
 
+    def _decode(self) -> dict[str, np.ndarray]:
+        parts = [file.read(choice) for file, choice in zip(self._files, self._choices)]
+        if len(parts) == 1:
+            return parts[0]
+        sizes = [len(next(iter(part.values()))) if part else file.count(choice)
+                 for part, file, choice in zip(parts, self._files, self._choices)]
+        return {name: join(name, [part.get(name, size)
+                                  for part, size in zip(parts, sizes)])
+                for name in self._names}
+
     def to_numpy(self) -> dict[str, np.ndarray]:
         """An array for each column, masked where cells are missing."""
         if self._arrays is None:
-            parts = [file.read(choice)
-                     for file, choice in zip(self._files, self._choices)]
-            if len(parts) == 1:
-                self._arrays = parts[0]
-            else:
-                sizes = [len(next(iter(part.values()))) if part else file.count(choice)
-                         for part, file, choice
-                         in zip(parts, self._files, self._choices)]
-                self._arrays = {
-                    name: join(name, [part.get(name, size)
-                                      for part, size in zip(parts, sizes)])
-                    for name in self._names}
+            self._arrays = self._decode()
         return self._arrays
 
     def __getitem__(self, name: str) -> np.ndarray:
@@ -293,54 +299,46 @@ class Rows:
         """Rows, which have to be decoded to be counted."""
         return len(next(iter(self.to_numpy().values()), ()))
 
-    def _known(self) -> tuple[dict[str, Field], Note]:
-        """What the files tell of the columns."""
-        arrays, first = self.to_numpy(), self._files[0]
+    def _known(self, arrays: dict[str, np.ndarray]) -> tuple[list[Field], Note]:
+        """The fields and the note of the chosen columns, from all files."""
+        first = self._files[0]
         places = [first.places.get(name) for name in self._names[:first.note.index]]
         has_index = places == list(range(first.note.index))
-        note = Note(index=first.note.index if has_index else 0,
-                    levels=first.note.levels, freq=first.note.freq)
-        fields = {}
+        note = replace(first.note, index=first.note.index if has_index else 0,
+                       flavors=[], names={}, labels={}, traits={})
+        fields = []
         for k, name in enumerate(self._names):
             sources = [(file, file.places[name]) for file in self._files
                        if name in file.kinds]
-            check_zones(name, sources)
-            note.specs.append(common_spec([file.note.specs[i] for file, i in sources],
-                                          arrays[name].dtype))
+            fields.append(common_field([file.fields[i] for file, i in sources],
+                                       arrays[name].dtype))
+            note.flavors.append(common_flavor(
+                [file.note.flavors[i] for file, i in sources]))
             file, i = sources[0]
-            fields[name] = file.fields[i]
             for own, theirs in ((note.names, file.note.names),
                                 (note.labels, file.note.labels),
-                                (note.categories, file.note.categories)):
+                                (note.traits, file.note.traits)):
                 if i in theirs:
                     own[k] = theirs[i]
         return fields, note
 
     def to_pandas(self) -> "pandas.DataFrame":
         """A pandas frame: times with their zone, integers as integers."""
-        fields, note = self._known()
-        zones = {name: field.zone for name, field in fields.items()}
-        frame: pandas.DataFrame = to_pandas(self._names, self.to_numpy(), zones,
-                                            note)
+        arrays = self._decode() if self._arrays is None else {
+            name: array.copy() for name, array in self._arrays.items()}
+        frame: pandas.DataFrame = to_pandas(arrays, *self._known(arrays))
         return frame
 
     def to_columns(self) -> tuple[list[Column], Note]:
-        """For another file, with units and zones."""
-        fields, note = self._known()
+        """For another file, with their logical types, units and zones."""
+        arrays = self.to_numpy()
+        fields, note = self._known(arrays)
         columns = []
-        for i, (name, stored) in enumerate(zip(self._names, stored_names(self._names))):
-            array = self.to_numpy()[name]
-            column = from_array(stored, array)
-            column.zone, column.unit = fields[name].zone, fields[name].unit
-            if note.specs[i].startswith("datetime64") and not spec_zone(note.specs[i]):
-                column.zone = None
-            if array.dtype.kind in "bm" or array.dtype.kind == "M" and not column.zone:
-                # A file has integers, and times in UTC; the note says what they were.
-                note.specs[i] = note.specs[i] or column.spec
-            column.spec = note.specs[i] or column.spec
-            if stored != name:
-                note.names.setdefault(i, name)
-            columns.append(column)
+        for i, (field, stored) in enumerate(zip(fields, stored_names(self._names))):
+            columns.append(from_field(stored, arrays[field.name], field))
+            note.flavors[i] = columns[i].flavor = columns[i].flavor or note.flavors[i]
+            if stored != field.name:
+                note.names.setdefault(i, field.name)
         return columns, note
 
     def __arrow_c_stream__(self, requested_schema: Any = None) -> Any:
@@ -478,6 +476,10 @@ class Table:
             first, end = first - file.row_count, end - file.row_count
         return Rows(files, wanted, choices)
 
+    def to_numpy(self) -> dict[str, np.ndarray]:
+        """An array for each column, masked where cells are missing."""
+        return self.read().to_numpy()
+
     def to_pandas(self) -> "pandas.DataFrame":
         return self.read().to_pandas()
 
@@ -515,13 +517,19 @@ def time_text(time: Any) -> Optional[str]:
     raise UsageError(f"{time!r} is no time")
 
 
+def add_file(files: list[File], file: File) -> None:
+    if len(files) >= OPEN_MAX:
+        file.release()
+    files.append(file)
+
+
 def open_listed(path: PathLike, progress: Optional[Progress],
                 options: dict[str, Any]) -> list[File]:
     """Skips files that a recorder deletes between listing and opening."""
-    files = []
+    files: list[File] = []
     for one in find_files(path):
         try:
-            files.append(File(one, None, progress, options))
+            add_file(files, File(one, None, progress, options))
         except MissingFileError:
             if is_single(os.fspath(path)) or not is_absent(one):
                 raise
@@ -554,4 +562,7 @@ def open_table(path: Union[PathLike, bytes, Sequence[PathLike]], *,
                          "as .read() of an open file has them")
     if isinstance(path, (str, os.PathLike)):
         return Table(open_listed(path, progress, options))
-    return Table([File(one, None, progress, options) for one in given_files(path)])
+    files: list[File] = []
+    for one in given_files(path):
+        add_file(files, File(one, None, progress, options))
+    return Table(files)

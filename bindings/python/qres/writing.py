@@ -10,7 +10,7 @@ from .appending import fit_columns
 from .bounds import Bound, bound_text
 from .calls import Calls, Progress
 from .columns import Column, Lent
-from .errors import DataError, UsageError
+from .errors import DataError, UsageError, notify
 from .frames import columns_of
 from .listing import PathLike, is_absent
 from .names import listed_names
@@ -27,7 +27,8 @@ def plan_write(columns: list[Column], note: Note, max_error: Bound) -> Optional[
     stored = [column.name for column in columns]
     listed = listed_names([name.encode() for name in stored], note.names)
     return bound_text(max_error, columns, stored, {
-        name: i for names in (stored, listed) for i, name in enumerate(names)})
+        name: i for names in (stored, listed) for i, name in enumerate(names)},
+        {column.name: column.dtype for column in columns}, True)
 
 
 def plan_append(path: PathLike, columns: list[Column], note: Note,
@@ -38,14 +39,15 @@ def plan_append(path: PathLike, columns: list[Column], note: Note,
     except DataError:
         return None  # who appends is told the reason
     try:
-        fit_columns(columns, note, file)
+        dtypes = fit_columns(columns, note, file)
         first = columns[0]
         if (note.index == 1 and note.names.get(0, "") is None and len(columns) > 1
                 and first.name not in file.stored and first.kind == lib.QRES_I64
                 and np.array_equal(first.values - file.row_count,
                                    np.arange(len(first.values)))):
             del columns[0]  # row numbers that continue those of the file
-        return bound_text(max_error, columns, file.stored, file.places)
+        return bound_text(max_error, columns, file.stored, file.places, dtypes,
+                          file.is_typed)
     finally:
         ffi.release(file.file)
 
@@ -93,6 +95,24 @@ def put(path: PathLike, frame: Any, mode: int, level: Optional[str],
     push(path, calls, plan, columns, rows.pop(), calls.options(threads=threads))
 
 
+def declare_types(calls: Calls, appender: Any, columns: list[Column]) -> None:
+    """Omits the longest lists of categories if the file cannot hold all of them."""
+    while True:
+        lent = Lent()
+        try:
+            calls.run(lib.qres_appender_logical, appender, lent.types(columns))
+            return
+        except DataError as error:
+            listed = [(len(one.categories), i) for i, one in enumerate(columns)
+                      if one.categories is not None and len(one.categories)]
+            if error.code != lib.QRES_E_LIMIT or not listed:
+                raise
+        column = columns[max(listed)[1]]
+        column.categories = column.values[:0]
+        notify(f"column {column.name}: its categories exceed 16 MiB, so their order "
+               "and unused ones are not stored; restore them with cat.set_categories")
+
+
 def push(path: PathLike, calls: Calls, plan: Plan, columns: list[Column],
          rows: int, options: Any) -> None:
     place = ffi.new("struct qres_appender **")
@@ -102,10 +122,12 @@ def push(path: PathLike, calls: Calls, plan: Plan, columns: list[Column],
     # Each push is atomic, but an earlier one may already be in a file that grows.
     batch = max(rows, 1) if plan.plan.mode == lib.QRES_APPEND else BATCH
     try:
+        declare_types(calls, appender, columns)
         for begin in range(0, rows, batch):
             end = min(begin + batch, rows)
-            lent = Lent(columns, begin, end)
-            calls.run(lib.qres_appender_push, appender, lent.cells, end - begin)
+            lent = Lent()
+            calls.run(lib.qres_appender_push, appender, lent.rows(columns, begin, end),
+                      end - begin)
         calls.run(lib.qres_appender_finish, appender)
     finally:
         ffi.release(appender)
@@ -122,7 +144,7 @@ def write(path: PathLike, frame: Any, *, max_error: Bound = None,
 
     max_error  0.05, or {"temp_c": 0.05}: numbers may be off by so much; Booleans,
                categories, times, durations and the index stay exact
-    level      "fast", "edge", "best" or "archive"
+    level      "fast", "edge", "best" or "archive", which is the default
     """
     ending = os.path.splitext(os.fspath(path))[1]
     if ending.lower() in OTHERS:

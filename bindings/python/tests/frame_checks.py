@@ -14,6 +14,13 @@ def same(found, expected):
     pd.testing.assert_frame_equal(found, expected, check_exact=True, check_freq=False)
 
 
+def identical(found, expected):
+    """Also the classes of both indexes, their frequencies, and NaN against NA."""
+    pd.testing.assert_frame_equal(found, expected, check_exact=True, check_freq=True,
+                                  check_index_type=True, check_column_type=True)
+    assert (found.isna().to_numpy() == expected.isna().to_numpy()).all()
+
+
 def read(path):
     return qres.open(path).to_pandas()
 

@@ -13,7 +13,7 @@ import numpy as np
 import pandas as pd
 import qres
 from frame_checks import read, run, same
-from test_frames import KINDS
+from random_frames import KINDS
 
 GROUP, LARGE_GROUP = 1 << 14, 1 << 16  # rows; the latter is also a batch of `write`
 GROUP_CELLS = 1 << 21

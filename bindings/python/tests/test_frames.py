@@ -8,114 +8,49 @@ names its seed, and `test_frames.py 1 SEED` repeats it.
 import os
 import sys
 import tempfile
+import traceback
+import warnings
 
 import numpy as np
 import pandas as pd
 import qres
+from frame_checks import identical
+from random_frames import make_frame, pick
 
-WORDS = ["", " ", "NA", "nan", "null", "-", "none", "00123", "1.50", "x,y",
-         'say "so"', "two\nlines", "a\r", "\u00fc\u4e2d", "2025-06-01", "true",
-         " left", "right ", "=", "#", "1e5", "+1", "\t", "inf"]
-NAMES = ["a", "a", "temp_c", "T (degC)", "x,y", 'q"q', "", " b ", "time",
-         "\u00fc", "1", "two\nlines", None, 7]
-ZONES = ["UTC", "Europe/Berlin", "America/St_Johns", "+05:30", "Asia/Kolkata"]
-UNITS = ["s", "ms", "us", "ns"]
+GROUP_ROWS = {"fast": 1 << 14, "edge": 1 << 14, "best": 1 << 16, None: 1 << 16}
+GROUP_CELLS = 1 << 21
 
 
-def numbers(draw, rows):
-    """Integers and floats of all sizes, at the ends of their ranges, too."""
-    kind = str(draw.choice(["int8", "uint8", "int16", "uint16", "int32",
-                            "uint32", "int64", "uint64"]))
-    limits = np.iinfo(kind)
-    if draw.random() < .5:
-        values = draw.integers(limits.min, limits.max, rows, kind, True)
-    else:
-        values = draw.integers(0, 100, rows).astype(kind)
-    if draw.random() < .5:
-        kind = kind.replace("i", "I", 1).replace("uI", "UI")
-        series = pd.Series(values).astype(kind)
-        series[draw.random(rows) < .2] = pd.NA
-        return series
-    return pd.Series(values)
-
-
-def reals(draw, rows):
-    kind = draw.choice(["float32", "float64"])
-    values = draw.normal(size=rows) * 10. ** draw.integers(-8, 9)
-    if draw.random() < .5:
-        values = values.round(int(draw.integers(0, 4)))
-    values[draw.random(rows) < .1] = np.nan
-    if draw.random() < .1:
-        values[draw.random(rows) < .1] = np.inf
-        values[draw.random(rows) < .1] = -np.inf
-    return pd.Series(values.astype(kind))
-
-
-def times(draw, rows):
-    first = np.datetime64(int(draw.integers(-3, 4) * 10 ** 9), "s")
-    unit = str(draw.choice(UNITS))
-    steps = np.cumsum(draw.integers(0, 1000, rows))
-    values = first.astype(f"M8[{unit}]") + steps.astype(f"m8[{unit}]")
-    series = pd.Series(values)
-    series[draw.random(rows) < .1] = pd.NaT
-    if draw.random() < .6:
-        series = series.dt.tz_localize("UTC").dt.tz_convert(
-            str(draw.choice(ZONES)))
-    return series
-
-
-def texts(draw, rows):
-    chosen = draw.choice(len(WORDS), int(draw.integers(1, len(WORDS))))
-    values = [WORDS[i] for i in draw.choice(chosen, rows)]
-    if draw.random() < .5:
-        values = [None if draw.random() < .2 else word for word in values]
-    kind = draw.choice(["str", "string", "category"])
-    if kind == "category":
-        return pd.Series(values, dtype="str").astype("category")
-    return pd.Series(values, dtype=str(kind))
-
-
-def truths(draw, rows):
-    series = pd.Series(draw.random(rows) < .5)
-    if draw.random() < .5:
-        series = series.astype("boolean")
-        series[draw.random(rows) < .2] = pd.NA
-    return series
-
-
-def durations(draw, rows):
-    return pd.Series(draw.integers(0, 10 ** 9, rows).astype("m8[us]"))
-
-
-KINDS = [numbers, numbers, reals, reals, times, texts, texts, truths,
-         durations]
-
-
-def make_frame(seed):
+def make_case(seed):
+    """Every fourth frame ends near the end of a row group; the level sets that."""
     draw = np.random.default_rng(seed)
-    rows = int(draw.choice([0, 1, 2, 10, 100, 300]))
-    columns = [KINDS[draw.integers(len(KINDS))](draw, rows)
-               for _ in range(draw.integers(1, 8))]
-    frame = pd.concat(columns, axis=1)
-    frame.columns = pd.Index([NAMES[i] for i in
-                              draw.integers(0, len(NAMES), len(columns))])
-    if draw.random() < .3:
-        index = times(draw, rows) if draw.random() < .5 else texts(draw, rows)
-        frame.index = pd.Index(index, name=draw.choice(["when", None]))
-    return frame
+    level = pick(draw, list(GROUP_ROWS))
+    if seed % 4:
+        rows = pick(draw, [0, 1, 2, 10, 100, 300])
+        return make_frame(draw, rows, int(draw.integers(1, 8))), level
+    shift = pick(draw, [-1, 0, 1, 1, 100])
+    if seed % 100 == 40:  # the cells of a row group run out before its rows do
+        frame = make_frame(draw, GROUP_CELLS // 512 + shift, 4).reset_index(drop=True)
+        more = pd.DataFrame(draw.random((len(frame), 512 - 4)) < .01)
+        return pd.concat([frame, more], axis=1, ignore_index=True), "fast"
+    level = level if seed % 20 == 0 else pick(draw, ["fast", "edge"])
+    return make_frame(draw, GROUP_ROWS[level] + shift, int(draw.integers(1, 5))), level
 
 
 def check(seed, folder):
-    frame = make_frame(seed)
+    frame, level = make_case(seed)
     path = os.path.join(folder, "frame.qres")
-    qres.write(path, frame)
-    back = qres.open(path).to_pandas()
-    pd.testing.assert_frame_equal(frame, back, check_freq=False)
+    qres.write(path, frame, level=level)
+    identical(qres.open(path).to_pandas(), frame)
+    if len(frame) < 1000:
+        qres.write(path, qres.open(path), level="fast")
+        identical(qres.open(path).to_pandas(), frame)
 
 
 def main():
-    count = int(sys.argv[1]) if len(sys.argv) > 1 else 1000
+    count = int(sys.argv[1]) if len(sys.argv) > 1 else 2000
     first = int(sys.argv[2]) if len(sys.argv) > 2 else 0
+    warnings.simplefilter("error", qres.Notice)
     failed = 0
     with tempfile.TemporaryDirectory() as folder:
         for begin in range(first, first + count, 100):
@@ -123,10 +58,10 @@ def main():
             for seed in range(begin, min(begin + 100, first + count)):
                 try:
                     check(seed, folder)
-                except Exception as error:  # each is a failed case
+                except Exception:  # each is a failed case
                     wrong.append(seed)
-                    print(f"# seed {seed}: {type(error).__name__}: "
-                          + str(error).replace("\n", "\n#   "))
+                    print(f"# seed {seed}: "
+                          + traceback.format_exc()[-1500:].replace("\n", "\n#   "))
             print(f"{'not ' if wrong else ''}ok {(begin - first) // 100 + 1} - "
                   f"frames of seeds {begin} to {seed}", flush=True)
             failed += len(wrong)

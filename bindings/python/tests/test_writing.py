@@ -5,6 +5,7 @@ Usage: test_writing.py TREE QRES. One TAP row a test.
 """
 
 import datetime
+import decimal
 import itertools
 import shutil
 import subprocess
@@ -20,7 +21,7 @@ import pyarrow
 import qres
 from frame_checks import noticed, read, rejected, run_module, same
 
-ROW_MAX = 1 << 20
+TEXT_ROW_MAX, ROW_MAX = 1 << 20, 1 << 24
 
 
 def round_trip(directory, frame):
@@ -51,6 +52,22 @@ def test_file_of_release_0_3(directory):
     same(read(path), frame)
     qres.append(path, frame.iloc[:3])
     same(read(path), pd.concat([frame, frame.iloc[:3]]))
+    qres.write(directory / "b.qres", qres.open(path), level="fast")
+    same(read(directory / "b.qres"), read(path))
+
+
+def test_append_to_file_of_release_0_3(directory):
+    """A text table: the package converts the values."""
+    path, row = directory / "a.qres", frozen_frame().iloc[-1:]
+    shutil.copyfile(Path(__file__).parent / "frozen/two-row-groups-0.3.qres", path)
+    for name, cell in (("took", np.timedelta64(1500, "ms")), ("took", 1), ("on", 2),
+                       ("f", 1e300), ("v", 2 ** 53 + 1), ("v", decimal.Decimal(1))):
+        with rejected(directory, f"column {name} "):
+            qres.append(path, row.assign(**{name: cell}))
+    with noticed("float32"):
+        qres.append(path, row.assign(f=.1))
+    qres.append(path, row.astype({"took": "m8[ns]", "id": "category", "on": int}))
+    same(read(path).iloc[-2:], pd.concat([row, row]))
 
 
 # ---- names and cells --------------------------------------------------------
@@ -96,17 +113,28 @@ def test_large_cells(directory):
         frame = pd.DataFrame({"s": ["y"] * 3, "v": [1, 2, 3]}).iloc[:, :width]
         frame.loc[row, "s"] = "x" * (1 << 16)
         round_trip(directory, frame)
-    qres.write(directory / "a.qres", {"s": ["x" * (ROW_MAX - 3)], "v": [1]})
-    assert qres.open(directory / "a.qres")["s"].tolist() == ["x" * (ROW_MAX - 3)]
+    round_trip(directory, pd.DataFrame({"s": ['x"' * 600000, "x\0"], "v": [1, 2]}))
     round_trip(directory, pd.DataFrame({"s": ['a,"b"\n' * 20000, "y"], "v": [1, 2]}))
 
 
+def compress_csv(directory, text):
+    """The path of a text table."""
+    (directory / "a.csv").write_text(text)
+    subprocess.run([sys.argv[2], "compress", "-q", "-f", directory / "a.csv",
+                    "-o", directory / "a.qres"], check=True)
+    return directory / "a.qres"
+
+
 def test_unstorable_cells(directory):
-    path = directory / "a.qres"
-    qres.write(path, {"s": ["x"], "t": ["y"]})
-    for s, t, words in (("x" * (ROW_MAX - 2), "y", "exceeds"), ("x\0", "y", "NUL"),
+    path = compress_csv(directory, "s,t,v\n" + "x,y,1\n" * 9)
+    for s, t, words in (("x" * TEXT_ROW_MAX, "y", "exceeds"), ("x\0", "y", "NUL"),
                         ("x" * 600000, "y" * 600000, "exceeds"),
-                        ('"' * 600000, "y", "exceeds"), ("\ud800", "y", "surrogates"),
+                        ('"' * 600000, "y", "exceeds")):
+        with rejected(directory, words):
+            qres.append(path, {"s": ["x", s], "t": ["y", t], "v": [1, 2]})
+    qres.write(path, {"s": ["x"], "t": ["y"]})
+    for s, t, words in (("x" * ROW_MAX, "y", "row 2"), ("\ud800", "y", "surrogates"),
+                        ("x" * (ROW_MAX // 2), "y" * (ROW_MAX // 2), "row 2"),
                         ("\udcc3\udca9", "y", "surrogates")):
         frame = {"s": ["x", s], "t": ["y", t]}
         for call, target in ((qres.write, directory / "b.qres"), (qres.write, path),
@@ -116,18 +144,18 @@ def test_unstorable_cells(directory):
     for cells in ([2 ** 60 + 1, .5], [2 ** 63 + 1, -1], [2 ** 70]):
         with rejected(directory, "column a"):
             qres.write(path, {"a": cells})
-    with rejected(directory, "timestamps"):
-        qres.write(path, pd.DataFrame({"a": [pd.Timestamp.max]}))
+    round_trip(directory, pd.DataFrame({"a": [pd.Timestamp.min, pd.Timestamp.max]}))
 
 
 def test_failed_long_append(directory):
     """The bad cell comes after more text than the appender holds back."""
-    path = directory / "a.qres"
-    qres.write(path, {"s": ["x"], "v": 1 + np.arange(1)})
+    path = compress_csv(directory, "s,v\n" + "x,1\n" * 9)
     with rejected(directory, "row 70001"):
         qres.append(path, {"s": ["x" * 300] * 70000 + ["\0"], "v": np.arange(70001)})
-    with rejected(directory, "row 70001"):
-        qres.write(path, {"s": ["x"] * 70000 + ["\0"]})
+    qres.write(path, {"s": ["x"]})
+    for call in (qres.write, qres.append):
+        with rejected(directory, "row 70001"):
+            call(path, {"s": ["x"] * 70000 + ["x" * ROW_MAX]})
 
 
 def test_rows_that_look_like_something_else(directory):
@@ -144,10 +172,7 @@ def test_rows_that_look_like_something_else(directory):
 
 def test_append_to_a_compressed_csv(directory):
     """Rows that equal the header row are data."""
-    path = directory / "a.qres"
-    (directory / "a.csv").write_text("name;city\n" + "Ann;Rome\nBob;Oslo\n" * 9)
-    subprocess.run([sys.argv[2], "compress", "-q", directory / "a.csv", "-o", path],
-                   check=True)
+    path = compress_csv(directory, "name;city\n" + "Ann;Rome\nBob;Oslo\n" * 9)
     qres.append(path, {"name": ["name", "city", "x y"], "city": ["city", "name", "z"]})
     assert qres.open(path)["name"][18:].tolist() == ["name", "city", "x y"]
 
@@ -228,6 +253,10 @@ def test_append_keeps_values(directory):
     for old, new in ((np.int8([1]), [300]), ([1], [2.5]), ([1], [2., np.nan]),
                      ([.5], np.float32([.1])), (np.float32([.1]), [.5]),
                      (np.uint64([2 ** 64 - 1]), [3]), ([True], [0]),
+                     (np.float32([1]), [.1, 1e300]), ([-1], np.uint64([2 ** 63])),
+                     (pd.Series(np.int8([1]), dtype="category"), [300]),
+                     (np.array([1], "m8[D]"), np.array([1], "m8[h]")),
+                     (np.array([1], "m8[M]"), np.array([3], "m8[M]")),
                      (np.array([1], "M8[s]"), np.array([1], "M8[ms]")),
                      (pd.Series(["b"], dtype="category"), ["a"])):
         qres.write(path, {"a": old})
@@ -248,14 +277,11 @@ def test_append_rejects_values(directory):
                      ([.5], [2 ** 63 - 1]), ([2 ** 53 + 1], [.5]),
                      (np.uint64([2 ** 64 - 1]), [-1]),
                      (np.uint64([2 ** 64 - 1]), ["x"]),
-                     ([-1], np.uint64([2 ** 63])), (np.float32([1]), [1e300]),
+                     ([-1], np.uint64([2 ** 63 + 1])), (np.float16([1]), [.1]),
                      (far, np.array([1], "M8[ns]")), (np.array([1], "M8[ns]"), far)):
         qres.write(path, {"a": old})
         with rejected(directory, "column a has"):
             qres.append(path, {"a": new})
-    qres.write(path, {"a": np.float32([1])})
-    with noticed("float32"):
-        qres.append(path, {"a": [.1]})
 
 
 def test_append_continues_row_numbers(directory):
