@@ -233,6 +233,10 @@ def test_append_units(directory):
         qres.write(path, {"a": first})
         qres.append(path, {"a": second})
         same(read(path), pd.DataFrame({"a": np.tile(first, 2)}))
+    years = np.array(["2025", "1500"], "M8[s]")  # the second exceeds nanoseconds
+    qres.write(path, {"a": years[:1]})
+    qres.append(path, {"a": years[1:]})
+    same(read(path), pd.DataFrame({"a": years}))
 
 
 def test_append_zones(directory):

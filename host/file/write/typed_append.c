@@ -115,7 +115,8 @@ static int match_fields(const struct batch_schema *schema,
 
 static size_t list_wider_types(const struct batch_type *type,
                                struct batch_type wider[WIDER_TYPES_MAX]) {
-    static const uint8_t times[][2] = {{QRES_TIME_US, QRES_TIME_UNIT_MS},
+    static const uint8_t times[][2] = {{QRES_TIME_US, QRES_TIME_UNIT_S},
+                                       {QRES_TIME_US, QRES_TIME_UNIT_MS},
                                        {QRES_TIME_US, QRES_TIME_UNIT_US},
                                        {QRES_TIME, QRES_TIME_UNIT_NS}};
     size_t count = 0;
@@ -124,10 +125,11 @@ static size_t list_wider_types(const struct batch_type *type,
         return 0;
     }
     if (batch_is_time(type->kind)) {
-        bool is_coarse = type->time_unit == QRES_TIME_UNIT_S ||
-                         type->time_unit == QRES_TIME_UNIT_MS;
+        size_t first = type->time_unit == QRES_TIME_UNIT_S    ? 0
+                       : type->time_unit == QRES_TIME_UNIT_MS ? 1
+                                                              : 2;
 
-        for (size_t i = is_coarse ? 0 : 1; i < 3; i++) {
+        for (size_t i = first; i < sizeof times / sizeof times[0]; i++) {
             wider[count] = *type;
             wider[count].kind = times[i][0];
             wider[count++].time_unit = times[i][1];
