@@ -47,7 +47,7 @@ struct qres_failure {
 struct qres_options {
     const void *bytes; /* [size] instead of the file of that path */
     uint64_t size;
-    struct ArrowArrayStream *arrow; /* the same as a stream, taken over */
+    struct ArrowArrayStream *arrow; /* NULL; see qres_arrow_write */
     /* The same as calls: the bytes read, fewer at the end, or negative. */
     int64_t (*read)(void *context, uint64_t offset, void *out, size_t size);
     /*

@@ -86,6 +86,24 @@ int qres_appender_logical(struct qres_appender *appender,
                           const struct qres_logical *types,
                           struct qres_error *error);
 
+/*
+ * Writes an Arrow stream to a .qres file, from which qres_file_arrow returns
+ * the same schema and values. docs/FILES.md lists the supported types.
+ *
+ *   stream   in  record batches, or arrays of one column; always released
+ *   plan     in  mode, level and max_error, without fields or a note; or NULL
+ *   options  in  as for qres_appender_open; or NULL
+ *
+ * Returns 0, QRES_E_ARG for an unsupported type, QRES_E_RANGE for a value that
+ * cannot be stored, QRES_E_DATA for a malformed array, QRES_E_IO if the stream
+ * fails, or an error of the appender. All rows are written or none: to that
+ * end, rows for an existing file are collected in memory first.
+ */
+int qres_arrow_write(const char *path, struct ArrowArrayStream *stream,
+                     const struct qres_plan *plan,
+                     const struct qres_options *options,
+                     struct qres_error *error);
+
 #ifdef __GNUC__
 #pragma GCC visibility pop
 #endif

@@ -82,6 +82,7 @@ endforeach()
 list(FILTER sources EXCLUDE REGEX "/(append_job|typed_append|typed_import|appender[a-z_]*|folder|\
 files_compress|telemetry_udp|udp_peer|assemble|disassemble|autoencoder|\
 bottleneck_gene|fit|fleet|trainer|sensors_door|watch_fill)\\.c$")
+list(FILTER sources EXCLUDE REGEX "/(arrow_[a-z]*|files_arrow)\\.c$")
 add_wasm_objects(host_objects host ${sources} c/no_files.c)
 
 file(GLOB module_sources CONFIGURE_DEPENDS c/module_*.c)

@@ -1,78 +1,47 @@
 /*
- * files_arrow.c: rows of a file as a stream of Arrow record batches.
+ * files_arrow.c: exports rows of a file as a stream of Arrow record batches.
  *
- * Host room: file; door: qres-files.h.
- *
- * A batch is copied into memory of its own, since its receiver keeps it as long
- * as it likes; each child can be moved out and released alone.
+ * Module: library; public header: qres-files.h.
  */
+#include "files_arrow.h"
+
 #include <errno.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
-#include "arrow_abi.h"
+#include "arrow_array.h"
+#include "arrow_origin.h"
+#include "arrow_schema.h"
 #include "files_rows.h"
 #include "windows_1252.h"
 
-struct stream {
+struct arrow_export {
     struct qres_file *file;
     struct qres_rows *rows;
-    uint32_t *chosen; /* [count] columns */
+    struct arrow_target *targets; /* [count] */
     uint32_t count;
-    uint64_t as;
+    /* Without rows, an empty batch still delivers the dictionaries. */
+    bool owes_batch;
     struct qres_error error;
 };
 
-/* ---- schema ------------------------------------------------------------- */
+static int fail_arrow_export(const struct qres_file *file, int result,
+                             const char *column, struct qres_error *error) {
+    struct fault fault = {0};
 
-/* All that a schema owns in one piece: its texts follow it. */
-struct schema_texts {
-    char format[32];
-    char name[];
-};
-
-static void release_schema(struct ArrowSchema *schema) {
-    for (int64_t i = 0; i < schema->n_children; i++) {
-        if (schema->children[i]->release != NULL) {
-            schema->children[i]->release(schema->children[i]);
-        }
-        free(schema->children[i]);
+    if (result == QRES_E_RANGE) {
+        (void)fault_set(
+            &fault, result,
+            "column \"%.60s\": its values do not fit their Arrow type; "
+            "for over 2 GiB of strings, lower batch_rows",
+            column);
     }
-    free(schema->children);
-    free(schema->private_data);
-    schema->release = NULL;
+    (void)fault_code(&fault, result);
+    return files_fail_at(file, &fault, error);
 }
 
-static int make_schema(struct ArrowSchema *schema, const char *format,
-                       const char *name) {
-    size_t size = strlen(name) + 1;
-    struct schema_texts *texts = malloc(sizeof *texts + size);
-
-    memset(schema, 0, sizeof *schema);
-    if (texts == NULL) {
-        return ENOMEM;
-    }
-    (void)snprintf(texts->format, sizeof texts->format, "%s", format);
-    memcpy(texts->name, name, size);
-    schema->format = texts->format;
-    schema->name = texts->name;
-    schema->flags = ARROW_FLAG_NULLABLE;
-    schema->private_data = texts;
-    schema->release = release_schema;
-    return 0;
-}
-
-/* Letters of the specification; large texts have offsets of 64 bits. */
-static void write_format(const struct qres_field *field, uint64_t as,
-                         char out[32]) {
-    static const char *const formats[] = {
-        "g", "f", "c", "s", "i", "l", "C", "S", "I", "L", "U", "tsn:", "tsu:"};
-    uint64_t kind = files_kind(field, as);
-
-    (void)snprintf(out, 32, "%s%s", formats[kind],
-                   kind >= QRES_TIME && field->zone != NULL ? field->zone : "");
-}
+/* ---- the columns -------------------------------------------------------- */
 
 static bool has_field(const struct qres_file *file, const char *name) {
     for (uint64_t i = 0; i < file->info.field_count; i++) {
@@ -84,289 +53,257 @@ static bool has_field(const struct qres_file *file, const char *name) {
 }
 
 /* Arrow requires UTF-8. A decoded name may equal that of another column. */
-static int make_field(struct ArrowSchema *schema, const struct stream *own,
-                      const struct qres_field *field) {
-    size_t size = strlen(field->name);
+static char *decode_field_name(const struct qres_file *file, const char *raw) {
+    size_t size = strlen(raw);
     char *name = malloc(WINDOWS_1252_BOUND(size) + 16);
     unsigned number = 1;
-    char format[32];
-    int result;
 
-    memset(schema, 0, sizeof *schema);
     if (name == NULL) {
-        return ENOMEM;
+        return NULL;
     }
-    size = windows_1252_to_utf8((const uint8_t *)field->name, size,
-                                (uint8_t *)name);
+    size = windows_1252_to_utf8((const uint8_t *)raw, size, (uint8_t *)name);
     name[size] = '\0';
-    while (strcmp(name, field->name) != 0 && has_field(own->file, name)) {
+    while (strcmp(name, raw) != 0 && has_field(file, name)) {
         (void)snprintf(name + size, 16, "_%u", ++number);
     }
-    write_format(field, own->as, format);
-    result = make_schema(schema, format, name);
-    free(name);
+    return name;
+}
+
+static int open_arrow_column(struct arrow_export *own, uint32_t i,
+                             struct arrow_request request) {
+    const struct qres_field *field = &own->rows->fields[i];
+    const struct qres_logical *logical = &own->rows->types[i];
+    struct arrow_target *target = &own->targets[i];
+    const char *zone = request.zone != NULL ? request.zone : field->zone;
+    struct qres_buffer written = {0};
+    int result = arrow_origin_get(logical->origin, "name", &written);
+
+    if (result == QRES_OK) {
+        target->name =
+            request.name != NULL
+                ? strdup(request.name)
+                : decode_field_name(own->file, written.size != 0
+                                                   ? (char *)written.data
+                                                   : field->name);
+        target->zone = strdup(zone != NULL ? zone : "");
+    }
+    qres_buffer_free(&written);
+    if (target->name == NULL || target->zone == NULL) {
+        return QRES_E_MEMORY;
+    }
+    result = arrow_target_open(target, field->kind, logical);
+    if (request.is_for_polars) {
+        arrow_target_suit_polars(target);
+    }
+    own->owes_batch |= logical->categories != NULL;
     return result;
 }
 
-static int get_schema(struct ArrowArrayStream *stream,
-                      struct ArrowSchema *out) {
-    struct stream *own = stream->private_data;
-    struct ArrowSchema made;
-    int result = make_schema(&made, "+s", "");
+static int open_arrow_columns(struct arrow_export *own,
+                              const struct arrow_request *requests) {
+    size_t count = own->rows->printer.chosen_count;
+    int result = QRES_OK;
 
-    if (result != 0) {
-        return result;
+    own->targets = calloc(count + 1, sizeof *own->targets);
+    if (own->targets == NULL) {
+        return QRES_E_MEMORY;
     }
-    made.flags = 0;
-    made.children = calloc((size_t)own->count + 1, sizeof(void *));
-    for (uint32_t i = 0; i < own->count && result == 0; i++) {
-        const struct qres_field *field = &own->file->fields[own->chosen[i]];
-        struct ArrowSchema *child =
-            made.children != NULL ? malloc(sizeof *child) : NULL;
-
-        if (child == NULL) {
-            result = ENOMEM;
-            break;
-        }
-        result = make_field(child, own, field);
-        made.children[made.n_children++] = child;
-    }
-    if (result != 0) {
-        release_schema(&made);
-        return result;
-    }
-    *out = made;
-    return 0;
-}
-
-/* ---- arrays ------------------------------------------------------------- */
-
-/* What an array owns. */
-struct array_memory {
-    const void *buffers[3];
-    void *owned[3];              /* the same, to be freed */
-    struct ArrowArray *children; /* [n_children] */
-};
-
-static void release_array(struct ArrowArray *array) {
-    struct array_memory *memory = array->private_data;
-
-    for (int64_t i = 0; i < array->n_children; i++) {
-        if (array->children[i]->release != NULL) {
-            array->children[i]->release(array->children[i]);
-        }
-    }
-    free(array->children);
-    if (memory != NULL) {
-        for (int i = 0; i < 3; i++) {
-            free(memory->owned[i]);
-        }
-        free(memory->children);
-    }
-    free(memory);
-    array->release = NULL;
-}
-
-static int make_array(struct ArrowArray *array, uint64_t rows,
-                      int64_t buffer_count) {
-    struct array_memory *memory = calloc(1, sizeof *memory);
-
-    memset(array, 0, sizeof *array);
-    array->length = (int64_t)rows;
-    array->n_buffers = buffer_count;
-    array->private_data = memory;
-    array->release = release_array;
-    if (memory == NULL) {
-        return ENOMEM;
-    }
-    array->buffers = memory->buffers;
-    return 0;
-}
-
-static int copy(struct array_memory *memory, int index, const void *bytes,
-                size_t size) {
-    void *made = malloc(size + 8); /* never NULL for nothing */
-
-    if (made != NULL && size != 0) {
-        memcpy(made, bytes, size);
-    }
-    memory->owned[index] = made;
-    memory->buffers[index] = made;
-    return made != NULL ? 0 : ENOMEM;
-}
-
-static int64_t count_missing(const uint8_t *present, uint64_t rows) {
-    int64_t count = 0;
-
-    for (uint64_t i = 0; present != NULL && i < rows; i++) {
-        count += (present[i / 8] >> (i % 8) & 1) == 0;
-    }
-    return count;
-}
-
-/* Arrow requires UTF-8. */
-static int copy_texts(struct array_memory *memory,
-                      const struct qres_cells *cells, uint64_t rows) {
-    const uint8_t *text = cells->values;
-    struct qres_buffer out = {0};
-    int64_t *offsets = calloc((size_t)rows + 1, sizeof *offsets);
-    int result = offsets != NULL ? qres_buffer_put(&out, "", 1) : QRES_E_MEMORY;
-
-    out.size = 0;
-    for (uint64_t row = 0; row < rows && result == QRES_OK; row++) {
-        size_t at = (size_t)cells->offsets[row];
-        size_t end = (size_t)cells->offsets[row + 1];
-        size_t used = out.size;
-
-        result = qres_buffer_put(&out, NULL, WINDOWS_1252_BOUND(end - at));
-        if (result == QRES_OK) {
-            out.size = used + windows_1252_to_utf8(text + at, end - at,
-                                                   out.data + used);
-        }
-        offsets[row + 1] = (int64_t)out.size;
-    }
-    memory->owned[1] = offsets;
-    memory->owned[2] = out.data;
-    memory->buffers[1] = offsets;
-    memory->buffers[2] = out.data;
-    return result == QRES_OK ? 0 : ENOMEM;
-}
-
-static int fill_column(struct ArrowArray *array, const struct qres_cells *cells,
-                       uint64_t rows, unsigned width) {
-    struct array_memory *memory;
-    int result = make_array(array, rows, width != 0 ? 2 : 3);
-
-    if (result != 0) {
-        return result;
-    }
-    memory = array->private_data;
-    array->null_count = count_missing(cells->present, rows);
-    if (cells->present != NULL) {
-        result = copy(memory, 0, cells->present, (size_t)(rows + 7) / 8);
-    }
-    if (result == 0 && width == 0) {
-        return copy_texts(memory, cells, rows);
-    }
-    return result == 0 ? copy(memory, 1, cells->values, (size_t)rows * width)
-                       : result;
-}
-
-static int fill_batch(const struct stream *own, const struct qres_batch *batch,
-                      struct ArrowArray *out) {
-    struct array_memory *memory;
-    int result = make_array(out, batch->row_count, 1);
-
-    if (result != 0) {
-        return result;
-    }
-    memory = out->private_data;
-    memory->children = calloc((size_t)own->count + 1, sizeof *memory->children);
-    out->children = calloc((size_t)own->count + 1, sizeof(void *));
-    if (memory->children == NULL || out->children == NULL) {
-        return ENOMEM;
-    }
-    for (uint32_t i = 0; i < own->count && result == 0; i++) {
-        uint64_t kind = files_kind(&own->file->fields[own->chosen[i]], own->as);
-
-        out->children[out->n_children++] = &memory->children[i];
-        result = fill_column(&memory->children[i], &batch->cells[i],
-                             batch->row_count, batch_width(kind));
+    own->count = (uint32_t)count;
+    for (uint32_t i = 0; i < count && result == QRES_OK; i++) {
+        result = open_arrow_column(
+            own, i, requests != NULL ? requests[i] : (struct arrow_request){0});
     }
     return result;
 }
+
+/* ---- inspection --------------------------------------------------------- */
+
+/* Damage ends it quietly: the stream reports that after the same rows. */
+static int inspect_arrow_rows(struct arrow_export *own, struct qres_rows *rows,
+                              const uint32_t *places, size_t count) {
+    const struct qres_batch *batch;
+    int result;
+
+    while ((result = qres_rows_next(rows, &batch, &own->error)) == QRES_OK &&
+           batch->row_count != 0) {
+        for (size_t i = 0; i < count && result == QRES_OK; i++) {
+            result = arrow_target_inspect(&own->targets[places[i]],
+                                          &batch->cells[i], batch->row_count);
+        }
+        if (result != QRES_OK) {
+            return fail_arrow_export(own->file, result, "", &own->error);
+        }
+    }
+    if (fault_is_outside(result)) {
+        own->error.code = QRES_OK;
+        return QRES_OK;
+    }
+    return result;
+}
+
+static int inspect_arrow_columns(struct arrow_export *own,
+                                 struct qres_selection selection) {
+    const char **names = calloc((size_t)own->count + 1, sizeof *names);
+    uint32_t *places = calloc((size_t)own->count + 1, sizeof *places);
+    struct qres_rows *rows = NULL;
+    size_t count = 0;
+    int result = QRES_OK;
+
+    if (names == NULL || places == NULL) {
+        free(names);
+        free(places);
+        return fail_arrow_export(own->file, QRES_E_MEMORY, "", &own->error);
+    }
+    for (uint32_t i = 0; i < own->count; i++) {
+        if (arrow_target_needs_inspection(&own->targets[i])) {
+            names[count] = own->rows->fields[i].name;
+            places[count++] = i;
+        }
+    }
+    selection.names = names;
+    selection.columns = NULL;
+    selection.counts = NULL;
+    selection.batch_rows = 0;
+    if (count != 0) {
+        result = qres_file_read(own->file, &selection, &rows, &own->error);
+    }
+    if (rows != NULL) {
+        result = inspect_arrow_rows(own, rows, places, count);
+    }
+    qres_rows_close(rows);
+    free(names);
+    free(places);
+    return result;
+}
+
+/* ---- the stream --------------------------------------------------------- */
 
 static int errno_of(int result) {
-    return result == QRES_E_MEMORY   ? ENOMEM
+    return result == QRES_OK         ? 0
+           : result == QRES_E_MEMORY ? ENOMEM
            : result == QRES_E_CANCEL ? ECANCELED
            : result == QRES_E_IO     ? EIO
                                      : EINVAL;
 }
 
-static int get_next(struct ArrowArrayStream *stream, struct ArrowArray *out) {
-    struct stream *own = stream->private_data;
-    const struct qres_batch *batch;
-    struct ArrowArray made;
-    int result = qres_rows_next(own->rows, &batch, &own->error);
+static int on_get_schema(struct ArrowArrayStream *stream,
+                         struct ArrowSchema *out) {
+    const struct arrow_export *own = stream->private_data;
 
-    if (result != QRES_OK) {
-        return errno_of(result);
-    }
-    if (batch->row_count == 0) {
-        memset(out, 0, sizeof *out);
-        return 0;
-    }
-    result = fill_batch(own, batch, &made);
-    if (result != 0) {
-        release_array(&made);
-        return result;
-    }
-    *out = made;
-    return 0;
+    return errno_of(
+        arrow_schema_make(own->targets, own->count, own->file->info.note, out));
 }
 
-/* ---- the stream --------------------------------------------------------- */
+static int make_arrow_batch(struct arrow_export *own,
+                            const struct qres_batch *batch,
+                            struct ArrowArray *out) {
+    static const struct qres_cells no_cells;
+    int result = arrow_array_make_batch(batch->row_count, own->count, out);
+    const char *name = "";
 
-static const char *get_last_error(struct ArrowArrayStream *stream) {
-    const struct stream *own = stream->private_data;
+    for (uint32_t i = 0; i < own->count && result == QRES_OK; i++) {
+        name = own->targets[i].name;
+        result = arrow_target_array(&own->targets[i],
+                                    batch->row_count != 0 ? &batch->cells[i]
+                                                          : &no_cells,
+                                    batch->row_count, out->children[i]);
+    }
+    if (result != QRES_OK) {
+        arrow_array_release(out);
+        return fail_arrow_export(own->file, result, name, &own->error);
+    }
+    return QRES_OK;
+}
+
+static int on_get_next(struct ArrowArrayStream *stream,
+                       struct ArrowArray *out) {
+    struct arrow_export *own = stream->private_data;
+    const struct qres_batch *batch;
+    struct ArrowArray made = {0};
+    int result = qres_rows_next(own->rows, &batch, &own->error);
+
+    if (result == QRES_OK && (batch->row_count != 0 || own->owes_batch)) {
+        own->owes_batch = false;
+        result = make_arrow_batch(own, batch, &made);
+    }
+    if (result == QRES_OK) {
+        *out = made;
+    }
+    return errno_of(result);
+}
+
+static const char *on_get_last_error(struct ArrowArrayStream *stream) {
+    const struct arrow_export *own = stream->private_data;
 
     return own->error.code != 0 ? own->error.text : NULL;
 }
 
-static void close_stream(struct stream *own) {
-    if (own != NULL) {
-        qres_rows_close(own->rows);
-        qres_file_close(own->file);
-        free(own->chosen);
-        free(own);
+static void close_arrow_export(struct arrow_export *own) {
+    for (uint32_t i = 0; i < own->count; i++) {
+        arrow_target_close(&own->targets[i]);
     }
+    qres_rows_close(own->rows);
+    qres_file_close(own->file);
+    free(own->targets);
+    free(own);
 }
 
-static void release_stream(struct ArrowArrayStream *stream) {
-    close_stream(stream->private_data);
+static void on_stream_release(struct ArrowArrayStream *stream) {
+    close_arrow_export(stream->private_data);
     stream->release = NULL;
 }
 
-/* The columns in the order that they were asked for. */
-static int list_columns(struct stream *own, struct fault *fault) {
-    const struct printer *printer = &own->rows->printer;
+static int open_arrow_export(struct arrow_export *own,
+                             const struct qres_selection *selection,
+                             const struct arrow_request *requests) {
+    int result = qres_file_read(own->file, selection, &own->rows, &own->error);
 
-    own->count = printer->chosen_count;
-    own->chosen = calloc((size_t)own->count + 1, sizeof *own->chosen);
-    for (uint32_t i = 0; own->chosen != NULL && i < own->count; i++) {
-        own->chosen[i] = printer->chosen[i];
+    if (result != QRES_OK) {
+        return result;
     }
-    return own->chosen != NULL
-               ? QRES_OK
-               : fault_set(fault, QRES_E_MEMORY, "out of memory");
+    if (open_arrow_columns(own, requests) != QRES_OK) {
+        return fail_arrow_export(own->file, QRES_E_MEMORY, "", &own->error);
+    }
+    result = inspect_arrow_columns(own, *selection);
+    for (uint32_t i = 0; i < own->count && result == QRES_OK; i++) {
+        if (arrow_target_settle(&own->targets[i]) != QRES_OK) {
+            return fail_arrow_export(own->file, QRES_E_MEMORY, "", &own->error);
+        }
+    }
+    return result;
+}
+
+int files_arrow(const struct qres_file *file,
+                const struct qres_selection *selection,
+                const struct arrow_request *requests,
+                struct ArrowArrayStream *stream, struct qres_error *error) {
+    static const struct qres_selection all;
+    struct arrow_export *own = calloc(1, sizeof *own);
+    int result;
+
+    if (own == NULL) {
+        return fail_arrow_export(file, QRES_E_MEMORY, "", error);
+    }
+    own->file = files_share(file);
+    result =
+        open_arrow_export(own, selection != NULL ? selection : &all, requests);
+    if (result != QRES_OK) {
+        if (error != NULL) {
+            *error = own->error;
+        }
+        close_arrow_export(own);
+        return result;
+    }
+    *stream = (struct ArrowArrayStream){.get_schema = on_get_schema,
+                                        .get_next = on_get_next,
+                                        .get_last_error = on_get_last_error,
+                                        .release = on_stream_release,
+                                        .private_data = own};
+    return QRES_OK;
 }
 
 int qres_file_arrow(const struct qres_file *file,
                     const struct qres_selection *selection,
                     struct ArrowArrayStream *stream, struct qres_error *error) {
-    struct stream *own = calloc(1, sizeof *own);
-    struct fault fault = {0};
-    int result;
-
-    if (own == NULL) {
-        (void)fault_set(&fault, QRES_E_MEMORY, "out of memory");
-        return files_fail(file->name, &fault, error);
-    }
-    own->file = files_share(file);
-    own->as = selection != NULL ? selection->as : QRES_AS_IS;
-    result = qres_file_read(file, selection, &own->rows, error);
-    if (result == QRES_OK && list_columns(own, &fault) != QRES_OK) {
-        result = files_fail_at(file, &fault, error);
-    }
-    if (result != QRES_OK) {
-        close_stream(own);
-        return result;
-    }
-    memset(stream, 0, sizeof *stream);
-    stream->get_schema = get_schema;
-    stream->get_next = get_next;
-    stream->get_last_error = get_last_error;
-    stream->release = release_stream;
-    stream->private_data = own;
-    return QRES_OK;
+    return files_arrow(file, selection, NULL, stream, error);
 }

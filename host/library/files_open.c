@@ -142,7 +142,8 @@ static int check_options(const struct qres_options *options,
     }
     if (options->arrow != NULL) {
         return fault_set(fault, QRES_E_ARG,
-                         "options: Arrow streams are not read yet");
+                         "options: arrow must be NULL; write the stream to a "
+                         "file with qres_arrow_write");
     }
     if (options->in_order > 1 || options->only_qres > 1 ||
         (options->in_order != 0 && options->read == NULL)) {

@@ -1,0 +1,366 @@
+/*
+ * arrow_import.c: writes an Arrow stream to a .qres file.
+ *
+ * Module: library; public header: qres-schema.h.
+ *
+ * Batches are normally written as they arrive. They are held back in two cases:
+ * categories are declared before the first row, so the dictionaries of the
+ * leading batches are merged first; and only a single push is atomic, so rows
+ * for an existing file are collected to the end of the stream.
+ */
+#include <errno.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "arrow_plan.h"
+#include "files_door.h"
+#include "recorded_names.h"
+
+#define ARROW_PUSH_ROWS ((uint64_t)1 << 16)
+/* Assumed bytes of a value in a batch that is held back. */
+#define ARROW_HELD_VALUE_SIZE 16
+
+struct arrow_import {
+    struct ArrowArrayStream *stream;
+    struct ArrowSchema schema;
+    struct arrow_plan plan;
+    struct qres_buffer held; /* struct ArrowArray: read and not yet written */
+    bool is_at_end;
+    uint64_t row; /* of the stream: the first that is not yet converted */
+    struct qres_cells *cells;
+    struct qres_appender *appender;
+    struct fault fault;       /* of the stream */
+    struct qres_error *error; /* of the appender */
+};
+
+/* ---- reading the stream ------------------------------------------------- */
+
+static int fail_arrow_stream(struct arrow_import *import, int code) {
+    const char *text = import->stream->get_last_error(import->stream);
+
+    return fault_set(&import->fault,
+                     code == ENOMEM      ? QRES_E_MEMORY
+                     : code == ECANCELED ? QRES_E_CANCEL
+                                         : QRES_E_IO,
+                     "cannot read the Arrow stream: %.*s",
+                     text != NULL ? (int)strcspn(text, "\n") : 80,
+                     text != NULL ? text : strerror(code));
+}
+
+static size_t count_held(const struct arrow_import *import) {
+    return import->held.size / sizeof(struct ArrowArray);
+}
+
+static struct ArrowArray *held_batch(const struct arrow_import *import,
+                                     size_t index) {
+    return (struct ArrowArray *)(void *)import->held.data + index;
+}
+
+static void release_held(struct arrow_import *import) {
+    for (size_t i = 0; i < count_held(import); i++) {
+        held_batch(import, i)->release(held_batch(import, i));
+    }
+    import->held.size = 0;
+}
+
+/* All rows of one column. */
+static struct arrow_slice slice_batch(const struct arrow_import *import,
+                                      const struct ArrowArray *batch,
+                                      size_t column) {
+    struct arrow_slice slice = {
+        .array = batch, .count = (uint64_t)batch->length, .row = import->row};
+
+    if (import->plan.is_struct) {
+        slice.array = batch->children[column];
+        slice.first = (uint64_t)batch->offset;
+        if (batch->null_count != 0 && batch->n_buffers > 0) {
+            slice.parent_present = batch->buffers[0];
+        }
+    }
+    return slice;
+}
+
+static int check_arrow_batch(struct arrow_import *import,
+                             const struct ArrowArray *batch) {
+    const struct arrow_plan *plan = &import->plan;
+    int result = QRES_OK;
+
+    if (plan->is_struct &&
+        (batch->n_children != (int64_t)plan->count || batch->children == NULL ||
+         batch->length < 0 || batch->offset < 0)) {
+        return fault_set(&import->fault, QRES_E_DATA,
+                         "an Arrow batch does not match its schema: %lld rows "
+                         "of %lld columns, expected %zu columns",
+                         (long long)batch->length, (long long)batch->n_children,
+                         plan->count);
+    }
+    for (size_t i = 0; i < plan->count && result == QRES_OK; i++) {
+        struct arrow_slice slice = slice_batch(import, batch, i);
+
+        result = arrow_source_check(&plan->sources[i], &slice, &import->fault);
+    }
+    return result;
+}
+
+/* Holds one more batch, or sets is_at_end. */
+static int hold_next_batch(struct arrow_import *import) {
+    struct ArrowArray batch = {0};
+    int code = import->stream->get_next(import->stream, &batch);
+
+    if (code != 0) {
+        return fail_arrow_stream(import, code);
+    }
+    if (batch.release == NULL) {
+        import->is_at_end = true;
+        return QRES_OK;
+    }
+    if (qres_buffer_put(&import->held, &batch, sizeof batch) != QRES_OK) {
+        batch.release(&batch);
+        return fault_code(&import->fault, QRES_E_MEMORY);
+    }
+    return check_arrow_batch(import, &batch);
+}
+
+/* ---- categories --------------------------------------------------------- */
+
+/* Both arrays are alive, so equal addresses mean equal values. */
+static bool is_same_dictionary(const struct ArrowArray *left,
+                               const struct ArrowArray *right) {
+    return left->length == right->length && left->offset == right->offset &&
+           left->n_buffers == right->n_buffers && left->n_buffers > 1 &&
+           left->length > 0 &&
+           memcmp(left->buffers, right->buffers,
+                  (size_t)left->n_buffers * sizeof *left->buffers) == 0;
+}
+
+/* Merges the dictionaries of the last batch; adds their length to *values. */
+static int list_last_batch(struct arrow_import *import, uint64_t *values) {
+    const struct ArrowArray *last = held_batch(import, count_held(import) - 1);
+    int result = QRES_OK;
+
+    for (size_t i = 0; i < import->plan.count && result == QRES_OK; i++) {
+        struct arrow_source *source = &import->plan.sources[i];
+        const struct ArrowArray *own =
+            slice_batch(import, last, i).array->dictionary;
+
+        if (source->has_dictionary &&
+            (count_held(import) == 1 ||
+             !is_same_dictionary(
+                 own, slice_batch(import, last - 1, i).array->dictionary))) {
+            *values += (uint64_t)own->length;
+            result = arrow_source_list(source, own, &import->fault);
+        }
+    }
+    return result;
+}
+
+static int read_leading_batches(struct arrow_import *import,
+                                uint64_t memory_max) {
+    uint64_t values = 0;
+    int result = QRES_OK;
+
+    while (result == QRES_OK && import->plan.has_dictionary &&
+           values <= memory_max / 2 / ARROW_HELD_VALUE_SIZE) {
+        result = hold_next_batch(import);
+        if (result != QRES_OK || import->is_at_end) {
+            break;
+        }
+        /* The structs of a batch count as some rows. */
+        values +=
+            import->plan.count *
+            ((uint64_t)held_batch(import, count_held(import) - 1)->length + 32);
+        result = list_last_batch(import, &values);
+    }
+    return result;
+}
+
+/* ---- writing ------------------------------------------------------------ */
+
+static int lend_converted(struct arrow_import *import, size_t column) {
+    struct batch_column *rows = &import->plan.sources[column].rows;
+
+    return fault_code(&import->fault,
+                      batch_column_lend(rows, batch_column_rows(rows),
+                                        &import->cells[column]));
+}
+
+/* Pushes some rows of a batch; numbers are not copied if that is possible. */
+static int push_arrow_rows(struct arrow_import *import,
+                           const struct ArrowArray *batch, uint64_t first,
+                           uint64_t count) {
+    for (size_t i = 0; i < import->plan.count; i++) {
+        struct arrow_source *source = &import->plan.sources[i];
+        struct arrow_slice slice = slice_batch(import, batch, i);
+
+        slice.first += first;
+        slice.count = count;
+        if (!arrow_source_borrow(source, &slice, &import->cells[i])) {
+            batch_column_keep(&source->rows, 0, 0);
+            if (arrow_source_convert(source, &slice, &import->fault) != 0 ||
+                lend_converted(import, i) != 0) {
+                return import->fault.result;
+            }
+        }
+    }
+    import->row += count;
+    return qres_appender_push(import->appender, import->cells, count,
+                              import->error);
+}
+
+static int push_held(struct arrow_import *import, uint64_t step) {
+    int result = QRES_OK;
+
+    for (size_t i = 0; i < count_held(import); i++) {
+        const struct ArrowArray *batch = held_batch(import, i);
+        uint64_t rest = (uint64_t)batch->length;
+
+        while (rest != 0 && result == QRES_OK) {
+            uint64_t count = rest < step ? rest : step;
+
+            result = push_arrow_rows(import, batch,
+                                     (uint64_t)batch->length - rest, count);
+            rest -= count;
+        }
+    }
+    release_held(import);
+    return result;
+}
+
+static int push_each_batch(struct arrow_import *import) {
+    int result = push_held(import, ARROW_PUSH_ROWS);
+
+    while (result == QRES_OK && !import->is_at_end) {
+        result = hold_next_batch(import);
+        if (result == QRES_OK) {
+            result = push_held(import, ARROW_PUSH_ROWS);
+        }
+    }
+    return result;
+}
+
+static int push_whole_stream(struct arrow_import *import) {
+    struct arrow_plan *plan = &import->plan;
+    int result = QRES_OK;
+
+    while (result == QRES_OK && !import->is_at_end) {
+        result = hold_next_batch(import);
+    }
+    if (result != QRES_OK || count_held(import) <= 1) {
+        return result == QRES_OK ? push_held(import, UINT64_MAX) : result;
+    }
+    for (size_t k = 0; k < count_held(import); k++) {
+        for (size_t i = 0; i < plan->count && result == QRES_OK; i++) {
+            struct arrow_slice slice =
+                slice_batch(import, held_batch(import, k), i);
+
+            result =
+                arrow_source_convert(&plan->sources[i], &slice, &import->fault);
+        }
+        import->row += (uint64_t)held_batch(import, k)->length;
+    }
+    release_held(import);
+    for (size_t i = 0; i < plan->count && result == QRES_OK; i++) {
+        result = lend_converted(import, i);
+    }
+    return result == QRES_OK
+               ? qres_appender_push(import->appender, import->cells,
+                                    import->row, import->error)
+               : result;
+}
+
+/* Rows hold their values, so unordered categories can do without a list. */
+static int declare_arrow_types(struct arrow_import *import) {
+    int result;
+
+    arrow_plan_list(&import->plan, false);
+    result = qres_appender_logical(import->appender, import->plan.types, NULL);
+    if (result == QRES_OK) {
+        return QRES_OK;
+    }
+    arrow_plan_list(&import->plan, result == QRES_E_LIMIT);
+    return qres_appender_logical(import->appender, import->plan.types,
+                                 import->error);
+}
+
+static int read_arrow_schema(struct arrow_import *import) {
+    int code = import->stream->get_schema(import->stream, &import->schema);
+
+    if (code != 0) {
+        import->schema.release = NULL;
+        return fail_arrow_stream(import, code);
+    }
+    if (arrow_plan_make(&import->plan, &import->schema, &import->fault) !=
+        QRES_OK) {
+        return import->fault.result;
+    }
+    import->cells = calloc(import->plan.count, sizeof *import->cells);
+    return import->cells != NULL ? QRES_OK
+                                 : fault_code(&import->fault, QRES_E_MEMORY);
+}
+
+static int write_arrow_stream(struct arrow_import *import, const char *path,
+                              struct qres_plan plan,
+                              const struct qres_options *options) {
+    uint64_t memory_max = options != NULL && options->memory_max != 0
+                              ? options->memory_max
+                              : FILES_MEMORY_DEFAULT;
+    int result;
+
+    if (plan.mode == QRES_APPEND && recorded_is_absent(path)) {
+        plan.mode = QRES_NEW;
+    }
+    plan.fields = import->plan.fields;
+    plan.field_count = import->plan.count;
+    if (plan.mode != QRES_APPEND) {
+        plan.note = (const char *)import->plan.note.data;
+    }
+    result = qres_appender_open(&import->appender, path, &plan, options,
+                                import->error);
+    if (result == QRES_OK) {
+        result = read_leading_batches(import, memory_max);
+    }
+    if (result == QRES_OK) {
+        result = declare_arrow_types(import);
+    }
+    if (result == QRES_OK) {
+        result = plan.mode == QRES_APPEND ? push_whole_stream(import)
+                                          : push_each_batch(import);
+    }
+    return result == QRES_OK
+               ? qres_appender_finish(import->appender, import->error)
+               : result;
+}
+
+int qres_arrow_write(const char *path, struct ArrowArrayStream *stream,
+                     const struct qres_plan *plan,
+                     const struct qres_options *options,
+                     struct qres_error *error) {
+    struct arrow_import import = {.stream = stream, .error = error};
+    struct qres_plan wanted = plan != NULL ? *plan : (struct qres_plan){0};
+    int result;
+
+    if (stream == NULL || stream->release == NULL) {
+        (void)fault_set(&import.fault, QRES_E_ARG,
+                        "the Arrow stream is NULL or was already released");
+        return files_fail(path, &import.fault, error);
+    }
+    result = wanted.fields == NULL && wanted.note == NULL
+                 ? read_arrow_schema(&import)
+                 : fault_set(&import.fault, QRES_E_ARG,
+                             "plan: fields and note must be NULL, because the "
+                             "Arrow schema supplies them");
+    if (result == QRES_OK) {
+        result = write_arrow_stream(&import, path, wanted, options);
+    }
+    (void)files_fail(path, &import.fault, error);
+    qres_appender_close(import.appender);
+    release_held(&import);
+    qres_buffer_free(&import.held);
+    free(import.cells);
+    arrow_plan_free(&import.plan);
+    if (import.schema.release != NULL) {
+        import.schema.release(&import.schema);
+    }
+    stream->release(stream);
+    return result;
+}

@@ -1,0 +1,30 @@
+/*
+ * files_arrow.h: qres_file_arrow with adjustments, for the language bindings.
+ *
+ * Module: library.
+ */
+#ifndef QRES_FILES_ARROW_H
+#define QRES_FILES_ARROW_H
+
+#include <stdbool.h>
+
+#include "qres-files.h"
+
+/* Changes to the schema of one column. Zeroed: none. */
+struct arrow_request {
+    const char *name;
+    const char *zone;
+    bool is_for_polars;
+};
+
+/*
+ * As qres_file_arrow.
+ *
+ *   requests  in  [chosen columns]  copied; or NULL
+ */
+int files_arrow(const struct qres_file *file,
+                const struct qres_selection *selection,
+                const struct arrow_request *requests,
+                struct ArrowArrayStream *stream, struct qres_error *error);
+
+#endif
