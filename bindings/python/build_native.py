@@ -24,7 +24,15 @@ CORE_ROOMS = ("file", "watch")  # and what lies below them
 # What is not in the door: the Arrow C stream interface, calls into Python, and the
 # rule for listing a stream's files (host/file/wal/recorded_names.h).
 DECLARATIONS = """
-struct ArrowSchema;
+struct ArrowSchema {
+    const char *format;
+    const char *name;
+    int64_t n_children;
+    struct ArrowSchema **children;
+    struct ArrowSchema *dictionary;
+    void (*release)(struct ArrowSchema *);
+    ...;
+};
 struct ArrowArray;
 struct ArrowArrayStream {
     int (*get_schema)(struct ArrowArrayStream *, struct ArrowSchema *out);
@@ -35,6 +43,14 @@ struct ArrowArrayStream {
 };
 struct ArrowArrayStream *arrow_stream_new(void);
 void *arrow_capsule_end(void);
+struct arrow_request {
+    const char *name;
+    const char *zone;
+    _Bool is_for_polars;
+};
+int files_arrow(const struct qres_file *, const struct qres_selection *,
+                const struct arrow_request *, struct ArrowArrayStream *,
+                struct qres_error *);
 size_t recorded_name_size(const char *path);
 int recorded_name_compare(const char *left, const char *right);
 _Bool recorded_is_absent(const char *path);
@@ -48,6 +64,7 @@ extern "Python" int on_write(void *, const void *, size_t);
 CODE = """
 #include <stdlib.h>
 #include "arrow_abi.h"
+#include "files_arrow.h"
 #include "files_door.h"
 #include "qres-schema.h"
 #include "qres-sensors.h"

@@ -1,93 +1,90 @@
-"""arrow.py: rows as an Arrow stream in a capsule, which needs no pyarrow."""
+"""arrow.py: Arrow streams in capsules, and what a file records of their schema.
+
+None of this requires pyarrow. host/library/arrow_origin.h describes the items that
+the library stores in a column's origin and in the note.
+"""
 
 import ctypes
+import importlib
+import re
 from dataclasses import dataclass
-from typing import Any, Callable, Union
-
-import numpy as np
+from typing import Any, Callable, Optional
+from urllib.parse import unquote
 
 from ._native import ffi, lib
+from .calls import text_of
 
-_make = ctypes.pythonapi.PyCapsule_New
-_make.restype = ctypes.py_object
-_make.argtypes = [ctypes.c_void_p, ctypes.c_char_p, ctypes.c_void_p]
-NAME = b"arrow_array_stream"  # kept, as the capsule does not copy it
+NAME = b"arrow_array_stream"  # a capsule does not copy its name
+VERSIONS_MIN = {"pyarrow": (16, 0), "polars": (1, 3)}
+
+_new_capsule = ctypes.PYFUNCTYPE(
+    ctypes.py_object, ctypes.c_void_p, ctypes.c_char_p, ctypes.c_void_p)(
+        ("PyCapsule_New", ctypes.pythonapi))
+_capsule_pointer = ctypes.PYFUNCTYPE(
+    ctypes.c_void_p, ctypes.py_object, ctypes.c_char_p)(
+        ("PyCapsule_GetPointer", ctypes.pythonapi))
 
 
-def make_capsule(fill: Any) -> Any:
-    """`fill` gets an empty stream; who takes the capsule releases it."""
+def require(library: str) -> Any:
+    """Imports pyarrow or polars in a version that exchanges Arrow streams."""
+    module = importlib.import_module(library)
+    found = re.match(r"(\d+)\.(\d+)", module.__version__)
+    major, minor = VERSIONS_MIN[library]
+    if found and (int(found[1]), int(found[2])) < (major, minor):
+        raise ImportError(f"qres requires {library} {major}.{minor} or later, but "
+                          f"{module.__version__} is installed; upgrade {library}")
+    return module
+
+
+def make_capsule(fill: Callable[[Any], None]) -> Any:
+    """Calls `fill` with an empty stream. The capsule releases an unused stream."""
     stream = lib.arrow_stream_new()
     if not stream:
         raise MemoryError
-    capsule = _make(int(ffi.cast("uintptr_t", stream)), NAME,
-                    int(ffi.cast("uintptr_t", lib.arrow_capsule_end())))
+    capsule = _new_capsule(int(ffi.cast("uintptr_t", stream)), NAME,
+                           int(ffi.cast("uintptr_t", lib.arrow_capsule_end())))
     fill(stream)
     return capsule
 
 
-@dataclass
-class Stream:
-    """The chosen rows of one file."""
+def stream_in(capsule: Any) -> Any:
+    """The struct ArrowArrayStream, which is valid as long as the capsule."""
+    return ffi.cast("struct ArrowArrayStream *", _capsule_pointer(capsule, NAME))
 
-    make: Callable[[], Any]  # a capsule
-    names: list[str]
-    arrays: dict[str, np.ndarray]  # replace the stream's columns of these names
+
+@dataclass
+class Producer:
+    """Offers a capsule to libraries that expect an object."""
+
+    capsule: Any
 
     def __arrow_c_stream__(self, requested_schema: Any = None) -> Any:
-        return self.make()
-
-    def replacements(self, units: tuple[str, ...]) -> Any:
-        """Name, values and mask; times that lack one of the units get the first."""
-        for name, array in self.arrays.items():
-            values = np.ma.getdata(array)
-            if values.dtype.kind in "mM":
-                if np.datetime_data(values.dtype) not in [(unit, 1) for unit in units]:
-                    values = values.astype(f"{values.dtype.kind}8[{units[0]}]")
-            elif values.dtype == np.float16:
-                values = values.astype("f4")
-            if values.dtype.kind != "O":
-                yield name, values, np.ma.getmaskarray(array)
+        return self.capsule
 
 
-def concat_arrow(streams: list[Union[Stream, int]], names: list[str]) -> Any:
-    """An integer is the row count of a file that has none of the columns."""
-    import pyarrow
-    parts = []
-    for stream in streams:
-        if isinstance(stream, int):
-            parts.append(pyarrow.table({names[0]: pyarrow.nulls(stream)}))
-            continue
-        part = pyarrow.RecordBatchReader.from_stream(stream).read_all()
-        columns = dict(zip(stream.names, part.columns))
-        for name, values, mask in stream.replacements(("s", "ms", "us", "ns")):
-            columns[name] = pyarrow.array(values, mask=mask)
-        parts.append(pyarrow.table(columns))
-    if len(parts) == 1:
-        return parts[0]
-    for name in names:  # a file without values says nothing about the type
-        having = [i for i, part in enumerate(parts) if name in part.schema.names]
-        empty = [i for i in having if parts[i][name].null_count == len(parts[i])]
-        for i in empty[1:] if empty == having else empty:
-            parts[i] = parts[i].set_column(parts[i].schema.names.index(name), name,
-                                           pyarrow.nulls(len(parts[i])))
-    return pyarrow.concat_tables(parts, promote_options="permissive").select(names)
+@dataclass(frozen=True)
+class ArrowField:
+    name: str
+    format: str  # of the values, as in the C data interface
+    is_dictionary: bool
 
 
-def concat_polars(streams: list[Union[Stream, int]], names: list[str]) -> Any:
-    """The same as a polars frame."""
-    import polars
-    parts = []
-    for stream in streams:
-        if isinstance(stream, int):
-            parts.append(polars.DataFrame({names[0]: [None] * stream}))
-            continue
-        part = polars.DataFrame(stream)
-        part.columns = stream.names
-        for name, values, mask in stream.replacements(("ms", "us", "ns")):
-            series = polars.Series(name, values).scatter(np.flatnonzero(mask), None)
-            part.replace_column(stream.names.index(name), series)
-        parts.append(part)
-    if len(parts) == 1:
-        return parts[0]
-    whole = polars.concat(parts, how="diagonal_relaxed")
-    return polars.DataFrame({name: whole.get_column(name) for name in names})
+def list_fields(stream: Any) -> list[ArrowField]:
+    """The columns of a stream; none if it fails, which its consumer then reports."""
+    schema = ffi.new("struct ArrowSchema *")
+    if not stream.release or stream.get_schema(stream, schema) != 0:
+        return []
+    try:
+        fields = ([schema.children[i] for i in range(schema.n_children)]
+                  if text_of(schema.format) == "+s" else [schema])
+        return [ArrowField(text_of(one.name), text_of((one.dictionary or one).format),
+                           bool(one.dictionary)) for one in fields]
+    finally:
+        schema.release(schema)
+
+
+def origin_item(origin: Optional[str], key: str) -> Optional[str]:
+    """One item of an origin or a note; the keys of metadata start with "@"."""
+    tag, *items = (origin or "").split(";")
+    pairs = (item.partition("=") for item in items if tag == "arrow")
+    return next((unquote(value) for name, _, value in pairs if name == key), None)

@@ -99,6 +99,29 @@ def fit_bound(bound: float, column: Column, dtype: "np.dtype[Any]",
     return bound
 
 
+def bound_sizes(bound: Bound, places: dict[str, int], count: int) -> list[float]:
+    """The requested bound of each column."""
+    sizes = [0.0] * count
+    for name, size in read_items(bound):
+        if name is None:
+            sizes = [size] * count
+        else:
+            sizes[find_column(name, places, count)] = size
+    return sizes
+
+
+def join_bounds(stored: list[str], sizes: dict[int, float]) -> Optional[str]:
+    # The library tries a name before a number, and trims names.
+    taken = {name.strip("# \ufeff") for name in stored}
+    items = []
+    for number, size in sizes.items():
+        free = [digits for digits in (f"{number:0{width}}" for width in range(1, 6))
+                if digits not in taken]
+        if size > 0 and free:
+            items.append(f"{free[0]}={size!r}")
+    return ",".join(items) or None
+
+
 def bound_text(bound: Bound, columns: list[Column], stored: list[str],
                places: dict[str, int], dtypes: dict[str, "np.dtype[Any]"],
                is_typed: bool) -> Optional[str]:
@@ -110,23 +133,9 @@ def bound_text(bound: Bound, columns: list[Column], stored: list[str],
     """
     if bound is None:
         return None
-    sizes = [0.0] * len(stored)
-    for name, size in read_items(bound):
-        if name is None:
-            sizes = [size] * len(stored)
-        else:
-            sizes[find_column(name, places, len(stored))] = size
+    sizes = bound_sizes(bound, places, len(stored))
     numbers = {name: i for i, name in enumerate(stored)}
-    # The library tries a name before a number, and trims names.
-    taken = {name.strip("# \ufeff") for name in stored}
-    items = []
-    for column in columns:
-        number = numbers.get(column.name)
-        if number is None:
-            continue
-        size = fit_bound(sizes[number], column, dtypes[column.name], is_typed)
-        free = [digits for digits in (f"{number:0{width}}" for width in range(1, 6))
-                if digits not in taken]
-        if size > 0 and free:
-            items.append(f"{free[0]}={size!r}")
-    return ",".join(items) or None
+    return join_bounds(stored, {
+        numbers[one.name]: fit_bound(sizes[numbers[one.name]], one, dtypes[one.name],
+                                     is_typed)
+        for one in columns if one.name in numbers})

@@ -1,6 +1,6 @@
 """frames.py: frames, dicts and record arrays as columns and a note.
 
-pandas and polars are imported only if the program already uses them.
+pandas is imported only if the program already uses it.
 """
 
 import sys
@@ -102,27 +102,6 @@ def from_index(name: str, index: Any) -> Column:
     return column
 
 
-def from_polars(name: str, series: Any) -> Column:
-    """A column of a polars frame, without pyarrow."""
-    missing = series.is_null().to_numpy()
-    kind = str(series.dtype)
-    if kind.startswith(("String", "Categorical", "Enum")):
-        texts = np.empty(len(series), object)
-        texts[:] = series.cast(sys.modules["polars"].String).to_list()
-        return from_objects(name, texts)
-    zone = getattr(series.dtype, "time_zone", None)
-    if zone is not None:
-        series = series.dt.convert_time_zone("UTC").dt.replace_time_zone(None)
-    if missing.any() and series.dtype.is_integer():
-        series = series.fill_null(0)
-    elif missing.any() and kind == "Boolean":
-        series = series.fill_null(False)
-    column = from_array(name, series.to_numpy(), missing)
-    if zone is not None:
-        column.zone = zone
-    return column
-
-
 # ---- whole frames -----------------------------------------------------------
 
 def from_pandas(frame: Any) -> tuple[list[Column], Note]:
@@ -148,22 +127,6 @@ def from_pandas(frame: Any) -> tuple[list[Column], Note]:
     return columns, note
 
 
-def from_arrow(table: Any) -> Any:
-    """A pandas frame that rounds no integer where others are missing."""
-    import pandas
-    if hasattr(table, "read_all"):  # a stream of batches
-        table = table.read_all()
-    kinds = {"bool": "boolean"}
-    for bits in (8, 16, 32, 64):
-        kinds[f"int{bits}"], kinds[f"uint{bits}"] = f"Int{bits}", f"UInt{bits}"
-
-    def own_type(kind: Any) -> Any:
-        name = kinds.get(str(kind))
-        return name and pandas.api.types.pandas_dtype(name)
-
-    return table.to_pandas(types_mapper=own_type, date_as_object=False)
-
-
 def is_pandas(value: Any) -> bool:
     """Also for subclasses, such as a GeoDataFrame."""
     return hasattr(value, "ndim") and any(
@@ -179,18 +142,10 @@ def from_sequence(name: str, values: Any) -> Column:
 
 
 def columns_of(frame: Any) -> tuple[list[Column], Note]:
-    """A frame of pandas or polars, a dict, or an array with named fields."""
-    module = type(frame).__module__.split(".")[0]
+    """A pandas frame, a dict, or an array with named fields."""
     if is_pandas(frame):
         return from_pandas(frame.to_frame() if hasattr(frame, "to_frame") and
                            frame.ndim == 1 else frame)
-    if module == "polars":
-        names = list(frame.columns)
-        columns = [from_polars(name, frame[old])
-                   for name, old in zip(stored_names(names), names)]
-        return columns, make_note(columns, names, 0)
-    if module == "pyarrow":
-        return from_pandas(from_arrow(frame))
     if isinstance(frame, np.ndarray) and frame.dtype.names:
         frame = {name: frame[name] for name in frame.dtype.names}
     if not hasattr(frame, "items"):

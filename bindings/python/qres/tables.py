@@ -15,9 +15,11 @@ from typing import (
 import numpy as np
 
 from ._native import ffi, lib
-from .arrow import Stream, concat_arrow, concat_polars, make_capsule
+from .arrow import origin_item
+from .arrow_pandas import restore_index, stored_index
+from .arrow_reading import Selection
 from .calls import Calls, Progress, text_of
-from .columns import DTYPES, Column, Gathered
+from .columns import Column, Gathered
 from .errors import ColumnError, DataError, MissingFileError, UsageError, notify
 from .fields import Field, from_field, read_field
 from .joining import common_field, common_flavor, join
@@ -26,6 +28,8 @@ from .logical import decode_values
 from .names import decode, listed_names, stored_names, with_column
 from .notes import Note, read_note, restore
 from .pandas_frames import to_pandas
+from .polars_frames import to_polars
+from .pyarrow_tables import to_arrow
 
 if TYPE_CHECKING:
     import pandas
@@ -77,6 +81,7 @@ class File:
         self.kinds: dict[str, int] = {}
         self.fields: list[Field] = []
         self.note = Note()
+        self.arrow_index: list[str] = []  # see arrow_pandas.py
         self.row_count = -1
         self.is_typed = False  # a typed table, not a text table or an array
         self.layout: list[Any] = []
@@ -130,9 +135,10 @@ class File:
             lib.qres_rows_close(place[0])
         self.note = read_note(text_of(info.note), info.field_count)
         fields = info.fields[0:info.field_count]
+        types = lib.qres_file_logical(self.file)
+        self.read_arrow_schema(info, types)
         names = self.list_names([ffi.string(field.name) for field in fields])
         self.kinds = {name: field.kind for name, field in zip(names, fields)}
-        types = lib.qres_file_logical(self.file)
         self.fields = [read_field(name, fields[i], types[i], self.note, i)
                        for i, name in enumerate(names)]
         self.is_typed = bool(lib.files_is_typed(self.file))
@@ -141,6 +147,14 @@ class File:
         if damage is not None:
             notify(f"{damage}: only the {self.row_count} rows before are {fate}")
         return self
+
+    def read_arrow_schema(self, info: Any, types: Any) -> None:
+        """The index, and empty or repeated names, of a file written from Arrow."""
+        self.arrow_index = stored_index(text_of(info.note))
+        for i in range(info.field_count):
+            name = origin_item(text_of(types[i].origin), "name")
+            if name is not None:
+                self.note.names.setdefault(i, name)
 
     def list_names(self, stored: list[bytes]) -> list[str]:
         names = listed_names(stored, self.note.names)
@@ -217,25 +231,6 @@ class File:
             notify(f"{self.path}: {batch[0].left_out} rows are left out: they do "
                    "not have the table's columns")
         ffi.release(rows)
-
-    def arrow(self, choice: Choice) -> Any:
-        keep: list[Any] = []
-        return make_capsule(lambda stream: self.calls.run(
-            lib.qres_file_arrow, self.file, self.lend(choice, keep), stream))
-
-    def stream(self, choice: Choice) -> Union[Stream, int]:
-        """With the columns whose Arrow values depend on the note as arrays."""
-        if not choice.names:
-            return self.count(choice)
-        typed = []
-        for name in choice.names:
-            dtype = self.fields[self.places[name]].dtype
-            if dtype != DTYPES[self.kinds[name]] and (
-                    dtype.kind in "fm" or dtype == "u8" or
-                    self.kinds[name] == lib.QRES_TEXT):
-                typed.append(name)
-        return Stream(lambda: self.arrow(choice), list(choice.names),
-                      self.read(replace(choice, names=typed)))
 
 
 def layout_of(handle: Any) -> list[Any]:
@@ -326,7 +321,8 @@ class Rows:
         """A pandas frame: times with their zone, integers as integers."""
         arrays = self._decode() if self._arrays is None else {
             name: array.copy() for name, array in self._arrays.items()}
-        frame: pandas.DataFrame = to_pandas(arrays, *self._known(arrays))
+        frame: pandas.DataFrame = restore_index(
+            to_pandas(arrays, *self._known(arrays)), self._files[0].arrow_index)
         return frame
 
     def to_columns(self) -> tuple[list[Column], Note]:
@@ -343,26 +339,25 @@ class Rows:
 
     def __arrow_c_stream__(self, requested_schema: Any = None) -> Any:
         """For all that reads Arrow: polars, DuckDB, pyarrow."""
-        file = self._files[0]
-        # The library knows only the names of the header row.
-        if len(self._files) != 1 or (
-                any(file.note.names.get(file.places[name]) == name
-                    for name in self._names) and find_spec("pyarrow")):
-            return self.to_arrow().__arrow_c_stream__(requested_schema)
-        return file.arrow(self._choices[0])
+        selection = self._selection()
+        if not selection.is_native():
+            if find_spec("pyarrow"):
+                return to_arrow(selection).__arrow_c_stream__(requested_schema)
+            if len(self._files) > 1 or find_spec("polars"):
+                return to_polars(selection).__arrow_c_stream__(requested_schema)
+        return selection.native_stream()
 
-    def _streams(self) -> list[Union[Stream, int]]:
-        return [file.stream(choice)
-                for file, choice in zip(self._files, self._choices)]
+    def _selection(self) -> Selection:
+        return Selection(self._files, self._choices, self._names)
 
     def to_arrow(self) -> "pyarrow.Table":
         """A table of pyarrow, which must be installed for this."""
-        table: pyarrow.Table = concat_arrow(self._streams(), self._names)
+        table: pyarrow.Table = to_arrow(self._selection())
         return table
 
     def to_polars(self) -> "polars.DataFrame":
         """A polars frame, without pyarrow."""
-        frame: polars.DataFrame = concat_polars(self._streams(), self._names)
+        frame: polars.DataFrame = to_polars(self._selection())
         return frame
 
 

@@ -1,16 +1,19 @@
 """writing.py: frames into .qres files."""
 
 import os
+import tempfile
 from typing import Any, Optional
 
 import numpy as np
 
 from ._native import ffi, lib
 from .appending import fit_columns
+from .arrow_pandas import name_index
+from .arrow_writing import Source, append_directly, is_arrow
 from .bounds import Bound, bound_text
 from .calls import Calls, Progress
 from .columns import Column, Lent
-from .errors import DataError, UsageError, notify
+from .errors import DataError, QresError, UsageError, notify
 from .frames import columns_of
 from .listing import PathLike, is_absent
 from .names import listed_names
@@ -39,6 +42,7 @@ def plan_append(path: PathLike, columns: list[Column], note: Note,
     except DataError:
         return None  # who appends is told the reason
     try:
+        name_index(columns[:note.index], file.arrow_index)
         dtypes = fit_columns(columns, note, file)
         first = columns[0]
         if (note.index == 1 and note.names.get(0, "") is None and len(columns) > 1
@@ -67,9 +71,33 @@ class Plan:
                              "field_count": len(columns)})
 
 
+def put_arrow(path: PathLike, source: Source, mode: int, level: Optional[str],
+              max_error: Bound, threads: Optional[int],
+              progress: Optional[Progress]) -> None:
+    """Rows that appending.py must convert or check pass through a temporary file."""
+    if mode != lib.QRES_APPEND:
+        source.write(path, mode, level, source.bounds(max_error), threads, progress)
+        return
+    if append_directly(path, source, max_error, threads, progress):
+        return
+    with tempfile.TemporaryDirectory() as directory:
+        staged = os.path.join(directory, "rows.qres")
+        try:
+            source.write(staged, lib.QRES_NEW, "fast", None, threads, None)
+        except QresError as error:
+            error.args = (str(error).replace(staged, os.fspath(path)),)
+            raise
+        rows = Table([File(staged, None, None, {"threads": threads})]).read()
+        put(path, rows.to_pandas() if source.index else rows, mode, level, max_error,
+            threads, progress)
+
+
 def put(path: PathLike, frame: Any, mode: int, level: Optional[str],
         max_error: Bound, threads: Optional[int],
         progress: Optional[Progress]) -> None:
+    if is_arrow(frame):
+        put_arrow(path, Source(frame), mode, level, max_error, threads, progress)
+        return
     if isinstance(frame, Table):
         frame = frame.read()
     columns, note = (frame.to_columns() if isinstance(frame, Rows) else
@@ -137,7 +165,7 @@ def write(path: PathLike, frame: Any, *, max_error: Bound = None,
           level: Optional[str] = None, replace: bool = True,
           threads: Optional[int] = None,
           progress: Optional[Progress] = None) -> None:
-    """Writes a frame of pandas or polars, a dict of arrays, or an open table.
+    """Writes a pandas or polars frame, an Arrow stream, a dict or an open table.
 
     The file appears when it is whole, in place of an old one unless `replace` is
     False.

@@ -39,6 +39,7 @@ test "$size" -lt 1500000
 cd "$folder" # so that nothing is found that is not installed
 if [ $# -gt 4 ]; then
     "$folder/bin/python" -B "$package/tests/test_frames.py" "$5"
+    "$folder/bin/python" -B "$package/tests/test_arrow_random.py" --frames 2000
     exec "$folder/bin/python" -B "$package/tests/test_boundaries.py" --seeds 10
 fi
 result=0

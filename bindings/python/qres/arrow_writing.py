@@ -1,0 +1,127 @@
+"""arrow_writing.py: writes pyarrow tables, polars frames and other Arrow streams."""
+
+import os
+import re
+from typing import Any, Optional
+
+from ._native import ffi, lib
+from .appending import class_of
+from .arrow import VERSIONS_MIN, ArrowField, list_fields, require, stream_in
+from .arrow_pandas import index_names
+from .bounds import Bound, bound_sizes, join_bounds
+from .calls import Calls, Progress
+from .errors import DataError, UsageError
+from .listing import PathLike
+from .names import stored_names
+from .tables import File, Rows, Table
+
+# Formats by the classes of appending.py.
+CLASSES = {"numbers": r"[bcCsSiIlLefg]|d:.*", "texts": r"v?[uU]",
+           "bytes": r"v?[zZ]|w:.*", "times": r"t[sd].*", "times of day": r"tt.",
+           "durations": r"tD."}
+ROUNDED = re.compile(r"[cCsSiIlLfg]")
+
+
+def is_arrow(frame: Any) -> bool:
+    """pandas frames and open tables offer a stream too, but it says less."""
+    if hasattr(type(frame), "__arrow_c_stream__"):
+        return not (hasattr(type(frame), "iloc") or isinstance(frame, (Table, Rows)))
+    library = type(frame).__module__.split(".")[0]
+    if library in VERSIONS_MIN:
+        require(library)  # it may be too old
+    return False
+
+
+def reject_objects(frame: Any) -> None:
+    """polars exports the addresses of Python objects as binary values."""
+    if not any(one.__module__.startswith("polars.") for one in type(frame).__mro__):
+        return
+    frame = frame.to_frame() if hasattr(frame, "to_frame") else frame
+    for name, dtype in frame.schema.items():
+        if str(dtype) == "Object":
+            raise UsageError(f'column "{name}": unsupported polars type Object; cast '
+                             "or drop the column")
+
+
+class Source:
+    """The stream of a frame, which can be written once."""
+
+    def __init__(self, frame: Any) -> None:
+        reject_objects(frame)
+        self.capsule = frame.__arrow_c_stream__(None)  # required by polars 1.3
+        self.stream = stream_in(self.capsule)
+        self.fields = list_fields(self.stream)
+        self.names = stored_names([field.name for field in self.fields])
+        self.index = index_names(
+            getattr(getattr(frame, "schema", None), "pandas_metadata", None))
+
+    def bounds(self, max_error: Bound, file: Optional[File] = None) -> Optional[str]:
+        """For a new file, or for an existing one that matches the stream."""
+        if max_error is None:
+            return None
+        if file is None:
+            stored = self.names
+            places = {field.name: i for i, field in enumerate(self.fields)}
+            places.update({name: i for i, name in enumerate(stored)})
+        else:
+            stored, places = file.stored, file.places
+        sizes = bound_sizes(max_error, places, len(stored))
+        return join_bounds(stored, {
+            places[name]: sizes[places[name]]
+            for name, field in zip(self.names, self.fields)
+            if ROUNDED.fullmatch(field.format) and not field.is_dictionary
+            and name not in self.index
+            and (file is None or is_rounded(file, places[name]))})
+
+    def write(self, path: PathLike, mode: int, level: Optional[str],
+              bounds: Optional[str], threads: Optional[int],
+              progress: Optional[Progress]) -> None:
+        calls = Calls(os.path.basename(os.fspath(path)), progress)
+        plan = ffi.new("struct qres_plan *", {
+            "mode": mode, "level": calls.text(level, "level"),
+            "max_error": calls.text(bounds)})
+        calls.run(lib.qres_arrow_write, calls.text(path), self.stream, plan,
+                  calls.options(threads=threads))
+
+
+def is_rounded(file: File, place: int) -> bool:
+    field = file.fields[place]
+    return (place >= file.note.index and file.stored[place] not in file.arrow_index
+            and field.categories is None and field.logical.type == "plain"
+            and field.dtype.kind in "iuf")
+
+
+def matches(name: str, field: ArrowField, file: File) -> bool:
+    """Whether the library appends this column without the rules of appending.py."""
+    place = file.places.get(name)
+    if place is None or file.stored[place] != name or place in file.note.traits and (
+            "labels" in file.note.traits[place]):
+        return False
+    if field.format == "n":
+        return True
+    target = file.fields[place]
+    has_zone = re.fullmatch(r"ts.:.+", field.format) is not None
+    return (re.fullmatch(CLASSES[class_of(target.dtype, target.logical)], field.format)
+            is not None and has_zone == (target.zone is not None)
+            and (target.dtype.kind != "m" or target.logical.time_unit is not None))
+
+
+def append_directly(path: PathLike, source: Source, max_error: Bound,
+                    threads: Optional[int], progress: Optional[Progress]) -> bool:
+    """Does nothing and returns False unless a typed table matches the stream."""
+    try:
+        file = File(path, None, None, {"only_qres": True})
+    except DataError:
+        return False
+    try:
+        if not (lib.qres_file_info(file.file).field_count
+                and lib.files_is_typed(file.file)):
+            return False
+        file.look("kept")
+        if not all(matches(*pair, file) for pair in zip(source.names, source.fields)):
+            return False
+        bounds = source.bounds(max_error, file)
+    finally:
+        ffi.release(file.file)
+    source.write(path, lib.QRES_APPEND, None, bounds, threads, progress)
+    return True
