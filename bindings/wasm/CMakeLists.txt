@@ -26,7 +26,7 @@ set(wasm_flags --target=wasm32-wasi -nostdlibinc
   -isystem ${WASM_LIBC_HEADERS}/wasm32-wasi -std=c11
   -ffile-prefix-map=${root}/= -ffunction-sections -fdata-sections
   -D_POSIX_C_SOURCE=200809L -D_FILE_OFFSET_BITS=64 -DF_WRLCK=1 -DF_SETLK=6
-  -DF_DUPFD_CLOEXEC=1030
+  -DF_DUPFD_CLOEXEC=1030 -D_Thread_local= -DQRES_COMPUTED_TABLES
   -DQRES_SMALL -I${CMAKE_CURRENT_SOURCE_DIR}/port -I${CMAKE_CURRENT_SOURCE_DIR}/c
   -I${root}/include -I${root}/sim -I${root}/tests/sim/bare)
 set(wasm_host ${host_closure_watch} ${host_closure_uplink})
@@ -53,23 +53,28 @@ function(add_wasm_objects out folder)
   set(${out} ${objects} PARENT_SCOPE)
 endfunction()
 
-# What no function calls is left out, so all of core may be given.
+# What no function calls is left out, so all of core may be given. Loop strength
+# reduction and inlining functions with one caller add 2 % each to the gzipped
+# size and gain no speed. The linker leaves the first 1,024 bytes unused.
 function(add_wasm_module name)
   set(module ${CMAKE_CURRENT_BINARY_DIR}/${name}.wasm)
   add_custom_command(OUTPUT ${module}
     COMMAND ${WASM_LINKER} --no-entry --gc-sections --strip-all
-            -z stack-size=1048576 -o ${module}.linked ${ARGN} ${WASM_LIBC}
-            ${WASM_BUILTINS}
-    COMMAND ${WASM_OPT} -Oz ${smaller} -o ${module} ${module}.linked # 4 % less
+            -mllvm -disable-lsr -z stack-size=1048576 -o ${module}.linked
+            ${ARGN} ${WASM_LIBC} ${WASM_BUILTINS}
+    COMMAND ${WASM_OPT} -Oz ${smaller} -o ${module} ${module}.linked
     DEPENDS ${ARGN} VERBATIM COMMENT "Linking ${name}.wasm")
   set_property(GLOBAL APPEND PROPERTY wasm_modules ${module})
 endfunction()
 
 # Core does the work; all else is to be small.
 file(GLOB sources CONFIGURE_DEPENDS ${root}/core/*/*.c)
-set(optimise -Os)
+list(FILTER sources EXCLUDE REGEX "/logistic\\.c$")
+set(optimise -Os -flto)
 add_wasm_objects(core_objects core ${sources})
-set(optimise -Oz)
+set(optimise -Oz) # without LTO, which could fill the tables at link time
+add_wasm_objects(table_objects port port/computed_tables.c)
+set(optimise -Oz -flto)
 
 # Code that writes files or uses sockets is left out; c/no_files.c returns errors
 # in its place. So is code that only native programs call.
@@ -81,13 +86,16 @@ foreach(module ${wasm_host})
 endforeach()
 list(FILTER sources EXCLUDE REGEX "/(append_job|typed_append|typed_import|appender[a-z_]*|folder|\
 files_compress|telemetry_udp|udp_peer|assemble|disassemble|autoencoder|\
-bottleneck_gene|fit|fleet|trainer|sensors_door|watch_fill)\\.c$")
-list(FILTER sources EXCLUDE REGEX "/(arrow_[a-z]*|files_arrow)\\.c$")
-add_wasm_objects(host_objects host ${sources} c/no_files.c)
+bottleneck_gene|fit|fleet|trainer|sensors_door|watch_fill|decode_ahead|threes|\
+arrow_[a-z]*|files_arrow)\\.c$")
+add_wasm_objects(host_objects host ${sources} c/no_files.c
+  port/no_decode_ahead.c)
 
 file(GLOB module_sources CONFIGURE_DEPENDS c/module_*.c)
 add_wasm_objects(module_objects module ${module_sources})
-add_wasm_module(qres ${module_objects} ${host_objects} ${core_objects})
+set(smaller --low-memory-unused -ocimfs=0 -Oz)
+add_wasm_module(qres ${module_objects} ${host_objects} ${core_objects}
+  ${table_objects})
 
 # Columns alone, for pages that only show files. The little that it needs of a C
 # library is its own, and what threads and large tables would do is left out.
@@ -97,18 +105,26 @@ foreach(room base bits codec file fix front grid hash lanes mix model range
   file(GLOB sources CONFIGURE_DEPENDS ${root}/core/${room}/*.c)
   list(APPEND small_sources ${sources})
 endforeach()
+list(FILTER small_sources EXCLUDE REGEX "/logistic\\.c$")
 add_wasm_objects(small_objects small ${small_sources})
 file(GLOB sources CONFIGURE_DEPENDS decoder/*.c)
 set(flags_before ${wasm_flags})
 list(APPEND wasm_flags -I${CMAKE_CURRENT_SOURCE_DIR}/decoder -mbulk-memory
   -fno-builtin)
+set(libc_pattern "/decoder_(memory|system)\\.c$")
+set(libc_sources ${sources})
+list(FILTER sources EXCLUDE REGEX ${libc_pattern})
 add_wasm_objects(decoder_objects decoder ${sources})
+set(optimise -Oz) # without LTO: code generation adds calls of these functions
+list(FILTER libc_sources INCLUDE REGEX ${libc_pattern})
+add_wasm_objects(libc_objects decoder ${libc_sources})
 set(decoder_rooms ${host_objects} ${small_objects})
-list(FILTER decoder_rooms EXCLUDE REGEX "/(cell_writer|decode_ahead|logistic|\
-no_files|pipeline|text_pipeline|threads|threes)\\.o$")
+list(FILTER decoder_rooms EXCLUDE REGEX "/(cell_writer|no_files|pipeline|\
+text_pipeline|threads)\\.o$")
 set(WASM_LIBC "")
-set(smaller --enable-bulk-memory --low-memory-unused -ocimfs=0 -Oz) # 2 % less
-add_wasm_module(qres-decoder ${decoder_objects} ${decoder_rooms})
+list(APPEND smaller --enable-bulk-memory --flatten --rereloop -Oz -Oz)
+add_wasm_module(qres-decoder ${decoder_objects} ${libc_objects}
+  ${decoder_rooms} ${table_objects})
 set(smaller)
 unset(WASM_LIBC) # that of the cache again
 set(wasm_flags ${flags_before})
@@ -124,12 +140,13 @@ if(TARGET qres_simulator)
   file(GLOB sources CONFIGURE_DEPENDS ${root}/core/fix/*.c ${root}/core/gene/*.c
        ${root}/core/mind/*.c ${root}/core/model/*.c ${root}/core/swarm/*.c
        ${root}/core/trust/*.c)
+  list(FILTER sources EXCLUDE REGEX "/logistic\\.c$")
   add_wasm_objects(quick_objects quick ${sources})
   string(REPLACE /quick/ /core/ small_objects "${quick_objects}")
   list(REMOVE_ITEM core_objects ${small_objects})
   list(FILTER host_objects INCLUDE REGEX "/(no_files|input|fault)\\.o$")
   add_wasm_module(qres-sim ${sim_objects} ${host_objects} ${quick_objects}
-    ${core_objects})
+    ${core_objects} ${table_objects})
 endif()
 
 get_property(wasm_modules GLOBAL PROPERTY wasm_modules)

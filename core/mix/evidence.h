@@ -11,7 +11,12 @@
 
 #include "qres/base.h"
 
+#ifdef QRES_COMPUTED_TABLES /* bindings/wasm fills them at start-up */
+extern const uint8_t log_table[256];
+extern const uint32_t tail_table[481];
+#else
 #include "evidence_table.h"
+#endif
 
 #define EVIDENCE_MAX    3072
 #define PROBABILITY_MIN 16 /* of 65,536; below 65,520 too */

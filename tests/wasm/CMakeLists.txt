@@ -7,16 +7,21 @@ endif()
 # The small decoder's own part of a C library, beside that of this machine.
 if(TARGET wasm)
   set(decoder ${PROJECT_SOURCE_DIR}/bindings/wasm/decoder)
+  set(port ${PROJECT_SOURCE_DIR}/bindings/wasm/port)
   set(sources ${decoder}/decoder_float.c ${decoder}/decoder_print.c
-      ${decoder}/decoder_tables.c)
+      ${port}/computed_tables.c)
   set_source_files_properties(${sources} PROPERTIES
     COMPILE_OPTIONS "-U_FORTIFY_SOURCE;-fno-builtin;-Wno-cast-qual"
     COMPILE_DEFINITIONS "strtod=decoder_strtod;strtof=decoder_strtof;\
 strtol=decoder_strtol;snprintf=decoder_snprintf;vsnprintf=decoder_vsnprintf;\
 qres_logistic_stretch_table=decoder_stretch_table;\
-qres_logistic_squash_table=decoder_squash_table;qres_threes=decoder_threes")
+qres_logistic_squash_table=decoder_squash_table;qres_threes=decoder_threes;\
+log_table=decoder_log_table;tail_table=decoder_tail_table")
   add_executable(test_decoder_numbers test_decoder_numbers.c ${sources})
-  target_include_directories(test_decoder_numbers PRIVATE ${decoder})
+  target_include_directories(test_decoder_numbers PRIVATE
+    ${PROJECT_SOURCE_DIR}/core/mix)
+  # Not -I: port/pthread.h must not hide the header of this machine.
+  target_compile_options(test_decoder_numbers PRIVATE -iquote ${port})
   target_link_libraries(test_decoder_numbers PRIVATE ${host_libraries} libqres)
   qres_test(wasm.decoder_numbers LABELS wasm COMMAND test_decoder_numbers)
 endif()

@@ -8,7 +8,8 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "decoder_tables.h"
+#include "computed_tables.h"
+#include "evidence.h"
 #include "qres/bits.h"
 #include "qres/fix.h"
 #include "threes.h"
@@ -19,16 +20,20 @@
 extern int16_t decoder_stretch_table[4096];
 extern int16_t decoder_squash_table[4096];
 extern uint8_t decoder_threes[1000][2][4];
+extern uint8_t decoder_log_table[256];
+extern uint32_t decoder_tail_table[481];
 double decoder_strtod(const char *text, char **end);
 float decoder_strtof(const char *text, char **end);
 int decoder_snprintf(char *out, size_t size, const char *format, ...);
 
 static unsigned compare_tables(void) {
-    decoder_tables_fill();
+    computed_tables_fill();
     return (memcmp(decoder_stretch_table, qres_logistic_stretch_table,
                    sizeof decoder_stretch_table) != 0) +
            (memcmp(decoder_squash_table, qres_logistic_squash_table,
                    sizeof decoder_squash_table) != 0) +
+           (memcmp(decoder_log_table, log_table, sizeof log_table) != 0) +
+           (memcmp(decoder_tail_table, tail_table, sizeof tail_table) != 0) +
            (memcmp(decoder_threes, qres_threes, sizeof decoder_threes) != 0);
 }
 

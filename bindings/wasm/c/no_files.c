@@ -64,6 +64,11 @@ void recorded_close(struct input *input) {
     input_close(input);
 }
 
+/* Only refuse() and the allocator set errno; this saves the other texts. */
+char *strerror(int error) {
+    return (char *)(error == ENOMEM ? "out of memory" : "there are no files");
+}
+
 int open(const char *path, int flags, ...) {
     (void)path;
     (void)flags;

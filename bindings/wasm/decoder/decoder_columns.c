@@ -9,7 +9,6 @@
 #include <string.h>
 
 #include "decoder_kinds.h"
-#include "decoder_tables.h"
 #include "decoder_zone.h"
 #include "number.h"
 #include "meaning.h"
@@ -388,7 +387,6 @@ EXPORT("close") void decoder_close(struct decoded *file) {
 EXPORT("open") struct decoded *decoder_open(uint8_t *bytes, size_t size) {
     struct decoded *file = calloc(1, sizeof *file);
 
-    decoder_tables_fill();
     if (file == NULL) {
         free(bytes);
         fault = (struct fault){.result = QRES_E_MEMORY};

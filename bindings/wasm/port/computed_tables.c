@@ -1,21 +1,26 @@
 /*
- * decoder_tables.c: logistic.c and threes.c without their tables.
+ * computed_tables.c: the tables of logistic.c, threes.c and evidence_table.h.
  *
- * Bindings: wasm, decoder. Spec: spec/arithmetic.md 4.4.
+ * Bindings: wasm. Spec: spec/arithmetic.md 4.4 and 6.1.
  *
  * Rooms below see constants, which is why no header that declares them is read
  * here. Floats of wasm have the same bits everywhere, and each value is farther
  * from a half than all roundings together: a test compares all of them.
  */
-#include "decoder_tables.h"
+#include "computed_tables.h"
 
 #include <stdint.h>
 
-#define SIZE 4096
+#define SIZE       4096
+#define TAIL_COUNT 481
+#define LN_2       0.6931471805599453
+#define TAIL_RATIO 1.0442737824274138 /* 2^(1 / 16) */
 
 int16_t qres_logistic_stretch_table[SIZE];
 int16_t qres_logistic_squash_table[SIZE];
 uint8_t qres_threes[1000][2][4];
+uint8_t log_table[256];
+uint32_t tail_table[TAIL_COUNT];
 
 static int16_t nearest(double value) {
     return (int16_t)__builtin_floor(value + 0.5);
@@ -76,7 +81,26 @@ static void fill_threes(void) {
     }
 }
 
-void decoder_tables_fill(void) {
-    fill_logistic();
-    fill_threes();
+/* 256 log2(1 + i / 256) and 2^30 / (1 + 2^(i / 16)). */
+static void fill_evidence(void) {
+    double logarithm = 0;
+    double power = 1;
+
+    for (int i = 0; i < 256; i++) {
+        log_table[i] = (uint8_t)nearest(logarithm);
+        logarithm += 256 / LN_2 * log_step(256 + i);
+    }
+    for (int i = 0; i < TAIL_COUNT; i++) {
+        tail_table[i] =
+            (uint32_t)(int32_t)__builtin_floor((1 << 30) / (1 + power) + 0.5);
+        power *= TAIL_RATIO;
+    }
+}
+
+void computed_tables_fill(void) {
+    if (tail_table[0] == 0) {
+        fill_logistic();
+        fill_threes();
+        fill_evidence();
+    }
 }
