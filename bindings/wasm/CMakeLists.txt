@@ -70,8 +70,16 @@ endfunction()
 # Core does the work; all else is to be small.
 file(GLOB sources CONFIGURE_DEPENDS ${root}/core/*/*.c)
 list(FILTER sources EXCLUDE REGEX "/logistic\\.c$")
+set(decoding "/core/(base|bits|codec|file|fix|front|grid|hash|lanes|mix|model|\
+range|residual)/[a-z_0-9]+\\.c$")
+set(decoding_sources ${sources})
+list(FILTER decoding_sources INCLUDE REGEX ${decoding})
+list(FILTER sources EXCLUDE REGEX ${decoding})
 set(optimise -Os -flto)
-add_wasm_objects(core_objects core ${sources})
+add_wasm_objects(core_objects core ${decoding_sources})
+set(optimise -Oz -flto)
+add_wasm_objects(other_objects core ${sources})
+list(APPEND core_objects ${other_objects})
 set(optimise -Oz) # without LTO, which could fill the tables at link time
 add_wasm_objects(table_objects port port/computed_tables.c)
 set(optimise -Oz -flto)
@@ -89,24 +97,18 @@ files_compress|telemetry_udp|udp_peer|assemble|disassemble|autoencoder|\
 bottleneck_gene|fit|fleet|trainer|sensors_door|watch_fill|decode_ahead|threes|\
 arrow_[a-z]*|files_arrow)\\.c$")
 add_wasm_objects(host_objects host ${sources} c/no_files.c
-  port/no_decode_ahead.c)
+  port/no_decode_ahead.c port/port_float.c port/port_print.c)
 
 file(GLOB module_sources CONFIGURE_DEPENDS c/module_*.c)
 add_wasm_objects(module_objects module ${module_sources})
-set(smaller --low-memory-unused -ocimfs=0 -Oz)
+set(smaller --low-memory-unused -ocimfs=0 --flatten --rereloop -Oz -Oz)
 add_wasm_module(qres ${module_objects} ${host_objects} ${core_objects}
   ${table_objects})
 
 # Columns alone, for pages that only show files. The little that it needs of a C
 # library is its own, and what threads and large tables would do is left out.
 # Core is compiled again, smaller by 3 %: those rooms that decode.
-foreach(room base bits codec file fix front grid hash lanes mix model range
-        residual)
-  file(GLOB sources CONFIGURE_DEPENDS ${root}/core/${room}/*.c)
-  list(APPEND small_sources ${sources})
-endforeach()
-list(FILTER small_sources EXCLUDE REGEX "/logistic\\.c$")
-add_wasm_objects(small_objects small ${small_sources})
+add_wasm_objects(small_objects small ${decoding_sources})
 file(GLOB sources CONFIGURE_DEPENDS decoder/*.c)
 set(flags_before ${wasm_flags})
 list(APPEND wasm_flags -I${CMAKE_CURRENT_SOURCE_DIR}/decoder -mbulk-memory
@@ -122,7 +124,7 @@ set(decoder_rooms ${host_objects} ${small_objects})
 list(FILTER decoder_rooms EXCLUDE REGEX "/(cell_writer|no_files|pipeline|\
 text_pipeline|threads)\\.o$")
 set(WASM_LIBC "")
-list(APPEND smaller --enable-bulk-memory --flatten --rereloop -Oz -Oz)
+list(APPEND smaller --enable-bulk-memory)
 add_wasm_module(qres-decoder ${decoder_objects} ${libc_objects}
   ${decoder_rooms} ${table_objects})
 set(smaller)

@@ -4,16 +4,15 @@ if(TARGET wasm AND NODE)
   qres_test(wasm.module LABELS wasm COMMAND ${NODE} tests/wasm/test_module.mjs
     ${PROJECT_BINARY_DIR}/bindings/wasm)
 endif()
-# The small decoder's own part of a C library, beside that of this machine.
+# The modules' own part of a C library, beside that of this machine.
 if(TARGET wasm)
-  set(decoder ${PROJECT_SOURCE_DIR}/bindings/wasm/decoder)
   set(port ${PROJECT_SOURCE_DIR}/bindings/wasm/port)
-  set(sources ${decoder}/decoder_float.c ${decoder}/decoder_print.c
+  set(sources ${port}/port_float.c ${port}/port_print.c
       ${port}/computed_tables.c)
   set_source_files_properties(${sources} PROPERTIES
     COMPILE_OPTIONS "-U_FORTIFY_SOURCE;-fno-builtin;-Wno-cast-qual"
     COMPILE_DEFINITIONS "strtod=decoder_strtod;strtof=decoder_strtof;\
-strtol=decoder_strtol;snprintf=decoder_snprintf;vsnprintf=decoder_vsnprintf;\
+snprintf=decoder_snprintf;vsnprintf=decoder_vsnprintf;\
 qres_logistic_stretch_table=decoder_stretch_table;\
 qres_logistic_squash_table=decoder_squash_table;qres_threes=decoder_threes;\
 log_table=decoder_log_table;tail_table=decoder_tail_table")

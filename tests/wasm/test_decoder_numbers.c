@@ -1,9 +1,10 @@
 /*
- * test_decoder_numbers.c: what the small decoder computes in place of tables
+ * test_decoder_numbers.c: what the wasm modules compute in place of tables
  * and of a C library, beside both.
  *
  * Tests: wasm. Its functions have other names here; see CMakeLists.txt.
  */
+#include <math.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -50,6 +51,10 @@ static double make_value(struct qres_rng *random, unsigned i) {
     return i % 3 == 1 && i % 7 == 1 ? (double)(float)value : value;
 }
 
+static int is_same(double a, double b) {
+    return a == b && !signbit(a) == !signbit(b);
+}
+
 static int compare_value(double value, unsigned i) {
     static const char *const formats[] = {"%.*e", "%.*f", "%.*g"};
     const char *format = formats[i % 3];
@@ -65,13 +70,73 @@ static int compare_value(double value, unsigned i) {
     wide[1] = decoder_strtod(expected, NULL);
     narrow[0] = strtof(expected, NULL);
     narrow[1] = decoder_strtof(expected, NULL);
-    if (strcmp(text, expected) == 0 &&
-        memcmp(&wide[0], &wide[1], sizeof wide[0]) == 0 &&
-        memcmp(&narrow[0], &narrow[1], sizeof narrow[0]) == 0) {
+    if (strcmp(text, expected) == 0 && is_same(wide[0], wide[1]) &&
+        is_same((double)narrow[0], (double)narrow[1])) {
         return 0;
     }
     printf("%s of %a: %s, not %s; read as %a and %a\n", format, value, text,
            expected, wide[1], (double)narrow[1]);
+    return 1;
+}
+
+/* Partial, malformed and extreme numbers: the value and where it ends. */
+static unsigned compare_texts(void) {
+    static const char *const texts[] = {"",
+                                        ".",
+                                        "-",
+                                        "+.e1",
+                                        "e5",
+                                        "1e",
+                                        "1e+",
+                                        "1.e-2x",
+                                        "-.5",
+                                        "-0",
+                                        "1..2",
+                                        "1e999",
+                                        "-1e-999",
+                                        "0e999",
+                                        "1e99999999999",
+                                        "1e22",
+                                        "1e23",
+                                        "4.9e-324",
+                                        "2.4e-324",
+                                        "1.8e308",
+                                        "3.5e38",
+                                        "0.1e-44",
+                                        "9007199254740993",
+                                        "1.7976931348623157e308"};
+    unsigned wrong = 0;
+
+    for (size_t i = 0; i < sizeof texts / sizeof *texts; i++) {
+        char *ends[2];
+        double wide[] = {strtod(texts[i], &ends[0]),
+                         decoder_strtod(texts[i], &ends[1])};
+        float narrow[] = {strtof(texts[i], NULL),
+                          decoder_strtof(texts[i], NULL)};
+
+        if (ends[0] != ends[1] || !is_same(wide[0], wide[1]) ||
+            !is_same((double)narrow[0], (double)narrow[1])) {
+            printf("'%s' is read as %a\n", texts[i], wide[1]);
+            wrong++;
+        }
+    }
+    return wrong;
+}
+
+static unsigned compare_conversions(void) {
+#define CONVERSIONS                                                            \
+    "%02d|%5d|%-4u|%0*u|%*s|%-6.2s|%016llx|%lld|%c|%g|%f|%8.1f|%g|%.3e|%f|%%", \
+        -5, -42, 7u, 4, 31u, 5, "ab", "cde", 0xabcull, -1ll, 'x', 1234567.0,   \
+        0.5, -2.25, (double)INFINITY, -(double)INFINITY, (double)NAN
+    char expected[SIZE];
+    char text[SIZE];
+
+    if (snprintf(expected, SIZE, CONVERSIONS) ==
+            decoder_snprintf(text, SIZE, CONVERSIONS) &&
+        strcmp(text, expected) == 0) {
+        return 0;
+    }
+    printf("%s, not %s\n", text, expected);
     return 1;
 }
 
@@ -80,6 +145,7 @@ int main(void) {
     struct qres_rng random;
 
     printf("%u tables differ\n", wrong);
+    wrong += compare_texts() + compare_conversions();
     qres_rng_init(&random, 2026, 0);
     for (unsigned i = 0; i < CASES && wrong < 10; i++) {
         wrong += (unsigned)compare_value(make_value(&random, i), i);

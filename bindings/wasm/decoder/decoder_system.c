@@ -9,6 +9,8 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "port_float.h"
+
 int errno;
 
 /* One instruction each, as these files are compiled with -mbulk-memory. */
@@ -70,6 +72,13 @@ size_t strspn(const char *text, const char *bytes) {
 
 char *strchr(const char *text, int byte) {
     return memchr(text, byte, strlen(text) + 1);
+}
+
+/* Only decimal exponents are read. */
+long strtol(const char *text, char **end, int base) {
+    (void)end;
+    (void)base;
+    return float_read_integer(&text);
 }
 
 /* No input is a file. */

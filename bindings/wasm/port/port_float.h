@@ -1,10 +1,10 @@
 /*
- * decoder_float.h: the digits of a float, all of them.
+ * port_float.h: the digits of a float, all of them.
  *
- * Bindings: wasm, decoder.
+ * Bindings: wasm.
  */
-#ifndef QRES_DECODER_FLOAT_H
-#define QRES_DECODER_FLOAT_H
+#ifndef QRES_PORT_FLOAT_H
+#define QRES_PORT_FLOAT_H
 
 #include <stdint.h>
 
@@ -21,5 +21,7 @@ struct float_digits {
 void float_expand(struct float_digits *digits, uint64_t mantissa, int exponent);
 /* Leaves the `count` first, rounded to the nearest, halves to even. */
 void float_round(struct float_digits *digits, int count);
+/* Reads an optional sign and digits. Saturates below one million. */
+int float_read_integer(const char **text);
 
 #endif

@@ -1,8 +1,9 @@
 /*
- * decoder_print.c: those parts of printf that tables and errors are spelled by.
+ * port_print.c: those parts of printf that tables and errors are spelled by.
  *
- * Bindings: wasm, decoder. %s %c %d %u %x %e %f %g %%, with a zero and a width,
- * a precision and the lengths l, ll and z. The C library has 17 KB for more.
+ * Bindings: wasm. %s %c %d %u %x %e %f %g %%, with a width, a precision of
+ * strings and floats, the lengths l, ll and z, the flag - and, for integers,
+ * the flag 0. Other conversions trap. The C library has 17 KB for more.
  */
 #include <stdarg.h>
 #include <stdbool.h>
@@ -10,7 +11,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "decoder_float.h"
+#include "port_float.h"
 
 #define EXPONENT_BIAS 1075
 
@@ -25,6 +26,12 @@ static void put(struct line *line, char byte) {
         line->out[line->size] = byte;
     }
     line->size++;
+}
+
+static void put_string(struct line *line, const char *text, int precision) {
+    for (; precision != 0 && *text != '\0'; precision--) {
+        put(line, *text++);
+    }
 }
 
 static void put_integer(struct line *line, uint64_t value, unsigned base,
@@ -73,6 +80,10 @@ static void put_float(struct line *line, char form, int precision,
     if (__builtin_signbit(value)) {
         put(line, '-');
     }
+    if (!__builtin_isfinite(value)) {
+        put_string(line, __builtin_isnan(value) ? "nan" : "inf", -1);
+        return;
+    }
     split(&digits, value);
     if (form == 'g') {
         precision = precision != 0 ? precision : 1;
@@ -105,16 +116,14 @@ static int take_count(const char **format, va_list *arguments) {
         ++*format;
         return va_arg(*arguments, int);
     }
-    return (int)strtol(*format, (char **)format, 10);
+    return float_read_integer(format);
 }
 
-/* What stands behind a %. */
+/* The conversion after its width; integers get `width` by leading zeros. */
 static void put_argument(struct line *line, const char **format,
-                         va_list *arguments) {
-    int width = take_count(format, arguments);
+                         va_list *arguments, int width) {
     int precision = -1;
     unsigned longs = 0;
-    const char *text;
     int64_t value;
 
     if (**format == '.') {
@@ -126,10 +135,7 @@ static void put_argument(struct line *line, const char **format,
     }
     switch (*(*format)++) {
     case 's':
-        text = va_arg(*arguments, const char *);
-        for (; precision != 0 && *text != '\0'; precision--) {
-            put(line, *text++);
-        }
+        put_string(line, va_arg(*arguments, const char *), precision);
         break;
     case 'c':
         put(line, (char)va_arg(*arguments, int));
@@ -139,6 +145,7 @@ static void put_argument(struct line *line, const char **format,
                           : va_arg(*arguments, int32_t);
         if (value < 0) {
             put(line, '-');
+            width--;
         }
         put_integer(line, value < 0 ? -(uint64_t)value : (uint64_t)value, 10,
                     width);
@@ -153,9 +160,41 @@ static void put_argument(struct line *line, const char **format,
     case '%':
         put(line, '%');
         break;
-    default:
-        put_float(line, (*format)[-1], precision, va_arg(*arguments, double));
+    case 'e':
+    case 'f':
+    case 'g':
+        put_float(line, (*format)[-1], precision < 0 ? 6 : precision,
+                  va_arg(*arguments, double));
         break;
+    default:
+        __builtin_trap();
+    }
+}
+
+/* The conversion after a %. A negative width pads on the right. */
+static void put_padded(struct line *line, const char **format,
+                       va_list *arguments) {
+    bool has_zeros = **format == '0';
+    size_t start = line->size;
+    int width;
+
+    *format += has_zeros;
+    width = take_count(format, arguments);
+    if (width > 0 && !has_zeros) {
+        struct line measured = {0};
+        const char *again = *format;
+        va_list copy;
+
+        va_copy(copy, *arguments);
+        put_argument(&measured, &again, &copy, 0);
+        va_end(copy);
+        while (measured.size++ < (size_t)width) {
+            put(line, ' ');
+        }
+    }
+    put_argument(line, format, arguments, has_zeros ? width : 0);
+    while ((int)(line->size - start) < -width) {
+        put(line, ' ');
     }
 }
 
@@ -166,7 +205,7 @@ int vsnprintf(char *out, size_t size, const char *format, va_list given) {
     va_copy(arguments, given);
     while (*format != '\0') {
         if (*format++ == '%') {
-            put_argument(&line, &format, &arguments);
+            put_padded(&line, &format, &arguments);
         } else {
             put(&line, format[-1]);
         }
@@ -186,19 +225,4 @@ int snprintf(char *out, size_t size, const char *format, ...) {
     result = vsnprintf(out, size, format, arguments);
     va_end(arguments);
     return result;
-}
-
-/* Decimal numbers alone, and those of formats and exponents: they are short. */
-long strtol(const char *text, char **end, int base) {
-    bool is_negative = *text == '-';
-    long value = 0;
-
-    text += is_negative || *text == '+';
-    while (*text >= '0' && *text <= '9' && value < 100000) {
-        value = base * value + (*text++ - '0');
-    }
-    if (end != NULL) {
-        *end = (char *)text;
-    }
-    return is_negative ? -value : value;
 }

@@ -1,11 +1,13 @@
 /*
- * decoder_float.c: floats to digits and back, rounded correctly.
+ * port_float.c: floats to digits and back, rounded correctly.
  *
- * Bindings: wasm, decoder. A float is m * 2^e, and for e < 0 that is
+ * Bindings: wasm. A float is m * 2^e, and for e < 0 that is
  * m * 5^-e / 10^-e: so its digits are those of one large integer. A text is
  * read by a guess that is compared with the digits halfway to its neighbours.
+ * strtod and strtof accept decimal numbers only: no leading space, hexadecimal,
+ * "inf" or "nan". They do not set errno.
  */
-#include "decoder_float.h"
+#include "port_float.h"
 
 #include <stdbool.h>
 #include <stdlib.h>
@@ -13,6 +15,11 @@
 
 #define LIMB      1000000000 /* nine digits */
 #define LIMBS_MAX (FLOAT_DIGITS_MAX / 9 + 1)
+
+#define EXACT_DIGITS_MAX 15  /* integers below 2^53 */
+#define EXACT_POWER_MAX  22  /* powers of ten that a float64 holds */
+#define POWER_MAX        400 /* gives infinity or zero */
+#define INTEGER_LIMIT    100000
 
 void float_expand(struct float_digits *digits, uint64_t mantissa,
                   int exponent) {
@@ -25,11 +32,15 @@ void float_expand(struct float_digits *digits, uint64_t mantissa,
         limbs[i] = (uint32_t)(mantissa % LIMB);
         mantissa /= LIMB;
     }
-    for (; left > 0; left--) {
+    while (left > 0) {
+        uint32_t factor = 1;
         uint32_t carry = 0;
 
+        for (; left > 0 && factor <= LIMB / 5; left--) {
+            factor *= base;
+        }
         for (int i = 0; i < count; i++) {
-            uint64_t product = (uint64_t)limbs[i] * base + carry;
+            uint64_t product = (uint64_t)limbs[i] * factor + carry;
 
             limbs[i] = (uint32_t)(product % LIMB);
             carry = (uint32_t)(product / LIMB);
@@ -40,16 +51,19 @@ void float_expand(struct float_digits *digits, uint64_t mantissa,
     }
     digits->count = 0;
     digits->exponent = 9 * count + (exponent < 0 ? exponent : 0);
-    for (int i = 9 * count - 1; i >= 0; i--) {
-        uint32_t limb = limbs[i / 9];
+    while (count-- > 0) {
+        uint32_t limb = limbs[count];
+        uint8_t nine[9];
 
-        for (int j = i % 9; j > 0; j--) {
-            limb /= 10;
+        for (int i = 8; i >= 0; i--, limb /= 10) {
+            nine[i] = (uint8_t)(limb % 10);
         }
-        if (digits->count != 0 || limb % 10 != 0) {
-            digits->digit[digits->count++] = (uint8_t)(limb % 10);
-        } else {
-            digits->exponent--;
+        for (int i = 0; i < 9; i++) {
+            if (digits->count != 0 || nine[i] != 0) {
+                digits->digit[digits->count++] = nine[i];
+            } else {
+                digits->exponent--;
+            }
         }
     }
     float_round(digits, digits->count);
@@ -84,6 +98,10 @@ void float_round(struct float_digits *digits, int count) {
 
 /* ---- text to float ------------------------------------------------------ */
 
+static bool is_digit(char byte) {
+    return byte >= '0' && byte <= '9';
+}
+
 /* As both are without zeros at either end. */
 static int compare(const struct float_digits *a, const struct float_digits *b) {
     int count = a->count < b->count ? a->count : b->count;
@@ -110,25 +128,39 @@ static int compare_half(const struct float_digits *text, uint64_t bits,
     return compare(text, &half);
 }
 
-static double guess(const struct float_digits *text) {
-    static const double powers[] = {1e1,  1e2,  1e4,   1e8,  1e16,
-                                    1e32, 1e64, 1e128, 1e256};
+/* Within a few units in the last place; *is_exact: it was rounded only once. */
+static double guess(const struct float_digits *text, bool *is_exact) {
     int count = text->count < 17 ? text->count : 17;
     int exponent = text->exponent - count;
-    unsigned size = (unsigned)(exponent < 0 ? -exponent : exponent);
+    int left = exponent < 0 ? -exponent : exponent;
     uint64_t whole = 0;
     double value;
 
     for (int i = 0; i < count; i++) {
         whole = 10 * whole + text->digit[i];
     }
+    *is_exact = count <= EXACT_DIGITS_MAX && left <= EXACT_POWER_MAX;
     value = (double)whole;
-    for (unsigned i = 0; i < 9; i++) {
-        if ((size >> i & 1) != 0) {
-            value = exponent < 0 ? value / powers[i] : value * powers[i];
+    for (left = left < POWER_MAX ? left : POWER_MAX; left > 0;) {
+        double power = 1;
+
+        for (int i = 0; i < EXACT_POWER_MAX && left > 0; i++, left--) {
+            power *= 10;
         }
+        value = exponent < 0 ? value / power : value * power;
     }
-    return size < 512 ? value : exponent < 0 ? 0 : (double)__builtin_inf();
+    return value;
+}
+
+int float_read_integer(const char **text) {
+    bool is_negative = **text == '-';
+    int value = 0;
+
+    *text += is_negative || **text == '+';
+    for (; is_digit(**text); ++*text) {
+        value = value < INTEGER_LIMIT ? 10 * value + (**text - '0') : value;
+    }
+    return is_negative ? -value : value;
 }
 
 static const char *read_digits(const char *text, struct float_digits *digits) {
@@ -136,8 +168,7 @@ static const char *read_digits(const char *text, struct float_digits *digits) {
     int exponent = 0;
 
     digits->count = 0;
-    for (; (*text >= '0' && *text <= '9') || (*text == '.' && !has_point);
-         text++) {
+    for (; is_digit(*text) || (*text == '.' && !has_point); text++) {
         if (*text == '.') {
             has_point = true;
             continue;
@@ -150,8 +181,10 @@ static const char *read_digits(const char *text, struct float_digits *digits) {
         }
     }
     digits->exponent = exponent;
-    if (*text == 'e' || *text == 'E') {
-        digits->exponent += (int)strtol(text + 1, (char **)&text, 10);
+    if ((*text == 'e' || *text == 'E') &&
+        is_digit(text[1 + (text[1] == '-' || text[1] == '+')])) {
+        text++;
+        digits->exponent += float_read_integer(&text);
     }
     float_round(digits, digits->count);
     return text;
@@ -160,7 +193,8 @@ static const char *read_digits(const char *text, struct float_digits *digits) {
 /* The bits of the nearest float without a sign. */
 static uint64_t nearest_bits(const struct float_digits *text, bool is_narrow) {
     uint64_t end = is_narrow ? UINT64_C(0xff) << 23 : UINT64_C(0x7ff) << 52;
-    double wide = guess(text);
+    bool is_exact;
+    double wide = guess(text, &is_exact);
     float narrow = (float)wide;
     uint64_t bits = 0;
 
@@ -169,7 +203,7 @@ static uint64_t nearest_bits(const struct float_digits *text, bool is_narrow) {
     }
     memcpy(&bits, is_narrow ? (void *)&narrow : (void *)&wide,
            is_narrow ? sizeof narrow : sizeof wide);
-    for (;;) {
+    while (is_narrow || !is_exact) {
         int order = bits < end ? compare_half(text, bits, is_narrow) : -1;
 
         if (order > 0 || (order == 0 && bits % 2 != 0)) {
@@ -178,39 +212,41 @@ static uint64_t nearest_bits(const struct float_digits *text, bool is_narrow) {
         }
         order = bits != 0 ? compare_half(text, bits - 1, is_narrow) : 1;
         if (order > 0 || (order == 0 && bits % 2 == 0)) {
-            return bits;
+            break;
         }
         bits--;
     }
+    return bits;
+}
+
+static uint64_t read_bits(const char *text, char **end, bool is_narrow) {
+    struct float_digits digits;
+    const char *first = text + (*text == '-' || *text == '+');
+    uint64_t bits = 0;
+
+    if (is_digit(first[*first == '.'])) {
+        bits = (uint64_t)(*text == '-') << (is_narrow ? 31 : 63);
+        text = read_digits(first, &digits);
+        bits |= nearest_bits(&digits, is_narrow);
+    }
+    if (end != NULL) {
+        *end = (char *)text;
+    }
+    return bits;
 }
 
 double strtod(const char *text, char **end) {
-    struct float_digits digits;
-    bool is_negative = *text == '-';
-    const char *behind =
-        read_digits(text + (is_negative || *text == '+'), &digits);
-    uint64_t bits = nearest_bits(&digits, false) | (uint64_t)is_negative << 63;
+    uint64_t bits = read_bits(text, end, false);
     double value;
 
-    if (end != NULL) {
-        *end = (char *)behind;
-    }
     memcpy(&value, &bits, sizeof value);
     return value;
 }
 
 float strtof(const char *text, char **end) {
-    struct float_digits digits;
-    bool is_negative = *text == '-';
-    const char *behind =
-        read_digits(text + (is_negative || *text == '+'), &digits);
-    uint32_t bits =
-        (uint32_t)nearest_bits(&digits, true) | (uint32_t)is_negative << 31;
+    uint32_t bits = (uint32_t)read_bits(text, end, true);
     float value;
 
-    if (end != NULL) {
-        *end = (char *)behind;
-    }
     memcpy(&value, &bits, sizeof value);
     return value;
 }
