@@ -60,8 +60,8 @@ function(add_wasm_module name)
   set(module ${CMAKE_CURRENT_BINARY_DIR}/${name}.wasm)
   add_custom_command(OUTPUT ${module}
     COMMAND ${WASM_LINKER} --no-entry --gc-sections --strip-all
-            -mllvm -disable-lsr -z stack-size=1048576 -o ${module}.linked
-            ${ARGN} ${WASM_LIBC} ${WASM_BUILTINS}
+            -mllvm -disable-lsr ${link_flags} -z stack-size=1048576
+            -o ${module}.linked ${ARGN} ${WASM_LIBC} ${WASM_BUILTINS}
     COMMAND ${WASM_OPT} -Oz ${smaller} -o ${module} ${module}.linked
     DEPENDS ${ARGN} VERBATIM COMMENT "Linking ${name}.wasm")
   set_property(GLOBAL APPEND PROPERTY wasm_modules ${module})
@@ -111,23 +111,26 @@ add_wasm_module(qres ${module_objects} ${host_objects} ${core_objects}
 add_wasm_objects(small_objects small ${decoding_sources})
 file(GLOB sources CONFIGURE_DEPENDS decoder/*.c)
 set(flags_before ${wasm_flags})
-list(APPEND wasm_flags -I${CMAKE_CURRENT_SOURCE_DIR}/decoder -mbulk-memory
-  -fno-builtin)
+list(APPEND wasm_flags -I${CMAKE_CURRENT_SOURCE_DIR}/decoder -mbulk-memory)
 set(libc_pattern "/decoder_(memory|system)\\.c$")
 set(libc_sources ${sources})
 list(FILTER sources EXCLUDE REGEX ${libc_pattern})
 add_wasm_objects(decoder_objects decoder ${sources})
-set(optimise -Oz) # without LTO: code generation adds calls of these functions
+# Without LTO: code generation adds calls of these functions.
+set(optimise -Oz -fno-builtin)
 list(FILTER libc_sources INCLUDE REGEX ${libc_pattern})
 add_wasm_objects(libc_objects decoder ${libc_sources})
 set(decoder_rooms ${host_objects} ${small_objects})
-list(FILTER decoder_rooms EXCLUDE REGEX "/(cell_writer|no_files|pipeline|\
-text_pipeline|threads)\\.o$")
+list(FILTER decoder_rooms EXCLUDE REGEX "/(batch_cast|cell_writer|input|\
+no_files|pipeline|result|text_pipeline|threads)\\.o$")
 set(WASM_LIBC "")
 list(APPEND smaller --enable-bulk-memory)
+# LLVM grants a function with one caller 15,000; inline only the small ones.
+set(link_flags -mllvm -inline-threshold=-14000)
 add_wasm_module(qres-decoder ${decoder_objects} ${libc_objects}
   ${decoder_rooms} ${table_objects})
 set(smaller)
+set(link_flags)
 unset(WASM_LIBC) # that of the cache again
 set(wasm_flags ${flags_before})
 

@@ -3,6 +3,10 @@ find_program(NODE node)
 if(TARGET wasm AND NODE)
   qres_test(wasm.module LABELS wasm COMMAND ${NODE} tests/wasm/test_module.mjs
     ${PROJECT_BINARY_DIR}/bindings/wasm)
+  add_executable(write_typed_tables write_typed_tables.c)
+  target_link_libraries(write_typed_tables PRIVATE ${host_libraries} libqres)
+  qres_test(wasm.typed LABELS wasm COMMAND ${NODE} tests/wasm/test_typed.mjs
+    ${PROJECT_BINARY_DIR})
 endif()
 # The modules' own part of a C library, beside that of this machine.
 if(TARGET wasm)
@@ -30,7 +34,7 @@ if(TARGET wasm_package AND NODE)
   qres_test(wasm.make_package LABELS long:wasm COMMAND ${CMAKE_COMMAND} --build
     ${PROJECT_BINARY_DIR} --target wasm_package)
   qres_test(wasm.package LABELS long:wasm COMMAND ${NODE} tests/wasm/test_package.mjs
-    ${PROJECT_BINARY_DIR}/bindings/wasm/package)
+    ${PROJECT_BINARY_DIR}/bindings/wasm/package $<TARGET_FILE:write_typed_tables>)
   set_tests_properties(wasm.make_package PROPERTIES FIXTURES_SETUP wasm_package)
   set_tests_properties(wasm.package PROPERTIES FIXTURES_REQUIRED wasm_package)
 endif()

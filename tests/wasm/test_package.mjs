@@ -1,10 +1,13 @@
 /*
  * test_package.mjs: the typed wrapper, as a program in Node uses it.
  *
- * Tests: wasm. Usage: node test_package.mjs PACKAGE, the folder with dist/.
+ * Tests: wasm. Usage: node test_package.mjs PACKAGE WRITER: the directory with
+ * dist/, and the program write_typed_tables.
  */
 import assert from "node:assert/strict";
-import { readFileSync } from "node:fs";
+import { execFileSync } from "node:child_process";
+import { mkdtempSync, readFileSync, rmSync } from "node:fs";
+import { tmpdir } from "node:os";
 import { join, resolve } from "node:path";
 import { pathToFileURL } from "node:url";
 import { Worker } from "node:worker_threads";
@@ -117,6 +120,48 @@ test("the decoder has the cells of texts, and the original", () => {
   assert.deepEqual(Buffer.from(table.text()), text);
   // April or March: only the whole module tries both.
   assert.throws(() => table.times(), /use the whole module, qres\.wasm/);
+  table.close();
+});
+
+test("a typed table has its logical types in both modules", () => {
+  const directory = mkdtempSync(join(tmpdir(), "qres-package-"));
+
+  execFileSync(process.argv[3], { cwd: directory });
+  const file = readFileSync(join(directory, "archive.qres"));
+  const [whole, small] = [qres.open(file), decoder.open(file)];
+  const index = (name) => whole.columns.findIndex((column) => column.name === name);
+  const has = (name, wanted) => {
+    const column = whole.columns[index(name)];
+
+    assert.deepEqual(column, { ...column, ...wanted });
+  };
+
+  rmSync(directory, { recursive: true });
+  has("time", { kind: "time", zone: "Europe/Berlin", timeUnit: "ns", categories: null });
+  has("on", { kind: "integer", logical: "boolean" });
+  has("wait", { logical: "duration", timeUnit: "ms" });
+  has("price", { kind: "real", logical: "decimal", precision: 9, scale: 2 });
+  has("grade", { kind: "text", categories: ["low", "mid", "high"], ordered: true });
+  has("size", { kind: "integer", categories: ["30", "-10"], ordered: false });
+  assert.deepEqual(whole.texts(0).slice(0, 7), ["Süd", "", 'a "b"', '"x"', "NA", " 1,\n2", null]);
+  assert.deepEqual(small.texts(0), whole.texts(0).map((cell) => cell ?? ""));
+  for (const table of [whole, small]) {
+    assert.equal(table.columns[index("wait")].timeUnit, "ms");
+    assert.equal(table.columns[index("day")].logical, "date");
+    assert.equal(Math.floor(table.times()[0]), Date.UTC(2026, 0, 1));
+    assert.equal(table.column(index("price"))[0], -1.05);
+    assert.equal(table.texts(index("u64"))[0], "18446744073709551615");
+    assert.equal(table.texts(index("blob"))[4], "0x4e41");
+    table.close();
+  }
+});
+
+test("the cells of a text table are strings in the whole module too", () => {
+  const table = qres.open(Buffer.from('n,word\n1.50,"a ""b"""\n,x\n2.25,y\n'));
+
+  assert.equal(table.columns[0].logical, "plain");
+  assert.deepEqual(table.texts(0), ["1.50", null, "2.25"]);
+  assert.deepEqual(table.texts(1), ['a "b"', "x", "y"]);
   table.close();
 });
 

@@ -108,6 +108,20 @@ test("a table is shown, and saved as the command writes it", () =>
     await isAccessible(page);
   }));
 
+test("a typed table is shown, and saved as CSV", () =>
+  visit(async (page) => {
+    const run = (program, ...words) =>
+      execFileSync(join(process.env.QRES_BUILD, program), words, { cwd: folder });
+    run("tests/wasm/write_typed_tables");
+    await drop(page, "typed.qres", readFileSync(join(folder, "archive.qres")));
+    await shows(page.locator("#status"), "typed.qres: 250 rows of 17 columns");
+    assert.equal(await page.locator("figure svg").count(), 11);
+    assert.deepEqual(await save(page, "Save as text"), [
+      "typed.csv",
+      run("qres", "decompress", "-q", "archive.qres", "-o", "-"),
+    ]);
+  }));
+
 test("a sensor that lies from one day on is named", () =>
   visit(async (page) => {
     const moved = stations.toString().split("\n").map((line, i) =>

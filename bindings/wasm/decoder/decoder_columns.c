@@ -9,6 +9,7 @@
 #include <string.h>
 
 #include "decoder_kinds.h"
+#include "decoder_typed.h"
 #include "decoder_zone.h"
 #include "number.h"
 #include "meaning.h"
@@ -33,6 +34,7 @@ struct decoded {
     struct file_reader reader;
     struct source_format source;
     struct table_restorer table; /* SOURCE_CSV */
+    struct decoder_typed typed;  /* SOURCE_TYPED */
     uint32_t columns;
     uint32_t rows;
     struct decoder_kinds kinds; /* of a table */
@@ -82,10 +84,22 @@ static int put_bytes(void *context, const uint8_t *text, size_t size) {
     return qres_buffer_put(&bytes, text, size);
 }
 
+static int put_cell(struct qres_cell cell) {
+    int result = put_bytes(NULL, cell.text, cell.size);
+    uint32_t end = (uint32_t)bytes.size;
+
+    return result == QRES_OK ? qres_buffer_put(&ends, &end, sizeof end)
+                             : result;
+}
+
 /* ---- schemas ------------------------------------------------------------ */
 
 static int take_cell(void *context, uint32_t row, uint32_t column,
                      struct qres_cell cell);
+
+static bool is_typed(const struct decoded *file) {
+    return file->source.kind == SOURCE_TYPED;
+}
 
 static int open_text(struct decoded *file) {
     int result = qres_table_decoder_open(&file->text, &file->table.dialect,
@@ -99,14 +113,27 @@ static int open_text(struct decoded *file) {
 
 static int take_schema(struct decoded *file) {
     const struct qres_schema *schema = &file->reader.schema;
+    bool was_typed = is_typed(file);
     int result = source_format_read(schema, &file->source, &fault);
 
+    if (result == QRES_OK && file->wanted != NULL &&
+        is_typed(file) != was_typed) {
+        return QRES_E_DATA;
+    }
     if (result == QRES_OK && file->source.kind == SOURCE_CSV) {
         result = table_restorer_schema(&file->table, &file->reader, &fault);
     }
+    if (result == QRES_OK && is_typed(file)) {
+        result = decoder_typed_schema(&file->typed, &file->reader, &fault);
+    }
+    if (result == QRES_OK && is_typed(file) && file->reading == READ_FILE &&
+        bytes.size == 0) {
+        result = decoder_typed_header(&file->typed, &bytes);
+    }
     if (result == QRES_OK && file->wanted == NULL) {
         file->columns = schema->column_count;
-        file->columns -= file->source.kind == SOURCE_CSV; /* side data */
+        file->columns -= /* side data */
+            file->source.kind == SOURCE_CSV || is_typed(file);
         file->wanted = calloc(file->columns + 1, sizeof *file->wanted);
         if (file->wanted == NULL) {
             result = fault_set(&fault, QRES_E_MEMORY, "out of memory");
@@ -232,8 +259,6 @@ static bool take_numbers(const struct qres_meaning *meaning,
 static int take_cell(void *context, uint32_t row, uint32_t column,
                      struct qres_cell cell) {
     struct decoded *file = context;
-    uint32_t end;
-    int result;
 
     (void)row;
     if (column == QRES_TABLE_ODD) {
@@ -245,10 +270,7 @@ static int take_cell(void *context, uint32_t row, uint32_t column,
                          &file->table.group.column[column].shape, cell,
                          &file->values[file->done - 1]);
     }
-    result = put_bytes(NULL, cell.text, cell.size);
-    end = (uint32_t)bytes.size;
-    return result == QRES_OK ? qres_buffer_put(&ends, &end, sizeof end)
-                             : result;
+    return put_cell(cell);
 }
 
 static int take_rows(struct decoded *file, const struct file_chunk *chunk,
@@ -308,6 +330,29 @@ static int take_samples(struct decoded *file, const struct file_group *group,
     return result;
 }
 
+static int take_typed(struct decoded *file, const struct file_chunk *chunk,
+                      uint32_t column) {
+    struct decoder_typed *typed = &file->typed;
+    bool is_csv = file->reading == READ_FILE;
+    int result = decoder_typed_group(typed, &file->reader, chunk,
+                                     is_csv ? NULL : file->wanted, &fault);
+
+    if (result == QRES_OK && is_csv) {
+        return decoder_typed_rows(typed, &bytes);
+    }
+    for (uint32_t row = 0; row < typed->table.rows && result == QRES_OK;
+         row++, file->done++) {
+        char room[BATCH_TEXT_SIZE];
+
+        if (file->reading == READ_NUMBERS) {
+            file->values[file->done] = decoder_typed_number(typed, column, row);
+        } else {
+            result = put_cell(decoder_typed_text(typed, column, row, room));
+        }
+    }
+    return result;
+}
+
 /* ---- the file ----------------------------------------------------------- */
 
 static int take_group(struct decoded *file, const struct file_chunk *chunk,
@@ -317,9 +362,11 @@ static int take_group(struct decoded *file, const struct file_chunk *chunk,
 
     if (result == QRES_OK && file->reading == READ_KINDS) {
         file->done += group.view.row_count;
+        decoder_typed_note_kinds(&file->typed);
         return decoder_kinds_take(&file->kinds, &file->reader, chunk, &fault);
     }
     return result != QRES_OK ? result
+           : is_typed(file)  ? take_typed(file, chunk, column)
            : file->source.kind == SOURCE_CSV
                ? take_rows(file, chunk, column)
                : take_samples(file, &group, column);
@@ -377,6 +424,7 @@ EXPORT("close") void decoder_close(struct decoded *file) {
     file_reader_close(&file->reader);
     table_restorer_close(&file->table);
     free((void *)file->in.memory);
+    decoder_typed_close(&file->typed);
     decoder_kinds_close(&file->kinds);
     free(file->wanted);
     free(file->samples);
@@ -410,10 +458,27 @@ EXPORT("columns") uint32_t decoder_columns(const struct decoded *file) {
 }
 EXPORT("kind")
 uint32_t decoder_kind(const struct decoded *file, uint32_t column) {
+    if (is_typed(file)) {
+        uint8_t kind = file->typed.kinds[column];
+
+        return kind == QRES_TEXT     ? KIND_OTHER
+               : batch_is_time(kind) ? KIND_TIME
+                                     : KIND_NUMBER;
+    }
     return file->source.kind == SOURCE_CSV ? file->kinds.of[column]
            : file->reader.schema.columns[column].type == QRES_TYPE_BYTES
                ? KIND_OTHER
                : KIND_NUMBER;
+}
+
+/* The logical type plus 16 times the time unit; -1 if the table is untyped. */
+EXPORT("logical")
+int decoder_logical(const struct decoded *file, uint32_t column) {
+    const struct qres_logical *types = file->typed.table.schema.types;
+
+    return is_typed(file)
+               ? (int)(types[column].type | types[column].time_unit << 4)
+               : -1;
 }
 
 /* As a header spells it, but a doubled quote is one. */
@@ -422,6 +487,9 @@ const char *decoder_name(const struct decoded *file, uint32_t column) {
     static char name[COLUMN_NAME_SIZE];
     size_t size = 0;
 
+    if (is_typed(file)) {
+        return file->typed.table.schema.fields[column].name;
+    }
     (void)column_name(&file->reader.schema, column, name);
     for (const char *at = name; *at != '\0'; at++) {
         name[size++] = *at;
@@ -477,7 +545,7 @@ double *decoder_numbers(struct decoded *file, uint32_t column) {
 
 /* The cells of a column, into bytes and ends; how many, or below 0. */
 EXPORT("texts") int decoder_texts(struct decoded *file, uint32_t column) {
-    int result = file->source.kind == SOURCE_CSV
+    int result = file->source.kind == SOURCE_CSV || is_typed(file)
                      ? read_column(file, READ_TEXTS, column)
                      : refuse_array();
 
@@ -486,7 +554,8 @@ EXPORT("texts") int decoder_texts(struct decoded *file, uint32_t column) {
 
 /* The text that the file was made from, into bytes. */
 EXPORT("text") int decoder_text(struct decoded *file) {
-    return file->source.kind == SOURCE_CSV && file->source.rewrite == NULL
+    return is_typed(file) || (file->source.kind == SOURCE_CSV &&
+                              file->source.rewrite == NULL)
                ? walk(file, READ_FILE, 0)
                : refuse_array();
 }

@@ -3,15 +3,11 @@
  *
  * Bindings: wasm, decoder.
  */
-#include <poll.h>
 #include <stdint.h>
 #include <stdlib.h>
 #include <string.h>
-#include <unistd.h>
 
 #include "port_float.h"
-
-int errno;
 
 /* One instruction each, as these files are compiled with -mbulk-memory. */
 void *memcpy(void *out, const void *bytes, size_t size) {
@@ -79,28 +75,6 @@ long strtol(const char *text, char **end, int base) {
     (void)end;
     (void)base;
     return float_read_integer(&text);
-}
-
-/* No input is a file. */
-int poll(struct pollfd *fds, nfds_t count, int wait_ms) {
-    (void)fds;
-    (void)count;
-    (void)wait_ms;
-    return -1;
-}
-ssize_t read(int fd, void *out, size_t size) {
-    (void)fd;
-    (void)out;
-    (void)size;
-    return -1;
-}
-ssize_t pread(int fd, void *out, size_t size, off_t offset) {
-    (void)offset;
-    return read(fd, out, size);
-}
-char *strerror(int error) {
-    (void)error;
-    return (char *)"there are no files";
 }
 
 /* Heapsort would be as short; what is sorted here is nearly in order. */

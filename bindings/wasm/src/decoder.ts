@@ -5,7 +5,16 @@
  * throws an Error that names qres.wasm.
  */
 import { instantiate, type Source } from "./bytes_of.js";
+import {
+  cellText,
+  type Logical,
+  LOGICALS,
+  TIME_UNITS,
+  type TimeUnit,
+} from "./logical.js";
 import { type Basics, columnOf, Memory, Opened } from "./memory.js";
+
+export type { Logical, TimeUnit };
 
 /** See decoder_columns.c. */
 interface Exports extends Basics {
@@ -14,6 +23,7 @@ interface Exports extends Basics {
   rows(table: number): number;
   columns(table: number): number;
   kind(table: number, column: number): number;
+  logical(table: number, column: number): number;
   name(table: number, column: number): number;
   numbers(table: number, column: number): number;
   texts(table: number, column: number): number;
@@ -30,6 +40,8 @@ export type Kind = "number" | "time" | "other";
 export interface Column {
   name: string;
   kind: Kind;
+  logical: Logical;
+  timeUnit: TimeUnit;
 }
 
 /** A table. It holds memory of the module until it is closed. */
@@ -40,9 +52,9 @@ export interface Table {
   times(): Float64Array | null;
   /** NaN where a number is missing; times in ms since 1970. */
   column(index: number): Float64Array;
-  /** The cells of any column of a table, as they were written, unquoted. */
+  /** The cells of any column, unquoted. Nulls of a typed table are "". */
   texts(index: number): string[];
-  /** The text that the file was made from, byte for byte. */
+  /** The text that it was made from, byte for byte; a typed table as CSV. */
   text(): Uint8Array;
   close(): void;
 }
@@ -59,6 +71,7 @@ class OpenTable extends Opened<Exports> implements Table {
   readonly columns: Column[] = [];
   #memory: Memory<Exports>;
   #name: string;
+  #isTyped: boolean;
 
   constructor(memory: Memory<Exports>, at: number, name: string) {
     super(memory, at, "table");
@@ -66,13 +79,17 @@ class OpenTable extends Opened<Exports> implements Table {
 
     this.#memory = memory;
     this.#name = name;
+    this.#isTyped = call.logical(at, 0) >= 0;
     this.rows = call.rows(at);
     for (let i = 0; i < call.columns(at); i++) {
       const name = memory.string(call.name(at, i));
+      const type = this.#isTyped ? call.logical(at, i) : 0;
 
       this.columns.push({
         name: this.#freeName(name),
         kind: KINDS[call.kind(at, i)] ?? "other",
+        logical: LOGICALS[type & 15] ?? "plain",
+        timeUnit: TIME_UNITS[type >> 4] ?? "",
       });
     }
   }
@@ -87,9 +104,11 @@ class OpenTable extends Opened<Exports> implements Table {
     return free;
   }
 
-  /** One of another kind in front may be the times: column() refuses it. */
+  /** In text, an earlier "other" column may be the times: column() throws. */
   times(): Float64Array | null {
-    const index = this.columns.findIndex(({ kind }) => kind !== "number");
+    const index = this.columns.findIndex(({ kind }) =>
+      this.#isTyped ? kind === "time" : kind !== "number",
+    );
 
     return index < 0 ? null : this.column(index);
   }
@@ -111,13 +130,15 @@ class OpenTable extends Opened<Exports> implements Table {
     const count = call.texts(this.at, columnOf(this.columns, index));
     const bytes = this.#taken(count);
     const ends = new Uint32Array(call.memory.buffer, call.ends(), count);
-    const decoder = new TextDecoder("utf-8", { ignoreBOM: true });
+    const logical = this.columns[index]?.logical;
     // Lines that are no rows of the table are left out.
     const texts = Array<string>(this.rows).fill("");
     let from = 0;
 
     ends.forEach((end, row) => {
-      texts[row] = unquote(decoder.decode(bytes.subarray(from, end)));
+      const text = end > from ? cellText(bytes.subarray(from, end), logical) : "";
+
+      texts[row] = this.#isTyped ? text : unquote(text);
       from = end;
     });
     call.bytes_free();

@@ -4,7 +4,16 @@
  * Bindings: wasm. Bytes and arrays that are handed out are copies of their own.
  */
 import { instantiate, type Source } from "./bytes_of.js";
+import {
+  cellText,
+  type Logical,
+  LOGICALS,
+  TIME_UNITS,
+  type TimeUnit,
+} from "./logical.js";
 import { columnOf, type Exports, Memory, Opened } from "./memory.js";
+
+export type { Logical, TimeUnit };
 
 /** How text is compressed; what is left out is as `qres compress` has it. */
 export interface CompressOptions {
@@ -25,8 +34,17 @@ export interface Column {
   unit: string;
   /** How its cells are spelled, for people: "2 decimals"; or "". */
   spelled: string;
-  /** Of times: "+02:00"; or "". */
+  /** Of times: "+02:00", "Europe/Berlin"; or "". */
   zone: string;
+  logical: Logical;
+  timeUnit: TimeUnit;
+  /** Of a decimal: digits in all and after the point; otherwise 0. */
+  precision: number;
+  scale: number;
+  /** The categories in their order, as text; null if it is not categorical. */
+  categories: string[] | null;
+  /** Whether the order of the categories is a ranking. */
+  ordered: boolean;
 }
 
 /** Silent telemetry of one column; an element a row in each array. */
@@ -102,9 +120,11 @@ export interface Table {
   times(): Float64Array | null;
   /** NaN where a number is missing; times in ms since 1970. */
   column(index: number): Float64Array;
+  /** The cells of any column as text, with every digit; null for nulls. */
+  texts(index: number): (string | null)[];
   /** The table as a .qres file. */
   file(): Uint8Array;
-  /** The text that it was made from, byte for byte. */
+  /** The text that it was made from, byte for byte; a typed table as CSV. */
   text(): Uint8Array;
   replay(index: number, allowedError: number): Replay;
   guesses(index: number): Guesses;
@@ -146,6 +166,58 @@ function taken(memory: Memory, result: number): Uint8Array {
   return bytes;
 }
 
+/** Copies and frees a struct module_strings. */
+function takeStrings(
+  memory: Memory,
+  at: number,
+  logical: Logical | undefined,
+): (string | null)[] {
+  if (at === 0) {
+    throw memory.error();
+  }
+  const { buffer } = memory.call.memory;
+  const [bytes, offsets, marks, count] = memory.seven(at);
+  // The low halves of int64 offsets.
+  const ends = new Uint32Array(buffer, offsets, 2 * (count + 1));
+  const heap = new Uint8Array(buffer, bytes);
+  const strings = Array.from(memory.uint8(marks, count), (mark, row) =>
+    mark === 0
+      ? null
+      : cellText(heap.subarray(ends[2 * row], ends[2 * row + 2]), logical),
+  );
+
+  memory.call.strings_free();
+  return strings;
+}
+
+function describeColumn(memory: Memory, table: number, index: number): Column {
+  const call = memory.call;
+  const [name, unit, spelled, zone] = [0, 1, 2, 3].map((what) =>
+    memory.string(call.words(table, index, what)),
+  ) as [string, string, string, string];
+  const part = (what: number) => call.logical(table, index, what);
+  const logical = LOGICALS[part(0)] ?? "plain";
+  const scale = part(3);
+  const categories =
+    part(4) === 0
+      ? null
+      : takeStrings(memory, call.categories(table, index), logical);
+
+  return {
+    name,
+    kind: scale !== 0 ? "real" : (KINDS[call.kind(table, index)] ?? "text"),
+    unit,
+    spelled,
+    zone,
+    logical,
+    timeUnit: TIME_UNITS[part(1)] ?? "",
+    precision: part(2),
+    scale,
+    categories: categories?.map(String) ?? null,
+    ordered: part(4) === 2,
+  };
+}
+
 class OpenTable extends Opened<Exports> implements Table {
   readonly rows: number;
   readonly columns: Column[] = [];
@@ -160,17 +232,7 @@ class OpenTable extends Opened<Exports> implements Table {
     this.rows = call.rows(at);
     this.size = call.size(at);
     for (let i = 0; i < call.columns(at); i++) {
-      const [name, unit, spelled, zone] = [0, 1, 2, 3].map((what) =>
-        memory.string(call.words(at, i, what)),
-      ) as [string, string, string, string];
-
-      this.columns.push({
-        name,
-        kind: KINDS[call.kind(at, i)] ?? "text",
-        unit,
-        spelled,
-        zone,
-      });
+      this.columns.push(describeColumn(memory, at, i));
     }
   }
 
@@ -199,6 +261,13 @@ class OpenTable extends Opened<Exports> implements Table {
     const numbers = memory.float64(at, this.rows);
     memory.call.release(at);
     return numbers;
+  }
+
+  texts(index: number): (string | null)[] {
+    const memory = this.#memory;
+    const at = memory.call.texts(this.at, columnOf(this.columns, index));
+
+    return takeStrings(memory, at, this.columns[index]?.logical);
   }
 
   file(): Uint8Array {

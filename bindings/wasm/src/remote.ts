@@ -98,6 +98,7 @@ export class Line {
 const TABLE_CALLS: (keyof Later<Table>)[] = [
   "times",
   "column",
+  "texts",
   "file",
   "text",
   "replay",
