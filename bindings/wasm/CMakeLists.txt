@@ -111,24 +111,26 @@ add_wasm_module(qres ${module_objects} ${host_objects} ${core_objects}
 add_wasm_objects(small_objects small ${decoding_sources})
 file(GLOB sources CONFIGURE_DEPENDS decoder/*.c)
 set(flags_before ${wasm_flags})
-list(APPEND wasm_flags -I${CMAKE_CURRENT_SOURCE_DIR}/decoder -mbulk-memory)
+list(APPEND wasm_flags -I${CMAKE_CURRENT_SOURCE_DIR}/decoder -mbulk-memory
+  -DQRES_WITHOUT_THREES)
 set(libc_pattern "/decoder_(memory|system)\\.c$")
 set(libc_sources ${sources})
 list(FILTER sources EXCLUDE REGEX ${libc_pattern})
-add_wasm_objects(decoder_objects decoder ${sources})
+add_wasm_objects(decoder_objects decoder ${sources}
+  ${host_directory_shape}/column_cells.c ${host_directory_table}/table_decoder.c)
 # Without LTO: code generation adds calls of these functions.
 set(optimise -Oz -fno-builtin)
 list(FILTER libc_sources INCLUDE REGEX ${libc_pattern})
-add_wasm_objects(libc_objects decoder ${libc_sources})
+add_wasm_objects(libc_objects decoder ${libc_sources} port/computed_tables.c)
 set(decoder_rooms ${host_objects} ${small_objects})
-list(FILTER decoder_rooms EXCLUDE REGEX "/(batch_cast|cell_writer|input|\
-no_files|pipeline|result|text_pipeline|threads)\\.o$")
+list(FILTER decoder_rooms EXCLUDE REGEX "/(batch_cast|cell_writer|\
+column_cells|input|no_files|pipeline|result|table_decoder|text_pipeline|threads)\\.o$")
 set(WASM_LIBC "")
-list(APPEND smaller --enable-bulk-memory)
+list(APPEND smaller --enable-bulk-memory --flatten --local-cse --rereloop -Oz -Oz)
 # LLVM grants a function with one caller 15,000; inline only the small ones.
 set(link_flags -mllvm -inline-threshold=-14000)
 add_wasm_module(qres-decoder ${decoder_objects} ${libc_objects}
-  ${decoder_rooms} ${table_objects})
+  ${decoder_rooms})
 set(smaller)
 set(link_flags)
 unset(WASM_LIBC) # that of the cache again

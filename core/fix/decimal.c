@@ -8,7 +8,11 @@
  * lie between is it done again, exactly.
  */
 #include "qres/fix.h"
+#ifdef QRES_COMPUTED_TABLES /* bindings/wasm fills it at start-up */
+extern const struct qres_decimal decimal_table[QRES_DECIMAL_PLACES_MAX + 1];
+#else
 #include "decimal_table.h"
+#endif
 
 _Static_assert(sizeof decimal_table / sizeof decimal_table[0] ==
                    QRES_DECIMAL_PLACES_MAX + 1,

@@ -19,7 +19,8 @@ if(TARGET wasm)
 snprintf=decoder_snprintf;vsnprintf=decoder_vsnprintf;\
 qres_logistic_stretch_table=decoder_stretch_table;\
 qres_logistic_squash_table=decoder_squash_table;qres_threes=decoder_threes;\
-log_table=decoder_log_table;tail_table=decoder_tail_table")
+log_table=decoder_log_table;tail_table=decoder_tail_table;\
+decimal_table=decoder_decimal_table")
   add_executable(test_decoder_numbers test_decoder_numbers.c ${sources})
   target_include_directories(test_decoder_numbers PRIVATE
     ${PROJECT_SOURCE_DIR}/core/mix)

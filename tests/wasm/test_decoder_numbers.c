@@ -23,6 +23,7 @@ extern int16_t decoder_squash_table[4096];
 extern uint8_t decoder_threes[1000][2][4];
 extern uint8_t decoder_log_table[256];
 extern uint32_t decoder_tail_table[481];
+extern struct qres_decimal decoder_decimal_table[QRES_DECIMAL_PLACES_MAX + 1];
 double decoder_strtod(const char *text, char **end);
 float decoder_strtof(const char *text, char **end);
 int decoder_snprintf(char *out, size_t size, const char *format, ...);
@@ -35,6 +36,8 @@ static unsigned compare_tables(void) {
                    sizeof decoder_squash_table) != 0) +
            (memcmp(decoder_log_table, log_table, sizeof log_table) != 0) +
            (memcmp(decoder_tail_table, tail_table, sizeof tail_table) != 0) +
+           (memcmp(decoder_decimal_table, qres_decimal_at(0),
+                   sizeof decoder_decimal_table) != 0) +
            (memcmp(decoder_threes, qres_threes, sizeof decoder_threes) != 0);
 }
 

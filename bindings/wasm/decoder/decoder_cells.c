@@ -9,7 +9,6 @@
 void qres_cell_writer_open(struct qres_cell_writer *writer,
                            const struct qres_shape *shape) {
     writer->shape = shape;
-    writer->threes_end = 0;
 }
 
 size_t qres_cell_writer_put_any(struct qres_cell_writer *writer, uint64_t bits,

@@ -1,7 +1,7 @@
 /*
- * computed_tables.c: the tables of logistic.c, threes.c and evidence_table.h.
+ * computed_tables.c: the large lookup tables, computed instead of stored.
  *
- * Bindings: wasm. Spec: spec/arithmetic.md 4.4 and 6.1.
+ * Bindings: wasm. Spec: spec/arithmetic.md 2.1, 4.4 and 6.1.
  *
  * Rooms below see constants, which is why no header that declares them is read
  * here. Floats of wasm have the same bits everywhere, and each value is farther
@@ -9,7 +9,7 @@
  */
 #include "computed_tables.h"
 
-#include <stdint.h>
+#include "qres/divisor.h"
 
 #define SIZE       4096
 #define TAIL_COUNT 481
@@ -18,9 +18,9 @@
 
 int16_t qres_logistic_stretch_table[SIZE];
 int16_t qres_logistic_squash_table[SIZE];
-uint8_t qres_threes[1000][2][4];
 uint8_t log_table[256];
 uint32_t tail_table[TAIL_COUNT];
+struct qres_decimal decimal_table[QRES_DECIMAL_PLACES_MAX + 1];
 
 static int16_t nearest(double value) {
     return (int16_t)__builtin_floor(value + 0.5);
@@ -62,6 +62,9 @@ static void fill_logistic(void) {
     qres_logistic_squash_table[0] = nearest(SIZE / (1 + power));
 }
 
+#ifndef QRES_WITHOUT_THREES
+uint8_t qres_threes[1000][2][4];
+
 /* See threes.h. */
 static void fill_threes(void) {
     for (int i = 0; i < 1000; i++) {
@@ -80,6 +83,7 @@ static void fill_threes(void) {
         whole[3] = (uint8_t)(3 - first);
     }
 }
+#endif
 
 /* 256 log2(1 + i / 256) and 2^30 / (1 + 2^(i / 16)). */
 static void fill_evidence(void) {
@@ -97,10 +101,24 @@ static void fill_evidence(void) {
     }
 }
 
+static void fill_decimals(void) {
+    uint64_t power = 1;
+
+    for (int places = 0; places <= QRES_DECIMAL_PLACES_MAX; places++) {
+        int result = qres_divisor_init(&decimal_table[places], power, places);
+
+        QRES_ASSERT(result == QRES_OK);
+        power *= 5;
+    }
+}
+
 void computed_tables_fill(void) {
     if (tail_table[0] == 0) {
         fill_logistic();
-        fill_threes();
         fill_evidence();
+        fill_decimals();
+#ifndef QRES_WITHOUT_THREES
+        fill_threes();
+#endif
     }
 }
