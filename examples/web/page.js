@@ -46,7 +46,7 @@ function pathOf(values, low, high) {
   for (let i = 0; i < parts; i++) {
     const from = Math.floor((i * values.length) / parts);
     const to = Math.floor(((i + 1) * values.length) / parts);
-    const part = values.subarray(from, to).filter((value) => !isNaN(value));
+    const part = values.subarray(from, to).filter(Number.isFinite);
 
     for (const value of part.length > 1
       ? [Math.min(...part), Math.max(...part)]
@@ -69,7 +69,7 @@ function draw({ name, kind, unit }, values) {
   let [low, high, found] = [Infinity, -Infinity, 0];
 
   for (const value of values ?? []) {
-    if (!isNaN(value)) {
+    if (Number.isFinite(value)) {
       low = Math.min(low, value);
       high = Math.max(high, value);
       found++;
@@ -78,7 +78,7 @@ function draw({ name, kind, unit }, values) {
   const range = found
     ? `${form.format(low + 0)} to ${form.format(high + 0)} ${unit}` // no "-0"
     : "text";
-  const missing = found ? values.length - found : 0;
+  const missing = found ? values.filter(Number.isNaN).length : 0;
 
   caption.append(element("strong", name), element("span", range));
   if (missing !== 0) {
