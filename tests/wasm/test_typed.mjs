@@ -5,7 +5,7 @@
  */
 import assert from "node:assert/strict";
 import { execFileSync } from "node:child_process";
-import { mkdtempSync, readdirSync, readFileSync, rmSync } from "node:fs";
+import { mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join, resolve } from "node:path";
 
@@ -173,6 +173,27 @@ test("zones, time units, decimals and categories are reported", () => {
   assert.deepEqual(strings(whole.categories(table, column("grade"))), ["low", "mid", "high"]);
   assert.deepEqual(strings(whole.categories(table, column("size"))), ["30", "-10"]);
   whole.close(table);
+});
+
+test("watch finds the same faulty sensor as in the text", () => {
+  const lines = readFileSync("samples/stations.csv", "utf8").split("\n");
+  const shift = (line) =>
+    line.replace(/^([^,]*,[^,]*,)([^,]+)/, (_, before, cell) => before + (+cell + 6).toFixed(1));
+
+  writeFileSync(
+    join(directory, "moved.csv"),
+    lines.map((line, i) => (i < 1500 ? line : shift(line))).join("\n"),
+  );
+  write("moved.csv", "moved.qres");
+  const [expected, typed] = ["moved.csv", "moved.qres"].map((name) => {
+    const [list, events] = words(whole, found(whole, whole.watch(open(whole, name))), 2);
+
+    assert.equal(events, 1);
+    return [heap(whole, list, 24).toString("hex"), string(whole, list + 24)];
+  });
+
+  assert.deepEqual(typed, expected);
+  assert.match(typed[1], /too high/);
 });
 
 console.log(`1..${count}`);
