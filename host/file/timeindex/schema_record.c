@@ -9,6 +9,7 @@
 #include <string.h>
 
 #include "chunks.h"
+#include "meaning_counts.h"
 #include "number_text.h"
 
 #define RECORD_TAG      "schema\n"
@@ -122,6 +123,7 @@ static void transfer_column(struct record_stream *stream,
         column->zone != TIME_SPAN_NO_ZONE ? qres_zigzag(column->zone) + 1 : 0;
 
     transfer_meaning(stream, &column->meaning);
+    transfer_flag(stream, &column->has_digit_strings);
     transfer_text(stream, column->time_format);
     if (column->time_format[0] != '\0') {
         transfer_flag(stream, &column->is_far);
@@ -341,6 +343,8 @@ int schema_record_meanings(const struct schema_record *record,
     meanings->count = result == QRES_OK ? record->column_count : 0;
     for (uint32_t i = 0; i < meanings->count; i++) {
         meanings->known.of[i] = record->columns[i].meaning;
+        meanings->known.counts[i].count[COUNT_STRING] =
+            record->columns[i].has_digit_strings;
     }
     return result;
 }

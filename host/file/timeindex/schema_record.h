@@ -24,6 +24,7 @@ struct recorded_column {
     char time_format[QRES_MOMENT_FORMAT_SIZE]; /* "": no timestamps */
     int32_t zone;                              /* as of time_span_zone */
     bool is_far; /* a timestamp is outside the range of nanoseconds */
+    bool has_digit_strings; /* JSON strings that look like numbers */
     /* With has_state: */
     struct qres_meaning_counts counts;
     struct time_span span;

@@ -51,7 +51,9 @@ static int verify_column(struct schema_check *check, uint32_t index,
                              key.format)) {
         result = time_columns_format(groups, index, key.format, fault);
     }
-    is_same = is_same && strcmp(key.format, column->time_format) == 0;
+    is_same = is_same && strcmp(key.format, column->time_format) == 0 &&
+              file_meanings_has_digit_strings(&check->meanings, index) ==
+                  column->has_digit_strings;
     if (result == QRES_OK && is_same && key.format[0] != '\0') {
         result = time_span_find(&span, &key, groups, fault);
         is_same = time_span_zone(&span) == column->zone &&

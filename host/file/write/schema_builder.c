@@ -12,6 +12,8 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "meaning_counts.h"
+
 struct column_guess {
     struct time_columns times; /* if the format does not follow from the key */
     uint8_t kind;              /* of its shape in the first row group */
@@ -213,6 +215,7 @@ void schema_builder_finish(struct schema_builder *builder,
 
         column->meaning = builder->meanings.of[i];
         column->counts = builder->meanings.counts[i];
+        column->has_digit_strings = column->counts.count[COUNT_STRING] != 0;
         column->zone = time_span_zone(&column->span);
         column->is_far = column->span.far != 0;
     }

@@ -271,6 +271,8 @@ static void begin_record(struct table_packer *table,
                given->format[0] == '\0') {
         schema_builder_resume(&table->schema, table->dialect, job->tail->file);
     }
+    table->schema.meanings.is_json =
+        job->rewrite != NULL && job->rewrite->kind == QRES_REWRITE_JSON;
     if (first != NULL) {
         schema_builder_add(&table->schema, first);
     }

@@ -79,7 +79,7 @@ static int match_fields(const struct batch_schema *schema,
                         struct fault *fault) {
     memset(sources, 0xff, schema->count * sizeof *sources);
     for (uint32_t step = 0; step < 2 * rows->count; step++) {
-        uint32_t index = step % rows->count;
+        uint32_t index = step < rows->count ? step : step - rows->count;
         const struct qres_field *field = &rows->fields[index];
         uint32_t column =
             find_target(schema, sources, field->name, index, true);
