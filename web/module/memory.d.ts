@@ -21,6 +21,10 @@ export interface Exports extends Basics {
     file(table: number): number;
     kind(table: number, column: number): number;
     words(table: number, column: number, what: number): number;
+    logical(table: number, column: number, what: number): number;
+    categories(table: number, column: number): number;
+    texts(table: number, column: number): number;
+    strings_free(): void;
     text(table: number): number;
     text_size(table: number): number;
     numbers(table: number, column: number): number;

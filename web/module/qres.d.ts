@@ -1,4 +1,6 @@
 import { type Source } from "./bytes_of.js";
+import { type Logical, type TimeUnit } from "./logical.js";
+export type { Logical, TimeUnit };
 /** How text is compressed; what is left out is as `qres compress` has it. */
 export interface CompressOptions {
     /** The file, as errors say it. */
@@ -16,8 +18,17 @@ export interface Column {
     unit: string;
     /** How its cells are spelled, for people: "2 decimals"; or "". */
     spelled: string;
-    /** Of times: "+02:00"; or "". */
+    /** Of times: "+02:00", "Europe/Berlin"; or "". */
     zone: string;
+    logical: Logical;
+    timeUnit: TimeUnit;
+    /** Of a decimal: digits in all and after the point; otherwise 0. */
+    precision: number;
+    scale: number;
+    /** The categories in their order, as text; null if it is not categorical. */
+    categories: string[] | null;
+    /** Whether the order of the categories is a ranking. */
+    ordered: boolean;
 }
 /** Silent telemetry of one column; an element a row in each array. */
 export interface Replay {
@@ -87,9 +98,11 @@ export interface Table {
     times(): Float64Array | null;
     /** NaN where a number is missing; times in ms since 1970. */
     column(index: number): Float64Array;
+    /** The cells of any column as text, with every digit; null for nulls. */
+    texts(index: number): (string | null)[];
     /** The table as a .qres file. */
     file(): Uint8Array;
-    /** The text that it was made from, byte for byte. */
+    /** The text that it was made from, byte for byte; a typed table as CSV. */
     text(): Uint8Array;
     replay(index: number, allowedError: number): Replay;
     guesses(index: number): Guesses;

@@ -4,6 +4,7 @@
  * Bindings: wasm. Bytes and arrays that are handed out are copies of their own.
  */
 import { instantiate } from "./bytes_of.js";
+import { cellText, LOGICALS, TIME_UNITS, } from "./logical.js";
 import { columnOf, Memory, Opened } from "./memory.js";
 /** What `chosen` says where nothing was expected: there was no sample. */
 export const NOTHING_CHOSEN = 255;
@@ -24,6 +25,45 @@ function taken(memory, result) {
     memory.call.bytes_free();
     return bytes;
 }
+/** Copies and frees a struct module_strings. */
+function takeStrings(memory, at, logical) {
+    if (at === 0) {
+        throw memory.error();
+    }
+    const { buffer } = memory.call.memory;
+    const [bytes, offsets, marks, count] = memory.seven(at);
+    // The low halves of int64 offsets.
+    const ends = new Uint32Array(buffer, offsets, 2 * (count + 1));
+    const heap = new Uint8Array(buffer, bytes);
+    const strings = Array.from(memory.uint8(marks, count), (mark, row) => mark === 0
+        ? null
+        : cellText(heap.subarray(ends[2 * row], ends[2 * row + 2]), logical));
+    memory.call.strings_free();
+    return strings;
+}
+function describeColumn(memory, table, index) {
+    const call = memory.call;
+    const [name, unit, spelled, zone] = [0, 1, 2, 3].map((what) => memory.string(call.words(table, index, what)));
+    const part = (what) => call.logical(table, index, what);
+    const logical = LOGICALS[part(0)] ?? "plain";
+    const scale = part(3);
+    const categories = part(4) === 0
+        ? null
+        : takeStrings(memory, call.categories(table, index), logical);
+    return {
+        name,
+        kind: scale !== 0 ? "real" : (KINDS[call.kind(table, index)] ?? "text"),
+        unit,
+        spelled,
+        zone,
+        logical,
+        timeUnit: TIME_UNITS[part(1)] ?? "",
+        precision: part(2),
+        scale,
+        categories: categories?.map(String) ?? null,
+        ordered: part(4) === 2,
+    };
+}
 class OpenTable extends Opened {
     rows;
     columns = [];
@@ -36,14 +76,7 @@ class OpenTable extends Opened {
         this.rows = call.rows(at);
         this.size = call.size(at);
         for (let i = 0; i < call.columns(at); i++) {
-            const [name, unit, spelled, zone] = [0, 1, 2, 3].map((what) => memory.string(call.words(at, i, what)));
-            this.columns.push({
-                name,
-                kind: KINDS[call.kind(at, i)] ?? "text",
-                unit,
-                spelled,
-                zone,
-            });
+            this.columns.push(describeColumn(memory, at, i));
         }
     }
     get textSize() {
@@ -66,6 +99,11 @@ class OpenTable extends Opened {
         const numbers = memory.float64(at, this.rows);
         memory.call.release(at);
         return numbers;
+    }
+    texts(index) {
+        const memory = this.#memory;
+        const at = memory.call.texts(this.at, columnOf(this.columns, index));
+        return takeStrings(memory, at, this.columns[index]?.logical);
     }
     file() {
         return this.#memory.uint8(this.#memory.call.file(this.at), this.size);

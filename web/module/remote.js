@@ -47,6 +47,7 @@ export class Line {
 const TABLE_CALLS = [
     "times",
     "column",
+    "texts",
     "file",
     "text",
     "replay",

@@ -1,0 +1,1 @@
+import{vt as e}from"./index-DXc-5cnI.js";e();

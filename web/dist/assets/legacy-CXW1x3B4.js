@@ -1,1 +1,0 @@
-import{vt as e}from"./index-CN7VLo0N.js";e();
