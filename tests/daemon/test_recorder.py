@@ -978,8 +978,9 @@ def takes_a_clock_that_is_set(node: Node) -> None:
     process.terminate()
     assert node.end(process) == 0, node.said
     for stream in ("x", "y"):
-        files = sorted((node.state / "archive" / stream).glob("*.qres"))
-        assert len(files) == 3, files
+        # A past day stays in its write-ahead log until maintenance has run.
+        days = {path.stem for path in (node.state / "archive" / stream).glob("*.qres*")}
+        assert len(days) == 3, days
         assert sorted(node.rows(stream)[1:]) == sorted(count(0, 400).split())
         assert len(node.query(stream, "--last", "1h")) >= 201
 
