@@ -26,7 +26,6 @@ QRES, CLIENT, *QRESD = (str(Path(word).resolve()) for word in sys.argv[1:])
 
 # Inputs for which the recorder is known to give another table.
 RECORDER_GAPS = {
-    "key-orders.jsonl": "a timestamp that is not the first key starts a new table",
     **dict.fromkeys(("digit-strings.jsonl", "epoch-strings.jsonl", "large.jsonl",
                      "decimal-strings.jsonl", "null-strings.jsonl"),
                     "it stores CSV, which does not mark JSON strings")}

@@ -344,6 +344,28 @@ static void ends_a_tick(void **state) {
     }
 }
 
+/* After a crash the file is read in one piece, and must give the same rows. */
+static void splits_a_followed_file_without_a_clock(void **state) {
+    static const char text[] = "a,b\n0,w\n1,\"x\n2,y\n3,z\"\n";
+
+    (void)state;
+    for (size_t pause = 8; pause < sizeof text; pause++) {
+        struct lines lines = {.put = note, .come_again = true};
+
+        came[0] = '\0';
+        assert_int_equal(lines_take(&lines, text, pause, "1"), QRES_OK);
+        for (int tick = 0; tick < 3; tick++) {
+            assert_int_equal(lines_settle(&lines, false, "1"), QRES_OK);
+        }
+        assert_int_equal(
+            lines_take(&lines, text + pause, sizeof text - 1 - pause, "1"),
+            QRES_OK);
+        assert_int_equal(lines_settle(&lines, true, "1"), QRES_OK);
+        assert_non_null(strstr(came, "time,a,b|1,2,y\n"));
+        lines_free(&lines);
+    }
+}
+
 static int note_row(void *context, bool is_text, struct qres_cell head,
                     struct qres_cell row) {
     size_t *columns = context;
@@ -387,6 +409,7 @@ int main(void) {
         rows_add(&rows, pauses[i].name, decides_in_a_pause, (void *)i);
     }
     ROWS_TEST(&rows, ends_a_tick);
+    ROWS_TEST(&rows, splits_a_followed_file_without_a_clock);
     ROWS_TEST(&rows, bounds_the_names);
     ROWS_TEST(&rows, cuts_endless_lines);
     ROWS_TEST(&rows, waits_for_rows);

@@ -84,6 +84,21 @@ static size_t find_break(const struct line_framing *framing,
 }
 
 /*
+ * Whether the line that ends at `end` follows an open quote and is a row by
+ * itself. Input that is read again after a crash must be split the same way, so
+ * this decides for it instead of a timeout.
+ */
+static bool ends_hidden_row(const struct lines *lines, const uint8_t *text,
+                            size_t end) {
+    const struct line_framing *framing = &lines->framing;
+
+    return framing->breaks != 0 &&
+           delimited_is_row(lines,
+                            (struct qres_cell){text + framing->last_break + 1,
+                                               end - framing->last_break - 1});
+}
+
+/*
  * Finds the size of the first line, without its ending; false if more bytes are
  * needed. With `gives_up` no quote stays open.
  */
@@ -103,9 +118,14 @@ static bool find_line(struct lines *lines, uint8_t *text, size_t size,
             break;
         }
         quoting = quoting_before(lines, text, *end);
+        if (quoting == QUOTING_OPEN && lines->come_again &&
+            ends_hidden_row(lines, text, *end)) {
+            quoting = QUOTING_BROKEN;
+        }
         if (quoting == QUOTING_OPEN) {
             framing->first_break =
                 framing->breaks++ == 0 ? *end : framing->first_break;
+            framing->last_break = *end;
             framing->scanned = *end + 1;
         }
     }
@@ -196,8 +216,8 @@ int line_framing_tick(struct lines *lines, const char *time) {
         return QRES_OK;
     }
     last = lines->begun.data[lines->begun.size - 1];
-    return hides_row(lines) ||
-                   (!lines->come_again && (last == '\n' || last == '\r'))
+    return !lines->come_again &&
+                   (hides_row(lines) || last == '\n' || last == '\r')
                ? parse_lines(lines, true, time)
                : QRES_OK;
 }

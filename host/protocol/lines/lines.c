@@ -5,6 +5,7 @@
  */
 #include <string.h>
 
+#include "cell_form.h"
 #include "csv_output.h"
 #include "line_parsers.h"
 #include "pairs.h"
@@ -74,34 +75,54 @@ uint64_t lines_waiting(const struct lines *lines) {
 
 /* ---- names of each value ------------------------------------------------- */
 
+/*
+ * The index of the pair with the row's timestamp, or SIZE_MAX. It is the first
+ * pair, or has the key that held the timestamp when it came first.
+ */
+static size_t find_time_pair(struct lines *lines, struct qres_cell *key,
+                             struct qres_cell *time) {
+    struct qres_cell names = lines_view(&lines->pair_names);
+    struct qres_cell values = lines_view(&lines->pair_values);
+
+    for (size_t i = 0; qres_row_next_cell(&names, ',', key) &&
+                       qres_row_next_cell(&values, ',', time);
+         i++) {
+        if ((i == 0 ? values.text != NULL
+                    : lines->time_key.size != 0 &&
+                          qres_cell_same(*key, lines_view(&lines->time_key))) &&
+            row_time_detect(&lines->clock, *key, *time, lines->time_format)) {
+            return i;
+        }
+    }
+    return SIZE_MAX;
+}
+
 /* The names and values that pairs_read found, as a row. */
 static int take_pairs(struct lines *lines, const char *now) {
     struct qres_cell names = lines_view(&lines->pair_names);
     struct qres_cell values = lines_view(&lines->pair_values);
-    struct qres_cell rest = values;
-    struct qres_cell other_names = names;
     struct qres_cell name = {NULL, 0};
     struct qres_cell value = {NULL, 0};
     int result = header_lines_finish(lines, now);
+    size_t time_pair = find_time_pair(lines, &name, &value);
 
-    (void)qres_row_next_cell(&other_names, ',', &name);
-    (void)qres_row_next_cell(&rest, ',', &value);
     lines->has_pairs = true;
-    lines->has_time =
-        rest.text != NULL &&
-        row_time_detect(&lines->clock, name, value, lines->time_format);
-    if (lines->has_time) {
-        names = other_names;
-        values = rest;
-    } else {
+    lines->has_time = time_pair != SIZE_MAX;
+    if (!lines->has_time) {
         value = (struct qres_cell){(const uint8_t *)now, strlen(now)};
+    } else if (result == QRES_OK && time_pair == 0) {
+        lines->time_key.size = 0;
+        result = qres_buffer_put(&lines->time_key, name.text, name.size);
     }
     if (result == QRES_OK) {
         result = qres_buffer_put(&lines->tick.time, value.text, value.size);
     }
-    while (result == QRES_OK && qres_row_next_cell(&names, ',', &name) &&
-           qres_row_next_cell(&values, ',', &value)) {
-        result = tick_put(&lines->tick, name, 1, value);
+    for (size_t i = 0;
+         result == QRES_OK && qres_row_next_cell(&names, ',', &name) &&
+         qres_row_next_cell(&values, ',', &value);
+         i++) {
+        result =
+            i != time_pair ? tick_put(&lines->tick, name, 1, value) : QRES_OK;
     }
     return result == QRES_OK ? lines_end_row(lines) : result;
 }
@@ -193,5 +214,6 @@ void lines_free(struct lines *lines) {
     qres_buffer_free(&lines->row);
     qres_buffer_free(&lines->pair_names);
     qres_buffer_free(&lines->pair_values);
+    qres_buffer_free(&lines->time_key);
     tick_free(&lines->tick);
 }

@@ -31,6 +31,7 @@ typedef void lines_notify(void *context, const char *message);
 struct line_framing {
     size_t scanned;
     size_t first_break; /* inside a quoted cell, if breaks != 0 */
+    size_t last_break;
     unsigned breaks;
     bool ends_in_lf; /* the last line did, so a CR alone is part of a cell */
     bool is_old;     /* the quote was already open at the last tick */
@@ -89,11 +90,12 @@ struct lines {
     struct tick tick;
     struct qres_buffer pair_names; /* of the line in hand, see pairs.h */
     struct qres_buffer pair_values;
-    bool has_pairs;   /* so had the last row */
-    uint64_t read;    /* bytes */
-    uint64_t line_at; /* where the line in hand began */
-    uint64_t row_at;  /* where the first one of the tick did */
-    uint64_t texts;   /* put since then */
+    struct qres_buffer time_key; /* the last first key that had a timestamp */
+    bool has_pairs;              /* so had the last row */
+    uint64_t read;               /* bytes */
+    uint64_t line_at;            /* where the line in hand began */
+    uint64_t row_at;             /* where the first one of the tick did */
+    uint64_t texts;              /* put since then */
 };
 
 /*
