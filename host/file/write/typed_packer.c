@@ -13,6 +13,9 @@
 /* So that the pages of a row group fit into a chunk. */
 #define GROUP_NUMBERS_SIZE ((size_t)28 << 20)
 
+#define UNIX_TIME_MIN 631152000.0
+#define UNIX_TIME_END 4102444800.0
+
 /* ---- the schema --------------------------------------------------------- */
 
 static uint32_t choose_group_rows(const struct typed_packer *packer) {
@@ -83,6 +86,48 @@ int typed_packer_open(struct typed_packer *packer, const struct pack_job *job,
                              : result;
 }
 
+/* Whether a value counts seconds, or thousandths of them, from 1990 to 2100. */
+static bool is_unix_time(const struct batch_value *value) {
+    double count =
+        value->form == BATCH_REAL ? value->real : (double)value->integer;
+
+    for (unsigned i = 0; i < 4; i++) {
+        if (count >= UNIX_TIME_MIN && count < UNIX_TIME_END) {
+            return true;
+        }
+        count /= 1000;
+    }
+    return false;
+}
+
+/* As in text tables, labels and Unix times are not measurements. */
+static bool is_measurement(const struct batch_schema *schema, uint32_t column,
+                           const struct typed_slice *slice) {
+    const char *name = schema->fields[column].name;
+    struct batch_type type = batch_schema_type(schema, column);
+    struct qres_meaning meaning = {.kind = batch_is_real(type.kind)
+                                               ? QRES_MEANING_REAL
+                                               : QRES_MEANING_INTEGER};
+    bool has_value = false;
+
+    qres_meaning_heed(&meaning, (const uint8_t *)name, strlen(name));
+    if (meaning.exact || meaning.kind == QRES_MEANING_TEXT ||
+        type.logical != QRES_LOGICAL_PLAIN || type.kind >= QRES_TEXT ||
+        schema->types[column].categories != NULL) {
+        return false;
+    }
+    for (uint32_t i = 0; i < slice->count; i++) {
+        struct batch_value value =
+            batch_value_at(&type, slice->cells, slice->first + i);
+
+        if (value.form != BATCH_NULL && !is_unix_time(&value)) {
+            return true;
+        }
+        has_value = has_value || value.form != BATCH_NULL;
+    }
+    return !has_value;
+}
+
 /* The first row group decides the quantum; `cells` is scratch for it. */
 static int choose_quantum(struct typed_packer *packer, uint32_t column,
                           const struct typed_slice *slice, int64_t *cells) {
@@ -93,9 +138,7 @@ static int choose_quantum(struct typed_packer *packer, uint32_t column,
         .bound = packer->bounds.absolute[column]};
     int result;
 
-    if (goal.bound == 0 || storage->type.logical != QRES_LOGICAL_PLAIN ||
-        storage->type.kind >= QRES_TEXT ||
-        packer->schema->types[column].categories != NULL) {
+    if (goal.bound == 0 || !is_measurement(packer->schema, column, slice)) {
         return QRES_OK;
     }
     result = typed_page_fill(&packer->work, column, storage, slice, cells,
