@@ -56,6 +56,8 @@ def join(name: str, parts: list[Union[Array, int]]) -> Array:
                              for i, size in enumerate(sizes)])
     mask = np.concatenate([np.ma.getmaskarray(arrays[i]) if i in arrays
                            else np.ones(size, bool) for i, size in enumerate(sizes)])
+    if dtype.kind == "f":  # null integers were 0 before they became floats
+        values[mask] = np.nan
     return np.ma.MaskedArray(values, mask) if mask.any() else values
 
 

@@ -182,16 +182,38 @@ def write(path: PathLike, frame: Any, *, max_error: Bound = None,
         max_error, threads, progress)
 
 
+def is_placeholder(path: PathLike, frame: Any) -> bool:
+    """Whether the file has the frame's column names, but neither rows nor types."""
+    try:
+        file = File(path, None, None, {"only_qres": True})
+    except DataError:
+        return False
+    try:
+        if lib.qres_file_info(file.file).row_count != 0:
+            return False
+        fields = file.look("kept").fields
+        names = frame if isinstance(frame, dict) else getattr(
+            frame, "column_names", getattr(frame, "columns", ()))
+        return (file.is_typed
+                and all(flavor.startswith("object") for flavor in file.note.flavors)
+                and {one.name for one in fields} == set(map(str, names)))
+    finally:
+        ffi.release(file.file)
+
+
 def append(path: PathLike, frame: Any, *, max_error: Bound = None,
            threads: Optional[int] = None,
            progress: Optional[Progress] = None) -> None:
     """Adds rows at the end of a file; columns go to those of their names.
 
     All rows go in or none. The file is made if it is not there. Values are converted
-    to the types of the file's columns; one that does not fit is an error.
+    to the types of the file's columns; one that does not fit is an error. A file from
+    pandas.DataFrame(columns=names) takes its types from the first rows.
     """
     if not os.path.exists(path) and is_absent(os.fspath(path)):
         write(path, frame, max_error=max_error, threads=threads,
               progress=progress, replace=False)
-        return
-    put(path, frame, lib.QRES_APPEND, None, max_error, threads, progress)
+    elif is_placeholder(path, frame):
+        write(path, frame, max_error=max_error, threads=threads, progress=progress)
+    else:
+        put(path, frame, lib.QRES_APPEND, None, max_error, threads, progress)
