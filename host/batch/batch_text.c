@@ -248,11 +248,26 @@ size_t batch_text_write(const struct batch_type *type,
 
 /* ---- parsing ------------------------------------------------------------ */
 
-static bool read_timestamp(struct qres_cell text, struct batch_type *found,
+/* ISO 8601, or any other format that has a single reading. */
+static bool read_any_moment(struct qres_cell text, struct qres_moment *moment) {
+    char formats[2][QRES_MOMENT_FORMAT_SIZE];
+
+    return qres_moment_read_iso(text, moment) ||
+           (qres_moment_guess(text, formats, 2) == 1 &&
+            qres_moment_parts(formats[0]) != QRES_MOMENT_CLOCK &&
+            qres_moment_read(formats[0], text, moment));
+}
+
+static bool read_timestamp(struct qres_cell text,
+                           const struct batch_type *wanted,
+                           struct batch_type *found,
                            struct batch_value *value) {
     struct qres_moment moment;
 
-    if (!qres_moment_read_iso(text, &moment)) {
+    /* Between local time and a zone, the text would be shifted silently. */
+    if (!read_any_moment(text, &moment) ||
+        (moment.has_zone ? moment.offset_s != 0 && !wanted->has_zone
+                         : wanted->is_local)) {
         return false;
     }
     value->form = BATCH_INTEGER;
@@ -350,7 +365,7 @@ bool batch_text_read(struct qres_cell text, bool has_comma,
 
     memset(found, 0, sizeof *found);
     if (batch_is_time(wanted->kind)) {
-        return read_timestamp(text, found, value);
+        return read_timestamp(text, wanted, found, value);
     }
     if (wanted->logical == QRES_LOGICAL_CLOCK) {
         return read_clock(text, found, value);

@@ -23,7 +23,7 @@ static const struct {
                    [QRES_U16] = {"uint16", 2, QRES_TYPE_U16},
                    [QRES_U32] = {"uint32", 4, QRES_TYPE_U32},
                    [QRES_U64] = {"uint64", 8, QRES_TYPE_U64},
-                   [QRES_TEXT] = {"string", 0, QRES_TYPE_I32},
+                   [QRES_TEXT] = {"string", 0, QRES_TYPE_I64},
                    [QRES_TIME] = {"timestamp", 8, QRES_TYPE_I64},
                    [QRES_TIME_US] = {"timestamp", 8, QRES_TYPE_I64}};
 
@@ -69,6 +69,9 @@ struct batch_type batch_type_of(const struct qres_field *field,
     if (field->zone != NULL) {
         type.has_zone = true;
         type.offset_s = zone_offset(field->zone);
+        type.is_local = strcmp(field->zone, "UTC") != 0 &&
+                        strcmp(field->zone, "Z") != 0 &&
+                        strcmp(field->zone, "+00:00") != 0;
     }
     if (logical != NULL) {
         type.logical = (uint8_t)logical->type;

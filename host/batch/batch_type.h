@@ -21,6 +21,7 @@ struct batch_type {
     uint8_t scale;
     bool has_nan;
     bool has_zone;
+    bool is_local;    /* the zone is not UTC */
     bool has_comma;   /* numbers in its strings use a decimal comma */
     bool is_general;  /* floats are printed as by %g, as samples are */
     int32_t offset_s; /* of a zone such as +02:00; 0 for a named zone */
@@ -56,7 +57,7 @@ unsigned batch_time_digits(const struct batch_type *type);
 
 /* Bytes of a value; 0 for strings. */
 unsigned batch_width(uint64_t kind);
-/* The page type that stores a kind; strings are indices into a dictionary. */
+/* The page type that stores a kind; a string is stored as an integer. */
 enum qres_type batch_page_type(uint64_t kind);
 uint64_t batch_kind_of_page(enum qres_type type);
 

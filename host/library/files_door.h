@@ -36,6 +36,8 @@ struct qres_file {
     bool is_known;                 /* it was tried: see files_know */
     struct fault fault;            /* why it could not be */
     struct files_details *details; /* what qres_file_details found; or NULL */
+    bool has_inferred_times;
+    struct time_columns inferred_times; /* see typed_infer_times */
     bool has_printer;
     struct print_job job;
     struct qres_counts counts;
@@ -91,6 +93,9 @@ int files_know(const struct qres_file *file, struct fault *fault);
  */
 int files_input(const struct qres_file *file, bool whole, struct input *in,
                 struct fault *fault);
+
+/* typed_inference.c; the result is kept with the file. */
+print_infer_times typed_infer_times;
 
 /* files_details.c */
 void files_details_free(struct files_details *own);

@@ -476,6 +476,8 @@ int files_select(const struct qres_file *file,
     }
     job->known = known(file);
     job->time = file->time;
+    job->infer_times = typed_infer_times;
+    job->file = file;
     job->prior = &file->prior.prior;
     job->columns = selection->columns;
     job->rows = selection->rows;

@@ -12,8 +12,19 @@ static bool is_made_from_text(const struct qres_file *file) {
 }
 
 struct time_key files_text_times(const struct qres_file *file) {
-    return is_made_from_text(file) ? file->printer.times.key
-                                   : (struct time_key){0};
+    const struct printer *printer = &file->printer;
+    struct time_columns inferred;
+    struct fault ignored = {0}; /* reading the rows reports it */
+
+    if (is_made_from_text(file)) {
+        return printer->times.key;
+    }
+    return file->has_printer && printer->source.kind == SOURCE_TYPED &&
+                   !printer->typed_times.is_timestamp &&
+                   typed_infer_times(file, &printer->typed_times.key, &inferred,
+                                     &ignored) == QRES_OK
+               ? inferred.key
+               : (struct time_key){0};
 }
 
 char files_text_delimiter(const struct qres_file *file) {

@@ -12,7 +12,7 @@
 #include "qres-files.h"
 #include "time_rows.h"
 
-/* The timestamp columns and their format; by default, none. */
+/* The strings or numbers that say the time, and their format; or none. */
 struct time_key files_text_times(const struct qres_file *file);
 /* By default a comma. */
 char files_text_delimiter(const struct qres_file *file);

@@ -49,7 +49,8 @@ static int widen_span(void *context, struct printer *printer) {
          row++) {
         struct qres_moment moment;
 
-        if (typed_times_at(&printer->typed_times, &printer->typed, row,
+        if (typed_times_at(&printer->typed_times, &printer->typed,
+                           printer->times.key.format, row,
                            &moment) != TIME_KNOWN ||
             moment.clock_ns == QRES_MOMENT_FAR ||
             moment.clock_ns == -QRES_MOMENT_FAR) {
@@ -73,6 +74,8 @@ int typed_details_times(const struct qres_file *file, struct input *in,
                         struct time_span *span, struct fault *fault) {
     const struct print_job job = {.in = in,
                                   .time = file->time,
+                                  .infer_times = typed_infer_times,
+                                  .file = file,
                                   .wants_times = true,
                                   .prior = &file->prior.prior,
                                   .take = take_no_row,

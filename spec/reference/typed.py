@@ -6,18 +6,20 @@ from typing import Any
 import entropy
 import qres_reference
 import schema
+import spelling
 import table
 
 # The older modules of the reference decoder have no annotations.
 Bytes: Any = entropy.Bytes
 require: Any = entropy.require
+Shape: Any = spelling.Shape
 read_texts: Any = table.read_texts
 read_file: Any = qres_reference.read_file
 
 STRING, DECIMAL = 10, 5
-PAGE_TYPES = "f64 f32 i8 i16 i32 i64 u8 u16 u32 u64 i32 i64 i64".split()
+PAGE_TYPES = "f64 f32 i8 i16 i32 i64 u8 u16 u32 u64 i64 i64 i64".split()
 MISSING = (0x7FF8000000000000, 0x7FC00000, -2**7, -2**15, -2**31, -2**63,
-           2**8 - 1, 2**16 - 1, 2**32 - 1, -1, -2**31, -2**63, -2**63)
+           2**8 - 1, 2**16 - 1, 2**32 - 1, -1, -2**63, -2**63, -2**63)
 STRINGS = ("name", "unit", "zone", "null", "origin")
 
 
@@ -72,6 +74,10 @@ def read_column(of: Field, cells: list[int], part: bytes) -> list[Any]:
     if of.kind == STRING and part:
         data = Bytes(part)
         count = data.varint(len(cells), "strings")
+        if count == 0:
+            shape = Shape(data.take(data.left()))
+            return [None if cell == MISSING[STRING] else shape.spell(cell)
+                    for cell in cells]
         words = read_texts(data.take(data.left()), count)
     bits = 0
     if of.kind != STRING and part:

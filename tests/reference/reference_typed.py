@@ -68,8 +68,13 @@ def logical_types_are_as_specified():
                        [1, 0], [-5, 3723004], [-5, 3723004], [b"low", b"high"]]
 
 
-print("1..2")
+def strings_are_spelled_by_a_shape():
+    assert read("strings.qres")[1] == [[b"2025-06-01 10:%02d" % i for i in range(40)]]
+
+
+print("1..3")
 for number, case in enumerate((every_kind_matches_the_command,
-                               logical_types_are_as_specified), 1):
+                               logical_types_are_as_specified,
+                               strings_are_spelled_by_a_shape), 1):
     case()
     print(f"ok {number} - {case.__name__}")

@@ -291,6 +291,9 @@ static void exported_csv_can_be_appended(void **state) {
     (void)snprintf(twice, sizeof twice, "%s%s", LOGICAL_CSV,
                    strstr(LOGICAL_CSV, "2025"));
     expect(twice);
+    assert_int_equal(append_text("2025-06-02 10:00,2025-06-02,1,1,1,low\n"),
+                     QRES_E_RANGE);
+    assert_non_null(strstr(error.text, "timestamp[ms] with a zone"));
     (void)remove_path(state);
 }
 
@@ -448,6 +451,31 @@ static void rows_are_selected_by_unix_time(void **state) {
     (void)remove_path(state);
 }
 
+static void strings_of_one_format_are_numbers(void **state) {
+    static const struct qres_field field = {.name = "s", .kind = QRES_TEXT};
+    struct qres_buffer wanted = {0};
+    struct qres_appender *appender;
+
+    (void)make_path(state);
+    appender = open_as(QRES_NEW, &field, 1);
+    must(qres_buffer_put(&wanted, "s\n", 2));
+    for (unsigned i = 0; i < 40; i++) {
+        char text[32];
+        const int64_t ends[] = {
+            0, snprintf(text, sizeof text, "2025-06-01 10:%02u\n", i) - 1};
+        const struct qres_cells cell = {text, NULL, ends};
+
+        must(qres_appender_push(appender, &cell, 1, &error));
+        must(qres_buffer_put(&wanted, text, strlen(text)));
+    }
+    finish(appender);
+    must(qres_buffer_put(&wanted, "", 1));
+    expect((const char *)wanted.data);
+    expect_golden("tests/golden/1.2/strings.qres");
+    qres_buffer_free(&wanted);
+    (void)remove_path(state);
+}
+
 int main(void) {
     static struct rows rows;
 
@@ -457,6 +485,7 @@ int main(void) {
     ROWS_TABLE(&rows, append_widens_or_fails, widening_cases);
     ROWS_TEST(&rows, pushes_convert_units_and_widen);
     ROWS_TEST(&rows, units_row_is_not_copied_as_data);
+    ROWS_TEST(&rows, strings_of_one_format_are_numbers);
     ROWS_TEST(&rows, copy_keeps_logical_types);
     ROWS_TEST(&rows, rows_are_selected_by_unix_time);
     return rows_run("host_file_typed", &rows);

@@ -35,7 +35,7 @@ static bool has_colour(void) {
 
 /* ---- a column in words --------------------------------------------------- */
 
-struct group_place {
+struct bar_column {
     double surprise; /* mean bits */
     unsigned shade;  /* the worst */
     bool has_spike;
@@ -43,7 +43,7 @@ struct group_place {
 };
 
 static void look_at(const struct trace *trace, size_t from, size_t to,
-                    struct group_place *place) {
+                    struct bar_column *place) {
     size_t seen = 0;
 
     memset(place, 0, sizeof *place);
@@ -63,7 +63,7 @@ static void look_at(const struct trace *trace, size_t from, size_t to,
     place->surprise /= seen != 0 ? (double)seen : 1;
 }
 
-static void print_bars(const struct group_place *places, size_t count) {
+static void print_bars(const struct bar_column *places, size_t count) {
     static const char *const bars[] = {
         "\xe2\x96\x81", "\xe2\x96\x82", "\xe2\x96\x83", "\xe2\x96\x84",
         "\xe2\x96\x85", "\xe2\x96\x86", "\xe2\x96\x87", "\xe2\x96\x88"};
@@ -89,7 +89,7 @@ static void print_bars(const struct group_place *places, size_t count) {
     (void)putchar('\n');
 }
 
-static void print_regimes(const struct group_place *places, size_t count,
+static void print_regimes(const struct bar_column *places, size_t count,
                           bool coloured) {
     bool spikes = false;
 
@@ -116,7 +116,7 @@ static void print_regimes(const struct group_place *places, size_t count,
 }
 
 static void print_timeline(const struct trace *trace, bool coloured) {
-    static struct group_place places[WIDTH];
+    static struct bar_column places[WIDTH];
     size_t count = trace->count < WIDTH ? trace->count : WIDTH;
 
     for (size_t i = 0; i < count; i++) {

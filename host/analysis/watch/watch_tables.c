@@ -55,7 +55,7 @@ static int find_key(struct watch_table *table,
         return result;
     }
     table->key = files_text_times(table->file);
-    if (options->time_format == NULL) {
+    if (table->key.count == 0) {
         find_typed_key(table, options->time);
     }
     if (table->key.count == 0) {

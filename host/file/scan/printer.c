@@ -285,19 +285,6 @@ static int adopt_schema_of(struct printer *printer,
     return result == QRES_OK ? adopt_schema(printer, fault) : result;
 }
 
-int printer_first_group(struct printer *printer, struct fault *fault) {
-    const struct group_place *place = &printer->index.list[0];
-    int result = adopt_schema_of(printer, place, fault);
-
-    if (result == QRES_OK) {
-        result = go_to(printer, place->group.offset, QRES_CHUNK_GROUP, fault);
-    }
-    return result == QRES_OK
-               ? typed_table_group(&printer->typed, &printer->reader,
-                                   &printer->chunk, fault)
-               : result;
-}
-
 /* A group that may hold wanted rows. */
 static int print_place(struct printer *printer, const struct group_place *place,
                        struct fault *fault) {

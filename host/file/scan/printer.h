@@ -32,6 +32,14 @@ typedef int print_take(void *context, struct printer *printer, uint32_t row);
  */
 typedef int print_take_columns(void *context, struct printer *printer);
 
+/*
+ * Finds the numbers or strings that say the time in a typed table. `given` has
+ * the columns and the format as far as they are known.
+ */
+typedef int print_infer_times(const struct qres_file *file,
+                              const struct time_key *given,
+                              struct time_columns *times, struct fault *fault);
+
 struct print_job {
     struct input *in;
     struct output *out;
@@ -40,7 +48,9 @@ struct print_job {
     const char *rows;                  /* "I:J"; NULL: all */
     const char *from;                  /* times; NULL: all */
     const char *to;
-    struct time_choice time; /* zeroed: as the file says, or found */
+    struct time_choice time;        /* zeroed: as the file says, or found */
+    print_infer_times *infer_times; /* or NULL */
+    const struct qres_file *file;   /* for that */
     bool wants_times; /* they are looked for even if no span needs them */
     const struct qres_prior *prior; /* for a file that names it; or NULL */
 
@@ -152,8 +162,6 @@ int64_t selection_time_ns(const struct printer *printer, uint32_t index);
 
 /* The mask of the current group; NULL if all of its rows are chosen. */
 const uint8_t *printer_mask(const struct printer *printer);
-/* Locates the pages of a typed table's first group; its index has one. */
-int printer_first_group(struct printer *printer, struct fault *fault);
 /* Gives the chosen fields unique names in UTF-8, which the printer owns. */
 int printer_name_fields(struct printer *printer, struct qres_field *fields);
 

@@ -187,7 +187,7 @@ static void note_times(struct printer *printer,
                   sizeof counts->time_name);
 }
 
-/* Only a table without timestamps needs its first rows to tell the key. */
+/* Only a table without timestamps needs its rows to tell the key. */
 static int find_typed_times(struct printer *printer, struct fault *fault) {
     const struct print_job *job = printer->job;
     struct typed_times *typed = &printer->typed_times;
@@ -202,20 +202,16 @@ static int find_typed_times(struct printer *printer, struct fault *fault) {
             typed_times_choose(typed, &printer->typed, &printer->reader.schema,
                                &job->time, &noted, fault);
     }
-    printer->times.looked_at =
-        typed->key.count != 0 ? typed->key.columns[0] : 0;
-    if (result == QRES_OK && !typed->is_timestamp && has_rows &&
-        (is_span || job->wants_times || typed->is_given)) {
-        result = printer_first_group(printer, fault);
-        if (result == QRES_OK) {
-            result = typed_times_guess(typed, &printer->typed, &printer->reader,
-                                       fault);
-        }
-    }
-    if (result == QRES_OK && typed->key.count != 0 &&
-        typed->key.format[0] != '\0') {
+    if (result == QRES_OK && typed->is_timestamp) {
         printer->times.key = typed->key;
         printer->times.is_given = typed->is_given;
+    } else if (result == QRES_OK && has_rows && job->infer_times != NULL &&
+               (is_span || job->wants_times)) {
+        result =
+            job->infer_times(job->file, &typed->key, &printer->times, fault);
+        typed->key = printer->times.key;
+    }
+    if (result == QRES_OK && printer->times.key.count != 0) {
         note_times(printer, &printer->times);
     }
     if (result != QRES_OK || !is_span || !has_rows) {
@@ -225,8 +221,12 @@ static int find_typed_times(struct printer *printer, struct fault *fault) {
         return refuse(printer, &printer->times, fault);
     }
     printer->filters[0].rows.key = typed->key;
-    printer->filter_count = 1;
-    return read_bounds(&printer->filters[0], job, fault);
+    printer->filters[1].rows.key = printer->times.other;
+    printer->filter_count = printer->times.other.count != 0 ? 2 : 1;
+    for (unsigned i = 0; i < printer->filter_count && result == QRES_OK; i++) {
+        result = read_bounds(&printer->filters[i], job, fault);
+    }
+    return result;
 }
 
 int selection_times(struct printer *printer, struct fault *fault) {
@@ -338,17 +338,23 @@ static int select_typed_rows(struct printer *printer) {
                                   &printer->reader, printer->fault);
 
     for (uint32_t row = 0; result == QRES_OK && row < table->rows; row++) {
-        struct qres_moment moment;
-        uint8_t state;
+        bool is_in[2] = {false, false};
 
-        if (printer->mask[row] == 0) {
-            continue;
+        for (unsigned i = 0;
+             i < printer->filter_count && printer->mask[row] != 0; i++) {
+            const struct time_filter *filter = &printer->filters[i];
+            struct qres_moment moment;
+            uint8_t state =
+                typed_times_at(&printer->typed_times, table,
+                               filter->rows.key.format, row, &moment);
+
+            count_left_out(printer->counts, i == 0 ? state : TIME_KNOWN);
+            is_in[i] = state == TIME_KNOWN &&
+                       is_in_span(printer->job, filter, &moment, &moment);
         }
-        state = typed_times_at(&printer->typed_times, table, row, &moment);
-        count_left_out(printer->counts, state);
-        printer->mask[row] =
-            state == TIME_KNOWN &&
-            is_in_span(printer->job, &printer->filters[0], &moment, &moment);
+        printer->counts->doubtful_rows +=
+            printer->filter_count > 1 && is_in[0] != is_in[1];
+        printer->mask[row] = is_in[0];
     }
     return result;
 }

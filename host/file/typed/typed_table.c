@@ -218,43 +218,79 @@ int typed_table_group(struct typed_table *table, struct file_reader *reader,
 
 /* ---- columns ------------------------------------------------------------ */
 
-static int expand_strings(struct typed_table *table, struct qres_cell page,
-                          const uint8_t *mask, struct batch_column *out) {
-    const int64_t *cells = (const void *)table->cells.data;
-    const uint32_t *ends;
+/* The strings of one column of a row group. */
+struct typed_strings {
+    size_t count; /* of the dictionary */
+    bool has_shape;
+    struct qres_shape shape;
+    uint8_t text[QRES_SHAPE_CELL_MAX];
+};
+
+static int read_dictionary(struct typed_table *table, struct qres_cell page,
+                           struct typed_strings *strings) {
     struct qres_reader in;
-    size_t count = 0;
-    size_t total = 0;
-    int result = QRES_OK;
 
     table->words.size = 0;
     table->ends.size = 0;
-    if (page.size != 0) {
-        qres_reader_init(&in, page.text, page.size);
-        count = qres_reader_size(&in, table->rows);
-        result = in.error != QRES_OK
-                     ? in.error
-                     : qres_text_unpack(page.text + in.position,
-                                        page.size - in.position, count,
-                                        &table->words, &table->ends);
+    if (page.size == 0) {
+        return QRES_OK;
     }
-    ends = (const void *)table->ends.data;
+    qres_reader_init(&in, page.text, page.size);
+    strings->count = qres_reader_size(&in, table->rows);
+    strings->has_shape = strings->count == 0;
+    if (in.error != QRES_OK) {
+        return in.error;
+    }
+    page = (struct qres_cell){page.text + in.position, page.size - in.position};
+    if (strings->has_shape) {
+        int result = qres_shape_unpack(&strings->shape, page.text, page.size);
+
+        return result == QRES_OK && (strings->shape.type != QRES_TYPE_I64 ||
+                                     strings->shape.kind == QRES_SHAPE_WORDS)
+                   ? QRES_E_DATA
+                   : result;
+    }
+    return qres_text_unpack(page.text, page.size, strings->count, &table->words,
+                            &table->ends);
+}
+
+static bool find_string(const struct typed_table *table,
+                        struct typed_strings *strings, int64_t cell,
+                        struct qres_cell *text) {
+    const uint32_t *ends = (const void *)table->ends.data;
+    size_t from;
+
+    if (strings->has_shape) {
+        text->text = strings->text;
+        text->size =
+            qres_shape_write(&strings->shape, (uint64_t)cell, 0, strings->text);
+        return text->size != 0;
+    }
+    if ((uint64_t)cell >= strings->count) {
+        return false;
+    }
+    from = cell != 0 ? ends[cell - 1] : 0;
+    text->size = ends[cell] - from;
+    text->text = text->size != 0 ? table->words.data + from : NULL;
+    return true;
+}
+
+static int expand_strings(struct typed_table *table, struct qres_cell page,
+                          const uint8_t *mask, struct batch_column *out) {
+    const int64_t *cells = (const void *)table->cells.data;
+    struct typed_strings strings = {0};
+    size_t total = 0;
+    int result = read_dictionary(table, page, &strings);
+
     for (uint32_t row = 0; row < table->rows && result == QRES_OK; row++) {
-        struct batch_value value = {.form = BATCH_NULL};
+        struct batch_value value = {
+            .form = cells[row] != INT64_MIN ? BATCH_TEXT : BATCH_NULL};
 
-        if (cells[row] != INT32_MIN) {
-            size_t from;
-
-            if ((uint64_t)cells[row] >= count) {
-                return QRES_E_DATA;
-            }
-            from = cells[row] != 0 ? ends[cells[row] - 1] : 0;
-            value.form = BATCH_TEXT;
-            value.text.size = ends[cells[row]] - from;
-            value.text.text =
-                value.text.size != 0 ? table->words.data + from : NULL;
-            total += value.text.size;
+        if (value.form == BATCH_TEXT &&
+            !find_string(table, &strings, cells[row], &value.text)) {
+            return QRES_E_DATA;
         }
+        total += value.text.size;
         if (total > TYPED_STRINGS_MAX) {
             return QRES_E_LIMIT;
         }

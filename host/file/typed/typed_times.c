@@ -97,60 +97,6 @@ static struct qres_cell key_text(const struct typed_times *times,
     return (struct qres_cell){(const uint8_t *)out, used - (used != 0)};
 }
 
-/* Whether the key's format, or else a guessed one, reads every row. */
-static bool find_key_format(struct typed_times *times,
-                            const struct typed_table *table) {
-    char formats[4][QRES_MOMENT_FORMAT_SIZE];
-    bool has_format = times->key.format[0] != '\0';
-    size_t count = has_format;
-    unsigned failed = 0; /* a bit for each format */
-    bool has_rows = false;
-
-    memcpy(formats[0], times->key.format, sizeof formats[0]);
-    for (uint32_t row = 0; row < table->rows; row++) {
-        char room[KEY_TEXT_SIZE];
-        struct qres_cell text = key_text(times, table, row, room);
-        struct qres_moment moment;
-
-        if (text.size != 0 && !has_rows && !has_format) {
-            count = qres_moment_guess(text, formats, 4);
-        }
-        has_rows = has_rows || text.size != 0;
-        for (size_t i = 0; i < count && text.size != 0; i++) {
-            failed |= (unsigned)!qres_moment_read(formats[i], text, &moment)
-                      << i;
-        }
-    }
-    for (size_t i = 0; i < count && has_rows; i++) {
-        if ((failed >> i & 1) == 0) {
-            memcpy(times->key.format, formats[i], sizeof formats[i]);
-            return true;
-        }
-    }
-    return false;
-}
-
-int typed_times_guess(struct typed_times *times, struct typed_table *table,
-                      struct file_reader *reader, struct fault *fault) {
-    bool has_columns = times->key.count != 0;
-    uint32_t tries = has_columns ? 1 : table->schema.count;
-
-    for (uint32_t i = 0; i < tries; i++) {
-        int result;
-
-        if (!has_columns) {
-            times->key.columns[0] = i;
-            times->key.count = 1;
-        }
-        result = typed_times_read(times, table, reader, fault);
-        if (result != QRES_OK || find_key_format(times, table)) {
-            return result;
-        }
-    }
-    times->key.count = 0;
-    return QRES_OK;
-}
-
 static struct qres_moment moment_of(const struct batch_type *type,
                                     int64_t value) {
     const int64_t reach_s = INT64_MAX / 1000000000 - 2 * INT64_C(86400);
@@ -167,8 +113,8 @@ static struct qres_moment moment_of(const struct batch_type *type,
 }
 
 uint8_t typed_times_at(const struct typed_times *times,
-                       const struct typed_table *table, uint32_t row,
-                       struct qres_moment *moment) {
+                       const struct typed_table *table, const char *format,
+                       uint32_t row, struct qres_moment *moment) {
     char room[KEY_TEXT_SIZE];
     struct qres_cell text;
 
@@ -181,9 +127,9 @@ uint8_t typed_times_at(const struct typed_times *times,
         return value.form != BATCH_NULL ? TIME_KNOWN : TIME_MISSING;
     }
     text = key_text(times, table, row, room);
-    return text.size == 0                                      ? TIME_MISSING
-           : qres_moment_read(times->key.format, text, moment) ? TIME_KNOWN
-                                                               : TIME_OTHER;
+    return text.size == 0                           ? TIME_MISSING
+           : qres_moment_read(format, text, moment) ? TIME_KNOWN
+                                                    : TIME_OTHER;
 }
 
 bool typed_times_range(const struct typed_times *times,

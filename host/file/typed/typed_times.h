@@ -20,27 +20,21 @@ struct typed_times {
 
 /*
  * Takes the key from the user's choice, from the file's note of times (`noted`)
- * or from the first timestamp column. Reads no rows. The key's format is empty
- * if it must come from typed_times_guess.
+ * or from the first timestamp column. Reads no rows. Unless the key is
+ * a timestamp column, the caller completes it by inference.
  */
 int typed_times_choose(struct typed_times *times,
                        const struct typed_table *table,
                        const struct qres_schema *names,
                        const struct time_choice *choice,
                        const struct time_key *noted, struct fault *fault);
-/*
- * For a table without timestamps: finds numbers or strings that read as times
- * in the current row group, and their format. Finding none is not an error.
- */
-int typed_times_guess(struct typed_times *times, struct typed_table *table,
-                      struct file_reader *reader, struct fault *fault);
 /* Decodes the key's columns of the current row group. */
 int typed_times_read(struct typed_times *times, struct typed_table *table,
                      struct file_reader *reader, struct fault *fault);
 /* Returns an enum time_state, and the time if that is TIME_KNOWN. */
 uint8_t typed_times_at(const struct typed_times *times,
-                       const struct typed_table *table, uint32_t row,
-                       struct qres_moment *moment);
+                       const struct typed_table *table, const char *format,
+                       uint32_t row, struct qres_moment *moment);
 /* The range of a row group by its index entry; false if that does not tell. */
 bool typed_times_range(const struct typed_times *times,
                        const struct typed_table *table,

@@ -144,6 +144,7 @@ static int pack_next(const struct row_text *rows, struct input *file,
     int result = append_job_open(&job, file, NULL, 0, fault);
 
     *offset = job.index.end;
+    job.is_logged = true;
     memset(&next->time, 0, sizeof next->time); /* the first rows told it */
     if (result != QRES_OK) {
     } else if (rows->kind == ROWS_TYPED) {

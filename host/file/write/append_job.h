@@ -22,6 +22,7 @@ struct append_job {
     struct tail tail;
     uint16_t format; /* that the file tells: nothing newer may follow */
     bool by_name;    /* the caller's: a typed table matches columns by name */
+    bool is_logged;  /* the caller's: a program wrote the text for this file */
     bool has_lanes;  /* pages of level archive, in the last group */
 };
 

@@ -238,13 +238,17 @@ static int reject_value(const struct batch_schema *schema, uint32_t column,
         value.text.size = batch_text_write(&view->type, &value, 0, text);
         value.text.text = (const uint8_t *)text;
     }
-    return fault_set(fault, QRES_E_RANGE,
-                     "row %llu: column %.50s has the type %s, which cannot "
-                     "hold \"%.*s\"; convert the new values",
-                     (unsigned long long)(first_row + row) + 1,
-                     schema->fields[column].name, batch_type_name(&type, name),
-                     (int)(value.text.size < 40 ? value.text.size : 40),
-                     (const char *)value.text.text);
+    return fault_set(
+        fault, QRES_E_RANGE,
+        "row %llu: column %.40s has the type %s%s, which cannot "
+        "hold \"%.*s\"; convert the new values",
+        (unsigned long long)(first_row + row) + 1, schema->fields[column].name,
+        batch_type_name(&type, name),
+        !batch_is_time(type.kind) || type.logical != QRES_LOGICAL_PLAIN ? ""
+        : type.has_zone ? " with a zone"
+                        : " without a zone",
+        (int)(value.text.size < 40 ? value.text.size : 40),
+        (const char *)value.text.text);
 }
 
 static int put_nulls(struct batch_column *column, size_t count) {

@@ -110,6 +110,16 @@ static bool has_units_row(const struct csv_import *import) {
     return has_unit;
 }
 
+/* Then no type would tell a foreign header row from data. */
+static bool has_only_strings(const struct batch_schema *schema) {
+    for (uint32_t i = 0; i < schema->count; i++) {
+        if (schema->fields[i].kind != QRES_TEXT) {
+            return false;
+        }
+    }
+    return true;
+}
+
 static int name_columns(struct csv_import *import, const struct append_job *job,
                         struct fault *fault) {
     uint32_t count = import->rows.columns.count;
@@ -120,6 +130,12 @@ static int name_columns(struct csv_import *import, const struct append_job *job,
          (header != 0 || 2 * count_known_names(import, false) > count));
     int result = batch_schema_open(&import->given, count);
 
+    if (!has_header && header == 0 && !job->is_logged &&
+        has_only_strings(&import->schema)) {
+        return fault_set(fault, QRES_E_DATA,
+                         "does not begin with the column names of the file; if "
+                         "its first line is a row, use --header none");
+    }
     if (!job->by_name &&
         (count != import->schema.count ||
          (has_header && count_known_names(import, true) != count))) {

@@ -11,6 +11,9 @@
 #include "qres/hash.h"
 #include "text_coder.h"
 
+/* A smaller dictionary costs little. */
+#define SHAPE_WORDS_MIN 16
+
 /* ---- strings ------------------------------------------------------------ */
 
 /* Returns the index of the word, which is added if it is new. */
@@ -33,6 +36,43 @@ static int64_t intern_word(struct typed_page_work *work,
     work->words.size += sizeof *words;
     slots[slot] = (uint32_t)(work->words.size / sizeof *words);
     return slots[slot] - 1;
+}
+
+/*
+ * Stores strings such as timestamps as the numbers of a shape, if one shape
+ * restores all of them; else leaves work->part empty. `cells` are indices.
+ */
+static int try_shape(struct typed_page_work *work, int64_t *cells,
+                     uint32_t rows) {
+    const struct qres_cell *words = (const void *)work->words.data;
+    size_t count = work->words.size / sizeof *words;
+    int64_t *numbers = (void *)work->slots.data; /* no longer needed */
+    struct qres_shape shape;
+    int result = qres_shape_detect(&shape, words, count);
+
+    if (result != QRES_OK || shape.type != QRES_TYPE_I64 ||
+        shape.kind == QRES_SHAPE_WORDS || shape.nudged) {
+        return result;
+    }
+    for (size_t i = 0; i < count; i++) {
+        uint8_t text[QRES_SHAPE_CELL_MAX];
+        uint64_t bits = 0;
+        int nudge = 0;
+
+        if (words[i].size == 0 ||
+            qres_shape_read(&shape, words[i], &bits, &nudge) != QRES_OK ||
+            qres_int64(bits) == INT64_MIN ||
+            qres_shape_write(&shape, bits, 0, text) != words[i].size ||
+            memcmp(text, words[i].text, words[i].size) != 0) {
+            return QRES_OK;
+        }
+        numbers[i] = qres_int64(bits);
+    }
+    for (uint32_t i = 0; i < rows; i++) {
+        cells[i] = cells[i] != INT64_MIN ? numbers[cells[i]] : INT64_MIN;
+    }
+    result = qres_buffer_varint(&work->part, 0);
+    return result == QRES_OK ? qres_shape_pack(&shape, &work->part) : result;
 }
 
 static int fill_strings(struct typed_page_work *work,
@@ -59,12 +99,17 @@ static int fill_strings(struct typed_page_work *work,
         struct batch_value value =
             batch_value_at(type, slice->cells, slice->first + i);
 
-        cells[i] = value.form == BATCH_NULL ? INT32_MIN
+        cells[i] = value.form == BATCH_NULL ? INT64_MIN
                                             : intern_word(work, value.text);
     }
     count = work->words.size / sizeof(struct qres_cell);
     if (count == 0) {
         return QRES_OK;
+    }
+    result = count >= SHAPE_WORDS_MIN ? try_shape(work, cells, slice->count)
+                                      : QRES_OK;
+    if (result != QRES_OK || work->part.size != 0) {
+        return result;
     }
     result = qres_buffer_varint(&work->part, count);
     return result == QRES_OK ? qres_text_pack((const void *)work->words.data,
