@@ -48,17 +48,23 @@ test("who opens the recorder's address has the answers, and each number", () =>
       await page.getByRole("button", { name: "Curves" }).click();
       const panel = page.getByRole("listitem").filter({ hasText: "box" });
       await shows(panel.locator(".value"), String(streams[0].columns[0].value));
-      await page.getByRole("slider").press("Home");
-      const first = await panel.locator(".value").textContent();
+      // The curves grow by a step every few seconds, which moves the cursor off their start.
+      const slider = page.getByRole("slider");
+      let first, lefts, gaps;
+      for (let tries = 0; tries < 5; tries++) {
+        await slider.press("Home");
+        first = await panel.locator(".value").textContent();
+        // One cursor over all, and each fills its panel.
+        [lefts, gaps] = await page.evaluate(() => [
+          [...document.querySelectorAll(".cursor")].map((one) => one.style.left),
+          [...document.querySelectorAll(".place")].map(
+            (one) => one.clientWidth - 48 - one.querySelector("svg").getBoundingClientRect().width,
+          ),
+        ]);
+        if ((await slider.inputValue()) === "0") break;
+      }
       assert.match(first, /^\s*20(\.\d)?\s*$/);
       await fits(page);
-      // One cursor over all, and each fills its panel.
-      const [lefts, gaps] = await page.evaluate(() => [
-        [...document.querySelectorAll(".cursor")].map((one) => one.style.left),
-        [...document.querySelectorAll(".place")].map(
-          (one) => one.clientWidth - 48 - one.querySelector("svg").getBoundingClientRect().width,
-        ),
-      ]);
       assert.deepEqual(lefts, ["0%", "0%", "0%"]);
       assert.ok(gaps.every((gap) => Math.abs(gap) <= 2));
       await isAccessible(page);
