@@ -1,7 +1,7 @@
 /*
  * typed_import.h: appends CSV text to a typed table.
  *
- * Module: file/write. Spec: spec/table.md 10.3.
+ * Module: file/append. Spec: spec/table.md 10.3.
  */
 #ifndef QRES_TYPED_IMPORT_H
 #define QRES_TYPED_IMPORT_H

@@ -1,7 +1,7 @@
 /*
  * typed_import.c: appends CSV text to a typed table.
  *
- * Module: file/write. Spec: spec/table.md 10.3.
+ * Module: file/append. Spec: spec/table.md 10.3.
  */
 #include "typed_import.h"
 

@@ -1,7 +1,7 @@
 /*
  * typed_append.c: converts new rows to the columns and types of a typed table.
  *
- * Module: file/write. Spec: spec/table.md 10.3.
+ * Module: file/append. Spec: spec/table.md 10.3.
  */
 #include "typed_append.h"
 
