@@ -19,6 +19,7 @@ PART = re.compile(r"(core|host|(?:tests/)?sim|apps/[^/]+|examples)/.*\.c")
 MACRO = re.compile(r"^[ \t]*#[ \t]*define[ \t]+(\w+)", re.MULTILINE)
 INCLUDE = re.compile(r'^#include "(?:.*/)?([^"/]+)"', re.MULTILINE)
 FUNCTION = re.compile(r"\b(\w+)\(")
+STRUCT = re.compile(r"\bstruct\s+(\w+)\s*[{;]")
 ENUM = re.compile(r"\benum\b[^;{}()]*\{([^}]*)\}")
 
 
@@ -53,12 +54,12 @@ class Source:
 
 
 def read_headers(root):
-    """{name: (functions and macros of it, headers it includes)}."""
+    """{name: (functions, structs and macros, headers it includes)}."""
     headers = {}
     for path in files(root, ".h"):
         content = text(path)
         headers[path.name] = ({*FUNCTION.findall(bare(content)),
-                               *MACRO.findall(content)},
+                               *STRUCT.findall(content), *MACRO.findall(content)},
                               INCLUDE.findall(content))
     return headers
 
