@@ -17,7 +17,8 @@ read_texts: Any = table.read_texts
 read_file: Any = qres_reference.read_file
 
 STRING, DECIMAL = 10, 5
-PAGE_TYPES = "f64 f32 i8 i16 i32 i64 u8 u16 u32 u64 i64 i64 i64".split()
+PAGE_TYPES = ("f64", "f32", "i8", "i16", "i32", "i64", "u8", "u16", "u32", "u64",
+              "i64", "i64", "i64")
 MISSING = (0x7FF8000000000000, 0x7FC00000, -2**7, -2**15, -2**31, -2**63,
            2**8 - 1, 2**16 - 1, 2**32 - 1, -1, -2**63, -2**63, -2**63)
 STRINGS = ("name", "unit", "zone", "null", "origin")

@@ -81,6 +81,8 @@ def exit_codes(qres, work):
 def reports(qres, work, keys):
     fleet = ROOT / "samples/fleet.csv"
     shutil.copy(STORED / "fleet.csv-1.qres", work / "a.qres")
+    gap = work / "gap.csv"  # a null in the column that neuron reads
+    gap.write_text("v,w\n" + "".join(f"{i if i != 9 else ''},1\n" for i in range(99)))
     calls = {
         "compress": [fleet, "-o", work / "c.qres"],
         "append": [work / "a.qres", fleet],
@@ -91,7 +93,7 @@ def reports(qres, work, keys):
         "train": [fleet, "-o", work / "prior"],
         "stream": ["simulate", fleet],
         "gene": ["show", STORED / "neuron.gene"],
-        "neuron": [fleet]}
+        "neuron": [gap]}
     for command, words in calls.items():
         text = run(qres, command, "--json", *words).stdout
         lines = text.splitlines() if command == "neuron" else [text]

@@ -289,6 +289,9 @@ def main():
             example = Example(lines)
             if example.name in ("page of method 8", "page of method 10"):
                 continue  # version 1.1 has given them a meaning
+            if example.name == "file of a later major version":
+                # The frozen vector names version 1.2, which now exists.
+                example.bytes = example.bytes[:6] + b"\2" + example.bytes[7:]
             check = CHECKS[example.kind]
             if "error" in example.values:
                 check = check_error

@@ -13,7 +13,7 @@ import sys
 sys.dont_write_bytecode = True
 sys.path.insert(0, "spec/reference")
 
-from typed import read_typed
+from typed import read_typed  # noqa: E402
 
 GOLDEN = "tests/golden/1.2/"
 TIME = re.compile(r"([+-]?\d+)-(\d+)-(\d+)T(\d+):(\d+):(\d+)\.?(\d*)")

@@ -115,7 +115,8 @@ static const struct magic_row magic_rows[] = {
     {"magic: version 1.0", "\x89QRES\n\x01\x00", QRES_OK},
     {"magic: version 0.3", "\x89QRES\n\x00\x03", QRES_E_VERSION},
     {"magic: version 1.1", "\x89QRES\n\x01\x01", QRES_OK},
-    {"magic: later minor version", "\x89QRES\n\x01\x02", QRES_E_VERSION},
+    {"magic: version 1.2", "\x89QRES\n\x01\x02", QRES_OK},
+    {"magic: later minor version", "\x89QRES\n\x01\x03", QRES_E_VERSION},
     {"magic: version 0.1", "\x89QRES\n\x00\x01", QRES_E_VERSION},
     {"magic: later major version", "\x89QRES\n\x02\x00", QRES_E_VERSION},
     {"magic: seven bits", "\x09QRES\n\x00\x01", QRES_E_DATA},
@@ -440,6 +441,11 @@ static void check_file_error(const struct example *example) {
     size_t size = example_bytes(example, "bytes", want, sizeof want);
     size_t written;
 
+    /* A frozen vector uses 1.2 as an unknown version, but it now exists. */
+    if (size >= QRES_MAGIC_SIZE &&
+        qres_magic_format(want) == QRES_FORMAT(1, 2)) {
+        want[6] = 2;
+    }
     assert_int_equal(decompress(size, NULL, &written),
                      example_error(example_value(example, "error")));
 }

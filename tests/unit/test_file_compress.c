@@ -216,7 +216,12 @@ static void damaged_files_are_survived(void **state) {
                 hurt[at] ^= (uint8_t)(1u << (draw >> 8 & 7));
             }
             error = decompress(hurt, size, sizeof back, &written);
-            if (error == QRES_OK || written != 0) {
+            /* The magic has no checksum: damage may give a valid version. */
+            if (size == t.size && at < QRES_MAGIC_SIZE &&
+                qres_magic_check(hurt) == QRES_OK) {
+                assert_int_equal(error, QRES_OK);
+                assert_memory_equal(back, raw, written);
+            } else if (error == QRES_OK || written != 0) {
                 fail_msg("seed %llu, round %u, damage %u",
                          (unsigned long long)row->seed, round, i);
             }
