@@ -246,7 +246,7 @@ static int try_file(struct archive *archive, const char *day, unsigned number,
     result = row_tail_open(archive->tail, archive->path, fault);
     if (result == QRES_OK) {
         result = fold_recover(archive->path, archive->tail, &by_day, fault);
-        if (is_of_file(result) && archive->tail->rows.kind == ROWS_WITH_HEAD &&
+        if (is_of_file(result) && rows_have_head(&archive->tail->rows) &&
             archive->tail->rows.size != 0) {
             set_apart(archive, day);
         }
@@ -292,7 +292,9 @@ static bool is_open(const struct archive *archive) {
 /* The first rows of a file stand below the names of their columns. */
 static int add_rows(struct archive *archive, struct qres_cell rows,
                     struct fault *fault) {
-    uint8_t kind = archive->is_begun ? ROWS_ONLY : ROWS_WITH_HEAD;
+    uint8_t kind = archive->is_begun         ? ROWS_ONLY
+                   : archive->quotes_strings ? ROWS_FROM_JSON
+                                             : ROWS_WITH_HEAD;
     const struct row_text pieces[] = {
         {archive->head.data, archive->head.size, kind, 0, 0},
         {rows.text, rows.size, kind, 0, 0}};

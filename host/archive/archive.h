@@ -40,6 +40,7 @@ struct archive {
     uint64_t waiting;    /* rows in the tail */
     uint64_t coded;      /* rows in the file */
     bool is_begun;       /* the head went in before the next rows */
+    bool quotes_strings; /* the caller sets it for the rows that it puts */
     char day[ARCHIVE_DAY_SIZE];
     char put_day[ARCHIVE_DAY_SIZE]; /* when rows last went to it; or "" */
     char *arrivals;                 /* directory, see arrivals.h */
@@ -121,9 +122,12 @@ int archive_list(struct archive_list *list, const char *state,
                  const char *last_day, struct fault *fault);
 void archive_list_free(struct archive_list *list);
 
-/* The names of its columns, as they stand above them. */
+/*
+ * Appends its header row to `head`. Unless `numeric` is NULL, it receives the
+ * cells of that row which name columns of numbers or timestamps.
+ */
 int archive_names(const char *path, struct qres_buffer *head,
-                  struct fault *fault);
+                  struct qres_buffer *numeric, struct fault *fault);
 /* The first cell of its last row; false: it has none, or cannot be read. */
 bool archive_last_time(const char *path, struct qres_buffer *cell);
 /*

@@ -14,6 +14,7 @@
 
 #include "archive.h"
 #include "archive_paths.h"
+#include "row_reader.h"
 #include "folder.h"
 #include "qres-files.h"
 #include "recorded_names.h"
@@ -250,8 +251,27 @@ static int take_some(void *context, const void *bytes, size_t size) {
     return qres_buffer_put(context, bytes, size);
 }
 
+static int list_numeric(const struct qres_info *info, struct qres_cell head,
+                        struct qres_buffer *numeric) {
+    struct qres_cell name;
+    int result = QRES_OK;
+
+    for (uint64_t i = 0; result == QRES_OK && i < info->field_count &&
+                         qres_row_next_cell(&head, ',', &name);
+         i++) {
+        if (info->fields[i].kind == QRES_TEXT) {
+            continue;
+        }
+        result = qres_buffer_put(numeric, ",", numeric->size != 0);
+        if (result == QRES_OK) {
+            result = qres_buffer_put(numeric, name.text, name.size);
+        }
+    }
+    return result;
+}
+
 int archive_names(const char *path, struct qres_buffer *head,
-                  struct fault *fault) {
+                  struct qres_buffer *numeric, struct fault *fault) {
     static const struct qres_selection first = {.end_row = 1};
     struct qres_error error = {0};
     struct qres_file *file = NULL;
@@ -265,6 +285,11 @@ int archive_names(const char *path, struct qres_buffer *head,
         const uint8_t *end = memchr(head->data, '\n', head->size);
 
         head->size = end == NULL ? head->size : (size_t)(end - head->data);
+        if (numeric != NULL) {
+            result = list_numeric(qres_file_info(file),
+                                  (struct qres_cell){head->data, head->size},
+                                  numeric);
+        }
     }
     qres_file_close(file);
     return result == QRES_OK ? QRES_OK

@@ -166,6 +166,11 @@ static int copy_text_rows(struct arrival *arrival, const struct qres_rows *rows,
                           struct qres_error *error) {
     int result;
 
+    if (arrival->appender->found == TARGET_NONE &&
+        arrival->appender->text.size == 0) {
+        arrival->appender->wish.quotes_strings =
+            rows->printer.is_json || rows->printer.table.dialect.quotes_strings;
+    }
     count_head_lines(arrival, rows);
     result =
         qres_file_export(rows->file, selection, QRES_CSV, take, arrival, error);

@@ -50,6 +50,15 @@ struct qres_file {
     const char *blamed;         /* the same of its prior's file; or NULL */
 };
 
+/* Whether a text column consists of JSON strings that spell numbers. */
+static inline bool files_spells_numbers(const struct qres_file *file,
+                                        uint32_t field) {
+    const struct qres_meaning *meaning =
+        file_meanings_of(&file->printer.meanings, field);
+
+    return meaning != NULL && meaning->spelled_kind != 0;
+}
+
 /* Numbers are read and written as in the C locale, whatever the program's. */
 struct files_locale {
     struct c_locale scope;

@@ -253,12 +253,16 @@ int qres_rows_next(struct qres_rows *rows, const struct qres_batch **batch,
 
 /* ---- the beginning ------------------------------------------------------ */
 
-/* An export keeps the numbers of a text column that also has words. */
+/* An array keeps numbers that are JSON strings, or are mixed with words. */
 static uint64_t returned_kind(const struct qres_rows *rows, uint32_t column) {
     const struct qres_field *field = &rows->file->fields[column];
     const struct qres_meaning *meaning =
         file_meanings_of(&rows->printer.meanings, column);
 
+    if (rows->is_export && meaning != NULL && meaning->spelled_kind != 0 &&
+        field->kind == QRES_TEXT) {
+        return meaning->spelled_kind == QRES_MEANING_REAL ? QRES_F64 : QRES_I64;
+    }
     if (rows->is_export && field->kind == QRES_TEXT &&
         rows->printer.source.kind == SOURCE_CSV &&
         (meaning == NULL || meaning->mixed ||

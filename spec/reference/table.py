@@ -123,7 +123,7 @@ def numpy_head(kind, channels, rows, layout):
 class Table:
     def __init__(self, schema, data):
         flags = data.number(1)
-        require(flags < 4, "DATA", "flags of a dialect")
+        require(flags < 8, "DATA", "flags of a dialect")
         self.ending = b"\r\n" if flags & 1 else b"\n"
         self.separator = data.take(1)
         self.count = data.varint(4095, "columns of a table")

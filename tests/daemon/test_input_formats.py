@@ -12,6 +12,7 @@ import csv
 import io
 import json
 import signal
+import struct
 import subprocess
 import sys
 from pathlib import Path
@@ -114,6 +115,75 @@ def json_escapes_are_decoded(node):
     assert recorded(node, "x") == [row]
 
 
+def string_rows(first, count):
+    return [{"time": f"2026-01-02T{i // 60 % 24:02}:{i % 60:02}:00Z",
+             "v": i * i % 1009, "id": str(i % 7), "state": ("NA", "", None)[i % 3]}
+            for i in range(first, first + count)]
+
+
+def json_lines(rows):
+    return "".join(json.dumps(row) + "\n" for row in rows)
+
+
+def json_strings_survive_restarts_and_compaction(node):
+    rows = []
+    for count in (3, 600, 600, 600, 600, 600):  # three stay in the write-ahead log
+        added = string_rows(len(rows), count)
+        rows += added
+        assert node.record(json_lines(added)) == 0
+        assert sorted(recorded(node, "x"), key=str) == sorted(rows, key=str)
+    before = recorded(node, "x")
+    assert node.tend("x") == ["x: 2026-01-02 coded anew"]
+    assert recorded(node, "x") == before
+    path, = (node.state / "archive/x").iterdir()
+    assert path.read_bytes()[6:8] == b"\1\2", "quoted strings need format 1.2"
+
+
+def numeric_columns_accept_json_strings(node):
+    """Release 0.3 stored the string "21.5" as a number; such a stream continues."""
+    log = node.state / "archive/x/2026-01-01.qres-tail"
+    log.parent.mkdir(parents=True)
+    log.write_text(f"qres tail 1 t 0 {0:020} {0:016} {0:08} \n"
+                   "time,temp\n2026-01-01T00:00:00Z,21.5\n")
+    for day in (2, 3):
+        row = {"time": f"2026-01-0{day}T00:00:00Z", "temp": "22.5", "id": "7"}
+        assert node.record(json_lines([row])) == 0
+        assert recorded(node, "x")[-1] == row | {"temp": 22.5}
+
+
+def strings_that_spell_numbers_are_analysed(node):
+    rows = [{"time": f"2026-01-02T03:04:{i:02}Z", "temp": f"2{i}.5", "count": str(i)}
+            for i in range(9)]
+    assert node.record(json_lines(rows)) == 0
+    assert recorded(node, "x") == rows
+    assert [row[1] for row in stored_rows(node, "x.hours")[1:]] == ["temp", "count"]
+    qres("query", "--state", node.state, "x", "-o", node.folder / "x.npy")
+    array = (node.folder / "x.npy").read_bytes()
+    assert b"('temp', '<f8'), ('count', '<i8')" in array
+    assert array.endswith(struct.pack("<dq", 28.5, 8))
+    (node.folder / "x.jsonl").write_text(json_lines(rows))
+    assert "temp, count" in qres("watch", node.folder / "x.jsonl")
+
+
+def parts_keep_their_own_types(node):
+    inputs = {"j": table([], '{"time":"T","id":"N"}'), "c": table(["time,v"], 'T,"N"')}
+    words = [word.replace("j=", "x/j=").replace("c=", "x/c=")
+             for word in write_inputs(node, inputs)]
+    process = node.start(*words)
+    node.wait_for(lambda: len(node.query("x")) == 7)
+    process.terminate()
+    assert node.end(process) == 0, node.said
+    assert [(row["j.id"], row["c.v"]) for row in recorded(node, "x")] == [
+        (str(i), i) for i in range(1, 7)]
+
+
+def json_string_may_be_the_timestamp(node):
+    assert node.record('{"ts":"1767323045","v":1}\n') == 0
+    assert stored_rows(node, "x") == [["time", "v"], ["1767323045", "1"]]
+    assert qres("query", "--state", node.state, "x", "--from", "2026-01-02",
+                "--to", "2026-01-03") == "time,v\n1767323045,1\n"
+
+
 def first_row_needs_no_second(node):
     inputs = {"plain": "1,2\n", "unit": "kitchen,21C\n", "quote": '1,"x\n2,y\n'}
     process = node.start(*write_inputs(node, inputs))
@@ -195,6 +265,11 @@ def other_names_are_reported(node):
 CASES = (
     same_table_as_compress,
     json_escapes_are_decoded,
+    json_strings_survive_restarts_and_compaction,
+    numeric_columns_accept_json_strings,
+    strings_that_spell_numbers_are_analysed,
+    parts_keep_their_own_types,
+    json_string_may_be_the_timestamp,
     first_row_needs_no_second,
     rows_of_several_lines_survive_kills,
     piped_streams_of_0_3_keep_their_names,

@@ -45,7 +45,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size) {
         static const char stored[] = "time,c1,c2";
         struct qres_cell head = {(const uint8_t *)stored, sizeof stored - 1};
 
-        FUZZ_REQUIRE(lines_know_stored(&lines, head, NULL) == QRES_OK);
+        FUZZ_REQUIRE(lines_know_stored(&lines, head, head, NULL) == QRES_OK);
         FUZZ_REQUIRE(lines_resume(&lines, (struct qres_cell){NULL, 0}) ==
                      QRES_OK);
     }

@@ -24,12 +24,6 @@ from reader_inputs import all_cases, assert_same, run_tap  # noqa: E402
 
 QRES, CLIENT, *QRESD = (str(Path(word).resolve()) for word in sys.argv[1:])
 
-# Inputs for which the recorder is known to give another table.
-RECORDER_GAPS = {
-    **dict.fromkeys(("digit-strings.jsonl", "epoch-strings.jsonl", "large.jsonl",
-                     "decimal-strings.jsonl", "null-strings.jsonl"),
-                    "it stores CSV, which does not mark JSON strings")}
-
 
 def run(*words, data=b""):
     done = subprocess.run([str(word) for word in words], input=data,
@@ -157,9 +151,7 @@ def list_checks(case, folder):
 
 def list_recorder_checks(folder):
     for case in all_cases():
-        if case.name in RECORDER_GAPS:
-            yield f"{case.name}: qresd # SKIP {RECORDER_GAPS[case.name]}", lambda: None
-        elif not case.is_array and not case.name.endswith(".gz"):  # it reads lines
+        if not case.is_array and not case.name.endswith(".gz"):  # it reads lines
             yield f"{case.name}: qresd", check_recorder, case, folder / case.name
 
 

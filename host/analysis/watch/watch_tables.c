@@ -9,6 +9,8 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "files_door.h"
+
 #define HOUR_S  3600
 #define YEAR_S  (366 * 86400)
 #define BILLION INT64_C(1000000000)
@@ -311,7 +313,7 @@ static bool is_watched(const struct watch_table *table, uint32_t field) {
             return false;
         }
     }
-    return kind < QRES_TEXT;
+    return kind < QRES_TEXT || files_spells_numbers(table->file, field);
 }
 
 /* "T", or "a.csv:T" where there are several tables. */

@@ -26,7 +26,7 @@ static int take_schema(struct file_meanings *meanings,
         if (result == QRES_OK && meanings->count == 0) {
             result =
                 qres_meanings_open(&meanings->known, &meanings->table.dialect);
-            meanings->known.is_json = source_is_json(&source);
+            meanings->known.is_json |= source_is_json(&source);
             meanings->count =
                 result == QRES_OK ? meanings->table.dialect.columns : 0;
         }

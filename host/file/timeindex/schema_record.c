@@ -103,14 +103,19 @@ static uint8_t transfer_unit(struct record_stream *stream, uint8_t unit) {
 static void transfer_meaning(struct record_stream *stream,
                              struct qres_meaning *meaning) {
     uint64_t flags = (meaning->comma ? 1u : 0) | (meaning->epoch ? 2u : 0) |
-                     (meaning->mixed ? 4u : 0) | (meaning->exact ? 8u : 0);
+                     (meaning->mixed ? 4u : 0) | (meaning->exact ? 8u : 0) |
+                     (meaning->spelled_kind == QRES_MEANING_INTEGER ? 16u : 0) |
+                     (meaning->spelled_kind == QRES_MEANING_REAL ? 32u : 0);
 
     transfer_byte(stream, &meaning->kind, QRES_MEANING_TIME);
-    flags = transfer(stream, flags, 15);
+    flags = transfer(stream, flags, 47);
     meaning->comma = (flags & 1) != 0;
     meaning->epoch = (flags & 2) != 0;
     meaning->mixed = (flags & 4) != 0;
     meaning->exact = (flags & 8) != 0;
+    meaning->spelled_kind = (flags & 16) != 0   ? QRES_MEANING_INTEGER
+                            : (flags & 32) != 0 ? QRES_MEANING_REAL
+                                                : 0;
     if (meaning->epoch) {
         transfer_byte(stream, &meaning->digits, 9);
     }

@@ -18,7 +18,8 @@ static bool is_same_meaning(const struct qres_meaning *a,
                             const struct qres_meaning *b) {
     return a != NULL && a->kind == b->kind && a->unit == b->unit &&
            a->digits == b->digits && a->comma == b->comma &&
-           a->epoch == b->epoch && a->mixed == b->mixed && a->exact == b->exact;
+           a->epoch == b->epoch && a->mixed == b->mixed &&
+           a->exact == b->exact && a->spelled_kind == b->spelled_kind;
 }
 
 static bool is_same_key(const struct time_key *a, const struct time_key *b) {

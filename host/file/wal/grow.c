@@ -67,6 +67,7 @@ static int pack_first(const struct row_text *rows, struct pack_job *job,
     }
     choose_head(rows, &head.choice);
     job->kind = SOURCE_CSV;
+    job->quotes_strings |= rows->kind == ROWS_FROM_JSON;
     job->before = rows->bytes;
     job->before_size =
         rows->size < PACK_DETECT_SIZE ? rows->size : PACK_DETECT_SIZE;
@@ -152,7 +153,7 @@ static int pack_next(const struct row_text *rows, struct input *file,
                                   &job, next, fault);
     } else if (rows->kind == ROWS_ONLY) {
         result = append_job_rows(&job, next, &counts, fault);
-    } else if (rows->kind == ROWS_WITH_HEAD) {
+    } else if (rows_have_head(rows)) {
         result = append_job_pack(&job, next, 0, 0, &counts, fault);
     } else {
         result = pack_by_name(rows, &job, next, fault);

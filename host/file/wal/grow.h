@@ -11,6 +11,7 @@
 
 enum row_kind {
     ROWS_WITH_HEAD = 't', /* a text table; append compares its head */
+    ROWS_FROM_JSON = 'q', /* the same, and its quoted cells are strings */
     ROWS_ONLY = 'r',      /* they go on where the last ones ended */
     ROWS_TYPED = 'b',     /* column batches, see wal_batches.h */
     ROWS_BY_NAME = 'n'    /* a table whose columns go to those of their names */
@@ -23,6 +24,10 @@ struct row_text {
     uint8_t head_lines; /* names first; 0: the head is to be found */
     uint8_t separator;  /* 0: it is to be found, too */
 };
+
+static inline bool rows_have_head(const struct row_text *rows) {
+    return rows->kind == ROWS_WITH_HEAD || rows->kind == ROWS_FROM_JSON;
+}
 
 /* Up to which byte the rows are whole. */
 size_t rows_end(const uint8_t *text, size_t size);

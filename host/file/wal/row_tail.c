@@ -48,7 +48,7 @@ static bool read_line(struct row_tail *tail, const char *line) {
     tail->fold.sum = (uint32_t)strtoul(line + 54, NULL, 16);
     write_line(&tail->rows, &tail->fold, again);
     return strncmp(line, again, LINE_SIZE) == 0 &&
-           (tail->rows.kind == ROWS_WITH_HEAD || tail->rows.kind == ROWS_ONLY ||
+           (rows_have_head(&tail->rows) || tail->rows.kind == ROWS_ONLY ||
             tail->rows.kind == ROWS_BY_NAME || tail->rows.kind == ROWS_TYPED);
 }
 

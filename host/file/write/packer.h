@@ -25,6 +25,7 @@ struct pack_job {
     uint8_t level;
     bool no_cross;           /* no column is predicted from others */
     bool no_check;           /* bench: others do not decode what they wrote */
+    bool quotes_strings;     /* of a new text table; see qres_dialect */
     uint32_t group;          /* rows; 0: the default */
     const struct tail *tail; /* append: the file so far; or NULL */
     const uint8_t *before;   /* bytes of the input read already */

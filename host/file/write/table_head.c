@@ -175,6 +175,7 @@ int table_head_detect(struct table_head *head, struct pack_job *job,
         result = count_endings(job->in, &crlf, &lf, fault);
         head->dialect.crlf = qres_dialect_is_crlf(crlf, lf);
     }
+    head->dialect.quotes_strings = job->quotes_strings;
     head->start.dialect = &head->dialect;
     head->start.skip = head->dialect.head.size;
     job->start = &head->start;

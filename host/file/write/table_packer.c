@@ -199,6 +199,9 @@ static int begin(struct table_packer *table,
     config.note_max = (size_t)config.column_count * QRES_SHAPE_PACK_MAX;
     config.blob_max = BLOB_MAX;
     config.needs = job.rewrite != NULL ? qres_rewrite_format(job.rewrite) : 0;
+    if (table->dialect->quotes_strings) {
+        config.needs = QRES_FORMAT(1, 2);
+    }
     job.group = group_rows(table);
     raise_format(table, group, &config);
     if (result == QRES_OK) {
@@ -271,7 +274,7 @@ static void begin_record(struct table_packer *table,
                given->format[0] == '\0') {
         schema_builder_resume(&table->schema, table->dialect, job->tail->file);
     }
-    table->schema.meanings.is_json =
+    table->schema.meanings.is_json |=
         job->rewrite != NULL && job->rewrite->kind == QRES_REWRITE_JSON;
     if (first != NULL) {
         schema_builder_add(&table->schema, first);

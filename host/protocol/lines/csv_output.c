@@ -8,6 +8,8 @@
 #include <string.h>
 
 #include "cell_form.h"
+#include "meaning.h"
+#include "number_text.h"
 
 int csv_output_plain(struct qres_buffer *out, const char *text) {
     return qres_buffer_put(out, text, strlen(text));
@@ -24,13 +26,33 @@ static bool needs_quotes(struct qres_cell string) {
     return false;
 }
 
-int csv_output_string(struct qres_buffer *out, struct qres_cell string) {
-    int result;
+static bool looks_numeric(struct qres_cell string) {
+    struct qres_number_text number;
+    char text[QRES_SHAPE_CELL_MAX];
 
-    if (!needs_quotes(string)) {
-        return qres_buffer_put(out, string.text, string.size);
+    return qres_number_text_read(&number, string, false, text);
+}
+
+bool csv_output_is_ambiguous(struct qres_cell string) {
+    static const struct qres_meaning real = {.kind = QRES_MEANING_REAL,
+                                             .mixed = true};
+
+    return qres_meaning_is_null(&real, string) || looks_numeric(string);
+}
+
+struct qres_cell csv_output_bare_number(struct qres_cell cell) {
+    struct qres_cell inner;
+
+    if (!qres_row_is_quoted(cell)) {
+        return cell;
     }
-    result = qres_buffer_put(out, "\"", 1);
+    inner = (struct qres_cell){cell.text + 1, cell.size - 2};
+    return !needs_quotes(inner) && looks_numeric(inner) ? inner : cell;
+}
+
+int csv_output_quoted(struct qres_buffer *out, struct qres_cell string) {
+    int result = qres_buffer_put(out, "\"", 1);
+
     for (size_t i = 0; i < string.size && result == QRES_OK; i++) {
         result = qres_buffer_put(out, &string.text[i], 1);
         if (result == QRES_OK && string.text[i] == '"') {
@@ -38,6 +60,12 @@ int csv_output_string(struct qres_buffer *out, struct qres_cell string) {
         }
     }
     return result == QRES_OK ? qres_buffer_put(out, "\"", 1) : result;
+}
+
+int csv_output_string(struct qres_buffer *out, struct qres_cell string) {
+    return needs_quotes(string)
+               ? csv_output_quoted(out, string)
+               : qres_buffer_put(out, string.text, string.size);
 }
 
 int csv_output_cell(struct qres_buffer *out, struct qres_cell cell) {

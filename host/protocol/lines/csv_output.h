@@ -13,6 +13,8 @@
 
 /* Text that needs no quotes. */
 int csv_output_plain(struct qres_buffer *out, const char *text);
+/* A string in quotes. */
+int csv_output_quoted(struct qres_buffer *out, struct qres_cell string);
 /* A string, in quotes if it needs them. */
 int csv_output_string(struct qres_buffer *out, struct qres_cell string);
 /* The same, but a cell that is already quoted stays as it is. */
@@ -23,6 +25,11 @@ int csv_output_name(struct qres_buffer *out, struct qres_cell name);
 int csv_output_number(struct qres_buffer *out, struct qres_cell cell);
 /* Whether commas in the numbers of a row are decimal marks. */
 bool csv_output_has_decimal_commas(struct qres_cell row, uint8_t separator);
+
+/* Whether a string without quotes could be read as a number or null. */
+bool csv_output_is_ambiguous(struct qres_cell string);
+/* A quoted number without its quotes; any other cell as it is. */
+struct qres_cell csv_output_bare_number(struct qres_cell cell);
 
 /* From an offset on, line breaks become spaces. */
 void csv_output_replace_breaks(struct qres_buffer *text, size_t from);

@@ -262,6 +262,7 @@ int delimited_take(struct lines *lines, struct qres_cell line,
 
     if (lines->has_pairs) { /* whose names are above the table by now */
         lines->has_pairs = false;
+        lines->is_json = false;
         lines->columns = 0;
     }
     line = restore_tabs(lines, line, end);

@@ -87,6 +87,7 @@ static size_t find_time_pair(struct lines *lines, struct qres_cell *key,
     for (size_t i = 0; qres_row_next_cell(&names, ',', key) &&
                        qres_row_next_cell(&values, ',', time);
          i++) {
+        *time = csv_output_bare_number(*time);
         if ((i == 0 ? values.text != NULL
                     : lines->time_key.size != 0 &&
                           qres_cell_same(*key, lines_view(&lines->time_key))) &&
@@ -98,7 +99,7 @@ static size_t find_time_pair(struct lines *lines, struct qres_cell *key,
 }
 
 /* The names and values that pairs_read found, as a row. */
-static int take_pairs(struct lines *lines, const char *now) {
+static int take_pairs(struct lines *lines, bool is_json, const char *now) {
     struct qres_cell names = lines_view(&lines->pair_names);
     struct qres_cell values = lines_view(&lines->pair_values);
     struct qres_cell name = {NULL, 0};
@@ -107,6 +108,7 @@ static int take_pairs(struct lines *lines, const char *now) {
     size_t time_pair = find_time_pair(lines, &name, &value);
 
     lines->has_pairs = true;
+    lines->is_json = is_json;
     lines->has_time = time_pair != SIZE_MAX;
     if (!lines->has_time) {
         value = (struct qres_cell){(const uint8_t *)now, strlen(now)};
@@ -128,7 +130,8 @@ static int take_pairs(struct lines *lines, const char *now) {
 }
 
 static bool is_pairs(struct lines *lines, struct qres_cell line) {
-    return pairs_read(line, lines_view(&lines->stored), &lines->pair_names,
+    return pairs_read(line, lines_view(&lines->stored),
+                      lines_view(&lines->stored_numeric), &lines->pair_names,
                       &lines->pair_values) &&
            lines->tick.count +
                    qres_row_count_cells(lines_view(&lines->pair_names), ',') <=
@@ -168,7 +171,7 @@ int lines_parse(struct lines *lines, struct qres_cell line, const char *time) {
         return by_name_take(lines, plain, time);
     }
     if (is_pairs(lines, plain)) {
-        return take_pairs(lines, time);
+        return take_pairs(lines, pairs_is_object(plain), time);
     }
     return delimited_take(lines, marked, line.text + line.size, time);
 }
@@ -210,6 +213,7 @@ void lines_free(struct lines *lines) {
     qres_buffer_free(&lines->named);
     qres_buffer_free(&lines->sample);
     qres_buffer_free(&lines->stored);
+    qres_buffer_free(&lines->stored_numeric);
     qres_buffer_free(&lines->head);
     qres_buffer_free(&lines->row);
     qres_buffer_free(&lines->pair_names);

@@ -75,9 +75,10 @@ struct lines {
 
     /* The head of the stream's last file, if any; see table_start.c. */
     struct qres_buffer stored;
-    lines_notify *notify; /* may be NULL */
-    bool is_resumed;      /* the input begins in the middle of a file */
-    unsigned notified;    /* a bit for each notice, which is given once */
+    struct qres_buffer stored_numeric; /* its names of numeric columns */
+    lines_notify *notify;              /* may be NULL */
+    bool is_resumed;   /* the input begins in the middle of a file */
+    unsigned notified; /* a bit for each notice, which is given once */
 
     /*
      * A line begins with a name, as "north 21.5": names that speak at a time
@@ -92,10 +93,11 @@ struct lines {
     struct qres_buffer pair_values;
     struct qres_buffer time_key; /* the last first key that had a timestamp */
     bool has_pairs;              /* so had the last row */
-    uint64_t read;               /* bytes */
-    uint64_t line_at;            /* where the line in hand began */
-    uint64_t row_at;             /* where the first one of the tick did */
-    uint64_t texts;              /* put since then */
+    bool is_json;     /* it was an object: its quoted cells are strings */
+    uint64_t read;    /* bytes */
+    uint64_t line_at; /* where the line in hand began */
+    uint64_t row_at;  /* where the first one of the tick did */
+    uint64_t texts;   /* put since then */
 };
 
 /*
@@ -117,11 +119,14 @@ QRES_MUST_CHECK int lines_end_row(struct lines *lines);
 /* Bytes at the end that no row stands for yet. */
 uint64_t lines_waiting(const struct lines *lines);
 /*
- * Sets the head of the stream's last file. If the input is a `part` of the
- * stream (else NULL), its columns are those that begin with "part.".
+ * Sets the head of the stream's last file and the names of its `numeric`
+ * columns. If the input is a `part` of the stream (else NULL), its columns are
+ * those that begin with "part.".
  */
 QRES_MUST_CHECK int lines_know_stored(struct lines *lines,
-                                      struct qres_cell head, const char *part);
+                                      struct qres_cell head,
+                                      struct qres_cell numeric,
+                                      const char *part);
 /*
  * Appends the header line that lines_resume needs to continue before the
  * waiting bytes. It has no line break, and is empty if there is none.

@@ -17,6 +17,7 @@ struct scan {
     const uint8_t *at;
     const uint8_t *end;
     struct qres_cell stored;
+    struct qres_cell numeric;
     struct qres_buffer *names;
     struct qres_buffer *values;
     struct qres_buffer text; /* of a name or value, without its escapes */
@@ -59,18 +60,22 @@ static bool put_name(struct scan *scan, struct qres_cell name) {
                            last_name(scan, before));
 }
 
+/* `put` is one of the functions of csv_output.h. */
 static bool put_value(struct scan *scan, struct qres_cell value,
-                      bool is_string) {
+                      int (*put)(struct qres_buffer *, struct qres_cell)) {
     size_t sign = value.size > 1 && value.text[0] == '-';
 
     scan->has_number |= value.size != 0 && isdigit(value.text[sign]) != 0;
-    if (!is_string && value.size == 4 && memcmp(value.text, "null", 4) == 0) {
-        value.size = 0;
-    }
     return (scan->count++ == 0 ||
             csv_output_plain(scan->values, ",") == QRES_OK) &&
-           (is_string ? csv_output_string(scan->values, value)
-                      : csv_output_cell(scan->values, value)) == QRES_OK;
+           put(scan->values, value) == QRES_OK;
+}
+
+static bool put_literal(struct scan *scan, struct qres_cell value) {
+    if (value.size == 4 && memcmp(value.text, "null", 4) == 0) {
+        value.size = 0;
+    }
+    return put_value(scan, value, csv_output_cell);
 }
 
 /* ---- JSON --------------------------------------------------------------- */
@@ -129,6 +134,21 @@ static bool put_key(struct scan *scan, const struct json_leaves *leaves,
     return put_path(scan, leaves, false);
 }
 
+static bool put_string(struct scan *scan, struct qres_cell name,
+                       struct qres_cell string) {
+    bool is_ambiguous;
+
+    scan->text.size = 0;
+    if (!decode_string(scan, string, false)) {
+        return false;
+    }
+    string = cell_of(&scan->text);
+    is_ambiguous =
+        csv_output_is_ambiguous(string) && !is_listed_name(scan->numeric, name);
+    return put_value(scan, string,
+                     is_ambiguous ? csv_output_quoted : csv_output_string);
+}
+
 static bool is_empty_object(struct json_token value) {
     struct json_scanner scanner = {.input = value.span};
 
@@ -146,18 +166,15 @@ static bool read_object(struct scan *scan, struct qres_cell line) {
                       JSON_DEPTH_MAX);
     while (json_leaves_next(&leaves)) {
         struct json_token value = leaves.path[leaves.depth].value;
-        bool is_string = value.kind == JSON_TOKEN_STRING;
+        size_t before = scan->names->size;
 
         if (value.kind == JSON_TOKEN_OBJECT && is_empty_object(value)) {
             continue;
         }
-        if (!put_key(scan, &leaves, has_escapes)) {
-            return false;
-        }
-        scan->text.size = 0;
-        if ((is_string && !decode_string(scan, value.span, false)) ||
-            !put_value(scan, is_string ? cell_of(&scan->text) : value.span,
-                       is_string)) {
+        if (!put_key(scan, &leaves, has_escapes) ||
+            !(value.kind == JSON_TOKEN_STRING
+                  ? put_string(scan, last_name(scan, before), value.span)
+                  : put_literal(scan, value.span))) {
             return false;
         }
     }
@@ -187,10 +204,9 @@ static bool read_words(struct scan *scan) {
         if (equals == NULL || isdigit(*name) != 0 ||
             !put_name(scan,
                       (struct qres_cell){name, (size_t)(equals - name)}) ||
-            !put_value(
-                scan,
-                (struct qres_cell){equals + 1, (size_t)(scan->at - equals - 1)},
-                false)) {
+            !put_literal(scan,
+                         (struct qres_cell){equals + 1,
+                                            (size_t)(scan->at - equals - 1)})) {
             return false;
         }
         scan->at += scan->at < scan->end;
@@ -198,15 +214,22 @@ static bool read_words(struct scan *scan) {
     return true;
 }
 
+bool pairs_is_object(struct qres_cell line) {
+    struct json_scanner first = {.input = line};
+
+    return json_token_next(&first).kind == JSON_TOKEN_OBJECT;
+}
+
 bool pairs_read(struct qres_cell line, struct qres_cell stored,
-                struct qres_buffer *names, struct qres_buffer *values) {
+                struct qres_cell numeric, struct qres_buffer *names,
+                struct qres_buffer *values) {
     struct scan scan = {.at = line.text,
                         .end = line.text + line.size,
                         .stored = stored,
+                        .numeric = numeric,
                         .names = names,
                         .values = values};
-    struct json_scanner first = {.input = line};
-    bool is_object = json_token_next(&first).kind == JSON_TOKEN_OBJECT;
+    bool is_object = pairs_is_object(line);
     bool is_read = is_object || (line.size != 0 &&
                                  memchr(line.text, '=', line.size) != NULL);
 

@@ -13,10 +13,16 @@
 
 /*
  * Puts the names and the values as two lines of CSV. False: it is no such line,
- * has no number, or a name twice; the outputs are of no use then. A key keeps
- * its escapes if it has them in `stored`, the head of the stream's last file.
+ * has no number, or a name twice; the outputs are of no use then.
+ *
+ * `stored` is the head of the stream's last file: a key keeps its escapes if it
+ * has them there. A JSON string that looks like a number or null is quoted,
+ * unless its key is among the `numeric` columns of that file.
  */
 bool pairs_read(struct qres_cell line, struct qres_cell stored,
-                struct qres_buffer *names, struct qres_buffer *values);
+                struct qres_cell numeric, struct qres_buffer *names,
+                struct qres_buffer *values);
+/* Whether pairs_read takes the line for JSON. */
+bool pairs_is_object(struct qres_cell line);
 
 #endif

@@ -106,10 +106,10 @@ static bool has_stored_names(const struct lines *lines) {
            has_same_names(lines_view(&lines->head), lines_view(&lines->stored));
 }
 
-int lines_know_stored(struct lines *lines, struct qres_cell head,
-                      const char *part) {
+/* Keeps the names that belong to the part, without its prefix. */
+static int keep_own_names(struct qres_buffer *stored, struct qres_cell head,
+                          const char *part) {
     size_t size = part != NULL ? strlen(part) : 0;
-    struct qres_buffer *stored = &lines->stored;
     struct qres_cell name;
     int result = QRES_OK;
 
@@ -134,6 +134,15 @@ int lines_know_stored(struct lines *lines, struct qres_cell head,
         }
     }
     return result;
+}
+
+int lines_know_stored(struct lines *lines, struct qres_cell head,
+                      struct qres_cell numeric, const char *part) {
+    int result = keep_own_names(&lines->stored, head, part);
+
+    return result == QRES_OK
+               ? keep_own_names(&lines->stored_numeric, numeric, part)
+               : result;
 }
 
 static int shown_size(struct qres_cell names) {

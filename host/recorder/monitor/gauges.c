@@ -18,7 +18,8 @@
 #define HOUR_S        3600
 #define DECIMALS_MOST 6 /* more are cut: noise of the text */
 
-bool gauges_number(struct qres_cell cell, uint32_t *decimals, int64_t *number) {
+static bool read_decimal(struct qres_cell cell, uint32_t *decimals,
+                         int64_t *number) {
     bool is_negative = cell.size != 0 && cell.text[0] == '-';
     bool has_point = false;
     uint32_t places = 0;
@@ -47,6 +48,13 @@ bool gauges_number(struct qres_cell cell, uint32_t *decimals, int64_t *number) {
     *decimals = places > *decimals ? places : *decimals;
     *number = is_negative ? -value : value;
     return true;
+}
+
+bool gauges_number(struct qres_cell cell, uint32_t *decimals, int64_t *number) {
+    if (qres_row_is_quoted(cell)) {
+        cell = (struct qres_cell){cell.text + 1, cell.size - 2};
+    }
+    return read_decimal(cell, decimals, number);
 }
 
 /* The model learns from the 17th sample on; regimes need more, anyway. */

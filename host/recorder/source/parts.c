@@ -8,6 +8,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "csv_output.h"
 #include "moment.h"
 #include "source_table.h"
 
@@ -21,6 +22,7 @@ struct parts_row {
     uint64_t texts;   /* that its part had put before */
     unsigned look;    /* when it came */
     bool has_time;    /* of its own: others are of the same time or not */
+    bool is_json;
     size_t size;
     uint8_t text[];
 };
@@ -174,6 +176,7 @@ int parts_put(struct part *part, struct qres_cell head, struct qres_cell row) {
                                .texts = part->texts,
                                .look = state_of(part->table)->looks,
                                .has_time = part->source->lines.has_time,
+                               .is_json = part->source->lines.is_json,
                                .size = row.size};
     memcpy(made->text, row.text, row.size);
     part->latest_ns = made->time_ns;
@@ -266,11 +269,15 @@ static int put_cells(struct part *part, struct tick *tick) {
          qres_row_next_cell(&rest, ',', &cell);
          is_time = false) {
         if (!is_time) {
-            result = tick_put(tick, name, 1, cell);
+            /* Another part may be JSON, which makes quoted cells strings. */
+            result =
+                tick_put(tick, name, 1,
+                         row->is_json ? cell : csv_output_bare_number(cell));
         } else if (tick->time.size == 0) {
             result = qres_buffer_put(&tick->time, cell.text, cell.size);
         }
     }
+    part->table->lines.is_json |= row->is_json;
     part->source->stream.is_in_row = true;
     part->rows = row->next;
     part->source->stream.upstream_size -= sizeof *row + row->size;

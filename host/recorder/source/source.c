@@ -36,7 +36,8 @@ static int on_parsed(void *context, bool is_text, struct qres_cell header,
                      struct qres_cell cells) {
     struct source *source = context;
     enum stream_content content = is_text ? STREAM_TEXT : STREAM_ROWS;
-    struct stream_row row = {header, cells, wall_clock_s(), false};
+    struct stream_row row = {header, cells, wall_clock_s(), false,
+                             !is_text && source->lines.is_json};
 
     source->stream.stats.columns = source->lines.columns;
     if (source->part != NULL && is_text) {
@@ -115,7 +116,7 @@ static void settle_lines(struct source *source, bool is_end) {
 void source_recall_columns(struct source *source) {
     struct qres_buffer header = {0};
 
-    if (stream_last_header(&source->stream, &header) &&
+    if (stream_last_header(&source->stream, &header, NULL) &&
         tick_know(&source->lines.tick,
                   (struct qres_cell){header.data, header.size}) != QRES_OK) {
         news("%s: does not know all names from before",
@@ -130,19 +131,21 @@ static void on_names_notice(void *context, const char *message) {
     news("%s: %s", source->stream.config.name, message);
 }
 
-/* Lets the parser keep the stream's column names, or report new ones. */
+/* Lets the parser keep the stream's column names and numeric columns. */
 static void recall_header(struct source *source) {
     const char *part = source->part != NULL ? parts_name(source->part) : NULL;
     struct qres_buffer header = {0};
+    struct qres_buffer numeric = {0};
 
     source->lines.notify = on_names_notice;
-    if (stream_last_header(&source->stream, &header) &&
-        lines_know_stored(&source->lines,
-                          (struct qres_cell){header.data, header.size},
-                          part) != QRES_OK) {
+    if (stream_last_header(&source->stream, &header, &numeric) &&
+        lines_know_stored(
+            &source->lines, (struct qres_cell){header.data, header.size},
+            (struct qres_cell){numeric.data, numeric.size}, part) != QRES_OK) {
         news("%s: out of memory: column names may change",
              source->stream.config.name);
     }
+    qres_buffer_free(&numeric);
     qres_buffer_free(&header);
 }
 

@@ -82,6 +82,7 @@ struct row_buffer *row_buffer_add(struct stream *stream,
         return NULL;
     }
     buffer->count++;
+    buffer->quotes_strings |= row->quotes_strings;
     stream->pending_size += cells.size + 1;
     return buffer;
 }
@@ -100,6 +101,7 @@ void row_buffer_recycle(struct stream *stream, struct row_buffer *list) {
         buffer->header.size = 0;
         buffer->rows.size = 0;
         buffer->count = 0;
+        buffer->quotes_strings = false;
         free(buffer->count_by_part);
         buffer->count_by_part = NULL;
         stream->spare = buffer;

@@ -36,6 +36,7 @@ struct stream_row {
     struct qres_cell cells; /* the first is the timestamp */
     int64_t time_s;         /* since 1970; selects the day file */
     bool has_own_time;      /* otherwise `time_s` is the time of arrival */
+    bool quotes_strings;    /* a quoted cell is never a number or null */
 };
 
 /* Typed columns. The first is a QRES_TIME or QRES_TIME_US without nulls. */
@@ -205,8 +206,8 @@ const struct stream *stream_owner(const struct stream *stream);
 
 /* The start of the latest recorded day up to today; false if there is none. */
 bool stream_last_day(const struct stream *stream, int64_t *time_s);
-/* Appends the header row of the latest file; false if none can be read. */
-bool stream_last_header(const struct stream *stream,
-                        struct qres_buffer *header);
+/* Calls archive_names for the latest file; false if none can be read. */
+bool stream_last_header(const struct stream *stream, struct qres_buffer *header,
+                        struct qres_buffer *numeric);
 
 #endif

@@ -46,13 +46,13 @@ bool stream_last_day(const struct stream *stream, int64_t *time_s) {
     return is_found;
 }
 
-bool stream_last_header(const struct stream *stream,
-                        struct qres_buffer *header) {
+bool stream_last_header(const struct stream *stream, struct qres_buffer *header,
+                        struct qres_buffer *numeric) {
     struct archive_list days;
     struct fault fault = {0};
     const char *path = find_latest(stream, "9999-99-99", &days);
     bool is_found =
-        path != NULL && archive_names(path, header, &fault) == QRES_OK;
+        path != NULL && archive_names(path, header, numeric, &fault) == QRES_OK;
 
     archive_list_free(&days);
     return is_found;

@@ -72,6 +72,7 @@ static int append_buffer(struct stream *stream, const struct row_buffer *buffer,
         result = before_append(each, buffer->content, archive, fault);
     }
     if (result == QRES_OK) {
+        archive->quotes_strings = buffer->quotes_strings;
         result = archive_put(archive, buffer->day, header, rows, fault);
     }
     if (result != QRES_OK) {

@@ -3,7 +3,7 @@
  *
  * Room: host/table. Spec: spec/table.md 2.
  *
- *   u8 crlf | header << 1, u8 separator, varint columns,
+ *   u8 crlf | header << 1 | quotes_strings << 2, u8 separator, varint columns,
  *   [header] varint where the header line begins in the head,
  *   [head]   text page with the head
  */
@@ -328,7 +328,8 @@ int qres_dialect_detect(struct qres_dialect *dialect, const uint8_t *text,
 int qres_dialect_pack(const struct qres_dialect *dialect,
                       struct qres_buffer *out) {
     struct qres_cell head = {dialect->head.data, dialect->head.size};
-    uint8_t bytes[2] = {(uint8_t)(dialect->crlf | dialect->header << 1),
+    uint8_t bytes[2] = {(uint8_t)(dialect->crlf | dialect->header << 1 |
+                                  dialect->quotes_strings << 2),
                         dialect->separator};
     int result = qres_buffer_put(out, bytes, sizeof bytes);
 
@@ -350,6 +351,7 @@ static int unpack_fields(struct qres_dialect *dialect,
 
     dialect->crlf = (flags & 1u) != 0;
     dialect->header = (flags >> 1 & 1u) != 0;
+    dialect->quotes_strings = (flags >> 2 & 1u) != 0;
     dialect->separator = qres_reader_u8(reader);
     dialect->columns =
         (uint32_t)qres_reader_size(reader, QRES_TABLE_COLUMNS_MAX);
@@ -367,7 +369,7 @@ static int unpack_fields(struct qres_dialect *dialect,
         qres_buffer_free(&ends);
     }
     if (result == QRES_OK &&
-        (flags >> 2 != 0 || (dialect->separator == 0 && dialect->columns > 1) ||
+        (flags >> 3 != 0 || (dialect->separator == 0 && dialect->columns > 1) ||
          dialect->head.size > QRES_TABLE_HEAD_MAX ||
          dialect->header_from > dialect->head.size)) {
         result = QRES_E_DATA;

@@ -43,6 +43,7 @@ struct qres_dialect {
     uint8_t separator; /* 0: one column, lines are never cut */
     bool crlf;
     bool header;          /* a line of head names the columns */
+    bool quotes_strings;  /* a quoted cell is never a number or null */
     uint32_t header_from; /* where in head that line begins */
     struct qres_buffer head;
     struct qres_buffer names; /* where in head the names are */

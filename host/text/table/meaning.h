@@ -31,6 +31,8 @@ struct qres_meaning {
     bool epoch;     /* TIME: a number, counted from 1970 */
     bool mixed;     /* TEXT: numbers, and words between them */
     bool exact;     /* numbers that name something: rounding would harm */
+    /* TEXT of JSON strings that spell numbers: INTEGER or REAL; else 0. */
+    uint8_t spelled_kind;
 };
 
 /* "text", "integer", "real", "time" or "empty". */

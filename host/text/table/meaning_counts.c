@@ -285,8 +285,6 @@ void qres_meaning_counts_decide(const struct qres_meaning_counts *counts,
             is_common(counts, COUNT_NUMBER) || is_common(counts, COUNT_OTHER)
                 ? QRES_MEANING_TEXT
                 : QRES_MEANING_TIME;
-    } else if (counts->count[COUNT_STRING] != 0) {
-        meaning->kind = QRES_MEANING_TEXT;
     } else if (counts->count[COUNT_NUMBER] != 0) {
         decide_number(counts, marks, meaning);
     } else {

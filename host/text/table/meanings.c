@@ -17,7 +17,7 @@ int qres_meanings_open(struct qres_meanings *meanings,
     size_t room = (size_t)dialect->columns + 1;
 
     meanings->dialect = dialect;
-    meanings->is_json = false;
+    meanings->is_json = dialect->quotes_strings;
     meanings->counts = calloc(room, sizeof *meanings->counts);
     meanings->of = calloc(room, sizeof *meanings->of);
     meanings->wanted = calloc(room, sizeof *meanings->wanted);
@@ -298,6 +298,19 @@ int qres_meanings_take(struct qres_meanings *meanings,
     return result;
 }
 
+/* JSON strings are text, even if all of them spell numbers. */
+static void keep_strings(struct qres_meaning *meaning) {
+    if (meaning->kind == QRES_MEANING_INTEGER ||
+        meaning->kind == QRES_MEANING_REAL || meaning->epoch) {
+        *meaning = (struct qres_meaning){.kind = QRES_MEANING_TEXT,
+                                         .comma = meaning->comma,
+                                         .spelled_kind =
+                                             meaning->kind == QRES_MEANING_REAL
+                                                 ? QRES_MEANING_REAL
+                                                 : QRES_MEANING_INTEGER};
+    }
+}
+
 void qres_meanings_decide(struct qres_meanings *meanings) {
     const struct qres_dialect *dialect = meanings->dialect;
     struct qres_marks marks = {dialect->separator, false, false};
@@ -312,5 +325,8 @@ void qres_meanings_decide(struct qres_meanings *meanings) {
         qres_meaning_counts_decide(&meanings->counts[i], &marks,
                                    &meanings->of[i]);
         qres_meaning_heed(&meanings->of[i], name, size);
+        if (meanings->counts[i].count[COUNT_STRING] != 0) {
+            keep_strings(&meanings->of[i]);
+        }
     }
 }
