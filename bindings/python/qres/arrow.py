@@ -15,7 +15,7 @@ from ._native import ffi, lib
 from .calls import text_of
 
 NAME = b"arrow_array_stream"  # a capsule does not copy its name
-VERSIONS_MIN = {"pyarrow": (16, 0), "polars": (1, 3)}
+VERSIONS_MIN = {"pyarrow": (15, 0), "polars": (1, 3)}
 
 _new_capsule = ctypes.PYFUNCTYPE(
     ctypes.py_object, ctypes.c_void_p, ctypes.c_char_p, ctypes.c_void_p)(

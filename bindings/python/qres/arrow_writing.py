@@ -6,7 +6,7 @@ from typing import Any, Optional
 
 from ._native import ffi, lib
 from .appending import class_of
-from .arrow import VERSIONS_MIN, ArrowField, list_fields, require, stream_in
+from .arrow import ArrowField, list_fields, stream_in
 from .arrow_pandas import index_names
 from .bounds import Bound, bound_sizes, join_bounds
 from .calls import Calls, Progress
@@ -24,12 +24,8 @@ ROUNDED = re.compile(r"[cCsSiIlLfg]")
 
 def is_arrow(frame: Any) -> bool:
     """pandas frames and open tables offer a stream too, but it says less."""
-    if hasattr(type(frame), "__arrow_c_stream__"):
-        return not (hasattr(type(frame), "iloc") or isinstance(frame, (Table, Rows)))
-    library = type(frame).__module__.split(".")[0]
-    if library in VERSIONS_MIN:
-        require(library)  # it may be too old
-    return False
+    return hasattr(type(frame), "__arrow_c_stream__") and not (
+        hasattr(type(frame), "iloc") or isinstance(frame, (Table, Rows)))
 
 
 def reject_objects(frame: Any) -> None:

@@ -141,11 +141,32 @@ def from_sequence(name: str, values: Any) -> Column:
     return from_array(name, to_array(name, values))
 
 
+def from_old_polars(name: str, series: Any) -> Column:
+    """Before version 1.3, polars offers no Arrow stream."""
+    kind = str(series.dtype)
+    zone = getattr(series.dtype, "time_zone", None)
+    if kind in ("String", "Utf8", "Object") or kind.startswith(("Categorical", "Enum")):
+        return from_objects(name, as_objects(series.to_list()))
+    if kind == "Boolean" or series.dtype.is_integer():
+        filled = series.fill_null(False if kind == "Boolean" else 0).to_numpy()
+        values = (np.ma.MaskedArray(filled, series.is_null().to_numpy())
+                  if series.null_count() else filled)
+    else:
+        values = series.to_numpy()  # timestamps with a zone are in UTC
+    column = from_array(name, values)
+    column.zone = zone
+    return column
+
+
 def columns_of(frame: Any) -> tuple[list[Column], Note]:
     """A pandas frame, a dict, or an array with named fields."""
     if is_pandas(frame):
         return from_pandas(frame.to_frame() if hasattr(frame, "to_frame") and
                            frame.ndim == 1 else frame)
+    if type(frame).__module__.startswith("polars.") and hasattr(frame, "get_columns"):
+        columns = [from_old_polars(name, series) for name, series in
+                   zip(stored_names(frame.columns), frame.get_columns())]
+        return columns, make_note(columns, frame.columns, 0)
     if isinstance(frame, np.ndarray) and frame.dtype.names:
         frame = {name: frame[name] for name in frame.dtype.names}
     if not hasattr(frame, "items"):

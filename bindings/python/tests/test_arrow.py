@@ -300,5 +300,16 @@ def test_old_versions(directory):
                 raise AssertionError("no error")
 
 
+def test_polars_without_streams(directory):
+    """Release 0.3 wrote the frames of polars before 1.3."""
+    frame = pl.DataFrame({
+        "t": pl.Series([0, None, 60_000]).cast(pl.Datetime("ms", "Europe/Berlin")),
+        "v": [1.5, None, 3.0], "n": [2**60 + 1, None, 3], "i": [1, 2, 3],
+        "on": [True, None, False], "s": ["007", None, ""]})
+    with mock.patch("qres.writing.is_arrow", return_value=False):
+        table = written(directory / "a.qres", frame)
+    assert table.to_polars().equals(frame), table.to_polars()
+
+
 if __name__ == "__main__":
     sys.exit(run_module(globals()))
