@@ -74,7 +74,7 @@ static const struct {
      "time,AM.t,l,s,n|2026-12-20T10:15:00,1,\"[1,\"\"a,]\"\"]\","
      "\"a \"\"b\"\"\",\n"},
     {"a text that reads null", "{\"s\":\"null\",\"v\":1}\n",
-     "time,s,v|NOW,null,1\n"},
+     "time,s,v|NOW,\"null\",1\n"},
     {"a name with a comma", "{\"a,b\":1,\"c\":2}\n",
      "time,\"a,b\",c|NOW,1,2\n"},
     {"words with names", "temp=21.5 hum=40\nhum=41,wind=3\n1 2\n",
