@@ -16,7 +16,8 @@ class Rewrite:
         data = Bytes(note)
         head = data.number(1)
         self.kind, self.swaps = head % 16, head // 16 % 2 == 1
-        require(head < 64 and self.kind <= NESTED, "VERSION", "a rewrite")
+        self.has_bom = head // 64 == 1
+        require(head < 128 and self.kind <= NESTED, "VERSION", "a rewrite")
         self.rest, self.begun, self.orders = b"", False, []
         if self.kind != PLAIN:
             self.read_columns(data)
@@ -63,7 +64,7 @@ class Rewrite:
         is_names = self.kind >= JSON and not self.begun
         self.begun = True
         if is_names:
-            return b""
+            return b"\xef\xbb\xbf" if self.has_bom else b""
         cells = text.split(b"\t")
         if text.startswith(AS_IT_IS):
             text = text[len(AS_IT_IS):]

@@ -138,6 +138,7 @@ def json_cases():
         json_lines("crlf.jsonl", ending="\r\n"),
         changed(json_lines("no-final-newline.jsonl"), bytes.rstrip),
         changed(json_lines("plain.jsonl.gz"), gzip.compress),
+        changed(json_lines("bom.jsonl"), lambda text: b"\xef\xbb\xbf" + text),
         json_lines("two-rows.jsonl", make_rows(2)),
         json_lines("escapes.jsonl", make_rows(sites=escapes)),
         json_lines("escaped-keys.jsonl", names=("time", "t °C", "a\\b", 'Kü"che')),

@@ -243,12 +243,24 @@ static int check_order(struct joined *joined) {
     return result;
 }
 
+static bool are_all_json(const struct joined *joined) {
+    for (size_t i = 0; i < joined->count; i++) {
+        const struct joined_part *part = &joined->parts[i];
+
+        if (part->is_joined && part->rewrite.kind != QRES_REWRITE_JSON) {
+            return false;
+        }
+    }
+    return true;
+}
+
 static int describe(struct joined *joined) {
     int result = qres_union_head(&joined->table, &joined->head);
 
     if (result == QRES_OK) {
         result =
             qres_union_dialect(&joined->table, &joined->head, &joined->dialect);
+        joined->dialect.quotes_strings = are_all_json(joined);
         joined->start.dialect = &joined->dialect;
         joined->start.skip = joined->head.size;
     }

@@ -10,6 +10,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "dialect_line.h"
 #include "json_columns.h"
 #include "table_restorer.h"
 
@@ -129,9 +130,11 @@ static int find_rewrite(struct table_head *head, struct pack_job *job,
     }
     if (job->format == 0 || job->format >= QRES_FORMAT(1, 2)) {
         result =
-            json_columns_nest(&head->rewrite, *text,
+            json_columns_nest(&head->rewrite, qres_line_unmarked(*text),
                               text->size < PACK_DETECT_SIZE ? NULL : job->in,
                               job->in->offset, fault);
+    } else {
+        head->rewrite.has_bom = false;
     }
     if (result == QRES_OK) {
         result = rewrite_first(head, job, text);

@@ -3,7 +3,7 @@
  *
  * Room: host/table. Spec: spec/table.md 8.
  *
- *   u8 kind | swaps << 4 | wide << 5
+ *   u8 kind | swaps << 4 | wide << 5 | has_bom << 6
  *   [JSON]  u8 orders
  *   [kind]  varint gaps, per gap varint 2 * size, bytes;
  *           or varint 4 * edge + 2 * is_end + 1
@@ -13,6 +13,7 @@
 
 #include <string.h>
 
+#include "dialect_line.h"
 #include "json_cells.h"
 #include "qres/bits.h"
 #include "qres/file.h"
@@ -77,7 +78,8 @@ static int pack_gap(const struct qres_rewrite *rewrite,
 int qres_rewrite_pack(const struct qres_rewrite *rewrite,
                       struct qres_buffer *out) {
     uint8_t kind = rewrite->nested ? KIND_NESTED_JSON : rewrite->kind;
-    uint8_t head = (uint8_t)(kind | rewrite->swaps << 4 | rewrite->wide << 5);
+    uint8_t head = (uint8_t)(kind | rewrite->swaps << 4 | rewrite->wide << 5 |
+                             rewrite->has_bom << 6);
     uint8_t orders = (uint8_t)rewrite->order_count;
     const uint32_t *columns = (const void *)rewrite->orders.data;
     size_t places = (size_t)rewrite->order_count * rewrite->keys;
@@ -102,7 +104,8 @@ int qres_rewrite_pack(const struct qres_rewrite *rewrite,
 }
 
 uint16_t qres_rewrite_format(const struct qres_rewrite *rewrite) {
-    return rewrite->nested ? QRES_FORMAT(1, 2) : QRES_FORMAT(1, 0);
+    return rewrite->nested || rewrite->has_bom ? QRES_FORMAT(1, 2)
+                                               : QRES_FORMAT(1, 0);
 }
 
 static int unpack_gap(struct qres_rewrite *rewrite,
@@ -180,8 +183,9 @@ static int unpack_fields(struct qres_rewrite *rewrite,
     rewrite->kind = rewrite->nested ? QRES_REWRITE_JSON : head & 15u;
     rewrite->swaps = (head >> 4 & 1u) != 0;
     rewrite->wide = (head >> 5 & 1u) != 0;
+    rewrite->has_bom = (head >> 6 & 1u) != 0;
     if (result == QRES_OK &&
-        (head >> 6 != 0 || rewrite->kind >= QRES_REWRITE_KINDS)) {
+        (head >> 7 != 0 || rewrite->kind >= QRES_REWRITE_KINDS)) {
         return QRES_E_VERSION;
     }
     if (result == QRES_OK && rewrite->kind != QRES_REWRITE_BYTES) {
@@ -413,10 +417,17 @@ static int put_line(struct qres_rewriter *rewriter, struct qres_cell line,
 
         rewriter->begun = true;
         if (is_names) {
-            return QRES_OK;
+            return rewriter->how->has_bom
+                       ? qres_buffer_put(out, "\xef\xbb\xbf", 3)
+                       : QRES_OK;
         }
         result = join_line(rewriter->how, line, out);
     } else {
+        /* Appended text loses its mark, as CSV loses its header row. */
+        if (rewriter->how->kind == QRES_REWRITE_JSON && !rewriter->begun &&
+            (rewriter->how->has_bom || rewriter->skip_names)) {
+            line = qres_line_unmarked(line);
+        }
         result = put_names(rewriter, ending, out);
         if (result == QRES_OK) {
             result = cut_line(rewriter, line, out);
@@ -527,66 +538,4 @@ void qres_rewriter_free(struct qres_rewriter *rewriter) {
     qres_buffer_free(&rewriter->line);
     qres_json_layout_free(&rewriter->layout);
     memset(rewriter, 0, sizeof *rewriter);
-}
-
-/* ---- what a text is -------------------------------------------------- */
-
-static int detect_lines(struct qres_rewrite *rewrite,
-                        const struct qres_dialect *dialect,
-                        struct qres_cell text, bool whole, bool *found) {
-    int result;
-
-    while (!whole && text.size != 0 && text.text[text.size - 1] != '\n') {
-        text.size--;
-    }
-    result = qres_json_detect(rewrite, text, QRES_JSON_SAMPLE_LINES, found);
-    if (result == QRES_OK && !*found) {
-        qres_rewrite_free(rewrite);
-        result = qres_spaces_detect(rewrite, dialect, text, found);
-    }
-    if (result != QRES_OK || !*found) {
-        qres_rewrite_free(rewrite);
-    }
-    return result;
-}
-
-/* Lines end in CR, and LF is at most inside of a few cells. */
-static bool ends_in_cr(struct qres_cell text) {
-    size_t cr = 0;
-    size_t lf = 0;
-
-    for (size_t i = 0; i < text.size; i++) {
-        bool is_cr = text.text[i] == '\r';
-
-        lf += text.text[i] == '\n';
-        cr += is_cr && (i + 1 == text.size || text.text[i + 1] != '\n');
-    }
-    return cr > 16 * lf;
-}
-
-int qres_rewrite_detect(struct qres_rewrite *rewrite,
-                        const struct qres_dialect *dialect,
-                        struct qres_cell text, bool whole, bool *found) {
-    struct qres_dialect own = {0};
-    struct qres_buffer lines = {0};
-    int result;
-
-    memset(rewrite, 0, sizeof *rewrite);
-    if (!ends_in_cr(text)) {
-        return detect_lines(rewrite, dialect, text, whole, found);
-    }
-    result = qres_buffer_put(&lines, text.text, text.size);
-    if (result == QRES_OK) {
-        qres_rewrite_swap(lines.data, lines.size);
-        text.text = lines.data;
-        result = qres_dialect_detect(&own, lines.data, lines.size, whole);
-    }
-    if (result == QRES_OK) {
-        result = detect_lines(rewrite, &own, text, whole, found);
-        rewrite->swaps = true;
-        *found = true;
-    }
-    qres_dialect_free(&own);
-    qres_buffer_free(&lines);
-    return result;
 }

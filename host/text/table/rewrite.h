@@ -51,6 +51,7 @@ struct qres_rewrite {
     bool wide;  /* spaces: a single one is a part of its cell */
     /* JSON: each key is a path, with tabs between its parts. */
     bool nested;
+    bool has_bom; /* JSON: a byte order mark precedes the first line */
     uint32_t columns;
     uint32_t keys;             /* columns, but for one that says their order */
     uint32_t order_count;      /* more than that of the columns */

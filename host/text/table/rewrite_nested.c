@@ -204,6 +204,7 @@ bool qres_json_nesting_repeat(struct qres_json_nesting *nesting) {
 
 void qres_json_nesting_end(struct qres_json_nesting *nesting) {
     if (nesting->is_possible) {
+        nesting->nested.has_bom = nesting->flat->has_bom;
         qres_rewrite_free(nesting->flat);
         *nesting->flat = nesting->nested;
     } else {
