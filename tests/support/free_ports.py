@@ -8,7 +8,22 @@ from __future__ import annotations
 
 import random
 import socket
+import sys
 from contextlib import ExitStack
+
+CLAIMS: list[socket.socket] = []
+
+
+def claim(port: int) -> None:
+    """Keeps parallel tests off a port until this process ends; OSError if one has it."""
+    if sys.platform == "linux":  # abstract names vanish with their process
+        lock = socket.socket(socket.AF_UNIX)
+        try:
+            lock.bind(f"\0qres-test-port-{port}")
+        except OSError:
+            lock.close()
+            raise
+        CLAIMS.append(lock)
 
 
 def free_ports(count: int, host: str = "127.0.0.1", width: int = 1) -> list[int]:
@@ -20,6 +35,7 @@ def free_ports(count: int, host: str = "127.0.0.1", width: int = 1) -> list[int]
         with ExitStack() as stack:
             try:
                 for each in range(port, port + width):
+                    claim(each)
                     probe = socket.socket(socket.AF_INET, socket.SOCK_DGRAM)
                     stack.enter_context(probe).bind((host, each))
             except OSError:
