@@ -8,6 +8,7 @@ replaces the one in bench/results.
 
 import importlib
 import importlib.util
+import statistics
 import subprocess
 import sys
 import tempfile
@@ -24,16 +25,20 @@ import qres
 
 SIZES = (("fast", 1_000_000), ("archive", 1_000_000), ("archive", 100_000))
 COLUMNS = 8
+REPEATS = 5
 RATIO_MAX = 1.5
 OPEN_BYTES, OPEN_MS_MAX = 13_000_000, 2
 Result = TypeVar("Result")
 
 
 def timed(call: Callable[[], Result]) -> tuple[Result, float]:
-    """The result, and the CPU time of the process in milliseconds."""
-    start = time.process_time()
-    result = call()
-    return result, 1000 * (time.process_time() - start)
+    """The result, and the median CPU time of the process in milliseconds."""
+    times = []
+    for _ in range(REPEATS):
+        start = time.process_time()
+        result = call()
+        times.append(1000 * (time.process_time() - start))
+    return result, statistics.median(times)
 
 
 def make_numbers(rows: int, dtype: str) -> Any:
@@ -110,10 +115,10 @@ def report(command: str, directory: Path) -> Iterator[str]:
     yield f"""# Frames
 
 Written by `bench/run_frames.py QRES --write`. Process CPU time in
-milliseconds, one thread, one run on a shared machine. The data are {COLUMNS} random
-walks with two decimals. Arrays use `qres.compress` and `qres.decompress`; frames use
-`qres.write` and `qres.open`. Bold: above the target of {RATIO_MAX} times the array, or
-of {OPEN_MS_MAX} ms to open a file.
+milliseconds, one thread, the median of {REPEATS} calls on a shared machine.
+The data are {COLUMNS} random walks with two decimals. Arrays use `qres.compress` and
+`qres.decompress`; frames use `qres.write` and `qres.open`. Bold: above the target of
+{RATIO_MAX} times the array, or of {OPEN_MS_MAX} ms to open a file.
 
 ## Writing and reading
 

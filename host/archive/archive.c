@@ -168,10 +168,14 @@ static bool is_of_file(int result) {
     return result != QRES_OK && result != QRES_E_IO && result != QRES_E_MEMORY;
 }
 
+static uint8_t head_kind(const struct archive *archive) {
+    return archive->file_quotes_strings ? ROWS_FROM_JSON : ROWS_WITH_HEAD;
+}
+
 /* Whether the file goes on below this head, and how many rows it has. */
 static int look_at_file(struct archive *archive, struct fault *fault) {
     struct row_text head = {archive->head.data, archive->head.size,
-                            ROWS_WITH_HEAD, 0, 0};
+                            head_kind(archive), 0, 0};
     struct group_index index = {0};
     struct output made = {0};
     struct input file;
@@ -189,7 +193,7 @@ static int look_at_file(struct archive *archive, struct fault *fault) {
         group_index_free(&index);
     }
     if (result == QRES_OK) {
-        result = grow_check_names(&file, head.bytes, head.size, fault);
+        result = grow_check_names(&file, &head, fault);
     }
     if (result == QRES_OK) {
         result = grow_pack(&head, &file, &by_day, &made, &offset, fault);
@@ -265,6 +269,7 @@ static int begin_file(struct archive *archive, const char *day,
                       struct qres_cell head, struct fault *fault) {
     int result;
 
+    archive->file_quotes_strings = archive->quotes_strings;
     archive->head.size = 0;
     if (qres_buffer_put(&archive->head, head.text, head.size) != QRES_OK ||
         qres_buffer_put(&archive->head, "\n", sizeof "\n") != QRES_OK) {
@@ -292,9 +297,7 @@ static bool is_open(const struct archive *archive) {
 /* The first rows of a file stand below the names of their columns. */
 static int add_rows(struct archive *archive, struct qres_cell rows,
                     struct fault *fault) {
-    uint8_t kind = archive->is_begun         ? ROWS_ONLY
-                   : archive->quotes_strings ? ROWS_FROM_JSON
-                                             : ROWS_WITH_HEAD;
+    uint8_t kind = archive->is_begun ? ROWS_ONLY : head_kind(archive);
     const struct row_text pieces[] = {
         {archive->head.data, archive->head.size, kind, 0, 0},
         {rows.text, rows.size, kind, 0, 0}};
@@ -339,6 +342,7 @@ int archive_turn(struct archive *archive, const char *day,
     }
     if (is_open(archive) &&
         (strcmp(day, archive->day) != 0 ||
+         archive->quotes_strings != archive->file_quotes_strings ||
          archive->head.size != head.size + 1 ||
          memcmp(archive->head.data, head.text, head.size) != 0)) {
         end_file(archive);

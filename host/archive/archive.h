@@ -40,7 +40,9 @@ struct archive {
     uint64_t waiting;    /* rows in the tail */
     uint64_t coded;      /* rows in the file */
     bool is_begun;       /* the head went in before the next rows */
-    bool quotes_strings; /* the caller sets it for the rows that it puts */
+    /* The caller sets the first; rows only go to a file that agrees. */
+    bool quotes_strings;
+    bool file_quotes_strings;
     char day[ARCHIVE_DAY_SIZE];
     char put_day[ARCHIVE_DAY_SIZE]; /* when rows last went to it; or "" */
     char *arrivals;                 /* directory, see arrivals.h */
@@ -122,12 +124,16 @@ int archive_list(struct archive_list *list, const char *state,
                  const char *last_day, struct fault *fault);
 void archive_list_free(struct archive_list *list);
 
-/*
- * Appends its header row to `head`. Unless `numeric` is NULL, it receives the
- * cells of that row which name columns of numbers or timestamps.
- */
-int archive_names(const char *path, struct qres_buffer *head,
-                  struct qres_buffer *numeric, struct fault *fault);
+/* Zeroed before the first file is read. */
+struct archive_columns {
+    struct qres_buffer head;    /* the header row of the file read last */
+    bool quotes_strings;        /* of that file; see struct qres_dialect */
+    struct qres_buffer numeric; /* as CSV: names with numbers in any file */
+};
+
+int archive_columns_read(struct archive_columns *columns, const char *path,
+                         struct fault *fault);
+void archive_columns_free(struct archive_columns *columns);
 /* The first cell of its last row; false: it has none, or cannot be read. */
 bool archive_last_time(const char *path, struct qres_buffer *cell);
 /*

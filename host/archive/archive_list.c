@@ -15,6 +15,7 @@
 #include "archive.h"
 #include "archive_paths.h"
 #include "row_reader.h"
+#include "files_door.h"
 #include "folder.h"
 #include "qres-files.h"
 #include "recorded_names.h"
@@ -251,15 +252,26 @@ static int take_some(void *context, const void *bytes, size_t size) {
     return qres_buffer_put(context, bytes, size);
 }
 
-static int list_numeric(const struct qres_info *info, struct qres_cell head,
-                        struct qres_buffer *numeric) {
+static bool has_numbers(const struct file_meanings *meanings, uint32_t column) {
+    const struct qres_meaning *meaning = file_meanings_of(meanings, column);
+
+    return meaning != NULL &&
+           !file_meanings_has_digit_strings(meanings, column) &&
+           (meaning->kind == QRES_MEANING_TEXT
+                ? meaning->mixed
+                : meaning->kind != QRES_MEANING_EMPTY);
+}
+
+static int list_numeric(const struct qres_file *file,
+                        struct archive_columns *columns) {
+    struct qres_cell head = {columns->head.data, columns->head.size};
+    struct qres_buffer *numeric = &columns->numeric;
     struct qres_cell name;
     int result = QRES_OK;
 
-    for (uint64_t i = 0; result == QRES_OK && i < info->field_count &&
-                         qres_row_next_cell(&head, ',', &name);
-         i++) {
-        if (info->fields[i].kind == QRES_TEXT) {
+    for (uint32_t i = 0;
+         result == QRES_OK && qres_row_next_cell(&head, ',', &name); i++) {
+        if (!has_numbers(&file->printer.meanings, i)) {
             continue;
         }
         result = qres_buffer_put(numeric, ",", numeric->size != 0);
@@ -270,13 +282,15 @@ static int list_numeric(const struct qres_info *info, struct qres_cell head,
     return result;
 }
 
-int archive_names(const char *path, struct qres_buffer *head,
-                  struct qres_buffer *numeric, struct fault *fault) {
+int archive_columns_read(struct archive_columns *columns, const char *path,
+                         struct fault *fault) {
     static const struct qres_selection first = {.end_row = 1};
+    struct qres_buffer *head = &columns->head;
     struct qres_error error = {0};
     struct qres_file *file = NULL;
     int result = qres_open(&file, path, NULL, &error);
 
+    head->size = 0;
     if (result == QRES_OK) {
         result =
             qres_file_export(file, &first, QRES_CSV, take_some, head, &error);
@@ -285,15 +299,18 @@ int archive_names(const char *path, struct qres_buffer *head,
         const uint8_t *end = memchr(head->data, '\n', head->size);
 
         head->size = end == NULL ? head->size : (size_t)(end - head->data);
-        if (numeric != NULL) {
-            result = list_numeric(qres_file_info(file),
-                                  (struct qres_cell){head->data, head->size},
-                                  numeric);
-        }
+        (void)qres_file_info(file); /* infers the types */
+        columns->quotes_strings = file->printer.table.dialect.quotes_strings;
+        result = list_numeric(file, columns);
     }
     qres_file_close(file);
     return result == QRES_OK ? QRES_OK
                              : fault_set(fault, result, "%s", error.text);
+}
+
+void archive_columns_free(struct archive_columns *columns) {
+    qres_buffer_free(&columns->head);
+    qres_buffer_free(&columns->numeric);
 }
 
 bool archive_last_time(const char *path, struct qres_buffer *cell) {

@@ -145,10 +145,23 @@ def numeric_columns_accept_json_strings(node):
     log.parent.mkdir(parents=True)
     log.write_text(f"qres tail 1 t 0 {0:020} {0:016} {0:08} \n"
                    "time,temp\n2026-01-01T00:00:00Z,21.5\n")
-    for day in (2, 3):
+    assert node.record('{"time":"2026-01-02T00:00:00Z","battery":3}\n') == 0
+    for day in (3, 4):
         row = {"time": f"2026-01-0{day}T00:00:00Z", "temp": "22.5", "id": "7"}
         assert node.record(json_lines([row])) == 0
         assert recorded(node, "x")[-1] == row | {"temp": 22.5}
+
+
+def rows_go_to_a_file_that_keeps_their_types(node):
+    rows = [{"time": f"2026-01-02T0{hour}:00:00Z", "v": 1.5, "id": value}
+            for hour, value in enumerate((None, "12", "1,5", "x"))]
+    for row in rows:
+        assert node.record(json_lines([row])) == 0
+        assert recorded(node, "x")[-1] == row
+    assert node.record('time,v,id\n2026-01-02T09:00:00Z,"2.5",\n') == 0
+    assert sorted(row["v"] for row in recorded(node, "x")) == [1.5] * 4 + [2.5]
+    plain = (node.state / "archive/x/2026-01-02.qres").read_bytes()
+    assert plain[6:8] < b"\1\2", "release 0.3 can read a file without such strings"
 
 
 def strings_that_spell_numbers_are_analysed(node):
@@ -267,6 +280,7 @@ CASES = (
     json_escapes_are_decoded,
     json_strings_survive_restarts_and_compaction,
     numeric_columns_accept_json_strings,
+    rows_go_to_a_file_that_keeps_their_types,
     strings_that_spell_numbers_are_analysed,
     parts_keep_their_own_types,
     json_string_may_be_the_timestamp,

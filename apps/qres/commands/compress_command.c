@@ -249,6 +249,9 @@ static void fill_job(struct task *task, struct pack_job *job) {
     job->start = task->joined != NULL ? joined_start(task->joined) : NULL;
     job->format = (uint16_t)(task->options->format != 0 ? task->options->format
                                                         : QRES_FORMAT_NEWEST);
+    if (task->joined != NULL && job->format < QRES_FORMAT(1, 2)) {
+        task->joined->dialect.quotes_strings = false;
+    }
     if (!task->options->prior_by_digest) {
         job->prior.digest = NULL;
     }

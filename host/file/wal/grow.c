@@ -177,8 +177,8 @@ int grow_pack(const struct row_text *rows, struct input *file,
                            : pack_next(rows, file, &job, offset, fault);
 }
 
-int grow_check_names(const struct input *file, const uint8_t *names,
-                     size_t size, struct fault *fault) {
+int grow_check_names(const struct input *file, const struct row_text *names,
+                     struct fault *fault) {
     struct append_job job = {0};
     struct qres_dialect dialect = {0};
     struct input in = *file; /* which is still to be read */
@@ -188,9 +188,10 @@ int grow_check_names(const struct input *file, const uint8_t *names,
         (job.tail.source.kind != SOURCE_CSV ||
          qres_dialect_unpack(&dialect, job.tail.source.detail,
                              job.tail.source.detail_size) != QRES_OK ||
+         dialect.quotes_strings != (names->kind == ROWS_FROM_JSON) ||
          (dialect.head.size != 0 &&
-          (dialect.head.size != size ||
-           memcmp(dialect.head.data, names, size) != 0)))) {
+          (dialect.head.size != names->size ||
+           memcmp(dialect.head.data, names->bytes, names->size) != 0)))) {
         result = fault_set(fault, QRES_E_DATA, "its table has other columns");
     }
     qres_dialect_free(&dialect);

@@ -46,10 +46,10 @@ int grow_pack(const struct row_text *rows, struct input *file,
 /*
  * QRES_E_DATA if the rows of a file stand below other names than these, with
  * their end of line. To leave that to grow_pack takes a row: names alone with
- * a column more may be rows of text.
+ * a column more may be rows of text. The meaning of quotes must agree too.
  */
-int grow_check_names(const struct input *file, const uint8_t *names,
-                     size_t size, struct fault *fault);
+int grow_check_names(const struct input *file, const struct row_text *names,
+                     struct fault *fault);
 /* Writes and syncs them. After an error the caller truncates the file. */
 int grow_write(const char *path, const struct output *made, uint64_t offset,
                struct fault *fault);

@@ -30,7 +30,8 @@ static bool looks_numeric(struct qres_cell string) {
     struct qres_number_text number;
     char text[QRES_SHAPE_CELL_MAX];
 
-    return qres_number_text_read(&number, string, false, text);
+    return qres_number_text_read(&number, string, false, text) ||
+           qres_number_text_read(&number, string, true, text);
 }
 
 bool csv_output_is_ambiguous(struct qres_cell string) {

@@ -123,8 +123,12 @@ static int take_pairs(struct lines *lines, bool is_json, const char *now) {
          result == QRES_OK && qres_row_next_cell(&names, ',', &name) &&
          qres_row_next_cell(&values, ',', &value);
          i++) {
-        result =
-            i != time_pair ? tick_put(&lines->tick, name, 1, value) : QRES_OK;
+        if (i != time_pair) {
+            lines->has_quoted_strings |=
+                is_json && pairs_is_quoted_string(
+                               name, value, lines_view(&lines->stored_numeric));
+            result = tick_put(&lines->tick, name, 1, value);
+        }
     }
     return result == QRES_OK ? lines_end_row(lines) : result;
 }

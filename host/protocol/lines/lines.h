@@ -93,11 +93,12 @@ struct lines {
     struct qres_buffer pair_values;
     struct qres_buffer time_key; /* the last first key that had a timestamp */
     bool has_pairs;              /* so had the last row */
-    bool is_json;     /* it was an object: its quoted cells are strings */
-    uint64_t read;    /* bytes */
-    uint64_t line_at; /* where the line in hand began */
-    uint64_t row_at;  /* where the first one of the tick did */
-    uint64_t texts;   /* put since then */
+    bool is_json;                /* the last row was an object */
+    bool has_quoted_strings;     /* any object had one; see pairs.h */
+    uint64_t read;               /* bytes */
+    uint64_t line_at;            /* where the line in hand began */
+    uint64_t row_at;             /* where the first one of the tick did */
+    uint64_t texts;              /* put since then */
 };
 
 /*
@@ -116,6 +117,10 @@ QRES_MUST_CHECK int lines_settle(struct lines *lines, bool is_end,
 QRES_MUST_CHECK int lines_end_input(struct lines *lines, const char *time);
 /* The row that is begun is whole. */
 QRES_MUST_CHECK int lines_end_row(struct lines *lines);
+/* Whether the quoted cells of the row being put are strings. */
+static inline bool lines_quotes_strings(const struct lines *lines) {
+    return lines->is_json && lines->has_quoted_strings;
+}
 /* Bytes at the end that no row stands for yet. */
 uint64_t lines_waiting(const struct lines *lines);
 /*

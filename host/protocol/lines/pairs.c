@@ -134,19 +134,29 @@ static bool put_key(struct scan *scan, const struct json_leaves *leaves,
     return put_path(scan, leaves, false);
 }
 
+static bool must_quote(struct qres_cell name, struct qres_cell string,
+                       struct qres_cell numeric) {
+    return csv_output_is_ambiguous(string) && !is_listed_name(numeric, name);
+}
+
+bool pairs_is_quoted_string(struct qres_cell name, struct qres_cell value,
+                            struct qres_cell numeric) {
+    return qres_row_is_quoted(value) &&
+           must_quote(name, (struct qres_cell){value.text + 1, value.size - 2},
+                      numeric);
+}
+
 static bool put_string(struct scan *scan, struct qres_cell name,
                        struct qres_cell string) {
-    bool is_ambiguous;
-
     scan->text.size = 0;
     if (!decode_string(scan, string, false)) {
         return false;
     }
     string = cell_of(&scan->text);
-    is_ambiguous =
-        csv_output_is_ambiguous(string) && !is_listed_name(scan->numeric, name);
     return put_value(scan, string,
-                     is_ambiguous ? csv_output_quoted : csv_output_string);
+                     must_quote(name, string, scan->numeric)
+                         ? csv_output_quoted
+                         : csv_output_string);
 }
 
 static bool is_empty_object(struct json_token value) {

@@ -17,11 +17,14 @@
  *
  * `stored` is the head of the stream's last file: a key keeps its escapes if it
  * has them there. A JSON string that looks like a number or null is quoted,
- * unless its key is among the `numeric` columns of that file.
+ * unless its key is among the stream's `numeric` columns.
  */
 bool pairs_read(struct qres_cell line, struct qres_cell stored,
                 struct qres_cell numeric, struct qres_buffer *names,
                 struct qres_buffer *values);
+/* Whether a value of pairs_read relies on its quotes to be read as a string. */
+bool pairs_is_quoted_string(struct qres_cell name, struct qres_cell value,
+                            struct qres_cell numeric);
 /* Whether pairs_read takes the line for JSON. */
 bool pairs_is_object(struct qres_cell line);
 

@@ -179,6 +179,8 @@ int parts_put(struct part *part, struct qres_cell head, struct qres_cell row) {
                                .is_json = part->source->lines.is_json,
                                .size = row.size};
     memcpy(made->text, row.text, row.size);
+    part->table->lines.has_quoted_strings |=
+        lines_quotes_strings(&part->source->lines);
     part->latest_ns = made->time_ns;
     *(part->rows == NULL ? &part->rows : &part->last_row->next) = made;
     part->last_row = made;
@@ -259,6 +261,8 @@ static bool is_ready(const struct source *table, const struct part *first) {
 static int put_cells(struct part *part, struct tick *tick) {
     struct parts_row *row = part->rows;
     struct qres_cell rest = {row->text, row->size};
+    /* Beside the strings of a JSON part, a quoted number would be text. */
+    bool drops_quotes = !row->is_json && part->table->lines.has_quoted_strings;
     struct qres_cell names = cell_of(&part->names);
     struct qres_cell name;
     struct qres_cell cell;
@@ -269,15 +273,13 @@ static int put_cells(struct part *part, struct tick *tick) {
          qres_row_next_cell(&rest, ',', &cell);
          is_time = false) {
         if (!is_time) {
-            /* Another part may be JSON, which makes quoted cells strings. */
             result =
                 tick_put(tick, name, 1,
-                         row->is_json ? cell : csv_output_bare_number(cell));
+                         drops_quotes ? csv_output_bare_number(cell) : cell);
         } else if (tick->time.size == 0) {
             result = qres_buffer_put(&tick->time, cell.text, cell.size);
         }
     }
-    part->table->lines.is_json |= row->is_json;
     part->source->stream.is_in_row = true;
     part->rows = row->next;
     part->source->stream.upstream_size -= sizeof *row + row->size;
@@ -291,6 +293,7 @@ static int join(struct source *table, struct part *first) {
     int result;
 
     lines->has_time = true;
+    lines->is_json = true; /* put_cells makes quotes mean the same */
     if (first->source->lines.has_time) {
         memcpy(lines->time_format, first->source->lines.time_format,
                sizeof lines->time_format);

@@ -11,6 +11,8 @@
 #include "parts.h"
 #include "wall_clock.h"
 
+#define RECALLED_FILES 8 /* in which a column may have been numeric */
+
 char source_buffer[SOURCE_READ_SIZE];
 
 void source_lend(uv_handle_t *handle, size_t size, uv_buf_t *buffer) {
@@ -37,7 +39,7 @@ static int on_parsed(void *context, bool is_text, struct qres_cell header,
     struct source *source = context;
     enum stream_content content = is_text ? STREAM_TEXT : STREAM_ROWS;
     struct stream_row row = {header, cells, wall_clock_s(), false,
-                             !is_text && source->lines.is_json};
+                             !is_text && lines_quotes_strings(&source->lines)};
 
     source->stream.stats.columns = source->lines.columns;
     if (source->part != NULL && is_text) {
@@ -114,15 +116,17 @@ static void settle_lines(struct source *source, bool is_end) {
 
 /* Otherwise each column would start another file when it first appears. */
 void source_recall_columns(struct source *source) {
-    struct qres_buffer header = {0};
+    struct archive_columns last = {0};
 
-    if (stream_last_header(&source->stream, &header, NULL) &&
+    if (stream_last_columns(&source->stream, 1, &last) &&
         tick_know(&source->lines.tick,
-                  (struct qres_cell){header.data, header.size}) != QRES_OK) {
+                  (struct qres_cell){last.head.data, last.head.size}) !=
+            QRES_OK) {
         news("%s: does not know all names from before",
              source->stream.config.name);
     }
-    qres_buffer_free(&header);
+    source->lines.has_quoted_strings = last.quotes_strings;
+    archive_columns_free(&last);
 }
 
 static void on_names_notice(void *context, const char *message) {
@@ -134,19 +138,19 @@ static void on_names_notice(void *context, const char *message) {
 /* Lets the parser keep the stream's column names and numeric columns. */
 static void recall_header(struct source *source) {
     const char *part = source->part != NULL ? parts_name(source->part) : NULL;
-    struct qres_buffer header = {0};
-    struct qres_buffer numeric = {0};
+    struct archive_columns last = {0};
 
     source->lines.notify = on_names_notice;
-    if (stream_last_header(&source->stream, &header, &numeric) &&
+    if (stream_last_columns(&source->stream, RECALLED_FILES, &last) &&
         lines_know_stored(
-            &source->lines, (struct qres_cell){header.data, header.size},
-            (struct qres_cell){numeric.data, numeric.size}, part) != QRES_OK) {
+            &source->lines, (struct qres_cell){last.head.data, last.head.size},
+            (struct qres_cell){last.numeric.data, last.numeric.size},
+            part) != QRES_OK) {
         news("%s: out of memory: column names may change",
              source->stream.config.name);
     }
-    qres_buffer_free(&numeric);
-    qres_buffer_free(&header);
+    source->lines.has_quoted_strings = last.quotes_strings;
+    archive_columns_free(&last);
 }
 
 /* ---- backpressure ------------------------------------------------------- */

@@ -23,9 +23,13 @@ void row_buffer_free(struct row_buffer *list) {
 }
 
 static bool matches(const struct row_buffer *buffer,
-                    enum stream_content content, struct qres_cell header,
+                    enum stream_content content, const struct stream_row *row,
                     const char *day) {
-    return buffer->content == content && buffer->header.size == header.size &&
+    struct qres_cell header = row->header;
+
+    return buffer->content == content &&
+           buffer->quotes_strings == row->quotes_strings &&
+           buffer->header.size == header.size &&
            memcmp(buffer->header.data, header.text, header.size) == 0 &&
            memcmp(buffer->day, day, ARCHIVE_DAY_SIZE - 1) == 0;
 }
@@ -33,18 +37,19 @@ static bool matches(const struct row_buffer *buffer,
 /* Rows with the same header and day always keep their order. */
 static struct row_buffer *find_buffer(struct stream *stream,
                                       enum stream_content content,
-                                      struct qres_cell header,
+                                      const struct stream_row *row,
                                       const char day[ARCHIVE_DAY_SIZE]) {
+    struct qres_cell header = row->header;
     struct row_buffer **at = &stream->pending;
     struct row_buffer *latest = NULL;
 
     for (; *at != NULL; at = &(*at)->next) {
-        if (!stream->config.is_ordered && matches(*at, content, header, day)) {
+        if (!stream->config.is_ordered && matches(*at, content, row, day)) {
             return *at;
         }
         latest = (*at)->content == content ? *at : latest;
     }
-    if (latest != NULL && matches(latest, content, header, day)) {
+    if (latest != NULL && matches(latest, content, row, day)) {
         return latest;
     }
     *at = stream->spare != NULL ? stream->spare : calloc(1, sizeof **at);
@@ -58,6 +63,7 @@ static struct row_buffer *find_buffer(struct stream *stream,
         return NULL;
     }
     (*at)->content = content;
+    (*at)->quotes_strings = row->quotes_strings;
     memcpy((*at)->day, day, ARCHIVE_DAY_SIZE);
     return *at;
 }
@@ -71,7 +77,7 @@ struct row_buffer *row_buffer_add(struct stream *stream,
     size_t before;
 
     archive_day_of(row->time_s, day);
-    buffer = find_buffer(stream, content, row->header, day);
+    buffer = find_buffer(stream, content, row, day);
     if (buffer == NULL) {
         return NULL;
     }
@@ -82,7 +88,6 @@ struct row_buffer *row_buffer_add(struct stream *stream,
         return NULL;
     }
     buffer->count++;
-    buffer->quotes_strings |= row->quotes_strings;
     stream->pending_size += cells.size + 1;
     return buffer;
 }
@@ -101,7 +106,6 @@ void row_buffer_recycle(struct stream *stream, struct row_buffer *list) {
         buffer->header.size = 0;
         buffer->rows.size = 0;
         buffer->count = 0;
-        buffer->quotes_strings = false;
         free(buffer->count_by_part);
         buffer->count_by_part = NULL;
         stream->spare = buffer;

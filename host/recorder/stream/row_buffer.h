@@ -16,7 +16,7 @@ struct row_buffer {
     uint64_t *count_by_part; /* [part_count] of a table; or NULL */
     char day[ARCHIVE_DAY_SIZE];
     enum stream_content content;
-    bool quotes_strings; /* of any row; see struct stream_row */
+    bool quotes_strings; /* see struct stream_row */
 };
 
 /* Adds a row to stream->pending. Returns its buffer, or NULL without memory. */

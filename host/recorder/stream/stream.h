@@ -206,8 +206,8 @@ const struct stream *stream_owner(const struct stream *stream);
 
 /* The start of the latest recorded day up to today; false if there is none. */
 bool stream_last_day(const struct stream *stream, int64_t *time_s);
-/* Calls archive_names for the latest file; false if none can be read. */
-bool stream_last_header(const struct stream *stream, struct qres_buffer *header,
-                        struct qres_buffer *numeric);
+/* Reads the latest files, oldest first; false if the last one fails. */
+bool stream_last_columns(const struct stream *stream, size_t file_count,
+                         struct archive_columns *columns);
 
 #endif

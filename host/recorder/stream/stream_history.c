@@ -46,14 +46,20 @@ bool stream_last_day(const struct stream *stream, int64_t *time_s) {
     return is_found;
 }
 
-bool stream_last_header(const struct stream *stream, struct qres_buffer *header,
-                        struct qres_buffer *numeric) {
+bool stream_last_columns(const struct stream *stream, size_t file_count,
+                         struct archive_columns *columns) {
     struct archive_list days;
-    struct fault fault = {0};
-    const char *path = find_latest(stream, "9999-99-99", &days);
-    bool is_found =
-        path != NULL && archive_names(path, header, numeric, &fault) == QRES_OK;
+    bool is_found = false;
 
+    if (find_latest(stream, "9999-99-99", &days) != NULL) {
+        for (size_t i = days.count > file_count ? days.count - file_count : 0;
+             i < days.count; i++) {
+            struct fault fault = {0};
+
+            is_found =
+                archive_columns_read(columns, days.paths[i], &fault) == QRES_OK;
+        }
+    }
     archive_list_free(&days);
     return is_found;
 }

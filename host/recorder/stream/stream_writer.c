@@ -54,6 +54,7 @@ static int open_day(struct stream *stream, const struct row_buffer *buffer,
         result = archive_open(archive, stream->config.state, name, fault);
         archive->coder = code_apart;
     }
+    archive->quotes_strings = buffer->quotes_strings;
     /* Hourly maintenance compresses the days that ended before this. */
     archive_day_of(wall_clock_s() - 3600, archive->coded_since);
     return result == QRES_OK ? archive_turn(archive, buffer->day, header, fault)
@@ -72,7 +73,6 @@ static int append_buffer(struct stream *stream, const struct row_buffer *buffer,
         result = before_append(each, buffer->content, archive, fault);
     }
     if (result == QRES_OK) {
-        archive->quotes_strings = buffer->quotes_strings;
         result = archive_put(archive, buffer->day, header, rows, fault);
     }
     if (result != QRES_OK) {

@@ -314,6 +314,7 @@ static void keep_strings(struct qres_meaning *meaning) {
 void qres_meanings_decide(struct qres_meanings *meanings) {
     const struct qres_dialect *dialect = meanings->dialect;
     struct qres_marks marks = {dialect->separator, false, false};
+    bool has_time = false;
 
     for (uint32_t i = 0; i < dialect->columns; i++) {
         qres_meaning_counts_mark(&meanings->counts[i], &marks);
@@ -325,7 +326,14 @@ void qres_meanings_decide(struct qres_meanings *meanings) {
         qres_meaning_counts_decide(&meanings->counts[i], &marks,
                                    &meanings->of[i]);
         qres_meaning_heed(&meanings->of[i], name, size);
-        if (meanings->counts[i].count[COUNT_STRING] != 0) {
+        has_time |= meanings->of[i].kind == QRES_MEANING_TIME &&
+                    (!meanings->of[i].epoch ||
+                     meanings->counts[i].count[COUNT_STRING] == 0);
+    }
+    for (uint32_t i = 0; i < dialect->columns; i++) {
+        if (!has_time && meanings->of[i].epoch) {
+            has_time = true; /* the table has no other timestamps */
+        } else if (meanings->counts[i].count[COUNT_STRING] != 0) {
             keep_strings(&meanings->of[i]);
         }
     }
