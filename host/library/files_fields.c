@@ -77,11 +77,10 @@ static uint64_t kind_of(const struct printer *printer, uint32_t index) {
         return batch_kind_of_page(
             (enum qres_type)printer->reader.schema.columns[index].type);
     }
-    /* A JSON string such as "1717200000" is a time only in the time key. */
+    /* The column's meaning decides for a JSON string, unless it was named. */
     if (printer->time_formats[index][0] != '\0' &&
         (!file_meanings_has_digit_strings(&printer->meanings, index) ||
-         (printer->times.key.count != 0 &&
-          printer->times.key.columns[0] == index))) {
+         (printer->times.is_given && printer->times.key.columns[0] == index))) {
         return QRES_TIME;
     }
     switch ((enum qres_meaning_kind)meaning->kind) {
