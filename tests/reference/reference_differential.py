@@ -305,6 +305,11 @@ def append_cases(test, seed):
         yield (f"append to {source.name}",
                lambda s=source, r=rows: appended_by_qres(
                    test, s, s, s.content + r))
+    lines = b"".join(b'{"n":%d,"t":%d.5}\n' % (i, i % 7) for i in range(200))
+    marked = tables.Source("JSON after a byte order mark", b"\xef\xbb\xbf" + lines, [])
+    yield marked.name, lambda: test.round_trip(marked)
+    yield (f"append to {marked.name}",
+           lambda: appended_by_qres(test, marked, marked, marked.content + lines))
 
 
 def cut_short(test, source):

@@ -307,8 +307,6 @@ def later_sources(seed):
     yield Source("lines of JSON", "".join(
         f'{{"at":"{a}","t":{b},"n":"\\"{c}"}}\n' if d else
         f'{{"t":{b},"at":"{a}"}}\n' for a, b, c, d in rows).encode(), [])
-    yield Source("JSON after a byte order mark", ("\ufeff" + "".join(
-        f'{{"at":"{a}","t":{b}}}\n' for a, b, _, _ in rows)).encode(), [])
     yield Source("lines that end in CR", "".join(
         f"{a},{b},{d}\r" for a, b, _, d in rows).encode(), [])
     yield Source("lines of nested JSON", "".join(
