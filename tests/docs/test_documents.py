@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
 """test_documents.py: what README.md and the pages of docs/ show is true.
 
-Usage: test_documents.py BUILD [--write]. One TAP row a block:
+Usage: test_documents.py BUILD [--write] [PAGE...]. One TAP row per block:
 
     ```c                   a program is compiled and run; lines without main
                            stand so in a file of examples/
@@ -26,7 +26,7 @@ from pathlib import Path
 
 ROOT = Path(__file__).resolve().parent.parent.parent
 DOCUMENTS = ("README.md", *sorted(
-    str(page.relative_to(ROOT)) for page in (ROOT / "docs").glob("*.md")))
+    str(page.relative_to(ROOT)) for page in (ROOT / "docs").rglob("*.md")))
 FENCE = re.compile(r"^```(c|console|console measured|bytes \S+)\n(.*?)^```$",
                    re.MULTILINE | re.DOTALL)
 DUMP = re.compile(r" *(\d+)  ((?:[0-9a-f]{2} )*[0-9a-f]{2})(?:  |$)")
@@ -177,7 +177,8 @@ def check_document(document, build, rows):
 
 def main():
     build, rows = Path(sys.argv[1]).resolve(), []
-    for document in DOCUMENTS:
+    pages = [word for word in sys.argv[2:] if word != "--write"]
+    for document in pages or DOCUMENTS:
         content, new = check_document(document, build, rows)
         if "--write" in sys.argv and new != content:
             (ROOT / document).write_text(new)
