@@ -38,12 +38,12 @@ enum exit_code fault_say(const struct fault *fault, const char *file) {
                              ? fault->reason
                              : qres_result_text(fault->result);
 
-    (void)fprintf(stderr, "qres: %s: %s (%s)", file, reason,
+    (void)fprintf(stderr, "qres: %s: %s (%s", file, reason,
                   qres_result_name(fault->result));
     if (fault->has_offset) {
         (void)fprintf(stderr, " at byte %" PRIu64, fault->offset);
     }
-    (void)fputc('\n', stderr);
+    (void)fputs(")\n", stderr);
     return fault_exit_code(fault->result);
 }
 

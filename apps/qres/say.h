@@ -17,7 +17,7 @@ enum exit_code {
     EXIT_CODE_INTERNAL /* a fault of this program */
 };
 
-/* "qres: file: reason (QRES_E_DATA) at byte 1042" on stderr; the code. */
+/* "qres: file: reason (QRES_E_DATA at byte 1042)" on stderr; the code. */
 enum exit_code fault_say(const struct fault *fault, const char *file);
 enum exit_code fault_exit_code(int result);
 
