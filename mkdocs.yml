@@ -1,0 +1,103 @@
+# mkdocs.yml: the manual. `mkdocs build --strict` writes it to build/site.
+site_name: QRES
+site_description: Lossless compression, recording and federated learning for sensor time series
+site_dir: build/site
+use_directory_urls: false  # so that the site also opens from the file system
+hooks:
+  - tools/reference/mkdocs_hook.py
+watch: [README.md, include, spec]
+theme:
+  name: material
+  font: false
+  features: [navigation.tabs, navigation.top]
+markdown_extensions:
+  - pymdownx.highlight
+  - pymdownx.superfences
+  - toc:
+      permalink: true
+nav:
+  - Home: index.md
+  - Tutorials:
+      - tutorials/install.md
+      - tutorials/compress-a-csv.md
+      - tutorials/record-a-sensor.md
+      - tutorials/use-python.md
+  - Guides:
+      - Files:
+          - guides/input-formats.md
+          - guides/append-and-join.md
+          - guides/query.md
+          - guides/lossy-compression.md
+          - guides/tuning.md
+          - guides/recovery.md
+      - Libraries:
+          - guides/dataframes.md
+          - guides/c-tables.md
+          - guides/c-codec.md
+      - Recorder:
+          - guides/run-the-recorder.md
+          - guides/connect-other-systems.md
+          - guides/monitor-the-recorder.md
+      - Faults and anomalies:
+          - guides/faulty-sensors.md
+          - guides/predictors-and-genes.md
+      - Devices:
+          - guides/firmware.md
+          - guides/radio-packets.md
+          - guides/predictive-suppression.md
+      - Swarms:
+          - guides/run-a-swarm.md
+          - guides/neighbour-checks.md
+          - guides/swarm-privacy.md
+          - guides/norm-proofs.md
+          - guides/debug-a-swarm.md
+          - guides/simulate.md
+      - guides/troubleshooting.md
+  - Reference:
+      - Commands:
+          - reference/qres.md
+          - reference/qresd.md
+          - reference/qres-sim.md
+      - reference/configuration.md
+      - reference/http-api.md
+      - reference/metrics-and-events.md
+      - reference/c-api.md
+      - reference/python-api.md
+      - reference/javascript-api.md
+      - reference/errors.md
+      - reference/limits.md
+      - reference/compatibility.md
+      - reference/firmware-footprint.md
+      - reference/scenarios.md
+      - reference/simulation-results.md
+      - reference/claims.md
+      - reference/glossary.md
+      - reference/file-layout.md
+      - reference/specifications.md
+      - CHANGELOG.md
+  - Concepts:
+      - concepts/architecture.md
+      - concepts/compression.md
+      - concepts/durability.md
+      - concepts/federated-learning.md
+      - concepts/security-and-privacy.md
+      - concepts/simulation.md
+      - concepts/benchmarks.md
+      - THEORY.md
+  - Contributing:
+      - contributing/build-and-test.md
+      - contributing/source-layout.md
+      - contributing/code-tour.md
+      - contributing/code-conventions.md
+      - contributing/add-a-format.md
+      - Design decisions:
+          - DESIGN.md
+          - contributing/design-codec.md
+          - contributing/design-performance.md
+          - contributing/design-storage.md
+          - contributing/design-nodes.md
+          - contributing/design-swarm.md
+          - contributing/design-cryptography.md
+          - contributing/design-browser.md
+      - contributing/releases.md
+      - SECURITY.md
