@@ -38,16 +38,22 @@ static enum exit_code check(const struct options *options) {
     const char *const outputs[] = {options->fill, options->svg};
 
     if (options->fill != NULL && options->operand_count != 1) {
-        return say_usage("watch", "--fill takes one FILE");
+        return say_usage("watch",
+                         "--fill requires exactly one FILE, but %zu were given",
+                         options->operand_count);
     }
     if (options->fill != NULL && !ends_with(options->fill, ".csv") &&
         !ends_with(options->fill, ".qres")) {
-        return say_usage("watch", "--fill: %s is no .csv or .qres file",
+        return say_usage("watch",
+                         "invalid --fill value '%s': expected a name ending in "
+                         ".csv or .qres",
                          options->fill);
     }
     for (size_t i = 0; i < 2; i++) {
         if (outputs[i] != NULL && is_input(options, outputs[i])) {
-            return say_usage("watch", "%s is read: write to another file",
+            return say_usage("watch",
+                             "%s: cannot overwrite an input file; choose "
+                             "another output name",
                              outputs[i]);
         }
     }
@@ -111,7 +117,7 @@ static void say_timeless(const struct watch_tables *all) {
         const struct watch_table *table = &all->tables[i];
 
         if (table->timeless != 0) {
-            say("%s: left out %zu row%s without a time that fits the others",
+            say("%s: skipped %zu row%s with a missing or implausible timestamp",
                 table->path, table->timeless, table->timeless == 1 ? "" : "s");
         }
     }

@@ -13,7 +13,9 @@
 #include "json_writer.h"
 #include "say.h"
 
+/* By enum watch_kind: the values in JSON, and the labels in the text report. */
 static const char *const kinds[] = {"missing", "still", "suspect"};
+static const char *const kind_labels[] = {"offline", "stuck", "suspect"};
 
 /* ---- words -------------------------------------------------------------- */
 
@@ -70,7 +72,7 @@ static void print_words(const struct watch_tables *all,
     (void)fputs(words, stdout);
     if (event->learned_s != WATCH_LASTS) {
         write_time(all, event->learned_s, time);
-        (void)printf("; from %s on taken as moved or replaced", time);
+        (void)printf("; treated as moved or replaced since %s", time);
     }
 }
 
@@ -127,7 +129,7 @@ static void print_event(const struct watch_tables *all,
     bool has_more = event->kind == WATCH_SUSPECT || !isnan(event->low);
 
     (void)printf("%s%*s  %-7s  %s", name, name_width - shown_width(name), "",
-                 kinds[event->kind], span);
+                 kind_labels[event->kind], span);
     if (has_more && !is_common(watcher, event)) {
         (void)printf("%*s  ", span_width - width, "");
     }
@@ -135,7 +137,7 @@ static void print_event(const struct watch_tables *all,
         print_words(all, event);
     }
     if (others != 0) {
-        (void)printf("%s%zu shorter gaps", isnan(event->low) ? "  " : "; ",
+        (void)printf("%splus %zu shorter gaps", isnan(event->low) ? "  " : "; ",
                      others);
     }
     (void)putchar('\n');
@@ -227,23 +229,24 @@ void watch_print(const struct watch_tables *all) {
     char title[128];
 
     if (watcher->sensor_count == 0) {
-        (void)printf("no column of numbers\n");
+        (void)printf("no numeric columns to check\n");
     }
     print_events(all);
-    print_standing(watcher, CALM, "calm: ");
-    print_standing(watcher, ONE_NEIGHBOUR,
-                   "one neighbour, so that nobody knows which of them lies: ");
+    print_standing(watcher, CALM, "healthy: ");
+    print_standing(
+        watcher, ONE_NEIGHBOUR,
+        "only one neighbour (two are needed to identify a faulty sensor): ");
     if (share_nothing(watcher)) {
-        (void)printf(
-            "the columns share nothing: only missing and still is told\n");
+        (void)printf("no correlated columns: checked only for offline and "
+                     "stuck sensors\n");
     } else {
         print_standing(
             watcher, NO_NEIGHBOUR,
-            "no neighbours, so that only missing and still is told: ");
+            "no neighbours (checked only for offline and stuck sensors): ");
     }
     (void)snprintf(
         title, sizeof title,
-        "not compared, which needs %lld days of readings: ",
+        "not compared (fewer than %lld days of readings): ",
         (long long)(QRES_WATCH_READY * watcher->clock.hour_s / 86400));
     print_standing(watcher, TOO_SHORT, title);
 }

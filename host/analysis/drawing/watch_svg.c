@@ -241,15 +241,15 @@ static void draw_own(struct drawing *drawing, const struct panel *panel) {
 /* ---- head and times ----------------------------------------------------- */
 
 static void draw_head(struct drawing *drawing, double height, size_t panels) {
-    static const char *const names[] = {"expected", "suspect", "still",
-                                        "missing"};
+    static const char *const names[] = {"estimate", "suspect", "stuck",
+                                        "offline"};
     static const char *const fills[] = {"#bcd7f5", "#f6c9c6", "#fbe3a6",
                                         "#dfe3e8"};
 
     svg_begin(&drawing->svg, WIDTH, height);
     print(drawing,
           "<text x=\"%.1f\" y=\"28\" font-size=\"17\" font-weight=\"bold\" "
-          "fill=\"#1b1f24\">%zu of %zu columns beside their "
+          "fill=\"#1b1f24\">%zu of %zu columns compared with their "
           "neighbours</text>\n",
           LEFT, panels, drawing->watcher->sensor_count);
     for (unsigned i = 0; i < 4; i++) {

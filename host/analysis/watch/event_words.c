@@ -31,15 +31,15 @@ static void write_suspicion(const struct watcher *watcher,
 
     if (event->swapped_with != WATCH_NOBODY) {
         (void)snprintf(out, WATCH_WORDS_SIZE,
-                       "reads what %s should: did they change places?",
+                       "matches the estimate for %s; the two may be swapped",
                        watcher->sensors[event->swapped_with].name);
     } else if (event->apart > JUMPS * fabs(event->by)) {
         (void)snprintf(out, WATCH_WORDS_SIZE,
-                       "jumps: reads %.*f%s%.99s too high or too low",
+                       "fluctuates by %.*f%s%.99s around the estimate",
                        decimals_of(sensor, event->apart), event->apart, space,
                        unit);
     } else if (!isnan(event->factor)) {
-        (void)snprintf(out, WATCH_WORDS_SIZE, "reads %.0f %% of what it should",
+        (void)snprintf(out, WATCH_WORDS_SIZE, "reads %.0f %% of the estimate",
                        100 * event->factor);
     } else if (!isnan(event->by)) {
         size = snprintf(out, WATCH_WORDS_SIZE, "reads %.*f%s%.99s too %s",
@@ -47,7 +47,7 @@ static void write_suspicion(const struct watcher *watcher,
                         unit, event->by < 0 ? "low" : "high");
         if (event->by_last / event->by > 1.5) { /* it drifts */
             (void)snprintf(out + size, WATCH_WORDS_SIZE - (size_t)size,
-                           ", %.*f%s%.99s in the end",
+                           ", drifting to %.*f%s%.99s",
                            decimals_of(sensor, event->by_last),
                            fabs(event->by_last), space, unit);
         }
@@ -65,7 +65,7 @@ void watch_event_words(const struct watcher *watcher,
         write_suspicion(watcher, event, out);
     } else if (!isnan(event->low)) {
         (void)snprintf(out, WATCH_WORDS_SIZE,
-                       "neighbours say %.*f to %.*f%s%.99s", decimals,
+                       "estimated range %.*f to %.*f%s%.99s", decimals,
                        event->low, decimals, event->high,
                        sensor->unit != NULL ? " " : "",
                        sensor->unit != NULL ? sensor->unit : "");

@@ -11,7 +11,7 @@
 #define WATCH_WORDS_SIZE 512
 
 /*
- * "reads 2.60 hPa too high", "neighbours say 15.3 to 28.4"; empty where nobody
+ * "reads 2.60 hPa too high", "estimated range 15.3 to 28.4"; empty where nobody
  * expects anything.
  */
 void watch_event_words(const struct watcher *watcher,

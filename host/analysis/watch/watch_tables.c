@@ -63,10 +63,10 @@ static int find_key(struct watch_table *table,
     if (table->key.count == 0) {
         return fail(error, QRES_E_ARG, table->path,
                     options->time != NULL
-                        ? "what --time names does not read as times: say how "
-                          "they are written by --time-format"
-                        : "no column reads as times: name it by --time COLUMN, "
-                          "and how it is written by --time-format");
+                        ? "cannot parse the --time column as timestamps; "
+                          "specify the format with --time-format"
+                        : "no timestamp column found; select one with --time "
+                          "and specify its format with --time-format");
     }
     return QRES_OK;
 }
@@ -451,7 +451,8 @@ static int read_values(struct watch_tables *all, struct watch_table *table,
         if (result != QRES_OK) {
             (void)fail(error, result, table->path,
                        result == QRES_E_RANGE
-                           ? "its times are more than a century apart"
+                           ? "timestamps span more than 100 years; check the "
+                             "timestamp column"
                            : "out of memory");
         }
     }
@@ -477,7 +478,8 @@ static int open_table(struct watch_tables *all, struct watch_table *table,
         drop_strays(all, table);
     }
     if (result == QRES_OK && table->timeless == table->row_count) {
-        result = fail(error, QRES_E_ARG, table->path, "no row has a time");
+        result = fail(error, QRES_E_ARG, table->path,
+                      "no row has a valid timestamp");
     }
     if (result == QRES_OK) {
         result = choose_columns(all, table);
