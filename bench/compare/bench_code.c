@@ -140,7 +140,9 @@ static int read_groups(struct file_reader *reader, size_t rows, uint8_t *arrays,
             result = file_reader_group(reader, &chunk, &group, fault);
             if (result == QRES_OK &&
                 group.view.row_count > rows - samples.first_row) {
-                result = fault_set(fault, QRES_E_STATE, "has too many rows");
+                result =
+                    fault_set(fault, QRES_E_STATE,
+                              "round trip failed: too many rows were decoded");
             }
             if (result == QRES_OK) {
                 result = file_reader_columns(reader, &group, &samples, fault);
@@ -153,7 +155,8 @@ static int read_groups(struct file_reader *reader, size_t rows, uint8_t *arrays,
     }
     free(samples.cells);
     return result == QRES_OK && samples.first_row != rows
-               ? fault_set(fault, QRES_E_STATE, "has too few rows")
+               ? fault_set(fault, QRES_E_STATE,
+                           "round trip failed: too few rows were decoded")
                : result;
 }
 
@@ -249,8 +252,9 @@ static int measure(const struct table *table, const struct bench_coder *coder,
     figures->raw = table->size;
     figures->coded = file->size;
     if (result == QRES_OK && !is_same(table, &run.decoded)) {
-        result = fault_set(fault, QRES_E_STATE,
-                           "the decoded bytes are not the original ones");
+        result = fault_set(
+            fault, QRES_E_STATE,
+            "round trip failed: the decoded bytes differ from the input");
     }
     output_close(&run.decoded);
     return result;

@@ -36,7 +36,8 @@ static int open_ends(struct ends *ends, struct fault *fault) {
     }
     return result == QRES_OK
                ? QRES_OK
-               : fault_set(fault, result, "%s", qres_result_text(result));
+               : fault_set(fault, result, "cannot encode packets: %s",
+                           qres_result_text(result));
 }
 
 /* One packet there and back; `size` is what it took. */
@@ -56,7 +57,9 @@ static int send_rows(struct ends *ends, const uint8_t *rows, uint32_t count,
     }
     return result == QRES_OK
                ? QRES_OK
-               : fault_set(fault, result, "does not come back from packets");
+               : fault_set(
+                     fault, result,
+                     "packet round trip failed: the input was not restored");
 }
 
 int bench_packets(const struct sample_set *set, uint32_t rows,

@@ -240,7 +240,8 @@ static int code_column(const struct peer *peer, struct buffers *buffers,
     (void)bench_time(decode_once, &run, BENCH_DECODE_LEAST, budget, &decode_s);
     if (run.coded == 0 || run.decoded != buffers->size ||
         memcmp(buffers->decoded, buffers->column, run.decoded) != 0) {
-        return fault_set(fault, QRES_E_STATE, "%s did not give the bytes back",
+        return fault_set(fault, QRES_E_STATE,
+                         "round trip failed: %s did not restore the input",
                          peer->label);
     }
     figures->raw += buffers->size;
@@ -266,8 +267,8 @@ int peer_code(const struct peer *peer, const struct sample_set *set,
     buffers.coded = malloc(buffers.room + 1);
     if (buffers.room == 0 || buffers.column == NULL ||
         buffers.decoded == NULL || buffers.coded == NULL) {
-        result =
-            fault_set(fault, QRES_E_MEMORY, "too large for %s", peer->label);
+        result = fault_set(fault, QRES_E_MEMORY, "input is too large for %s",
+                           peer->label);
     }
     for (uint32_t i = 0; result == QRES_OK && i < set->series_count; i++) {
         gather(set, i, &buffers);

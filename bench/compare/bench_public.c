@@ -73,7 +73,8 @@ static enum exit_code measure_row(struct summary *summary, struct row *row) {
     }
     row->is_measured = result == QRES_OK && files.count != 0;
     if (result == QRES_OK && files.count == 0) {
-        say("bench: %s is not in %s, left out", path, summary->folder);
+        say("bench: skipped dataset %s: not found in %s", path,
+            summary->folder);
     }
     if (result != QRES_OK) {
         enum exit_code code = fault_say(&fault, path);
@@ -143,10 +144,10 @@ static void print_head(const struct summary *summary) {
     const char *view =
         summary->options->view == VIEW_F64 ? "float64" : "float32";
 
-    (void)printf("Ratio to %s, and that over the ratio of the best peer; "
-                 "every byte was\ndecoded and compared. Peers as published, "
-                 "without context mixers below 1 MB/s.\n\n%-18s%-22s",
-                 view, "", "best peer");
+    (void)printf("Per level: compression ratio against %s, then that ratio "
+                 "divided by the\nbest other codec's (stored results, "
+                 "excluding context mixers below 1 MB/s).\n\n%-18s%-22s",
+                 view, "", "best other codec");
     for (size_t i = 0; i < bench_level_count; i++) {
         (void)printf("  %14s", bench_levels[i].name);
     }
@@ -198,9 +199,10 @@ static void print_packet_mean(const struct summary *summary,
 }
 
 static void print_packets(const struct summary *summary) {
-    (void)printf("\ncold packets of %d rows, heads and checksums counted, "
-                 "against blocks\n\n%-18s%-22s  %14s\n",
-                 PACKET_ROWS, "", "best peer", "qres packets");
+    (void)printf(
+        "\nCold packets of %d rows, including headers and checksums, compared "
+        "with\nother codecs on blocks of the same size\n\n%-18s%-22s  %14s\n",
+        PACKET_ROWS, "", "best other codec", "qres packets");
     for (size_t i = 0; i < PUBLIC_SETS; i++) {
         const struct row *row = &summary->rows[i];
 
@@ -219,8 +221,8 @@ static void print_packets(const struct summary *summary) {
 static void print_speeds(const struct summary *summary) {
     unsigned count;
 
-    (void)printf("\nMB/s of raw samples, one core, CPU time: encoding, "
-                 "decoding\n\n%-18s",
+    (void)printf("\nEncoding and decoding speed in MB/s of raw samples (CPU "
+                 "time, one core)\n\n%-18s",
                  "");
     for (size_t i = 0; i < bench_level_count; i++) {
         (void)printf("  %14s", bench_levels[i].name);
@@ -248,7 +250,7 @@ static void print_text(const struct summary *summary) {
     (void)printf("\n");
     print_mean(summary, true);
     print_mean(summary, false);
-    (void)printf("* without");
+    (void)printf("* excluding");
     for (size_t i = 0; i < PUBLIC_SETS; i++) {
         if (public_sets[i].is_special) {
             (void)printf(" %s", public_sets[i].name);
@@ -364,7 +366,8 @@ static enum exit_code measure(struct summary *summary) {
         }
     }
     if (measured == 0 && worst == EXIT_CODE_DONE) {
-        say("bench: %s holds none of the public sets", summary->folder);
+        say("bench: %s: no public datasets found in this directory",
+            summary->folder);
         worst = EXIT_CODE_IO;
     }
     if (measured != 0 && summary->options->json) {
@@ -379,8 +382,8 @@ enum exit_code bench_public(const struct options *options) {
     struct summary summary = {0};
 
     if (options->view == VIEW_TEXT) {
-        return say_usage("bench", "--view text: the peers' figures are of "
-                                  "numbers");
+        return say_usage("bench", "--view text cannot be used with --summary "
+                                  "DIRECTORY; use f32 or f64");
     }
     summary.options = options;
     summary.folder = options->operands[0];

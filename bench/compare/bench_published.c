@@ -207,15 +207,20 @@ static int measure(const struct subject *subject, const struct options *options,
 /* ---- the tables --------------------------------------------------------- */
 
 struct figure {
-    const char *title;
+    const char *title;   /* in JSON */
+    const char *heading; /* in the text report */
     int form;
     bool of_own_width;
 };
 static const struct figure figures_shown[] = {
-    {"lossless, ratio to float32", EXACT32, false},
-    {"lossless, ratio to the width that the values need", EXACT64, true},
-    {"at most 0.005 off, ratio to float32", BOUNDED, false},
-    {"at most 0.005 off, ratio to the width that the values need", BOUNDED,
+    {"lossless, ratio to float32", "Lossless, relative to float32", EXACT32,
+     false},
+    {"lossless, ratio to the width that the values need",
+     "Lossless, relative to the narrowest integer type", EXACT64, true},
+    {"at most 0.005 off, ratio to float32",
+     "Error bound 0.005, relative to float32", BOUNDED, false},
+    {"at most 0.005 off, ratio to the width that the values need",
+     "Error bound 0.005, relative to the narrowest integer type", BOUNDED,
      true},
 };
 #define FIGURES (sizeof figures_shown / sizeof figures_shown[0])
@@ -235,7 +240,7 @@ static const char *peer_label(size_t index) {
 }
 
 static void print_head(const struct figure *figure) {
-    (void)printf("\n%s\n\n%-18s  %6s", figure->title, "",
+    (void)printf("\n%s\n\n%-18s  %6s", figure->heading, "",
                  figure->of_own_width ? "bytes" : "");
     for (size_t i = 0; i < bench_level_count; i++) {
         (void)printf("  %12s", bench_levels[i].name);
@@ -244,7 +249,7 @@ static void print_head(const struct figure *figure) {
         (void)printf("  %8s", peer_label(i));
     }
     if (figure->form == BOUNDED && !figure->of_own_width) {
-        (void)printf("  %6s  %9s", "said", "off");
+        (void)printf("  %9s  %9s", "published", "max error");
     }
     (void)printf("\n");
 }
@@ -267,9 +272,9 @@ static void print_row(const struct figure *figure,
     }
     if (figure->form == BOUNDED && !figure->of_own_width) {
         if (subject->said > 0) {
-            (void)printf("  %6.2f", subject->said);
+            (void)printf("  %9.2f", subject->said);
         } else {
-            (void)printf("  %6s", "");
+            (void)printf("  %9s", "");
         }
         (void)printf("  %9.7f", row->off);
     }
@@ -307,10 +312,11 @@ static void print_json(const struct row rows[SUBJECTS]) {
 }
 
 static void print_text(const struct row rows[SUBJECTS]) {
-    (void)printf("What figures were published on, coded as it is and rounded "
-                 "to two decimals.\nThe others get the same values, as floats "
-                 "or as integers, whichever they take\nbetter; every byte was "
-                 "decoded and compared. said: the published figure.\n");
+    (void)printf(
+        "Compression ratios on the datasets of the published benchmark, both "
+        "lossless\nand rounded to two decimals. Other codecs receive the same "
+        "values as floats or\nintegers, whichever they compress better. All "
+        "round trips were verified.\n");
     for (size_t k = 0; k < FIGURES; k++) {
         print_head(&figures_shown[k]);
         for (size_t i = 0; i < SUBJECTS; i++) {
@@ -335,13 +341,14 @@ enum exit_code bench_published(const struct options *options) {
             worst = code > worst ? code : worst;
             rows[i].is_measured = false;
         } else if (!rows[i].is_measured) {
-            say("bench: %s is not in %s, left out", subjects[i].set,
+            say("bench: skipped dataset %s: not found in %s", subjects[i].set,
                 options->operands[0]);
         }
         any = any || rows[i].is_measured;
     }
     if (!any && worst == EXIT_CODE_DONE) {
-        say("bench: %s holds none of the published series",
+        say("bench: %s: no datasets of the published benchmark found in this "
+            "directory",
             options->operands[0]);
         return EXIT_CODE_IO;
     }

@@ -45,8 +45,8 @@ static void draw_frame(struct plot *plot, const char *title) {
     print(plot,
           "<text x=\"%.0f\" y=\"26\" font-size=\"17\" font-weight=\"bold\" "
           "fill=\"#1b1f24\">Compression ratio against speed</text>\n"
-          "<text x=\"%.0f\" y=\"46\" fill=\"#57606a\">%s; dot: decoding, "
-          "ring: encoding; further up and right is better</text>\n",
+          "<text x=\"%.0f\" y=\"46\" fill=\"#57606a\">%s; filled dot: "
+          "decoding, ring: encoding; top right is best</text>\n",
           LEFT, LEFT, title);
 }
 

@@ -58,7 +58,7 @@ static int find_in_folder(struct public_files *files, const char *folder,
     if (count < 0) {
         return errno == ENOENT || errno == ENOTDIR
                    ? QRES_OK
-                   : fault_system(fault, "cannot list the folder");
+                   : fault_system(fault, "cannot list the directory");
     }
     files->paths = calloc((size_t)count + 1, sizeof *files->paths);
     for (int i = 0; i < count; i++) {

@@ -66,7 +66,8 @@ fail(struct assembler *own, const char *format, ...) {
 static int put(struct assembler *own, struct part *part, const void *bytes,
                size_t size) {
     if (part->size + size > sizeof part->data) {
-        return fail(own, "more than %d bytes", QRES_PROGRAM_SIZE_MAX);
+        return fail(own, "program is larger than %d bytes",
+                    QRES_PROGRAM_SIZE_MAX);
     }
     memcpy(part->data + part->size, bytes, size);
     part->size += size;
@@ -89,7 +90,7 @@ static int cut_words(struct assembler *own, const char *line, size_t size) {
         }
         if (length >= WORD_MAX || own->word_count == WORDS_MAX ||
             (at + length < size && line[at + length] == '\0')) {
-            return fail(own, "a word or a line is too long");
+            return fail(own, "token or line is too long");
         }
         if (length != 0) {
             char *word = own->words[own->word_count++];
@@ -110,7 +111,8 @@ static int read_number(struct assembler *own, const char *word, long low,
     *out = strtol(word, &end, 10);
     if (end == word || *end != '\0' || errno != 0 || *out < low ||
         *out > high) {
-        return fail(own, "%s is no number from %ld to %ld", word, low, high);
+        return fail(own, "invalid number '%s': expected %ld to %ld", word, low,
+                    high);
     }
     return QRES_OK;
 }
@@ -120,7 +122,9 @@ static int read_index(struct assembler *own, const char *word, char letter,
                       long *out) {
     *out = 0;
     if (word[0] != letter) {
-        return fail(own, "%s where %c and a number is wanted", word, letter);
+        return fail(own,
+                    "invalid operand '%s': expected %c followed by a number",
+                    word, letter);
     }
     return read_number(own, word + 1, 0, 255, out);
 }
@@ -135,7 +139,8 @@ static int count_up(struct assembler *own, unsigned which, char letter) {
     int result = read_index(own, own->words[1], letter, &index);
 
     if (result == QRES_OK && index != (long)own->counts[which]) {
-        return fail(own, "%c%u is the next", letter, own->counts[which]);
+        return fail(own, "declaration out of order: expected %c%u", letter,
+                    own->counts[which]);
     }
     own->counts[which]++;
     return result;
@@ -154,10 +159,13 @@ static int read_block(struct assembler *own) {
         return result;
     }
     if (count > QRES_PROGRAM_BLOCK_MAX) {
-        return fail(own, "more than %d weights", QRES_PROGRAM_BLOCK_MAX);
+        return fail(own, "block has more than %d weights",
+                    QRES_PROGRAM_BLOCK_MAX);
     }
     if (!is_lags && strcmp(own->words[2], "registers") != 0) {
-        return fail(own, "lags or registers, not %s", own->words[2]);
+        return fail(own,
+                    "invalid block source '%s': expected lags or registers",
+                    own->words[2]);
     }
     result = is_lags ? read_number(own, own->words[3], 0, 255, &first)
                      : read_index(own, own->words[3], 'r', &first);
@@ -166,7 +174,8 @@ static int read_block(struct assembler *own) {
         qres_q16 weight;
 
         if (qres_q16_from_text(word, strlen(word), &weight) != QRES_OK) {
-            return fail(own, "%s is no weight", word);
+            return fail(own, "invalid weight '%s': expected a decimal number",
+                        word);
         }
         weights[i] = weight.raw;
     }
@@ -177,7 +186,9 @@ static int read_block(struct assembler *own) {
     bytes[1] = (uint8_t)first;
     bytes[2] = (uint8_t)count;
     if (qres_bfp_encode(&bfp, weights, count, 16) != QRES_OK) {
-        return fail(own, "weights are not for BFP-16");
+        return fail(
+            own,
+            "weights cannot be represented in 16-bit block floating point");
     }
     qres_bfp_pack(&bfp, bytes + 3);
     return put(own, &own->blocks, bytes, 3 + QRES_BFP_SIZE(count));
@@ -196,12 +207,18 @@ static int read_constant(struct assembler *own) {
     if (word[0] == '0' && word[1] == 'x' && strlen(word) == 10) {
         qres_store32(bytes, (uint32_t)strtoul(word + 2, &end, 16));
         if (*end != '\0') {
-            return fail(own, "%s is no constant", word);
+            return fail(own,
+                        "invalid constant '%s': expected a Q16.16 number, or "
+                        "0x and 8 hex digits",
+                        word);
         }
     } else if (qres_q16_from_text(word, strlen(word), &value) == QRES_OK) {
         qres_store32(bytes, (uint32_t)value.raw);
     } else {
-        return fail(own, "%s is no constant", word);
+        return fail(own,
+                    "invalid constant '%s': expected a Q16.16 number, or 0x "
+                    "and 8 hex digits",
+                    word);
     }
     return put(own, &own->constants, bytes, sizeof bytes);
 }
@@ -292,10 +309,10 @@ static int read_instruction(struct assembler *own, size_t first) {
         operation++;
     }
     if (operation == QRES_OP_COUNT) {
-        return fail(own, "%s is no operation", word);
+        return fail(own, "unknown operation '%s'", word);
     }
     if (instruction_count(own) == QRES_PROGRAM_INSTRUCTIONS) {
-        return fail(own, "more than %d instructions",
+        return fail(own, "program has more than %d instructions",
                     QRES_PROGRAM_INSTRUCTIONS);
     }
     bytes[0] = (uint8_t)operation;
@@ -309,13 +326,13 @@ static int read_instruction(struct assembler *own, size_t first) {
         result =
             at < own->word_count
                 ? read_operand(own, kinds[i], own->words[at++], bytes + 1 + i)
-                : fail(own, "%s wants more", word);
+                : fail(own, "too few operands for '%s'", word);
         if (result != QRES_OK) {
             return result;
         }
     }
     if (at != own->word_count) {
-        return fail(own, "%s is too much", own->words[at]);
+        return fail(own, "unexpected operand '%s'", own->words[at]);
     }
     own->lines[instruction_count(own)] = own->fault->line;
     return put(own, &own->code, bytes, sizeof bytes);
@@ -329,11 +346,11 @@ static int add_label(struct assembler *own, char *word) {
     word[strlen(word) - 1] = '\0';
     for (size_t i = 0; i < own->label_count; i++) {
         if (strcmp(own->labels[i].name, word) == 0) {
-            return fail(own, "%s stands twice", word);
+            return fail(own, "duplicate label '%s'", word);
         }
     }
     if (own->label_count == LABELS_MAX) {
-        return fail(own, "more than %d labels", LABELS_MAX);
+        return fail(own, "program has more than %d labels", LABELS_MAX);
     }
     memcpy(label->name, word, WORD_MAX);
     label->index = instruction_count(own);
@@ -366,7 +383,10 @@ static int read_statement(struct assembler *own) {
         }
         if (first != 0 || own->word_count < of->least ||
             own->word_count > of->most) {
-            return fail(own, "%s with %zu words", of->word, own->word_count);
+            return fail(own,
+                        "invalid '%s' declaration with %zu tokens: expected "
+                        "%zu to %zu, and no label",
+                        of->word, own->word_count, of->least, of->most);
         }
         return of->read(own);
     }
@@ -387,13 +407,15 @@ static int resolve(struct assembler *own, const struct use *use) {
             continue;
         }
         if (distance < 1 || distance > 255) {
-            return fail(own, "%s is not %s", use->name,
-                        behind == 1 ? "before" : "further on");
+            return fail(own, "label '%s' is out of range: it must be %s",
+                        use->name,
+                        behind == 1 ? "1 to 255 instructions earlier"
+                                    : "2 to 256 instructions later");
         }
         at[behind] = (uint8_t)distance;
         return QRES_OK;
     }
-    return fail(own, "%s stands nowhere", use->name);
+    return fail(own, "undefined label '%s'", use->name);
 }
 
 /* ---- the whole ---------------------------------------------------------- */
@@ -424,9 +446,11 @@ static int join(struct assembler *own, uint8_t *body, size_t *size) {
 }
 
 static int verify(struct assembler *own, const uint8_t *body, size_t size) {
-    static const char *const reasons[] = {"this is not allowed here",
-                                          "a weight is outside -8..8",
-                                          "it takes too much fuel"};
+    static const char *const reasons[] = {
+        "invalid program: check operand ranges, jumps and the final predict "
+        "instruction",
+        "a weight is outside the range -8 to 8",
+        "program exceeds the execution cost (fuel) limit"};
     struct qres_program program;
     size_t where = 0;
     int result = qres_program_load(&program, body, size, &where);

@@ -14,7 +14,7 @@
 /* What is wrong with a text, and in which line, counted from 1. */
 struct qres_assembly_fault {
     size_t line;
-    char reason[96];
+    char reason[128];
 };
 
 /*

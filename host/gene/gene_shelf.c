@@ -12,7 +12,9 @@
 #include "input.h"
 
 #define IMAGE_ROOM (4u << 20)
-#define NOT_FOUND  "neither a file nor, with 8 digits or more, the id of a gene"
+#define NOT_FOUND                                                              \
+    "no such file or stored gene; an ID requires at least 8 hex digits (see "  \
+    "qres gene list)"
 
 const char *gene_kind_name(unsigned kind) {
     static const char *const names[] = {"?", "linear", "code", "summary",
@@ -34,9 +36,10 @@ void gene_hex(const uint8_t *bytes, size_t size, char *out) {
 /* ---- the store ---------------------------------------------------------- */
 
 static int set(struct fault *fault, int result) {
-    return result == QRES_E_IO ? fault_system(fault, "cannot use the store")
-                               : fault_set(fault, result, "the store: %s",
-                                           qres_result_text(result));
+    return result == QRES_E_IO
+               ? fault_system(fault, "cannot access the model store")
+               : fault_set(fault, result, "cannot use the model store: %s",
+                           qres_result_text(result));
 }
 
 /* Which version saved here: the fifth byte of a slot, behind "QRSS". */
@@ -53,8 +56,8 @@ static int refuse_version(const struct gene_shelf *shelf, struct fault *fault) {
     }
     return version > QRES_STORE_VERSION
                ? fault_set(fault, QRES_E_VERSION,
-                           "the store is of version %u, this program reads up "
-                           "to %u",
+                           "unsupported model store version %u: this program "
+                           "reads up to version %u; upgrade qres",
                            version, QRES_STORE_VERSION)
                : set(fault, QRES_E_VERSION);
 }
@@ -134,7 +137,7 @@ int gene_shelf_find(const struct gene_shelf *shelf, const char *prefix,
     }
     if (count > 1) {
         return fault_set(fault, QRES_E_FOUND,
-                         "more than one gene has an id like this");
+                         "ambiguous gene ID; give more digits");
     }
     if (count == 0 || strlen(prefix) < 8) {
         return fault_set(fault, QRES_E_FOUND, NOT_FOUND);
@@ -195,11 +198,12 @@ int gene_copy_load(struct gene_copy *copy, const char *name, const char *store,
     result = qres_gene_unpack(&copy->gene, copy->bytes, copy->size);
     if (result == QRES_E_VERSION && copy->bytes[2] > QRES_GENE_VERSION) {
         return fault_at(fault, result, 2,
-                        "is a gene of version %u, this program reads up to %u",
+                        "unsupported gene version %u: this program reads up to "
+                        "version %u; upgrade qres",
                         copy->bytes[2], QRES_GENE_VERSION);
     }
     if (result != QRES_OK) {
-        return fault_set(fault, result, "no gene that can be used: %s",
+        return fault_set(fault, result, "not a valid gene: %s",
                          qres_result_text(result));
     }
     qres_gene_id(&hash, copy->bytes, copy->size, id);

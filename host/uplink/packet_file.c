@@ -45,7 +45,8 @@ int packet_file_write(struct packet_link *own, const struct sample_set *set,
     }
     if (result != QRES_OK) {
         free(packet);
-        return fault_set(fault, result, "%s", qres_result_text(result));
+        return fault_set(fault, result, "cannot encode packets: %s",
+                         qres_result_text(result));
     }
     result = put_head(own, out, fault);
     for (uint64_t row = 0; result == QRES_OK && row < set->rows;) {
@@ -58,7 +59,8 @@ int packet_file_write(struct packet_link *own, const struct sample_set *set,
                                rows, packet, room, &size);
         result = result == QRES_OK
                      ? put_packet(out, packet, size, fault)
-                     : fault_set(fault, result, "%s", qres_result_text(result));
+                     : fault_set(fault, result, "cannot encode packets: %s",
+                                 qres_result_text(result));
         counts->packets++;
         counts->cold += encoder.since == 1;
         counts->packet_bytes += size;
@@ -82,7 +84,8 @@ struct taking {
 static void refuse(struct taking *taking, int result, size_t at) {
     struct packet_counts *counts = taking->counts;
 
-    (void)fault_at(&counts->damage, result, at, "packet %" PRIu64 ": %s",
+    (void)fault_at(&counts->damage, result, at,
+                   "cannot decode packet %" PRIu64 ": %s",
                    counts->packets + counts->refused, qres_result_text(result));
     counts->refused++;
 }
@@ -122,7 +125,8 @@ int packet_file_read(const struct packet_link *own, const uint8_t *file,
                                             own->state, own->state_size)
                  : QRES_E_MEMORY;
     if (result != QRES_OK) {
-        (void)fault_set(fault, result, "%s", qres_result_text(result));
+        (void)fault_set(fault, result, "cannot decode packets: %s",
+                        qres_result_text(result));
     }
     while (result == QRES_OK && at < size) {
         size_t length = size - at >= 2 ? qres_load16(file + at) : 0;

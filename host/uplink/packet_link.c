@@ -168,7 +168,8 @@ static int learn_starts(struct packet_link *own, const struct sample_set *set,
     free(space.work);
     return result == QRES_OK
                ? QRES_OK
-               : fault_set(fault, result, "%s", qres_result_text(result));
+               : fault_set(fault, result, "cannot create the link header: %s",
+                           qres_result_text(result));
 }
 
 /* Both ends use the link as it comes back from its bytes. */
@@ -189,7 +190,8 @@ static int pack_link(struct packet_link *own, struct fault *fault) {
     free(payload);
     return result == QRES_OK
                ? QRES_OK
-               : fault_set(fault, result, "%s", qres_result_text(result));
+               : fault_set(fault, result, "cannot create the link header: %s",
+                           qres_result_text(result));
 }
 
 int packet_link_learn(struct packet_link *own, const struct sample_set *set,
@@ -205,11 +207,12 @@ int packet_link_learn(struct packet_link *own, const struct sample_set *set,
     if (rows > QRES_ROWS_MAX ||
         rows * own->row_size + QRES_PACKET_EXTRA > PACKET_SIZE_MAX) {
         return fault_set(fault, QRES_E_ARG,
-                         "--rows: a packet may take more than %d bytes",
-                         PACKET_SIZE_MAX);
+                         "a packet of %u rows could exceed the limit of %d "
+                         "bytes; reduce --rows",
+                         (unsigned)rows, PACKET_SIZE_MAX);
     }
     if (set->rows == 0) {
-        return fault_set(fault, QRES_E_DATA, "holds no rows");
+        return fault_set(fault, QRES_E_DATA, "input contains no rows");
     }
     own->odds = malloc((size_t)columns * 2 * QRES_ODDS_MAX);
     result = make_room(own, columns, QRES_ALPHABETS_MAX, fault);
@@ -282,8 +285,8 @@ static int unpack_link(struct packet_link *own,
                                   view->payload_size);
     }
     if (result != QRES_OK) {
-        return fault_at(fault, result, QRES_MAGIC_SIZE, "the link: %s",
-                        qres_result_text(result));
+        return fault_at(fault, result, QRES_MAGIC_SIZE,
+                        "invalid link header: %s", qres_result_text(result));
     }
     for (uint32_t i = 0; i < own->schema.column_count; i++) {
         own->row_size += qres_type_width((enum qres_type)own->columns[i].type);
@@ -298,23 +301,25 @@ int packet_link_read(struct packet_link *own, const uint8_t *file, size_t size,
 
     memset(own, 0, sizeof *own);
     if (size < QRES_MAGIC_SIZE) {
-        return fault_set(fault, QRES_E_END, "is too short");
+        return fault_set(fault, QRES_E_END, "not a packet file: too short");
     }
-    result = fault_magic(fault, file, "is no file of packets");
+    result = fault_magic(fault, file, "not a packet file");
     if (result != QRES_OK) {
         return result;
     }
     result = qres_chunk_unpack(file + QRES_MAGIC_SIZE, size - QRES_MAGIC_SIZE,
                                QRES_PAYLOAD_MAX + QRES_CHUNK_EXTRA, &view);
     if (result == QRES_E_END) {
-        return fault_at(fault, result, size, "is cut: its link is not whole");
+        return fault_at(fault, result, size,
+                        "truncated file: incomplete link header");
     }
     if (result == QRES_OK && view.type != QRES_CHUNK_LINK) {
-        return fault_set(fault, QRES_E_DATA,
-                         "is no file of packets: use qres decompress");
+        return fault_set(
+            fault, QRES_E_DATA,
+            "not a packet file; use qres decompress for .qres files");
     }
     if (result != QRES_OK) {
-        return fault_at(fault, result, 0, "is no file of packets: %s",
+        return fault_at(fault, result, 0, "not a packet file: %s",
                         qres_result_text(result));
     }
     own->chunk_size = view.size;
@@ -348,17 +353,19 @@ int packet_link_take(struct packet_link *own, const char *path,
 int packet_link_fits(const struct packet_link *own,
                      const struct sample_set *set, struct fault *fault) {
     if (set->rows == 0) {
-        return fault_set(fault, QRES_E_DATA, "holds no rows");
+        return fault_set(fault, QRES_E_DATA, "input contains no rows");
     }
     if (set->series_count != own->schema.column_count) {
         return fault_set(
-            fault, QRES_E_DATA, "has %u columns, and the link has %u",
+            fault, QRES_E_DATA,
+            "column count %u does not match the --link file, which has %u",
             (unsigned)set->series_count, (unsigned)own->schema.column_count);
     }
     for (uint32_t i = 0; i < set->series_count; i++) {
         if (own->columns[i].type != (uint8_t)set->type) {
             return fault_set(fault, QRES_E_DATA,
-                             "column %u has another type than in the link",
+                             "the type of column %u does not match the --link "
+                             "file; check --type and --view",
                              (unsigned)i + 1);
         }
     }

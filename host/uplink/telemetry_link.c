@@ -25,7 +25,8 @@ static int no_memory(struct fault *fault) {
 static int outcome(struct fault *fault, int result) {
     return result == QRES_OK
                ? QRES_OK
-               : fault_set(fault, result, "%s", qres_result_text(result));
+               : fault_set(fault, result, "cannot set up the stream: %s",
+                           qres_result_text(result));
 }
 
 void telemetry_link_free(struct telemetry_link *own) {
@@ -116,14 +117,16 @@ static int read_bounds(struct telemetry_link *own, const struct sample_set *set,
             if (end == at || (*end != ',' && *end != '\0') || !(bound >= 0) ||
                 (*end == ',' && i + 1 == count)) {
                 return fault_set(fault, QRES_E_ARG,
-                                 "--bound %s: one number for all columns, or "
-                                 "one for each of %u",
+                                 "invalid --bound value '%.60s': expected one "
+                                 "non-negative number, or one per column (%u)",
                                  text, (unsigned)count);
             }
             at = *end == ',' ? end + 1 : end;
         } else if (i > 1 && strchr(text, ',') != NULL) {
-            return fault_set(fault, QRES_E_ARG, "--bound %s: %u columns", text,
-                             (unsigned)count);
+            return fault_set(fault, QRES_E_ARG,
+                             "invalid --bound value '%.60s': too few numbers; "
+                             "expected one, or one per column (%u)",
+                             text, (unsigned)count);
         }
         units = unit <= 0     ? 0
                 : is_relative ? floor(bound)
@@ -185,8 +188,10 @@ static int read_heartbeat(const struct telemetry_choice *choice,
     period = strtod(choice->period, &end);
     if (end == choice->period || *end != '\0' || !(period > 0) ||
         hour / period > HEARTBEAT_MAX) {
-        return fault_set(fault, QRES_E_ARG, "--period %s: seconds, %g at least",
-                         choice->period, hour / HEARTBEAT_MAX);
+        return fault_set(
+            fault, QRES_E_ARG,
+            "invalid --period value '%.60s': expected at least %g seconds",
+            choice->period, hour / HEARTBEAT_MAX);
     }
     *heartbeat = hour < period ? 1 : (uint32_t)(hour / period);
     return QRES_OK;
@@ -203,7 +208,8 @@ int telemetry_link_learn(struct telemetry_link *own,
     memset(own, 0, sizeof *own);
     memset(&learned, 0, sizeof learned);
     if (set->series_count > QRES_STREAM_COLUMNS_MAX) {
-        return fault_set(fault, QRES_E_LIMIT, "%u columns: %d at most",
+        return fault_set(fault, QRES_E_LIMIT,
+                         "too many columns (%u): a stream supports at most %d",
                          (unsigned)set->series_count, QRES_STREAM_COLUMNS_MAX);
     }
     simple.learn = choice->learn != 0 ? choice->learn : LEARN_DEFAULT;

@@ -71,7 +71,8 @@ int telemetry_send_udp(struct telemetry_ends *ends,
     }
     if (peer.is_refused) {
         result = fault_set(fault, QRES_E_IO,
-                           "--udp %s: nobody listens there, rows were lost",
+                           "no receiver at --udp %s, so rows were lost; start "
+                           "qres stream receive first",
                            choice->udp);
     }
     for (int i = 0; i < FAREWELLS && result == QRES_OK; i++) {

@@ -15,7 +15,8 @@
 #define LINK_MAX (1u << 20)
 
 static int refuse(struct fault *fault, int result) {
-    return fault_set(fault, result, "%s", qres_result_text(result));
+    return fault_set(fault, result, "cannot process the stream: %s",
+                     qres_result_text(result));
 }
 
 /* ---- the link at the front ---------------------------------------------- */
@@ -52,7 +53,7 @@ static int read_whole(struct input *in, uint8_t *bytes, size_t size,
     int result = input_read(in, bytes, size, &got, fault);
 
     return result != QRES_OK ? result
-           : got < size      ? fault_set(fault, QRES_E_END, "is cut")
+           : got < size      ? fault_set(fault, QRES_E_END, "truncated stream")
                              : QRES_OK;
 }
 
@@ -73,7 +74,9 @@ static int read_chunk_head(struct input *in, uint8_t *chunk, size_t *head,
         *length |= (size_t)(chunk[*head] & 127u) << (7 * (*head - 1));
     } while (chunk[(*head)++] >= 128 && *head < 4);
     return *length <= LINK_MAX ? QRES_OK
-                               : fault_set(fault, QRES_E_LIMIT, "is no stream");
+                               : fault_set(fault, QRES_E_LIMIT,
+                                           "not a stream file; expected the "
+                                           "output of qres stream send");
 }
 
 int telemetry_link_take(struct telemetry_link *own, struct input *in,
@@ -91,7 +94,9 @@ int telemetry_link_take(struct telemetry_link *own, struct input *in,
     }
     result = read_whole(in, magic, sizeof magic, fault);
     if (result == QRES_OK) {
-        result = fault_magic(fault, magic, "is no stream");
+        result = fault_magic(
+            fault, magic,
+            "not a stream file; expected the output of qres stream send");
     }
     if (result == QRES_OK) {
         result = read_chunk_head(in, chunk, &head, &length, fault);
@@ -104,7 +109,9 @@ int telemetry_link_take(struct telemetry_link *own, struct input *in,
                                    LINK_MAX + QRES_CHUNK_EXTRA, &view);
         result = result != QRES_OK ? refuse(fault, result)
                  : view.type != QRES_CHUNK_STREAM
-                     ? fault_set(fault, QRES_E_DATA, "is no stream")
+                     ? fault_set(fault, QRES_E_DATA,
+                                 "not a stream file; expected the output of "
+                                 "qres stream send")
                      : telemetry_link_read(own, view.payload, view.payload_size,
                                            fault);
     }
@@ -266,7 +273,7 @@ int telemetry_receive_file(struct telemetry_ends *ends,
         }
         size = qres_load16(frame);
         result = got == 2 ? read_whole(in, frame, size, fault)
-                          : fault_set(fault, QRES_E_END, "is cut");
+                          : fault_set(fault, QRES_E_END, "truncated stream");
         if (result == QRES_OK) {
             int error = qres_stream_receiver_push(&ends->receiver, frame, size);
 
@@ -276,6 +283,7 @@ int telemetry_receive_file(struct telemetry_ends *ends,
     }
     return result != QRES_OK ? result
            : worst != QRES_OK
-               ? fault_set(fault, worst, "a frame: %s", qres_result_text(worst))
+               ? fault_set(fault, worst, "cannot decode a frame: %s",
+                           qres_result_text(worst))
                : QRES_OK;
 }

@@ -31,9 +31,11 @@ static int find_endpoints(const char *place, bool is_receiver,
     found->count = 0;
     if (!net_address_parse(&address, place,
                            NET_LOOSE_HOST | NET_SERVICE_NAME)) {
-        return fault_set(
-            fault, strlen(place) > NET_HOST_SIZE ? QRES_E_ARG : QRES_E_IO,
-            "--udp %.80s: expected PORT, HOST:PORT or [IPV6]:PORT", place);
+        return fault_set(fault,
+                         strlen(place) > NET_HOST_SIZE ? QRES_E_ARG : QRES_E_IO,
+                         "invalid --udp value '%.80s': expected PORT, "
+                         "HOST:PORT or [IPV6]:PORT",
+                         place);
     }
     if (is_receiver && address.kind == NET_HOST_NONE) {
         for (; found->count < 2; found->count++) {
@@ -48,7 +50,8 @@ static int find_endpoints(const char *place, bool is_receiver,
     error = net_address_resolve(&address, found);
     return error == NULL
                ? QRES_OK
-               : fault_set(fault, QRES_E_IO, "--udp %s: %s", place, error);
+               : fault_set(fault, QRES_E_IO, "cannot resolve --udp %s: %s",
+                           place, error);
 }
 
 /* ---- receiver ----------------------------------------------------------- */
@@ -80,7 +83,8 @@ int udp_bind(const char *place, struct fault *fault) {
         error = errno;
         (void)close(fd);
     }
-    (void)fault_set(fault, QRES_E_IO, "--udp %s: %s", place, strerror(error));
+    (void)fault_set(fault, QRES_E_IO, "cannot listen on --udp %s: %s", place,
+                    strerror(error));
     return -1;
 }
 
@@ -114,9 +118,10 @@ int udp_peer_open(struct udp_peer *peer, const char *place,
         }
     }
     peer->start_ms = udp_now_ms();
-    return peer->count != 0 ? QRES_OK
-                            : fault_set(fault, QRES_E_IO, "--udp %s: %s", place,
-                                        strerror(errno));
+    return peer->count != 0
+               ? QRES_OK
+               : fault_set(fault, QRES_E_IO, "cannot connect to --udp %s: %s",
+                           place, strerror(errno));
 }
 
 static bool is_refusal(int error) {

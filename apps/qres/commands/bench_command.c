@@ -87,9 +87,12 @@ static enum exit_code add_peers(struct bench *bench) {
 
             (void)snprintf(name, sizeof name, "%.*s", (int)size, list);
             if (strstr(every, name) == NULL || size == 0) {
-                return say_usage("bench", "--peers: %s is not known", name);
+                return say_usage("bench",
+                                 "invalid --peers value '%s': expected all, or "
+                                 "a list from %s",
+                                 name, every);
             }
-            say("bench: %s is not part of this build, left out", name);
+            say("bench: skipped %s: this build does not include it", name);
         }
         list += size;
         list += *list == ',';
@@ -113,8 +116,8 @@ static void print_series(const struct sample_set *set) {
 
         wide = size > wide && size <= 24 ? size : wide;
     }
-    (void)printf("%-*s  %9s  %10s  %9s  %7s  %11s  %8s  %8s\n", wide, "series",
-                 "samples", "raw bytes", "coded", "ratio", "of own width",
+    (void)printf("%-*s  %9s  %10s  %9s  %7s  %13s  %8s  %8s\n", wide, "series",
+                 "samples", "raw bytes", "encoded", "ratio", "integer ratio",
                  "enc MB/s", "dec MB/s");
     for (uint32_t i = 0; i < set->series_count; i++) {
         const struct series *series = &set->series[i];
@@ -123,7 +126,7 @@ static void print_series(const struct sample_set *set) {
 
         (void)printf(
             "%-*s  %9" PRIu64 "  %10" PRIu64 "  %9" PRIu64
-            "  %7.2f  %7.2f x %uB  %8.0f  %8.0f\n",
+            "  %7.2f  %7.2f (%u B)  %8.0f  %8.0f\n",
             wide, series->name, set->rows, raw, series->page_bytes,
             figures_ratio(&part), own_ratio(set, series, series->page_bytes),
             (unsigned)series->own_width, figures_encode_rate(&series->alone),
@@ -155,15 +158,16 @@ static void print_json_series(struct json *json, const struct sample_set *set) {
 
 static void print_head(const struct bench *bench,
                        const struct sample_set *set) {
-    (void)printf("%s: %" PRIu64 " rows of %u series as %s, level %u", set->path,
+    (void)printf("%s: %" PRIu64 " rows, %u series as %s, level %u", set->path,
                  set->rows, (unsigned)set->series_count, type_name(set->type),
                  (unsigned)asked_level(bench));
     if (bench->options->group != 0) {
-        (void)printf(", groups of %u rows", (unsigned)bench->options->group);
+        (void)printf(", %u rows per row group",
+                     (unsigned)bench->options->group);
     }
     if (set->left_out != 0) {
-        (void)printf("; left out %u that hold%s no numbers",
-                     (unsigned)set->left_out, set->left_out == 1 ? "s" : "");
+        (void)printf("; skipped %u non-numeric column%s",
+                     (unsigned)set->left_out, set->left_out == 1 ? "" : "s");
     }
     (void)printf("\n\n");
 }
@@ -255,9 +259,9 @@ static void print_totals(const struct bench *bench) {
             "%" PRIu64 " series, %" PRIu64 " samples, %" PRIu64 " bytes",
             bench->series, bench->samples, bench->lines[0].figures.raw);
     }
-    (void)printf("; every coder gave them back\n\n%-14s  %10s  %7s  %s%8s  "
+    (void)printf("; all round trips verified\n\n%-14s  %10s  %7s  %s%8s  "
                  "%8s\n",
-                 "coder", "bytes", "ratio", is_text ? "" : "of own width  ",
+                 "codec", "bytes", "ratio", is_text ? "" : "integer ratio  ",
                  "enc MB/s", "dec MB/s");
     for (size_t i = 0; i < bench->line_count; i++) {
         const struct figures *figures = &bench->lines[i].figures;
@@ -265,7 +269,7 @@ static void print_totals(const struct bench *bench) {
         (void)printf("%-14s  %10" PRIu64 "  %7.2f  ", bench->lines[i].label,
                      figures->coded, figures_ratio(figures));
         if (!is_text) {
-            (void)printf("%12.2f  ", own_total(bench, figures));
+            (void)printf("%13.2f  ", own_total(bench, figures));
         }
         (void)printf("%8.1f  %8.1f\n", figures_encode_rate(figures),
                      figures_decode_rate(figures));
@@ -332,7 +336,10 @@ enum exit_code run_bench(const struct options *options) {
     if (options->published) {
         return options->operand_count == 1
                    ? bench_published(options)
-                   : say_usage("bench", "--published takes one folder");
+                   : say_usage("bench",
+                               "--published requires exactly one directory, "
+                               "but %zu arguments were given",
+                               options->operand_count);
     }
     bench.options = options;
     worst = add_peers(&bench);

@@ -52,12 +52,13 @@ static void show_text(const struct gene_copy *copy) {
            copy->id, gene_kind_name(gene->kind), copy->size, gene->epoch,
            strspn(parent, "0") == sizeof parent - 1 ? "none" : parent);
     if (gene->fitness != QRES_GENE_UNMEASURED) {
-        printf("fitness  %.3f bits a sample\n", gene->fitness / 256.0);
+        printf("fitness  %.3f bits per sample\n", gene->fitness / 256.0);
     } else {
         printf("fitness  not measured\n");
     }
     if (qres_gene_program(gene, &program) == QRES_OK) {
-        printf("program  %u instructions, fuel %u, blocks %u\n",
+        printf("program  %u instructions, execution cost %u fuel, weight "
+               "blocks: %u\n",
                program.layout.count, program.layout.fuel,
                program.layout.block_count);
     }
@@ -96,7 +97,7 @@ static void list_entry(struct json *json, const uint8_t *id,
     printf("%s  %-10s %5" PRIu32 " bytes  epoch %" PRIu32, copy.id,
            gene_kind_name(copy.gene.kind), size, copy.gene.epoch);
     if (copy.gene.fitness != QRES_GENE_UNMEASURED) {
-        printf("  %.3f bits", copy.gene.fitness / 256.0);
+        printf("  %.3f bits per sample", copy.gene.fitness / 256.0);
     }
     printf("\n");
 }
@@ -152,7 +153,9 @@ static enum exit_code import(const char *name, const struct options *options) {
         result = qres_gene_storage_save(&shelf.genes, id, copy.bytes,
                                         (uint32_t)copy.size);
         if (result != QRES_OK) {
-            (void)fault_set(&fault, result, "the store is full");
+            (void)fault_set(&fault, result,
+                            "cannot import: the model store is full; choose "
+                            "another with --store");
         }
     }
     if (result == QRES_OK) {
@@ -207,8 +210,10 @@ static enum exit_code disassemble(const char *name,
     if (result == QRES_OK) {
         result = qres_gene_program(&copy.gene, &program);
         if (result != QRES_OK) {
-            (void)fault_set(&fault, result, "a %s gene is no program",
-                            gene_kind_name(copy.gene.kind));
+            (void)fault_set(
+                &fault, result,
+                "cannot disassemble a %s gene: it contains no bytecode",
+                gene_kind_name(copy.gene.kind));
         }
     }
     code = result == QRES_OK
@@ -242,7 +247,8 @@ static enum exit_code assemble(const char *name,
         gene.body_size = (uint16_t)size;
         result = qres_gene_pack(&gene, bytes, sizeof bytes, &size);
         if (result != QRES_OK) {
-            (void)fault_set(&fault, result, "%s", qres_result_text(result));
+            (void)fault_set(&fault, result, "cannot serialise the gene: %s",
+                            qres_result_text(result));
         }
     }
     return result == QRES_OK ? write_file(bytes, size, options)
@@ -271,12 +277,13 @@ static void report(const struct bottleneck_figures *figures, unsigned inputs,
         json_count(&json, "model_bytes", size);
         json_close(&json, '}');
     } else if (!options->quiet) {
-        (void)fprintf(stderr,
-                      "%zu vectors held back, of %u bytes each: %.1f by codes "
-                      "(error %.4f deviations), %.1f exactly, %.1f as "
-                      "differences; the gene has %zu\n",
-                      figures->held, 4 * inputs, lossy, figures->error, exact,
-                      delta, size);
+        (void)fprintf(
+            stderr,
+            "%zu test vectors of %u bytes; bytes per vector: %.1f "
+            "lossy (RMS error %.4f standard deviations), %.1f lossless, "
+            "%.1f with delta encoding; gene size %zu bytes\n",
+            figures->held, 4 * inputs, lossy, figures->error, exact, delta,
+            size);
     }
 }
 
@@ -289,9 +296,11 @@ static int train_on(const struct sample_set *set, uint8_t *gene, size_t *size,
 
     if (set->type != QRES_TYPE_I32 ||
         set->series_count > QRES_BOTTLENECK_INPUTS_MAX) {
-        return fault_set(fault, QRES_E_ARG,
-                         "vectors are --type i32 --channels N, N up to %d",
-                         QRES_BOTTLENECK_INPUTS_MAX);
+        return fault_set(
+            fault, QRES_E_ARG,
+            "train-bottleneck requires raw 32-bit integer vectors; use --type "
+            "i32 --channels N with N from 1 to %d",
+            QRES_BOTTLENECK_INPUTS_MAX);
     }
     vectors = malloc(count * sizeof *vectors);
     if (vectors == NULL) {
@@ -304,9 +313,13 @@ static int train_on(const struct sample_set *set, uint8_t *gene, size_t *size,
                                    set->series_count, gene, size, &figures);
     free(vectors);
     if (result != QRES_OK) {
-        return fault_set(fault, result, "%s",
-                         result == QRES_E_DATA ? "too few vectors"
-                                               : qres_result_text(result));
+        return result == QRES_E_DATA
+                   ? fault_set(fault, result,
+                               "too few vectors to train on: found %" PRIu64
+                               ", but at least 6 are required",
+                               set->rows)
+                   : fault_set(fault, result, "training failed: %s",
+                               qres_result_text(result));
     }
     report(&figures, set->series_count, (size_t)set->rows, *size, options);
     return QRES_OK;
@@ -321,7 +334,9 @@ static enum exit_code train(const char *name, const struct options *options) {
     int result;
 
     if (options->output == NULL || strcmp(options->output, "-") == 0) {
-        return say_usage("gene", "train-bottleneck needs -o OUT");
+        return say_usage(
+            "gene",
+            "gene train-bottleneck requires an output file; use -o OUT");
     }
     result = sample_input_load(&set, name, &samples, &fault);
     if (result == QRES_OK) {
@@ -360,14 +375,17 @@ enum exit_code run_gene(const struct options *options) {
         }
         if (action->needs_operand != (options->operand_count > 1)) {
             return say_usage("gene", "gene %s %s", word,
-                             action->needs_operand ? "needs a gene"
-                                                   : "takes no gene");
+                             action->needs_operand
+                                 ? "requires a GENE or file argument"
+                                 : "does not accept arguments");
         }
         if (!action->needs_operand) {
             return action->run(NULL, options);
         }
         if (options->operand_count > 2 && options->output != NULL) {
-            return say_usage("gene", "-o takes one gene");
+            return say_usage("gene",
+                             "-o requires exactly one gene, but %zu were given",
+                             options->operand_count - 1);
         }
         for (size_t k = 1; k < options->operand_count; k++) {
             enum exit_code one = action->run(options->operands[k], options);
@@ -377,7 +395,7 @@ enum exit_code run_gene(const struct options *options) {
         return code;
     }
     return say_usage("gene",
-                     "gene: list, show, import, export, asm, dis or "
-                     "train-bottleneck, not %s",
+                     "unknown action '%s': expected list, show, import, "
+                     "export, asm, dis or train-bottleneck",
                      word);
 }

@@ -76,7 +76,7 @@ static void print_bars(const struct bar_column *places, size_t count) {
             high = fmax(high, places[i].surprise);
         }
     }
-    (void)printf("  surprise  ");
+    (void)printf("  anomaly   ");
     for (size_t i = 0; i < count; i++) {
         double part = (places[i].surprise - low) / (high - low + 1e-9);
 
@@ -127,7 +127,7 @@ static void print_timeline(const struct trace *trace, bool coloured) {
     print_regimes(places, count, coloured);
 }
 
-/* "row 1310: prestorm by above, storm from 1312 to 1499". */
+/* "row 1310: prestorm (CAUSE), storm from row 1312, until row 1499". */
 static void print_event(const struct trace *trace, size_t from, size_t to) {
     size_t storm = from;
 
@@ -135,13 +135,13 @@ static void print_event(const struct trace *trace, size_t from, size_t to) {
         storm++;
     }
     (void)printf(
-        "  row %zu: %s by %s", from,
+        "  row %zu: %s (%s)", from,
         qres_regime_policy((enum qres_regime)trace->rows[from].regime)->name,
         trace_cause(trace->rows[from].cause));
     if (storm > from && storm < to) {
-        (void)printf(", storm from %zu", storm);
+        (void)printf(", storm from row %zu", storm);
     }
-    (void)printf(", until %zu\n", to);
+    (void)printf(", until row %zu\n", to);
 }
 
 static bool is_alarm(const struct trace_row *row) {
@@ -153,7 +153,7 @@ static bool is_still(const struct trace_row *row) {
     return row->is_still != 0;
 }
 
-/* "row 1310: stands still since 1290, until 1500": there it moved. */
+/* "row 1310: stuck since row 1290, until row 1500": there it moved. */
 static void print_still(const struct trace *trace, size_t from, size_t to) {
     size_t since = from;
 
@@ -166,7 +166,7 @@ static void print_still(const struct trace *trace, size_t from, size_t to) {
         }
         since = i;
     }
-    (void)printf("  row %zu: stands still since %zu, until %zu\n", from, since,
+    (void)printf("  row %zu: stuck since row %zu, until row %zu\n", from, since,
                  to);
 }
 
@@ -198,7 +198,7 @@ static void print_events(const struct trace *trace) {
         }
     }
     if (count > EVENTS_MAX) {
-        (void)printf("  and %zu more\n", count - EVENTS_MAX);
+        (void)printf("  and %zu more events\n", count - EVENTS_MAX);
     }
 }
 
@@ -216,10 +216,10 @@ static void print_column(const struct trace *trace, const char *gene,
                                             (double)(trace->seen - 1)
                                       : 0;
 
-    (void)printf("%s: %zu samples of %zu rows, %.3f bits a sample\n",
+    (void)printf("%s: %zu samples in %zu rows, mean anomaly score %.3f bits\n",
                  trace->name, trace->seen, trace->count, surprise);
-    (void)printf("  coded     %.3f bits; last value %.3f, second difference "
-                 "%.3f\n",
+    (void)printf("  encoded   %.3f bits per sample (baselines: delta %.3f, "
+                 "delta-of-delta %.3f)\n",
                  trace_bits(trace, TRACE_NEURON), trace_bits(trace, TRACE_LAST),
                  trace_bits(trace, TRACE_LINE));
     (void)printf("  samples   ");
@@ -230,7 +230,7 @@ static void print_column(const struct trace *trace, const char *gene,
     }
     (void)printf("spikes %u", (unsigned)trace->spikes);
     if (trace->still != 0) {
-        (void)printf(", standing still %" PRIu64, trace->still);
+        (void)printf(", stuck %" PRIu64, trace->still);
     }
     (void)putchar('\n');
     print_gene(trace, gene);
@@ -350,8 +350,12 @@ static int show_all(struct show *show, struct fault *fault) {
     }
     if (result == QRES_OK && shown == 0) {
         result =
-            fault_set(fault, QRES_E_FOUND, "has no numeric column %s",
-                      options->column != NULL ? options->column : "of numbers");
+            options->column != NULL
+                ? fault_set(fault, QRES_E_FOUND,
+                            "no numeric column '%s'; --column accepts a name "
+                            "or an index from 0",
+                            options->column)
+                : fault_set(fault, QRES_E_FOUND, "no numeric columns found");
     }
     return result;
 }
@@ -368,7 +372,9 @@ static int take_gene(struct show *show, struct gene_copy *copy,
     result = gene_copy_load(copy, name, show->options->store, fault);
     if (result == QRES_OK &&
         qres_gene_program(&copy->gene, program) != QRES_OK) {
-        result = fault_set(fault, QRES_E_VERSION, "is no gene that predicts");
+        result = fault_set(fault, QRES_E_VERSION,
+                           "a %s gene cannot be used as a predictor",
+                           gene_kind_name(copy->gene.kind));
     }
     show->gene = copy->id;
     show->plan.program = program;

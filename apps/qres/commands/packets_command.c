@@ -41,12 +41,12 @@ static void report(const struct packet_link *own,
         json_real(&json, "ratio", ratio, 3);
         json_close(&json, '}');
     } else if (!options->quiet) {
-        (void)fprintf(stderr,
-                      "%s: %" PRIu64 " packets (%" PRIu64 " cold), %" PRIu64
-                      " -> %" PRIu64 " bytes (%.2f), schema %zu bytes\n",
-                      out, counts->packets, counts->cold, raw,
-                      counts->packet_bytes, ratio,
-                      QRES_MAGIC_SIZE + own->chunk_size);
+        (void)fprintf(
+            stderr,
+            "%s: %" PRIu64 " packets (%" PRIu64 " cold), %" PRIu64
+            " -> %" PRIu64 " bytes (ratio %.2f), link header %zu bytes\n",
+            out, counts->packets, counts->cold, raw, counts->packet_bytes,
+            ratio, QRES_MAGIC_SIZE + own->chunk_size);
     }
 }
 
@@ -99,7 +99,7 @@ static enum exit_code say_damage(const char *path,
                                  const struct packet_counts *counts) {
     enum exit_code code = fault_say(&counts->damage, path);
 
-    say("%s: %" PRIu64 " packets decoded, %" PRIu64 " refused", path,
+    say("%s: %" PRIu64 " packets decoded, %" PRIu64 " rejected", path,
         counts->packets, counts->refused);
     return code;
 }
@@ -142,18 +142,22 @@ enum exit_code run_packets(const struct options *options) {
     const char *path = options->operands[1];
 
     if (options->output == NULL) {
-        return say_usage("packets", "packets needs -o OUT");
+        return say_usage("packets",
+                         "packets requires an output file; use -o OUT");
     }
     if (options->json && strcmp(options->output, "-") == 0) {
-        return say_usage("packets",
-                         "--json and the data both want the standard output");
+        return say_usage("packets", "--json and -o - both write to standard "
+                                    "output; give -o a file name");
     }
-    if (options->link != NULL &&
-        (strcmp(action, "encode") != 0 || options->packet_rows != 0 ||
-         options->learn != 0 || options->has_level)) {
+    if (options->link != NULL && strcmp(action, "decode") == 0) {
+        return say_usage("packets", "--link applies only to encode; decode "
+                                    "reads the link header from IN");
+    }
+    if (options->link != NULL && (options->packet_rows != 0 ||
+                                  options->learn != 0 || options->has_level)) {
         return say_usage("packets",
-                         "--link is for encode, and has --rows, --learn and "
-                         "--level of its own");
+                         "--link cannot be combined with --rows, --learn or "
+                         "--level, because the link header fixes them");
     }
     if (strcmp(action, "encode") == 0) {
         return encode(path, options);
@@ -161,5 +165,6 @@ enum exit_code run_packets(const struct options *options) {
     if (strcmp(action, "decode") == 0) {
         return decode(path, options);
     }
-    return say_usage("packets", "packets: encode or decode, not %s", action);
+    return say_usage("packets",
+                     "unknown action '%s': expected encode or decode", action);
 }

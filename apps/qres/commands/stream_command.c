@@ -134,18 +134,21 @@ enum exit_code run_stream(const struct options *options) {
         return stream_simulate(path, options);
     }
     if (strcmp(action, "send") != 0 && strcmp(action, "receive") != 0) {
-        return say_usage("stream", "stream: send, receive or simulate, not %s",
-                         action);
+        return say_usage(
+            "stream", "unknown action '%s': expected send, receive or simulate",
+            action);
     }
     if (strcmp(action, "receive") == 0) {
         return options->output != NULL
                    ? receive_stream(path, options)
-                   : say_usage("stream", "stream receive needs -o OUT");
+                   : say_usage(
+                         "stream",
+                         "stream receive requires an output file; use -o OUT");
     }
     if (options->udp != NULL ? options->link == NULL
                              : options->output == NULL) {
-        return say_usage("stream", "stream send needs -o OUT, or --udp "
-                                   "HOST:PORT and --link FILE");
+        return say_usage("stream", "stream send requires either -o OUT, or "
+                                   "both --udp HOST:PORT and --link FILE");
     }
     return send_stream(path, options);
 }

@@ -79,30 +79,31 @@ static void report(const struct telemetry_trial *trial, const char *path) {
     uint32_t columns = trial->link->packets.schema.column_count;
     double rows = (double)trial->set->rows;
 
-    (void)printf("%s: %" PRIu64 " rows of %u columns, %.1f %% of them silent\n"
-                 "%.1f %% of all samples as expected\n"
-                 "%" PRIu64 " frames, %" PRIu64 " bytes (%.3f a row), %" PRIu64
-                 " lost, asked %" PRIu64 " times\n"
-                 "%u keys, %u installs, %u digests\n",
-                 path, trial->set->rows, (unsigned)columns,
-                 100 * (double)sender->silent / rows,
-                 100 * (double)sender->expected / (rows * columns),
-                 trial->frames, trial->frame_bytes,
-                 (double)trial->frame_bytes / rows, trial->lost, trial->asks,
-                 (unsigned)sender->keys, (unsigned)sender->installs,
-                 (unsigned)sender->digests);
+    (void)printf(
+        "%s: %" PRIu64 " rows, %u column%s, %.1f %% of rows suppressed\n"
+        "%.1f %% of samples predicted within the error bound\n"
+        "%" PRIu64 " frames, %" PRIu64
+        " bytes (%.3f per row); lost frames: %" PRIu64
+        ", resend requests: %" PRIu64 "\n"
+        "key frames: %u, predictor updates: %u, model checksums: %u\n",
+        path, trial->set->rows, (unsigned)columns, columns == 1 ? "" : "s",
+        100 * (double)sender->silent / rows,
+        100 * (double)sender->expected / (rows * columns), trial->frames,
+        trial->frame_bytes, (double)trial->frame_bytes / rows, trial->lost,
+        trial->asks, (unsigned)sender->keys, (unsigned)sender->installs,
+        (unsigned)sender->digests);
     for (unsigned i = 0; i < QRES_REGIME_COUNT; i++) {
         enum qres_regime regime = (enum qres_regime)i;
 
         if (trial->regimes[i] != 0) {
             (void)printf(
-                "%12" PRIu64 " rows %s, silence of %u at most\n",
+                "%12" PRIu64 " rows in regime %s, heartbeat interval %u\n",
                 trial->regimes[i], qres_regime_policy(regime)->name,
                 (unsigned)qres_stream_pace(&trial->link->stream, regime));
         }
     }
     if (trial->still != 0) {
-        (void)printf("%12" PRIu64 " samples of sensors that stand still\n",
+        (void)printf("%12" PRIu64 " samples from stuck sensors\n",
                      trial->still);
     }
     for (unsigned i = TRIAL_STATUSES; i-- > 0;) {
@@ -110,12 +111,12 @@ static void report(const struct telemetry_trial *trial, const char *path) {
                      status_names[i]);
     }
     if (trial->recovery != 0) {
-        (void)printf("%12" PRIu64 " rows from the last loss until all was "
-                     "known again\n",
+        (void)printf("%12" PRIu64 " rows to recover from the last loss\n",
                      trial->recovery);
     }
-    (void)printf("worst error of those: %.9g, %.4f of its bound\n",
-                 trial->worst, trial->worst_share);
+    (void)printf(
+        "largest error of a confirmed sample: %.9g (%.4f of its bound)\n",
+        trial->worst, trial->worst_share);
 }
 
 static int read_loss(const char *text, double *loss, struct fault *fault) {
@@ -124,7 +125,10 @@ static int read_loss(const char *text, double *loss, struct fault *fault) {
     *loss = text != NULL ? strtod(text, &end) : 0;
     return text != NULL &&
                    (end == text || *end != '\0' || !(*loss >= 0) || *loss > 1)
-               ? fault_set(fault, QRES_E_ARG, "--loss %s is not 0 to 1", text)
+               ? fault_set(fault, QRES_E_ARG,
+                           "invalid --loss value '%s': expected a probability "
+                           "from 0 to 1",
+                           text)
                : QRES_OK;
 }
 
@@ -150,7 +154,8 @@ static int try_stream(struct telemetry_trial *trial, const char *path,
                ? QRES_OK
                : fault_set(fault, QRES_E_STATE,
                            "%" PRIu64
-                           " samples are not what they are said to be",
+                           " samples were reported as exact or confirmed but "
+                           "are not; please report this bug",
                            trial->broken);
 }
 

@@ -61,7 +61,8 @@ static int write_prior(const struct options *options, const uint8_t *prior,
 
     if (result == QRES_OK && out.is_terminal) {
         result = fault_set(fault, QRES_E_ARG,
-                           "will not write binary data to a terminal");
+                           "refusing to write binary data to a terminal; "
+                           "redirect the output or give -o a file name");
     }
     prior_file_pack(prior, bytes);
     if (result == QRES_OK) {
@@ -98,8 +99,9 @@ static void report(const struct fleet *fleet, const struct options *options,
     } else if (!options->quiet) {
         (void)fprintf(
             stderr,
-            "%s: prior %s, from %" PRIu64 " rows of %zu file%s; %u "
-            "of %d estimates are not the shipped prior's\n",
+            "%s: prior %s, trained on %" PRIu64
+            " rows from %zu file%s; %u of %d probabilities differ from the "
+            "built-in prior\n",
             options->output, name, fleet->rows, options->operand_count,
             options->operand_count == 1 ? "" : "s", changed, QRES_PRIOR_SIZE);
     }
@@ -135,11 +137,11 @@ enum exit_code run_train(const struct options *options) {
     enum exit_code code;
 
     if (options->output == NULL) {
-        return say_usage("train", "train needs -o OUT");
+        return say_usage("train", "train requires an output file; use -o OUT");
     }
     if (options->json && strcmp(options->output, "-") == 0) {
-        return say_usage("train",
-                         "--json and the data both want the standard output");
+        return say_usage("train", "--json and -o - both write to standard "
+                                  "output; give -o a file name");
     }
     code = choice_of_prior(&known, options->prior);
     if (code == EXIT_CODE_DONE) {

@@ -197,8 +197,8 @@ static void draw_spikes(struct drawing *drawing) {
 }
 
 static void draw_head(struct drawing *drawing) {
-    static const char *const names[TRACE_SHADES] = {
-        "calm", "prestorm", "storm", "adapting", "standing still"};
+    static const char *const names[TRACE_SHADES] = {"calm", "prestorm", "storm",
+                                                    "adapting", "stuck"};
     const struct trace *trace = drawing->trace;
     unsigned count = trace->still != 0 ? TRACE_SHADES : QRES_REGIME_COUNT;
 
@@ -210,7 +210,7 @@ static void draw_head(struct drawing *drawing) {
     svg_print_escaped(&drawing->svg, trace->name);
     print(drawing,
           "</text>\n<text x=\"%.1f\" y=\"46\" fill=\"#57606a\">%zu samples, "
-          "%.2f bits each, %u spikes</text>\n",
+          "mean anomaly score %.2f bits, %u spikes</text>\n",
           LEFT, trace->seen,
           (double)trace->surprise / 256.0 /
               (trace->seen > 1 ? (double)(trace->seen - 1) : 1),
@@ -246,7 +246,8 @@ int trace_draw(const struct trace *trace, struct output *out,
     draw_head(&drawing);
     draw_regimes(&drawing);
     draw_axis(&drawing, &signal, "signal and prediction");
-    draw_axis(&drawing, &bits, "surprise, bits; above it, spikes");
+    draw_axis(&drawing, &bits,
+              "anomaly score (bits), with spikes marked above");
     draw_line(&drawing, &signal, signal_of,
               "stroke=\"#8a929c\" stroke-width=\"2.2\"");
     draw_line(&drawing, &signal, prediction_of,

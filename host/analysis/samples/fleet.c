@@ -63,7 +63,8 @@ static int learn_group(struct fleet *fleet, struct file_reader *reader,
     if (result == QRES_OK) {
         result = qres_trainer_learn(fleet->trainer, schema->columns,
                                     fleet->starts, schema->column_count, rows);
-        (void)fault_set(fault, result, "%s", qres_result_text(result));
+        (void)fault_set(fault, result, "training failed: %s",
+                        qres_result_text(result));
     }
     fleet->rows += result == QRES_OK ? rows : 0;
     return result;
@@ -85,7 +86,7 @@ static int learn_coded(struct fleet *fleet, struct input *in,
     } while (result == QRES_OK && chunk.view.type != 0);
     if (result == QRES_OK && !reader.is_complete) {
         result = fault_at(fault, QRES_E_END, reader.offset,
-                          "is cut: it does not end with END");
+                          "truncated file: the END chunk is missing");
     }
     file_reader_close(&reader);
     return result;
@@ -167,10 +168,11 @@ int fleet_fit(const struct fleet *fleet, uint8_t prior[QRES_PRIOR_SIZE],
     QRES_ASSERT(trainer != NULL); /* by fleet_learn */
     samples = qres_trainer_residuals(trainer);
     if (samples < RESIDUALS_MIN) {
-        return fault_set(fault, QRES_E_DATA,
-                         "too little to learn from: %" PRIu64
-                         " samples that are predicted, it takes %d",
-                         samples, RESIDUALS_MIN);
+        return fault_set(
+            fault, QRES_E_DATA,
+            "too little training data: %" PRIu64
+            " usable numeric samples, but at least %d are required",
+            samples, RESIDUALS_MIN);
     }
     return qres_trainer_fit(&choice, prior) == QRES_OK
                ? QRES_OK

@@ -63,11 +63,11 @@ static int take_cells(const struct sample_set *set, double *numbers, size_t max,
 
     if (set->left_out != 0) {
         return fault_set(fault, QRES_E_DATA,
-                         "has cells that are no numbers, or too large");
+                         "contains non-numeric or out-of-range values");
     }
     if (set->malformed_rows != 0) {
         return fault_set(fault, QRES_E_DATA,
-                         "has rows of different lengths; separate the numbers "
+                         "rows have different lengths; separate the numbers "
                          "with spaces, or complete each row");
     }
     *count = (size_t)set->rows * set->series_count;
@@ -101,12 +101,13 @@ static int take(const uint8_t *bytes, size_t size, double *numbers, size_t max,
     *count = 0;
     if (source_detect(bytes, size) == SOURCE_RAW && bytes[0] < 0xfe) {
         /* UTF-16 begins with 0xfe or 0xff, and gets better advice below. */
-        return fault_set(fault, QRES_E_DATA, "is neither text nor .npy");
+        return fault_set(fault, QRES_E_DATA,
+                         "unsupported file type: expected text or .npy");
     }
     input_memory(&in, bytes, size);
     result = sample_set_read(&set, in.name, &in, VIEW_F64, &own);
     if (result == QRES_E_DATA && source_detect(bytes, size) == SOURCE_CSV) {
-        result = fault_set(fault, result, "is no list of numbers");
+        result = fault_set(fault, result, "expected a list of numbers");
     } else if (result != QRES_OK) {
         *fault = own;
     } else {
@@ -136,13 +137,13 @@ int number_list_read(const char *path, double *numbers, size_t max,
     }
     free(bytes);
     if (result == QRES_OK && (*count == 0 || *count > max)) {
-        result = fault_set(fault, QRES_E_DATA, "has %zu numbers, not 1 to %zu",
-                           *count, max);
+        result = fault_set(fault, QRES_E_DATA,
+                           "found %zu numbers; expected 1 to %zu", *count, max);
     }
     for (size_t i = 0; result == QRES_OK && i < *count; i++) {
         if (isnan(numbers[i])) {
             result = fault_set(fault, QRES_E_DATA,
-                               "number %zu is missing, or no number", i + 1);
+                               "value %zu is missing or not a number", i + 1);
         }
     }
     return result;

@@ -19,8 +19,7 @@ int sample_set_pick(struct sample_set *set, const char *column,
         found++;
     }
     if (found == set->series_count) {
-        return fault_set(fault, QRES_E_DATA, "has no numeric column %s",
-                         column);
+        return fault_set(fault, QRES_E_DATA, "no numeric column '%s'", column);
     }
     for (uint64_t row = 0; row < set->rows; row++) {
         memmove(set->samples + row * width,

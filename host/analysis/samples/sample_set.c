@@ -116,12 +116,15 @@ static int take_samples(struct sample_set *set, const uint8_t *bytes,
     size_t row_size = qres_type_width(set->type) * set->series_count;
 
     if (set->series_count == 0 || set->series_count > QRES_COLUMNS_MAX) {
-        return fault_set(fault, QRES_E_ARG, "--channels: 1 to %d",
-                         QRES_COLUMNS_MAX);
+        return fault_set(fault, QRES_E_ARG,
+                         "invalid --channels value '%u': expected 1 to %d",
+                         (unsigned)set->series_count, QRES_COLUMNS_MAX);
     }
     if (size % row_size != 0) {
         return fault_at(fault, QRES_E_DATA, size - size % row_size,
-                        "ends within a row");
+                        "incomplete last row (%zu of %zu bytes); check --type "
+                        "and --channels",
+                        size % row_size, row_size);
     }
     set->rows = size / row_size;
     set->samples = malloc(size + 1);

@@ -210,7 +210,7 @@ static int fill_from_table(struct sample_set *set,
         }
         if (reader->columns[i].size != set->rows * sizeof *values) {
             return fault_set(reader->fault, QRES_E_DATA,
-                             "changed while it was read");
+                             "file changed while it was being read");
         }
         for (size_t row = 0; row < set->rows; row++) {
             store_float(first + row * set->series_count * width, values[row],
@@ -253,7 +253,7 @@ static int load_table(struct sample_set *set, struct sample_reader *reader,
     }
     if (set->series_count == 0) {
         return fault_set(reader->fault, QRES_E_DATA,
-                         "holds no column of numbers");
+                         "no numeric columns found");
     }
     set->malformed_rows = reader->malformed_rows;
     set->series = calloc(set->series_count, sizeof *set->series);
@@ -360,5 +360,6 @@ int sample_set_read(struct sample_set *set, const char *path, struct input *in,
     qres_file_close(reader.file);
     return result == QRES_OK
                ? result
-               : fault_set(fault, result, "%s", qres_result_text(result));
+               : fault_set(fault, result, "cannot read the table: %s",
+                           qres_result_text(result));
 }

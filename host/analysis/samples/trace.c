@@ -236,7 +236,8 @@ static int take_column(struct run *run, const struct sample_set *set,
     }
     return result == QRES_OK
                ? QRES_OK
-               : fault_set(fault, result, "%s", qres_result_text(result));
+               : fault_set(fault, result, "cannot analyse the column: %s",
+                           qres_result_text(result));
 }
 
 /* ---- the run ------------------------------------------------------------- */
@@ -398,7 +399,8 @@ int trace_make(struct trace *trace, const struct sample_set *set,
         if (result == QRES_OK) {
             run_model(run, trace, plan);
         } else {
-            (void)fault_set(fault, result, "%s", qres_result_text(result));
+            (void)fault_set(fault, result, "cannot analyse the column: %s",
+                            qres_result_text(result));
         }
     }
     close_run(run);
@@ -418,7 +420,9 @@ double trace_bits(const struct trace *trace, enum trace_coder coder) {
 
 const char *trace_cause(unsigned cause) {
     static const char *const names[QRES_GAUGE_COUNT] = {
-        "level", "rise", "above", "below", "faster", "slower"};
+        "high anomaly score",          "rising anomaly score",
+        "values above the calm mean",  "values below the calm mean",
+        "values above the prediction", "values below the prediction"};
 
     return names[cause];
 }
