@@ -29,22 +29,22 @@ FILE = ROOT / "web" / "sample" / "evidence.json"
 SAMPLE = "samples/jena.csv"
 # What the finding says that tells most of the claim.
 RUNS = {
-    "calm-day": "bytes a day in the mean",
-    "storm-hour": "bytes a second in the mean",
-    "storm-cure --only one-evolved": "cost as in calm",
-    "storm-cure --only no-gossip": "never heal",
-    "agree --only loss-90": "hold the same state",
-    "partition-heal": "hold the same state",
-    "season": "who profit use it",
-    "learn": "newcomers save",
-    "power-cuts": "taken for a liar",
-    "sleepers": "taken for a liar",
-    "late-release": "hold the same state",
-    "neighbours": "verdicts blame",
+    "calm-day": "bytes per day on average",
+    "storm-hour": "bytes per second on average",
+    "storm-cure --only one-evolved": "have recovered",
+    "storm-cure --only no-gossip": "do not recover",
+    "agree --only loss-90": "hold the same global model",
+    "partition-heal": "hold the same global model",
+    "season": "that would benefit use it",
+    "learn": "joining nodes save",
+    "power-cuts": "banned for equivocation",
+    "sleepers": "banned for equivocation",
+    "late-release": "hold the same global model",
+    "neighbours": "sensor checks report",
 }
 # A run that shows the opposite of its scenario.
 OPPOSITE = {"storm-cure --only no-gossip":
-            "Nodes that do not talk stay in the storm"}
+            "Without gossip, nodes do not recover from the storm"}
 
 Claim = dict[str, Any]
 
@@ -92,10 +92,10 @@ def restore(build: Path) -> Claim:
         back = subprocess.run([qres, "decompress", packed, "-o", "-"],
                               capture_output=True, check=True).stdout
         size = packed.stat().st_size
-    return {"claim": "A compressed table gives every byte back",
+    return {"claim": "A compressed table is restored byte for byte",
             "command": f"qres compress {SAMPLE}",
             "findings": [{
-                "text": f"{len(text):,} bytes came back from {size:,}",
+                "text": f"{len(text):,} bytes restored from {size:,}",
                 "holds": back == text}],
             "digest": "", "repeats": False}
 

@@ -51,7 +51,7 @@ int attack_recruits(const struct sim_scenario *scenario, uint32_t host,
     return qres_rng_u32(rng) < attack->share;
 }
 
-static const struct sim_adversary none = {"none", "nobody attacks", NULL, NULL,
+static const struct sim_adversary none = {"none", "no attack", NULL, NULL,
                                           NULL};
 
 const struct sim_adversary *const sim_adversaries[] = {

@@ -63,6 +63,5 @@ static void restore(struct sim_attacker *attacker,
 }
 
 const struct sim_adversary adversary_bad_cures = {
-    "bad-cures",
-    "gives the stormed genes that do not help, and says two things at once",
+    "bad-cures", "sends useless genes to nodes in a storm, and equivocates",
     exchange, restore, NULL};

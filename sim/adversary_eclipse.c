@@ -100,6 +100,5 @@ static void surround(struct sim_attacker *attacker,
 
 const struct sim_adversary adversary_eclipse = {
     "eclipse",
-    "surrounds others: passes on what accomplices say, names them alone, "
-    "and shifts its weights",
-    NULL, surround, attack_shift};
+    "forwards and advertises only other attackers; shifts its weights", NULL,
+    surround, attack_shift};

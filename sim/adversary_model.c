@@ -19,7 +19,7 @@ static int32_t turn(const struct sim_attacker *attacker, unsigned index,
 }
 
 const struct sim_adversary adversary_sign_flip = {
-    "sign-flip", "says four times the opposite", NULL, NULL, turn};
+    "sign-flip", "multiplies each weight by -4", NULL, NULL, turn};
 
 static int32_t enlarge(const struct sim_attacker *attacker, unsigned index,
                        int32_t value) {
@@ -29,7 +29,8 @@ static int32_t enlarge(const struct sim_attacker *attacker, unsigned index,
 }
 
 const struct sim_adversary adversary_extreme = {
-    "extreme", "says the largest numbers there are", NULL, NULL, enlarge};
+    "extreme", "sets each weight to 7 or -7, keeping its sign", NULL, NULL,
+    enlarge};
 
 double attack_spread(struct qres_window *window, const struct qres_state *state,
                      unsigned index) {
@@ -71,8 +72,8 @@ static int32_t lean(const struct sim_attacker *attacker, unsigned index,
 }
 
 const struct sim_adversary adversary_inlier_bias = {
-    "inlier-bias", "leans to one side, as far as honest ones do at times", NULL,
-    NULL, lean};
+    "inlier-bias", "publishes the global model plus 1.5 standard deviations",
+    NULL, NULL, lean};
 
 int32_t attack_shift(const struct sim_attacker *attacker, unsigned index,
                      int32_t value) {
@@ -81,4 +82,4 @@ int32_t attack_shift(const struct sim_attacker *attacker, unsigned index,
 }
 
 const struct sim_adversary adversary_shift = {
-    "shift", "adds attack.shift to each coordinate", NULL, NULL, attack_shift};
+    "shift", "adds attack.shift to each weight", NULL, NULL, attack_shift};

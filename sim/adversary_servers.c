@@ -48,8 +48,8 @@ static void tell_false_state(struct sim_attacker *attacker,
 }
 
 const struct sim_adversary adversary_false_state = {
-    "false-state", "tells newcomers of a state that nobody has", NULL,
-    tell_false_state, NULL};
+    "false-state", "sends joining nodes a false summary of the global model",
+    NULL, tell_false_state, NULL};
 
 /* ---- whoever a newcomer could meet --------------------------------------- */
 
@@ -66,9 +66,8 @@ static void serve_badly(struct sim_attacker *attacker,
 }
 
 const struct sim_adversary adversary_bad_servers = {
-    "bad-servers",
-    "half tell false states and forged slots, half pass nothing on", NULL,
-    serve_badly, NULL};
+    "bad-servers", "half use false-state and forgery, the other half omission",
+    NULL, serve_badly, NULL};
 
 /* ---- genes that do not exist --------------------------------------------- */
 
@@ -105,5 +104,5 @@ static void promise(struct sim_attacker *attacker,
 }
 
 const struct sim_adversary adversary_false_cure = {
-    "false-cure", "offers the stormed a gene that does not exist", NULL,
+    "false-cure", "offers nodes in a storm a gene that does not exist", NULL,
     promise, NULL};

@@ -55,8 +55,9 @@ static void hold_back(struct sim_attacker *attacker,
 }
 
 const struct sim_adversary adversary_late_release = {
-    "late-release", "says its slots up to two thirds of a window late",
-    hold_back, NULL, NULL};
+    "late-release",
+    "delays its model updates by up to two thirds of the window", hold_back,
+    NULL, NULL};
 
 /* ---- digests ------------------------------------------------------------- */
 
@@ -72,8 +73,8 @@ static void lie_about_state(struct sim_attacker *attacker,
 }
 
 const struct sim_adversary adversary_digest_lies = {
-    "digest-lies", "shows digests of states that nobody has", lie_about_state,
-    NULL, NULL};
+    "digest-lies", "advertises random digests of the global model",
+    lie_about_state, NULL, NULL};
 
 /* ---- equivocation -------------------------------------------------------- */
 
@@ -122,8 +123,9 @@ static void say_both(struct sim_attacker *attacker,
 }
 
 const struct sim_adversary adversary_equivocation = {
-    "equivocation", "says one thing to half of its peers, another to the rest",
-    NULL, say_both, NULL};
+    "equivocation",
+    "signs two updates per round and sends each to half of its peers", NULL,
+    say_both, NULL};
 
 /* ---- framing ------------------------------------------------------------- */
 
@@ -167,8 +169,8 @@ static void frame(struct sim_attacker *attacker,
 }
 
 const struct sim_adversary adversary_framing = {
-    "framing", "accuses four members of lying, all the same ones", frame, NULL,
-    NULL};
+    "framing", "falsely accuses the same four nodes in every update", frame,
+    NULL, NULL};
 
 /* ---- forgery ------------------------------------------------------------- */
 
@@ -195,5 +197,5 @@ static void falsify(struct sim_attacker *attacker,
 }
 
 const struct sim_adversary adversary_forgery = {
-    "forgery", "changes the slots of others that it passes on", NULL, falsify,
+    "forgery", "alters the model updates that it forwards", NULL, falsify,
     NULL};

@@ -42,7 +42,8 @@ static int32_t add_noise(const struct sim_attacker *attacker, unsigned index,
 }
 
 const struct sim_adversary adversary_gaussian = {
-    "gaussian", "says normal noise of deviation 1", NULL, NULL, add_noise};
+    "gaussian", "publishes Gaussian noise with a standard deviation of 1", NULL,
+    NULL, add_noise};
 
 /*
  * Xie et al., Fall of Empires: Breaking Byzantine-tolerant SGD by Inner Product
@@ -56,8 +57,7 @@ static int32_t oppose(const struct sim_attacker *attacker, unsigned index,
 }
 
 const struct sim_adversary adversary_inner_product = {
-    "inner-product", "says the opposite of what the swarm has merged", NULL,
-    NULL, oppose};
+    "inner-product", "publishes the negated global model", NULL, NULL, oppose};
 
 /*
  * Baruch et al., A Little Is Enough: Circumventing Defenses For Distributed
@@ -74,8 +74,8 @@ static int32_t hide(const struct sim_attacker *attacker, unsigned index,
 }
 
 const struct sim_adversary adversary_little = {
-    "a-little", "stays a standard deviation below the merged model", NULL, NULL,
-    hide};
+    "a-little", "publishes the global model minus one standard deviation", NULL,
+    NULL, hide};
 
 /*
  * Karimireddy et al., Byzantine-Robust Learning on Heterogeneous Datasets via
@@ -112,8 +112,8 @@ static int32_t mimic(const struct sim_attacker *attacker, unsigned index,
 }
 
 const struct sim_adversary adversary_mimic = {
-    "mimic", "repeats the honest member that is farthest from the others", NULL,
-    NULL, mimic};
+    "mimic", "copies the honest update that is farthest from the global model",
+    NULL, NULL, mimic};
 
 /* Without a mind a model is bent once, so there is no ramp. */
 static int32_t climb(const struct sim_attacker *attacker, unsigned index,
@@ -134,4 +134,5 @@ static int32_t climb(const struct sim_attacker *attacker, unsigned index,
 }
 
 const struct sim_adversary adversary_slow_ramp = {
-    "slow-ramp", "adds more of attack.shift in each round", NULL, NULL, climb};
+    "slow-ramp", "adds an offset that grows linearly to attack.shift", NULL,
+    NULL, climb};

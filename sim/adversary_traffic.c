@@ -29,7 +29,7 @@ static void omit(struct sim_attacker *attacker,
 }
 
 const struct sim_adversary adversary_omission = {
-    "omission", "seems alive and passes nothing on", NULL, omit, NULL};
+    "omission", "appears to be online but forwards nothing", NULL, omit, NULL};
 
 /* ---- flood --------------------------------------------------------------- */
 
@@ -58,7 +58,8 @@ static void flood(struct sim_attacker *attacker,
 }
 
 const struct sim_adversary adversary_flood = {
-    "flood", "sends noise to everybody, all the time", NULL, flood, NULL};
+    "flood", "continuously sends random datagrams to random nodes", NULL, flood,
+    NULL};
 
 /* ---- replay -------------------------------------------------------------- */
 
@@ -98,5 +99,5 @@ static void repeat(struct sim_attacker *attacker,
 }
 
 const struct sim_adversary adversary_replay = {
-    "replay", "sends what it heard from others once more, to anybody", record,
-    repeat, NULL};
+    "replay", "resends captured datagrams to random nodes", record, repeat,
+    NULL};

@@ -109,14 +109,13 @@ static void tell_times(struct sim_run *run, uint64_t *values) {
 
     measure(run, offsetof(struct sim_arrival, joined_us), values, &times);
     measure(run, offsetof(struct sim_arrival, questions), values, &questions);
+    watch_find(
+        run, 0,
+        "%u nodes joined: 50 %% within %.1f rounds, 99 %% within %.1f rounds",
+        times.count, (double)times.half / period, (double)times.most / period);
     watch_find(run, 0,
-               "%u newcomers joined: half within %.1f rounds, 99 %% within "
-               "%.1f",
-               times.count, (double)times.half / period,
-               (double)times.most / period);
-    watch_find(run, 0,
-               "half asked for a state %llu times at most, 99 %% %llu times; "
-               "with one server and nothing else: %u and %u",
+               "join requests per node: median %llu, 99th percentile %llu "
+               "(calculated for a single server: %u and %u)",
                (unsigned long long)questions.half,
                (unsigned long long)questions.most,
                count_attempts(run->scenario, 0.5),
@@ -133,8 +132,9 @@ static void tell_bytes(struct sim_run *run, uint64_t *values) {
     measure(run, offsetof(struct sim_arrival, told), values, &told);
     measure(run, offsetof(struct sim_arrival, bytes), values, &all);
     watch_find(run, 0,
-               "%u were told a model, for %llu bytes; until they joined, all "
-               "traffic was %.0f KB; 1,000 rounds of slots are %.0f KB",
+               "%u joining nodes received a provisional model for a median of "
+               "%llu bytes; median traffic until synchronised: %.0f KB (1,000 "
+               "rounds of updates: %.0f KB)",
                told.count, (unsigned long long)told.half,
                (double)all.half / 1000, (double)slot * swarm->speakers);
 }

@@ -37,7 +37,7 @@ static void judge_told(struct sim_run *run) {
             told += sim_world_noted(run->world, i, QRES_NOTE_CLOCK) ? 1u : 0u;
         }
     }
-    watch_find(run, told < wrong, "%u of %u wrong clocks are known to be wrong",
+    watch_find(run, told < wrong, "%u of %u nodes with a wrong clock report it",
                told, wrong);
 }
 
@@ -52,14 +52,16 @@ void judge_burden(struct sim_run *run) {
         return;
     }
     if (without == 0 || burden->looks == 0) {
-        watch_find(run, 1, "there is no wrong clock, or no run without one");
+        watch_find(run, 1,
+                   "check.burden requires a wrong clock (faults.wrong_clocks) "
+                   "and a first run without one");
         return;
     }
     sent = (double)burden->bytes / (double)burden->looks * DAY_US /
            (double)scenario->swarm.period_us;
     watch_find(run, sent > (double)without * (1 + (double)asked / SIM_ALL),
-               "neighbours of a wrong clock send %.2f times what a node sends "
-               "without one (asked: %.2f at most)",
+               "peers of a node with a wrong clock send %.2f times the normal "
+               "traffic (limit: %.2f)",
                sent / (double)without, 1 + (double)asked / SIM_ALL);
     judge_told(run);
 }

@@ -13,10 +13,10 @@
 
 #define SEPARATORS "; "
 
-#define X      "x from 0 % to 100 %"
-#define Y      "y from 0 % to 100 %"
+#define X      "an x position from 0 % to 100 %"
+#define Y      "a y position from 0 % to 100 %"
 #define RADIUS "a radius from 0 % to 100 %"
-#define SHARE  "a share from 0 % to 100 %"
+#define SHARE  "a share of nodes from 0 % to 100 %"
 
 static const struct {
     const char *name;
@@ -25,27 +25,29 @@ static const struct {
     const char *form;
     const char *help;
 } kinds[] = {
-    [SIM_DEED_CUT] = {"cut",
-                      {X, Y, RADIUS},
-                      3,
-                      "cut TIME X % Y % RADIUS % [for TIME]",
-                      "power fails in a circle, for up to faults.down"},
+    [SIM_DEED_CUT] =
+        {"cut",
+         {X, Y, RADIUS},
+         3,
+         "cut TIME X % Y % RADIUS % [for TIME]",
+         "cut the power in a circle, by default for up to faults.down"},
     [SIM_DEED_SPLIT] = {"split",
                         {X},
                         0,
                         "split TIME [X %]",
-                        "those left of X, or of the middle, are on their own"},
-    [SIM_DEED_JOIN] = {"join", {NULL}, 0, "join TIME", "all hear all again"},
+                        "partition the network at X, by default in the middle"},
+    [SIM_DEED_JOIN] = {"join", {NULL}, 0, "join TIME", "end the partition"},
     [SIM_DEED_MOVE] = {"move",
                        {X, Y},
                        2,
                        "move TIME X % Y %",
-                       "the zone goes there, and stays"},
+                       "move the storm zone to X, Y and keep it there"},
     [SIM_DEED_LIARS] = {"liars",
                         {SHARE},
                         1,
                         "liars TIME SHARE %",
-                        "so many honest nodes begin attack.kind, or bad-cures"},
+                        "turn this share of honest nodes into attackers "
+                        "(attack.kind, or bad-cures if none)"},
 };
 #define KINDS (sizeof kinds / sizeof kinds[0])
 
@@ -98,10 +100,10 @@ static const char *read_deed(const char *text, uint64_t period_us,
 
     memset(deed, 0, sizeof *deed);
     if (!take_kind(&text, deed)) {
-        return "cut, split, join, move or liars, and a time";
+        return "cut, split, join, move or liars, followed by a time";
     }
     if (!scenario_take_time(&text, period_us, &deed->time_us)) {
-        return "a time behind its name, as 62.5 s";
+        return "a time after the name, such as 62.5 s";
     }
     wanted = read_shares(&text, deed);
     if (wanted != NULL) {
@@ -110,7 +112,7 @@ static const char *read_deed(const char *text, uint64_t period_us,
     if (deed->kind == SIM_DEED_CUT && take_word(&text, "for") &&
         (!scenario_take_time(&text, period_us, &deed->for_us) ||
          deed->for_us == 0)) {
-        return "a time above zero behind `for`";
+        return "a duration above zero after `for`";
     }
     return *text == '\0' ? NULL : kinds[deed->kind].form;
 }
@@ -131,17 +133,19 @@ static int add_one(struct sim_deeds *deeds, const char *text,
     const char *wanted = read_deed(text, period_us, &deed);
 
     if (wanted != NULL) {
-        return scenario_fail(error, "world.deeds: \"%.80s\": needs %s", text,
+        return scenario_fail(error, "world.deeds: \"%.80s\": expected %s", text,
                              wanted);
     }
     if (deed.time_us < now_us) {
         return scenario_fail(error,
-                             "world.deeds: \"%.80s\": that is over, it is "
-                             "%.6g s",
+                             "world.deeds: \"%.80s\": the time is in the past; "
+                             "the run is at %.6g s",
                              text, (double)now_us / 1e6);
     }
     if (deeds->count == SIM_DEEDS_MAX) {
-        return scenario_fail(error, "world.deeds: \"%.80s\": more than %d",
+        return scenario_fail(error,
+                             "world.deeds: \"%.80s\": too many scripted "
+                             "faults; the maximum is %d",
                              text, SIM_DEEDS_MAX);
     }
     insert(deeds, &deed);
@@ -162,8 +166,8 @@ int sim_deeds_add(struct sim_scenario *scenario, const char *text,
             used--;
         }
         if (used >= sizeof one) {
-            return scenario_fail(error, "world.deeds: \"%.80s\": is too long",
-                                 text);
+            return scenario_fail(
+                error, "world.deeds: \"%.80s\": longer than 127 bytes", text);
         }
         memcpy(one, text, used);
         one[used] = '\0';
@@ -223,13 +227,13 @@ void sim_deeds_write(const struct sim_deeds *deeds,
 static const char *find_lack(const struct sim_scenario *scenario,
                              const struct sim_deed *deed) {
     if (deed->time_us >= scenario->world.time_us) {
-        return "the run ends before (world.time)";
+        return "the time must be before the end of the run (world.time)";
     }
     if (deed->kind == SIM_DEED_MOVE && scenario->zone.radius == 0) {
-        return "there is no storm (zone.radius)";
+        return "there is no storm zone to move; set zone.radius";
     }
     return deed->kind == SIM_DEED_LIARS && scenario->privacy.epsilon != 0
-               ? "none attack where privacy.epsilon is set"
+               ? "attackers cannot be combined with privacy.epsilon"
                : NULL;
 }
 
@@ -248,10 +252,12 @@ int sim_deeds_check(const struct sim_scenario *scenario, char *error) {
 }
 
 void sim_deeds_explain(void) {
-    (void)printf(
-        "\nDeeds, at a time of the world. Places are in %% of the "
-        "square's side, from the\nupper left corner. In a file ; stands "
-        "right behind a deed, as \"split 70 s; join 80 s\".\n");
+    (void)printf("\n"
+                 "Scripted faults (world.deeds) happen at a fixed simulated "
+                 "time. Positions are\n"
+                 "percentages of the world's width, from the upper left "
+                 "corner. In a file, put no\n"
+                 "space before the semicolon: \"split 70 s; join 80 s\".\n");
     for (size_t i = 0; i < KINDS; i++) {
         (void)printf("%-37s %s\n", kinds[i].form, kinds[i].help);
     }

@@ -1,8 +1,8 @@
 /*
  * deeds.h: what a person does to a running world, and when.
  *
- * Simulator. Spec: docs/SIMULATOR.md. Written down they repeat the run: the
- * text of all of them is the scenario's `world.deeds`.
+ * Simulator. Spec: docs/reference/scenarios.md. Written down they repeat the
+ * run: the text of all of them is the scenario's `world.deeds`.
  */
 #ifndef SIM_DEEDS_H
 #define SIM_DEEDS_H

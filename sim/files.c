@@ -128,18 +128,20 @@ static int read_columns(const struct sim_sensor_part *sensors, const char *text,
     files->column_count = choose(sensors->columns, chosen);
     if (files->column_count == 0 || lines < 3) {
         return fail(error, QRES_E_DATA, sensors->data,
-                    "no rows, or sensors.columns names no columns");
+                    "expected a header row, at least two data rows, and column "
+                    "numbers in sensors.columns");
     }
     files->row_count = lines - 1;
     files->samples = calloc((size_t)files->column_count * files->row_count,
                             sizeof *files->samples);
     if (files->samples == NULL) {
-        return fail(error, QRES_E_MEMORY, sensors->data, "too large");
+        return fail(error, QRES_E_MEMORY, sensors->data, "out of memory");
     }
     for (uint32_t i = 0; i < files->column_count; i++) {
         if (find_cell(text, chosen[i]) == NULL) {
             return fail(error, QRES_E_DATA, sensors->data,
-                        "has fewer columns than sensors.columns names");
+                        "sensors.columns lists a column that the file does not "
+                        "have; columns are numbered from 0");
         }
         read_column(next_line(text), chosen[i],
                     files->samples + (size_t)i * files->row_count,
@@ -184,7 +186,7 @@ static int read_data(const struct sim_sensor_part *sensors,
     text = read_text(sensors->data);
     if (text == NULL) {
         return fail(error, QRES_E_IO, sensors->data,
-                    "cannot be read (sensors.data)");
+                    "cannot read the file given in sensors.data");
     }
     result = read_columns(sensors, text, files, error);
     free(text);
@@ -204,7 +206,8 @@ static int read_edges(const struct sim_world_part *world, FILE *file,
 
     files->edges = calloc((nodes * nodes + 7) / 8, 1);
     if (files->edges == NULL) {
-        return fail(error, QRES_E_MEMORY, world->edges, "too many nodes");
+        return fail(error, QRES_E_MEMORY, world->edges,
+                    "out of memory; reduce world.nodes");
     }
     while (fgets(line, sizeof line, file) != NULL) {
         char *end = NULL;
@@ -212,8 +215,9 @@ static int read_edges(const struct sim_world_part *world, FILE *file,
         unsigned long b = strtoul(end, &end, 10);
 
         if (end == line || a >= nodes || b >= nodes) {
-            return fail(error, QRES_E_DATA, world->edges,
-                        "each line needs two numbers below world.nodes");
+            return fail(
+                error, QRES_E_DATA, world->edges,
+                "expected two node numbers below world.nodes on each line");
         }
         join(files, a * nodes + b);
         join(files, b * nodes + a);
@@ -235,7 +239,7 @@ static int read_all(const struct sim_scenario *scenario,
         file = fopen(scenario->world.edges, "r");
         if (file == NULL) {
             return fail(error, QRES_E_IO, scenario->world.edges,
-                        "cannot be read (world.edges)");
+                        "cannot read the file given in world.edges");
         }
         result = read_edges(&scenario->world, file, files, error);
         (void)fclose(file);
@@ -248,7 +252,7 @@ int sim_files_open(struct sim_scenario *scenario, char error[SIM_ERROR_SIZE]) {
 
     scenario->files = calloc(1, sizeof *scenario->files);
     if (scenario->files == NULL) {
-        return fail(error, QRES_E_MEMORY, scenario->name, "too large");
+        return fail(error, QRES_E_MEMORY, scenario->name, "out of memory");
     }
     result = read_all(scenario, scenario->files, error);
     if (result != QRES_OK) {

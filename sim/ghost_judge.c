@@ -155,14 +155,13 @@ find(struct sim_verdict *verdict, int broken, const char *format, ...) {
 static void judge_audits(const struct ghost_counts *counts,
                          struct sim_verdict *verdict) {
     find(verdict, counts->drawn != counts->proved + counts->caught,
-         "%u of %u updates had to be proved afterwards; honest members that "
-         "could not: %u",
+         "%u of %u updates were audited; %u honest nodes failed an audit",
          counts->drawn, counts->taken,
          counts->drawn - counts->proved - counts->caught);
     if (counts->lengthy != 0) {
         find(verdict, counts->caught != counts->asked,
-             "%u steps were too long; %u of %u that had to be proved were "
-             "found, and their members are heard no more",
+             "%u updates exceeded the norm bound; %u of the %u that were "
+             "audited were detected and their senders excluded",
              counts->lengthy, counts->caught, counts->asked);
     }
 }
@@ -176,31 +175,33 @@ void ghost_judge(const struct ghost_counts *counts,
         counts->own_most * UINT64_C(86400000000) / scenario->swarm.period_us;
 
     find(verdict, counts->wrong != 0,
-         "%u of %u rounds of %u groups have a sum, right for all who stayed; "
-         "wrong: %u",
+         "secure aggregation produced a sum in %u of %u rounds across %u "
+         "groups; %u rounds had a wrong result",
          counts->closed, counts->rounds, mask_roster_groups(roster),
          counts->wrong);
     if (counts->closed != counts->rounds) {
         find(verdict, 0,
-             "no sum: %u lost too many members, %u their aggregator, %u were "
-             "spoiled by a lie",
+             "rounds without a sum: %u lost too many nodes, %u lost their "
+             "aggregator, %u were disrupted by an attacker",
              counts->few, counts->deserted, counts->spoiled);
     }
     if (scenario->masks.audits != 0) {
         judge_audits(counts, verdict);
     } else if (scenario->masks.lies != 0) {
         find(verdict, counts->named != counts->liars,
-             "%u of %u liars who leave evidence were named; %u leave none",
+             "the attacker was identified in %u of %u attacks that leave "
+             "evidence (attacks without evidence: %u)",
              counts->named, counts->liars, counts->untraced);
         find(verdict, counts->slandered != 0,
-             "honest members that others blamed: %u", counts->slandered);
+             "an honest node was blamed in %u rounds", counts->slandered);
     }
     find(verdict, asked != 0 && day > asked,
-         "a member sends at most %llu bytes of its own in a round, %llu a day "
-         "(asked: %u)",
+         "a node sends at most %llu bytes of its own per round, or %llu per "
+         "day (limit: %u)",
          (unsigned long long)counts->own_most, (unsigned long long)day, asked);
     if (counts->told != 0) {
-        find(verdict, 0, "the aggregator passes on %llu bytes a round, mean",
+        find(verdict, 0,
+             "the aggregator forwards %llu bytes per round on average",
              (unsigned long long)(counts->passed_on / counts->told));
     }
 }

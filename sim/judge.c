@@ -32,7 +32,8 @@ static void judge_conservation(struct sim_run *run) {
         ended += total->ends[i];
     }
     if (ended != begun) {
-        watch_find(run, 1, "%llu datagrams were sent, %llu accounted for",
+        watch_find(run, 1,
+                   "%llu datagrams were sent, but %llu are accounted for",
                    (unsigned long long)begun, (unsigned long long)ended);
     }
 }
@@ -67,15 +68,17 @@ static void judge_agreement(struct sim_run *run) {
         }
     }
     if (worst == NULL) {
-        watch_find(run, 1, "the run ended before the swarm could settle");
+        watch_find(run, 1,
+                   "the run ended before agreement could be checked; increase "
+                   "world.time or reduce check.equal_after");
         return;
     }
-    watch_find(run, share(worst->equal, worst->awake) < scenario->check.equal,
-               "at least %.1f %% hold the same state, from round %u on "
-               "(asked: %.1f %%; worst at %.1f s)",
-               percent(worst->equal, worst->awake), first,
-               percent(scenario->check.equal, SIM_ALL),
-               (double)worst->time_us / 1e6);
+    watch_find(
+        run, share(worst->equal, worst->awake) < scenario->check.equal,
+        "%.1f %% of honest nodes hold the same global model in the worst round "
+        "from round %u onwards (required: %.1f %%; worst at %.1f s)",
+        percent(worst->equal, worst->awake), first,
+        percent(scenario->check.equal, SIM_ALL), (double)worst->time_us / 1e6);
 }
 
 /* A remark, no violation: some runs want to see what comes of it. */
@@ -86,8 +89,8 @@ static void judge_ripening(struct sim_run *run) {
 
     if (wanted > scenario->swarm.ripening && scenario->links.loss != 0) {
         watch_find(run, 0,
-                   "slots ripen for %u rounds; at %.0f %% loss they need %u "
-                   "(swarm.ripening)",
+                   "note: model updates become final after %u rounds, but %.0f "
+                   "%% loss requires %u (swarm.ripening)",
                    scenario->swarm.ripening,
                    percent(scenario->links.loss, SIM_ALL), wanted);
     }
@@ -106,8 +109,9 @@ static void judge_change(struct sim_run *run) {
     }
     watch_find(
         run, share(changed, run->row_count - first) < scenario->check.changed,
-        "%u of %u rounds changed the state (asked: %.0f %%)", changed,
-        run->row_count - first, percent(scenario->check.changed, SIM_ALL));
+        "the global model changed in %u of %u rounds (required: %.0f %%)",
+        changed, run->row_count - first,
+        percent(scenario->check.changed, SIM_ALL));
 }
 
 static void judge_joined(struct sim_run *run) {
@@ -115,8 +119,8 @@ static void judge_joined(struct sim_run *run) {
 
     if (run->scenario->check.joined != 0) {
         watch_find(run, last->joined != last->awake,
-                   "%u of %u are synchronised at the end", last->joined,
-                   last->awake);
+                   "%u of %u honest nodes are synchronised at the end",
+                   last->joined, last->awake);
     }
 }
 
@@ -128,13 +132,12 @@ static void judge_budget(struct sim_run *run, const char *unit, uint64_t parts,
 
     if (mean != 0) {
         watch_find(run, sent > mean,
-                   "a node sends %llu bytes a %s in the mean (asked: %u at "
-                   "most)",
+                   "a node sends %llu bytes per %s on average (limit: %u)",
                    (unsigned long long)sent, unit, mean);
     }
     if (busiest != 0) {
         watch_find(run, worst > busiest,
-                   "the busiest node sends %llu bytes a %s (asked: %u at most)",
+                   "the busiest node sends %llu bytes per %s (limit: %u)",
                    (unsigned long long)worst, unit, busiest);
     }
 }
@@ -176,8 +179,8 @@ static int judge_bans(struct sim_run *run) {
             if (run->faces[host].banned != 0 &&
                 sim_members_banned(run->members, host, author)) {
                 watch_find(run, 1,
-                           "node %u has proof that honest node %u said two "
-                           "things in one round",
+                           "node %u holds equivocation evidence against honest "
+                           "node %u",
                            host, author);
                 return 1;
             }
@@ -194,19 +197,18 @@ static void judge_truth(struct sim_run *run) {
     for (uint32_t host = 0; host < nodes; host++) {
         if (!sim_members_attacks(run->members, host) &&
             sim_members_forged(run->members, host, &checked) != 0) {
-            watch_find(run, 1,
-                       "node %u holds a slot that its author never said", host);
+            watch_find(run, 1, "node %u holds a forged model update", host);
             return;
         }
     }
     if (judge_bans(run) == 0) {
         watch_find(run, 0,
-                   "%u slots are held, all said by their authors; no honest "
-                   "node is taken for a liar",
+                   "all %u stored model updates are authentic; no honest node "
+                   "is banned for equivocation",
                    checked);
     }
     if (run->verdict.total.banned_us != 0) {
-        watch_find(run, 0, "the last liar was caught in round %u",
+        watch_find(run, 0, "the last ban for equivocation was in round %u",
                    (unsigned)(run->verdict.total.banned_us /
                               run->scenario->swarm.period_us));
     }
@@ -284,13 +286,15 @@ static void judge_kept(struct sim_run *run) {
         return;
     }
     if (run->saving_before <= 0) {
-        watch_find(run, 1, "newcomers saved nothing in the run before");
+        watch_find(run, 1,
+                   "check.keeps has no baseline: joining nodes saved nothing "
+                   "in the previous run");
     } else {
         double kept = 100 * run->verdict.saving / run->saving_before;
 
         watch_find(run, kept < asked,
-                   "they keep %.0f %% of what those of the run before saved "
-                   "(asked: %.0f %%)",
+                   "joining nodes keep %.0f %% of the saving measured in the "
+                   "previous run (required: %.0f %%)",
                    kept, asked);
     }
 }
@@ -302,27 +306,30 @@ static void judge_gain(struct sim_run *run) {
         savings != NULL ? list_savings(run, SIM_FIRST_ALL, savings) : 0;
 
     if (count == 0) {
-        watch_find(run, 1, "there are no newcomers to compare");
+        watch_find(run, 1,
+                   "check.gain requires joining nodes (join.share) and an "
+                   "earlier run to compare with");
     } else {
         uint32_t middle = (count - 1) / 2;
 
         watch_find(run, savings[middle] < asked,
-                   "%u newcomers save %.2f %% of their first %d samples in "
-                   "the median (asked: %.2f %%)",
+                   "%u joining nodes save a median of %.2f %% of the bits for "
+                   "their first %d samples (required: %.2f %%)",
                    count, savings[middle], SIM_FIRST_SAMPLES, asked);
         run->verdict.saving = savings[middle];
         judge_kept(run);
         watch_find(run, worst_column(run) < -asked,
-                   "those of the worst column save %.2f %% in the mean (asked: "
-                   "%.2f %%)",
+                   "the mean saving on the worst sensor column is %.2f %% "
+                   "(required: %.2f %%)",
                    worst_column(run), -asked);
         (void)list_savings(run, SIM_FIRST_EARLY, savings);
-        watch_find(run, 0, "of the first %d samples they save %.2f %%",
+        watch_find(run, 0,
+                   "the median saving on the first %d samples is %.2f %%",
                    SIM_EARLY_SAMPLES, savings[middle]);
         (void)list_savings(run, SIM_FIRSTS, savings);
         watch_find(run, 0,
-                   "the best fixed weights, fitted to the same samples "
-                   "beforehand, would save %.2f %%",
+                   "the best fixed weights, fitted to the same samples in "
+                   "advance, would save %.2f %%",
                    savings[middle]);
     }
     free(savings);
@@ -365,15 +372,17 @@ static void judge_cures(struct sim_run *run) {
         return;
     }
     if (cures.least == NULL) {
-        watch_find(run, 1, "no node was long enough in a storm");
+        watch_find(
+            run, 1,
+            "no node was in the storm for as long as check.healed_after");
         return;
     }
     if (check->healed != 0) {
         watch_find(run,
                    share(cures.least->healed, cures.least->stormed) <
                        check->healed,
-                   "%u of %u stormed nodes cost as in calm %.0f s after it "
-                   "reached them (asked: %.0f %%)",
+                   "%u of %u nodes in the storm have recovered %.0f s after it "
+                   "reached them (required: %.0f %%)",
                    cures.least->healed, cures.least->stormed,
                    (double)check->healed_after_us / 1e6,
                    percent(check->healed, SIM_ALL));
@@ -382,7 +391,8 @@ static void judge_cures(struct sim_run *run) {
         watch_find(run,
                    share(cures.most->stormed - cures.most->healed,
                          cures.most->stormed) < check->sick,
-                   "%u of %u stormed nodes never heal (asked: %.0f %%)",
+                   "%u of %u nodes in the storm do not recover (required in "
+                   "this control run: %.0f %%)",
                    cures.most->stormed - cures.most->healed,
                    cures.most->stormed, percent(check->sick, SIM_ALL));
     }
@@ -396,20 +406,23 @@ static void judge_season(struct sim_run *run) {
         return;
     }
     if (season->row == 0) {
-        watch_find(run, 1, "no node found the season of %u samples",
+        watch_find(run, 1,
+                   "no node found the pattern with a period of %u samples",
                    sim_zone_season(run->scenario));
         return;
     }
     if (season->profiting == 0) {
-        watch_find(run, 1, "the season helps nobody, or the run is too short");
+        watch_find(run, 1,
+                   "no node benefits from the periodic pattern, or the run is "
+                   "too short for check.season_within");
         return;
     }
     watch_find(run,
                share(season->using, season->profiting) < check->season ||
                    share(season->profiting - season->using, season->profiting) <
                        check->seasonless,
-               "node %u found a season of %u samples in round %u; %u rounds "
-               "later %u of %u who profit use it",
+               "node %u found a period of %u samples in round %u; %u rounds "
+               "later, %u of the %u nodes that would benefit use it",
                season->finder, sim_zone_season(run->scenario), season->row,
                check->season_within, season->using, season->profiting);
 }

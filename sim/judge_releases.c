@@ -48,7 +48,7 @@ void judge_releases(struct sim_run *run) {
         harmful += count_harm(run->members, i, run->faces[i].round, &judged);
     }
     watch_find(run, judged == 0,
-               "of %u words with noise, members without a budget would hold "
-               "%.0f %% against their authors",
+               "in %u evaluations of noised updates, nodes without a privacy "
+               "budget would rate %.0f %% as harmful",
                judged, judged == 0 ? 0 : 100.0 * harmful / judged);
 }

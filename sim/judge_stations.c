@@ -15,8 +15,8 @@ static const struct {
     uint32_t host;
     uint8_t state; /* that members should see */
 } mishaps[MISHAPS] = {{"drifts", 1, QRES_SENSOR_SUSPECT},
-                      {"repeats itself", 3, QRES_SENSOR_STILL},
-                      {"is silent", 4, QRES_SENSOR_MISSING}};
+                      {"is stuck", 3, QRES_SENSOR_STILL},
+                      {"is offline", 4, QRES_SENSOR_MISSING}};
 
 static uint64_t since_us(const struct sim_scenario *scenario,
                          enum sim_mishap mishap) {
@@ -157,8 +157,8 @@ static void judge_mishap(struct sim_run *run, enum sim_mishap mishap) {
     }
     watch_find(run,
                asked != 0 && (known < members || most * QRES_HOUR_US > asked),
-               "station %u %s from hour %llu on: %u of %u members know it, the "
-               "first after %u hours, the last after %u (asked: %llu)",
+               "station %u %s from hour %llu: %u of %u nodes detect it, the "
+               "first after %u h and the last after %u h (limit: %llu h)",
                mishaps[mishap].host, mishaps[mishap].what,
                (unsigned long long)(since / QRES_HOUR_US), known, members,
                least, most, (unsigned long long)(asked / QRES_HOUR_US));
@@ -176,16 +176,16 @@ void judge_stations(struct sim_run *run) {
     }
     watch_find(run,
                stations->blamed * SIM_ALL > check->blamed * stations->looks,
-               "%llu of %llu verdicts blame a station that is well (asked: "
-               "%.1f %%)",
+               "%llu of %llu sensor checks report a healthy station as faulty "
+               "(limit: %.1f %%)",
                (unsigned long long)stations->blamed,
                (unsigned long long)stations->looks,
                100.0 * (double)check->blamed / (double)SIM_ALL);
     watch_find(run,
                (stations->pairs - stations->apart) * SIM_ALL <
                    check->verdicts * stations->pairs,
-               "members know the same in %llu of %llu comparisons (asked: "
-               "%.0f %%)",
+               "nodes agree on the status of all sensors in %llu of %llu "
+               "comparisons (required: %.0f %%)",
                (unsigned long long)(stations->pairs - stations->apart),
                (unsigned long long)stations->pairs,
                100.0 * (double)check->verdicts / (double)SIM_ALL);
@@ -193,11 +193,10 @@ void judge_stations(struct sim_run *run) {
         double off =
             (double)stations->missed / FINE / (double)stations->guesses;
 
-        watch_find(
-            run, check->estimate != 0 && off * 100 > check->estimate,
-            "%llu times they say what the silent one reads; they are off "
-            "by %.1f steps of the sensor in the mean (asked: %.1f)",
-            (unsigned long long)stations->guesses, off,
-            check->estimate / 100.0);
+        watch_find(run, check->estimate != 0 && off * 100 > check->estimate,
+                   "%llu estimates for the offline station have a mean error "
+                   "of %.1f sensor steps (limit: %.1f)",
+                   (unsigned long long)stations->guesses, off,
+                   check->estimate / 100.0);
     }
 }

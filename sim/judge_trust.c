@@ -83,8 +83,9 @@ static void judge_costs(struct sim_run *run) {
         watch_find(run,
                    middle > 1000 ||
                        (most != 0 && merged_middle > most * 1000 / SIM_ALL),
-                   "the weights that %u honest nodes use cost %.1f %% of none "
-                   "in the median, the merged ones %.1f %%",
+                   "median prediction error of %u honest nodes, relative to "
+                   "zero weights: %.1f %% with their own weights, %.1f %% with "
+                   "the global model",
                    count, 0.1 * (double)middle, 0.1 * (double)merged_middle);
     }
     free(own);
@@ -106,10 +107,11 @@ void judge_drift(struct sim_run *run) {
         }
     }
     if (worst.merged >= 0) {
-        watch_find(run, broken || (most != 0 && 100 * worst.merged > most),
-                   "attackers move the merged model by %.2f of the standard "
-                   "deviation of honest ones; Krum's by %.2f",
-                   worst.merged, worst.krum);
+        watch_find(
+            run, broken || (most != 0 && 100 * worst.merged > most),
+            "attackers move the global model by %.2f standard deviations of "
+            "the honest updates (with Krum aggregation: %.2f)",
+            worst.merged, worst.krum);
     }
 }
 
@@ -128,32 +130,35 @@ void judge_trust(struct sim_run *run) {
         return;
     }
     watch_find(run, trust->honest_lost != 0,
-               "honest nodes trust each other, but for %u of %u judgements",
+               "%u of %u reputation scores between honest nodes are below the "
+               "trust threshold (limit: 0)",
                trust->honest_lost, trust->honest);
     if (trust->liars != 0 || asked != 0) {
-        watch_find(
-            run,
-            trust->liars == 0 ||
-                trust->liars_lost * SIM_ALL / trust->liars < asked,
-            "in %u of %u judgements a node that heard %d words of a liar "
-            "trusts it no longer (asked: %.0f %%), the last since round %u",
-            trust->liars_lost, trust->liars, WORDS_ENOUGH,
-            100.0 * (double)asked / (double)SIM_ALL, trust->row);
+        watch_find(run,
+                   trust->liars == 0 ||
+                       trust->liars_lost * SIM_ALL / trust->liars < asked,
+                   "in %u of %u cases, a node distrusts an attacker after "
+                   "evaluating %d or more of its updates (required: %.0f %%; "
+                   "last change in round %u)",
+                   trust->liars_lost, trust->liars, WORDS_ENOUGH,
+                   100.0 * (double)asked / (double)SIM_ALL, trust->row);
     }
     if (words != 0 && trust->liars == 0) {
-        watch_find(run, 1, "nobody has judged for how long a liar is trusted");
+        watch_find(run, 1,
+                   "cannot measure how long an attacker is trusted: no node "
+                   "evaluated enough of its updates");
     } else if (words != 0) {
         watch_find(run, trust->words >= words,
-                   "no liar is trusted for more than %u of its words (asked: "
-                   "fewer than %u)",
+                   "an attacker is trusted for at most %u of its updates "
+                   "(required: fewer than %u)",
                    trust->words, words);
     }
     if (regained != 0) {
         watch_find(run,
                    trust->liars == 0 ||
                        trust->regained * SIM_ALL / trust->liars < regained,
-                   "in %u of %u it trusts that one again, by what it says now "
-                   "(asked: %.0f %%)",
+                   "in %u of %u cases, a former attacker has regained trust "
+                   "(required: %.0f %%)",
                    trust->regained, trust->liars,
                    100.0 * (double)regained / (double)SIM_ALL);
     }

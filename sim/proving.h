@@ -14,11 +14,11 @@
 
 /* What a liar sends: X(name, verdict that is due, text). */
 #define PROVING_LIES(X)                                                        \
-    X(PROVING_LONG, TRANSITION_UNPROVED, "a step of 100 times the bound")      \
-    X(PROVING_LATE, TRANSITION_OTHER_ROUND, "its proof of the round before")   \
-    X(PROVING_COPIED, TRANSITION_OTHER_SENDER, "the proof of another")         \
-    X(PROVING_STALE, TRANSITION_OTHER_PARENT, "a step from an old model")      \
-    X(PROVING_ALIAS, TRANSITION_MALFORMED, "another spelling of its proof")
+    X(PROVING_LONG, TRANSITION_UNPROVED, "update 100 times the bound")         \
+    X(PROVING_LATE, TRANSITION_OTHER_ROUND, "proof from the previous round")   \
+    X(PROVING_COPIED, TRANSITION_OTHER_SENDER, "proof copied from a peer")     \
+    X(PROVING_STALE, TRANSITION_OTHER_PARENT, "update from an old model")      \
+    X(PROVING_ALIAS, TRANSITION_MALFORMED, "non-canonical proof encoding")
 
 enum proving_lie {
 #define PROVING_LIE(name, verdict, text) name,

@@ -39,13 +39,14 @@ const char *releasing_problem(const struct sim_scenario *scenario) {
     if (scenario->swarm.learns == 0 || scenario->swarm.judges != 0 ||
         scenario->attack.kind != 0 ||
         scenario->swarm.dimension != QRES_LAG_COUNT) {
-        return "privacy.epsilon: with swarm.learns and dimension 8, without "
-               "swarm.judges and attackers";
+        return "privacy.epsilon requires swarm.learns = yes, swarm.dimension = "
+               "8, swarm.judges = no and attack.kind = none";
     }
     return scenario->privacy.epsilon <= 1000000 &&
                    find_terms(scenario, &release)
                ? NULL
-               : "privacy: no noise fits these keys";
+               : "the required noise is out of range; increase "
+                 "privacy.epsilon, or reduce privacy.releases or privacy.bound";
 }
 
 static int pour(void *context, uint8_t *out, size_t size) {

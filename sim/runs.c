@@ -105,8 +105,7 @@ int sim_run_step(struct sim_run *run, uint64_t until_us) {
         result = sim_members_result(run->members);
     }
     if (result == QRES_E_LIMIT) {
-        watch_find(run, 1,
-                   "node %u wants a tick after each microsecond at %.3f s",
+        watch_find(run, 1, "node %u is stuck in a timer loop at %.3f s",
                    sim_world_stuck(run->world),
                    (double)sim_world_now(run->world) / 1e6);
         return 0;

@@ -41,7 +41,7 @@ struct sim_trust {
 };
 
 #define SIM_FINDINGS_MAX 16
-#define SIM_FINDING_SIZE 160
+#define SIM_FINDING_SIZE 256
 
 /* What came of the season that the zone adds. */
 struct sim_season {

@@ -56,8 +56,11 @@ int sim_scenario_set(struct sim_scenario *scenario, const char *key,
                      const char *value, char error[SIM_ERROR_SIZE]) {
     const struct scenario_key *found = find_whole(key);
 
-    return found != NULL ? scenario_key_set(found, scenario, value, error)
-                         : scenario_fail(error, "%s: no such key", key);
+    return found != NULL
+               ? scenario_key_set(found, scenario, value, error)
+               : scenario_fail(
+                     error, "unknown key '%.80s'; see `qres-sim help scenario`",
+                     key);
 }
 
 /* ---- lines -------------------------------------------------------------- */
@@ -68,12 +71,14 @@ static const char *find_fault(const char *line, size_t size) {
         return NULL;
     }
     if (size > INI_MAX_LINE - 2) {
-        return "the line is too long";
+        return "line too long";
     }
     if (line[0] == '[') {
-        return memchr(line, ']', size) != NULL ? NULL : "[ without ]";
+        return memchr(line, ']', size) != NULL
+                   ? NULL
+                   : "missing ']' after the section name";
     }
-    return memchr(line, '=', size) != NULL ? NULL : "not `key = value`";
+    return memchr(line, '=', size) != NULL ? NULL : "expected `key = value`";
 }
 
 /*
@@ -85,7 +90,7 @@ static char *straighten(const char *name, const char *text, char *error) {
     char *out = straight;
 
     if (straight == NULL) {
-        (void)scenario_fail(error, "%s: too large", name);
+        (void)scenario_fail(error, "%s: out of memory", name);
         return NULL;
     }
     for (unsigned line = 1; *text != '\0'; line++) {
@@ -116,8 +121,9 @@ static int begin_run(struct reader *reader, const char *name) {
     struct sim_scenario *run = &scenarios->runs[scenarios->count];
 
     if (scenarios->count == SIM_RUNS_MAX) {
-        return scenario_fail(reader->problem, "[run %s]: more than %d runs",
-                             name, SIM_RUNS_MAX - 1);
+        return scenario_fail(reader->problem,
+                             "[run %s]: too many runs; the maximum is %d", name,
+                             SIM_RUNS_MAX - 1);
     }
     *run = scenarios->runs[0];
     if ((size_t)snprintf(run->name, sizeof run->name, "%s/%s", reader->name,
@@ -136,7 +142,7 @@ static int take_value(struct reader *reader, const struct scenario_key *key,
     uint8_t *seen = &reader->seen[key - scenario_keys];
 
     if (*seen && !reader->seeks_period) {
-        return scenario_fail(reader->problem, "%s.%s: stands there twice",
+        return scenario_fail(reader->problem, "duplicate key '%s.%s'",
                              key->section, key->name);
     }
     *seen = 1;
@@ -162,17 +168,21 @@ static int take_line(struct reader *reader, const char *section,
             return QRES_E_DATA;
         }
     } else if (scenarios->count != 1) {
-        return scenario_fail(reader->problem, "%s.%s: stands behind a [run]",
-                             section, name);
+        return scenario_fail(
+            reader->problem,
+            "%s.%s: sections must come before the first [run NAME]", section,
+            name);
     } else if (section[0] == '\0' && strcmp(name, "purpose") == 0) {
         (void)snprintf(last->purpose, sizeof last->purpose, "%s", value);
         return QRES_OK;
     }
     return key != NULL
                ? take_value(reader, key, value)
-               : scenario_fail(reader->problem, "%s%s%s: no such key",
-                               is_run ? "" : section,
-                               is_run || section[0] == '\0' ? "" : ".", name);
+               : scenario_fail(
+                     reader->problem,
+                     "unknown key '%s%s%s'; see `qres-sim help scenario`",
+                     is_run ? "" : section,
+                     is_run || section[0] == '\0' ? "" : ".", name);
 }
 
 static int handle(void *context, const char *section, const char *name,
@@ -204,12 +214,12 @@ static const char *mask_problem(const struct sim_scenario *scenario) {
         return NULL;
     }
     if (!sim_signer_knows(SIM_SIGNATURES_ED25519)) {
-        return "masks.group: this program was built without libsodium";
+        return "masks.group requires a build with libsodium";
     }
     return scenario->masks.group < 9 || swarm->dimension > 16 ||
                    swarm->norm == 0 || scenario->world.nodes > UINT16_MAX
-               ? "masks.group: 9 or more, with swarm.dimension up to 16, a "
-                 "swarm.norm, and world.nodes up to 65535"
+               ? "masks.group must be at least 9, and requires swarm.dimension "
+                 "up to 16, swarm.norm above 0 and world.nodes up to 65535"
                : NULL;
 }
 
@@ -219,40 +229,40 @@ static const char *find_problem(const struct sim_scenario *scenario) {
                                                  (uint16_t)swarm->datagram};
 
     if (scenario->links.delay_us == 0 || scenario->sensors.interval_us == 0) {
-        return "links.delay, sensors.interval: above zero";
+        return "links.delay and sensors.interval must be above zero";
     }
     if (swarm->period_us < 1000000) {
-        return "swarm.period: a second or longer";
+        return "swarm.period must be at least 1 s";
     }
     if (swarm->ripening >= swarm->history) {
-        return "swarm.ripening: below swarm.history";
+        return "swarm.ripening must be less than swarm.history";
     }
     if (4 + 2 * QRES_SLOT_SIZE_MAX(swarm->dimension) >
         qres_policy_room(&policy)) {
-        return "swarm.dimension: two slots of such models are too large for "
-               "swarm.datagram";
+        return "swarm.dimension is too large for swarm.datagram: a message "
+               "must hold two model updates";
     }
     if (scenario->faults.awake_min > scenario->faults.awake_max) {
-        return "faults.awake_min: not above faults.awake_max";
+        return "faults.awake_min must not exceed faults.awake_max";
     }
     if (scenario->faults.wrong_clocks > scenario->world.nodes ||
         scenario->faults.wrong_by_us > WRONG_BY_MAX_US) {
-        return "faults.wrong_clocks, faults.wrong_by: not above world.nodes, "
-               "18,250 days";
+        return "faults.wrong_clocks must not exceed world.nodes, and "
+               "faults.wrong_by must not exceed 18250 days";
     }
     if (scenario->join.from_us > scenario->join.until_us) {
-        return "join.from: not behind join.until";
+        return "join.from must not be later than join.until";
     }
     if (scenario->check.keeps != 0 && scenario->check.gain == 0) {
-        return "check.keeps: with check.gain";
+        return "check.keeps requires check.gain";
     }
     if (scenario->check.words != 0 && swarm->judges == 0) {
-        return "check.words: with swarm.judges";
+        return "check.words requires swarm.judges = yes";
     }
     if (has_faults(scenario) &&
         scenario->faults.until_us <= scenario->faults.from_us) {
-        return "faults.until: faults and attacks need a time behind "
-               "faults.from to last to";
+        return "faults and attacks require a faults.until that is later than "
+               "faults.from";
     }
     if (releasing_problem(scenario) != NULL) {
         return releasing_problem(scenario);
@@ -265,8 +275,8 @@ static const char *find_problem(const struct sim_scenario *scenario) {
     }
     return sim_signer_knows(swarm->signatures)
                ? NULL
-               : "swarm.signatures: this program was built without libsodium: "
-                 "only modelled ones";
+               : "swarm.signatures must be 'modelled' in a build without "
+                 "libsodium";
 }
 
 int sim_scenario_check(const struct sim_scenario *scenario,
@@ -352,10 +362,17 @@ int sim_scenario_read(struct sim_scenarios *scenarios, const char *name,
 void sim_scenario_explain(void) {
     const char *section = "";
 
-    (void)printf("A line is `key = value`; what stands behind ; is a comment. "
-                 "Times are in us, ms,\ns, min, h, days or rounds, shares in "
-                 "%%. Behind all sections, [run NAME] begins a\nrun that "
-                 "differs in a few keys: `links.loss = 30 %%`.\n");
+    (void)printf("A scenario is an INI file with the sections and keys below, "
+                 "shown with their\n"
+                 "defaults. A semicolon at the start of a line or after a "
+                 "space begins a comment.\n"
+                 "Times need a unit (us, ms, s, min, h, days or rounds) and "
+                 "percentages need %%.\n"
+                 "Each [run NAME] section at the end of the file defines a run "
+                 "that overrides\n"
+                 "some keys, such as `links.loss = 30 %%`. In [check], a limit "
+                 "of 0 turns the\n"
+                 "check off, except for `blamed`.\n");
     for (size_t i = 0; i < scenario_key_count; i++) {
         const struct scenario_key *key = &scenario_keys[i];
 

@@ -1,8 +1,9 @@
 /*
  * scenario.h: what a run of the world is made of, read from a small text.
  *
- * Simulator. Spec: docs/SIMULATOR.md. Integers only, so that a run has the
- * same bits on every machine. Times are microseconds, shares are of 2^32.
+ * Simulator. Spec: docs/reference/scenarios.md. Integers only, so that a run
+ * has the same bits on every machine. Times are microseconds, shares are of
+ * 2^32.
  */
 #ifndef SIM_SCENARIO_H
 #define SIM_SCENARIO_H

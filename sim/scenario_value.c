@@ -170,7 +170,7 @@ static int read_text(const char *text, char *value) {
     return 1;
 }
 
-/* "from 8 to 255" or "from 5 on", as the table says it; NULL: anything. */
+/* "from 8 to 255" or "from 5 upwards", as the table says it; NULL: anything. */
 static int is_within(const char *range, uint32_t value) {
     uint64_t least = 0;
     uint64_t most = UINT32_MAX;
@@ -189,42 +189,42 @@ int scenario_key_set(const struct scenario_key *key,
                      char error[SIM_ERROR_SIZE]) {
     void *field = (char *)scenario + key->field;
     const char *kind = "";
-    const char *wanted = "text of less than 128 bytes";
+    const char *wanted = "at most 127 bytes of text";
     int good = 0;
 
     switch (key->kind) {
     case KEY_COUNT:
         good = read_count(value, field) &&
                is_within(key->choices, *(const uint32_t *)field);
-        kind = "a whole number";
+        kind = "an integer";
         wanted = key->choices != NULL ? key->choices : "";
         break;
     case KEY_TIME:
         good = read_time(value, scenario->swarm.period_us, field);
-        wanted = "a time: us, ms, s, min, h, days or rounds";
+        wanted = "a time with a unit (us, ms, s, min, h, days or rounds)";
         break;
     case KEY_SHARE:
         good = read_share(value, field);
-        wanted = "a share: 0 % to 100 %";
+        wanted = "a percentage from 0 % to 100 %";
         break;
     case KEY_CHOICE:
         good = read_choice(key->choices, value, field);
-        kind = "one of";
+        kind = "one of:";
         wanted = key->choices;
         break;
     case KEY_DEEDS:
         return read_deeds(scenario, value, error);
     case KEY_ATTACK:
         good = read_attack(value, field);
-        wanted = "an attack: `qres-sim attack list`";
+        wanted = "a name from `qres-sim attack list`";
         break;
     default:
         good = read_text(value, field);
         break;
     }
     return good ? QRES_OK
-                : scenario_fail(error, "%s.%s: \"%s\" is not %s%s%s",
-                                key->section, key->name, value, kind,
-                                kind[0] != '\0' && wanted[0] != '\0' ? " " : "",
-                                wanted);
+                : scenario_fail(
+                      error, "invalid %s.%s value '%.60s': expected %s%s%s",
+                      key->section, key->name, value, kind,
+                      kind[0] != '\0' && wanted[0] != '\0' ? " " : "", wanted);
 }

@@ -36,15 +36,18 @@ const char *station_problem(const struct sim_scenario *scenario) {
         return NULL;
     }
     if (swarm->learns != 0 || scenario->sensors.stream != SIM_STREAM_DATA) {
-        return "swarm.hourly: with sensors.stream = data, not swarm.learns";
+        return "swarm.hourly requires sensors.stream = data and swarm.learns = "
+               "no";
     }
     return policy.fleet > ATTACKER &&
                    qres_neighbourhood_size(&policy) ==
                        sizeof(struct qres_neighbourhood) +
                            3 * policy.fleet * sizeof(struct qres_sensor)
                ? NULL
-               : "swarm.hourly: 6 to 16 members, of which all speak, and as "
-                 "many coordinates as a round has hours";
+               : "swarm.hourly requires 6 to 16 nodes that all publish "
+                 "(swarm.speakers), swarm.norm = 0, and a swarm.dimension "
+                 "equal to the hours "
+                 "per round";
 }
 
 int station_attacks(const struct sim_scenario *scenario, uint32_t host) {

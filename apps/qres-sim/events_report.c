@@ -27,8 +27,10 @@ static const char *const kind_names[] = {
 static const char *const difference_names[] = {"model", "signed", "sent",
                                                "wanted"};
 static const char *const difference_words[] = {
-    "another model", "it signs something else", "it sends something else",
-    "it waits for another time, or stores or notes something else"};
+    "the global model differs from the log",
+    "the signed data differs from the log",
+    "the sent datagrams differ from the log",
+    "the timer, stored data or notifications differ from the log"};
 enum { DIFFERENCES = 4 };
 
 static void print_state(FILE *out, const uint8_t digest[8]) {
@@ -45,15 +47,19 @@ static void print_what(FILE *out, const struct qres_node_event *event) {
     link_address_write(&event->from, address);
     if (event->kind == QRES_EVENT_DATAGRAM) {
         (void)fprintf(out,
-                      "datagram of node %" PRIu64 " at %s, %" PRIu32 " bytes",
+                      "datagram from node %" PRIu64 " at %s, %" PRIu32 " bytes",
                       event->peer, address, event->size);
     } else if (event->kind == QRES_EVENT_SAMPLE) {
         (void)fprintf(out, "sample %" PRId64, event->sample);
     } else if (event->kind == QRES_EVENT_GONE ||
                event->kind == QRES_EVENT_FOUND) {
-        (void)fprintf(out, "%s: %s", kind_names[event->kind], address);
+        (void)fprintf(out, "peer %s: %s",
+                      event->kind == QRES_EVENT_GONE ? "unreachable"
+                                                     : "discovered",
+                      address);
     } else if (event->kind == QRES_EVENT_STORED && event->result != QRES_OK) {
-        (void)fprintf(out, "not stored: %s", qres_result_name(event->result));
+        (void)fprintf(out, "write to storage failed: %s",
+                      qres_result_text(event->result));
     } else {
         (void)fputs(kind_names[event->kind], out);
     }
@@ -74,15 +80,15 @@ static void print_effects(FILE *out, const struct event_replay *replay) {
     const struct event_effects *effects = &replay->tap.effects;
 
     if (outlet->send_count != 0) {
-        (void)fprintf(out, "; sends %" PRIu32, outlet->send_count);
+        (void)fprintf(out, "; datagrams sent: %" PRIu32, outlet->send_count);
     }
     if (outlet->store_size != 0) {
-        (void)fprintf(out, "; stores %" PRIu32 " bytes", outlet->store_size);
+        (void)fprintf(out, "; stored %" PRIu32 " bytes", outlet->store_size);
     }
     if (effects->authors != 0) {
         (void)fputs("; model ", out);
         print_state(out, effects->digest);
-        (void)fprintf(out, " of %u members", effects->authors);
+        (void)fprintf(out, " from %u nodes", effects->authors);
     }
 }
 
@@ -96,13 +102,15 @@ static void print_differences(FILE *out, const struct event_replay *replay,
         }
     }
     if ((found & EVENT_OTHER_STATE) != 0) {
-        (void)fputs("\n  by the log: ", out);
+        (void)fputs("\n"
+                    "  recorded in the log: ",
+                    out);
         if (wanted->authors == 0) {
             (void)fputs("no model", out);
         } else {
             (void)fputs("model ", out);
             print_state(out, wanted->digest);
-            (void)fprintf(out, " of %u members", wanted->authors);
+            (void)fprintf(out, " from %u nodes", wanted->authors);
         }
     }
 }
@@ -126,9 +134,9 @@ static void say_start(FILE *out, const struct event_replay *replay) {
     char time[TIME_SIZE];
 
     wall_clock_format_us(replay->event.now_us, 6, time);
-    (void)fprintf(out, "%s: node %" PRIu64 " of %s %s\n", time,
+    (void)fprintf(out, "%s: node %" PRIu64 " of swarm %s %s\n", time,
                   replay->node.file.certificate.serial, replay->node.file.name,
-                  replay->goes_on ? "goes on from another file" : "starts");
+                  replay->goes_on ? "continues from an earlier log" : "starts");
 }
 
 static void say_part(const struct events_report *report,
@@ -143,12 +151,15 @@ static void say_part(const struct events_report *report,
     } else {
         (void)fputs("model ", out);
         print_state(out, report->digest);
-        (void)fprintf(out, " of %u members", report->authors);
+        (void)fprintf(out, " from %u nodes", report->authors);
     }
     if (report->part.others == 0) {
-        (void)fputs("; all as it was\n", out);
+        (void)fputs("; all events match the log\n", out);
     } else {
-        (void)fprintf(out, "; %" PRIu64 " DIFFER, from event %" PRIu64 " on\n",
+        (void)fprintf(out,
+                      "; %" PRIu64
+                      " events DIFFER from the log, starting at event %" PRIu64
+                      "\n",
                       report->part.others, report->part.first);
     }
 }

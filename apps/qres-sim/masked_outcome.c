@@ -32,7 +32,8 @@ enum exit_code outcome_mask(struct outcome *outcome,
         (uint32_t)(scenario->world.time_us / scenario->swarm.period_us);
 
     if (options->view) {
-        return say(EXIT_CODE_USAGE, "--view: masked rounds have no picture");
+        return say(EXIT_CODE_USAGE, "--view does not support secure "
+                                    "aggregation scenarios (masks.group)");
     }
     outcome->scenario = scenario;
     outcome->rows = calloc(most + 1, sizeof *outcome->rows);
@@ -53,6 +54,5 @@ enum exit_code outcome_mask(struct outcome *outcome,
     outcome->seconds = real_seconds() - begun;
     return result == QRES_OK
                ? EXIT_CODE_DONE
-               : say(EXIT_CODE_FAULT, "%s: there is not enough memory",
-                     scenario->name);
+               : say(EXIT_CODE_FAULT, "%s: out of memory", scenario->name);
 }

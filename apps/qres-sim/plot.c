@@ -67,7 +67,7 @@ static void put_axes(FILE *file, const struct outcome *outcome, double top) {
     put_span(file, outcome, outcome->scenario->faults.from_us,
              outcome->scenario->faults.until_us, "faults");
     put_span(file, outcome, outcome->scenario->zone.from_us,
-             outcome->scenario->zone.until_us, "a zone in storm");
+             outcome->scenario->zone.until_us, "storm zone active");
     for (unsigned i = 0; i <= GRID; i++) {
         double y = y_of(top * i / GRID, top);
         double time = (double)end * i / GRID;
@@ -190,23 +190,30 @@ static void put_bars(FILE *file, const char *title, const char *colour,
 }
 
 void plot_kinds(FILE *file, const struct outcome *outcome) {
+    /* Labels in the order of wire_names, which are the JSON keys. */
+    static const char *const names[WIRE_KINDS] = {
+        "headers",      "digests",          "update lists", "model updates",
+        "certificates", "old update lists", "evidence",     "hello",
+        "bye",          "peer lists",       "random walks", "join requests",
+        "join replies", "gene requests",    "gene offers",  "gene fetches",
+        "genes",        "cert. requests",   "IP, UDP, AEAD"};
     const struct sim_scenario *scenario = outcome->scenario;
     double seconds =
         (double)scenario->world.time_us / 1e6 * scenario->world.nodes;
     struct bar bars[WIRE_KINDS];
 
     for (unsigned i = 0; i < WIRE_KINDS; i++) {
-        bars[i].name = wire_names[i];
+        bars[i].name = names[i];
         bars[i].value = (double)outcome->kinds[i] / seconds;
     }
-    put_bars(file, "What a node's bytes were spent on, B/s", "--purple", bars,
+    put_bars(file, "Traffic per node by message type, B/s", "--purple", bars,
              WIRE_KINDS);
 }
 
 void plot_ends(FILE *file, const struct outcome *outcome) {
     static const char *const names[SIM_END_COUNT] = {
-        "arrived", "lost",   "out of reach", "parted", "too large",
-        "jammed",  "asleep", "no power",     "dropped"};
+        "arrived",      "lost",   "out of range", "partitioned", "too large",
+        "rate limited", "asleep", "no power",     "disconnected"};
     const struct sim_tally *total = &outcome->verdict.total;
     double sum = (double)(total->sent + total->copies);
     struct bar bars[SIM_END_COUNT];
@@ -215,5 +222,5 @@ void plot_ends(FILE *file, const struct outcome *outcome) {
         bars[i].name = names[i];
         bars[i].value = 100.0 * (double)total->ends[i] / sum;
     }
-    put_bars(file, "Where datagrams ended, %", "--blue", bars, SIM_END_COUNT);
+    put_bars(file, "Datagrams by outcome, %", "--blue", bars, SIM_END_COUNT);
 }

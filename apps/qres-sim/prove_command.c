@@ -31,18 +31,18 @@ static double distance(const int32_t *a, const int32_t *b) {
 }
 
 static void print(const struct proving_result *result) {
-    (void)printf("%u of %u honest steps are proved\n", result->accepted,
+    (void)printf("%u of %u honest updates accepted\n", result->accepted,
                  result->steps);
     for (unsigned i = 0; i < PROVING_LIE_COUNT; i++) {
         enum proving_lie lie = (enum proving_lie)i;
 
-        (void)printf("%u of %u refused: %s: it %s\n", result->named[i],
-                     result->lies[i], proving_lie_text(lie),
-                     transition_text(proving_lie_verdict(lie)));
+        (void)printf("%u of %u rejected as expected: %s\n", result->named[i],
+                     result->lies[i], proving_lie_text(lie));
     }
     (void)printf(
-        "The model is %.3f from what honest members learn. It would be "
-        "%.0f away if\nevery step were believed.\ndigest ",
+        "Distance of the global model from the honest nodes' target: %.3f\n"
+        "Distance if every update were accepted: %.0f\n"
+        "digest ",
         distance(result->model, result->wanted),
         distance(result->gullible, result->wanted));
     for (unsigned i = 0; i < 8; i++) {
@@ -62,18 +62,25 @@ enum exit_code run_prove(const struct sim_options *options) {
 
     if (!read_number(options->nodes, NODES, 2, &nodes) ||
         nodes > PROVING_NODES_MAX) {
-        return say(EXIT_CODE_USAGE, "--nodes is a number from 2 to %d",
-                   PROVING_NODES_MAX);
-    }
-    if (!read_number(options->time, ROUNDS, 1, &rounds) || rounds > 1000 ||
-        !read_number(options->seed, SEED, 0, &seed)) {
         return say(EXIT_CODE_USAGE,
-                   "--time is a number of rounds up to 1000, --seed a number");
+                   "invalid --nodes value '%s': expected 2 to %d",
+                   options->nodes, PROVING_NODES_MAX);
+    }
+    if (!read_number(options->time, ROUNDS, 1, &rounds) || rounds > 1000) {
+        return say(EXIT_CODE_USAGE,
+                   "invalid --time value '%s': expected 1 to 1000 rounds",
+                   options->time);
+    }
+    if (!read_number(options->seed, SEED, 0, &seed)) {
+        return say(EXIT_CODE_USAGE,
+                   "invalid --seed value '%s': expected an integer",
+                   options->seed);
     }
     plan = (struct proving_plan){(uint32_t)nodes, (uint32_t)rounds, seed};
     status = proving_run(&plan, &result);
     if (status != QRES_OK) {
-        return say(EXIT_CODE_FAULT, "%s", qres_result_text(status));
+        return say(EXIT_CODE_FAULT, "cannot run the proof simulation: %s",
+                   qres_result_text(status));
     }
     holds = result.accepted == result.steps && result.wrong_sums == 0;
     for (unsigned lie = 0; lie < PROVING_LIE_COUNT; lie++) {
@@ -83,15 +90,15 @@ enum exit_code run_prove(const struct sim_options *options) {
         print(&result);
     }
     return holds ? EXIT_CODE_DONE
-                 : say(EXIT_CODE_NO, "a verdict or a sum is wrong");
+                 : say(EXIT_CODE_NO, "check failed: a proof was wrongly "
+                                     "accepted or rejected, or a sum is wrong");
 }
 
 #else
 
 enum exit_code run_prove(const struct sim_options *options) {
     (void)options;
-    return say(EXIT_CODE_FAULT, "this build has no proofs, for want of "
-                                "libsodium");
+    return say(EXIT_CODE_FAULT, "prove requires a build with libsodium");
 }
 
 #endif

@@ -52,11 +52,11 @@ static enum exit_code repeat(const struct sim_options *options, char *command,
     char text[33] = "";
 
     if (session == NULL) {
-        return say(EXIT_CODE_FAULT, "there is not enough memory");
+        return say(EXIT_CODE_FAULT, "out of memory");
     }
     code = count > 2
                ? sim_options_parse(&own, SIM_COMMAND_RUN, count - 2, words + 2)
-               : say(EXIT_CODE_DATA, "the report is malformed");
+               : say(EXIT_CODE_DATA, "the report contains an invalid command");
     if (code == EXIT_CODE_DONE) {
         own.threads = options->threads;
         own.quiet = true;
@@ -103,9 +103,9 @@ static enum exit_code read_line(struct replay *replay, char *line) {
         replay->runs++;
         replay->others += is_same ? 0u : 1u;
         if (!replay->options->quiet) {
-            (void)printf("%s\n", code != EXIT_CODE_DONE ? "cannot be run"
-                                 : is_same              ? "the same"
-                                                        : "ANOTHER DIGEST");
+            (void)printf("%s\n", code != EXIT_CODE_DONE ? "failed to run"
+                                 : is_same              ? "digest matches"
+                                                        : "DIGEST DIFFERS");
         }
     }
     return code;
@@ -154,8 +154,8 @@ static enum exit_code replay_log(const struct sim_options *options,
     (void)fclose(file);
     if (bytes == NULL) {
         return say(code, "%s: %s", options->operand,
-                   code == EXIT_CODE_IO ? "cannot be read"
-                                        : "there is not enough memory");
+                   code == EXIT_CODE_IO ? "cannot read the file"
+                                        : "out of memory");
     }
     code = replay_events(options, bytes, size);
     free(bytes);
@@ -181,8 +181,8 @@ enum exit_code run_replay(const struct sim_options *options) {
                          options->stop != NULL || options->trust)) {
         (void)fclose(file);
         return say(EXIT_CODE_USAGE,
-                   "%s: is no log of events, which --json, --events, "
-                   "--break and --trust are for",
+                   "%s: not an event log; --json, --events, --break and "
+                   "--trust apply only to event logs",
                    options->operand);
     }
     while (code == EXIT_CODE_DONE && getline(&line, &size, file) > 0) {
@@ -193,12 +193,12 @@ enum exit_code run_replay(const struct sim_options *options) {
     free(replay.command);
     if (code == EXIT_CODE_DONE && replay.runs == 0) {
         return say(EXIT_CODE_DATA,
-                   "%s: neither a report of qres-sim nor a log of events",
+                   "%s: expected a report from `qres-sim run --json` or an "
+                   "event log from `qresd --record-events`",
                    options->operand);
     }
     if (code == EXIT_CODE_DONE && !replay.is_whole) {
-        return say(EXIT_CODE_DATA, "%s: the report is cut off",
-                   options->operand);
+        return say(EXIT_CODE_DATA, "%s: truncated report", options->operand);
     }
     return code == EXIT_CODE_DONE && replay.others != 0 ? EXIT_CODE_NO : code;
 }

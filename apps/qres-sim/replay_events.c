@@ -42,10 +42,10 @@ static enum exit_code stop_debugger(const struct event_replay *replay) {
     (void)replay;
     (void)signal(SIGTRAP, is_trapped); /* which a debugger takes first */
     (void)raise(SIGTRAP);
-    return is_alone == 0
-               ? EXIT_CODE_DONE
-               : say(EXIT_CODE_USAGE, "--break is for a debugger, as in `gdb "
-                                      "--args qres-sim replay FILE --break 5`");
+    return is_alone == 0 ? EXIT_CODE_DONE
+                         : say(EXIT_CODE_USAGE,
+                               "--break requires a debugger, for example `gdb "
+                               "--args qres-sim replay FILE --break 5`");
 }
 
 /* Looks at all of the log. Returns how many bytes could not be read. */
@@ -73,12 +73,11 @@ static size_t run(struct event_replay *replay, struct events_report *report,
 
             left_out += size;
             *code =
-                say(EXIT_CODE_DATA,
-                    "%s: %zu bytes from byte %zu on are left out: %s",
+                say(EXIT_CODE_DATA, "%s: skipped %zu bytes at offset %zu: %s",
                     options->operand, size, replay->position, replay->reason);
         } else if (look != EVENT_LOOK_NODE) {
             *code = look == EVENT_LOOK_MISSING
-                        ? say(EXIT_CODE_FAULT, "there is not enough memory")
+                        ? say(EXIT_CODE_FAULT, "out of memory")
                         : *code;
             return left_out;
         }
@@ -97,11 +96,16 @@ enum exit_code replay_events(const struct sim_options *options,
 
     if (options->events != NULL &&
         !read_numbers(options->events, &report.from, &report.to)) {
-        return say(EXIT_CODE_USAGE, "--events: %s is not as 12 or 12-20",
+        return say(EXIT_CODE_USAGE,
+                   "invalid --events value '%s': expected an event number or a "
+                   "range, such as 12 or 12-20",
                    options->events);
     }
     if (options->stop != NULL && !read_numbers(options->stop, &stop, NULL)) {
-        return say(EXIT_CODE_USAGE, "--break: %s is no event", options->stop);
+        return say(
+            EXIT_CODE_USAGE,
+            "invalid --break value '%s': expected an event number of 1 or more",
+            options->stop);
     }
     report.words = sim_options_talk(options) ? stdout : NULL;
     if (code == EXIT_CODE_DONE && options->json != NULL) {
@@ -132,7 +136,7 @@ enum exit_code replay_events(const struct sim_options *options,
     (void)bytes;
     (void)size;
     return say(EXIT_CODE_FAULT,
-               "%s: this build cannot check signatures, for want of libsodium",
+               "%s: replaying an event log requires a build with libsodium",
                options->operand);
 }
 

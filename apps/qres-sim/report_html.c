@@ -90,20 +90,20 @@ static void put_plots(FILE *file, const struct outcome *outcome) {
 
     (void)fputs("<div class=plots>\n", file);
     plot_line(file, outcome,
-              &(struct plot){"Nodes that hold the same state, %", "--blue",
+              &(struct plot){"Nodes with the same global model, %", "--blue",
                              equal_share, 100});
-    plot_line(file, outcome,
-              &(struct plot){"Bytes that a node sends, per second", "--purple",
-                             sent_rate, 0});
+    plot_line(
+        file, outcome,
+        &(struct plot){"Traffic sent per node, B/s", "--purple", sent_rate, 0});
     if (scenario->swarm.learns) {
         plot_regimes(file, outcome);
-        plot_line(file, outcome,
-                  &(struct plot){"Median cost of a sample, bits", "--green",
-                                 cost_bits, 0});
+        plot_line(
+            file, outcome,
+            &(struct plot){"Median bits per sample", "--green", cost_bits, 0});
     }
     if (scenario->zone.radius != 0) {
         plot_line(file, outcome,
-                  &(struct plot){"Nodes in the storm that are healed, %",
+                  &(struct plot){"Nodes in the storm that have recovered, %",
                                  "--green", healed_share, 100});
     }
     if (scenario->faults.until_us != 0 || scenario->join.share != 0) {
@@ -144,18 +144,18 @@ static void put_outcome(FILE *file, const struct session *session,
         bool broken = verdict->findings[i].broken != 0;
 
         (void)fprintf(file, "<li><b class=%s>%s</b>", broken ? "no" : "yes",
-                      broken ? "no" : "yes");
+                      broken ? "FAIL" : "ok");
         put_text(file, verdict->findings[i].text);
         (void)fputs("</li>\n", file);
     }
     (void)fputs("</ul>\n<div class=figures>\n", file);
     put_figure(file, (double)verdict->bytes_mean / 86400, "B/s",
-               "sent by a node, mean");
+               "mean traffic per node");
     put_figure(file, (double)verdict->bytes_worst / 86400, "B/s",
-               "sent by the busiest");
+               "traffic of the busiest node");
     put_figure(file, (double)verdict->total.sent / 1e6, "M", "datagrams");
     put_figure(file, (double)outcome->events / 1e6, "M", "events");
-    put_figure(file, outcome->seconds, "s", "to run");
+    put_figure(file, outcome->seconds, "s", "run time");
     (void)fputs("</div>\n<code>", file);
     put_command(file, session, outcome);
     (void)fputs("</code>\n", file);
@@ -180,11 +180,12 @@ enum exit_code report_html(const struct session *session, const char *path) {
     put_text(file, session->scenarios.runs[0].purpose);
     (void)fprintf(
         file,
-        "</p>\n<div class=\"banner %s\">%s</div>\n"
-        "<p class=sub>A simulation: qres-sim %s, %s signatures, digest ",
+        "</p>\n"
+        "<div class=\"banner %s\">%s</div>\n"
+        "<p class=sub>Simulated by qres-sim %s with %s signatures; digest ",
         session->violations == 0 ? "yes" : "no",
-        session->violations == 0 ? "Everything is as it should be"
-                                 : "Not everything is as it should be",
+        session->violations == 0 ? "All checks passed"
+                                 : "At least one check failed",
         QRES_VERSION_TEXT,
         sim_signature_names[session->scenarios.runs[0].swarm.signatures]);
     print_digest(file, session->digest);

@@ -26,7 +26,7 @@ FILE *report_open(const char *path) {
 
 enum exit_code report_close(FILE *file, const char *path) {
     if (ferror(file) != 0 || (file != stdout && fclose(file) != 0)) {
-        return say(EXIT_CODE_IO, "%s: cannot be written", path);
+        return say(EXIT_CODE_IO, "%s: cannot write the report", path);
     }
     return EXIT_CODE_DONE;
 }
@@ -46,7 +46,8 @@ enum exit_code reports_check(const struct sim_options *options) {
         }
         if (stat(paths[i], &info) == 0) {
             if (!options->force && S_ISREG(info.st_mode)) {
-                return say(EXIT_CODE_IO, "%s exists; --force replaces it",
+                return say(EXIT_CODE_IO,
+                           "%s: file exists; use --force to replace it",
                            paths[i]);
             }
             continue;
@@ -60,7 +61,8 @@ enum exit_code reports_check(const struct sim_options *options) {
     }
     return to_stdout <= 1
                ? EXIT_CODE_DONE
-               : say(EXIT_CODE_USAGE, "two reports to standard output");
+               : say(EXIT_CODE_USAGE, "only one report can go to standard "
+                                      "output; give the others a file name");
 }
 
 static enum exit_code write_reports(const struct session *session) {
@@ -84,12 +86,10 @@ static void print_summary(const struct session *session) {
         return;
     }
     if (session->violations == 0) {
-        (void)printf("%s as it should be. Digest ",
-                     session->count == 1 ? "The run is" : "Every run is");
+        (void)printf("All checks passed. Digest ");
     } else {
-        (void)printf("%u of the checks %s not hold. Digest ",
-                     session->violations,
-                     session->violations == 1 ? "does" : "do");
+        (void)printf("%u %s failed. Digest ", session->violations,
+                     session->violations == 1 ? "check" : "checks");
     }
     print_digest(stdout, session->digest);
     (void)printf("\n");
@@ -100,11 +100,11 @@ enum exit_code run_run(const struct sim_options *options) {
     enum exit_code code;
 
     if (session == NULL) {
-        return say(EXIT_CODE_FAULT, "there is not enough memory");
+        return say(EXIT_CODE_FAULT, "out of memory");
     }
     code = session_open(session, options, options->operand);
     if (code == EXIT_CODE_DONE && options->view && !isatty(STDOUT_FILENO)) {
-        code = say(EXIT_CODE_USAGE, "--view needs a terminal");
+        code = say(EXIT_CODE_USAGE, "--view requires a terminal");
     }
     if (code == EXIT_CODE_DONE) {
         code = reports_check(options);
@@ -122,7 +122,8 @@ enum exit_code run_run(const struct sim_options *options) {
     session_close(session);
     free(session);
     return code == EXIT_CODE_LEFT
-               ? say(EXIT_CODE_DONE, "left before the end: no verdict")
+               ? say(EXIT_CODE_DONE,
+                     "run stopped early; no checks were reported")
                : code;
 }
 
@@ -149,7 +150,9 @@ enum exit_code run_list(const struct sim_options *options) {
 
 enum exit_code run_attack(const struct sim_options *options) {
     if (strcmp(options->operand, "list") != 0) {
-        return say(EXIT_CODE_USAGE, "attack: only `attack list`");
+        return say(EXIT_CODE_USAGE,
+                   "unknown attack action '%s': expected 'list'",
+                   options->operand);
     }
     for (uint32_t i = 0; i < sim_adversary_count; i++) {
         (void)printf("%-16s %s\n", sim_adversaries[i]->name,

@@ -36,9 +36,8 @@ static enum exit_code refuse_name(const char *name) {
     for (size_t i = 0; i < sim_shelf_count; i++) {
         near_word_try(&meant, sim_shelf[i].name);
     }
-    return say(EXIT_CODE_IO, "%s: no file, and no scenario of this name%s",
-               name,
-               meant.likeness != 0 ? meant.hint : ": see `qres-sim list`");
+    return say(EXIT_CODE_IO, "%s: no such file or built-in scenario%s", name,
+               meant.likeness != 0 ? meant.hint : "; see `qres-sim list`");
 }
 
 static enum exit_code read_file(const char *path, char text[FILE_MAX]) {
@@ -51,17 +50,19 @@ static enum exit_code read_file(const char *path, char text[FILE_MAX]) {
     size = fread(text, 1, FILE_MAX - 1, file);
     if (ferror(file) != 0 || size == FILE_MAX - 1) {
         (void)fclose(file);
-        return say(EXIT_CODE_IO, "%s: cannot be read, or is no scenario", path);
+        return say(EXIT_CODE_IO,
+                   "%s: cannot read the file, or it exceeds the 64 KiB limit "
+                   "for scenarios",
+                   path);
     }
     text[size] = '\0';
     if (fclose(file) != 0) {
-        return say(EXIT_CODE_IO, "%s: cannot be read", path);
+        return say(EXIT_CODE_IO, "%s: cannot read the file", path);
     }
     return strlen(text) == size && strchr(text, '=') != NULL
                ? EXIT_CODE_DONE
                : say(EXIT_CODE_DATA,
-                     "%s: no scenario: see `qres-sim help "
-                     "scenario`",
+                     "%s: not a scenario file; see `qres-sim help scenario`",
                      path);
 }
 
@@ -105,7 +106,10 @@ static enum exit_code pick(struct sim_scenarios *scenarios, const char *only) {
         last++;
     }
     if (last == scenarios->count) {
-        return say(EXIT_CODE_USAGE, "--only: there is no run %s", only);
+        return say(EXIT_CODE_USAGE,
+                   "invalid --only value '%s': the scenario has no such [run "
+                   "NAME] section",
+                   only);
     }
     is_wanted[last] = true;
     for (uint32_t i = last; i != 0; i--) {
@@ -136,7 +140,8 @@ int session_change(struct sim_scenario *scenario, const char *text,
     size_t size = strcspn(text, "= ");
 
     if (size >= sizeof key || text[size] == '\0') {
-        (void)snprintf(error, SIM_ERROR_SIZE, "%.40s: not KEY=VALUE", text);
+        (void)snprintf(error, SIM_ERROR_SIZE,
+                       "invalid setting '%.40s': expected KEY=VALUE", text);
         return QRES_E_DATA;
     }
     memcpy(key, text, size);
@@ -303,8 +308,10 @@ enum exit_code outcome_make(struct outcome *outcome,
     int result;
 
     if (options->reputation != NULL && scenario->swarm.judges == 0) {
-        return say(EXIT_CODE_USAGE, "--reputation: nodes of %s do not judge",
-                   scenario->name);
+        return say(
+            EXIT_CODE_USAGE,
+            "%s: --reputation requires a scenario with swarm.judges = yes",
+            scenario->name);
     }
     if (scenario->masks.group != 0) {
         return outcome_mask(outcome, scenario, options);
@@ -334,8 +341,7 @@ enum exit_code outcome_make(struct outcome *outcome,
     return result == QRES_OK ? code
            : result == QRES_E_STATE
                ? EXIT_CODE_LEFT
-               : say(EXIT_CODE_FAULT, "%s: there is not enough memory",
-                     scenario->name);
+               : say(EXIT_CODE_FAULT, "%s: out of memory", scenario->name);
 }
 
 enum exit_code session_run(struct session *session) {

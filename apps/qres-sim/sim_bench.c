@@ -22,7 +22,7 @@ static enum exit_code measure(const struct sim_options *options,
     enum exit_code code;
 
     if (session == NULL) {
-        return say(EXIT_CODE_FAULT, "there is not enough memory");
+        return say(EXIT_CODE_FAULT, "out of memory");
     }
     own.nodes = nodes;
     own.quiet = true;
@@ -58,8 +58,8 @@ enum exit_code run_sim_bench(const struct sim_options *options) {
     const char *const *list = options->nodes != NULL ? one : sizes;
 
     count = options->nodes != NULL ? 1 : count;
-    (void)printf("  nodes   seconds  k ev./s  k dat./s   peak MB    B/node"
-                 "     node   window  at rest\n");
+    (void)printf("  nodes   seconds  kevent/s  kdgram/s   peak MB    B/node   "
+                 "node B window B packed B\n");
     (void)fflush(stdout);
     for (; first < count; first++) {
         pid_t child = fork();
@@ -70,8 +70,10 @@ enum exit_code run_sim_bench(const struct sim_options *options) {
         }
         if (child < 0 || waitpid(child, &status, 0) != child ||
             !WIFEXITED(status)) {
-            return say(EXIT_CODE_FAULT, "%s nodes: the run failed",
-                       list[first]);
+            return say(
+                EXIT_CODE_FAULT,
+                "the benchmark process for %s nodes crashed or could not start",
+                list[first]);
         }
         if (WEXITSTATUS(status) != 0) { /* and has said why */
             return (enum exit_code)WEXITSTATUS(status);

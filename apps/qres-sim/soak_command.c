@@ -166,7 +166,7 @@ enum exit_code run_soak(const struct sim_options *options) {
     struct draw draw;
 
     if (session == NULL) {
-        return say(EXIT_CODE_FAULT, "there is not enough memory");
+        return say(EXIT_CODE_FAULT, "out of memory");
     }
     qres_rng_init(
         &rng, options->seed != NULL ? strtoul(options->seed, NULL, 10) : 1, 0);
@@ -176,7 +176,7 @@ enum exit_code run_soak(const struct sim_options *options) {
         runs++;
         if (!options->quiet && code == EXIT_CODE_DONE) {
             (void)printf("%4u  %s  %.1f s  ", runs,
-                         session->violations == 0 ? "holds" : "FAILS",
+                         session->violations == 0 ? "ok  " : "FAIL",
                          session->outcomes[0].seconds);
             print_replay(stdout, &draw.options, &session->scenarios.runs[0]);
             (void)printf("\n");
@@ -188,7 +188,7 @@ enum exit_code run_soak(const struct sim_options *options) {
         session_close(session);
     }
     if (!options->quiet && code == EXIT_CODE_DONE) {
-        (void)printf("%u runs without a violation.\n", runs);
+        (void)printf("All checks passed in %u runs.\n", runs);
     }
     free(session);
     return code;

@@ -43,9 +43,9 @@ static void print_figures(const struct outcome *outcome) {
     bool is_many = outcome->events >= 10000;
 
     (void)printf(
-        "        a node sent %.0f B/s (%.1f KB a day); %.0f %% of all "
+        "        mean traffic per node: %.0f B/s (%.1f KB per day); %.0f %% of "
         "datagrams arrived\n"
-        "        %.*f%s events in %.1f s, %.0f a second\n",
+        "        simulated %.*f%s events in %.1f s (%.0f per second)\n",
         (double)verdict->bytes_mean / 86400, (double)verdict->bytes_mean / 1000,
         total != 0 ? 100.0 * (double)arrived / (double)total : 0.0,
         is_many ? 2 : 0,
@@ -73,7 +73,7 @@ void print_verdict(const struct outcome *outcome,
             (void)printf("  %s%s%s  %s\n",
                          colours ? finding->broken ? "\033[31m" : "\033[32m"
                                  : "",
-                         finding->broken ? " NO " : "yes ",
+                         finding->broken ? "FAIL" : "ok  ",
                          colours ? "\033[0m" : "", finding->text);
         }
         print_figures(outcome);
@@ -82,12 +82,13 @@ void print_verdict(const struct outcome *outcome,
     if (verdict->violations != 0) {
         for (uint32_t i = 0; i < verdict->count; i++) {
             if (verdict->findings[i].broken) {
-                (void)fprintf(stderr,
-                              "violation: %s\n  seed %u, version %s, event "
-                              "%llu; again: ",
-                              verdict->findings[i].text, scenario->world.seed,
-                              QRES_VERSION_TEXT,
-                              (unsigned long long)verdict->findings[i].event);
+                (void)fprintf(
+                    stderr,
+                    "check failed: %s\n"
+                    "  seed %u, version %s, event %llu; to reproduce: ",
+                    verdict->findings[i].text, scenario->world.seed,
+                    QRES_VERSION_TEXT,
+                    (unsigned long long)verdict->findings[i].event);
                 print_replay(stderr, options, scenario);
                 (void)fputc('\n', stderr);
             }

@@ -177,7 +177,7 @@ static int draw_grid(struct view *view) {
     screen_ink(&view->screen, -1);
     if (grid.each > 1) {
         screen_move(&view->screen, view->screen.height - 2, 2);
-        screen_put(&view->screen, "a cell is %u nodes", grid.each);
+        screen_put(&view->screen, "%u nodes per cell", grid.each);
     }
     return 2 + (int)grid.columns * grid.width;
 }
@@ -228,24 +228,23 @@ static void draw_figures(struct view *view, int column) {
 
 static const char *news_text(const struct view *view,
                              const struct sim_news *news) {
-    static const char *const regimes[] = {"calm", "prestorm", "a storm",
-                                          "adapting"};
+    static const char *const regimes[] = {"is calm", "is in prestorm",
+                                          "is in a storm", "is adapting"};
 
     if (news->notes == 0) {
         return sim_world_power(view->run->world, news->host) == SIM_POWER_OFF
                    ? "lost power"
-                   : "has power";
+                   : "powered on";
     }
-    return (news->notes & QRES_NOTE_BAN) != 0      ? "caught a liar"
-           : (news->notes & QRES_NOTE_CURED) != 0  ? "was healed by a neighbour"
-           : (news->notes & QRES_NOTE_GENE) != 0   ? "uses another gene"
-           : (news->notes & QRES_NOTE_JOINED) != 0 ? "is synchronised"
-           : (news->notes & QRES_NOTE_CLOCK) != 0  ? "saw a wrong clock"
-           : (news->notes & QRES_NOTE_PARKED) != 0 ? "waits for its clock"
-           : (news->notes & QRES_NOTE_SINGULAR) != 0
-               ? "has nothing left to learn"
+    return (news->notes & QRES_NOTE_BAN) != 0        ? "banned an attacker"
+           : (news->notes & QRES_NOTE_CURED) != 0    ? "adopted a peer's gene"
+           : (news->notes & QRES_NOTE_GENE) != 0     ? "installed a new gene"
+           : (news->notes & QRES_NOTE_JOINED) != 0   ? "is synchronised"
+           : (news->notes & QRES_NOTE_CLOCK) != 0    ? "detected a wrong clock"
+           : (news->notes & QRES_NOTE_PARKED) != 0   ? "paused: clock jumped"
+           : (news->notes & QRES_NOTE_SINGULAR) != 0 ? "has converged"
            : (news->notes & QRES_NOTE_STILL) != 0
-               ? "has a sensor that stands still, or moves again"
+               ? "sensor stuck/unstuck"
                : regimes[view->run->faces[news->host].regime % 4];
 }
 
@@ -281,7 +280,7 @@ static void draw(struct view *view) {
                (double)scenario->world.time_us / 1e6);
     screen_put(&view->screen, "round %llu  %s\033[K",
                (unsigned long long)(now_us / scenario->swarm.period_us),
-               view->is_over     ? "over"
+               view->is_over     ? "finished"
                : view->is_paused ? "paused"
                                  : "");
     column = draw_grid(view) + 3;
@@ -289,7 +288,7 @@ static void draw(struct view *view) {
     draw_news(view, column);
     screen_move(&view->screen, view->screen.height, 2);
     screen_put(&view->screen,
-               "space pause  . step  + - speed (%.3g x)  r again  q quit   "
+               "space pause  . step  + - speed (%.3g x)  r restart  q quit  "
                "CAPITAL: agrees\033[K",
                view->speed);
     screen_end(&view->screen);
@@ -349,7 +348,7 @@ int view_run(struct sim_run *run, const struct sim_crew *crew) {
     /* A minute for the whole run. */
     view.speed = (double)run->scenario->world.time_us / 60e6;
     if (!screen_open(&view.screen)) {
-        (void)say(EXIT_CODE_USAGE, "--view needs a terminal");
+        (void)say(EXIT_CODE_USAGE, "--view requires a terminal");
         return QRES_E_STATE;
     }
     while (key != 'q' && result == QRES_OK) {

@@ -81,7 +81,8 @@ def check_damage(build: Path, log: Path) -> None:
         done = replay(build / "qres-sim", other)
         found = read(done, 4)
         assert 0 < found["events"] < events and found["others"] == 0, found
-        assert found["left_out_bytes"] > 0 and "are left out" in done.stderr, done
+        assert found["left_out_bytes"] > 0, done
+        assert "bytes at offset" in done.stderr, done
     empty = log.with_name("empty")
     empty.touch()
     assert replay(build / "qres-sim", empty).returncode == 4

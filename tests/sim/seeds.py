@@ -41,7 +41,7 @@ def main() -> int:
             good = seeds - len(faults) >= hold
             broken += not good
             print(f"{'ok' if good else 'not ok'} {number} - {scenario}: "
-                  f"{seeds - len(faults)} of {seeds} seeds hold", flush=True)
+                  f"{seeds - len(faults)} of {seeds} seeds pass", flush=True)
             for fault in faults:
                 print("#", fault, flush=True)
     return 1 if broken else 0

@@ -91,7 +91,8 @@ check liars-kept 0 run liars --nodes 56 --only liars-30
 # Among a majority of liars newcomers keep less.
 check liars-spoil 1 run liars --nodes 56 --only liars-30 \
     --set attack.exact=yes --set 'attack.share=70 %'
-if [ "$size" != small ] && ! grep -q 'violation: they keep' err; then
+if [ "$size" != small ] &&
+    ! grep -q 'check failed: joining nodes keep' err; then
     echo "# it did not say what newcomers kept"
     failed=1
 fi
@@ -107,7 +108,8 @@ check flood 0 run flood --nodes 30
 # A liar that wins is a violation.
 check won 1 run framing --nodes 40 --set attack.kind=shift \
     --set 'attack.share=60 %' --set swarm.judges=no
-if [ "$size" != small ] && ! grep -q 'violation: .* newcomers save' err; then
+if [ "$size" != small ] &&
+    ! grep -q 'check failed: .* joining nodes save' err; then
     echo "# it did not say what newcomers lost"
     failed=1
 fi

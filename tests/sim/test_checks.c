@@ -91,7 +91,7 @@ static void silence_is_noticed(void **state) {
 
     (void)state;
     run_with(BASE "[swarm]\ngossips = no\n", NULL, &fault, &run);
-    assert_true(is_found(&run, "hold the same state"));
+    assert_true(is_found(&run, "hold the same global model"));
     assert_true(is_found(&run, "are synchronised"));
     sim_run_close(&run);
 }
@@ -102,8 +102,8 @@ static void costs_are_noticed(void **state) {
 
     (void)state;
     run_with(BASE "bytes_second = 10\nbytes_day = 10000\n", NULL, &fault, &run);
-    assert_true(is_found(&run, "bytes a second"));
-    assert_true(is_found(&run, "bytes a day"));
+    assert_true(is_found(&run, "bytes per second"));
+    assert_true(is_found(&run, "bytes per day"));
     sim_run_close(&run);
 }
 
@@ -142,7 +142,7 @@ static void burdens_are_noticed(void **state) {
             run.program = (struct sim_program){repeat_step, &fault, NULL};
         }
         finish(&run);
-        assert_int_equal(is_found(&run, "neighbours of a wrong clock"),
+        assert_int_equal(is_found(&run, "peers of a node with a wrong clock"),
                          repeats);
         sim_run_close(&run);
     }
@@ -159,7 +159,7 @@ static void drift_is_noticed(void **state) {
                        : BASE "[faults]\nuntil = 17 rounds\n"
                               "[attack]\nkind = extreme\nshare = 25 %\n",
                  NULL, &fault, &run);
-        assert_int_equal(is_found(&run, "attackers move the merged model"),
+        assert_int_equal(is_found(&run, "attackers move the global model"),
                          asked);
         sim_run_close(&run);
     }
@@ -233,7 +233,8 @@ static void late_distrust_is_noticed(void **state) {
         assert_int_equal(sim_files_open(scenario, error), QRES_OK);
         assert_int_equal(sim_run_open(&run, scenario, NULL), QRES_OK);
         finish(&run);
-        assert_int_equal(is_found(&run, "liar is trusted"), rows[i].is_broken);
+        assert_int_equal(is_found(&run, "attacker is trusted"),
+                         rows[i].is_broken);
         assert_int_equal(run.trust.liars, scenario->attack.open ? 0 : 9 * 3);
         sim_run_close(&run);
         sim_files_close(scenario);
@@ -319,8 +320,8 @@ static void forgery_is_noticed(void **state) {
     (void)state;
     run_with(BASE, forge_step, &fault, &run);
     assert_true(fault.count != 0);
-    assert_true(is_found(&run, "never said") ||
-                is_found(&run, "said two things"));
+    assert_true(is_found(&run, "forged model update") ||
+                is_found(&run, "equivocation evidence against"));
     sim_run_close(&run);
 }
 
@@ -371,7 +372,7 @@ static void a_node_that_spins_is_noticed(void **state) {
 
     (void)state;
     run_with(BASE, spin_step, &fault, &run);
-    assert_true(is_found(&run, "node 11 wants a tick"));
+    assert_true(is_found(&run, "node 11 is stuck in a timer loop"));
     sim_run_close(&run);
 }
 

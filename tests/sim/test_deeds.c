@@ -161,18 +161,18 @@ static void bad_deeds_say_what_is_wrong(void **state) {
         const char *text;
         const char *part;
     } rows[] = {
-        {"cutt 5 s", "\"cutt 5 s\": needs cut, split, join"},
-        {"join 5 s; cut", "\"cut\": needs"},
-        {"cut 5", "a time behind its name"},
+        {"cutt 5 s", "\"cutt 5 s\": expected cut, split, join"},
+        {"join 5 s; cut", "\"cut\": expected"},
+        {"cut 5", "a time after the name"},
         {"cut 5 s 10 % 20 %", "a radius from 0 % to 100 %"},
         {"cut 5 s 10 % 20.5 % 130 %", "a radius from 0 % to 100 %"},
-        {"cut 5 s 10 % 120 % 30 %", "y from 0 % to 100 %"},
+        {"cut 5 s 10 % 120 % 30 %", "a y position from 0 % to 100 %"},
         {"cut 5 s 10 % 20 % 30 % for", "[for TIME]"},
         {"cut 5 s 10 % 20 % 30 % for 0 s", "above zero"},
-        {"move 5 s 10 %", "y from"},
+        {"move 5 s 10 %", "a y position from"},
         {"liars 5 s", "a share"},
         {"join 5 s now", "join TIME"},
-        {"split 60 s", "\"split 60 s 50 %\": the run ends before"},
+        {"split 60 s", "\"split 60 s 50 %\": the time must be before the end"},
     };
     static struct sim_scenarios scenarios;
     struct sim_scenario *scenario = read_base(&scenarios);
@@ -194,7 +194,7 @@ static void bad_deeds_say_what_is_wrong(void **state) {
     set(scenario, "");
     assert_int_equal(sim_deeds_add(scenario, "join 5 s", 5000001, error),
                      QRES_E_DATA);
-    assert_non_null(strstr(error, "is over"));
+    assert_non_null(strstr(error, "is in the past"));
     assert_int_equal(scenario->deeds.count, 0);
     scenario->zone.radius = 0;
     assert_int_equal(sim_deeds_add(scenario, "move 5 s 1 % 1 %", 0, error), 0);

@@ -189,25 +189,26 @@ static void partitions_part(void **state) {
 
 static void errors_name_line_and_key(void **state) {
     static const char *const texts[][2] = {
-        {"[world]\nnodes = many\n",
-         "test:2: world.nodes: \"many\" is not a whole number from 5 on"},
-        {"[links]\n\nlos = 3 %\n", "test:3: links.los: no such key"},
-        {"[links]\nloss = 101 %\n",
-         "test:2: links.loss: \"101 %\" is not a share: 0 % to 100 %"},
+        {"[world]\nnodes = many\n", "test:2: invalid world.nodes value 'many': "
+                                    "expected an integer from 5 upwards"},
+        {"[links]\n\nlos = 3 %\n",
+         "test:3: unknown key 'links.los'; see `qres-sim help scenario`"},
+        {"[links]\nloss = 101 %\n", "test:2: invalid links.loss value '101 %': "
+                                    "expected a percentage from 0 % to 100 %"},
         {"[world]\nlayout = torus\n",
-         "test:2: world.layout: \"torus\" is not one of full grid ring random "
-         "edges"},
+         "test:2: invalid world.layout value 'torus': expected one of: full "
+         "grid ring random edges"},
         {"[world]\nnodes = 9\n[run a]\nlinks.x = 2\n",
-         "test:4: links.x: no such key"},
-        {"what\n", "test:1: not `key = value`"},
-        {"[world\nnodes = 9\n", "test:1: [ without ]"},
+         "test:4: unknown key 'links.x'; see `qres-sim help scenario`"},
+        {"what\n", "test:1: expected `key = value`"},
+        {"[world\nnodes = 9\n", "test:1: missing ']' after the section name"},
         {"[world]\nnodes = 9\n  nodes = 10\n",
-         "test:3: world.nodes: stands there twice"},
-        {"[swarm]\nhistory = 3\n",
-         "test:2: swarm.history: \"3\" is not a whole number from 8 to 255"},
+         "test:3: duplicate key 'world.nodes'"},
+        {"[swarm]\nhistory = 3\n", "test:2: invalid swarm.history value '3': "
+                                   "expected an integer from 8 to 255"},
         {"[attack]\nkind = flood\nshare = 9 %\n",
-         "test: faults.until: faults and attacks need a time behind "
-         "faults.from to last to"},
+         "test: faults and attacks require a faults.until that is later than "
+         "faults.from"},
     };
     static struct sim_scenarios scenarios;
     char error[SIM_ERROR_SIZE];

@@ -180,7 +180,7 @@ test("a seed is a run", () => {
 
   assert.equal(digests[0], digests[1]);
   assert.notEqual(digests[0], digests[2]);
-  assert.throws(() => simulator.simulate({ scenario: "nothing" }), /no scenario/);
+  assert.throws(() => simulator.simulate({ scenario: "nothing" }), /unknown scenario 'nothing'/);
 });
 
 /** A thread of Node that looks like a worker of a page, on both sides. */
@@ -227,7 +227,7 @@ test("a world in a worker is the same, however far a step gets", () => {
   assert.ok(first.picture.time < 10 && first.more);
   assert.equal(digest, near.digest());
   assert.deepEqual(last.picture, near.look());
-  assert.match(refusal, /^Error: world\.deeds: "cut 18 s.*is over/);
+  assert.match(refusal, /^Error: world\.deeds: "cut 18 s.*is in the past/);
 });
 
 test("a picture names who healed whom", () => {

@@ -186,8 +186,8 @@ static int make_changes(struct sim_scenario *scenario, char *lines) {
         char *mark = strchr(line, '=');
 
         if (mark == NULL) {
-            (void)snprintf(problem, sizeof problem, "%.40s: not KEY=VALUE",
-                           line);
+            (void)snprintf(problem, sizeof problem,
+                           "invalid setting '%.40s': expected KEY=VALUE", line);
             return QRES_E_DATA;
         }
         *mark = '\0';
@@ -204,7 +204,8 @@ static int choose(struct simulation *own, const char *name, const char *run,
     const char *title = text == name ? "scenario" : name;
 
     if (text == NULL) {
-        (void)snprintf(problem, sizeof problem, "%.80s: no scenario", name);
+        (void)snprintf(problem, sizeof problem, "unknown scenario '%.80s'",
+                       name);
         return QRES_E_FOUND;
     }
     if (sim_scenario_read(&own->scenarios, title, text, NULL, problem) !=
@@ -213,7 +214,7 @@ static int choose(struct simulation *own, const char *name, const char *run,
     }
     own->scenario = find_run(&own->scenarios, run);
     if (own->scenario == NULL) {
-        (void)snprintf(problem, sizeof problem, "%.80s: has no run %.80s",
+        (void)snprintf(problem, sizeof problem, "%.80s: unknown run '%.80s'",
                        title, run);
         return QRES_E_FOUND;
     }
