@@ -117,9 +117,10 @@ int main(void) {
     }
     if ((size_t)written != sizeof rows ||
         memcmp(rows, back, sizeof rows) != 0) {
-        fprintf(stderr, "one_call: other bytes came back\n");
+        fprintf(stderr, "one_call: the restored rows differ from the input\n");
         return 1;
     }
-    printf("%zu bytes, %ld coded, every byte came back\n", sizeof rows, size);
+    printf("compressed %zu bytes to %ld; round trip verified\n", sizeof rows,
+           size);
     return 0;
 }

@@ -1,7 +1,7 @@
 /*
  * read_column.c: the mean of a column on one day.
  *
- * Usage: read_column FILE COLUMN DAY NEXT_DAY, days as in 2025-06-01.
+ * Usage: read_column FILE NAME FROM TO, days as in 2025-06-01.
  */
 #include <qres-files.h>
 #include <stdio.h>
@@ -12,7 +12,7 @@ int main(int count, char **words) {
     struct qres_file *file = NULL;
     struct qres_rows *rows = NULL;
     const struct qres_batch *batch;
-    struct qres_error error = {.text = "FILE COLUMN DAY NEXT_DAY"};
+    struct qres_error error = {.text = "usage: read_column FILE NAME FROM TO"};
     double sum = 0;
     double values = 0;
     int bad = count != 5 || qres_open(&file, words[1], NULL, &error);

@@ -6,7 +6,7 @@ set -eu
 top=$(cd "$(dirname "$0")/.." && pwd)
 for tool in arm-none-eabi-gcc qemu-system-arm; do
     command -v "$tool" >/dev/null || {
-        echo "run_on_board: no $tool"
+        echo "run_on_board: $tool not found; install it to run this example"
         exit 77
     }
 done

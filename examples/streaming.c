@@ -210,7 +210,7 @@ int main(int argc, char **argv) {
     if (status != QRES_OK || rows != ROWS) {
         return fail(argv[1], status != QRES_OK ? status : QRES_E_END);
     }
-    printf("%lu rows, %lu bytes, %ld coded, every reading came back\n",
+    printf("compressed %lu rows from %lu bytes to %ld; round trip verified\n",
            (unsigned long)rows, (unsigned long)rows * ROW_SIZE, size);
     return 0;
 }

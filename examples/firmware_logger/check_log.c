@@ -60,7 +60,7 @@ int main(int argc, char **argv) {
            qres_load16(rows + 2 * same) == (uint16_t)adc_table[same]) {
         same++;
     }
-    printf("%zu of %zu readings identical, %zu bytes in the log, %.2f bits a "
+    printf("%zu of %zu readings identical, %zu bytes in the log, %.2f bits per "
            "reading\n",
            same, READINGS, size, 8.0 * (double)size / (double)READINGS);
     return same == READINGS ? 0 : 1;

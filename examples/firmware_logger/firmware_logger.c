@@ -66,7 +66,7 @@ static void watch(struct qres_still *still, int16_t reading) {
     int was_still = still->is_still;
 
     if (qres_still_step(still, reading) != was_still) {
-        say(was_still ? "adc: moves again\n" : "adc: stands still\n");
+        say(was_still ? "adc: sensor recovered\n" : "adc: sensor is stuck\n");
     }
 }
 

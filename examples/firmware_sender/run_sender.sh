@@ -17,13 +17,13 @@ sed '1,/{/d' "$here/../firmware_logger/adc_table.h" |
     awk '{ print $1; print 3300 - int((NR - 1) / 64) + int($1 / 512) }' \
         >expected
 od -An -v -w2 -td2 --endian=little sent.raw | tr -d ' ' | cmp - expected
-echo "every row came as the device read it"
+echo "the decoded rows match the device's readings"
 
 # One wrong byte in the middle must not pass.
 size=$(wc -c <sent.pk)
 dd if=/dev/zero of=sent.pk bs=1 seek=$((size / 2)) count=2 conv=notrunc \
     2>/dev/null
 if "$qres" packets decode sent.pk -o wrong.raw 2>/dev/null; then
-    echo "run_sender: a damaged packet was accepted"
+    echo "run_sender: a corrupt packet was accepted"
     exit 1
 fi

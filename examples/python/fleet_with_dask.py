@@ -46,9 +46,10 @@ def main() -> None:
     with tempfile.TemporaryDirectory() as folder:
         paths = make_fleet(Path(folder), count)
         alone, together = mean(paths, 1), mean(paths, 4)
-    print(f"{count} files: {alone:.6f} in one process, {together:.6f} in four")
+    print(f"mean of {count} files: {alone:.6f} with one process, "
+          f"{together:.6f} with four")
     if alone != together:
-        sys.exit("they differ")
+        sys.exit("fleet_with_dask: the two means differ")
 
 
 if __name__ == "__main__":

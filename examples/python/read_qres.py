@@ -84,7 +84,7 @@ LIMITS = (c_uint8 * 4096)()
 def load_library():
     name = os.environ.get("QRES_LIBRARY") or ctypes.util.find_library("qres")
     if name is None:
-        raise OSError("libqres.so not found: set QRES_LIBRARY")
+        raise OSError("libqres.so not found; set QRES_LIBRARY to its path")
     library = ctypes.CDLL(name)
     library.qres_result_text.restype = ctypes.c_char_p
     library.qres_decoder_schema.restype = POINTER(Schema)
@@ -111,7 +111,7 @@ class Decoder:
     def check(self, status):
         if status != 0:
             text = self.library.qres_result_text(status).decode()
-            raise ValueError(f"no whole .qres file: {text}")
+            raise ValueError(f"not an intact .qres file: {text}")
 
     def groups(self):
         """Yields the schema in force and the rows, a group at a time."""
@@ -321,7 +321,7 @@ def main():
         print(f"{name}: {len(values)} x {kind}, first {values[0]}, "
               f"last {values[-1]}")
     for name, escapes in table.escapes.items():
-        print(f"{name}: no numbers in {escapes}")
+        print(f"{name}: non-numeric cells by row: {escapes}")
 
 
 if __name__ == "__main__":

@@ -105,7 +105,7 @@ async function tellOdd(table) {
   const { judged, suspicions } = await table.judge().catch(() => none);
   const list = suspicions.map(({ column, what, from, to, words }) => {
     const item = element("p");
-    const until = to === Infinity ? "on" : `to ${time.format(to)}`;
+    const until = to === Infinity ? "onwards" : `to ${time.format(to)}`;
 
     item.append(
       element("strong", `${table.columns[column].name} ${words || what}`),
@@ -116,8 +116,8 @@ async function tellOdd(table) {
 
   if (list.length === 0) {
     const answer = judged
-      ? "No sensor is suspect."
-      : "Whether a sensor lies shows from 10 days of readings on.";
+      ? "No faulty sensors detected."
+      : "Detecting faulty sensors requires at least 10 days of readings.";
 
     list.push(element("p", answer));
   }
@@ -175,7 +175,7 @@ async function show(file) {
     offer("qres", packed, `${stem}.qres`);
     offer("text", text, original);
     say(
-      `${file.name}: ${count.format(table.rows)} rows of ` +
+      `${file.name}: ${count.format(table.rows)} rows, ` +
         `${table.columns.length} column${table.columns.length === 1 ? "" : "s"}. ` +
         `${sizeOf(table.size)} as .qres, ` +
         `${sizeOf(table.textSize)} as text.`,

@@ -95,10 +95,10 @@ test("a table is shown, and saved as the command writes it", () =>
     await drop(page, "stations.csv", stations);
     const file = packed(stations);
     const size = (file.length / 1000).toLocaleString("en", { maximumFractionDigits: 1 });
-    await shows(page.locator("#status"), `2,928 rows of 7 columns. ${size} KB as .qres`);
+    await shows(page.locator("#status"), `2,928 rows, 7 columns. ${size} KB as .qres`);
     assert.equal(await page.locator("figure").count(), 7);
     assert.equal(await page.locator("figure svg").count(), 6);
-    await shows(page.locator("#odd"), "No sensor is suspect.");
+    await shows(page.locator("#odd"), "No faulty sensors detected.");
     assert.deepEqual(await save(page, "Save as .qres"), ["stations.qres", file]);
     assert.deepEqual(await save(page, "Save as text"), ["stations.csv", stations]);
     // And that file again, from which the text comes.
@@ -114,7 +114,7 @@ test("a typed table is shown, and saved as CSV", () =>
       execFileSync(join(process.env.QRES_BUILD, program), words, { cwd: folder });
     run("tests/wasm/write_typed_tables");
     await drop(page, "typed.qres", readFileSync(join(folder, "archive.qres")));
-    await shows(page.locator("#status"), "typed.qres: 250 rows of 17 columns");
+    await shows(page.locator("#status"), "typed.qres: 250 rows, 17 columns");
     assert.equal(await page.locator("figure svg").count(), 11);
     assert.deepEqual(await save(page, "Save as text"), [
       "typed.csv",
@@ -137,9 +137,9 @@ test("what cannot be read says why, and leaves nothing of the file before", () =
   visit(async (page) => {
     const status = page.locator("#status");
     await drop(page, "two.csv", "Zeit;Größe;Ort\n2026-01-01 00:00;1,5;Süd\n2026-01-01 00:10;1,7;\n");
-    await shows(status, "two.csv: 2 rows of 3 columns");
+    await shows(status, "two.csv: 2 rows, 3 columns");
     await shows(page.locator("figcaption"), "Größe");
-    await shows(page.locator("#odd"), "shows from 10 days of readings on");
+    await shows(page.locator("#odd"), "requires at least 10 days of readings");
     const faults = {
       "cut.qres": [packed(stations).subarray(0, 5000), "is cut"],
       "empty.csv": ["", "is empty"],
@@ -157,7 +157,7 @@ test("of a large file and a small one behind it, the last is shown", () =>
     const rows = Array.from({ length: 100000 }, (_, i) => `${i},${(i * 7919) % 1000}\n`);
     const large = `number,value\n${rows.join("")}`;
     await drop(page, "large.csv", large);
-    await shows(page.locator("#status"), "large.csv: 100,000 rows of 2 columns");
+    await shows(page.locator("#status"), "large.csv: 100,000 rows, 2 columns");
     assert.equal((await save(page, "Save as text"))[1].toString(), large);
     await drop(page, "large.csv", large);
     await drop(page, "small.csv", "a\n1\n2\n");
