@@ -1,8 +1,8 @@
 /*
  * qres-files.h: tables in files: read .qres, CSV and .npy, write .qres.
  *
- * Room: file (host/file); link libqres-files. Spec: none; docs/FILES.md tells
- * the clients' side, examples/read_column.c is the shortest use.
+ * Room: file (host/file); link libqres-files. Spec: none. See
+ * docs/guides/c-tables.md, and examples/read_column.c for a short example.
  *
  * Rows and columns, never pages. Zeroed structs mean defaults. Functions that
  * return int return 0 or QRES_E_*: outputs are then untouched, and the error,

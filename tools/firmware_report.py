@@ -1,20 +1,20 @@
 #!/usr/bin/env python3
-"""firmware_report.py: flash, RAM, stack and instructions on small CPUs.
+"""firmware_report.py: measures flash, RAM, stack and instructions on small CPUs.
 
-    firmware_report.py             the table of docs/EMBEDDING.md, Markdown;
-                                   with --write it is put there
-    firmware_report.py packets     that of packets, two channels, 256 rows
-    firmware_report.py rooms       text, data and bss of each room
-    firmware_report.py stack       the deepest frames on Cortex-M3 at -Os
-    firmware_report.py gate        the limits, one TAP row each
-    firmware_report.py check       docs/EMBEDDING.md holds that very table
-    firmware_report.py exact       counts are exact: equal in two runs, and
-                                   2,000 more for 1,000 turns more of a loop
-                                   of two instructions
+    firmware_report.py             print the level 0 codec table as Markdown
+    firmware_report.py packets     print the table for packets of 256 rows
+    firmware_report.py rooms       print the text, data and bss of each module
+    firmware_report.py stack       print the largest frames on Cortex-M3 at -Os
+    firmware_report.py gate        check the limits, one TAP row per limit
+    firmware_report.py check       compare both tables with the documentation
+    firmware_report.py exact       check the instruction counter: two runs must
+                                   agree, and 1,000 more iterations of a
+                                   two-instruction loop must add 2,000
 
-Instructions are counted by QEMU (-icount) with the board's own timer and do
-not depend on the machine that runs it. Exit status: 0, 1, 77 (a tool is
-missing). Standard library only.
+The tables are published in docs/reference/firmware-footprint.md; --write updates
+them. QEMU counts instructions (-icount) with the board's own timer, so the
+counts do not depend on the host. Exit status: 0 on success, 1 on failure, 77 if
+a tool is missing. Requires only the standard library.
 """
 
 import argparse
@@ -118,7 +118,7 @@ def board_of(cpu, level, options):
     board = Board(cpu, level, options.build)
     tool = board.row.missing()
     if tool is not None:
-        print("firmware_report: no " + tool)
+        print(f"firmware_report: {tool} not found; run tools/install-packages test")
         sys.exit(1 if options.require_all else SKIPPED)
     return board
 
@@ -162,7 +162,7 @@ def frames_of(objects):
 
 def command_rooms(options):
     """One line a CPU, level and room."""
-    print("%-11s %-4s %-6s %7s %6s %6s" % ("cpu", "", "room", "text", "data",
+    print("%-11s %-4s %-6s %7s %6s %6s" % ("cpu", "", "module", "text", "data",
                                            "bss"))
     for cpu in CPUS:
         for level in LEVELS:
@@ -205,10 +205,10 @@ def a_sample(values, name):
 
 
 def table_lines(options):
-    """The Markdown table of docs/EMBEDDING.md."""
-    yield ("| CPU | build | flash: encoder / decoder / both | RAM a channel: "
-           "encoder / decoder | stack: encoder / decoder | "
-           "instructions a sample: encode / decode |")
+    """The Markdown table of the level 0 codec."""
+    yield ("| CPU | Build | Flash: encoder / decoder / both | RAM per channel: "
+           "encoder / decoder | Stack: encoder / decoder | "
+           "Instructions per sample: encode / decode |")
     yield "|---|---|---|---|---|---|"
     for cpu in options.cpu:
         for level in LEVELS:
@@ -239,11 +239,11 @@ def measure_packets(board):
 
 def packet_lines(options):
     """The Markdown table of packets."""
-    yield ("| packets on | build | flash: encoder / decoder / both / encoder "
-           "with references | RAM a channel: level 0 / 1 / with references | "
-           "RAM a link: encoder / decoder | stack, level 1: encoder / decoder "
-           "| instructions a sample, level 0: encode / decode | level 1: "
-           "encode / decode | one of two columns with a reference: encode / "
+    yield ("| Packet CPU | Build | Flash: encoder / decoder / both / "
+           "cross-column encoder | RAM per channel: level 0 / level 1 / "
+           "cross-column | RAM per link: encoder / decoder | Stack at level 1: "
+           "encoder / decoder | Instructions per sample at level 0: encode / "
+           "decode | At level 1: encode / decode | Cross-column: encode / "
            "decode |")
     yield "|---|---|---|---|---|---|---|---|---|"
     for cpu in options.cpu:
@@ -264,9 +264,9 @@ def packet_lines(options):
                         for way in ("encode", "decode")]))
 
 
-PAGE = os.path.join(TOP, "docs", "EMBEDDING.md")
+PAGE = os.path.join(TOP, "docs", "reference", "firmware-footprint.md")
 PACKET_CPUS = ("Cortex-M0", "Cortex-M3", "RV32IMAC")
-TABLES = {"| CPU |": table_lines, "| packets on |": packet_lines}
+TABLES = {"| CPU |": table_lines, "| Packet CPU |": packet_lines}
 
 
 def written_table(text, head):
@@ -293,11 +293,11 @@ def command_table(options):
 
 
 def command_packets(options):
-    return print_table(options, "| packets on |")
+    return print_table(options, "| Packet CPU |")
 
 
 def command_check(options):
-    """The tables of docs/EMBEDDING.md are what the commands print."""
+    """Compares the documented tables with a new measurement."""
     with open(PAGE, encoding="utf-8") as file:
         text = file.read()
     good = True
@@ -308,10 +308,10 @@ def command_check(options):
         measured = list(table(options))
         for line in measured:
             if line not in written:
-                print("measured: " + line)
+                print("measured:   " + line)
         for line in written:
             if line not in measured:
-                print("written:  " + line)
+                print("documented: " + line)
         good = good and written == measured
     return 0 if good else 1
 
@@ -342,11 +342,11 @@ def gate_packets(rows, options):
                      values["flash." + part], PACKET_TEXT_MAX)
         for level, limit in enumerate(PACKET_CHANNEL_MAX):
             name = "level%d" % level
-            rows.add("packet level %d%s, state of a channel, bytes"
+            rows.add("packet level %d%s, bytes of state per channel"
                      % (level, build), values["state." + name] +
                      (values["state.taps"] if level else 0), limit)
             for way in ("encode", "decode"):
-                rows.add("packet level %d %s%s, instructions a sample"
+                rows.add("packet level %d %s%s, instructions per sample"
                          % (level, way, build),
                          a_sample(values, name + "." + way),
                          PACKET_INSTRUCTIONS_MAX[build])
@@ -364,9 +364,9 @@ def command_gate(options):
                  flash["core"] + flash["compiler"] + flash["memory"],
                  TEXT_MAX)
         for way in ("encode", "decode"):
-            rows.add("%s%s, state of a channel, bytes" % (way, level),
+            rows.add("%s%s, bytes of state per channel" % (way, level),
                      values["state." + way], CHANNEL_MAX)
-            rows.add("%s%s, instructions a sample" % (way, level),
+            rows.add("%s%s, instructions per sample" % (way, level),
                      a_sample(values, "wave." + way), instructions)
     gate_packets(rows, options)
     return rows.finish()
@@ -381,7 +381,8 @@ def command_exact(options):
         first, second = board.run(output), board.run(output)
         more = int(first["loop_twice"]) - int(first["loop"])
         same = first == second
-        print("%-11s %s instructions in both runs, %d for 1,000 turns of two"
+        print("%-11s %s instructions in both runs, %d for 1,000 iterations of a "
+              "two-instruction loop"
               % (cpu, first["wave.encode"] if same else "different", more))
         # Timers tick faster than instructions, not in step with them.
         good = good and same and abs(more - 2000) <= 1
@@ -399,18 +400,18 @@ def main():
     parser.add_argument("--build",
                         default=os.path.join(TOP, "build", "firmware"))
     parser.add_argument("--cpu", action="append", choices=CPUS,
-                        help="this one alone")
+                        help="measure only this CPU (repeatable)")
     parser.add_argument("--all-levels", action="store_true",
-                        help="the gate at -O2 as well, between -Os and -O3")
+                        help="gate: check -O2 in addition to -Os and -O3")
     parser.add_argument("--require-all", action="store_true",
-                        help="a missing tool is an error")
+                        help="fail instead of skipping if a tool is missing")
     parser.add_argument("--write", action="store_true",
-                        help="put the table into docs/EMBEDDING.md")
+                        help="update the table in the documentation")
     parser.add_argument("command", nargs="?", default="table",
                         choices=sorted(commands))
     options = parser.parse_args()
     if options.write and options.cpu:
-        parser.error("--write takes all rows")
+        parser.error("--write updates all rows and cannot be used with --cpu")
     options.cpu = options.cpu or list(CPUS)
     try:
         return commands[options.command](options)

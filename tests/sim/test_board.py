@@ -2,7 +2,7 @@
 """test_board.py: a Cortex-M3 with 64 KB is a member of a swarm.
 
 Usage: test_board.py PROGRAM: runs board_member with the board in QEMU, and
-looks for the bytes that the member takes in docs/EMBEDDING.md.
+compares its RAM use with docs/reference/firmware-footprint.md.
 """
 
 import os
@@ -23,6 +23,7 @@ FIRMWARE = ("swarm_member.c", "board_arm.c", "memory.c", "stack.c")
 LIMITS = ("-DQRES_SMALL", "-DQRES_DIMENSION_MAX=8", "-DQRES_AUTHORS_MAX=32",
           "-DQRES_ASSEMBLY_SIZE=488", "-DQRES_BLAKE3_DEPTH_MAX=6",
           "-DQRES_PASSIVE_MAX=8", "-DQRES_WINDOW_LEAN")
+PAGE = "docs/reference/firmware-footprint.md"
 STACK_MAX = 1280 # bytes, with signatures that are hashes
 
 
@@ -60,9 +61,9 @@ def main() -> int:
              build(target, folder)], "the swarm", cwd=here)
     print(text, end="")
     used = dict(line.split() for line in text.splitlines())
-    with open(os.path.join(TOP, "docs", "EMBEDDING.md")) as file:
-        is_written = f"| all of it | {used['ram']} |" in file.read()
-    rows = (("it takes what docs/EMBEDDING.md says", is_written),
+    with open(os.path.join(TOP, PAGE)) as file:
+        is_written = f"| Total | {used['ram']} |" in file.read()
+    rows = ((f"its RAM use matches {PAGE}", is_written),
             (f"its stack is below {STACK_MAX} bytes",
              int(used["stack"]) < STACK_MAX))
     for number, (name, good) in enumerate(rows, 1):

@@ -299,16 +299,23 @@ def test_zarr(folder):
 
 
 def test_document(folder):
-    """The page runs from its first line to its last."""
-    (folder / "samples").symlink_to(TREE / "samples")
-    page = (TREE / "docs/PYTHON.md").read_text("utf-8")
-    blocks = re.findall(r"^```python\n(.*?)^```$", page, re.M | re.S)
-    assert len(blocks) > 4
-    subprocess.run([sys.executable, "-c", "\n".join(blocks)], cwd=folder,
-                   check=True, stdout=subprocess.DEVNULL,
-                   env={**os.environ, "MPLBACKEND": "svg",
-                        "MPLCONFIGDIR": str(folder)})
-    assert (folder / "neighbours.svg").stat().st_size > 10000
+    """Runs the Python examples of each page in a directory of its own."""
+    for page in sorted((TREE / "docs").rglob("*.md")):
+        blocks = re.findall(r"^```python\n(.*?)^```$", page.read_text("utf-8"),
+                            re.M | re.S)
+        if not blocks:
+            continue
+        directory = folder / page.stem
+        directory.mkdir()
+        (directory / "samples").symlink_to(TREE / "samples")
+        done = subprocess.run([sys.executable, "-c", "\n".join(blocks)],
+                              cwd=directory, check=False, stdout=subprocess.DEVNULL,
+                              env={**os.environ, "MPLBACKEND": "svg",
+                                   "MPLCONFIGDIR": str(folder)})
+        assert done.returncode == 0, f"the examples in {page} failed"
+    assert (folder / "use-python/frame.qres").exists()
+    assert (folder / "dataframes/day.qres").exists()
+    assert (folder / "faulty-sensors/neighbours.svg").stat().st_size > 10000
 
 
 def test_dask(_):
