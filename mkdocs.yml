@@ -24,6 +24,7 @@ nav:
       - tutorials/use-python.md
   - Guides:
       - Files:
+          - guides/compress-files.md
           - guides/input-formats.md
           - guides/append-and-join.md
           - guides/query.md
@@ -32,7 +33,9 @@ nav:
           - guides/recovery.md
       - Libraries:
           - guides/dataframes.md
+          - guides/numpy-and-zarr.md
           - guides/c-tables.md
+          - guides/c-write-tables.md
           - guides/c-codec.md
       - Recorder:
           - guides/run-the-recorder.md
@@ -45,6 +48,7 @@ nav:
           - guides/firmware.md
           - guides/radio-packets.md
           - guides/predictive-suppression.md
+          - guides/firmware-swarm.md
       - Swarms:
           - guides/run-a-swarm.md
           - guides/neighbour-checks.md
@@ -65,6 +69,7 @@ nav:
       - reference/python-api.md
       - reference/javascript-api.md
       - reference/errors.md
+      - reference/data-types.md
       - reference/limits.md
       - reference/compatibility.md
       - reference/firmware-footprint.md
