@@ -7,6 +7,16 @@ endif()
 qres_test(docs.shown LABELS docs
   COMMAND ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/test_documents.py
           ${PROJECT_BINARY_DIR})
+foreach(name site lengths)
+  qres_test(docs.${name} LABELS docs
+    COMMAND ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/test_${name}.py)
+endforeach()
+if(TARGET qresd AND TARGET qres-sim)
+  qres_test(docs.reference LABELS docs
+    COMMAND ${Python3_EXECUTABLE}
+            ${PROJECT_SOURCE_DIR}/tools/reference/make_reference.py
+            ${PROJECT_BINARY_DIR} --check)
+endif()
 qres_test(long.paper LABELS long:paper
   COMMAND ${Python3_EXECUTABLE} ${PROJECT_SOURCE_DIR}/docs/paper/build_paper.py
           ${PROJECT_BINARY_DIR}/paper.pdf)
