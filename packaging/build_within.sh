@@ -53,7 +53,7 @@ packed=/tmp/jena.qres
     $emulator /usr/bin/qres compress "$source/samples/jena.csv" -o $packed
     $emulator /usr/bin/qres decompress $packed -o - | cmp - "$source/samples/jena.csv"
     echo 21.5 | $emulator /usr/bin/qresd --stdin oven --http 0 2>&1 |
-        grep 'answers at'
+        grep 'listening on'
     $emulator /usr/bin/qres query oven | grep 21.5
 }
 echo "digest $(sha256sum $packed)"

@@ -1,13 +1,13 @@
 #!/usr/bin/env python3
-"""story.py: seven weeks of a fleet without a server, as its machines tell them.
+"""story.py: runs eight recorders through seven simulated weeks and reports their events.
 
 Usage: story.py BUILD FOLDER [--day SECONDS] [--days N]
 
-Eight processes of qresd, on this machine alone, stand for eight machines. Six read the
-thermometers of stations.csv, two the ozone of ozone.csv, and a day passes in a second or
-less. A sensor drifts, a machine dies, a memory card is copied: that is done to them, and
-printed in brackets. All else is what their logs say and what they answer, so killing one
-by hand makes another story.
+Eight qresd processes on this machine form a swarm. Six record the temperatures in
+stations.csv and two the ozone in ozone.csv; a simulated day takes a second or less. The
+script injects three faults, which it prints in brackets: a drifting sensor, a crash and a
+cloned node. Everything else comes from the logs and status of the recorders, so killing
+one of them changes the output.
 """
 
 from __future__ import annotations
@@ -46,18 +46,19 @@ COPIED, COPY_STANDS_AT, COPY_DAY = "Tiantan", "Dingling", 27
 
 # What logs say of a node, or of all, and how they take it back.
 SAYINGS = {
-    "model": (r"node \d+ shares a model with sky, made by \d+ members", None),
-    "wrong": (r"hill: node (?P<node>\d+): temp reads (?P<off>\S+) too (?P<way>\w+) .*",
-              r"hill: node (?P<node>\d+): temp is no longer suspect"),
-    "silent": ((r"hill: node (?P<node>\d+) says nothing since [^;]*"
-               r"(?:; neighbours say temp (?P<expected>\S+), within (?P<bound>\S+))?"),
-               r"hill: node (?P<node>\d+) speaks again"),
-    "double": (r"node (?P<node>\d+) said two things in round \d+, and is heard no more",
+    "model": (r"node \d+ joined swarm sky; the global model aggregates .*", None),
+    "wrong": ((r"hill: node (?P<node>\d+): column temp has been faulty since [^;]*; "
+               r"reads (?P<off>\S+) too (?P<way>\w+)"),
+              r"hill: node (?P<node>\d+): column temp is no longer faulty"),
+    "silent": ((r"hill: node (?P<node>\d+) has been offline since [^;]*"
+               r"(?:; estimate for temp (?P<expected>\S+) \+/- (?P<bound>\S+))?"),
+               r"hill: node (?P<node>\d+) is no longer offline"),
+    "double": (r"node (?P<node>\d+) is banned: it signed conflicting model updates .*",
                None),
 }
 # What they say of themselves.
-OWN = {r"air: is not what it was: (\w+)": "{} says: a storm. Its {} is not what it was.",
-       r"air: is what it was again": "{} says: the storm is over."}
+OWN = {r"air: anomaly detected in column (\w+)": "{} detects an anomaly in its {} column.",
+       r"air: anomaly ended; .*": "{} reports that the anomaly has ended."}
 
 
 @dataclass
@@ -191,7 +192,7 @@ class Story:
         for machine in self.alive():
             if machine.process and machine.process.poll() is not None:
                 machine.end = f"{self.now():%-d %B}"
-                self.tell(f"({machine.name}'s machine dies.)")
+                self.tell(f"({machine.name} has crashed.)")
 
     # ---- what is done to them --------------------------------------------
 
@@ -200,7 +201,7 @@ class Story:
 
     def let_drift(self) -> None:
         self.named(DRIFTS).drifts_since = self.hour
-        self.tell(f"({DRIFTS}'s thermometer begins to drift, by half a degree a day.)")
+        self.tell(f"({DRIFTS}'s thermometer starts to drift by 0.5 degrees per day.)")
 
     def kill(self) -> None:
         process = self.named(DIES).process
@@ -224,9 +225,9 @@ class Story:
             shutil.copytree(self.folder / machine.name, self.folder / self.copy.name)
         self.start(machine, card)
         self.start(self.copy, "copy.join")
-        self.tell(f"({COPIED}'s memory card was copied. After a power cut two machines "
-                  f"start that both say they are {COPIED}.)" if is_first else
-                  "(There is another power cut, and both start again.)")
+        self.tell(f"({COPIED}'s memory card is cloned. After a power cut, two nodes "
+                  f"start with the identity of {COPIED}.)" if is_first else
+                  "(After another power cut, both nodes restart.)")
         self.deeds.append(((self.now() - START) // DAY + 7, self.copy_card))
 
     # ---- what they say ---------------------------------------------------
@@ -248,7 +249,7 @@ class Story:
             if not rumour.by:
                 del self.rumours[kind, number]
                 if rumour.is_told:
-                    self.tell(f"The others say: {rumour.of.name} is well again.")
+                    self.tell(f"Its neighbours report: {rumour.of.name} has recovered.")
             elif not rumour.is_told and self.is_known(kind, rumour):
                 rumour.is_told = True
                 self.tell(self.sentence(kind, rumour))
@@ -273,25 +274,26 @@ class Story:
 
     def sentence(self, kind: str, rumour: Rumour) -> str:
         name, words, count = rumour.of.name, rumour.words, len(rumour.by)
-        others = f"{count} others say" if count > 1 else "One other says"
+        others = f"{count} nodes report" if count > 1 else "One node reports"
         if kind == "model":
-            digests = [each["node"]["model"] or "nothing"
+            digests = [each["node"]["model"] or "none"
                        for each in self.ask_all().values()]
-            return (f"{len(digests)} machines have learned one model together. Asked for "
-                    f"its digest, they say {' and '.join({d[:8] for d in digests})}.")
+            return (f"{len(digests)} nodes share a global model, with the digest "
+                    f"{' and '.join({d[:8] for d in digests})}. It does not yet affect "
+                    "their compression or fault detection.")
         if kind == "wrong":
             text = (f"{others}: {name} reads {float(words['off']):.1f} degrees too "
                     f"{words['way']}.")
             if rumour.of.drifts_since:
                 hours = (rumour.since - rumour.of.drifts_since) // HOUR
-                text += f" They found out after {hours} hours of weather."
+                text += f" Detection took {hours} simulated hours."
             return text
         if kind == "silent":
-            return f"{others}: {name} is silent." + (
-                f" It would read {float(words['expected']):.1f} degrees now, give or take "
-                f"{float(words['bound']):.1f}." if words["expected"] else "")
+            return f"{others}: {name} is offline." + (
+                f" Its estimated temperature is {float(words['expected']):.1f} +/- "
+                f"{float(words['bound']):.1f} degrees." if words["expected"] else "")
         self.deeds.clear()
-        return f"{others}: {name} said two things at a time, and is heard no more."
+        return f"{others}: {name} signed two conflicting updates and is banned."
 
     def ask_all(self) -> dict[str, dict[str, Any]]:
         """What the machines answer, if possible all in one round."""
@@ -318,10 +320,10 @@ class Story:
                   and (truth := machine.readings.get(row["time"][:16]))]
         if misses:
             print(textwrap.fill(
-                f"{machine.name} is dead, but its column goes on. {witness} has "
-                f"{len(misses)} hours of it that neighbours estimated. They are "
-                f"{sum(misses) / len(misses):.1f} degrees off in the mean from what its "
-                "thermometer read, which nobody was told.", 80))
+                f"{machine.name} is offline, but {witness} has imputed {len(misses)} hours "
+                "of its temperature from the other stations. The mean absolute error is "
+                f"{sum(misses) / len(misses):.1f} degrees, measured against the real "
+                "readings, which no node received.", 80))
 
     def sum_up(self) -> None:
         answers = self.ask_all()
@@ -330,7 +332,7 @@ class Story:
         for machine in self.machines:
             if machine.end and machine.quantity == "temp":
                 self.compare_estimates(machine)
-        print("\nmachine    recorded   as .qres   smaller   sent a day   model")
+        print("\nnode            CSV      .qres     ratio     sent/day   model")
         for machine in self.machines:
             table = self.folder / f"{machine.name}.csv"
             self.qres("query", "air", "--state", machine.name, "-o", table.name)
@@ -345,7 +347,7 @@ class Story:
                 line += ("banned" if ("double", machine.number) in self.rumours
                          else (answer["node"]["model"] or "none")[:8])
             else:
-                line += f"{'':16}" + (f"died on {machine.end}" if machine.end
+                line += f"{'':16}" + (f"crashed on {machine.end}" if machine.end
                                       else "no answer")
             print(line)
 
@@ -358,8 +360,9 @@ class Story:
             swarms = ("sky", "hill") if machine.quantity == "temp" else ("sky",)
             self.start(machine, *(f"{swarm}/node-{machine.number:02}.join"
                                   for swarm in swarms))
-        self.tell("Eight machines start. Six read thermometers in and round Beijing, two "
-                  "measure ozone there. To kill one yourself: kill -9 " + ", ".join(
+        self.tell("Eight nodes start. Six measure temperature and two measure ozone in and "
+                  "around Beijing. To crash one yourself, use kill -9 with its process "
+                  "ID: " + ", ".join(
                       f"{each.process.pid} ({each.name})" for each in self.machines
                       if each.process) + ".")
         with contextlib.suppress(KeyboardInterrupt):  # which ends it early
@@ -390,7 +393,7 @@ def main() -> None:
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("build", type=Path)
     parser.add_argument("folder", type=Path)
-    parser.add_argument("--day", type=float, default=0.6, help="seconds that a day takes")
+    parser.add_argument("--day", type=float, default=0.6, help="seconds per simulated day")
     parser.add_argument("--days", type=int, default=50)
     words = parser.parse_args()
     story = Story(words.build, words.folder, words.day)

@@ -88,7 +88,7 @@ static int begin(struct recorder *recorder) {
         bad = recorder_start_timer(recorder);
     }
     if (bad != 0) {
-        news("%s", uv_strerror(bad));
+        news("cannot start the event loop: %s", uv_strerror(bad));
     }
     return bad;
 }
@@ -109,8 +109,8 @@ static int record(struct recorder *recorder) {
 
     tending_warn(&recorder->settings);
     if (getenv(WALL_CLOCK_NAME) != NULL) { /* maybe by mistake */
-        news(WALL_CLOCK_NAME " is set: times are those of a story, and pass "
-                             "%u times as fast",
+        news(WALL_CLOCK_NAME
+             " is set: using a simulated clock at %u times real speed",
              (unsigned)wall_clock_speed());
     }
     bad = recorder_open(recorder);
@@ -169,7 +169,7 @@ static int run_recorder(struct recorder *recorder) {
     if (recorder->is_again) {
         listening_hand_on();
         own_program_restart(recorder->words);
-        news("cannot start again: %s", strerror(errno));
+        news("cannot restart to reload the configuration: %s", strerror(errno));
         return QRESD_EXIT_IO;
     }
     return code;

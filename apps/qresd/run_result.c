@@ -21,10 +21,10 @@ int run_result_say(const struct source *sources, size_t count) {
             stats->read[STREAM_ROWS] + stats->read[STREAM_TEXT] - rows - texts;
 
         if (texts == 0) {
-            news("%s: %llu rows safe", name, rows);
+            news("%s: %llu row%s synced", name, rows, rows == 1 ? "" : "s");
         } else {
-            news("%s: %llu rows safe, %llu line%s of text", name, rows, texts,
-                 texts == 1 ? "" : "s");
+            news("%s: %llu row%s synced, %llu unparsed line%s", name, rows,
+                 rows == 1 ? "" : "s", texts, texts == 1 ? "" : "s");
         }
         if (lost != 0) {
             news("%s: %llu rows lost: %s", name, lost,
@@ -45,7 +45,8 @@ int run_result_of_test(const struct source *sources, size_t count,
 
     for (size_t i = 0; i < count; i++) {
         if (sources[i].stream.stats.read[STREAM_ROWS] == 0 && !is_stopped) {
-            news("%s: no row came", sources[i].stream.config.name);
+            news("%s: no row received; check the source and its format",
+                 sources[i].stream.config.name);
             code = 3;
         }
     }

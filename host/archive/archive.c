@@ -49,8 +49,8 @@ int archive_open(struct archive *archive, const char *state, const char *stream,
     memset(archive, 0, sizeof *archive);
     if (!archive_is_name(stream)) {
         return fault_set(fault, QRES_E_ARG,
-                         "\"%s\" is no name of a stream: letters, digits, "
-                         "'-', '_' and '.' are",
+                         "invalid stream name \"%.100s\": expected 1 to 100 "
+                         "letters, digits, '-', '_' or '.'",
                          stream);
     }
     archive->folder = archive_path(state, stream, NULL);
@@ -285,7 +285,9 @@ static int begin_file(struct archive *archive, const char *day,
         }
         archive->passed = *fault;
     }
-    return fault_set(fault, QRES_E_LIMIT, "too many files of one day");
+    return fault_set(fault, QRES_E_LIMIT,
+                     "reached the limit of %d files for the day %s",
+                     FILES_A_DAY - 1, day);
 }
 
 /* ---- rows ---------------------------------------------------------------- */
@@ -333,7 +335,7 @@ int archive_turn(struct archive *archive, const char *day,
     QRES_ASSERT(archive->folder != NULL && strlen(day) < ARCHIVE_DAY_SIZE);
     if (is_open(archive) && !row_tail_has_name(archive->tail)) {
         (void)fault_set(&archive->passed, QRES_E_FOUND,
-                        "its rows were taken away");
+                        "its write-ahead log was deleted or moved");
         leave_file(archive);
         result = archive_make_folder(archive->folder, fault);
         if (result != QRES_OK) {

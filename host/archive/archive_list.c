@@ -70,7 +70,7 @@ int archive_make_folder(char *path, struct fault *fault) {
         if (access(path, F_OK) != 0) {
             result = folder_make(path, 0777) == 0
                          ? QRES_OK
-                         : fault_system(fault, "cannot make the folder");
+                         : fault_system(fault, "cannot create the directory");
         } else if (levels <= SYNCED_LEVELS && folder_sync(path) != 0 &&
                    errno != EROFS) { /* a mount point in a read-only root */
             result = fault_system(fault, "cannot sync the directory");
@@ -197,8 +197,8 @@ int archive_list(struct archive_list *list, const char *state,
         result = folder == NULL
                      ? fault_set(fault, QRES_E_MEMORY, "out of memory")
                  : errno == ENOENT
-                     ? fault_set(fault, QRES_E_FOUND, "no stream of that name")
-                     : fault_system(fault, "cannot read the folder");
+                     ? fault_set(fault, QRES_E_FOUND, "no such stream")
+                     : fault_system(fault, "cannot read the directory");
         free(folder);
         return result;
     }

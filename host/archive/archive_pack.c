@@ -86,7 +86,8 @@ static int make_like(const char *next, const struct stat *before,
     if (file >= 0) {
         (void)close(file);
     }
-    return is_like ? QRES_OK : fault_system(fault, "cannot make its new file");
+    return is_like ? QRES_OK
+                   : fault_system(fault, "cannot create the compacted file");
 }
 
 /* All rows of `path` in a new file, which is on the disk then. */
@@ -133,14 +134,15 @@ static int swap(const char *path, const char *next, const struct stat *before,
     if (result == QRES_OK &&
         (tail.rows.size != 0 || stat(path, &facts) != 0 ||
          facts.st_ino != before->st_ino || facts.st_size != before->st_size)) {
-        result = fault_set(fault, QRES_E_STATE, "rows came to it meanwhile");
+        result = fault_set(fault, QRES_E_STATE,
+                           "rows were appended during compaction");
     }
     /* An old tail must not return beside the new file after a power cut. */
     if (result == QRES_OK) {
         result = row_tail_sync(&tail, fault);
     }
     if (result == QRES_OK && rename(next, path) != 0) {
-        result = fault_system(fault, "cannot rename its new file");
+        result = fault_system(fault, "cannot rename the compacted file");
     }
     if (result == QRES_OK) {
         result = folder_keep(path, fault);
@@ -205,7 +207,7 @@ int archive_pack(const char *path, struct archive_gain *gain,
             result = copy(path, next, "edge", &before, fault);
         }
         if (result == QRES_OK && stat(next, &after) != 0) {
-            result = fault_system(fault, "cannot find its new file");
+            result = fault_system(fault, "cannot find the compacted file");
         }
         if (result == QRES_OK) {
             result = swap(path, next, &before, fault);

@@ -89,8 +89,11 @@ static int read_entries(DIR *entries, struct qres_buffer *list,
         errno = 0;
         entry = readdir(entries);
         if (entry == NULL) {
-            return errno == 0 ? QRES_OK
-                              : fault_system(fault, "cannot list arrivals");
+            return errno == 0
+                       ? QRES_OK
+                       : fault_system(
+                             fault,
+                             "cannot list the arrival dates of late rows");
         }
         if (strlen(entry->d_name) != 2 * DAY_LENGTH + 1 ||
             entry->d_name[DAY_LENGTH] != '_') {
@@ -112,8 +115,10 @@ int arrivals_read(struct arrivals *arrivals, const char *directory,
 
     *arrivals = (struct arrivals){NULL, 0};
     if (entries == NULL) {
-        return errno == ENOENT ? QRES_OK
-                               : fault_system(fault, "cannot list arrivals");
+        return errno == ENOENT
+                   ? QRES_OK
+                   : fault_system(fault,
+                                  "cannot list the arrival dates of late rows");
     }
     result = read_entries(entries, &list, fault);
     (void)closedir(entries);

@@ -284,7 +284,7 @@ int archive_query_open(struct archive_query *query,
                                                   .stop = request->to,
                                                   .columns = request->columns}};
     if (!archive_is_name(request->stream)) {
-        return fault_set(fault, QRES_E_FOUND, "no stream of that name");
+        return fault_set(fault, QRES_E_FOUND, "no such stream");
     }
     if (request->last_s != 0) {
         query_time_since(request->state, request->stream, request->last_s,

@@ -133,7 +133,7 @@ def recorder(work, *words):
         return wait_for(find)
 
     try:
-        logged("records into")
+        logged("recording to")
         yield process, logged
         process.terminate()
         assert process.wait(TIMEOUT_S) == 0, (work / "log").read_text()
@@ -172,9 +172,9 @@ def check_udp(work, host, number):
     with recorder(work, "--config", "q.ini") as (process, logged):
         send(number, port, "1,2\n")
         process.send_signal(signal.SIGHUP)
-        logged("reads its settings again")
+        logged("reloading the configuration")
         send(number, port, "3,4\n")
-        logged("records into.*records into")
+        logged("recording to.*recording to")
         (work / "q.ini").write_text(f"[stream a]\nudp = [::1%nonesuch]:{port}\n")
         process.send_signal(signal.SIGHUP)
         logged("udp: cannot resolve")
@@ -185,7 +185,7 @@ def check_udp(work, host, number):
 
 def check_http(work, host, number):
     with recorder(work, "--post", "a", "--http", f"{host}:0") as (_, logged):
-        port = int(logged(r"answers at http://\S+:(\d+)\n")[1])
+        port = int(logged(r"listening on http://\S+:(\d+)\n")[1])
         assert ask(number, port, f"{host}:{port}") == 200
         assert ask(number, port, f"other.example:{port}") == 403
 

@@ -48,7 +48,7 @@ def recorder(work, *words, **options):
                                    stdin=subprocess.PIPE, stderr=log, text=True,
                                    **options)
     try:
-        wait_for(lambda: "records into" in logged(work) or process.poll() is not None)
+        wait_for(lambda: "recording to" in logged(work) or process.poll() is not None)
         yield process
         process.terminate()
         assert process.wait(TIMEOUT_S) == 0, logged(work)
@@ -131,12 +131,13 @@ def syntax(work):
 def errors_name_their_line(work):
     comment = "; " + "c" * 1000 + "\n"
     for text, expected in (
-            (comment + "kep-days = 1\n", 'q.ini:2: no key "kep-days"'),
-            ("nonsense\nkep-days = 1\n", "q.ini:1: neither"),
-            ("keep-days = 1\n  2\n", "q.ini:2: neither"),
-            (comment + "[stream a]\n[stream b]\nudp = 1\n", "q.ini:2: no source"),
+            (comment + "kep-days = 1\n", 'q.ini:2: unknown key "kep-days"'),
+            ("nonsense\nkep-days = 1\n", "q.ini:1: syntax error"),
+            ("keep-days = 1\n  2\n", "q.ini:2: syntax error"),
+            (comment + "[stream a]\n[stream b]\nudp = 1\n",
+             "q.ini:2: the section has no source"),
             ("\n[stream a\n", "q.ini:2: expected ]"),
-            (f"[stream {'n' * 101}]\nudp = 1\n", "named by 1 to 100"),
+            (f"[stream {'n' * 101}]\nudp = 1\n", "expected 1 to 100"),
             ("\nstate = a\0b\n", "q.ini:2: contains a zero byte"),
             (f"listen = {'1' * 90}:9\n", "q.ini:1: invalid listen address"),
             ("\n;" + "c" * 2**20, "q.ini:2: the line is longer")):
@@ -188,7 +189,7 @@ def run_hook(work, script, arguments=""):
 
 def hook_errors_are_logged(work):
     log = run_hook(work, "echo one >&2; echo two >/dev/stderr; printf end >&2; exit 3")
-    for line in "one", "two", "end", "ended with exit code 3":
+    for line in "one", "two", "end", "the exec program exited with status 3":
         assert f"qresd: ./hook: {line}\n" in log, log
     log = run_hook(work, "head -c 200000 /dev/zero | tr '\\0' @ >&2; kill -KILL $$")
     assert "./hook: terminated by signal 9" in log, log[-300:]
@@ -230,7 +231,7 @@ def status_with_a_long_path(work):
         with recorder(work, "--state", state, "--follow", "x=a.csv") as process:
             assert status(work, state)[0]["pid"] == process.pid
             process.send_signal(signal.SIGHUP)
-            wait_for(lambda: logged(work).count("records into") == 2)
+            wait_for(lambda: logged(work).count("recording to") == 2)
             assert status(work, state)[0]["pid"] == process.pid
         assert not [path for path in work.rglob("*") if path.is_socket()]
 
@@ -253,7 +254,7 @@ def status_without_sockets(work):
         (work / f"crashed/run/{process.pid}").rename(work / "crashed/run/1")
     for state in "s", "crashed":
         done = run(work, "qres", "node", "status", "--state", state)
-        assert done.returncode == 1 and "no recorder runs" in done.stderr, done
+        assert done.returncode == 1 and "no recorder is running" in done.stderr, done
 
 
 # ---- cert install -------------------------------------------------------------------

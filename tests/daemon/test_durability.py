@@ -134,7 +134,7 @@ class Run:
             capture_output=True,
             text=True,
         )
-        assert done.returncode == 0 or "no stream" in done.stderr, done.stderr
+        assert done.returncode == 0 or "no such stream" in done.stderr, done.stderr
         return [row for row in done.stdout.splitlines() if not row.startswith("time")]
 
     def read_durable(self, stream="x"):
@@ -304,7 +304,7 @@ def dead_disk(run):
     sent = rows(1, 0, 30) + rows(2, 0, 5) + rows(3, 0, 5)
     run.arm()
     status = record(run, sent)
-    count = int(re.search(r"x: (\d+) rows safe", run.log.read_text())[1])
+    count = int(re.search(r"x: (\d+) rows synced", run.log.read_text())[1])
     assert status == (0 if count == len(sent) else 3), run.log.read_text()
     run.cut_power()
     assert run.read() == sent[:count]

@@ -129,7 +129,8 @@ def storm_of_a_stranger_is_seen(fleet: Fleet) -> None:
     node = fleet.wait_for(
         lambda node: any(each["healed_by"] for each in node["members"]), same_weather)
     healed = next(each for each in node["members"] if each["healed_by"])
-    line = f"node {healed['serial']} healed by node {healed['healed_by']}\n"
+    line = (f"node {healed['serial']} adopted a gene (predictor) "
+            f"from node {healed['healed_by']}\n")
     assert line in fleet.log(healed["serial"]).read_text(), line
 
 

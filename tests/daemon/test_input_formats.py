@@ -89,7 +89,7 @@ def write_inputs(node, inputs, suffix=""):
 
 def await_streams(node, process, streams):
     for stream in streams:
-        node.hear(process, f"stream {stream}: ")
+        node.hear(process, f"{stream}: detected ")
     process.terminate()
     assert node.end(process) == 0, node.said
 
@@ -133,7 +133,7 @@ def json_strings_survive_restarts_and_compaction(node):
         assert node.record(json_lines(added)) == 0
         assert sorted(recorded(node, "x"), key=str) == sorted(rows, key=str)
     before = recorded(node, "x")
-    assert node.tend("x") == ["x: 2026-01-02 coded anew"]
+    assert node.tend("x") == ["x: compacted 2026-01-02 from"]
     assert recorded(node, "x") == before
     path, = (node.state / "archive/x").iterdir()
     assert path.read_bytes()[6:8] == b"\1\2", "quoted strings need format 1.2"

@@ -71,10 +71,11 @@ def is_shut_out(number: int, nodes: dict[int, dict[str, Any]]) -> bool:
 def revoked_member_is_shut_out(swarm: FarSwarm) -> None:
     """One machine is told, and is back with that after it was killed."""
     said = swarm.qres("cert", "revoke", "fleet", "3")
-    assert said == "fleet/node-03.revoked: for any machine of the swarm\n", said
+    assert said == ("wrote fleet/node-03.revoked; "
+                    "install it on any node with `qres cert install`\n"), said
     swarm.qres("cert", "install", "fleet/node-03.revoked", "--state", "apart")
     swarm.wait_for(partial(is_shut_out, 3), PATIENCE_S)
-    assert "  revoked: 3\n" in swarm.qres("node", "status", "--state", "state")
+    assert "  revoked nodes: 3\n" in swarm.qres("node", "status", "--state", "state")
     swarm.kill(1)
     swarm.start(1)
     swarm.wait_for(partial(is_shut_out, 3), PATIENCE_S)
@@ -103,7 +104,7 @@ def speak_after(rounds: dict[int, int], nodes: dict[int, dict[str, Any]]) -> boo
 def tells_of_bad_links(swarm: FarSwarm) -> None:
     """A swarm that was founded for better ones."""
     end = time.monotonic() + PATIENCE_S
-    while "founded for better links" not in (swarm.folder / "log1").read_text():
+    while "packet loss is higher than" not in (swarm.folder / "log1").read_text():
         assert time.monotonic() < end
         time.sleep(0.1)
 

@@ -31,8 +31,8 @@ IS_LONG = sys.argv[2:] == ["long"]
 PERIOD_S = 40 if IS_LONG else 24  # of masked rounds; a step of them waits a quarter
 LEAD_S = 4  # before the first of them, to find each other
 READINGS = 1100
-NO_PART = "takes no part in masked rounds"  # it records, and tells no model
-UNMASKED = "tells every member its own model"  # no mistake, but worth a word
+NO_PART = "the node publishes no model updates"  # it records, and tells no model
+UNMASKED = "publishes its own model to all nodes"  # no mistake, but worth a word
 
 Nodes = dict[int, dict[str, Any]]
 
@@ -149,7 +149,8 @@ def sum_is_that_of_all(folder: Path) -> None:
         check_sum(swarm.wait_for(lambda nodes: have_one_sum(nodes, 6, 6)))
         for number in 1, 3, 4, 5, 6:
             log = (folder / f"log{number}").read_text()
-            assert "node 2 lied" in log and "dealt shares" in log, log
+            assert "node 2 violated the protocol" in log, log
+            assert "distributed shares" in log, log
         swarm.wait_for(lambda nodes: len({node["model"] for node in nodes.values()}) == 1
                        and nodes[1]["authors"] == 6)
     finally:
@@ -172,18 +173,18 @@ def rosters_that_do_not_count(folder: Path) -> None:
         assert (done.returncode == 0) == (wanted in {"", NO_PART, UNMASKED}), done
         assert wanted in done.stderr, done
 
-    refuses("masked.roster: cannot be read")
+    refuses("masked.roster: cannot read")
     qres(folder, "swarm", "roster", "other")
     shutil.copy(folder / "other/masked.roster", roster)
-    refuses("is the roster of another swarm")
+    refuses("the roster belongs to another swarm")
     roster.unlink()
     qres(folder, "swarm", "roster", "fleet")
     refuses("")
     whole = roster.read_bytes()
     roster.write_bytes(whole[:100] + bytes([whole[100] ^ 1]) + whole[101:])
-    refuses("was changed")
+    refuses("the roster is not signed")
     roster.write_bytes(whole[:-1])
-    refuses("is no roster")
+    refuses("corrupt, or not a roster")
     roster.write_bytes(whole)
     (memory,) = (folder / "refusing/swarm").glob("*")
     (memory / "masked").write_bytes(b"QRMK")
@@ -191,7 +192,7 @@ def rosters_that_do_not_count(folder: Path) -> None:
     refuses(UNMASKED, "--masked", "no")
     (memory / "masked").unlink()
     qres(folder, "swarm", "roster", "fleet", "--audit", "25")
-    refuses("prove their models only when asked", "--masked", "yes",
+    refuses("requires proofs only on request", "--masked", "yes",
             "--proofs-always", "yes")
 
 
@@ -238,7 +239,7 @@ def roster_is_renewed(folder: Path) -> None:
         swarm.wait_for(lambda nodes: all(node["masked"]["done"] >= 2
                                          for node in nodes.values()))
         roster.write_bytes(old)
-        swarm.wait_for(lambda _: swarm.logs().count("is older than the one") == 5)
+        swarm.wait_for(lambda _: swarm.logs().count("the roster is older than") == 5)
         assert all(node["masked"]["roster"] == number for node in swarm.look().values())
     finally:
         swarm.end()
@@ -280,11 +281,12 @@ def who_cannot_prove_is_left_out(folder: Path) -> None:
         nodes = swarm.wait_for(lambda nodes: have_one_sum(
             {serial: node for serial, node in nodes.items() if serial in honest}, 5, 5))
         check_sum({serial: nodes[serial] for serial in honest})
-        assert "node 2 owes the proof of its model" in qres(
+        assert "node 2 is excluded from secure aggregation" in qres(
             folder, "node", "status", "--state", "state")
         for number in honest - {1}:
             log = (folder / f"log{number}").read_text()
-            assert log.count("did not prove") == log.count("node 2 did not prove") == 1, log
+            assert log.count("sent no norm proof") == 1, log
+            assert "node 2 sent no norm proof" in log, log
     finally:
         swarm.end()
 

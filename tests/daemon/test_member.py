@@ -128,7 +128,7 @@ def says_what_it_cannot_learn(swarm: Swarm) -> None:
              f"127.0.0.1:{swarm.ports[0]}"], cwd=swarm.folder, input="a,b\n1,2\n",
             capture_output=True, text=True, check=False, timeout=PATIENCE_S)
         assert done.returncode == 0, done
-        assert done.stderr.count("there is no column c") == wanted, done
+        assert done.stderr.count("the input has no column c") == wanted, done
 
 
 def members_agree(swarm: Swarm) -> None:
@@ -139,7 +139,7 @@ def members_agree(swarm: Swarm) -> None:
                            and nodes[1]["round"] > first["round"])[1]
     assert later["model"] != first["model"]  # it goes on
     words = swarm.qres("node", "peers", "--state", "state").splitlines()
-    assert sum(line.startswith("node ") and "the same on 8 of 8" in line
+    assert sum(line.startswith("node ") and "identical on 8 of 8" in line
                for line in words) == NODES, words
     assert any("loss 0 %" in line for line in words), words
 
@@ -168,13 +168,13 @@ def one_process_is_a_node(swarm: Swarm) -> None:
              "--listen", f"127.0.0.1:{free_ports(1)[0]}"], cwd=swarm.folder,
             capture_output=True, text=True, check=False, timeout=PATIENCE_S)
         assert done.returncode == 3, done
-        assert "another qresd is this node" in done.stderr, done
+        assert "another qresd is already using this join file" in done.stderr, done
 
 
 def members_leave(swarm: Swarm) -> None:
     """The recorders go on."""
     said = swarm.qres("node", "leave", "--state", "state")
-    assert said.count(" of fleet leaves") == NODES, said
+    assert said.count(" of swarm fleet is leaving") == NODES, said
     swarm.wait_for(lambda nodes: not nodes)
     assert len(json.loads(swarm.qres("node", "status", "--json", "--state",
                                      "state"))) == NODES

@@ -213,8 +213,8 @@ def a_dead_sensor_goes_on(hill: Hill) -> None:
 
 
 def a_restart_forgets_nothing(hill: Hill) -> None:
-    hill.wait_for_event(f"suspect hill node {DRIFTS}: temp reads ")
-    hill.wait_for_event(f"missing hill node {DIES} says nothing since ")
+    hill.wait_for_event(f"suspect hill node {DRIFTS}: column temp has been faulty ")
+    hill.wait_for_event(f"missing hill node {DIES} has been offline since ")
     hill.stop(1, signal.SIGTERM)
     hill.start(1)
     found = hill.wait_for(1, lambda found: has(found, DRIFTS, "suspect"))
@@ -226,8 +226,8 @@ def another_device_takes_its_place(hill: Hill) -> None:
     hill.qres("swarm", "replace", f"hill/node-{DIES:02}.join")
     hill.start(DIES, device)
     hill.wait_for(1, lambda found: has(found, device, "healthy"))
-    hill.wait_for_event(f"replaced hill node {device} is in the place of node {DIES}")
-    hill.wait_for_event(f"healthy hill node {device} speaks again")
+    hill.wait_for_event(f"replaced hill node {device} has replaced node {DIES}")
+    hill.wait_for_event(f"healthy hill node {device} is no longer offline")
 
 
 def they_share_a_model_as_well(hill: Hill) -> None:

@@ -81,7 +81,7 @@ def spent_budget_is_silence(folder: Path) -> None:
     privacy = recorder.wait_for(lambda privacy: not privacy["speaks"])
     assert (privacy["releases"], privacy["releases_left"]) == (1, 0), privacy
     end = time.monotonic() + PATIENCE_S
-    while "listens only" not in recorder.log.read_text():  # it looks now and then
+    while "budget is spent" not in recorder.log.read_text():  # it looks now and then
         assert time.monotonic() < end, recorder.log.read_text()
         time.sleep(0.1)
     recorder.end()
@@ -90,7 +90,7 @@ def spent_budget_is_silence(folder: Path) -> None:
 def budget_that_is_left_out_is_told(folder: Path) -> None:
     recorder = Recorder(folder)
     end = time.monotonic() + PATIENCE_S
-    while "without `privacy`" not in recorder.log.read_text():
+    while "`privacy` is now off" not in recorder.log.read_text():
         assert time.monotonic() < end, recorder.log.read_text()
         time.sleep(0.1)
     recorder.end()
@@ -99,9 +99,9 @@ def budget_that_is_left_out_is_told(folder: Path) -> None:
 def terms_without_effect_are_refused(folder: Path) -> None:
     """Who gives them believes that the node is private."""
     join = ("--join", "fleet/node-01.join")
-    for words, wanted in (((*join, "--privacy-days", "30"), "without privacy"),
-                          (("--privacy", "8"), "for a member of a swarm"),
-                          ((*join, "--privacy-delta", "1"), "privacy-delta: a number")):
+    for words, wanted in (((*join, "--privacy-days", "30"), "require --privacy"),
+                          (("--privacy", "8"), "require a swarm"),
+                          ((*join, "--privacy-delta", "1"), "invalid privacy-delta value")):
         done = subprocess.run(
             [BUILD / "qresd", "--state", "state", "--stdin", "t", *words], text=True,
             cwd=folder, capture_output=True, stdin=subprocess.DEVNULL, check=False)
@@ -113,7 +113,7 @@ def damaged_budget_is_no_new_one(folder: Path) -> None:
     budget.write_bytes(budget.read_bytes()[:-1])
     recorder = Recorder(folder, "--privacy", "8")
     assert recorder.process.wait(timeout=PATIENCE_S) == 3
-    assert "is damaged" in recorder.log.read_text()
+    assert "is corrupt" in recorder.log.read_text()
 
 
 def main() -> int:

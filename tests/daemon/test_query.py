@@ -32,10 +32,10 @@ def day(number, header="time,temp"):
 
 def serve(node):
     process = node.start("--http", "0", "--post", "live")
-    node.hear(process, "answers at")
-    while not re.search(r"answers at \S+\n", node.heard):
+    node.hear(process, "listening on")
+    while not re.search(r"listening on \S+\n", node.heard):
         node.heard += os.read(process.stderr.fileno(), 4096).decode()
-    return int(re.search(r"answers at http://\S*:(\d+)\n", node.heard)[1])
+    return int(re.search(r"listening on http://\S*:(\d+)\n", node.heard)[1])
 
 
 def request(port, stream, query="", body=None):
@@ -116,7 +116,7 @@ def same_requests_are_refused(node):
     port = serve(node)
     for stream, start, status, reason in (
         ("x", "yesterday", 400, b"yesterday is no time"),
-        ("none", None, 404, b"no stream of that name"),
+        ("none", None, 404, b"no such stream"),
     ):
         done, answer = ask_both(node, port, stream, start)
         assert done.returncode != 0 and done.stdout == b"" and reason in done.stderr, (

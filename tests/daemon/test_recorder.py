@@ -109,20 +109,20 @@ class Node:
         return self.end(self.start("--stdin", "x", *words), text)
 
     def tend(self, stream: str, *words: str) -> list[str]:
-        """The first four words of each line that is told."""
+        """The first four words of each printed line, without the word "column"."""
         if "--config" not in words:
             words = ("--stdin", stream, *words)
         process = self.start("--tend", *words)
         assert self.end(process) == 0, self.said
         # A byte 0 ends what was told, before days are coded.
-        told = self.printed.replace("\0", "")
+        told = self.printed.replace("\0", "").replace(": column ", ": ")
         return [" ".join(line.split()[:4]) for line in told.splitlines()]
 
     def query(self, *words: str) -> list[str]:
         done = subprocess.run(
             [BUILD / "qres", "query", "--state", self.state, *words],
             capture_output=True, text=True, check=False)
-        if "no stream of that name" in done.stderr:
+        if "no such stream" in done.stderr:
             return []  # nothing is safe yet
         assert done.returncode == 0, done.stderr
         return done.stdout.splitlines()
@@ -167,7 +167,7 @@ def records_what_is_printed(node: Node) -> None:
     assert node.record("procs -----\n r  b\n 1  2\n 3  4\nhm\n") == 0
     assert node.rows() == ["r,b", "1,2", "3,4"]
     assert node.rows("x.text") == ["line", "procs -----", "hm"]
-    assert "x: 2 rows safe, 2 lines of text" in node.said, node.said
+    assert "x: 2 rows synced, 2 unparsed lines" in node.said, node.said
 
 
 def goes_on_at_the_next_start(node: Node) -> None:
@@ -335,7 +335,7 @@ def waits_for_another_recorder(node: Node) -> None:
     first = node.start("--follow", f"x={log}", preload=node.slow_disk(300))
     node.wait_for(lambda: int(str(node.status().get("rows_safe", 0))) > 0)
     second = node.start("--follow", f"x={log}")
-    node.hear(second, "waits for another recorder")
+    node.hear(second, "another recorder is following")
     with log.open("a") as file:
         file.write(count(2000, 3000))
     first.terminate()
@@ -362,7 +362,7 @@ def keeps_a_table_that_grows(node: Node) -> None:
 def keeps_tables_apart(node: Node) -> None:
     assert node.record("a,b\n1,2\nc,d,e\n3,4,5\n") == 0
     assert node.rows() == ["a,b", "1,2", "c,d,e", "3,4,5"]
-    assert "goes on in a new file" in node.said, node.said
+    assert "starting a new one" in node.said, node.said
 
 
 def follows_a_file(node: Node) -> None:
@@ -375,7 +375,7 @@ def follows_a_file(node: Node) -> None:
         node.end(process)
 
     process = node.start("--follow", f"x={log}")
-    node.hear(process, f"x: waits for {log}: No such file")
+    node.hear(process, f"x: waiting for {log}: No such file")
     log.write_text("a b\n1 1\n2")
     node.wait_for(lambda: node.status().get("rows_safe") == 1)
     process.terminate()
@@ -426,40 +426,42 @@ def puts_what_speaks_together_into_a_row(node: Node) -> None:
             process.terminate()
             assert node.end(process) == 0
     assert node.rows() == ["south,north", *(f"{i}.5,{i}.5" for i in range(4))]
-    assert "new file" not in node.said, node.said
+    assert "starting a new one" not in node.said, node.said
 
 
 def refuses_wrong_settings(node: Node) -> None:
     path = node.folder / "q.ini"
     for text, reason in (
-            ("kep-days = 3\n", ':1: no key "kep-days"; did you mean "keep-days"? See qresd --help'),
-            ("\n[stream a]\nudp = 1\nfollow = b\n", ":4: a stream has one source"),
-            ("[streams]\nudp = 1\n", ":2: a section is [stream NAME]"),
-            ("keep-days = 3\nkeep-days = 3\n", ":2: a key is said once"),
-            ("keep-size = 3X\n", ":1: bytes are wanted"),
+            ("kep-days = 3\n",
+             ':1: unknown key "kep-days"; did you mean "keep-days"? See qresd --help'),
+            ("\n[stream a]\nudp = 1\nfollow = b\n",
+             ':4: cannot add a source to stream "a": it already has one'),
+            ("[streams]\nudp = 1\n", ':2: unknown section "streams"'),
+            ("keep-days = 3\nkeep-days = 3\n", ':2: duplicate key "keep-days"'),
+            ("keep-size = 3X\n", ':1: invalid keep-size value "3X"'),
             ("[stream a]\nudp = 70000\n", ":2: invalid udp address"),
             ("[stream a]\nudp = 192.0.2.300:5140\n", ":2: invalid udp address"),
-            ("[stream a b]\nudp = 1\n", ":2: a stream is named by"),
-            ("[stream a/]\nudp = 1\n", ":2: a stream is named by"),
-            ("[stream a/b/c]\nudp = 1\n", ":2: a stream is named by"),
+            ("[stream a b]\nudp = 1\n", ":2: invalid stream name"),
+            ("[stream a/]\nudp = 1\n", ":2: invalid stream name"),
+            ("[stream a/b/c]\nudp = 1\n", ":2: invalid stream name"),
             ("[stream a]\nudp = 1\n[stream a/b]\nudp = 2\n",
-             ":4: a stream has a source or parts"),
+             ':4: cannot add a part to stream "a": a stream has either'),
             ("[stream a/b]\nudp = 1\n[stream a]\nudp = 2\n",
-             ":4: a stream has a source or parts"),
+             ':4: cannot add a source to stream "a": a stream has either'),
             ("[stream a/b]\nudp = 1\n[stream a.b]\nudp = 2\n",
-             ":4: a stream has one source"),
+             ':4: cannot add a source to stream "a.b": it already has one'),
             ("[stream a.b]\nudp = 1\n[stream a/b]\nudp = 2\n",
-             ":4: another stream has that name with a point"),
+             ':4: cannot add part "a/b": it is stored with a dot'),
             ("[stream a/b.c]\nudp = 1\n[stream a/b]\nudp = 2\n",
-             ":4: no part is named as another one"),
-            ("[stream a/b]\nudp = 1\nby-name = yes\n", ":3: by-name is for"),
-            ("udp = 1\n", ":1: this key belongs below a [stream NAME]"),
-            ("watch-days = -1\n", ":1: a number of days is wanted"),
-            ("[stream a]\n\n[stream b]\nudp = 1\n", ":1: no source stands below"),
-            ("[stream b]\nudp = 1\n[stream a]\n", ":3: no source stands below"),
-            ("[stream a]\nby-name = yes\n", ":1: no source stands below"),
-            ("[stream a]\nby-name = 1\n", ":2: yes or no is wanted"),
-            ("hm\n", ":1: neither"), ("", "nothing to record")):
+             ':4: ambiguous part name "b"'),
+            ("[stream a/b]\nudp = 1\nby-name = yes\n", ":3: cannot set by-name"),
+            ("udp = 1\n", ':1: misplaced key "udp": put it in a [stream NAME]'),
+            ("watch-days = -1\n", ':1: invalid watch-days value "-1"'),
+            ("[stream a]\n\n[stream b]\nudp = 1\n", ":1: the section has no source"),
+            ("[stream b]\nudp = 1\n[stream a]\n", ":3: the section has no source"),
+            ("[stream a]\nby-name = yes\n", ":1: the section has no source"),
+            ("[stream a]\nby-name = 1\n", ':2: invalid by-name value "1"'),
+            ("hm\n", ":1: syntax error"), ("", "nothing to record")):
         path.write_text(text)
         assert node.end(node.start("--config", str(path))) == 2, text
         assert reason in node.said, node.said
@@ -482,7 +484,7 @@ def reads_settings_again(node: Node) -> None:
     node.wait_for(lambda: node.status().get("rows_safe") == 1)
     path.write_text("[stream y]\nfollow = b\nhm = 3\n")
     process.send_signal(signal.SIGHUP)
-    node.hear(process, "q.ini:3: no key")
+    node.hear(process, "q.ini:3: unknown key")
     assert node.status()["name"] == "x"
     path.write_text("[stream y]\nfollow = b\n")
     process.send_signal(signal.SIGHUP)
@@ -513,14 +515,14 @@ def waits_for_no_program(node: Node) -> None:
     try:
         node.wait_for(lambda: told.exists() and told.read_text())
         resource.prlimit(process.pid, resource.RLIMIT_FSIZE, unlimited)
-        node.hear(process, "writes again")
+        node.hear(process, "writing resumed")
         node.heard = ""
         process.send_signal(signal.SIGHUP)
-        node.hear(process, "records into")
+        node.hear(process, "recording to")
         resource.prlimit(process.pid, resource.RLIMIT_FSIZE, (100, 100))
         with (node.folder / "a").open("a") as rows:
             rows.write(count(2000, 4000))
-        node.hear(process, "cannot write")
+        node.hear(process, "writing failed")
         process.terminate()
         assert node.end(process) == 3  # as the disk was full
     finally:
@@ -535,7 +537,7 @@ def misses_nothing_while_it_reads_settings(node: Node) -> None:
     path = node.folder / "q.ini"
     path.write_text(f"[stream x]\nudp = {port}\n[stream y]\nudp = {other}\n")
     process = node.start("--config", str(path))
-    node.hear(process, "records into")
+    node.hear(process, "recording to")
     sent = 0
     with socket.socket(socket.AF_INET, socket.SOCK_DGRAM) as sender:
         for pause_ms in range(0, 50, 5):  # all fit into a socket's buffer
@@ -802,9 +804,9 @@ def waits_for_a_full_disk(node: Node) -> None:
     unlimited = (resource.RLIM_INFINITY, resource.RLIM_INFINITY)
     resource.prlimit(process.pid, resource.RLIMIT_FSIZE, unlimited)
     assert node.end(process, count(2000, 2100)) == 0
-    assert "writes again; nothing was lost" in node.said, node.said
+    assert "writing resumed; all buffered rows were saved" in node.said, node.said
     assert node.rows()[1:] == count(0, 2100).split()
-    assert "now|unwritten|x|cannot write" in told.read_text()
+    assert "now|unwritten|x|writing failed" in told.read_text()
 
 
 def waits_for_a_disk_that_is_read_only(node: Node) -> None:
@@ -846,8 +848,8 @@ def waits_for_a_disk_that_is_read_only(node: Node) -> None:
     node.wait_for(lambda: node.status().get("writes") is False)
     lock.unlink()
     assert node.end(process, count(300, 400)) == 0, node.said
-    assert "will try again: cannot make the folder: Read-only" in node.said, node.said
-    assert "writes again; nothing was lost" in node.said, node.said
+    assert "will retry: cannot create the directory: Read-only" in node.said, node.said
+    assert "writing resumed; all buffered rows were saved" in node.said, node.said
     assert node.rows()[1:] == count(0, 400).split()
 
 
@@ -907,8 +909,8 @@ def loses_no_row_with_its_coder(node: Node) -> None:
             time.sleep(0.1)
         node.wait_for((node.folder / "died").exists)
         assert node.end(process, count(first + 1900, first + 2000)) == 0
-        assert "what codes its rows was ended" in node.said, node.said
-        assert "writes again; nothing was lost" in node.said, node.said
+        assert "the compression process exited unexpectedly" in node.said, node.said
+        assert "writing resumed; all buffered rows were saved" in node.said, node.said
     assert node.rows()[1:] == count(0, 4000).split()
 
 
@@ -988,8 +990,8 @@ def takes_a_clock_that_is_set(node: Node) -> None:
 def says_what_it_could_not_keep(node: Node) -> None:
     node.state = Path("/dev/null/state")
     assert node.record("1,2\n") == 3
-    assert "1 rows lost: cannot make the folder" in node.said, node.said
-    assert "new file" not in node.said, node.said
+    assert "1 rows lost: cannot create the directory" in node.said, node.said
+    assert "starting a new one" not in node.said, node.said
 
 
 def gives_columns_of_all_days(node: Node) -> None:
@@ -1002,11 +1004,11 @@ def gives_columns_of_all_days(node: Node) -> None:
     assert node.query("x", "--columns", "c") == ["c", "6"]
     for words, told in (
             (("x", "--from", "2026-12-21"),
-             "x: no rows of that time; the last one is of 2026-12-19T11:00:00Z"),
+             "x: no rows in this time range; the latest row is from 2026-12-19T11:00:00Z"),
             (("x", "--columns", "d"), "x: --columns: no column d"),
             (("x", "--columns", "d", "--npy"), "x: --columns: no column d"),
             (("x", "--from", "10:00"), "x: --from: 10:00 is no time"),
-            (("y",), "y: no stream of that name: see `qres query`")):
+            (("y",), "y: no such stream; `qres query` lists the streams")):
         done = subprocess.run(
             [BUILD / "qres", "query", "--state", node.state, *words],
             capture_output=True, text=True, check=False)
@@ -1023,7 +1025,7 @@ def passes_a_damaged_file(node: Node) -> None:
     content[:8] = b"damaged!"
     path.write_bytes(content)
     assert node.record(count(5, 9)) == 0
-    assert "goes on in a new file" in node.said, node.said
+    assert "starting a new one" in node.said, node.said
     assert path.read_bytes() == content
     done = subprocess.run(  # which keeps nobody from the others
         [BUILD / "qres", "query", "--state", node.state, "x"],
@@ -1052,8 +1054,8 @@ def passes_damaged_state(node: Node) -> None:
     node.wait_for(lambda: node.status()["rows_safe"] == 40)
     process.kill()
     assert node.end(process) != 0
-    assert "its place in the file is damaged" in node.said, node.said
-    assert "new file, as its rows were taken away" in node.said, node.said
+    assert "the saved read position is corrupt" in node.said, node.said
+    assert "starting a new one: its write-ahead log was deleted" in node.said, node.said
     assert node.rows()[1:] == count(30, 40).split()
     assert node.record("50,1\n") == 0
     assert node.rows()[1:] == [*count(30, 40).split(), "50,1"]
@@ -1107,13 +1109,13 @@ def shares_no_stream(node: Node) -> None:
 
 def shows_a_row(node: Node) -> None:
     assert node.record("a,b\n1,2\n3,4\n", "--test", "--watch-days", "7") == 0
-    assert "watch-days 7 is too few" in node.said, node.said
+    assert "watch-days 7 is too short" in node.said, node.said
     lines = node.printed.splitlines()
     assert lines[:2] == ["x", "time,a,b"] and lines[2].endswith("Z,1,2")
     # Nobody waits for a file that is not there, or has no row.
     (node.folder / "names").write_text("a,b\n")
     for name, reason in (("missing", "x: missing: No such file"),
-                         ("names", "x: no row came")):
+                         ("names", "x: no row received")):
         assert node.end(node.start("--test", "--follow", f"x={name}")) == 3
         assert reason in node.said, node.said
     assert not node.state.exists()
@@ -1175,8 +1177,9 @@ def tells_which_column_lies(node: Node) -> None:
                            node.state], capture_output=True, text=True,
                           check=False).stdout
     assert node.end(process) == 0
-    for event in ("suspect|x|Dongsi reads ", "frozen|x|Huairou stands still ",
-                  "missing|x|Shunyi says nothing "):
+    for event in ("suspect|x|column Dongsi has been faulty since ",
+                  "frozen|x|column Huairou has been stuck since ",
+                  "missing|x|column Shunyi has been offline since "):
         assert event in (node.folder / "told").read_text(), event
         assert event.replace("|x|", ": ") in text, text
     # Told once, and its end.
@@ -1200,8 +1203,8 @@ def tells_what_a_file_has_of_the_past(node: Node) -> None:
     node.wait_for(lambda: node.status().get("events"))
     process.terminate()
     assert node.end(process) == 0
-    assert "x: Dongsi reads " in node.said, node.said
-    assert "is not what it was" not in node.said, node.said
+    assert "x: column Dongsi has been faulty " in node.said, node.said
+    assert "anomaly detected" not in node.said, node.said
 
 
 def is_quiet_about_strangers(node: Node) -> None:
@@ -1236,7 +1239,7 @@ def codes_old_days_anew(node: Node) -> None:
         process.kill()
         process.communicate()
         assert node.query("x")[1:] == kept
-    assert node.tend("x") in ([f"x: {path.stem} coded anew"], [])
+    assert node.tend("x") in ([f"x: compacted {path.stem} from"], [])
     assert path.stat().st_size < before, (path.stat().st_size, before)
     assert node.query("x")[1:] == kept
     assert node.tend("x") == []
@@ -1265,7 +1268,7 @@ def stays_small(node: Node) -> None:
         assert anonymous_kb() < 1200
     process.terminate()
     assert node.end(process) == 0
-    assert node.said.count(" 3000 rows safe") == streams, node.said
+    assert node.said.count(" 3000 rows synced") == streams, node.said
 
 
 CASES: Iterable[Callable[[Node], None]] = (

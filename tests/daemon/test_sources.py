@@ -107,7 +107,7 @@ def card_mounted_after_the_start(node):
     (other / "log").write_text(HEAD + count(60, 70))
     card.rename(node.folder / "unmounted")
     process = node.start("--follow", f"x={card}/log")
-    node.hear(process, "waits for")
+    node.hear(process, "waiting for")
     other.rename(card)
     await_row(node, 69)
     stop(node, process)
@@ -200,7 +200,7 @@ def rotated_log_of_constant_readings(node):
 
 
 def rotated_logs_with_the_same_preamble(node):
-    """By renaming and by copytruncate, and while no recorder runs."""
+    """By renaming and by copytruncate, and while no recorder is running."""
     log = node.folder / "log"
     top = "".join(f"# setting {name}\n" for name in "abcdefghij") + HEAD
     log.write_text(top + count(0, 20))
@@ -253,7 +253,7 @@ def unreadable_position_repeats_nothing(node):
     saved = position.rename(node.folder / "saved")
     position.symlink_to("x")  # opening it fails with ELOOP
     process = node.start("--follow", f"x={log}")
-    node.hear(process, "cannot read the position")
+    node.hear(process, "cannot read the saved read position")
     saved.rename(position)
     append(log, count(5, 7))
     await_row(node, 6)
@@ -289,7 +289,7 @@ def stop_during_a_slow_retry(node):
     node.wait_for(lambda: node.has_safe("x", 3))
     (node.folder / "broken").touch()
     append(log, count(3, 6))
-    node.hear(process, "cannot write")
+    node.hear(process, "writing failed")
     (node.folder / "broken").rename(node.folder / "stalled")
     node.wait_for((node.folder / "entered").exists)
     append(log, count(6, 12))
@@ -483,7 +483,7 @@ def kernel_drops_are_counted(node):
     (port,) = free_ports(1)
     has_http = b"/api/v1/streams" in (BUILD / "qresd").read_bytes()
     process = node.start("--udp", f"x={port}", *["--http", "0"] * has_http)
-    node.hear(process, "answers at" if has_http else "records into")
+    node.hear(process, "listening on" if has_http else "recording to")
     flood(process, port)
     process.send_signal(signal.SIGCONT)
     node.hear(process, "the kernel has dropped")
@@ -506,7 +506,7 @@ def kernel_drops_are_counted(node):
 def queued_datagrams_are_read_at_the_end(node):
     (port,) = free_ports(1)
     process = node.start("--udp", f"x={port}")
-    node.hear(process, "records into")
+    node.hear(process, "recording to")
     flood(process, port)
     process.terminate()
     process.send_signal(signal.SIGCONT)

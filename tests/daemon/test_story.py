@@ -30,11 +30,11 @@ def tell(folder: str) -> str:
         for line in story.stdout:
             text += line
             found = re.search(rf"(\d+)\s+\({KILLED}\)", text)
-            if found and "one model together" in line:
+            if found and "share a global model" in line:
                 os.kill(int(found[1]), signal.SIGKILL)
-            # On a busy machine, a node can be reported silent before it is killed.
-            elif (not is_stopped and f"{KILLED}'s machine dies" in text
-                  and f"{KILLED} is silent" in text):
+            # On a busy machine, a node can be reported offline before it is killed.
+            elif (not is_stopped and f"{KILLED} has crashed" in text
+                  and f"{KILLED} is offline" in text):
                 story.send_signal(signal.SIGINT)
                 is_stopped = True
     assert story.returncode == 0, text
@@ -45,8 +45,8 @@ def main() -> int:
     print("1..1")
     with tempfile.TemporaryDirectory() as folder:
         text = tell(f"{folder}/story")
-    for words in (f"({KILLED}'s machine dies.)", f"{KILLED} is silent.",
-                  "x died on "):
+    for words in (f"({KILLED} has crashed.)", f"{KILLED} is offline.",
+                  "x crashed on "):
         assert words in text, text
     print("ok 1 - who_is_killed_is_missed")
     return 0

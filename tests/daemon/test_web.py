@@ -71,7 +71,7 @@ class Recorder:
             [program, "--state", self.state, "--http", "0", *words],
             stdin=subprocess.PIPE, stderr=self.log.open("a"), text=True,
             cwd=folder)
-        self.port = int(self.wait_for_text(r"answers at http://\S*:(\d+)\n"))
+        self.port = int(self.wait_for_text(r"listening on http://\S*:(\d+)\n"))
 
     def wait_for_text(self, pattern: str) -> str:
         """Its first group, once the log has it."""
@@ -508,11 +508,11 @@ def show_settings(*words: str) -> str:
 
 def refuses_what_its_preset_excludes() -> None:
     secure = ("--preset", "high-security", "--stdin", "x", "--http", "0")
-    for words, wanted in ((("--preset", "safe", "--stdin", "x"), "a preset is minimal"),
-                          (secure, "with token-always a token-file"),
+    for words, wanted in ((("--preset", "safe", "--stdin", "x"), "invalid preset value"),
+                          (secure, "token-always requires a token-file"),
                           ((*secure, "--token-always", "no", "--post", "box"),
-                           "nothing can be posted"),
-                          (("--masked", "yes", "--stdin", "x"), "for a member of a swarm")):
+                           "post cannot be combined with http-read-only"),
+                          (("--masked", "yes", "--stdin", "x"), "require a swarm")):
         done = subprocess.run([BUILD / "qresd", *words], input="", text=True, check=False,
                               capture_output=True, timeout=PATIENCE_S)
         assert done.returncode == 2 and wanted in done.stderr, (words, done)
@@ -620,7 +620,7 @@ def is_there_after_it_read_its_settings() -> None:
                     streams = [each["name"] for each in
                                it.ask("/api/v1/streams").json()["streams"]]
             assert it.port == int(it.wait_for_text(
-                r"(?s)reads its settings again.*answers at http://\S*:(\d+)\n"))
+                r"(?s)reloading the configuration.*listening on http://\S*:(\d+)\n"))
             rows = it.ask(SAMPLES.replace("{name}", "box")).body
             assert rows.startswith(b"time,a\n") and rows.endswith(b",1\n"), rows
 
@@ -643,7 +643,7 @@ def outlives_an_upgrade() -> None:
                     answer.body
                 it.log.write_text("")
                 it.process.send_signal(signal.SIGHUP)
-                it.port = int(it.wait_for_text(r"answers at http://\S*:(\d+)\n"))
+                it.port = int(it.wait_for_text(r"listening on http://\S*:(\d+)\n"))
             assert it.end() == 0, it.log.read_text()
         finally:
             it.process.kill()
@@ -875,7 +875,7 @@ def says_that_its_port_is_taken() -> None:
                     input="", capture_output=True, text=True, check=False,
                     timeout=PATIENCE_S)
             assert done.returncode == 3 and \
-                f"cannot answer at {name}: Address already in use" in done.stderr, done
+                f"cannot serve HTTP on {name}: Address already in use" in done.stderr, done
 
 
 def takes_rows_for_posted_streams_only() -> None:
@@ -915,15 +915,16 @@ def refuses_to_start_open() -> None:
         short.write_text("0123456789\n")
         short.chmod(0o600)
         for words, code, wanted in (
-                (("--http", "0.0.0.0:0"), 2, "a token-file is wanted"),
-                (("--http", "[::]:0"), 2, "a token-file is wanted"),
+                (("--http", "0.0.0.0:0"), 2, "a token-file is required"),
+                (("--http", "[::]:0"), 2, "a token-file is required"),
                 (("--http", "hut..:7380"), 2, "invalid http address"),
                 (("--http", "65536"), 2, "invalid http address"),
-                (("--post", "box"), 2, "what is posted needs --http"),
+                (("--post", "box"), 2, "--post also requires --http"),
                 (("--http", "0", "--token-file", str(token)), 3, "chmod 600"),
-                (("--http", "0", "--token-file", str(short)), 3, "16 letters"),
+                (("--http", "0", "--token-file", str(short)), 3, "at least 16 printable"),
                 (("--http", "0", "--token-file", f"{folder}/none"), 3, "No such"),
-                (("--http", "0", "--dashboard", folder), 3, "no index.html")):
+                (("--http", "0", "--dashboard", folder), 3,
+                 f"cannot read {folder}/index.html")):
             done = subprocess.run(
                 [BUILD / "qresd", "--state", f"{folder}/state", "--stdin", "x",
                  *words], input="", capture_output=True, text=True, check=False,

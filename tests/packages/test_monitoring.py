@@ -41,7 +41,7 @@ def measured() -> set[str]:
             cwd=folder, stdin=subprocess.PIPE, stderr=log.open("w"))
         try:
             end = time.monotonic() + PATIENCE_S
-            while not (found := re.search(r"answers at (http://\S*)\n",
+            while not (found := re.search(r"listening on (http://\S*)\n",
                                           log.read_text())):
                 assert recorder.poll() is None, log.read_text()
                 assert time.monotonic() < end, log.read_text()

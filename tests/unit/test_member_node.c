@@ -127,7 +127,9 @@ static void it_says_why_it_is_alone(void **state) {
     begin(0);
     power_on(&world.hosts[0]); /* the one that is to be called first */
     live(35 * SECOND_US);
-    assert_words(0, "nobody has called yet, and it knows no address to call");
+    assert_words(
+        0,
+        "no node has connected yet, and the join file lists no other contact");
     power_off(&world.hosts[0]);
     power_on(&world.hosts[1]);
     live(4 * SECOND_US);
@@ -135,15 +137,15 @@ static void it_says_why_it_is_alone(void **state) {
     power_on(&world.hosts[0]);
     power_on(&world.hosts[2]);
     live(12 * SECOND_US);
-    assert_words(1, "3 of the 5 members that a shared model needs");
+    assert_words(1, "only 3 of the required 5 nodes have published");
     power_on_with(&world.hosts[3], &(struct member_past){0});
     for (int i = 0; i < 63; i++) {
         assert_int_equal(look(3).wanted, 64 - i);
         member_sample(world.hosts[3].member, clock_of(&world.hosts[3]), i % 7);
     }
     live(4 * SECOND_US);
-    assert_words(3, "3 of the 5 members that a shared model needs; this one "
-                    "speaks after 1 more reading");
+    assert_words(3, "only 3 of the required 5 nodes have published; this node "
+                    "publishes after 1 more reading");
     member_sample(world.hosts[3].member, clock_of(&world.hosts[3]), 7);
     assert_int_equal(look(3).wanted, 0);
     end();
@@ -177,8 +179,8 @@ static void it_says_who_calls(void **state) {
     power_on(&world.hosts[2]);
     live(4 * SECOND_US);
     (void)snprintf(words, sizeof words,
-                   "foreign swarm: members of another one call here, and none "
-                   "of %s",
+                   "only nodes of another swarm have connected, none of swarm "
+                   "%s; check the join file and the port",
                    world.hosts[0].file.name);
     assert_words(0, words);
     clear("others");
@@ -193,7 +195,7 @@ static void it_says_that_its_clock_is_off(void **state) {
         power_on(&world.hosts[i]);
     }
     live(12 * SECOND_US);
-    assert_words(4, "clock off by 612 s: it is ahead of its peers");
+    assert_words(4, "the clock is 612 s ahead of its peers; synchronise it");
     assert_words(1, "");
     end();
 }

@@ -84,7 +84,7 @@ static void proofs_of_others_fail_by_name(void **state) {
     assert_int_equal(transition_check(&made.claim, &expected, known, 3),
                      TRANSITION_MALFORMED);
     assert_string_equal(transition_text(TRANSITION_OTHER_PARENT),
-                        "starts from another parent state");
+                        "starts from other parent weights");
 }
 
 static void contexts_differ_by_name(void **state) {

@@ -30,7 +30,7 @@ export class Recorder {
       this.#process.on("exit", () => fail(new Error(log)));
       this.#process.stderr.on("data", (text) => {
         log += text;
-        const [, port] = /answers at http:\/\/\S*:(\d+)\n/.exec(log) ?? [];
+        const [, port] = /listening on http:\/\/\S*:(\d+)\n/.exec(log) ?? [];
         if (!port) return;
         clearTimeout(late);
         done(Number(port));

@@ -27,11 +27,13 @@ static enum exit_code complain(int result, const char *path,
     struct fault fault = {0};
 
     if (result == QRES_E_STATE) {
-        (void)fault_set(&fault, result, "others can read it: chmod 600");
+        (void)fault_set(
+            &fault, result,
+            "other users can access this secret file; run chmod 600 on it");
     } else if (result == QRES_E_IO || result == QRES_E_FOUND) {
-        (void)fault_system(&fault, "cannot be used");
+        (void)fault_system(&fault, "cannot read");
     } else {
-        (void)fault_set(&fault, result, "is no %s, or damaged", wanted);
+        (void)fault_set(&fault, result, "corrupt, or not a %s", wanted);
     }
     return fault_say(&fault, path);
 }
@@ -88,13 +90,15 @@ static enum exit_code revoke(const char *folder, const char *const *numbers,
 
     for (size_t i = 0; i < count; i++) {
         if (read_serial(numbers[i]) == 0) {
-            return say_usage("cert", "%s is no machine's number", numbers[i]);
+            return say_usage(
+                "cert", "invalid node number '%s': expected a positive integer",
+                numbers[i]);
         }
     }
     (void)snprintf(path, sizeof path, "%s/authority.key", folder);
     result = node_keys_read(&keys, path);
     if (result != QRES_OK) {
-        return complain(result, path, "key of an authority");
+        return complain(result, path, "certificate authority key");
     }
     if (!options->force) {
         code = check_issued(folder, &keys, numbers, count);
@@ -108,7 +112,9 @@ static enum exit_code revoke(const char *folder, const char *const *numbers,
         if (revocation_write(path, revocation, &fault) != QRES_OK) {
             code = fault_say(&fault, path);
         } else if (!options->quiet) {
-            (void)printf("%s: for any machine of the swarm\n", path);
+            (void)printf(
+                "wrote %s; install it on any node with `qres cert install`\n",
+                path);
         }
     }
     node_keys_forget(&keys);
@@ -164,7 +170,7 @@ static enum exit_code prepare(const char *state, const char *file,
     char copy[PATH_SIZE];
 
     if (result != QRES_OK) {
-        return complain(result, file, "revocation");
+        return complain(result, file, "revocation file");
     }
     (void)snprintf(copy, sizeof copy, "%s", file);
     if (member_search(&own->members, state, own->revocation, dirname(copy),
@@ -205,8 +211,9 @@ static void report(const char *state, const struct installation *done,
             "state directory of a running member",
             serial, state);
     } else if (!is_quiet) {
-        (void)printf("node %" PRIu64 " is revoked: members hear of it from "
-                     "the one with the state folder %s\n",
+        (void)printf("node %" PRIu64
+                     " is revoked; the node with the state directory %s "
+                     "forwards the revocation to the swarm\n",
                      serial, state);
     }
 }
@@ -247,7 +254,8 @@ enum exit_code run_cert(const struct options *options) {
         return revoke(words[1], words + 2, count - 2, options);
     }
     if (strcmp(words[0], "install") != 0) {
-        return say_usage("cert", "revoke FOLDER NUMBER... or install FILE...");
+        return say_usage(
+            "cert", "expected `revoke DIR NUMBER...` or `install FILE...`");
     }
     state = state_folder(options->state);
     if (state == NULL) {
@@ -263,7 +271,7 @@ enum exit_code run_cert(const struct options *options) {
 
 enum exit_code run_cert(const struct options *options) {
     (void)options;
-    say("cert: this build has no keys, for want of libsodium");
+    say("cert: this command requires a build with libsodium");
     return EXIT_CODE_INTERNAL;
 }
 

@@ -100,7 +100,8 @@ static bool send_away(const char *answer) {
         return false;
     }
     if (kill((pid_t)pid, SIGUSR1) != 0) {
-        say("process %lld: %s", pid, strerror(errno));
+        say("cannot signal the recorder (process %lld): %s", pid,
+            strerror(errno));
         return false;
     }
     node_print_leaving(answer);
@@ -169,10 +170,12 @@ enum exit_code run_node(const struct options *options) {
         action++;
     }
     if (action == ACTIONS || (action == LEAVE && options->json)) {
-        return say_usage("node", action == LEAVE
-                                     ? "leave has no report"
-                                     : "status, peers and leave are what it "
-                                       "can do");
+        return action == LEAVE
+                   ? say_usage("node", "leave does not accept --json")
+                   : say_usage(
+                         "node",
+                         "unknown action '%s': expected status, peers or leave",
+                         options->operands[0]);
     }
     state = state_folder(options->state);
     folder = state == NULL ? NULL : archive_join(state, "run");
@@ -182,8 +185,9 @@ enum exit_code run_node(const struct options *options) {
     if (options->json) {
         (void)printf("%s]\n", count == 0 ? "[" : "");
     } else if (count == 0 && !is_explained) {
-        say("no %s runs with the state folder %s",
-            action == STATUS ? "recorder" : "member of a swarm", state);
+        say("no %s is running with the state directory %s; use --state to "
+            "select another",
+            action == STATUS ? "recorder" : "swarm node", state);
     }
     free(folder);
     free(state);

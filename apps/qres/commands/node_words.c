@@ -16,6 +16,7 @@
 static void print_stream(const char *stream) {
     const char *events = json_member(stream, "events");
     long long columns = json_number(stream, "columns");
+    long long rows = json_number(stream, "rows_safe");
     long long texts = json_number(stream, "text_lines_safe");
     long long dropped = json_number(stream, "datagrams_dropped");
     long long outliers = json_number(stream, "time_outliers");
@@ -23,10 +24,10 @@ static void print_stream(const char *stream) {
 
     (void)snprintf(name, sizeof name, "%s", json_member(stream, "name") + 1);
     name[strcspn(name, "\"")] = '\0';
-    (void)printf("%-12s %lld column%s, %lld rows safe", name, columns,
-                 columns == 1 ? "" : "s", json_number(stream, "rows_safe"));
+    (void)printf("%-12s %lld column%s, %lld row%s synced", name, columns,
+                 columns == 1 ? "" : "s", rows, rows == 1 ? "" : "s");
     if (texts != 0) {
-        (void)printf(", %lld line%s of text", texts, texts == 1 ? "" : "s");
+        (void)printf(", %lld unparsed line%s", texts, texts == 1 ? "" : "s");
     }
     if (dropped != 0) {
         (void)printf(", %lld datagram%s dropped", dropped,
@@ -37,9 +38,10 @@ static void print_stream(const char *stream) {
                      outliers == 1 ? "" : "s");
     }
     if (json_is(json_member(stream, "silent_s"), "null")) {
-        (void)printf(", nothing came yet");
+        (void)printf(", no input yet");
     } else {
-        (void)printf(", last %lld s ago", json_number(stream, "silent_s"));
+        (void)printf(", last input %lld s ago",
+                     json_number(stream, "silent_s"));
     }
     (void)printf("%s\n", json_is(json_member(stream, "writes"), "false")
                              ? ", CANNOT WRITE"
@@ -66,7 +68,7 @@ void node_print_streams(const char *answer) {
 /* ---- nodes --------------------------------------------------------------- */
 
 static void print_name(const char *node) {
-    (void)printf("node %lld of ", json_number(node, "serial"));
+    (void)printf("node %lld of swarm ", json_number(node, "serial"));
     json_print(json_member(node, "swarm"), stdout);
 }
 
@@ -83,7 +85,7 @@ static void print_peer(const char *peer) {
         (void)printf(" has not answered yet\n");
         return;
     }
-    (void)printf(", loss %.0f %%",
+    (void)printf(", packet loss %.0f %%",
                  100 * strtod(json_member(peer, "loss"), NULL));
     if (ahead != 0) {
         (void)printf(", clock %lld s %s", ahead < 0 ? -ahead : ahead,
@@ -126,7 +128,7 @@ static void print_trouble(const char *node, const char *title) {
 /* Machines that are members no more. */
 static void print_revoked(const char *node) {
     const char *revoked = json_member(node, "revoked");
-    const char *before = "  revoked: ";
+    const char *before = "  revoked nodes: ";
 
     for (const char *serial = json_next(revoked, NULL); serial != NULL;
          serial = json_next(revoked, serial)) {
@@ -146,14 +148,14 @@ static void print_privacy(const char *node) {
         bool speaks = json_is(json_member(privacy, "speaks"), "true");
         long long left = json_number(privacy, "releases_left");
 
-        (void)printf("  privacy: epsilon %.2f of %g spent, %lld release%s "
-                     "left%s\n",
+        (void)printf("  privacy budget: epsilon %.2f of %g spent, %lld noised "
+                     "update%s left%s\n",
                      strtod(json_member(privacy, "spent_epsilon"), NULL),
                      strtod(json_member(privacy, "epsilon"), NULL), left,
                      left == 1 ? "" : "s",
                      speaks      ? ""
-                     : left == 0 ? "; it listens only"
-                                 : "; it has not spoken yet");
+                     : left == 0 ? "; no longer publishing"
+                                 : "; not publishing yet");
     }
 }
 
@@ -163,17 +165,24 @@ static void print_owing(const char *masked) {
 
     for (const char *serial = json_next(owing, NULL); serial != NULL;
          serial = json_next(owing, serial)) {
-        (void)printf("  node %lld owes the proof of its model, and is left out "
-                     "of masked sums\n",
+        (void)printf("  node %lld is excluded from secure aggregation until it "
+                     "sends its norm proof\n",
                      strtoll(serial, NULL, 10));
     }
 }
 
-/* "16 of 17 models in the last sum; 12 rounds done, 1 void: few keys" */
+/* "16 of 17 updates in the last sum; 12 rounds completed, 1 failed: ..." */
 static void print_masked(const char *node) {
     static const char *const reasons[] = {
         "few keys",  "few updates",   "few shares", "bad shares",
         "wrong sum", "no aggregator", "left out"};
+    static const char *const labels[] = {"too few keys",
+                                         "too few updates",
+                                         "too few shares",
+                                         "invalid shares",
+                                         "invalid sum",
+                                         "no aggregator",
+                                         "this node's keys arrived late"};
     const char *masked = json_member(node, "masked");
     const char *before = ": ";
     long long voids = 0;
@@ -184,14 +193,14 @@ static void print_masked(const char *node) {
     for (unsigned i = 0; i < sizeof reasons / sizeof reasons[0]; i++) {
         voids += json_number(json_member(masked, "void"), reasons[i]);
     }
-    (void)printf("  masked: %lld of %lld models in the last sum; %lld round%s "
-                 "done, %lld void",
+    (void)printf("  secure aggregation: %lld of %lld updates in the last sum; "
+                 "%lld round%s completed, %lld failed",
                  json_number(masked, "updates"), json_number(masked, "members"),
                  json_number(masked, "done"),
                  json_number(masked, "done") == 1 ? "" : "s", voids);
     for (unsigned i = 0; i < sizeof reasons / sizeof reasons[0]; i++) {
         if (json_number(json_member(masked, "void"), reasons[i]) != 0) {
-            (void)printf("%s%s", before, reasons[i]);
+            (void)printf("%s%s", before, labels[i]);
             before = ", ";
         }
     }
@@ -199,15 +208,15 @@ static void print_masked(const char *node) {
     print_owing(masked);
 }
 
-/* "94 of 100 calm, 4 in a storm, 2 not heard for 5 min" */
+/* "94 of 100 nodes calm, 4 in storm, 2 offline for 5 min" */
 static void print_fleet(const char *node) {
     static const struct {
         const char *key;
         const char *words;
-    } rest[] = {{"storm", "in a storm"},
-                {"prestorm", "before a storm"},
-                {"adapting", "behind a storm"},
-                {"silent", "not heard for 5 min"},
+    } rest[] = {{"storm", "in storm"},
+                {"prestorm", "in prestorm"},
+                {"adapting", "adapting"},
+                {"silent", "offline for 5 min"},
                 {"unknown", "unknown"}};
     const char *fleet = json_member(node, "fleet");
     long long members = fleet == NULL ? 0 : json_number(fleet, "members");
@@ -215,7 +224,8 @@ static void print_fleet(const char *node) {
     if (members < 2) {
         return;
     }
-    (void)printf("  %lld of %lld calm", json_number(fleet, "calm"), members);
+    (void)printf("  regimes: %lld of %lld nodes calm",
+                 json_number(fleet, "calm"), members);
     for (unsigned i = 0; i < sizeof rest / sizeof rest[0]; i++) {
         long long count = json_number(fleet, rest[i].key);
 
@@ -231,7 +241,8 @@ static void print_healer(const char *node) {
     long long healer = json_number(node, "healed_by");
 
     if (healer != 0) {
-        (void)printf("  healed by node %lld\n", healer);
+        (void)printf("  adopted a gene from node %lld in its last storm\n",
+                     healer);
     }
 }
 
@@ -242,7 +253,7 @@ bool node_is_gathering(const char *answer) {
            json_is(json_member(fleet, "is_gathering"), "true");
 }
 
-/* "the same on 9 of 9 that speak", or why there is no common model. */
+/* Prints the global model and who confirms it, or why there is none. */
 static void print_node(const char *node) {
     const char *model = json_member(node, "model");
     long long alive = json_number(node, "alive_bytes");
@@ -250,37 +261,38 @@ static void print_node(const char *node) {
     print_name(node);
     (void)printf(": round %lld", json_number(node, "round"));
     if (!json_is(model, "null")) {
-        (void)printf(", model %.8s, the same on %lld of %lld that speak",
-                     model + 1, json_number(node, "same"),
-                     json_number(node, "shown"));
+        (void)printf(
+            ", global model %.8s, identical on %lld of %lld publishers",
+            model + 1, json_number(node, "same"), json_number(node, "shown"));
     }
     (void)putchar('\n');
     print_fleet(node);
     print_healer(node);
-    print_trouble(node, "no common model");
+    print_trouble(node, "no global model");
     print_revoked(node);
     print_privacy(node);
     print_masked(node);
     if (alive != 0) { /* routers forget who was spoken with */
-        (void)printf("  %lld of %lld bytes sent keep its router open\n", alive,
-                     json_number(node, "sent_bytes"));
+        (void)printf("  NAT keep-alive traffic: %lld of %lld bytes sent\n",
+                     alive, json_number(node, "sent_bytes"));
     }
 }
 
-/* "  node 5: temp_c is missing; neighbours say 13.8, within 1.7" */
+/* "  node 5: column temp_c is offline; estimate 13.8 +/- 1.7" */
 static void print_sensor(const char *place) {
     const char *expected = json_member(place, "expected");
+    const char *state = json_member(place, "state");
 
-    (void)printf("  node %lld: ", json_number(place, "place"));
+    (void)printf("  node %lld: column ", json_number(place, "place"));
     json_print(json_member(place, "column"), stdout);
-    (void)printf(" is ");
-    json_print(json_member(place, "state"), stdout);
+    (void)printf(" is %s", json_is(state, "missing")  ? "offline"
+                           : json_is(state, "frozen") ? "stuck"
+                                                      : "faulty");
     if (!json_is(expected, "null")) {
         const char *bound = json_member(place, "bound");
 
-        (void)printf("; neighbours say %.*s, within %.*s",
-                     (int)strcspn(expected, ","), expected,
-                     (int)strcspn(bound, ","), bound);
+        (void)printf("; estimate %.*s +/- %.*s", (int)strcspn(expected, ","),
+                     expected, (int)strcspn(bound, ","), bound);
     }
     (void)putchar('\n');
 }
@@ -299,11 +311,13 @@ static void print_neighbourhood(const char *node) {
     }
     print_name(node);
     if (wait != 0) {
-        (void)printf(": %u sensors heard, verdicts in %lld h\n", heard, wait);
+        (void)printf(
+            ": %u sensors reporting, fault detection starts in %lld h\n", heard,
+            wait);
     } else {
-        (void)printf(": %u of %u sensors are well\n", well, heard);
+        (void)printf(": %u of %u sensors healthy\n", well, heard);
     }
-    print_trouble(node, "alone");
+    print_trouble(node, "isolated");
     print_revoked(node);
     for (const char *place = json_next(places, NULL); place != NULL;
          place = json_next(places, place)) {
@@ -346,7 +360,7 @@ void node_print_leaving(const char *answer) {
 
         if (node != NULL) {
             print_name(node);
-            (void)printf(" leaves until it is started again\n");
+            (void)printf(" is leaving the swarm until the recorder restarts\n");
         }
     }
 }

@@ -14,9 +14,9 @@
 
 static const char *const verdicts[] = {"useful", "weak", "useless"};
 static const char *const verdict_texts[] = {
-    "useful: members predict better with such a model",
-    "weak: noise takes more than half of what the model gains",
-    "useless: members predict better without such a model"};
+    "useful: noise removes at most half of the model's expected gain",
+    "weak: noise removes more than half of the model's expected gain",
+    "useless: noise outweighs the model's expected gain"};
 
 /* A number above 0; NULL leaves `value` as it is. */
 static bool read_amount(const char *text, double *value) {
@@ -54,22 +54,23 @@ static void write_json(const struct privacy_fleet *fleet,
 
 static void say_advice(const struct privacy_fleet *fleet,
                        const struct privacy_plan *plan) {
-    (void)printf("%s, one change at a time:\n"
-                 "  epsilon %.3g or more\n",
-                 privacy_verdict(plan) == PRIVACY_USEFUL
-                     ? "it stays useful with"
-                     : "what would be useful",
-                 plan->epsilon_least);
+    (void)printf(
+        "%s, changing one setting at a time:\n  epsilon %.3g or more\n",
+        privacy_verdict(plan) == PRIVACY_USEFUL
+            ? "the model stays useful with"
+            : "the model would be useful with",
+        plan->epsilon_least);
     if (plan->releases_most == 0) {
-        (void)printf("  no number of releases\n");
+        (void)printf("  (fewer noised updates are not enough)\n");
     } else {
-        (void)printf("  %u releases or fewer\n", plan->releases_most);
+        (void)printf("  %u noised updates or fewer\n", plan->releases_most);
     }
     if (plan->nodes_least == 0) {
-        (void)printf("  no number of members, as a model is made of %u words\n",
+        (void)printf("  (more nodes are not enough: a global model aggregates "
+                     "at most %u updates)\n",
                      fleet->authors);
     } else {
-        (void)printf("  %u members or more\n", plan->nodes_least);
+        (void)printf("  %u nodes or more\n", plan->nodes_least);
     }
 }
 
@@ -78,50 +79,61 @@ static void say_plan(const struct privacy_fleet *fleet,
     const struct privacy_terms *terms = &fleet->terms;
     enum privacy_verdict verdict = privacy_verdict(plan);
 
-    (void)printf("%u members, %u releases each, epsilon %g with delta %g over "
-                 "all of them\n",
-                 fleet->nodes, terms->releases, terms->epsilon, terms->delta);
-    (void)printf("  said by a member: each weight +-%.3g, where it moves by %g "
-                 "at most\n",
-                 plan->deviation, terms->bound);
     (void)printf(
-        "  merged model:     each weight +-%.3g, which adds %.3g %% to "
-        "the squared error\n",
-        plan->noise, 100 * plan->harm);
-    (void)printf("  between two devices with different samples: epsilon %.3g\n",
+        "%u nodes, %u noised updates each, total epsilon %g, delta %g\n",
+        fleet->nodes, terms->releases, terms->epsilon, terms->delta);
+    (void)printf("  noise per weight in an update:     +/-%.3g (added after "
+                 "clipping to norm %g)\n",
+                 plan->deviation, terms->bound);
+    (void)printf("  noise per weight in the aggregate: +/-%.3g (adds %.3g %% "
+                 "to the squared error)\n",
+                 plan->noise, 100 * plan->harm);
+    (void)printf("  epsilon between two devices with different samples: %.3g\n",
                  plan->epsilon_between);
     if (plan->is_cut) {
-        (void)printf(
-            "  noise alone is %.3g long, and what members say is cut to %g: "
-            "nothing is left\n",
-            plan->length, fleet->norm);
+        (void)printf("  the noise has norm %.3g, but the swarm clips updates "
+                     "to %g: no signal remains\n",
+                     plan->length, fleet->norm);
     }
     (void)printf("%s\n", verdict_texts[verdict]);
     say_advice(fleet, plan);
 }
 
-/* Takes the numbers of the options; what is wrong with one, or NULL. */
-static const char *find_problem(const struct options *options,
-                                struct privacy_fleet *fleet) {
+static enum exit_code reject(const char *option, const char *value,
+                             const char *expected) {
+    return say_usage("privacy", "invalid --%s value '%s': expected %s", option,
+                     value, expected);
+}
+
+/* Reads the numeric options, and reports the first invalid one. */
+static enum exit_code read_terms(const struct options *options,
+                                 struct privacy_fleet *fleet) {
     struct privacy_terms *terms = &fleet->terms;
 
     if (!read_amount(options->epsilon, &terms->epsilon) ||
         terms->epsilon > 1000) {
-        return "--epsilon is a number above 0, at most 1000";
+        return reject("epsilon", options->epsilon,
+                      "a number above 0 and at most 1000");
     }
     if (!read_amount(options->delta, &terms->delta) || terms->delta > 0.5) {
-        return "--delta is a number above 0, at most 0.5";
+        return reject("delta", options->delta,
+                      "a number above 0 and at most 0.5");
     }
     if (!read_amount(options->bound, &terms->bound)) {
-        return "--bound is a number above 0";
+        return reject("bound", options->bound, "a number above 0");
     }
     if (fleet->nodes > 1000000) {
-        return "--nodes: at most 1000000";
+        return say_usage("privacy",
+                         "invalid --nodes value '%u': expected 1 to 1000000",
+                         fleet->nodes);
     }
     if (fleet->group == 1 || fleet->group > fleet->nodes) {
-        return "--group: 2 members or more, at most all of --nodes";
+        return say_usage("privacy",
+                         "invalid --group value '%u': expected 2 to the value "
+                         "of --nodes (%u)",
+                         fleet->group, fleet->nodes);
     }
-    return NULL;
+    return EXIT_CODE_DONE;
 }
 
 enum exit_code run_privacy(const struct options *options) {
@@ -135,24 +147,27 @@ enum exit_code run_privacy(const struct options *options) {
         .nodes = options->nodes,
         .group = options->group};
     struct privacy_plan plan;
-    const char *problem;
+    enum exit_code code;
 
     if (strcmp(options->operands[0], "plan") != 0) {
-        return say_usage("privacy", "%s is no action", options->operands[0]);
+        return say_usage("privacy", "unknown action '%s': expected plan",
+                         options->operands[0]);
     }
     if (options->nodes == 0) {
-        return say_usage("privacy", "plan needs --nodes N");
+        return say_usage("privacy", "plan requires --nodes N");
     }
-    problem = find_problem(options, &fleet);
-    if (problem != NULL) {
-        return say_usage("privacy", "%s", problem);
+    code = read_terms(options, &fleet);
+    if (code != EXIT_CODE_DONE) {
+        return code;
     }
     qres_policy_init(&policy);
     fleet.authors = policy.authors;
     fleet.norm = (double)policy.norm / QRES_Q16_ONE;
     fleet.terms.dimension = policy.dimension;
     if (privacy_plan(&plan, &fleet) != QRES_OK) {
-        return say_usage("privacy", "no noise fits these numbers");
+        return say_usage("privacy",
+                         "no noise level satisfies this combination of "
+                         "--epsilon, --delta, --bound and --rounds");
     }
     if (options->json) {
         write_json(&fleet, &plan);

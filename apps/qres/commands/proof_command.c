@@ -50,8 +50,8 @@ static int read_weights(const char *path, int32_t *weights, uint32_t *count,
 
         if (!(fabs(scaled) <= INT32_MAX)) {
             result = fault_set(fault, QRES_E_RANGE,
-                               "weight %zu is %g, not within 32767", i + 1,
-                               numbers[i]);
+                               "weight %zu is %g: expected -32767 to 32767",
+                               i + 1, numbers[i]);
         } else {
             weights[i] = (int32_t)scaled;
         }
@@ -81,15 +81,18 @@ static enum exit_code begin(struct step *step, const struct options *options) {
     *step = (struct step){.options = options, .bound = strtod(bound, &end)};
     if (*end != '\0' || !(step->bound * UNIT >= 1) || step->bound >= 32768) {
         return say_usage("proof",
-                         "--bound is a number from 1/65536 to below 32768");
+                         "invalid --bound value '%s': expected at least "
+                         "1/65536 and less than 32768",
+                         bound);
     }
     expected->bound_squared = (uint64_t)(step->bound * UNIT);
     expected->bound_squared *= expected->bound_squared;
     expected->round = options->round;
     if (options->sender != NULL && !proof_sender_is_valid(options->sender)) {
         return say_usage("proof",
-                         "--sender has up to %d letters, digits, . _ -",
-                         PROOF_SENDER_MAX);
+                         "invalid --sender value '%s': expected 1 to %d "
+                         "letters, digits, '.', '_' or '-'",
+                         options->sender, PROOF_SENDER_MAX);
     }
     (void)snprintf(expected->sender, sizeof expected->sender, "%s",
                    options->sender != NULL ? options->sender : ANYONE);
@@ -101,7 +104,7 @@ static enum exit_code begin(struct step *step, const struct options *options) {
         hash_parent(step);
     }
     if (generators_make(&step->generators) != QRES_OK) {
-        say("proof: libsodium does not start");
+        say("proof: cannot initialise libsodium");
         return EXIT_CODE_INTERNAL;
     }
     return EXIT_CODE_DONE;
@@ -128,14 +131,18 @@ static int take_step(struct step *step, const char *path, int32_t *values,
 
     if (result == QRES_OK && step->parent_count != 0 &&
         step->parent_count != count) {
-        result = fault_set(fault, QRES_E_DATA, "has %u weights, the parent %u",
-                           (unsigned)count, (unsigned)step->parent_count);
+        result =
+            fault_set(fault, QRES_E_DATA, "has %u weights, but --parent has %u",
+                      (unsigned)count, (unsigned)step->parent_count);
     }
     for (uint32_t i = 0; result == QRES_OK && i < count; i++) {
         int64_t moved = (int64_t)values[i] - step->parent[i];
 
         if (moved != (int32_t)moved) {
-            result = fault_set(fault, QRES_E_RANGE, "moved too far");
+            result =
+                fault_set(fault, QRES_E_RANGE,
+                          "weight %u differs from --parent by more than 32767",
+                          (unsigned)i + 1);
         }
         values[i] = (int32_t)moved;
     }
@@ -159,9 +166,10 @@ static int learn(struct step *step, struct proof_secret *opening,
 
     for (size_t i = 0; result == QRES_OK && i < learned.count; i++) {
         if (!(fabs(numbers[i]) < 1e12)) {
-            result = fault_set(fault, QRES_E_RANGE,
-                               "reading %zu is %g, not within 1e12", i + 1,
-                               numbers[i]);
+            result =
+                fault_set(fault, QRES_E_RANGE,
+                          "reading %zu is %g: expected a magnitude below 1e12",
+                          i + 1, numbers[i]);
         } else {
             samples[i] = llround(numbers[i] * UNIT);
         }
@@ -172,8 +180,8 @@ static int learn(struct step *step, struct proof_secret *opening,
         if (learned_step_take(&learned, opening->values) != QRES_OK ||
             step->parent_count % QRES_LAG_COUNT != 0) {
             result = fault_set(fault, QRES_E_RANGE,
-                               "2 readings and more are wanted, and --parent "
-                               "with 8 weights within 8");
+                               "expected at least 2 readings and, with "
+                               "--parent, 8 weights from -8 to 8");
         }
         opening->dimension = QRES_LAG_COUNT;
         opening->blinding = learned_step_blinding(&learned, opening->nonce);
@@ -235,9 +243,9 @@ static void report_made(const struct proof_file *file, const char *path,
         json_count(&json, "bytes", file->size);
         json_close(&json, '}');
     } else if (!step->options->quiet && strcmp(path, "-") != 0) {
-        (void)printf("%s: %s moved by at most %g in round %" PRIu64
-                     ", in %zu bytes\n",
-                     path, file->sender, step->bound, file->round, file->size);
+        (void)printf("wrote %s: norm at most %g, sender %s, round %" PRIu64
+                     ", %zu bytes\n",
+                     path, step->bound, file->sender, file->round, file->size);
     }
 }
 
@@ -264,17 +272,17 @@ static enum exit_code make(struct step *step, const char *path) {
     file = step->expected;
     opening.dimension = file.dimension;
     if (norm_proof_size(file.dimension, file.bound_squared) == 0) {
-        return say_usage("proof", "no proof has %u weights and such a --bound",
-                         (unsigned)file.dimension);
+        return say_usage("proof", "cannot prove %u weights with --bound %g",
+                         (unsigned)file.dimension, step->bound);
     }
     result = prove(step, &file, &opening);
     if (result == QRES_E_RANGE) {
-        say("%s: moved by %g, more than the bound %g", path,
+        say("%s: the update has norm %g, which exceeds --bound %g", path,
             length_of(opening.values, opening.dimension), step->bound);
         return EXIT_CODE_NO;
     }
     if (result != QRES_OK) {
-        say("%s: %s", path, qres_result_text(result));
+        say("%s: cannot create the proof: %s", path, qres_result_text(result));
         return EXIT_CODE_INTERNAL;
     }
     if (target == NULL && strcmp(path, "-") == 0) {
@@ -394,8 +402,9 @@ static void find_second(struct checked *list, size_t count) {
                 strcmp(list[i].file.sender, ANYONE) != 0 &&
                 strcmp(list[i].file.sender, list[j].file.sender) == 0) {
                 list[i].verdict = TRANSITION_OTHER_SENDER;
-                (void)snprintf(list[i].reason, sizeof list[i].reason,
-                               "another file has the proof of this member");
+                (void)snprintf(
+                    list[i].reason, sizeof list[i].reason,
+                    "an earlier file has a proof from the same sender");
             }
         }
     }
@@ -418,9 +427,9 @@ static enum exit_code learn_again(struct step *step, struct checked *own,
             0) {
         own->verdict = TRANSITION_UNPROVED;
         (void)snprintf(own->reason, sizeof own->reason,
-                       "%.60s: the step was not learned from it", path);
+                       "the update was not learned from %.60s", path);
     } else if (!step->options->quiet && !step->options->json) {
-        (void)printf("%s: the step was learned from it\n", path);
+        (void)printf("%s: the update was learned from these readings\n", path);
     }
     return EXIT_CODE_DONE;
 }
@@ -442,10 +451,11 @@ static enum exit_code audit(struct step *step, struct checked *own) {
          memcmp(commitment.bytes, own->file.commitment, POINT_SIZE) != 0)) {
         own->verdict = TRANSITION_UNPROVED;
         (void)snprintf(own->reason, sizeof own->reason,
-                       "%.60s opens another proof", step->options->opening);
+                       "%.60s is the opening of another proof",
+                       step->options->opening);
     } else if (own->verdict == TRANSITION_HOLDS && !step->options->quiet &&
                !step->options->json) {
-        (void)printf("%s: moved by %g\n", step->options->opening,
+        (void)printf("%s: the update has norm %g\n", step->options->opening,
                      length_of(opening.values, opening.dimension));
     }
     if (own->verdict == TRANSITION_HOLDS && step->options->readings != NULL) {
@@ -469,8 +479,9 @@ static void report(struct json *json, const struct step *step, const char *path,
         json_text(json, "reason", own->reason);
         json_close(json, '}');
     } else if (holds && !step->options->quiet) {
-        (void)printf("%s: %s moved by at most %g in round %" PRIu64 "\n", path,
-                     own->file.sender, step->bound, own->file.round);
+        (void)printf("%s: valid: norm at most %g, sender %s, round %" PRIu64
+                     "\n",
+                     path, step->bound, own->file.sender, own->file.round);
     }
     if (!holds && own->is_read) { /* else it is said */
         say("%s: %s", path, own->reason);
@@ -534,19 +545,19 @@ enum exit_code run_proof(const struct options *options) {
     enum exit_code code;
 
     if (!is_make && strcmp(words[0], "check") != 0) {
-        return say_usage("proof", "make FILE or check FILE...");
+        return say_usage("proof", "unknown action '%s': expected make or check",
+                         words[0]);
     }
     if (is_make && options->readings != NULL) {
         if (count != 0 || options->opening == NULL) {
-            return say_usage("proof", "make --readings takes no FILE, and "
-                                      "wants --opening for the audit");
+            return say_usage("proof", "make --readings requires --opening and "
+                                      "accepts no FILE operand");
         }
     } else if (count == 0 ||
                (count != 1 && (is_make || options->opening != NULL))) {
-        return say_usage("proof", "this takes one FILE");
+        return say_usage("proof", "expected one FILE, but got %zu", count);
     } else if (options->readings != NULL && options->opening == NULL) {
-        return say_usage("proof",
-                         "--readings wants --opening, which shows the step");
+        return say_usage("proof", "--readings requires --opening");
     }
     code = begin(&step, options);
     if (code != EXIT_CODE_DONE) {
@@ -570,7 +581,7 @@ enum exit_code run_proof(const struct options *options) {
 
 enum exit_code run_proof(const struct options *options) {
     (void)options;
-    say("proof: this build has no proofs, for want of libsodium");
+    say("proof: this command requires a build with libsodium");
     return EXIT_CODE_INTERNAL;
 }
 

@@ -36,10 +36,10 @@ static void say_none(const char *state, const char *stream) {
     struct qres_buffer latest = {0};
 
     if (query_time_latest(state, stream, &latest)) {
-        say("%s: no rows of that time; the last one is of %.*s", stream,
-            (int)latest.size, (const char *)latest.data);
+        say("%s: no rows in this time range; the latest row is from %.*s",
+            stream, (int)latest.size, (const char *)latest.data);
     } else {
-        say("%s: no rows of that time", stream);
+        say("%s: no rows in this time range", stream);
     }
     qres_buffer_free(&latest);
 }
@@ -55,7 +55,9 @@ static enum exit_code list_streams(const char *state) {
         folder == NULL ? 0 : scandir(folder, &streams, is_stream, alphasort);
 
     if (count <= 0) {
-        say("nothing was recorded in %s", state);
+        say("no streams in the state directory %s; use --state to select "
+            "another",
+            state);
     }
     for (int i = 0; i < count; i++) {
         (void)puts(streams[i]->d_name);
@@ -68,16 +70,19 @@ static enum exit_code list_streams(const char *state) {
 
 static enum exit_code check_options(const struct options *options) {
     if (options->csv + options->npy + options->jsonl > 1) {
-        return say_usage("query", "one of --csv, --npy and --jsonl");
+        return say_usage("query", "use only one of --csv, --npy and --jsonl");
     }
     if (options->output != NULL && options->operand_count == 0) {
-        return say_usage("query", "-o takes the rows of a STREAM");
+        return say_usage("query", "-o requires a STREAM");
     }
-    if (options->last != NULL &&
-        (query_time_duration(options->last) == 0 || options->from != NULL)) {
+    if (options->last != NULL && query_time_duration(options->last) == 0) {
         return say_usage("query",
-                         "--last is a number and s, m, h or d, as in 5m, "
-                         "and stands without --from");
+                         "invalid --last value '%s': expected a number "
+                         "followed by s, m, h or d, as in 5m",
+                         options->last);
+    }
+    if (options->last != NULL && options->from != NULL) {
+        return say_usage("query", "--last cannot be combined with --from");
     }
     return EXIT_CODE_DONE;
 }
@@ -89,8 +94,9 @@ static int open_output(struct query_output *output,
         interrupt_open(&output->to, name, options->force, &output->fault);
 
     return result == QRES_OK && output->to.is_terminal && options->npy
-               ? fault_set(&output->fault, QRES_E_ARG,
-                           "will not write binary data to a terminal")
+               ? fault_set(
+                     &output->fault, QRES_E_ARG,
+                     "will not write binary data to a terminal; use -o FILE")
                : result;
 }
 
@@ -144,7 +150,7 @@ static enum exit_code query_stream(const struct options *options,
     if (result == QRES_E_FOUND) {
         fault = (struct fault){0};
         (void)fault_set(&fault, result,
-                        "no stream of that name: see `qres query`");
+                        "no such stream; `qres query` lists the streams");
     }
     code = result == QRES_OK ? print_rows(&query, &output, options, state)
                              : fault_say(&fault, request.stream);

@@ -42,17 +42,20 @@ static enum exit_code read_contacts(struct swarm_founding *founding,
 
         (void)snprintf(text, sizeof text, "%.*s", (int)size, list);
         if (founding->contact_count == JOIN_CONTACTS) {
-            return say_usage("swarm", "--contacts: at most %d", JOIN_CONTACTS);
+            return say_usage("swarm", "--contacts accepts at most %d addresses",
+                             JOIN_CONTACTS);
         }
         if (size >= sizeof text ||
             link_address_read(contact, text) != QRES_OK) {
-            return say_usage("swarm", "--contacts: %s is no ADDRESS:PORT",
+            return say_usage("swarm",
+                             "invalid --contacts value '%s': expected "
+                             "IP_ADDRESS:PORT, as in 192.0.2.7:7300",
                              text);
         }
         if (link_address_is_local(contact)) {
             return say_usage("swarm",
-                             "--contacts: %s means another machine on each "
-                             "network",
+                             "invalid --contacts value '%s': a link-local "
+                             "address is not unique across networks",
                              text);
         }
         founding->contact_count++;
@@ -100,23 +103,26 @@ static bool read_column(struct join_column *column, const char *text,
 static enum exit_code read_neighbours(struct swarm_founding *founding,
                                       const char *list) {
     if (list != NULL && !archive_is_name(founding->name)) {
-        return say_usage("swarm",
-                         "NAME: neighbours have a stream of that name, so "
-                         "letters, digits, '-', '_' and '.' are wanted");
+        return say_usage(
+            "swarm",
+            "invalid swarm name '%s': with --neighbours it also names a "
+            "stream, so use only letters, digits, '-', '_' and '.'",
+            founding->name);
     }
     for (bool is_more = list != NULL; is_more;) {
         size_t size = strcspn(list, ",");
 
         if (founding->column_count == JOIN_COLUMNS) {
-            return say_usage("swarm", "--neighbours: at most %d columns",
+            return say_usage("swarm", "--neighbours accepts at most %d columns",
                              JOIN_COLUMNS);
         }
         if (!read_column(&founding->columns[founding->column_count], list,
                          size)) {
-            return say_usage("swarm",
-                             "--neighbours: %.*s is not NAME, NAME:STEP or "
-                             "NAME:STEP@MIDDLE, as in pressure:0.1@1000",
-                             (int)size, list);
+            return say_usage(
+                "swarm",
+                "invalid --neighbours value '%.*s': expected NAME, NAME:STEP "
+                "or NAME:STEP@MIDDLE, as in pressure:0.1@1000",
+                (int)size, list);
         }
         founding->column_count++;
         is_more = list[size] == ',';
@@ -128,6 +134,7 @@ static enum exit_code read_neighbours(struct swarm_founding *founding,
 /* "6,2" */
 static enum exit_code read_kinds(struct swarm_founding *founding,
                                  const char *list) {
+    const char *all = list;
     uint32_t machines = 0;
 
     for (unsigned i = 0; list != NULL && *list != '\0'; i++) {
@@ -136,10 +143,11 @@ static enum exit_code read_kinds(struct swarm_founding *founding,
 
         if (i == SWARM_KINDS || strspn(list, "0123456789") != size ||
             count == 0 || count > founding->nodes - machines) {
-            return say_usage("swarm",
-                             "--kinds: at most %d numbers that are --nodes "
-                             "together, as in 6,2",
-                             SWARM_KINDS);
+            return say_usage(
+                "swarm",
+                "invalid --kinds value '%s': expected up to %d node counts "
+                "whose sum is at most --nodes, as in 6,2",
+                all, SWARM_KINDS);
         }
         founding->kinds[i] = (uint32_t)count;
         machines += founding->kinds[i];
@@ -152,11 +160,16 @@ static enum exit_code check_rounds(const struct swarm_founding *founding) {
     if (founding->column_count == 0) {
         return founding->period_s <= 24 * SWARM_HOUR_S
                    ? EXIT_CODE_DONE
-                   : say_usage("swarm", "--round: 1 to 86400 seconds");
+                   : say_usage("swarm",
+                               "invalid --round value '%u': expected 1 to "
+                               "86400 seconds",
+                               (unsigned)founding->period_s);
     }
     if (founding->nodes < 3 || founding->nodes > QRES_NEIGHBOURS_MAX) {
-        return say_usage("swarm", "--neighbours: 3 to %d machines",
-                         QRES_NEIGHBOURS_MAX);
+        return say_usage(
+            "swarm",
+            "invalid --nodes value '%u': --neighbours requires 3 to %d nodes",
+            (unsigned)founding->nodes, QRES_NEIGHBOURS_MAX);
     }
     return founding->period_s % SWARM_HOUR_S == 0 &&
                    founding->period_s <= 24 * SWARM_HOUR_S &&
@@ -164,9 +177,10 @@ static enum exit_code check_rounds(const struct swarm_founding *founding) {
                        QRES_DIMENSION_MAX
                ? EXIT_CODE_DONE
                : say_usage("swarm",
-                           "--round: neighbours speak after 1 to 24 whole "
-                           "hours, which have at most %d means",
-                           QRES_DIMENSION_MAX);
+                           "invalid --round value '%u': --neighbours requires "
+                           "a multiple of 3600 up to 86400, and hours times "
+                           "columns must not exceed %d",
+                           (unsigned)founding->period_s, QRES_DIMENSION_MAX);
 }
 
 /* What can be told of a column, so that nobody finds out in ten days. */
@@ -176,8 +190,8 @@ static void report_columns(const struct swarm_founding *founding) {
         double reach = (double)column->step / 1e6 * QRES_WORD_MOST / 16;
         double middle = (double)column->middle / 1e6;
 
-        printf("%s from %.6g to %.6g\n", column->name, middle - reach,
-               middle + reach);
+        printf("column %s: readings from %.6g to %.6g\n", column->name,
+               middle - reach, middle + reach);
     }
 }
 
@@ -185,30 +199,35 @@ static void report(const struct swarm_founding *founding) {
     int digits = swarm_founding_digits(founding->nodes);
 
     if (founding->column_count != 0) {
-        printf("%s: %u neighbours, rounds of %u h; verdicts take %d days\n",
+        printf("created neighbourhood %s: %u nodes, rounds of %u h; fault "
+               "detection starts after %d days\n",
                founding->name, (unsigned)founding->nodes,
                (unsigned)founding->period_s / SWARM_HOUR_S,
                QRES_WATCH_READY / 24);
         report_columns(founding);
     } else {
-        printf("%s: %u node%s, rounds of %u s, losses up to %s\n",
+        printf("created swarm %s: %u node%s, rounds of %u s, packet loss up to "
+               "%s\n",
                founding->name, (unsigned)founding->nodes,
                founding->nodes == 1 ? "" : "s", (unsigned)founding->period_s,
                networks[founding->network].losses);
     }
     if (founding->period_s == SWARM_PERIOD_S) {
-        printf("each sends up to %s KB/s at such losses\n",
+        printf("each node sends up to %s KB/s at that loss rate\n",
                networks[founding->network].sent);
     }
     if (founding->column_count == 0 && founding->nodes < 5) {
-        printf("they will have no shared model: that takes 5 nodes\n");
+        printf("warning: a global model requires at least 5 nodes\n");
     }
-    printf("%s/authority.key: keep it off the nodes\n", founding->name);
+    printf("%s/authority.key: certificate authority key; do not copy it to the "
+           "nodes\n",
+           founding->name);
     if (founding->nodes == 1) {
-        printf("%s/node-%0*d.join: for the machine\n", founding->name, digits,
-               1);
+        printf("%s/node-%0*d.join: join file; copy it to the node\n",
+               founding->name, digits, 1);
     } else {
-        printf("%s/node-%0*d.join to node-%0*u.join: one for each machine\n",
+        printf("%s/node-%0*d.join to node-%0*u.join: join files; copy one to "
+               "each node\n",
                founding->name, digits, 1, digits, (unsigned)founding->nodes);
     }
 }
@@ -224,8 +243,8 @@ static enum exit_code replace(const struct options *options) {
         return fault_say(&fault, file);
     }
     if (!options->quiet) {
-        printf("%.*snode-%02" PRIu64 ".join: for the new device, which is "
-               "node %" PRIu64 "\n",
+        printf("%.*snode-%02" PRIu64
+               ".join: join file for the replacement, node %" PRIu64 "\n",
                folder, file, serial, serial);
     }
     return EXIT_CODE_DONE;
@@ -252,23 +271,29 @@ static enum exit_code make_roster(const struct options *options) {
     char span[16];
 
     if (founding.period_s < 4 || founding.period_s > ROSTER_PERIOD_S) {
-        return say_usage("swarm", "--round: masked rounds take 4 to %d seconds",
-                         ROSTER_PERIOD_S);
+        return say_usage(
+            "swarm",
+            "invalid --round value '%u': expected 4 to %d seconds for a roster",
+            (unsigned)founding.period_s, ROSTER_PERIOD_S);
     }
     if (options->audit > 100) {
-        return say_usage("swarm", "--audit: at most 100 percent are proved");
+        return say_usage(
+            "swarm",
+            "invalid --audit value '%u': expected a percentage of at most 100",
+            (unsigned)options->audit);
     }
     if (roster_found(&founding, &summary, &fault) != QRES_OK) {
         return fault_say(&fault, founding.folder);
     }
     if (!options->quiet) {
         write_span(founding.period_s, span);
-        printf("%s: %u members in %u group%s of %u%s, a masked sum every %s\n",
-               founding.folder, summary.members, summary.groups,
-               summary.groups == 1 ? "" : "s", summary.least,
-               summary.members % summary.groups == 0 ? "" : " or more", span);
-        printf("%s/" MASK_ROSTER_NAME ": for each machine, beside its join "
-               "file\n",
+        printf(
+            "%s: %u nodes in %u group%s of %u%s, secure aggregation every %s\n",
+            founding.folder, summary.members, summary.groups,
+            summary.groups == 1 ? "" : "s", summary.least,
+            summary.members % summary.groups == 0 ? "" : " or more", span);
+        printf("%s/" MASK_ROSTER_NAME
+               ": copy it next to the join file on each node\n",
                founding.folder);
     }
     return EXIT_CODE_DONE;
@@ -292,20 +317,25 @@ enum exit_code run_swarm(const struct options *options) {
         return make_roster(options);
     }
     if (strcmp(options->operands[0], "init") != 0) {
-        return say_usage("swarm", "%s is no action", options->operands[0]);
+        return say_usage(
+            "swarm", "unknown action '%s': expected init, replace or roster",
+            options->operands[0]);
     }
     founding.name = options->operands[1];
     if (strchr(founding.name, '/') != NULL || founding.name[0] == '\0' ||
         founding.name[0] == '.' || strlen(founding.name) > JOIN_NAME_SIZE) {
         return say_usage("swarm",
-                         "NAME: 1 to %d bytes without /, and no dot "
-                         "in front",
-                         JOIN_NAME_SIZE);
+                         "invalid swarm name '%s': expected 1 to %d bytes, "
+                         "without '/' or a leading '.'",
+                         founding.name, JOIN_NAME_SIZE);
     }
-    if (founding.nodes < 1 || founding.nodes > SWARM_NODES_MAX) {
+    if (founding.nodes == 0) {
+        return say_usage("swarm", "init requires --nodes N");
+    }
+    if (founding.nodes > SWARM_NODES_MAX) {
         return say_usage("swarm",
-                         "--nodes N says for how many machines, 1 to %d",
-                         SWARM_NODES_MAX);
+                         "invalid --nodes value '%u': expected 1 to %d",
+                         (unsigned)founding.nodes, SWARM_NODES_MAX);
     }
     code = read_neighbours(&founding, options->neighbours);
     if (code == EXIT_CODE_DONE) {
@@ -333,7 +363,7 @@ enum exit_code run_swarm(const struct options *options) {
 
 enum exit_code run_swarm(const struct options *options) {
     (void)options;
-    say("swarm: this build has no keys, for want of libsodium");
+    say("swarm: this command requires a build with libsodium");
     return EXIT_CODE_INTERNAL;
 }
 

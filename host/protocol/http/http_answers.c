@@ -68,8 +68,8 @@ static void put_head(struct http_exchange *exchange, unsigned status,
                  "X-Content-Type-Options: nosniff\r\n%s%s%s\r\n",
                  status, name_status(status), type, length, more,
                  status == 401 ? "WWW-Authenticate: Bearer\r\n"
-                                 "WWW-Authenticate: Basic realm=\"the token of "
-                                 "qresd, under any name\"\r\n"
+                                 "WWW-Authenticate: Basic realm=\"qresd: any "
+                                 "user name, the token as password\"\r\n"
                                : "",
                  status == 426 ? "Upgrade: websocket\r\n" : "",
                  exchange->is_last ? "Connection: close\r\n" : "");

@@ -41,7 +41,8 @@ const struct http_library *http_library_load(char *reason, size_t room) {
     }
     HTTP_LIBRARY_CALLS(FIND)
     if (found != CALL_COUNT) {
-        (void)snprintf(reason, room, "%s is not the version that is wanted",
+        (void)snprintf(reason, room,
+                       "%s is incompatible: it lacks required functions",
                        QRES_WEBSOCKETS_NAME);
         return NULL;
     }

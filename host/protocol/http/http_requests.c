@@ -174,18 +174,21 @@ static bool is_welcome(struct http_exchange *exchange) {
     }
     server->counts.requests++;
     if (!take_drop(server)) {
-        http_refuse(exchange, 429, "too-many",
-                    "more than 100 requests a second");
+        http_refuse(
+            exchange, 429, "too-many",
+            "rate limit of 100 requests per second exceeded; retry later");
     } else if (verdict == HTTP_WRONG_HOST) {
         http_refuse(exchange, 403, "host",
-                    "Host is to be an address, localhost or the name of this "
-                    "machine");
+                    "invalid Host header: expected an IP address, localhost or "
+                    "the name of this machine");
     } else if (verdict == HTTP_WRONG_ORIGIN) {
-        http_refuse(exchange, 403, "origin", "a page of another site asks");
+        http_refuse(
+            exchange, 403, "origin",
+            "cross-origin requests are not allowed: Origin must match Host");
     } else if (verdict == HTTP_WRONG_TOKEN) {
         http_refuse(exchange, 401, "token",
-                    "Authorization: Bearer TOKEN is wanted, with the token of "
-                    "token-file");
+                    "missing or wrong token; send Authorization: Bearer TOKEN "
+                    "with the token in token-file");
     } else {
         return true;
     }
@@ -207,7 +210,7 @@ static void ask(struct http_exchange *exchange) {
 static void refuse_crowd(struct http_exchange *exchange) {
     exchange->is_last = true;
     http_refuse(exchange, 503, "busy",
-                "too many requests bring rows at a time: ask again soon");
+                "too many request bodies are being received; retry later");
 }
 
 /* Whether a body comes whose size is known and right; else it is refused. */
@@ -222,11 +225,14 @@ static bool expects_body(struct http_exchange *exchange) {
         exchange->server->library->hdr_total_length(
             exchange->socket, WSI_TOKEN_HTTP_TRANSFER_ENCODING) != 0) {
         exchange->is_last = true;
-        http_refuse(exchange, 411, "length", "Content-Length is wanted");
+        http_refuse(exchange, 411, "length",
+                    "a valid Content-Length header is required; "
+                    "Transfer-Encoding is not supported");
     } else if (size > HTTP_BODY_MOST) {
         exchange->is_last = true;
         http_refuse(exchange, 413, "too-large",
-                    "a request brings 262144 bytes at most");
+                    "the request body exceeds 262144 bytes; split it into "
+                    "several requests");
     } else if (exchange->server->body_size + size > BODIES_MOST) {
         refuse_crowd(exchange);
     } else {
@@ -250,7 +256,8 @@ int http_begin_request(struct http_exchange *exchange) {
     http_end_request(exchange);
     if (!read_request(exchange)) {
         exchange->is_last = true;
-        http_refuse(exchange, 414, "too-long", "the path is too long");
+        http_refuse(exchange, 414, "too-long",
+                    "the path or query string is too long");
     } else if (!is_welcome(exchange)) {
         exchange->is_last =
             exchange->request.method != HTTP_GET || has_body(exchange);

@@ -185,7 +185,7 @@ struct http_server *http_open(const struct http_config *config, char *reason,
         (struct lws_protocols){.name = "events", .callback = is_called};
     (void)gethostname(server->machine, sizeof server->machine - 1);
     if (!begin_context(server)) {
-        (void)snprintf(reason, room, "libwebsockets does not start");
+        (void)snprintf(reason, room, "cannot initialise libwebsockets");
         free(server);
         return NULL;
     }

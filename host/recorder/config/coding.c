@@ -95,7 +95,8 @@ int code_apart(const char *path, int tail, uint64_t size, const char *names,
         return archive_code(path, tail, size, names, fault);
     }
     if (got != (ssize_t)sizeof told) {
-        return fault_set(fault, QRES_E_STATE, "what codes its rows was ended");
+        return fault_set(fault, QRES_E_STATE,
+                         "the compression process exited unexpectedly");
     }
     *fault = told;
     return told.result;

@@ -56,7 +56,9 @@ void hook_pass(struct hook *hook, const char *kind, const char *stream,
         hook->hear(hook->context, kind, stream, text);
     }
     if (hook->exec != NULL && hook->running == RUNNING_MOST) {
-        news("%s: %u of it run already", hook->exec, RUNNING_MOST);
+        news("%s: not run for the %s event of %s: %u instances are still "
+             "running",
+             hook->exec, kind, stream, RUNNING_MOST);
     } else if (hook->exec != NULL) {
         run(hook, kind, stream, text);
     }

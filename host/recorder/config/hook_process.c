@@ -167,7 +167,8 @@ static void on_process_exit(uv_process_t *process, int64_t code, int signal) {
         news("%s: terminated by signal %d (%s)", own->name, signal,
              strsignal(signal));
     } else if (code != 0) {
-        news("%s: ended with exit code %lld", own->name, (long long)code);
+        news("%s: the exec program exited with status %lld", own->name,
+             (long long)code);
     }
     uv_close((uv_handle_t *)process, on_closed);
 }
@@ -198,7 +199,8 @@ void hook_process_start(struct hook *hook, char **words) {
         (void)close(files[2].data.fd);
     }
     if (result != 0) {
-        news("%s: %s", words[0], uv_strerror(result));
+        news("%s: cannot run the exec program: %s", words[0],
+             uv_strerror(result));
         close_errors(own);
         uv_close((uv_handle_t *)&own->process, on_closed);
         return;

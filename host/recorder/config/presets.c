@@ -37,8 +37,8 @@ static unsigned find(const char *name) {
 bool presets_know(const char *name, char reason[REASON_SIZE]) {
     if (find(name) == PRESETS) {
         (void)snprintf(reason, REASON_SIZE,
-                       "a preset is minimal, production or high-security, not "
-                       "\"%.80s\"",
+                       "invalid preset value \"%.80s\": expected minimal, "
+                       "production or high-security",
                        name);
         return false;
     }

@@ -98,53 +98,66 @@ static unsigned find_key(const struct settings *settings, const char *word,
             near_word_try(&meant, settings->source_types[i]->key);
         }
     }
-    (void)snprintf(reason, REASON_SIZE, "no key \"%.40s\"%s", word, meant.hint);
+    (void)snprintf(reason, REASON_SIZE, "unknown key \"%.40s\"%s", word,
+                   meant.hint);
     return KEY_COUNT;
 }
 
 /* ---- values ------------------------------------------------------------- */
 
-static bool refuse(char reason[REASON_SIZE], const char *wanted,
-                   const char *value) {
-    (void)snprintf(reason, REASON_SIZE, "%s, not \"%.200s%s\"", wanted, value,
-                   strlen(value) > 200 ? "..." : "");
+/* Writes `PROBLEM "VALUE": REMEDY` and returns false. */
+static bool refuse(char reason[REASON_SIZE], const char *problem,
+                   const char *value, const char *remedy) {
+    (void)snprintf(reason, REASON_SIZE, "%s \"%.200s%s\": %s", problem, value,
+                   strlen(value) > 200 ? "..." : "", remedy);
     return false;
 }
 
-static bool put_text(char **text, const char *value, char reason[REASON_SIZE]) {
+static bool refuse_value(char reason[REASON_SIZE], const char *key,
+                         const char *value, const char *remedy) {
+    char problem[48];
+
+    (void)snprintf(problem, sizeof problem, "invalid %s value", key);
+    return refuse(reason, problem, value, remedy);
+}
+
+static bool put_text(char **text, const char *key, const char *value,
+                     char reason[REASON_SIZE]) {
     char *copy = value[0] == '\0' ? NULL : strdup(value);
 
     if (copy == NULL) {
-        return refuse(reason, "a word is wanted", value);
+        return refuse_value(reason, key, value,
+                            value[0] == '\0' ? "it must not be empty"
+                                             : "out of memory");
     }
     free(*text);
     *text = copy;
     return true;
 }
 
-static bool put_choice(bool *choice, const char *value,
+static bool put_choice(bool *choice, const char *key, const char *value,
                        char reason[REASON_SIZE]) {
     *choice = strcmp(value, "yes") == 0;
     return *choice || strcmp(value, "no") == 0 ||
-           refuse(reason, "yes or no is wanted", value);
+           refuse_value(reason, key, value, "expected yes or no");
 }
 
-static bool put_days(unsigned *days, const char *value, bool may_be_none,
-                     char reason[REASON_SIZE]) {
+static bool put_days(unsigned *days, const char *key, const char *value,
+                     bool may_be_none, char reason[REASON_SIZE]) {
     size_t digits = strspn(value, "0123456789");
     unsigned long count = strtoul(value, NULL, 10);
 
     if (digits == 0 || value[digits] != '\0' || (count == 0 && !may_be_none)) {
-        return refuse(reason,
-                      may_be_none ? "a number of days is wanted"
-                                  : "a number of 1 and more is wanted",
-                      value);
+        return refuse_value(reason, key, value,
+                            may_be_none
+                                ? "expected a number of days"
+                                : "expected a number of days, at least 1");
     }
     *days = count > DAYS_MOST ? DAYS_MOST : (unsigned)count;
     return true;
 }
 
-static bool put_size(uint64_t *number, const char *value,
+static bool put_size(uint64_t *number, const char *key, const char *value,
                      char reason[REASON_SIZE]) {
     static const char units[] = "KMG";
     char *end;
@@ -156,7 +169,9 @@ static bool put_size(uint64_t *number, const char *value,
     unit = *end == '\0' || end[1] != '\0' ? NULL : strchr(units, *end);
     if (errno != 0 || end == value || *value == '-' || count == 0 ||
         count >> 33 != 0 || (*end != '\0' && unit == NULL)) {
-        return refuse(reason, "bytes are wanted, as in 500M", value);
+        return refuse_value(
+            reason, key, value,
+            "expected a size in bytes with an optional K, M or G, as in 500M");
     }
     *number = count << (unit == NULL ? 0 : 10 * (unit - units + 1));
     return true;
@@ -175,17 +190,18 @@ static struct stream_setting *find_name(struct settings *settings,
         }
     }
     if (!archive_is_name(name)) {
-        (void)refuse(reason,
-                     "a stream is named by 1 to 100 letters, digits, '-', '_' "
-                     "and '.'",
-                     name);
+        (void)refuse(reason, "invalid stream name", name,
+                     "expected 1 to 100 letters, digits, '-', '_' or '.', not "
+                     "starting with '.'");
         return NULL;
     }
     if (settings->count == STREAMS_MOST) {
-        (void)refuse(reason, "there are too many streams", name);
+        (void)snprintf(reason, REASON_SIZE,
+                       "cannot add stream \"%s\": the limit is %d streams",
+                       name, STREAMS_MOST);
         return NULL;
     }
-    if (!put_text(&stream->name, name, reason)) {
+    if (!put_text(&stream->name, "stream", name, reason)) {
         return NULL;
     }
     settings->count++;
@@ -209,10 +225,9 @@ static bool is_apart(const struct settings *settings,
 
         if (other->part != NULL && other->table == part->table &&
             share_names(part->part, other->part)) {
-            return refuse(reason,
-                          "no part is named as another one with a point and "
-                          "more behind it",
-                          part->part);
+            return refuse(
+                reason, "ambiguous part name", part->part,
+                "one part's name must not be another's followed by a dot");
         }
     }
     return true;
@@ -232,14 +247,15 @@ static struct stream_setting *find_stream(struct settings *settings,
     }
     own = strdup(name);
     if (own == NULL) {
-        (void)refuse(reason, "out of memory", name);
+        (void)refuse(reason, "cannot add stream", name, "out of memory");
         return NULL;
     }
     own[slash - name] = '\0';
     table = find_name(settings, own, reason);
     if (table != NULL && (table->by_name || table->part != NULL ||
                           (table->type != NULL && !has_parts(table)))) {
-        (void)refuse(reason, "a stream has a source or parts", own);
+        (void)refuse(reason, "cannot add a part to stream", own,
+                     "a stream has either its own source or parts, not both");
         table = NULL;
     }
     own[slash - name] = '.';
@@ -247,8 +263,9 @@ static struct stream_setting *find_stream(struct settings *settings,
     free(own);
     if (part != NULL) {
         if (part->part == NULL && part->type != NULL) {
-            (void)refuse(reason, "another stream has that name with a point",
-                         name);
+            (void)refuse(reason, "cannot add part", name,
+                         "it is stored with a dot for the slash, and another "
+                         "stream has that name");
             return NULL;
         }
         table->type = joined_type(settings);
@@ -275,12 +292,12 @@ static bool put_source(struct settings *settings, const char *name,
         return false;
     }
     if (stream->type != NULL) {
-        return refuse(reason,
-                      has_parts(stream)
-                          ? "a stream has a source or parts"
-                          : "a stream has one source; several are its parts, "
-                            "as in home/north",
-                      name);
+        return refuse(
+            reason, "cannot add a source to stream", name,
+            has_parts(stream)
+                ? "a stream has either its own source or parts, not both"
+                : "it already has one; to join several, name them as parts, as "
+                  "in home/north");
     }
     for (size_t i = 0; i < settings->count && type->is_unique; i++) {
         if (settings->streams[i].type == type) {
@@ -294,7 +311,8 @@ static bool put_source(struct settings *settings, const char *name,
     stream->type = type;
     stream->was_truncated =
         settings->origin.file != NULL && strlen(name) > SETTINGS_OLD_NAME_MAX;
-    return !type->has_place || put_text(&stream->place, place, reason);
+    return !type->has_place ||
+           put_text(&stream->place, type->key, place, reason);
 }
 
 static bool put_by_name(struct settings *settings, const char *name,
@@ -305,9 +323,10 @@ static bool put_by_name(struct settings *settings, const char *name,
         return false;
     }
     if (stream->part != NULL || has_parts(stream)) {
-        return refuse(reason, "by-name is for a stream without parts", name);
+        return refuse(reason, "cannot set by-name for stream", name,
+                      "it applies only to streams without parts");
     }
-    return put_choice(&stream->by_name, value, reason);
+    return put_choice(&stream->by_name, keys[KEY_NAME], value, reason);
 }
 
 const char *settings_idle(const struct settings *settings) {
@@ -349,10 +368,12 @@ size_t settings_speaker(const struct settings *settings, const char **column) {
 static bool put_join(struct settings *settings, const char *value,
                      char reason[REASON_SIZE]) {
     if (settings->join_count == JOINS_MOST) {
-        return refuse(reason, "a swarm and a neighbourhood can be joined",
-                      value);
+        return refuse(
+            reason, "cannot add join file", value,
+            "a recorder can join at most one swarm and one neighbourhood");
     }
-    return put_text(&settings->joins[settings->join_count], value, reason) &&
+    return put_text(&settings->joins[settings->join_count], keys[KEY_JOIN],
+                    value, reason) &&
            ++settings->join_count != 0;
 }
 
@@ -360,29 +381,31 @@ static bool put_join(struct settings *settings, const char *value,
 
 static bool put_own(struct settings *settings, unsigned key, const char *value,
                     char reason[REASON_SIZE]) {
+    const char *name = keys[key];
+
     switch (key) {
     case KEY_JOIN:
         return put_join(settings, value, reason);
     case KEY_STATE:
-        return put_text(&settings->state, value, reason);
+        return put_text(&settings->state, name, value, reason);
     case KEY_EXEC:
-        return put_text(&settings->exec, value, reason);
+        return put_text(&settings->exec, name, value, reason);
     case KEY_LISTEN:
         return check_address(SOCKET_OF_NODE, value, reason) &&
-               put_text(&settings->listen, value, reason);
+               put_text(&settings->listen, name, value, reason);
     case KEY_SPEAKS:
-        return put_text(&settings->speaks, value, reason);
+        return put_text(&settings->speaks, name, value, reason);
     case KEY_HTTP:
         return check_address(SOCKET_OF_HTTP, value, reason) &&
-               put_text(&settings->http, value, reason);
+               put_text(&settings->http, name, value, reason);
     case KEY_TOKEN:
-        return put_text(&settings->token_file, value, reason);
+        return put_text(&settings->token_file, name, value, reason);
     case KEY_DASHBOARD:
-        return put_text(&settings->dashboard, value, reason);
+        return put_text(&settings->dashboard, name, value, reason);
     case KEY_EVENTS:
-        return put_text(&settings->record_events, value, reason);
+        return put_text(&settings->record_events, name, value, reason);
     case KEY_EVENTS_SIZE:
-        return put_size(&settings->events_size, value, reason);
+        return put_size(&settings->events_size, name, value, reason);
     case KEY_EPSILON:
     case KEY_DELTA:
     case KEY_RELEASES:
@@ -391,22 +414,22 @@ static bool put_own(struct settings *settings, unsigned key, const char *value,
         return terms_put(&settings->privacy,
                          (enum terms_key)(key - KEY_EPSILON), value, reason);
     case KEY_MASKED:
-        return put_choice(&settings->masked, value, reason);
+        return put_choice(&settings->masked, name, value, reason);
     case KEY_PROOFS:
-        return put_choice(&settings->proofs_always, value, reason);
+        return put_choice(&settings->proofs_always, name, value, reason);
     case KEY_PRESET:
         return presets_know(value, reason) &&
-               put_text(&settings->preset, value, reason);
+               put_text(&settings->preset, name, value, reason);
     case KEY_TOKEN_ALWAYS:
-        return put_choice(&settings->token_always, value, reason);
+        return put_choice(&settings->token_always, name, value, reason);
     case KEY_READ_ONLY:
-        return put_choice(&settings->http_read_only, value, reason);
+        return put_choice(&settings->http_read_only, name, value, reason);
     case KEY_SIZE:
-        return put_size(&settings->keep_size, value, reason);
+        return put_size(&settings->keep_size, name, value, reason);
     case KEY_WATCH:
-        return put_days(&settings->watch_days, value, true, reason);
+        return put_days(&settings->watch_days, name, value, true, reason);
     default:
-        return put_days(&settings->keep_days, value, false, reason);
+        return put_days(&settings->keep_days, name, value, false, reason);
     }
 }
 
@@ -417,7 +440,8 @@ bool settings_put(struct settings *settings, const char *stream,
     unsigned found = type != NULL ? KEY_COUNT : find_key(settings, key, reason);
 
     if (stream == NULL && (type != NULL || found == KEY_NAME)) {
-        return refuse(reason, "this key belongs below a [stream NAME]", key);
+        return refuse(reason, "misplaced key", key,
+                      "put it in a [stream NAME] section");
     }
     if (type != NULL) {
         return put_source(settings, stream, type, value, reason);
@@ -428,12 +452,12 @@ bool settings_put(struct settings *settings, const char *stream,
     if (found == KEY_NAME) {
         return put_by_name(settings, stream, value, reason);
     }
-    if (stream != NULL ||
-        (found != KEY_JOIN && (settings->seen >> found & 1) != 0)) {
-        return refuse(reason,
-                      stream != NULL ? "this key belongs above all streams"
-                                     : "a key is said once",
-                      key);
+    if (stream != NULL) {
+        return refuse(reason, "misplaced key", key,
+                      "put it before the first [stream NAME] section");
+    }
+    if (found != KEY_JOIN && (settings->seen >> found & 1) != 0) {
+        return refuse(reason, "duplicate key", key, "set it only once");
     }
     settings->seen |= 1u << found;
     settings->origins[found] = settings->origin;

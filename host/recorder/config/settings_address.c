@@ -68,10 +68,10 @@ bool settings_resolve_http(const struct settings *settings,
     }
     net_endpoint_address(endpoint, &numeric);
     (void)snprintf(reason, REASON_SIZE,
-                   is_loopback ? "http: with token-always a token-file is "
-                                 "wanted at %.63s, too"
-                               : "http: others reach %.63s, so a "
-                                 "token-file is wanted",
+                   is_loopback ? "http: token-always requires a token-file, "
+                                 "even on the loopback address %.63s"
+                               : "http: %.63s is not a loopback address, so a "
+                                 "token-file is required",
                    numeric.host);
     return false;
 }

@@ -17,21 +17,21 @@ static bool check_members(const struct settings *settings,
     bool are_idle = terms_are_idle(&settings->privacy);
 
     if (settings->record_events != NULL && settings->join_count == 0) {
-        return refuse(reason, "record-events is for a member of a swarm: "
-                              "--join says of which");
+        return refuse(reason,
+                      "record-events requires a swarm: add --join FILE");
     }
     if ((settings->privacy.epsilon > 0 || settings->masked || are_idle) &&
         settings->join_count == 0) {
-        return refuse(reason, "privacy and masked are for a member of a swarm: "
-                              "--join says of which");
+        return refuse(reason,
+                      "privacy and masked require a swarm: add --join FILE");
     }
     if (settings->proofs_always && !settings->masked &&
         settings_origin(settings, "proofs-always")->preset == NULL) {
-        return refuse(reason, "proofs-always does nothing without masked");
+        return refuse(reason, "proofs-always requires masked = yes");
     }
     if (are_idle) {
-        return refuse(reason, "privacy-releases, -delta, -bound and -days do "
-                              "nothing without privacy, the epsilon");
+        return refuse(reason, "privacy-releases, privacy-delta, privacy-bound "
+                              "and privacy-days require --privacy EPSILON");
     }
     return true;
 }
@@ -44,13 +44,15 @@ static bool check_streams(const struct settings *settings,
     if (idle != NULL) {
         (void)snprintf(
             reason, REASON_SIZE, "stream %.80s has no source%s", idle,
-            settings->http == NULL ? "; what is posted needs --http" : "");
+            settings->http == NULL ? "; --post also requires --http" : "");
         return false;
     }
     if (settings->speaks != NULL &&
         settings_speaker(settings, &column) == settings->count) {
-        (void)snprintf(reason, REASON_SIZE, "speaks: there is no stream %.80s",
-                       settings->speaks);
+        (void)snprintf(
+            reason, REASON_SIZE,
+            "invalid speaks value \"%.80s\": no such stream is configured",
+            settings->speaks);
         return false;
     }
     return true;
@@ -61,10 +63,10 @@ static bool check_http(const struct settings *settings,
     for (size_t i = 0; i < settings->count; i++) {
         if (settings->http_read_only &&
             settings->streams[i].type->post != NULL) {
-            (void)snprintf(reason, REASON_SIZE,
-                           "stream %.80s: with http-read-only nothing can be "
-                           "posted",
-                           settings->streams[i].name);
+            (void)snprintf(
+                reason, REASON_SIZE,
+                "stream %.80s: post cannot be combined with http-read-only",
+                settings->streams[i].name);
             return false;
         }
     }
@@ -73,8 +75,8 @@ static bool check_http(const struct settings *settings,
 
 bool settings_check(const struct settings *settings, char reason[REASON_SIZE]) {
     if (settings->count == 0 && settings->join_count == 0) {
-        return refuse(reason, "nothing to record: --stdin, --follow or --udp "
-                              "says what");
+        return refuse(reason, "nothing to record: add a source with --stdin, "
+                              "--follow, --udp or --post");
     }
     return check_members(settings, reason) && check_streams(settings, reason) &&
            check_http(settings, reason);

@@ -98,10 +98,12 @@ static bool end_section(struct settings_reader *reader) {
     }
     reader->line = reader->idle_line;
     if (!reader->is_indented) {
-        return fail(reader, "no source stands below it: follow, udp or stdin");
+        return fail(
+            reader,
+            "the section has no source: add follow, udp, stdin or post");
     }
     warn(reader, "no source in the section", reader->section,
-         "add follow, udp or stdin");
+         "add follow, udp, stdin or post");
     reader->line = line;
     return true;
 }
@@ -160,8 +162,8 @@ static bool put_key(struct settings_reader *reader, const char *name,
     if (section != NULL && !is_topic(section)) {
         if (strncmp(section, mark, sizeof mark - 1) != 0) {
             (void)snprintf(reader->reason, REASON_SIZE,
-                           "a section is [stream NAME], [privacy] or "
-                           "[security], not \"%.80s\"",
+                           "unknown section \"%.80s\": expected [stream NAME], "
+                           "[privacy] or [security]",
                            section);
             return false;
         }
@@ -264,7 +266,7 @@ static bool take_line(struct settings_reader *reader, char *line) {
     }
     end = find_mark(text, "=:");
     if (*end != '=' && *end != ':') {
-        return fail(reader, "neither [stream NAME] nor KEY = VALUE");
+        return fail(reader, "syntax error: expected [SECTION] or KEY = VALUE");
     }
     *end = '\0';
     return take_value(reader, trim(text), end + 1);

@@ -34,11 +34,11 @@ bool terms_put(struct privacy_terms *terms, enum terms_key key,
     if (end == value || *end != '\0' || !(number > 0 && number <= most[key]) ||
         (key == TERMS_RELEASES && number != (uint32_t)number)) {
         (void)snprintf(reason, REASON_SIZE,
-                       "%s: a%s number above 0 is wanted, at most %.7g%s, not "
-                       "\"%.80s\"",
-                       names[key], key == TERMS_RELEASES ? " whole" : "",
-                       most[key], key == TERMS_EPSILON ? ", or off" : "",
-                       value);
+                       "invalid %s value \"%.80s\": expected %s above 0 and at "
+                       "most %.7g%s",
+                       names[key], value,
+                       key == TERMS_RELEASES ? "an integer" : "a number",
+                       most[key], key == TERMS_EPSILON ? ", or off" : "");
         return false;
     }
     switch (key) {

@@ -34,7 +34,7 @@ void recorder_reload(struct recorder *recorder) {
     }
     recorder->is_again = recorder->check_settings(recorder);
     if (recorder->is_again) {
-        news("reads its settings again");
+        news("reloading the configuration");
         for (size_t i = 0; i < recorder->settings.count; i++) {
             struct source *source = &recorder->sources[i];
 
@@ -52,7 +52,7 @@ void recorder_leave_swarm(struct recorder *recorder) {
     if (recorder->status.membership == NULL) {
         return;
     }
-    news("leaves the swarm until the next start");
+    news("leaving the swarm until the next start");
     recorder->sink_context.membership = NULL;
     recorder->status.membership = NULL;
     membership_end(recorder->membership);
@@ -214,7 +214,7 @@ int recorder_open(struct recorder *recorder) {
         recorder->status.count = recorder->settings.count;
         recorder->status.tending = &recorder->tending;
         status_open(&recorder->status, &recorder->loop, recorder->state);
-        news("records into %s", recorder->state);
+        news("recording to %s", recorder->state);
         bad = !open_web(recorder);
         if (bad != 0) {
             recorder_stop(recorder);

@@ -166,8 +166,8 @@ static int start(struct tending *tending, char **words) {
 
 void tending_warn(const struct settings *settings) {
     if (settings_watch_in_vain(settings)) {
-        news("watch-days %u is too few to tell which column lies: %d is the "
-             "least, and 0 turns it off",
+        news("warning: watch-days %u is too short to detect faulty sensors; "
+             "use at least %d, or 0 to disable the check",
              settings->watch_days, SETTINGS_WATCH_LEAST);
     }
 }
@@ -198,7 +198,7 @@ void tending_tick(struct tending *tending) {
     result = start(tending, words);
     free(words);
     if (result != 0) {
-        news("cannot look after old days: %s", uv_strerror(result));
+        news("cannot start the hourly maintenance: %s", uv_strerror(result));
     }
 }
 
@@ -230,12 +230,12 @@ static void pack_stream(const char *state, const char *stream,
 
         fault = (struct fault){0};
         if (archive_pack(list.paths[i], &gain, &fault) != QRES_OK) {
-            news("%s: stays as it is: %s", list.paths[i], fault.reason);
+            news("%s: not compacted: %s", list.paths[i], fault.reason);
         } else if (gain.after != 0) {
-            (void)printf("%s: %.10s coded anew in %llu bytes instead of %llu\n",
+            (void)printf("%s: compacted %.10s from %llu to %llu bytes\n",
                          stream, strrchr(list.paths[i], '/') + 1,
-                         (unsigned long long)gain.after,
-                         (unsigned long long)gain.before);
+                         (unsigned long long)gain.before,
+                         (unsigned long long)gain.after);
         }
     }
     archive_list_free(&list);

@@ -172,8 +172,8 @@ static void take_cell(struct gauge *gauge, struct qres_cell name,
     if (hook != NULL && is_still != gauge->was_still) {
         gauge->was_still = is_still;
         hook_tell(hook, is_still ? "still" : "moves", stream,
-                  is_still ? "%.*s stands still at %.*s"
-                           : "%.*s moves again: %.*s",
+                  is_still ? "column %.*s is stuck at %.*s"
+                           : "column %.*s is no longer stuck; new value %.*s",
                   (int)name.size, (const char *)name.text, (int)cell.size,
                   (const char *)cell.text);
     }
@@ -200,10 +200,12 @@ static void say_regime(struct gauges *gauges, struct qres_cell head,
     }
     if (!gauges->is_storm && storms != 0 && 4 * storms >= gauges->count - 1) {
         gauges->is_storm = true;
-        hook_tell(hook, "storm", stream, "is not what it was: %s", names);
+        hook_tell(hook, "storm", stream, "anomaly detected in column%s %s",
+                  storms == 1 ? "" : "s", names);
     } else if (gauges->is_storm && storms == 0) {
         gauges->is_storm = false;
-        hook_tell(hook, "calm", stream, "is what it was again");
+        hook_tell(hook, "calm", stream,
+                  "anomaly ended; no column is anomalous");
     }
 }
 

@@ -224,7 +224,8 @@ static void read_stream(struct review *review, const char *state) {
         fault = (struct fault){0};
         if (archive_text(list.paths[i], 0, take_text, review, &fault) !=
             QRES_OK) {
-            news("%s: not watched in full: %s", name, fault.reason);
+            news("%s: the sensor check skipped unreadable hourly summaries: %s",
+                 name, fault.reason);
         }
     }
     archive_list_free(&list);
@@ -282,7 +283,7 @@ int review(const struct settings *settings, const char *state) {
             verdicts_tell(&all, folder);
         }
     } else {
-        news("the watch ran out of memory");
+        news("cannot check for faulty sensors: out of memory");
     }
     watcher_free(&all.watcher);
     free_columns(&all);

@@ -46,7 +46,9 @@ bool speaker_read(struct speaker *speaker, struct qres_cell head,
     speaker->has_gap = true;
     if (speaker->column != NULL && !speaker->is_missing) {
         speaker->is_missing = true;
-        news("there is no column %s: the node learns nothing", speaker->column);
+        news("the input has no column %s, so the node has no data to train on; "
+             "check the `speaks` setting",
+             speaker->column);
     }
     return false;
 }

@@ -15,6 +15,11 @@
 #include "wall_clock.h"
 
 static const char *const kinds[] = {"missing", "frozen", "suspect"};
+/* The same states in messages. */
+static const char *const labels[] = {"offline", "stuck", "faulty"};
+
+/* Stored in place of a column name when all columns are offline. */
+#define WHOLE_STREAM "the stream"
 
 /* ---- events ------------------------------------------------------------- */
 
@@ -40,7 +45,7 @@ static bool is_common(const struct review *review,
 
 static const char *name_of(const struct review *review,
                            const struct watch_event *event) {
-    return is_common(review, event) ? "the stream"
+    return is_common(review, event) ? WHOLE_STREAM
                                     : review->columns[event->sensor].name;
 }
 
@@ -89,16 +94,13 @@ static void print_event(const struct review *review, const char *what,
     if (!is_common(review, event)) {
         watch_event_words(&review->watcher, event, words);
     }
-    if (event->kind == WATCH_SUSPECT) {
-        (void)printf("%s %s %s: %s %s since %s\n", what, kinds[event->kind],
-                     stream, name,
-                     words[0] != '\0' ? words : "left its neighbours", time);
-    } else {
-        (void)printf(
-            "%s %s %s: %s %s since %s%s%s\n", what, kinds[event->kind], stream,
-            name, event->kind == WATCH_STILL ? "stands still" : "says nothing",
-            time, words[0] != '\0' ? "; " : "", words);
+    if (event->kind == WATCH_SUSPECT && words[0] == '\0') {
+        (void)snprintf(words, sizeof words, "deviates from its neighbours");
     }
+    (void)printf(
+        "%s %s %s: %s%s has been %s since %s%s%s\n", what, kinds[event->kind],
+        stream, is_common(review, event) ? "" : "column ", name,
+        labels[event->kind], time, words[0] != '\0' ? "; " : "", words);
 }
 
 /* ---- what was told ------------------------------------------------------ */
@@ -142,6 +144,16 @@ static bool cross_out(char *text, const char *kind, const char *name) {
     return false;
 }
 
+/* The label of the kind with which a stored line starts. */
+static const char *label_of(const char *line) {
+    for (size_t i = 0; i < sizeof kinds / sizeof kinds[0]; i++) {
+        if (strncmp(line, kinds[i], strlen(kinds[i])) == 0) {
+            return labels[i];
+        }
+    }
+    return labels[WATCH_SUSPECT];
+}
+
 /* What is left of the old lines has ended, if its column is still there. */
 static void print_ends(const struct review *review, const char *told) {
     const char *stream = review->settings->streams[review->stream].name;
@@ -150,9 +162,12 @@ static void print_ends(const struct review *review, const char *told) {
         const char *name = told + strcspn(told, " \n") + 1;
 
         if (*told != ' ' && *told != '\n') {
-            (void)printf("end healthy %s: %.*s is no longer %.*s\n", stream,
-                         (int)strcspn(name, "\n"), name,
-                         (int)strcspn(told, " "), told);
+            bool is_stream =
+                strncmp(name, WHOLE_STREAM "\n", sizeof WHOLE_STREAM) == 0;
+
+            (void)printf("end healthy %s: %s%.*s is no longer %s\n", stream,
+                         is_stream ? "" : "column ", (int)strcspn(name, "\n"),
+                         name, label_of(told));
         }
         if (told[strcspn(told, "\n")] == '\0') {
             break;
@@ -187,7 +202,8 @@ void verdicts_tell(const struct review *review, const char *folder) {
     }
     is_kept = file != NULL && fclose(file) == 0 && is_kept;
     if (!is_kept || rename(next, path) != 0) {
-        news("cannot keep what was told of %s",
+        news("%s: cannot save the results of the sensor check; its events may "
+             "be reported again",
              review->settings->streams[review->stream].name);
     }
     free(told);

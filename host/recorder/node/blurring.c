@@ -29,14 +29,16 @@ bool blurring_open(struct blurring *blurring, const struct settings *settings,
 
     if (file->column_count != 0) {
         if (terms.epsilon > 0) {
-            news("neighbours are told what sensors read, with `privacy`, too");
+            news("warning: `privacy` does not apply to a neighbourhood: hourly "
+                 "sensor means are sent to neighbours without noise");
         }
         return true;
     }
     if (!(terms.epsilon > 0)) {
         if (access(blurring->path, F_OK) == 0) {
-            news("without `privacy` the node says its weights as they are, "
-                 "which it had said with noise");
+            news(
+                "warning: this node used differential privacy before, but "
+                "`privacy` is now off: it publishes its weights without noise");
         }
         return true;
     }
@@ -50,8 +52,8 @@ bool blurring_open(struct blurring *blurring, const struct settings *settings,
         return false;
     }
     if (blurring->budget.missing != 0) {
-        news("%s: is an older copy: %" PRIu64 " releases that it may not know "
-             "of count as made",
+        news("%s: the privacy budget file is an old copy; counting %" PRIu64
+             " noised updates that may have been published since as spent",
              blurring->path, blurring->budget.missing);
     }
     /* The previous process may have failed to sync the file. */
@@ -88,8 +90,9 @@ static void is_kept(uv_work_t *work, int status) {
     if (has_failed != blurring->is_failing) {
         blurring->is_failing = has_failed;
         news("%s: %s", blurring->path,
-             has_failed ? "cannot be written: the node listens only"
-                        : "can be written again");
+             has_failed ? "cannot write the privacy budget; the node publishes "
+                          "no model updates until it can"
+                        : "the privacy budget can be written again");
     }
     if (!has_failed) {
         blurring->budget = blurring->next;
@@ -103,8 +106,8 @@ static void is_kept(uv_work_t *work, int status) {
 static void tell_spent(struct blurring *blurring) {
     if (!blurring->is_spent) {
         blurring->is_spent = true;
-        news("the privacy budget is spent: the node listens only, until "
-             "`privacy` grants more");
+        news("the privacy budget is spent; the node publishes no more model "
+             "updates unless `privacy` is raised");
     }
 }
 

@@ -32,9 +32,10 @@ void masked_left(const char *folder) {
     char *path = archive_join(folder, "masked");
 
     if (path != NULL && access(path, F_OK) == 0) {
-        news("without `masked` the node tells every member its own model, "
-             "which it had told in sums of a group only; and the group waits "
-             "for it in each round until there is a roster without it");
+        news(
+            "warning: this node used secure aggregation before, but `masked` "
+            "is now off: it publishes its own model to all nodes, and its "
+            "group waits for it in every round until a new roster excludes it");
     }
     free(path);
 }

@@ -231,25 +231,29 @@ static void say_mean(struct masked_rounds *masked) {
 static void tell_blame(const struct masked_rounds *masked, uint8_t who,
                        enum mask_fault fault) {
     static const char *const faults[] = {
-        [MASK_FAULT_KEYS] = "sent keys that all can guess",
-        [MASK_FAULT_PROOF] = "handed in an update without a good proof",
-        [MASK_FAULT_SHARE] = "gave another share than it was dealt",
-        [MASK_FAULT_DEALT] = "dealt shares that do not give its secret",
-        [MASK_FAULT_TWICE] = "said two things where one counts",
-        [MASK_FAULT_LIST] = "listed what does not count",
-        [MASK_FAULT_SUM] = "published a sum that nobody committed to",
-        [MASK_FAULT_COMPLAINT] = "accused another one falsely"};
+        [MASK_FAULT_KEYS] = "sent guessable keys",
+        [MASK_FAULT_PROOF] = "submitted an update without a valid norm proof",
+        [MASK_FAULT_SHARE] =
+            "revealed a different share from the one it received",
+        [MASK_FAULT_DEALT] =
+            "distributed shares that do not reconstruct its secret",
+        [MASK_FAULT_TWICE] = "sent conflicting messages",
+        [MASK_FAULT_LIST] = "listed invalid entries as aggregator",
+        [MASK_FAULT_SUM] =
+            "published a sum that does not match the commitments",
+        [MASK_FAULT_COMPLAINT] = "falsely accused another node"};
 
     if (fault == MASK_FAULT_OWES) {
-        news("node %" PRIu64 " did not prove the update that it handed in in "
-             "masked round %" PRIu32 ": until it does, or there is a new "
-             "roster, it takes no part",
+        news("node %" PRIu64 " sent no norm proof for its update in secure "
+                             "aggregation round %" PRIu32
+             "; it is excluded until it does or the roster is replaced",
              masked->round.parties[who].serial, masked->round.number);
         return;
     }
-    news("node %" PRIu64 " lied in masked round %" PRIu32 ": it %s",
-         masked->round.parties[who].serial, masked->round.number,
-         faults[fault]);
+    news(
+        "node %" PRIu64
+        " violated the protocol in secure aggregation round %" PRIu32 ": it %s",
+        masked->round.parties[who].serial, masked->round.number, faults[fault]);
 }
 
 static void take_outcome(struct masked_rounds *masked) {
@@ -269,9 +273,9 @@ static void take_outcome(struct masked_rounds *masked) {
     if (outcome->is_failing != masked->is_failing) {
         masked->is_failing = outcome->is_failing;
         news("%s: %s", masked->memory_path,
-             outcome->is_failing ? "cannot be written: the node takes no part "
-                                   "in masked rounds"
-                                 : "can be written again");
+             outcome->is_failing
+                 ? "cannot write the file; secure aggregation is suspended"
+                 : "the file is writable again; secure aggregation resumes");
     }
     if (outcome->has_sum) {
         masked->done++;
@@ -402,18 +406,20 @@ static bool read_roster(struct masked_rounds *masked, struct fault *fault) {
     }
     if (next.roster.rules.number < masked->memory.mark.roster) {
         (void)fault_set(fault, QRES_E_STATE,
-                        "is older than the one that this node went by before");
+                        "the roster is older than one that this node has used");
     } else if (next.roster.rules.period_us == 0 ||
                next.roster.rules.dimension != QRES_LAG_COUNT ||
                (next.roster.rules.proof_size == 0 &&
                 next.roster.rules.share == 0)) {
-        (void)fault_set(fault, QRES_E_DATA, "is none for recorders");
+        (void)fault_set(fault, QRES_E_DATA,
+                        "the roster was not made for recorders");
     } else if (next.roster.rules.proof_size == 0 && masked->proofs_always) {
         (void)fault_set(fault, QRES_E_STATE,
-                        "lets members prove their models only when asked, and "
-                        "this node has proofs-always");
+                        "the roster requires proofs only on request (--audit), "
+                        "but this node has proofs-always");
     } else if (mask_roster_find(&next.roster, masked->serial, &position) < 0) {
-        (void)fault_set(fault, QRES_E_FOUND, "does not have node %" PRIu64,
+        (void)fault_set(fault, QRES_E_FOUND,
+                        "the roster does not list node %" PRIu64,
                         masked->serial);
     } else if (!make_places(masked, mask_roster_groups(&next.roster))) {
         (void)fault_set(fault, QRES_E_MEMORY, "out of memory");
@@ -433,7 +439,8 @@ static void renew_roster(struct masked_rounds *masked) {
     bool is_stale = !read_roster(masked, &fault);
 
     if (is_stale && !masked->is_stale) {
-        news("%s: %s; the last one holds", masked->roster_path, fault.reason);
+        news("%s: %s; keeping the previous roster", masked->roster_path,
+             fault.reason);
     }
     masked->is_stale = is_stale;
 }
@@ -533,14 +540,14 @@ bool masked_open(struct masked_rounds *masked,
     }
     if (mask_memory_read(&masked->memory, masked->memory_path, &fault) !=
         QRES_OK) {
-        news("%s: %s; the node takes no part in masked rounds",
-             masked->memory_path, fault.reason);
+        news("%s: %s; the node publishes no model updates", masked->memory_path,
+             fault.reason);
         return true; /* it records, and tells no model */
     }
     if (!read_roster(masked, &fault)) {
-        news(
-            "masked: %s: %s; the last one of `qres swarm roster` belongs there",
-            masked->roster_path, fault.reason);
+        news("masked: %s: %s; copy the latest roster from `qres swarm roster` "
+             "to this path",
+             masked->roster_path, fault.reason);
         return false;
     }
     masked->shown = masked->memory;

@@ -32,7 +32,8 @@ static bool find_place(const char *text, size_t index,
         return false;
     }
     if (place->port + index > UINT16_MAX) {
-        news("listen: the second node has the next port, and %zu is none",
+        news("listen: the second node uses the next port, but %zu is out of "
+             "range; choose a port below 65535",
              place->port + index);
         return false;
     }
@@ -64,7 +65,8 @@ bool membership_open(struct membership **membership,
     if (is_right && all->count == 2 &&
         (all->nodes[0].neighbours == NULL) ==
             (all->nodes[1].neighbours == NULL)) {
-        news("join: a swarm and a neighbourhood are wanted, not two of a kind");
+        news("join: both join files are of the same type; expected one swarm "
+             "and one neighbourhood");
         return false;
     }
     return is_right;
@@ -201,7 +203,7 @@ bool membership_open(struct membership **membership,
     (void)state;
     (void)hook;
     *membership = NULL;
-    news("this build cannot join a swarm, for want of libsodium");
+    news("joining a swarm requires a build with libsodium");
     return false;
 }
 

@@ -39,7 +39,7 @@ static void write_since(int64_t time_s, char out[32]) {
     (void)wall_clock_format(time_s, WALL_CLOCK_MINUTE, out, 32);
 }
 
-/* "; neighbours say 17.8, within 1.2" */
+/* "; estimate 17.8 +/- 1.2" */
 static void write_estimate(const struct neighbour_news *own,
                            const struct neighbour_event *event,
                            char out[TEXT]) {
@@ -49,10 +49,10 @@ static void write_estimate(const struct neighbour_news *own,
 
     out[0] = '\0';
     if (!isnan(event->expected)) {
-        (void)snprintf(out, TEXT, "; neighbours say %s%s%.*f, within %.*f",
+        (void)snprintf(out, TEXT, "; estimate%s%s %.*f +/- %.*f",
+                       event->column == NEIGHBOURS_ALL ? " for " : "",
                        event->column == NEIGHBOURS_ALL ? terms->name : "",
-                       event->column == NEIGHBOURS_ALL ? " " : "", decimals,
-                       event->expected, decimals, event->bound);
+                       decimals, event->expected, decimals, event->bound);
     }
 }
 
@@ -60,19 +60,20 @@ static void tell_end(const struct neighbour_news *own,
                      const struct neighbour_event *event) {
     if (event->was == QRES_SENSOR_MISSING) {
         hook_tell(own->hook, "healthy", own->file->name,
-                  "node %" PRIu64 "%s%s speaks again", event->author,
-                  event->column == NEIGHBOURS_ALL ? "" : ": ",
+                  "node %" PRIu64 "%s%s is no longer offline", event->author,
+                  event->column == NEIGHBOURS_ALL ? "" : ": column ",
                   event->column == NEIGHBOURS_ALL
                       ? ""
                       : own->file->columns[event->column].name);
     } else {
         hook_tell(own->hook, "healthy", own->file->name,
                   event->is_anew ? "node %" PRIu64
-                                   ": %s was %s for four weeks, and is "
-                                   "taken as it reads now"
-                                 : "node %" PRIu64 ": %s is no longer %s",
+                                   ": column %s has been %s for four weeks; "
+                                   "its readings are now the new baseline"
+                                 : "node %" PRIu64
+                                   ": column %s is no longer %s",
                   event->author, own->file->columns[event->column].name,
-                  neighbour_news_state(event->was));
+                  event->was == QRES_SENSOR_STILL ? "stuck" : "faulty");
     }
 }
 
@@ -90,24 +91,26 @@ static void tell_event(void *context, const struct neighbour_event *event) {
     write_estimate(own, event, estimate);
     if (event->before != 0) {
         hook_tell(own->hook, "replaced", swarm,
-                  "node %" PRIu64 " is in the place of node %" PRIu64,
-                  event->author, event->before);
+                  "node %" PRIu64 " has replaced node %" PRIu64, event->author,
+                  event->before);
     } else if (event->was != 0) {
         tell_end(own, event);
     } else if (event->state == QRES_SENSOR_SUSPECT) {
         hook_tell(own->hook, kind, swarm,
-                  "node %" PRIu64 ": %s reads %.*f too %s since %s",
-                  event->author, column,
+                  "node %" PRIu64
+                  ": column %s has been faulty since %s; reads %.*f too %s",
+                  event->author, column, since,
                   neighbours_decimals(&own->file->columns[event->column]),
-                  fabs(event->off), event->off < 0 ? "low" : "high", since);
+                  fabs(event->off), event->off < 0 ? "low" : "high");
     } else if (event->state == QRES_SENSOR_STILL) {
         hook_tell(own->hook, kind, swarm,
-                  "node %" PRIu64 ": %s stands still since %s%s", event->author,
-                  column, since, estimate);
+                  "node %" PRIu64 ": column %s has been stuck since %s%s",
+                  event->author, column, since, estimate);
     } else {
         hook_tell(own->hook, kind, swarm,
-                  "node %" PRIu64 "%s%s says nothing since %s%s", event->author,
-                  column[0] == '\0' ? "" : ": ", column, since, estimate);
+                  "node %" PRIu64 "%s%s has been offline since %s%s",
+                  event->author, column[0] == '\0' ? "" : ": column ", column,
+                  since, estimate);
     }
 }
 
@@ -278,7 +281,8 @@ void neighbour_news_keep(struct neighbour_news *own) {
     struct fault fault = {0};
 
     if (put_rows(own, &fault) != QRES_OK && own->fault.result == QRES_OK) {
-        news("%s: its hours cannot be kept: %s", own->file->name, fault.reason);
+        news("%s: cannot store the hourly means of the neighbourhood: %s",
+             own->file->name, fault.reason);
     }
     own->fault = fault;
 }

@@ -111,10 +111,10 @@ static void is_written(uv_work_t *work, int result) {
     host->is_saving = false;
     if (has_failed != host->is_failing) {
         host->is_failing = has_failed;
-        news("%s", has_failed
-                       ? "the node is silent: its state folder cannot be "
-                         "written"
-                       : "the node can speak again");
+        news("%s: %s", host->folder,
+             has_failed
+                 ? "cannot write the node's state; publishing is suspended"
+                 : "the node's state is writable again; publishing resumes");
     }
     if (host->slot != NULL && host->is_open) {
         member_stored(host->member, link_udp_now(),
@@ -154,8 +154,8 @@ static void drop(void *context, const struct qres_drop *peer) {
     struct node_host *host = context;
 
     if (peer->reason == QRES_DROP_DISTRUSTED) {
-        news("node %" PRIu64 " says weights that do harm here, and is not "
-             "trusted for now",
+        news("node %" PRIu64 " is distrusted for now: its model updates make "
+                             "predictions on this node worse",
              peer->serial);
     }
     link_udp_drop(&host->link, peer->serial);
@@ -170,8 +170,8 @@ static void store(void *context, const uint8_t *bytes, uint32_t size) {
 }
 
 static void tell_revoked(const struct node_host *host, uint64_t serial) {
-    news("node %" PRIu64 " of %s is revoked, and is heard no more", serial,
-         host->file.name);
+    news("node %" PRIu64 " of swarm %s is revoked; its messages are ignored",
+         serial, host->file.name);
 }
 
 /* A file of the folder; those that are known, or of other swarms, are none. */
@@ -203,7 +203,7 @@ static void is_told(void *context, const struct link_effect *effect) {
     if (effect->kind == LINK_REVOKED) {
         tell_revoked(host, effect->serial);
         if (revocation_keep(host->state, effect->bytes, &fault) != QRES_OK) {
-            news("cannot keep that: %s", fault.reason);
+            news("cannot store the revocation: %s", fault.reason);
         }
     }
     member_link(host->member, link_udp_now(), effect);
@@ -235,9 +235,9 @@ static void tell_trouble(struct node_host *host, uint64_t now_ms) {
     } else if (!host->is_alone && now_ms - host->joined_ms >= ALONE_MS) {
         host->is_alone = true;
         member_words(&status, &host->file, words);
-        news("node %" PRIu64 " of %s %s: %s", host->file.certificate.serial,
-             host->file.name,
-             host->neighbours == NULL ? "has no common model" : "is alone",
+        news("node %" PRIu64 " of swarm %s %s: %s",
+             host->file.certificate.serial, host->file.name,
+             host->neighbours == NULL ? "has no global model" : "is isolated",
              words);
     }
 }
@@ -247,9 +247,10 @@ static void tell_log(struct node_host *host) {
 
     if (is_failing != host->is_unlogged) {
         host->is_unlogged = is_failing;
-        news("%s", is_failing ? "events of the node are not recorded: their "
-                                "file cannot be written"
-                              : "events of the node are recorded again");
+        news("%s",
+             is_failing
+                 ? "cannot write the event log; node events are not recorded"
+                 : "the event log is writable again; node events are recorded");
     }
 }
 
@@ -296,8 +297,8 @@ static void say_once(struct node_host *host, uint32_t column,
                      const char *what) {
     if ((host->said >> column & 1) == 0) {
         host->said |= 1u << column;
-        news("%s: %s: neighbours are not told", host->file.columns[column].name,
-             what);
+        news("column %s is not sent to neighbours: %s",
+             host->file.columns[column].name, what);
     }
 }
 
@@ -316,11 +317,13 @@ static void tell_neighbours(struct node_host *host, const struct gauges *gauges,
         int64_t reading;
 
         if (column == SIZE_MAX) {
-            say_once(host, i, "there is no such column");
+            say_once(host, i, "the input has no such column");
         } else if (gauges_reading(gauges, column, cell, &decimals, &reading) &&
                    !neighbours_read(host->neighbours, i, time_s, reading,
                                     decimals)) {
-            say_once(host, i, "it reads more than they agreed on");
+            say_once(host, i,
+                     "a reading is outside the range set by `qres swarm init "
+                     "--neighbours`");
         }
     }
 }
@@ -351,7 +354,7 @@ static bool lock_file(struct node_host *host, const char *path) {
     host->lock = open(path, O_RDONLY | O_CLOEXEC);
     if (host->lock >= 0 && flock(host->lock, LOCK_EX | LOCK_NB) != 0 &&
         errno == EWOULDBLOCK) {
-        news("%s: another qresd is this node", path);
+        news("%s: another qresd is already using this join file", path);
         return false;
     }
     return true;
@@ -381,7 +384,7 @@ static bool open_disk(struct node_host *host, const char *state) {
         return false;
     }
     if (folder_make(state, 0777) != 0 || folder_make(top, 0777) != 0) {
-        (void)fault_system(&fault, "cannot keep what the node says");
+        (void)fault_system(&fault, "cannot create the directory");
     }
     if (fault.result != QRES_OK ||
         member_disk_open(&host->disk, folder, &fault) != QRES_OK) {
@@ -436,10 +439,10 @@ static bool read_file(struct node_host *host, const char *path) {
     }
     news("%s: %s", path,
          result == QRES_E_STATE
-             ? "others can read it: chmod 600 keeps the secret"
+             ? "other users can access this secret file; run chmod 600 on it"
          : result == QRES_E_FOUND || result == QRES_E_IO
              ? strerror(errno)
-             : "is no join file of qres swarm init, or damaged");
+             : "corrupt, or not a join file from `qres swarm init`");
     return false;
 }
 
@@ -534,8 +537,8 @@ bool node_host_open(struct node_host *host, const char *file,
     member_disk_past(&host->disk, &past);
     host->is_started = true;
     fleet_begin(host);
-    news("node %" PRIu64 " of %s, at port %s", host->file.certificate.serial,
-         host->file.name, text);
+    news("node %" PRIu64 " of swarm %s: listening on UDP %s",
+         host->file.certificate.serial, host->file.name, text);
     member_start(host->member, link_udp_now(), &past);
     masked_start(&host->masked, hook->loop);
     set_timer(host);
@@ -559,7 +562,7 @@ void node_host_free(struct node_host *host) {
     if (host->is_started) {
         take_all(host);
         if (save_all(host) != QRES_OK) {
-            news("cannot keep what the node knows of its swarm");
+            news("%s: cannot save the node's state", host->folder);
         }
     }
     if (host->disk.bytes != NULL) {

@@ -15,9 +15,10 @@
 static void tell_losses(struct node_host *host, uint32_t wanted) {
     if (!host->is_lossy) {
         host->is_lossy = true;
-        news("%s was founded for better links: what members say would take "
-             "%" PRIu32 " rounds to reach all, and has %u, so that models "
-             "differ at times; see --network of qres swarm init",
+        news("warning: packet loss is higher than swarm %s was created for: "
+             "model updates need %" PRIu32
+             " rounds to reach all nodes but are final after %u, so global "
+             "models may differ; see `qres swarm init --network`",
              host->file.name, wanted, host->policy.ripening);
     }
 }
@@ -35,7 +36,8 @@ static void tell_cure(struct node_host *host, uint64_t healer) {
     if (healer != 0) {
         (void)snprintf(name, sizeof name, "node %" PRIu64, healer);
     }
-    (void)snprintf(text, sizeof text, "node %" PRIu64 " healed by %s",
+    (void)snprintf(text, sizeof text,
+                   "node %" PRIu64 " adopted a gene (predictor) from %s",
                    host->file.certificate.serial, name);
     tell(host, "healed", text);
 }
@@ -48,18 +50,19 @@ void node_host_note(void *context, const struct qres_notice *notice) {
         return;
     }
     if (notice->note == QRES_NOTE_JOINED && host->neighbours == NULL) {
-        (void)snprintf(text, sizeof text,
-                       "node %" PRIu64 " shares a model with %s, made by "
-                       "%" PRIu32 " members",
-                       host->file.certificate.serial, host->file.name,
-                       notice->value);
+        (void)snprintf(
+            text, sizeof text,
+            "node %" PRIu64 " joined swarm %s; the global model aggregates "
+                            "updates from %" PRIu32 " nodes",
+            host->file.certificate.serial, host->file.name, notice->value);
         tell(host, "joined", text);
     } else if (notice->note == QRES_NOTE_BAN) {
         host->bans++;
-        (void)snprintf(text, sizeof text,
-                       "node %" PRIu64 " said two things in round %" PRIu64
-                       ", and is heard no more",
-                       notice->author, notice->round);
+        (void)snprintf(
+            text, sizeof text,
+            "node %" PRIu64
+            " is banned: it signed conflicting model updates in round %" PRIu64,
+            notice->author, notice->round);
         tell(host, "banned", text);
     } else if (notice->note == QRES_NOTE_CURED) {
         tell_cure(host, notice->author);

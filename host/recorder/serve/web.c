@@ -74,7 +74,8 @@ static void listen_to_events(struct web *web,
     if (request->is_upgrade) {
         http_listen(exchange);
     } else {
-        http_refuse(exchange, 426, "upgrade", "events come by WebSocket");
+        http_refuse(exchange, 426, "upgrade",
+                    "this route requires a WebSocket connection");
     }
 }
 
@@ -146,7 +147,7 @@ static void is_asked(void *context, const struct http_request *request,
 
     if (request->is_upgrade && strcmp(request->path, "/api/v1/events") != 0) {
         http_refuse(exchange, 404, "path",
-                    "only /api/v1/events is a WebSocket");
+                    "only /api/v1/events accepts WebSocket connections");
         return;
     }
     for (unsigned i = 0; i < sizeof routes / sizeof routes[0]; i++) {
@@ -159,8 +160,9 @@ static void is_asked(void *context, const struct http_request *request,
         if (route->method == request->method) {
             if (route->method == HTTP_POST &&
                 web->config.settings->http_read_only) {
-                http_refuse(exchange, 403, "read-only",
-                            "the settings have http-read-only");
+                http_refuse(
+                    exchange, 403, "read-only",
+                    "POST requests are disabled by the http-read-only setting");
                 return;
             }
             if (route->page != NULL) {
@@ -172,10 +174,12 @@ static void is_asked(void *context, const struct http_request *request,
         }
     }
     if (is_known) {
-        http_refuse(exchange, 405, "method", "this path takes another method");
+        http_refuse(
+            exchange, 405, "method",
+            "method not allowed for this path; GET /api lists the routes");
     } else if (!web_give_dashboard(web, request, exchange)) {
         http_refuse(exchange, 404, "path",
-                    "there is no such path; /api lists all");
+                    "no such path; GET /api lists the routes");
     }
 }
 
@@ -198,11 +202,12 @@ static bool read_token(struct web *web, const char *path) {
         secret_file_read(path, (uint8_t *)web->token, TOKEN_MOST, &size);
 
     if (result != QRES_OK) {
-        news("%s: %s", path,
-             result == QRES_E_STATE
-                 ? "others can read it: chmod 600 keeps the secret"
-             : result == QRES_E_DATA ? "is longer than 256 bytes"
-                                     : strerror(errno));
+        news(
+            "%s: %s", path,
+            result == QRES_E_STATE
+                ? "other users can access this secret file; run chmod 600 on it"
+            : result == QRES_E_DATA ? "the token file is longer than 256 bytes"
+                                    : strerror(errno));
         return false;
     }
     size = strcspn(web->token, "\r\n");
@@ -213,7 +218,9 @@ static bool read_token(struct web *web, const char *path) {
     }
     web->token[size] = '\0';
     if (size < TOKEN_LEAST) {
-        news("%s: a token has 16 letters, digits or signs, or more", path);
+        news("%s: invalid token: expected at least 16 printable ASCII "
+             "characters without spaces",
+             path);
     }
     return size >= TOKEN_LEAST;
 }
@@ -245,8 +252,7 @@ static bool begin(struct web *web) {
     }
     web->dashboard = web_find_dashboard(settings->dashboard);
     if (web->dashboard < 0 && settings->dashboard != NULL) {
-        news("dashboard: %s has no index.html that can be read",
-             settings->dashboard);
+        news("dashboard: cannot read %s/index.html", settings->dashboard);
         return false;
     }
     config.socket = listening_tcp(&endpoint);
@@ -256,7 +262,7 @@ static bool begin(struct web *web) {
         web->server = http_open(&config, reason, sizeof reason);
     }
     if (web->server == NULL) {
-        news("cannot answer at %s: %s", settings->http, reason);
+        news("cannot serve HTTP on %s: %s", settings->http, reason);
         return false;
     }
     web->socket = config.socket;
@@ -266,7 +272,7 @@ static bool begin(struct web *web) {
     net_endpoint_address(&endpoint, &bound);
     bound.port = (uint16_t)listening_port(config.socket);
     net_address_format(&bound, text);
-    news("answers at http://%s", text);
+    news("listening on http://%s", text);
     return true;
 }
 
@@ -312,7 +318,7 @@ void web_free(struct web *web) {
 bool web_open(struct web **web, const struct web_config *config) {
     (void)config;
     *web = NULL;
-    news("this build answers no HTTP, for want of libwebsockets");
+    news("http requires a build with libwebsockets");
     return false;
 }
 

@@ -75,12 +75,12 @@ static bool ratio(const struct stream *stream, double *value) {
 }
 
 static const struct stream_metric stream_metrics[] = {
-    {"qres_stream_rows_read_total", "counter", "Rows that came in this run.",
-     rows_read},
+    {"qres_stream_rows_read_total", "counter",
+     "Rows read from the source since the recorder started.", rows_read},
     {"qres_stream_rows_safe_total", "counter",
-     "Rows of this run that a power cut does not take.", rows_safe},
+     "Rows synced to disk since the recorder started.", rows_safe},
     {"qres_stream_text_lines_safe_total", "counter",
-     "Lines that fit no table and are kept as text.", lines_of_text},
+     "Unparsed lines synced to the stream NAME.text.", lines_of_text},
     {"qres_stream_datagrams_dropped_total", "counter",
      "Datagrams dropped by the kernel or because the disk was too slow.",
      dropped},
@@ -88,14 +88,14 @@ static const struct stream_metric stream_metrics[] = {
      "Rows whose timestamp is far from those of the other rows.",
      time_outliers},
     {"qres_stream_last_timestamp_seconds", "gauge",
-     "When something came last, in seconds since 1970.", last_time},
-    {"qres_stream_writes", "gauge", "1 if rows can be written, else 0.",
+     "Unix time at which the source last delivered input.", last_time},
+    {"qres_stream_writes", "gauge", "1 if writing works, 0 while it fails.",
      writes},
     {"qres_stream_bits_per_sample", "gauge",
-     "Bits in the archive for each number, with its share of the times.",
+     "Compressed bits per sample, including the timestamp column.",
      bits_per_sample},
     {"qres_stream_ratio", "gauge",
-     "How many times smaller rows are in the archive than as text.", ratio}};
+     "Compression ratio: CSV bytes divided by compressed bytes.", ratio}};
 
 static void write_streams(const struct status *status, FILE *out) {
     for (unsigned i = 0; i < sizeof stream_metrics / sizeof stream_metrics[0];
@@ -128,8 +128,8 @@ static void write_regimes(const struct status *status, FILE *out) {
     static const char name[] = "qres_regime";
 
     metric_begin(out, name, "gauge",
-                 "0 calm, 1 prestorm, 2 storm, 3 adapting: what a column's "
-                 "model makes of it.");
+                 "Regime of the column: 0 calm, 1 prestorm, 2 storm (anomaly), "
+                 "3 adapting.");
     for (size_t i = 0; i < status->count; i++) {
         const struct stream *stream = &status->sources[i].stream;
         const struct gauges *gauges = monitor_sink_gauges(stream);
@@ -212,51 +212,61 @@ static const struct swarm_metric {
 } swarm_metrics[] = {
     {"qres_gossip_bytes_total",
      "counter",
-     "Bytes that members said to each other, without what links add.",
+     "Gossip payload bytes sent and received, excluding link overhead.",
      "dir",
      {"out", "in"},
      bytes_of},
-    {"qres_round", "gauge", "By the clock of the node.", NULL, {""}, round_of},
-    {"qres_peers", "gauge", "Members that answer.", NULL, {""}, peers_of},
+    {"qres_round",
+     "gauge",
+     "Current round according to the clock of this node.",
+     NULL,
+     {""},
+     round_of},
+    {"qres_peers",
+     "gauge",
+     "Peers with an open link to this node.",
+     NULL,
+     {""},
+     peers_of},
     {"qres_bans_total",
      "counter",
-     "Members that are heard no more, as they said two things.",
+     "Nodes banned for signing conflicting model updates.",
      "reason",
      {"equivocation"},
      bans_of},
     {"qres_privacy_epsilon",
      "gauge",
-     "Of all that the node said of its samples, where it has a budget.",
+     "Differential privacy budget (epsilon) spent so far.",
      NULL,
      {""},
      epsilon_of},
     {"qres_privacy_releases_left",
      "gauge",
-     "How often it may still tell something new.",
+     "Noised updates that the remaining privacy budget allows.",
      NULL,
      {""},
      left_of},
     {"qres_masked_rounds_total",
      "counter",
-     "Rounds in which models were added up under masks.",
+     "Secure aggregation rounds that produced a sum or failed (void).",
      "result",
      {"sum", "void"},
      masked_of},
     {"qres_masked_bytes_total",
      "counter",
-     "Bytes that the node sent for them, with UDP and IP.",
+     "Bytes sent for secure aggregation, including UDP and IP headers.",
      "part",
      {"own", "aggregator"},
      masked_bytes_of},
     {"qres_masked_proofs_total",
      "counter",
-     "Proofs of others that their updates are short.",
+     "Norm proofs from other nodes that were valid (good) or invalid (false).",
      "result",
      {"good", "false"},
      proofs_of},
     {"qres_masked_owing",
      "gauge",
-     "Members that have not proved an update when asked, and are left out.",
+     "Nodes excluded from secure aggregation until they send a norm proof.",
      NULL,
      {""},
      owing_of}};
@@ -303,9 +313,9 @@ static void write_fleet(struct membership *membership,
     uint32_t counts[MEMBERSHIP_STATES];
     const char *swarm;
 
-    metric_begin(out, name, "gauge",
-                 "Members of the swarm by how they are; /metrics?fleet=yes "
-                 "asks them.");
+    metric_begin(
+        out, name, "gauge",
+        "Swarm nodes by regime; /metrics?fleet=yes polls all nodes for it.");
     for (size_t i = 0; i < JOINS_MOST; i++) {
         if (!membership_fleet(membership, i, asks, &swarm, counts)) {
             continue;
@@ -325,8 +335,9 @@ static void write_delivery(struct membership *membership,
                            const struct unique_names *swarms, FILE *out) {
     struct membership_counts counts;
 
-    metric_begin(out, "qres_slot_delivery_seconds", "histogram",
-                 "How long after its round began a word of a member came.");
+    metric_begin(
+        out, "qres_slot_delivery_seconds", "histogram",
+        "Delay from the start of a round to the arrival of a model update.");
     for (size_t k = 0; membership_count(membership, k, &counts); k++) {
         struct metric_label labels[] = {label_of("swarm", swarms, k),
                                         {"le", "+Inf", 4}};
@@ -384,19 +395,22 @@ static void write_process(struct web *web, FILE *out) {
 
     process_load_look(load);
     http_count(web->server, &counts);
-    write_one(out, "qres_uptime_seconds", "gauge", "Since the start.",
+    write_one(out, "qres_uptime_seconds", "gauge",
+              "Time since the recorder started.",
               (double)(load->now_us - load->start_us) / 1e6);
     write_one(out, "process_cpu_seconds_total", "counter",
-              "Time of processors, with that of processes that ended.",
+              "CPU time used by the recorder and its finished child processes.",
               (double)load->cpu_us / 1e6);
     write_one(out, "process_resident_memory_bytes", "gauge",
-              "Memory that is in use.", (double)load->resident);
+              "Resident memory of the recorder.", (double)load->resident);
     write_one(out, "qres_anonymous_memory_bytes", "gauge",
-              "The part of it that no file backs.", (double)load->anonymous);
-    write_one(out, "qres_http_requests_total", "counter", "Requests that came.",
-              (double)counts.requests);
+              "Resident memory that is not backed by a file.",
+              (double)load->anonymous);
+    write_one(out, "qres_http_requests_total", "counter",
+              "HTTP requests received.", (double)counts.requests);
     write_one(out, "qres_http_refused_total", "counter",
-              "Requests refused by who asked, or as too many came.",
+              "HTTP requests rejected by the rate limit or the Host, Origin or "
+              "token check.",
               (double)counts.refused);
 }
 

@@ -63,7 +63,7 @@ void web_write_streams(struct web *web, struct json *json) {
 
 static bool is_member(const struct web *web, struct http_exchange *exchange) {
     if (web->config.status->membership == NULL) {
-        http_refuse(exchange, 404, "alone", "this recorder is in no swarm");
+        http_refuse(exchange, 404, "alone", "this recorder is not in a swarm");
         return false;
     }
     return true;
@@ -141,10 +141,11 @@ static void steer(struct web *web, struct http_exchange *exchange,
 
     if (web->config.settings->join_count == 0) {
         http_refuse(exchange, 409, "alone",
-                    "the settings name no file to join a swarm");
+                    "no join file is configured; start qresd with --join FILE");
     } else if (!web->config.steer(web->config.context, is_member)) {
         http_refuse(exchange, 409, "swarm",
-                    is_member ? "it is a member" : "it is no member");
+                    is_member ? "the node is already running"
+                              : "the node is already stopped");
     } else {
         json_open_compact(&json, NULL, '{');
         json_bool(&json, "member", is_member);

@@ -78,7 +78,8 @@ static struct source *find_source(struct web *web, const char *name,
         if (source->type->post == NULL || source->part != NULL ||
             source->lines.by_name) {
             http_refuse(exchange, 409, "source",
-                        "rows come by HTTP for streams of --post only");
+                        "this stream does not accept posted rows; that "
+                        "requires the source post, without parts or by-name");
             return NULL;
         }
         if (source->stream.is_failing) {
@@ -88,7 +89,8 @@ static struct source *find_source(struct web *web, const char *name,
         }
         return source;
     }
-    http_refuse(exchange, 404, "stream", "no stream of that name");
+    http_refuse(exchange, 404, "stream",
+                "no such stream; GET /api/v1/streams lists them");
     return NULL;
 }
 
@@ -105,7 +107,8 @@ void web_post(struct web *web, const struct http_request *request,
     if (strncmp(request->type, "text/csv", 8) != 0 &&
         strncmp(request->type, "application/x-ndjson", 20) != 0) {
         http_refuse(exchange, 415, "type",
-                    "Content-Type is to be text/csv or application/x-ndjson");
+                    "unsupported Content-Type: expected text/csv or "
+                    "application/x-ndjson");
         return;
     }
     post = calloc(1, sizeof *post);

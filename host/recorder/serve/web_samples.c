@@ -56,7 +56,8 @@ static void end_answer(struct reader *reader) {
     /* It never began, or refused: "nCODE MESSAGE". */
     http_wait(exchange, &(struct http_worker){0});
     if (reader->refusal_size < 2) {
-        http_refuse(exchange, 500, "damaged", "what reads the archive ended");
+        http_refuse(exchange, 500, "damaged",
+                    "the query process exited unexpectedly");
     } else {
         char *code = reader->refusal + 1;
         char *message = code + strcspn(code, " ");
@@ -223,23 +224,26 @@ void web_rows(struct web *web, const struct http_request *request,
 
     if (!take_words(request, &from, &to, &form)) {
         http_refuse(exchange, 400, "word",
-                    "from=TIME, to=TIME and form=csv or form=jsonl may stand "
-                    "behind the path");
+                    "invalid query parameter: expected from=TIME, to=TIME, "
+                    "form=csv or form=jsonl");
         return;
     }
     if (!archive_is_name(name)) {
-        http_refuse(exchange, 404, "stream", "no stream of that name");
+        http_refuse(exchange, 404, "stream", "no such stream");
         return;
     }
     if (strlen(web->config.status->state) >= 4096) {
-        http_refuse(exchange, 500, "damaged", "the state folder is too deep");
+        http_refuse(exchange, 500, "damaged",
+                    "the path of the state directory exceeds 4095 bytes");
         return;
     }
     reader = web->readers == READERS_MOST || own_program(program) != 0
                  ? NULL
                  : calloc(1, sizeof *reader);
     if (reader == NULL) {
-        http_refuse(exchange, 503, "busy", "4 others read the archive");
+        http_refuse(
+            exchange, 503, "busy",
+            "the limit of 4 concurrent queries is reached; retry later");
         return;
     }
     reader->web = web;
@@ -252,7 +256,8 @@ void web_rows(struct web *web, const struct http_request *request,
     words[5] = copy(&at, to);
     words[6] = copy(&at, form);
     if (start(reader, words) != 0) {
-        http_refuse(exchange, 503, "busy", "no process can be started");
+        http_refuse(exchange, 503, "busy",
+                    "cannot start the query process; retry later");
         return;
     }
     http_wait(exchange, &(struct http_worker){

@@ -64,7 +64,7 @@ static int load_position(struct follow *follow, struct fault *fault) {
     int found = position_load(saved, config->state, config->name);
 
     if (found < 0) {
-        (void)fault_system(fault, "cannot read the position in the file");
+        (void)fault_system(fault, "cannot read the saved read position");
     }
     if (found != 1) {
         position_free(saved);
@@ -104,7 +104,9 @@ bool follow_checkpoint_resume(struct follow *follow) {
     }
     if (follow->lock < 0 && errno == EWOULDBLOCK) {
         if (!follow->is_blocked) {
-            news("%s: waits for another recorder of it to end", config->name);
+            news("%s: another recorder is following this stream; waiting for "
+                 "it to exit",
+                 config->name);
         }
         follow->is_blocked = true;
         return false;
@@ -187,7 +189,7 @@ static int before_append(void *context, enum stream_content content,
         return QRES_OK;
     }
     saved->kept[content].file[0] = '\0'; /* not yet */
-    return fault_system(fault, "cannot keep how far it was read");
+    return fault_system(fault, "cannot save the read position");
 }
 
 static void after_append(void *context, enum stream_content content,
@@ -240,7 +242,7 @@ static int commit(void *context, struct fault *fault) {
         own->since[i] = own->next_skip[i];
     }
     if (!save(follow, saved)) {
-        return fault_system(fault, "cannot keep how far it was read");
+        return fault_system(fault, "cannot save the read position");
     }
     own->saved_s = now;
     return QRES_OK;

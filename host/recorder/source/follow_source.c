@@ -102,8 +102,8 @@ static bool can_restart(const struct source *source) {
     const struct follow *follow = source->state;
 
     if (follow->port.device != NULL) {
-        news("cannot reload the settings, as data from %s would be lost; "
-             "restart qresd to apply them",
+        news("cannot reload the configuration, as data from %s would be lost; "
+             "restart qresd to apply it",
              source->place);
     }
     return follow->port.device == NULL;

@@ -364,7 +364,7 @@ static void report_missing(struct follow *follow, int error) {
 
     if (follow->fd < 0 && follow->port.device == NULL && !follow->is_missing) {
         news("%s: %s%s: %s", source->stream.config.name,
-             source->stream.config.is_test ? "" : "waits for ", source->place,
+             source->stream.config.is_test ? "" : "waiting for ", source->place,
              strerror(error));
         follow->is_missing = true;
     }

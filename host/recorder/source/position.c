@@ -190,8 +190,8 @@ int position_load(struct position *position, const char *state,
             read_marks(position, line);
         }
     } else if (ferror(file) == 0) {
-        news("%s: its place in the file is damaged, so that lines that are "
-             "there may come again",
+        news("%s: the saved read position is corrupt; reading the file from "
+             "the start, so some lines may be recorded twice",
              stream);
     }
     error = ferror(file) != 0 ? EIO : 0;

@@ -26,7 +26,8 @@ static int try_row(void *context, bool is_text, struct qres_cell head,
         return QRES_OK;
     }
     if (is_text) {
-        trial->fault = "a line fits no table";
+        trial->fault = "a line cannot be parsed as a row; expected CSV with a "
+                       "header row, or JSON Lines";
     } else if (trial->rows == 0) {
         trial->head.size = 0;
         if (qres_buffer_put(&trial->head, head.text, head.size) != QRES_OK) {
@@ -34,7 +35,8 @@ static int try_row(void *context, bool is_text, struct qres_cell head,
         }
     } else if (trial->head.size != head.size ||
                memcmp(trial->head.data, head.text, head.size) != 0) {
-        trial->fault = "all rows are to have the same columns";
+        trial->fault = "the rows have different columns; send each set of "
+                       "columns in its own request";
     }
     trial->rows++;
     return trial->fault != NULL;
@@ -56,14 +58,14 @@ static const char *try_rows(const char *body, size_t size, uint64_t *rows) {
     if (trial.fault == NULL && result != QRES_OK) {
         trial.fault = "out of memory";
     } else if (trial.fault == NULL && trial.rows == 0) {
-        trial.fault = "there is no row";
+        trial.fault = "the body contains no rows";
     } else if (trial.fault == NULL && lines.named.size == 0 &&
                !lines.has_pairs) {
-        trial.fault = "the first line is to name the columns";
+        trial.fault = "no header row; the first line must name the columns";
     } else if (trial.fault == NULL && lines.separator != ',' &&
                !lines.has_pairs &&
                memchr(lines.named.data, ',', lines.named.size) != NULL) {
-        trial.fault = "rows are to have as many cells as the first line";
+        trial.fault = "the rows must have as many cells as the header row";
     }
     *rows = trial.rows;
     lines_free(&lines);
@@ -80,8 +82,9 @@ static int post_body(struct source *source, const char *body, size_t size,
     }
     return source_put_message(source, body, size)
                ? QRES_OK
-               : fault_set(fault, QRES_E_SPACE,
-                           "too many rows wait for the disk");
+               : fault_set(
+                     fault, QRES_E_SPACE,
+                     "too many rows are waiting for the disk; retry later");
 }
 
 const struct source_type post_source = {.key = "post", .post = post_body};

@@ -122,7 +122,8 @@ void source_recall_columns(struct source *source) {
         tick_know(&source->lines.tick,
                   (struct qres_cell){last.head.data, last.head.size}) !=
             QRES_OK) {
-        news("%s: does not know all names from before",
+        news("%s: cannot restore all recorded column names; new rows may start "
+             "another file",
              source->stream.config.name);
     }
     source->lines.has_quoted_strings = last.quotes_strings;
@@ -210,7 +211,7 @@ int source_open(struct source *source) {
     source->is_open = true;
     result = source->type->open == NULL ? 0 : source->type->open(source);
     if (result != 0) {
-        news("%s: %s: %s", source->stream.config.name,
+        news("%s: cannot open the source %s: %s", source->stream.config.name,
              source->place != NULL ? source->place : source->type->key,
              uv_strerror(result));
     }
@@ -237,7 +238,7 @@ static void continue_test(struct source *source) {
         source_close(source);
     } else if (!source->is_over && !source->has_logged_wait) {
         source->has_logged_wait = true;
-        news("%s: waits for its first row", source->stream.config.name);
+        news("%s: waiting for the first row", source->stream.config.name);
     }
 }
 

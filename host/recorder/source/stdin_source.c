@@ -120,7 +120,8 @@ static void close_stdin(struct source *source) {
 /* A restart would lose the line that is being read. */
 static bool can_restart(const struct source *source) {
     (void)source;
-    news("reads standard input, so its settings stay as they are");
+    news("cannot reload the configuration while reading standard input; "
+         "restart qresd to apply it");
     return false;
 }
 

@@ -144,7 +144,7 @@ void stream_note_input(struct stream *stream) {
     if (stats->is_silent) {
         stats->is_silent = false;
         hook_tell(stream->config.hook, "back", stream->config.name,
-                  "speaks again");
+                  "receiving data again");
     }
     if (pause > stream->pause_max_s) {
         stream->pause_max_s = pause;
@@ -162,7 +162,7 @@ void stream_check_silence(struct stream *stream) {
         pause > SILENCE_FACTOR * stream->pause_max_s) {
         stats->is_silent = true;
         hook_tell(stream->config.hook, "silent", stream->config.name,
-                  "says nothing since %lld s", (long long)pause);
+                  "no data received for %lld s", (long long)pause);
     }
 }
 
@@ -172,11 +172,14 @@ void stream_log_format(struct stream *stream) {
 
     if (!stream->has_logged_columns && columns != 0) {
         stream->has_logged_columns = true;
-        news("stream %s: %zu column%s", name, columns, columns == 1 ? "" : "s");
+        news("%s: detected %zu column%s", name, columns,
+             columns == 1 ? "" : "s");
     }
     if (!stream->has_logged_text && columns == 0 &&
         stream->stats.read[STREAM_TEXT] >= TEXT_LINES_LOGGED) {
         stream->has_logged_text = true;
-        news("%s: its lines fit no table, and are kept as %s.text", name, name);
+        news("%s: the input cannot be parsed as rows; storing the unparsed "
+             "lines in the stream %s.text",
+             name, name);
     }
 }

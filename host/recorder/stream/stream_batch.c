@@ -93,9 +93,10 @@ static int check_rows(const struct stream_batch *batch, struct qres_cell text,
                              (unsigned long long)i + 1);
         }
         if (time_s < CSV_SECONDS_MIN || time_s >= CSV_SECONDS_END) {
-            return fault_set(fault, QRES_E_RANGE,
-                             "row %llu: the year is not 1 to 9999",
-                             (unsigned long long)i + 1);
+            return fault_set(
+                fault, QRES_E_RANGE,
+                "row %llu: the year is outside the range 1 to 9999",
+                (unsigned long long)i + 1);
         }
         problem = line_problem(next_line(&text));
         if (problem != NULL) {

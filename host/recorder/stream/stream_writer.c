@@ -164,7 +164,7 @@ static void on_work(uv_work_t *work) {
 void stream_fail(struct stream *stream, const struct fault *fault) {
     if (!stream->is_failing) {
         hook_tell(stream->config.hook, "unwritten", stream->config.name,
-                  "cannot write, and will try again: %s", fault->reason);
+                  "writing failed, will retry: %s", fault->reason);
     }
     stream->failure = *fault;
     stream->is_failing = true;
@@ -182,7 +182,8 @@ static void collect(struct stream *stream) {
 
         if (passed->result != QRES_OK) {
             hook_tell(stream->config.hook, "new-file", stream->config.name,
-                      "goes on in a new file, as %s", passed->reason);
+                      "cannot append to the day file, starting a new one: %s",
+                      passed->reason);
             *passed = (struct fault){0};
         }
     }
@@ -212,7 +213,7 @@ static void on_work_done(uv_work_t *work, int status) {
     }
     if (stream->is_failing) {
         hook_tell(config->hook, "written", config->name,
-                  "writes again; nothing was lost");
+                  "writing resumed; all buffered rows were saved");
         stream->is_failing = false;
     }
     hook_tell_written(config->hook);

@@ -148,7 +148,7 @@ int mask_memory_read(struct mask_memory *memory, const char *path,
         return QRES_OK;
     }
     if (file == NULL) {
-        return fault_system(fault, "cannot be read");
+        return fault_system(fault, "cannot read");
     }
     permissions_hide_file(fileno(file));
     size = fread(bytes, 1, sizeof bytes, file);
@@ -156,8 +156,9 @@ int mask_memory_read(struct mask_memory *memory, const char *path,
     return unpack(memory, bytes, size) == QRES_OK
                ? QRES_OK
                : fault_set(fault, QRES_E_DATA,
-                           "is damaged; you can remove it, but then a model "
-                           "may be told twice, which shows whose it is");
+                           "corrupt secure aggregation state; deleting it "
+                           "resets the state, but an update may then be "
+                           "submitted twice, which can reveal it");
 }
 
 int mask_memory_write(const struct mask_memory *memory, const char *path,

@@ -21,11 +21,12 @@ static int explain(int result, const struct qres_swarm_policy *policy,
     return fault_set(
         fault, result, "%s",
         is_roster && memcmp(bytes + 8, policy->swarm, QRES_SWARM_ID_SIZE) != 0
-            ? "is the roster of another swarm"
-        : result == QRES_E_VERSION ? "is a roster of a later version"
+            ? "the roster belongs to another swarm"
+        : result == QRES_E_VERSION
+            ? "the roster has a newer format than this program reads"
         : result == QRES_E_CHECKSUM
-            ? "was changed: the authority of the swarm has not signed it"
-            : "is no roster of qres swarm roster, or damaged");
+            ? "the roster is not signed by the swarm's certificate authority"
+            : "corrupt, or not a roster from `qres swarm roster`");
 }
 
 int mask_roster_open(struct mask_roster_file *file, const char *path,
@@ -38,7 +39,7 @@ int mask_roster_open(struct mask_roster_file *file, const char *path,
     int result;
 
     if (input == NULL) {
-        return fault_system(fault, "cannot be read");
+        return fault_system(fault, "cannot read");
     }
     bytes = malloc(SIZE_MOST + 1);
     if (bytes == NULL) {

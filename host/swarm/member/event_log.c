@@ -87,17 +87,19 @@ static int open_file(struct event_log *log, struct fault *fault) {
     struct stat status;
 
     if (file < 0 || fstat(file, &status) != 0) {
-        (void)fault_system(fault, "cannot write events");
+        (void)fault_system(fault, "cannot open the event log");
     } else if (flock(file, LOCK_EX | LOCK_NB) != 0) {
-        (void)fault_set(fault, QRES_E_STATE, "another process writes it");
+        (void)fault_set(fault, QRES_E_STATE,
+                        "another process is writing this event log");
     } else if (!S_ISREG(status.st_mode) ||
                (status.st_size != 0 &&
                 (pread(file, magic, sizeof magic, 0) != sizeof magic ||
                  !event_reader_knows(magic, sizeof magic)))) {
         (void)fault_set(fault, QRES_E_DATA,
-                        "is no log of events, and stays as it is");
+                        "exists and is not an event log; choose another file "
+                        "for record-events");
     } else if (fchmod(file, 0600) != 0) { /* somebody else may have made it */
-        (void)fault_system(fault, "cannot keep events from others");
+        (void)fault_system(fault, "cannot restrict the event log to its owner");
     } else {
         log->file = fdopen(file, "ab");
         log->size = (uint64_t)status.st_size;
@@ -123,7 +125,7 @@ static int open_with_room(struct event_log *log, struct fault *fault) {
     }
     is_moved = older != NULL && rename(log->path, older) == 0;
     if (!is_moved) {
-        (void)fault_system(fault, "cannot move older events away");
+        (void)fault_system(fault, "cannot rotate the event log");
     }
     free(older);
     close_file(log);

@@ -166,13 +166,13 @@ static enum event_look fail(struct event_replay *replay, int result) {
         return EVENT_LOOK_MISSING;
     }
     replay->reason =
-        result == QRES_E_CHECKSUM ? "damaged, or cut off"
-        : result == QRES_E_VERSION
-            ? "of another version of this program, or of another processor"
-        : result == QRES_E_STATE ? "without the beginning"
-        : result == QRES_E_ARG   ? "they go on from a node's memory, which "
-                                   "--trust takes up if you trust its sender"
-                                 : "malformed";
+        result == QRES_E_CHECKSUM  ? "corrupt or truncated"
+        : result == QRES_E_VERSION ? "written by another version of this "
+                                     "program or on another CPU type"
+        : result == QRES_E_STATE   ? "the start of the log is missing"
+        : result == QRES_E_ARG ? "they continue from a memory snapshot; use "
+                                 "--trust to load it if you trust its source"
+                               : "malformed";
     member_close(replay->member); /* what follows makes no sense to it */
     replay->member = NULL;
     replay->has_begun = 0;

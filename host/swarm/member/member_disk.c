@@ -67,11 +67,12 @@ int member_disk_open(struct member_disk *disk, const char *folder,
             open_store(&disk->others_files, &disk->others, folder, "others");
     }
     if (result == QRES_E_STATE) {
-        (void)fault_set(fault, result, "another process is this node");
+        (void)fault_set(fault, result,
+                        "another process is already running this node");
     } else if (result == QRES_E_IO) {
-        (void)fault_system(fault, "cannot keep what the node says");
+        (void)fault_system(fault, "cannot open the node's state");
     } else if (result != QRES_OK) {
-        (void)fault_set(fault, result, "cannot read what the node said");
+        (void)fault_set(fault, result, "cannot read the node's saved state");
     }
     if (result != QRES_OK) {
         member_disk_close(disk);

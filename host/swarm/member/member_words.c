@@ -38,49 +38,52 @@ void member_words(const struct member_status *status,
     case MEMBER_WELL:
         break;
     case MEMBER_EXPIRED:
-        (void)snprintf(out, MEMBER_WORDS_SIZE,
-                       "its certificate does not hold at this time");
-        break;
-    case MEMBER_NO_CONTACT:
         (void)snprintf(
             out, MEMBER_WORDS_SIZE,
-            "nobody has called yet, and it knows no address to call");
+            "the certificate is expired or not yet valid; check the clock");
+        break;
+    case MEMBER_NO_CONTACT:
+        (void)snprintf(out, MEMBER_WORDS_SIZE,
+                       "no node has connected yet, and the join file lists no "
+                       "other contact");
         break;
     case MEMBER_NO_ANSWER:
         name_contacts(status, file, out);
         break;
     case MEMBER_FOREIGN:
         (void)snprintf(out, MEMBER_WORDS_SIZE,
-                       "foreign swarm: members of another one call here, and "
-                       "none of %s",
+                       "only nodes of another swarm have connected, none of "
+                       "swarm %s; check the join file and the port",
                        file->name);
         break;
     case MEMBER_CLOCK:
-        (void)snprintf(out, MEMBER_WORDS_SIZE, "clock off by %" PRId64 " s: %s",
+        (void)snprintf(out, MEMBER_WORDS_SIZE,
+                       "the clock is %" PRId64
+                       " s %s its peers; synchronise it",
                        clock_s < 0 ? -clock_s : clock_s,
-                       clock_s < 0 ? "it is behind its peers"
-                                   : "it is ahead of its peers");
+                       clock_s < 0 ? "behind" : "ahead of");
         break;
     case MEMBER_FEW:
         (void)snprintf(out, MEMBER_WORDS_SIZE,
-                       "%" PRIu32
-                       " of the %d members that a shared model needs",
+                       "only %" PRIu32
+                       " of the required %d nodes have published",
                        status->authors, QRES_STATE_AUTHORS_MIN);
         if (status->wanted != 0) {
             size_t size = strlen(out);
 
             (void)snprintf(out + size, MEMBER_WORDS_SIZE - size,
-                           "; this one speaks after %" PRIu32 " more reading%s",
+                           "; this node publishes after %" PRIu32
+                           " more reading%s",
                            status->wanted, status->wanted == 1 ? "" : "s");
         }
         break;
     case MEMBER_YOUNG:
         (void)snprintf(out, MEMBER_WORDS_SIZE,
-                       "what members say has to spread first");
+                       "waiting for model updates to become final");
         break;
     case MEMBER_UNCONFIRMED:
         (void)snprintf(out, MEMBER_WORDS_SIZE,
-                       "too few members have shown the same model yet");
+                       "too few nodes have confirmed the same model so far");
         break;
     }
 }
@@ -88,16 +91,16 @@ void member_words(const struct member_status *status,
 const char *member_trouble_words(unsigned trouble) {
     static const char *const words[] = {
         [MEMBER_WELL] = "",
-        [MEMBER_EXPIRED] = "its certificate does not hold",
-        [MEMBER_NO_CONTACT] = "it knows nobody",
-        [MEMBER_NO_ANSWER] = "nobody answers it",
-        [MEMBER_FOREIGN] = "it hears another swarm only",
-        [MEMBER_CLOCK] = "its clock is off",
-        [MEMBER_FEW] = "too few members for a shared model",
-        [MEMBER_YOUNG] = "its first shared model is on the way",
-        [MEMBER_UNCONFIRMED] = "few members show the same model",
-        [FLEET_UNWRITTEN] = "its disk cannot be written"};
+        [MEMBER_EXPIRED] = "certificate expired or not yet valid",
+        [MEMBER_NO_CONTACT] = "no contact to connect to",
+        [MEMBER_NO_ANSWER] = "no answer from its contacts",
+        [MEMBER_FOREIGN] = "reached only by another swarm",
+        [MEMBER_CLOCK] = "clock differs from its peers",
+        [MEMBER_FEW] = "too few publishers for a global model",
+        [MEMBER_YOUNG] = "waiting for its first global model",
+        [MEMBER_UNCONFIRMED] = "too few nodes confirm its model",
+        [FLEET_UNWRITTEN] = "cannot write to its disk"};
 
     return trouble < sizeof words / sizeof words[0] ? words[trouble]
-                                                    : "unknown trouble";
+                                                    : "unknown problem";
 }

@@ -10,7 +10,7 @@
 
 enum { MEMBER_WORDS_SIZE = 240 };
 
-/* "3 of the 5 members that a shared model needs"; nothing if all is well. */
+/* Explains why the node has no global model; empty if it has one. */
 void member_words(const struct member_status *status,
                   const struct join_file *file, char out[MEMBER_WORDS_SIZE]);
 /* The same in a few words, for whoever hears of it from afar. */

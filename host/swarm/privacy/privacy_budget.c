@@ -128,7 +128,9 @@ int privacy_budget_open(struct privacy_budget *budget, const char *path,
     memcpy(budget->member, member, sizeof budget->member);
     result = privacy_price(&budget->price, terms);
     if (result != QRES_OK) {
-        return fault_set(fault, result, "no noise fits these terms");
+        return fault_set(fault, result,
+                         "no noise level satisfies the privacy settings; raise "
+                         "privacy or lower privacy-releases");
     }
     if (stat(path, &status) != 0 && errno == ENOENT) {
         return QRES_OK;
@@ -145,8 +147,8 @@ int privacy_budget_open(struct privacy_budget *budget, const char *path,
     result = unpack(budget, bytes, size);
     if (result != QRES_OK) {
         return fault_set(fault, result,
-                         "is damaged, or another member's: what was told "
-                         "already is not known");
+                         "the privacy budget file is corrupt or belongs to "
+                         "another node, so the spent budget is unknown");
     }
     charge_missing(budget, (int64_t)qres_load64(bytes + 48),
                    (int64_t)status.st_ctime, speed);

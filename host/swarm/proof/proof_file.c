@@ -139,10 +139,13 @@ int proof_file_take(struct proof_file *file, const char *text,
                     struct fault *fault) {
     *file = (struct proof_file){.round = member_number(text, "round")};
     if (!json_is(json_member(text, "format"), "qres-proof")) {
-        return fault_set(fault, QRES_E_DATA, "is no proof");
+        return fault_set(fault, QRES_E_DATA,
+                         "not a proof file from `qres proof make`");
     }
     if (json_number(text, "version") > 1) {
-        return fault_set(fault, QRES_E_VERSION, "is a proof of a later kind");
+        return fault_set(
+            fault, QRES_E_VERSION,
+            "the proof has a newer format than this program reads");
     }
     file->dimension = (uint32_t)member_number(text, "values");
     file->bound_squared = member_number(text, "bound_squared");
@@ -152,7 +155,7 @@ int proof_file_take(struct proof_file *file, const char *text,
         member_bytes(text, "parent", file->parent, 32) != 32 ||
         member_bytes(text, "commitment", file->commitment, POINT_SIZE) !=
             POINT_SIZE) {
-        return fault_set(fault, QRES_E_DATA, "is a damaged proof");
+        return fault_set(fault, QRES_E_DATA, "corrupt proof file");
     }
     return QRES_OK;
 }
@@ -190,7 +193,8 @@ int proof_secret_write(const struct proof_secret *secret, const char *path,
     ristretto_wipe(text, sizeof text);
     if (result == QRES_E_EXISTS) {
         return fault_set(fault, result,
-                         "exists, and may open another proof: name a new file");
+                         "already exists and may be the opening of another "
+                         "proof; choose a new file name");
     }
     return result == QRES_OK ? result : fault_system(fault, "cannot write");
 }
@@ -236,7 +240,9 @@ int proof_secret_read(struct proof_secret *secret, const char *path,
 
     if (result == QRES_E_STATE) {
         /* A matter of the file system, and no fault of this program. */
-        return fault_set(fault, QRES_E_IO, "others can read it: chmod 600");
+        return fault_set(
+            fault, QRES_E_IO,
+            "other users can access this secret file; run chmod 600 on it");
     }
     if (result == QRES_E_IO || result == QRES_E_FOUND) {
         return fault_system(fault, "cannot open");
@@ -246,9 +252,13 @@ int proof_secret_read(struct proof_secret *secret, const char *path,
         result = take_secret(secret, text);
     }
     if (result == QRES_E_VERSION) {
-        (void)fault_set(fault, result, "opens proofs of a later kind");
+        (void)fault_set(
+            fault, result,
+            "the opening has a newer format than this program reads");
     } else if (result != QRES_OK) {
-        result = fault_set(fault, QRES_E_DATA, "opens no proof");
+        result = fault_set(
+            fault, QRES_E_DATA,
+            "corrupt, or not an opening from `qres proof make --opening`");
     }
     ristretto_wipe(text, sizeof text);
     return result;

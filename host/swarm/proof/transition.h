@@ -17,17 +17,17 @@
  * older proof differs in round and parent: the first that differs is named.
  */
 #define TRANSITION_VERDICTS(X)                                                 \
-    X(TRANSITION_HOLDS, "holds")                                               \
-    X(TRANSITION_MALFORMED, "is damaged, or follows another rule")             \
-    X(TRANSITION_UNPROVED, "does not prove this step")                         \
+    X(TRANSITION_HOLDS, "is valid")                                            \
+    X(TRANSITION_MALFORMED, "is corrupt or uses other parameters")             \
+    X(TRANSITION_UNPROVED, "is not valid for this update")                     \
     X(TRANSITION_OTHER_SWARM, "belongs to another swarm")                      \
-    X(TRANSITION_OTHER_SENDER, "belongs to another member")                    \
+    X(TRANSITION_OTHER_SENDER, "belongs to another sender")                    \
     X(TRANSITION_OTHER_ROUND, "belongs to another round")                      \
     X(TRANSITION_OTHER_GROUP, "belongs to another group")                      \
-    X(TRANSITION_OTHER_ROSTER, "belongs to another list of members")           \
-    X(TRANSITION_OTHER_PURPOSE, "serves another purpose")                      \
-    X(TRANSITION_OTHER_PARENT, "starts from another parent state")             \
-    X(TRANSITION_UNKNOWN, "could not be checked: out of memory, or no rule")
+    X(TRANSITION_OTHER_ROSTER, "belongs to another roster")                    \
+    X(TRANSITION_OTHER_PURPOSE, "was made for another purpose")                \
+    X(TRANSITION_OTHER_PARENT, "starts from other parent weights")             \
+    X(TRANSITION_UNKNOWN, "cannot be checked: no memory or bad parameters")
 
 enum transition_verdict {
 #define TRANSITION_VERDICT(name, text) name,

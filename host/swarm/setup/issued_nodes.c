@@ -108,8 +108,8 @@ static void read_list(struct issued_nodes *nodes, const char *path,
 
         if (digits == 0 || digits > 18 || digits != strcspn(line, "\r\n")) {
             (void)fault_set(fault, QRES_E_DATA,
-                            ISSUED_NODES_NAME " is damaged: expected one node "
-                                              "number a line");
+                            ISSUED_NODES_NAME
+                            " is corrupt: expected one node number per line");
         } else {
             add(nodes, strtoull(line, NULL, 10), fault);
         }

@@ -75,17 +75,17 @@ static int take_join(struct census *census, const char *path,
     int result = join_file_read(&join, &policy, path);
 
     if (result != QRES_OK) {
-        return fault_set(fault, result, "%s cannot be read",
+        return fault_set(fault, result, "cannot read the join file %s",
                          strrchr(path, '/') + 1);
     }
     if (memcmp(policy.authority, census->authority.sign_public,
                QRES_KEY_SIZE) != 0) {
-        result = fault_set(fault, QRES_E_DATA, "%s is of another swarm",
+        result = fault_set(fault, QRES_E_DATA, "%s belongs to another swarm",
                            strrchr(path, '/') + 1);
     } else if (join.column_count != 0) {
         result = fault_set(fault, QRES_E_DATA,
-                           "neighbours tell each other readings, and have no "
-                           "models to add up");
+                           "a neighbourhood exchanges readings, not models, so "
+                           "it cannot use secure aggregation");
     } else {
         party.serial = join.certificate.serial;
         memcpy(party.key, join.certificate.key, QRES_KEY_SIZE);
@@ -105,7 +105,7 @@ static int take_joins(struct census *census, struct fault *fault) {
     int result = QRES_OK;
 
     if (folder == NULL) {
-        return fault_system(fault, "cannot be read");
+        return fault_system(fault, "cannot read the directory");
     }
     while (result == QRES_OK && (entry = readdir(folder)) != NULL) {
         const char *end = strrchr(entry->d_name, '.');
@@ -135,7 +135,7 @@ static int take_before(struct census *census, struct fault *fault) {
         return QRES_OK;
     }
     if (result != QRES_OK) {
-        return fault_set(fault, result, MASK_ROSTER_NAME " %s", own.reason);
+        return fault_set(fault, result, MASK_ROSTER_NAME ": %s", own.reason);
     }
     for (unsigned i = 0; i < census->before.roster.count; i++) {
         const uint8_t *entry =
@@ -184,7 +184,7 @@ static int write_roster(const struct census *census,
     node_keys_forget(&authority);
     if (result != QRES_OK) {
         free(bytes);
-        return fault_set(fault, result, "cannot make a roster");
+        return fault_set(fault, result, "cannot create the roster");
     }
     path_in(census->folder, MASK_ROSTER_NAME, path);
     result = output_open(&output, path, true, fault);
@@ -214,7 +214,8 @@ static int make(struct census *census, const struct roster_founding *founding,
 
     if (census->count < 5) {
         return fault_set(fault, QRES_E_RANGE,
-                         "masked sums take 5 machines, and here are %u",
+                         "secure aggregation requires at least 5 nodes, but "
+                         "there are only %u",
                          census->count);
     }
     if (rules.share == 0) {
@@ -238,16 +239,19 @@ int roster_found(const struct roster_founding *founding,
     result = node_keys_read(&census.authority, path);
     if (result != QRES_OK) {
         return result == QRES_E_FOUND || result == QRES_E_IO
-                   ? fault_system(fault, "authority.key is wanted there")
-                   : fault_set(fault, result, "authority.key cannot be read");
+                   ? fault_system(fault, "cannot open authority.key")
+                   : fault_set(fault, result,
+                               "authority.key is corrupt or accessible to "
+                               "other users (expected mode 600)");
     }
     census.parties = calloc(PARTIES_MAX, sizeof *census.parties);
     result = census.parties == NULL
                  ? fault_set(fault, QRES_E_MEMORY, "out of memory")
                  : take_joins(&census, fault);
     if (result == QRES_OK && !census.has_policy) {
-        result = fault_set(fault, QRES_E_FOUND,
-                           "one join file at least is wanted there");
+        result = fault_set(
+            fault, QRES_E_FOUND,
+            "the directory contains no join file; at least one is required");
     }
     if (result == QRES_OK) {
         result = take_before(&census, fault);

@@ -178,7 +178,7 @@ int swarm_found(const struct swarm_founding *founding, struct fault *fault) {
 
     if (length < 0 || (size_t)length >= sizeof nursery.folder ||
         mkdtemp(nursery.folder) == NULL) { /* for its owner only */
-        return fault_system(fault, "cannot make a folder");
+        return fault_system(fault, "cannot create the directory");
     }
     nursery.join.column_count = founding->column_count;
     memcpy(nursery.join.columns, founding->columns, sizeof founding->columns);
@@ -196,9 +196,10 @@ int swarm_found(const struct swarm_founding *founding, struct fault *fault) {
         result = give_name(&nursery, founding->name);
     }
     if (result != QRES_OK) {
-        (void)fault_system(fault, errno == EEXIST
-                                      ? "a swarm takes a new folder"
-                                      : "cannot write the files of the swarm");
+        (void)fault_system(fault,
+                           errno == EEXIST
+                               ? "a new swarm requires an unused directory name"
+                               : "cannot write the files of the swarm");
         clear(founding, &nursery);
     }
     node_keys_forget(&nursery.authority);
@@ -217,14 +218,17 @@ static int open_authority(struct nursery *nursery, struct fault *fault) {
     result = node_keys_read(&nursery->authority, path);
     if (result != QRES_OK) {
         return result == QRES_E_FOUND || result == QRES_E_IO
-                   ? fault_system(fault, "authority.key has to be beside it")
-                   : fault_set(fault, result, "authority.key cannot be read");
+                   ? fault_system(fault, "cannot open authority.key in the "
+                                         "directory of the join file")
+                   : fault_set(fault, result,
+                               "authority.key is corrupt or accessible to "
+                               "other users (expected mode 600)");
     }
     return memcmp(nursery->authority.sign_public, nursery->policy.authority,
                   QRES_KEY_SIZE) == 0
                ? QRES_OK
                : fault_set(fault, QRES_E_DATA,
-                           "authority.key is that of another swarm");
+                           "authority.key belongs to another swarm");
 }
 
 int swarm_replace(const char *file, uint64_t *serial, struct fault *fault) {
@@ -233,7 +237,7 @@ int swarm_replace(const char *file, uint64_t *serial, struct fault *fault) {
     int result;
 
     if (slash != NULL && (size_t)(slash - file) >= sizeof nursery.folder) {
-        return fault_set(fault, QRES_E_RANGE, "its name is too long");
+        return fault_set(fault, QRES_E_RANGE, "the path is too long");
     }
     (void)snprintf(nursery.folder, sizeof nursery.folder, "%.*s",
                    slash == NULL ? 1 : (int)(slash - file),
@@ -241,8 +245,10 @@ int swarm_replace(const char *file, uint64_t *serial, struct fault *fault) {
     result = join_file_read(&nursery.join, &nursery.policy, file);
     if (result != QRES_OK) {
         return result == QRES_E_FOUND || result == QRES_E_IO
-                   ? fault_system(fault, "cannot be read")
-                   : fault_set(fault, result, "is no join file");
+                   ? fault_system(fault, "cannot read")
+                   : fault_set(fault, result,
+                               "not a join file, or accessible to other users "
+                               "(expected mode 600)");
     }
     result = open_authority(&nursery, fault);
     if (result == QRES_OK) {
@@ -257,7 +263,7 @@ int swarm_replace(const char *file, uint64_t *serial, struct fault *fault) {
     if (result == QRES_OK) {
         result = add_machine(&nursery, (uint32_t)*serial);
         if (result != QRES_OK) {
-            (void)fault_system(fault, "cannot write the new file");
+            (void)fault_system(fault, "cannot write the new join file");
         }
     }
     node_keys_forget(&nursery.authority);
