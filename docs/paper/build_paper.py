@@ -1,11 +1,11 @@
 #!/usr/bin/env python3
-"""build_paper.py: the paper, a PDF made of THEORY.md and the tables of bench/results.
+"""build_paper.py: builds the paper, a PDF of THEORY.md and the benchmark tables.
 
 Usage: build_paper.py [OUT.pdf]       (default: build/paper.pdf)
 
-The text is docs/THEORY.md. Its formulas are the indented lines, in a notation that
-typst reads as mathematics. Behind it come the tables that ANNEX names, as they are in
-bench/results at the time. typst comes from PyPI into build/ unless it is installed.
+The text is docs/THEORY.md, whose indented lines are formulas in typst's notation. The
+tables listed in ANNEX follow, copied from bench/results. If typst is not installed, it
+is downloaded from PyPI into build/.
 """
 
 from __future__ import annotations
@@ -18,28 +18,32 @@ from pathlib import Path
 
 ROOT = Path(__file__).resolve().parents[2]
 TYPST = "typst==0.15.0"
-TITLE = "One small model"
+TITLE = "QRES: one predictor for sensor time series"
 
 # File, heading above the table or "", caption, columns or () for all of them.
 ANNEX: tuple[tuple[str, str, str, tuple[int, ...]], ...] = (
-    ("peers.md", "", "Geometric means over the 18 public sets, float32.", ()),
-    ("predictors.md", "", ("Bits a sample: the model against simple predictors, and "
-     "whole files at level 1."), (0, 1, 2, 3, 4, 5, 6)),
-    ("packets.md", "", ("Ratios of packets of 256 rows, each decoded alone, as float32: "
-     "cold, after warming up, and blocks of the best other coder."), (0, 1, 3, 9)),
-    ("bound.md", "", ("Ratios with an error bound, as a part of the range: three levels, "
-     "and published figures of others."), (0, 1, 2, 3, 4, 6, 7, 8)),
-    ("silence.md", "", ("Bytes a day, or a row, of streams that are silent while the "
-     "model is right, beside those of send-on-delta; with bounds of 0 and 2 units."),
-     (0, 1, 2, 4, 5, 6, 9, 10)),
-    ("regimes.md", "Ramps", ("Median lead of an alarm over the onset, in samples, by "
-     "noise and slope."), ()),
-    ("watch.md", "temperature", "Planted faults found within a week, in per cent.", ()),
-    ("merging.md", "40 temperatures", ("What merged weights cost an honest member, in "
-     "per cent of none, by the share of liars and the rule."), ()),
-    ("scale.md", "", "Simulated swarms of three sizes.", ()),
-    ("prior.md", "", ("What a prior of the 17 other sets changes in groups of 256 and of "
-     "16,384 rows, in per cent."), (0, 1, 2, 4, 5)),
+    ("peers.md", "", ("Compression ratio and speed with AVX2: geometric means over the "
+     "18 float32 tuning datasets."), ()),
+    ("predictors.md", "", ("Bits per sample for two simple predictors, the model, and "
+     "complete files at level 1."), (0, 1, 2, 3, 4, 5, 6)),
+    ("packets.md", "", ("Compression ratios of 256-row float32 packets that decode "
+     "alone (cold) or depend on the previous packet (warm), and of blocks from the "
+     "best other codec."), (0, 1, 3, 9)),
+    ("bound.md", "", ("Compression ratios with an error bound, given as a fraction of "
+     "the value range: three levels, and published figures for other codecs."),
+     (0, 1, 2, 3, 4, 6, 7, 8)),
+    ("silence.md", "", ("Bytes per day or per row for send-on-delta and predictive "
+     "suppression, with error bounds of 0 and 2 units."), (0, 1, 2, 4, 5, 6, 9, 10)),
+    ("regimes.md", "Ramps", ("Median warning time on synthetic ramps, in samples, by "
+     "noise level and slope."), ()),
+    ("watch.md", "temperature", ("Percentage of injected temperature faults detected "
+     "within a week."), ()),
+    ("merging.md", "40 temperatures", ("Prediction error of the global model on an "
+     "honest node, as a percentage of the error with zero weights, by Byzantine "
+     "fraction and aggregation rule."), ()),
+    ("scale.md", "", "Agreement, memory and traffic in simulated swarms.", ()),
+    ("prior.md", "", ("Percentage change in size with a prior trained on the other 17 "
+     "datasets, for row groups of 256 and 16,384 rows."), (0, 1, 2, 4, 5)),
 )
 
 WORD = {  # names that typst knows; all others become upright text
@@ -51,7 +55,7 @@ def first(pattern: str, text: str, where: object) -> re.Match[str]:
     """What must be there; a table that is gone stops the paper."""
     found = re.search(pattern, text, re.MULTILINE)
     if not found:
-        sys.exit(f"{where}: nothing like {pattern}")
+        sys.exit(f"build_paper.py: {where}: no text matches {pattern}")
     return found
 
 
@@ -156,8 +160,8 @@ def document() -> str:
             .replace("TITLE", TITLE).replace("VERSION", version)
             .replace("SUMMARY", inline(" ".join(summary.split())))
             + converted(body, theory.parent)
-            + "\n= Tables\n\nEach is printed by a program in `bench/`; the file that it "
-            "writes is named in the caption.\n\n" + annex)
+            + "\n= Tables\n\nPrograms in `bench/` produce these tables. Each caption "
+            "names its file in `bench/results/`.\n\n" + annex)
 
 
 def compiler() -> object:

@@ -1,4 +1,4 @@
-// paper.typ: how the paper looks; build_paper.py puts the text behind it.
+// paper.typ: the paper's layout; build_paper.py appends the text.
 #set document(title: "TITLE")
 #set page(paper: "a4", margin: (x: 26mm, y: 27mm), numbering: "1")
 #set text(font: "Libertinus Serif", size: 10.5pt, lang: "en")
