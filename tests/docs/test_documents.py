@@ -14,14 +14,21 @@ Usage: test_documents.py BUILD [--write] [PAGE...]. One TAP row per block:
 
 The commands of a document run one after another in a folder of their own,
 which has samples/. --write puts the real output into the documents.
+
+A command that contains `2>&1 &` starts a background process, such as a
+recorder, which is killed at the end of the document. From then on, each
+`qres query` is repeated until its output matches or WAIT_SECONDS have passed.
 """
 
 import os
 import re
 import shutil
+import signal
 import subprocess
 import sys
 import tempfile
+import time
+from contextlib import closing
 from pathlib import Path
 
 ROOT = Path(__file__).resolve().parent.parent.parent
@@ -32,6 +39,7 @@ FENCE = re.compile(r"^```(c|console|console measured|bytes \S+)\n(.*?)^```$",
 DUMP = re.compile(r" *(\d+)  ((?:[0-9a-f]{2} )*[0-9a-f]{2})(?:  |$)")
 PEERS = re.compile(r"^(zstd|xz|lz4|brotli|bzip2)\b")
 NUMBER = re.compile(r"^[\d.]+$")
+WAIT_SECONDS = 60
 
 
 class Runner:
@@ -42,14 +50,32 @@ class Runner:
         self.build = build
         shutil.copytree(ROOT / "samples", self.folder / "samples")
         (self.folder / "build/demo/out").mkdir(parents=True)
+        self.background = []
+        self.options = {
+            "cwd": self.folder, "stdin": subprocess.DEVNULL,
+            "stdout": subprocess.PIPE, "stderr": subprocess.STDOUT,
+            "env": dict(os.environ, LC_ALL="C",
+                        PATH=f"{build}:{os.environ['PATH']}",
+                        QRES_STATE=str(self.folder / "state"))}
 
     def run(self, *command):
-        environment = dict(os.environ, LC_ALL="C",
-                           PATH=f"{self.build}:{os.environ['PATH']}")
-        return subprocess.run(
-            command, cwd=self.folder, env=environment, check=False,
-            stdin=subprocess.DEVNULL, stdout=subprocess.PIPE,
-            stderr=subprocess.STDOUT, timeout=100)
+        return subprocess.run(command, check=False, timeout=100, **self.options)
+
+    def output(self, command: str) -> list[str]:
+        """Runs a shell command and returns the lines that it printed."""
+        if "2>&1 &" not in command.replace("&&", ""):
+            return self.run("sh", "-c", command).stdout.decode().splitlines()
+        # The shell is reaped only in close(), so its group ID cannot be reused.
+        shell = subprocess.Popen(["sh", "-c", command], start_new_session=True,
+                                 **self.options)
+        self.background.append(shell)
+        return shell.stdout.read().decode().splitlines()
+
+    def close(self) -> None:
+        """Kills the background processes that are still running."""
+        for shell in self.background:
+            os.killpg(shell.pid, signal.SIGKILL)
+            shell.communicate()
 
 
 def masked(line, is_measured):
@@ -110,9 +136,14 @@ def check_console(runner, block, is_measured):
     """Problem or None, and the block as it should be."""
     problem, lines = None, []
     for command, shown in split_commands(block):
-        done = runner.run("sh", "-c", command)
-        found = done.stdout.decode().splitlines()
-        wrong = differs(shown, found, is_measured)
+        may_lag = runner.background and command.startswith("qres query ")
+        deadline = time.monotonic() + (WAIT_SECONDS if may_lag else 0)
+        while True:
+            found = runner.output(command)
+            wrong = differs(shown, found, is_measured)
+            if wrong is None or time.monotonic() >= deadline:
+                break
+            time.sleep(0.2)
         if wrong is not None:
             problem = problem or f"{command}: {wrong!r}"
             shown = shorten(shown, found)
@@ -163,8 +194,8 @@ def check_document(document, build, rows):
     """Appends (name, line, problem) a block; returns the text put right."""
     content = (ROOT / document).read_text()
     new = content
-    with tempfile.TemporaryDirectory() as folder:
-        runner = Runner(folder, build)
+    with (tempfile.TemporaryDirectory(ignore_cleanup_errors=True) as folder,
+          closing(Runner(folder, build)) as runner):
         for fence in FENCE.finditer(content):
             kind, block = fence.groups()
             line = content[:fence.start()].count("\n") + 1
