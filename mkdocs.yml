@@ -39,6 +39,8 @@ nav:
           - guides/c-codec.md
       - Recorder:
           - guides/run-the-recorder.md
+          - guides/recorder-service.md
+          - guides/recorder-input.md
           - guides/connect-other-systems.md
           - guides/monitor-the-recorder.md
       - Faults and anomalies:
@@ -52,7 +54,9 @@ nav:
       - Swarms:
           - guides/run-a-swarm.md
           - guides/neighbour-checks.md
+          - guides/revoke-a-node.md
           - guides/swarm-privacy.md
+          - guides/secure-aggregation.md
           - guides/norm-proofs.md
           - guides/debug-a-swarm.md
           - guides/simulate.md

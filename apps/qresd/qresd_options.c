@@ -80,7 +80,7 @@ static const struct cli_option qresd_option_table[] = {
      SETTING},
     {"privacy", "EPSILON", NULL,
      "differential privacy budget for everything that the node publishes; see "
-     "docs/PRIVACY.md",
+     "docs/guides/swarm-privacy.md",
      SETTING},
     {"privacy-delta", "P", NULL,
      "probability of exceeding the budget (default 1e-6)", SETTING},
@@ -99,7 +99,7 @@ static const struct cli_option qresd_option_table[] = {
      SETTING},
     {"preset", "NAME", "minimal production high-security",
      "defaults for privacy and HTTP: minimal, production or high-security; see "
-     "docs/PRIVACY.md",
+     "docs/guides/run-the-recorder.md",
      SETTING},
     {"token-always", "yes|no", "yes no",
      "require the token from this machine too", SETTING},
