@@ -36,25 +36,25 @@ set(CPACK_DEBIAN_LIBRARY_PACKAGE_SECTION libs)
 set(CPACK_DEBIAN_LIBRARY_PACKAGE_CONTROL_EXTRA
     ${PROJECT_SOURCE_DIR}/packaging/debian/triggers)
 set(CPACK_COMPONENT_LIBRARY_DESCRIPTION
-"compression of telemetry, the libraries
-libqres codes samples in memory, packets and streams; libqres-files reads and
-writes tables in files. Both give the same bits on every processor.")
+"lossless compression for sensor time series (shared libraries)
+libqres compresses samples in memory, in packets and in streams. libqres-files
+reads and writes compressed tables. Their output is identical on every CPU.")
 
 set(CPACK_DEBIAN_DEVELOPMENT_PACKAGE_NAME libqres-dev)
 set(CPACK_DEBIAN_DEVELOPMENT_PACKAGE_SECTION libdevel)
 set(CPACK_DEBIAN_DEVELOPMENT_PACKAGE_DEPENDS "libqres${soversion} (= ${PROJECT_VERSION}-1), zlib1g-dev")
 set(CPACK_COMPONENT_DEVELOPMENT_DESCRIPTION
-"compression of telemetry, for programs in C
-Headers, static libraries, and what pkg-config and CMake need to find libqres
-and libqres-files.")
+"lossless compression for sensor time series (development files)
+C headers, static libraries, and the pkg-config and CMake files for libqres and
+libqres-files.")
 
 set(CPACK_DEBIAN_QRES_PACKAGE_NAME qres)
 set(CPACK_DEBIAN_QRES_PACKAGE_SECTION utils)
 set(CPACK_COMPONENT_QRES_DESCRIPTION
-"compression of telemetry, without loss
-Makes CSV files, arrays and raw samples several times smaller, gives back rows
-by time and column, tells which of several sensors errs, and asks a recorder
-for what it keeps. With a simulator of swarms of sensors.")
+"lossless compressor for sensor time series
+Compresses CSV, JSON Lines, NumPy arrays and raw samples, reads selected columns
+and time ranges, detects faulty sensors, and queries the qresd recorder.
+Includes qres-sim, a simulator for federated learning in sensor swarms.")
 
 set(CPACK_DEBIAN_QRESD_PACKAGE_NAME qresd)
 set(CPACK_DEBIAN_QRESD_PACKAGE_SECTION utils)
@@ -65,10 +65,10 @@ set(CPACK_DEBIAN_QRESD_PACKAGE_CONTROL_EXTRA
     ${PROJECT_SOURCE_DIR}/packaging/debian/prerm
     ${PROJECT_SOURCE_DIR}/packaging/debian/postrm)
 set(CPACK_COMPONENT_QRESD_DESCRIPTION
-"recorder of telemetry
-Keeps what programs print, what is added to files, and datagrams, compressed
-and safe from a power cut. Tells which of several sensors drifts, froze or
-died, and answers HTTP and Prometheus.")
+"recorder daemon for sensor time series
+Records rows from standard input, files, serial ports, UDP and HTTP into
+compressed files that survive crashes and power loss. Detects drifting, stuck
+and offline sensors, and serves an HTTP API and Prometheus metrics.")
 if(websockets) # loaded by name, as its loop is: dpkg-shlibdeps sees neither
   string(REGEX REPLACE "^.*\\.so\\." "" number ${websockets_name})
   set(CPACK_DEBIAN_QRESD_PACKAGE_DEPENDS

@@ -1,4 +1,4 @@
-# Series for which the alerts must fire: `promtool test rules alerts_fire.yml`.
+# Tests that each alert fires. Run `promtool test rules alerts_fire.yml`.
 rule_files: [alerts.yml]
 evaluation_interval: 1m
 tests:
