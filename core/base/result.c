@@ -1,7 +1,7 @@
 /*
  * result.c: names and texts of the result codes.
  *
- * Room: base. Spec: docs/errors.md.
+ * Room: base. Spec: docs/reference/errors.md.
  */
 #include "qres/base.h"
 

@@ -9,10 +9,13 @@ if(NOT Python3_FOUND)
 endif()
 
 set(tools ${PROJECT_SOURCE_DIR}/tools)
-foreach(check layers limits tree links headers errors sizes contexts)
+foreach(check layers limits tree links headers sizes contexts)
   qres_test(check.${check} LABELS check
     COMMAND ${Python3_EXECUTABLE} ${tools}/check_${check}.py)
 endforeach()
+qres_test(check.errors LABELS check
+  COMMAND ${Python3_EXECUTABLE} ${tools}/reference/make_reference.py
+          ${PROJECT_BINARY_DIR} --check errors)
 foreach(check float stack)
   qres_test(check.${check} LABELS check slow
     COMMAND ${Python3_EXECUTABLE} ${tools}/check_${check}.py)

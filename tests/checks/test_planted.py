@@ -172,9 +172,9 @@ ROWS = [
     ("an exported name without the prefix", "symbols.py",
      edit("include/qres/base.h", "uint32_t qres_base_version",
           "uint32_t base_version"), "base_version in a door"),
-    ("an error code without its line", "errors.py",
+    ("an error code without its line", "reference",
      edit("include/qres/base.h", "is malformed", "is not well formed"),
-     "docs/errors.md is not what"),
+     "not ok 1 - errors.md"),
     ("a type that grew", "sizes.py",
      edit("include/qres/base.h", "uint64_t low;", "uint64_t low, lower;"),
      "is: qres_u128"),
@@ -254,6 +254,9 @@ def run(checker, root):
         command = [root / "tools/matrix.py", "--build", root / "built",
                    "--single-file", root / "one/qres.c", "core",
                    "cortex-m3-Os"]
+    elif checker == "reference":
+        command = [sys.executable, root / "tools/reference/make_reference.py",
+                   root, "--check", "errors"]
     elif checker == "inventory":
         command = [root / "tests/compat/inventory.py", "check"]
     else:
