@@ -28,7 +28,7 @@ def version() -> str:
     door = (tree() / "include" / "qres" / "base.h").read_text("utf-8")
     found = re.search(r'QRES_VERSION_TEXT\s+"([^"]+)"', door)
     if found is None:
-        raise SystemExit("include/qres/base.h tells no version")
+        raise SystemExit("QRES_VERSION_TEXT not found in include/qres/base.h")
     return found[1]
 
 

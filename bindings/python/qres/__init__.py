@@ -1,8 +1,8 @@
-"""__init__.py: telemetry of sensors, compressed without loss or within bounds.
+"""__init__.py: lossless and error-bounded compression of sensor time series.
 
-    t = qres.open("fleet.qres")       also a CSV, a folder, a pattern
-    t["temp_c"]                       an array, masked where cells are missing
-    t.read(["temp_c"], start="2025-06-01", stop="2025-06-02").to_pandas()
+    table = qres.open("fleet.qres")  # or a CSV file, a directory or a glob pattern
+    table["temp_c"]                  # a NumPy array, masked where values are null
+    table.read(["temp_c"], start="2025-06-01", stop="2025-06-02").to_pandas()
     qres.write("out.qres", frame, max_error={"temp_c": 0.05})
 """
 

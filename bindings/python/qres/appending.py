@@ -20,7 +20,7 @@ from .notes import Note
 from .tables import Choice, File
 from .zones import OFFSET
 
-CLASSES = {"O": "texts", "M": "times", "m": "durations"}
+CLASSES = {"O": "strings", "M": "timestamps", "m": "durations"}
 LOGICAL_CLASSES = {"decimal": "numbers", "clock": "times of day", "binary": "bytes"}
 
 
@@ -63,7 +63,7 @@ def check_zones(column: Column, target: Target) -> None:
     has_zone = target.field.zone is not None
     if has_zone and column.zone is None:
         notify(f"{target.where} has a time zone, but the new timestamps have none and "
-               "are taken as UTC; set their zone with tz_localize")
+               "are assumed to be UTC; set their zone with tz_localize")
     elif not has_zone and column.zone is not None:
         notify(f"{target.where} has no time zone, so the new timestamps are stored as "
                "UTC; remove their zone with tz_localize(None) to keep local time")
@@ -127,11 +127,11 @@ def fit_numbers(column: Column, target: Target) -> None:
 
 def fit_text_column(column: Column, target: Target, has: str, gets: str) -> None:
     if column.logical.type == "decimal":
-        raise UsageError(f"{target.where} is in a text table, which has no decimals: "
-                         "convert them to floats, or rewrite the file")
-    if has == gets == "times":
+        raise UsageError(f"{target.where} is in a text table, which cannot store "
+                         "decimals; convert them to floats, or rewrite the file")
+    if has == gets == "timestamps":
         fit_times(column, target)
-    elif has == gets != "texts":
+    elif has == gets != "strings":
         fit_numbers(column, target)
 
 
@@ -158,18 +158,18 @@ def check_labels(column: Column, target: Target) -> None:
 def fit_column(column: Column, target: Target) -> None:
     has = class_of(target.dtype, target.field.logical)
     gets = class_of(column.dtype, column.logical)
-    if (has, gets) == ("texts", "bytes"):
+    if (has, gets) == ("strings", "bytes"):
         gets = has  # as in a NumPy array of the type S
-    if has == gets == "times":
+    if has == gets == "timestamps":
         check_zones(column, target)
-    if has == "texts" and gets in ("numbers", "times"):
-        notify(f"{target.where} has texts, so the new {gets} are read back as texts; "
-               "convert them with astype(str)")
+    if has == "strings" and gets in ("numbers", "timestamps"):
+        notify(f"{target.where} contains strings, so the new {gets} are read back as "
+               "strings; convert them with astype(str)")
     # A text file may count seconds since 1970.
-    elif has != gets and ((has, gets, target.spec) != ("times", "numbers", "")
+    elif has != gets and ((has, gets, target.spec) != ("timestamps", "numbers", "")
                           or target.file.is_typed):
-        raise UsageError(f"{target.where} has {has}, and these are {gets}: convert "
-                         "them, or use another name")
+        raise UsageError(f"{target.where} contains {has}, but the new values are "
+                         f"{gets}; convert them")
     check_labels(column, target)
     if not target.file.is_typed:
         fit_text_column(column, target, has, gets)

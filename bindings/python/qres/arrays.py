@@ -37,8 +37,8 @@ def flat(array: np.ndarray) -> np.ndarray:
     elif array.dtype == np.float16:
         array = array.view("u2")
     elif kind not in "iuf" or array.dtype.itemsize > 8:
-        raise UsageError(f"an array of {array.dtype} cannot be compressed: "
-                         "only numbers and times")
+        raise UsageError(f"cannot compress an array of {array.dtype}: expected "
+                         "numbers, Booleans, datetimes or timedeltas")
     if array.ndim == 2 and 0 < array.shape[1] <= COLUMNS_MAX:
         return array
     return array.reshape(-1)
@@ -89,11 +89,26 @@ def pack(array: np.ndarray, bound: Optional[float], level: Optional[str],
 def compress(array: Any, *, max_error: Optional[float] = None,
              level: Optional[str] = None, threads: Optional[int] = None,
              progress: Optional[Progress] = None) -> bytes:
-    """An array of numbers or times as the bytes of a .qres file; a mask is kept.
+    """Compresses a NumPy array in memory.
 
-    max_error  abs(restored - original) is at most this, computed in float64
-               or complex128. Booleans, datetimes and timedeltas stay exact.
-    level      "fast", "edge", "best" or "archive", which is the default
+    Args:
+        array: An array of any shape that contains numbers, Booleans, datetimes or
+            timedeltas. A masked array keeps its mask, but not the values under it.
+        max_error: Upper bound on `abs(restored - original)`, computed in float64 or
+            complex128. Booleans, datetimes and timedeltas stay exact. The default is
+            lossless.
+        level: Compression level: `"fast"`, `"edge"`, `"best"` or `"archive"` (the
+            default).
+        threads: Number of threads. The default is the number of processors.
+        progress: Function called as `progress(done, total)`; `total` is 0 if unknown.
+            An exception that it raises cancels the call. By default, calls that last
+            over two seconds show progress on a terminal or in a notebook.
+
+    Returns:
+        The contents of a .qres file.
+
+    Raises:
+        UsageError: The dtype is not supported, or an argument is invalid.
     """
     mask = np.ma.getmask(array) if isinstance(array, np.ma.MaskedArray) else None
     array = np.asarray(array)
@@ -115,7 +130,7 @@ def compress(array: Any, *, max_error: Optional[float] = None,
 def read_head(data: bytes) -> tuple[int, np.ndarray, tuple[int, ...], bool]:
     """The samples' offset, an empty array of their type, the shape, Fortran order."""
     if not data.startswith(b"\x93NUMPY"):
-        raise DataError("the bytes hold no array: open them by qres.open")
+        raise DataError("the data is not an array; read it with qres.open")
     stream = io.BytesIO(data[:1 << 16])
     version = np.lib.format.read_magic(stream)
     read = (np.lib.format.read_array_header_1_0 if version == (1, 0)
@@ -130,7 +145,23 @@ def read_head(data: bytes) -> tuple[int, np.ndarray, tuple[int, ...], bool]:
 
 def decompress(data: Any, *, threads: Optional[int] = None,
                progress: Optional[Progress] = None) -> np.ndarray:
-    """The array that `compress` was given."""
+    """Restores an array from the result of `compress`.
+
+    Args:
+        data: The compressed data, as a bytes-like object.
+        threads: Number of threads. The default is the number of processors.
+        progress: Function called as `progress(done, total)`; `total` is 0 if unknown.
+            An exception that it raises cancels the call. By default, calls that last
+            over two seconds show progress on a terminal or in a notebook.
+
+    Returns:
+        An array with the original shape, type and mask.
+
+    Raises:
+        DataError: The data is corrupt or truncated, or contains a table instead of an
+            array.
+        UsageError: An argument is invalid.
+    """
     calls = Calls("decompress", progress)
     options = calls.options(threads=threads)
     held = calls.hold(data)

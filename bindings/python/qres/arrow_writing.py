@@ -16,8 +16,8 @@ from .names import stored_names
 from .tables import File, Rows, Table
 
 # Formats by the classes of appending.py.
-CLASSES = {"numbers": r"[bcCsSiIlLefg]|d:.*", "texts": r"v?[uU]",
-           "bytes": r"v?[zZ]|w:.*", "times": r"t[sd].*", "times of day": r"tt.",
+CLASSES = {"numbers": r"[bcCsSiIlLefg]|d:.*", "strings": r"v?[uU]",
+           "bytes": r"v?[zZ]|w:.*", "timestamps": r"t[sd].*", "times of day": r"tt.",
            "durations": r"tD."}
 ROUNDED = re.compile(r"[cCsSiIlLfg]")
 

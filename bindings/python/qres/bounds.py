@@ -23,8 +23,8 @@ def read_size(size: Any) -> float:
     except ValueError:
         value = math.nan
     if not 0 <= value < math.inf:
-        raise UsageError(f"max_error: invalid bound {size!r}; expected a number "
-                         "from 0 on, such as 0.05")
+        raise UsageError(f"invalid max_error {size!r}: expected a non-negative "
+                         "number, such as 0.05")
     return value
 
 
@@ -36,8 +36,8 @@ def read_items(bound: Bound) -> list[tuple[Optional[str], float]]:
     for item in str(bound).split(","):
         name, mark, size = item.rpartition("=")
         if items and not mark:
-            raise UsageError(f"max_error: invalid bound {bound!r}; expected NAME=E "
-                             "after a comma, and a point before decimals")
+            raise UsageError(f"invalid max_error {bound!r}: expected NAME=E after a "
+                             "comma; write decimals with a point")
         items.append((name if mark else None, read_size(size)))
     return items
 
@@ -49,7 +49,7 @@ def find_column(name: str, places: dict[str, int], count: int) -> int:
     if name.isdecimal() and int(name) < count:
         return int(name)
     kind = ColumnError if any(mark in name for mark in ',="') else UsageError
-    raise kind(f"max_error: there is no column \"{name}\"; there are "
+    raise kind(f"max_error: unknown column \"{name}\"; available columns: "
                + ", ".join(places))
 
 

@@ -16,7 +16,7 @@ from .errors import Notice, UsageError, make_error, own_words
 from .names import decode
 
 Progress = Callable[[int, int], Any]
-"""Is told what is done, and of how much; 0 of how much is not known."""
+"""Called with the work done and the total, which is 0 if it is unknown."""
 
 SHOW_AFTER = 2.0  # seconds of work
 
@@ -34,7 +34,7 @@ class Line:
         if now - self.begin < SHOW_AFTER or now - self.told < 0.2:
             return
         self.told, self.is_shown = now, True
-        part = f"{100 * done // total} %" if total else f"{done} groups"
+        part = f"{100 * done // total} %" if total else f"{done} row groups"
         sys.stderr.write(f"\r{self.what}: {part} ")
         sys.stderr.flush()
 
@@ -69,7 +69,7 @@ class Calls:
         if text is None:
             return ffi.NULL
         if not isinstance(text, (str, bytes, os.PathLike)):
-            raise UsageError(f"{what}: {text!r} is no text")
+            raise UsageError(f"invalid {what} {text!r}: expected a string")
         self.keep.append(ffi.new("char[]", os.fsencode(text)))
         return self.keep[-1]
 
@@ -86,7 +86,8 @@ class Calls:
         for name, value in (("threads", threads), ("memory_max", memory_max)):
             if value is not None and not (hasattr(value, "__index__") and
                                           0 <= value < 1 << 63):
-                raise UsageError(f"{name}: {value!r} is no count")
+                raise UsageError(f"invalid {name} {value!r}: expected a non-negative "
+                                 "integer")
         options = ffi.new("struct qres_options *")
         options.progress = lib.on_progress
         options.notice = lib.on_notice

@@ -51,11 +51,17 @@ def holds_values(buf: Any) -> bool:
 
 
 class Qres(Codec):  # type: ignore[misc]
-    """Compresses chunks of numbers, without loss unless max_error is given.
+    """A numcodecs codec, for Zarr format 2. Requires numcodecs.
 
-    max_error applies only to chunks that hold the array's values. Filtered
-    chunks, records and one-dimensional uint8 buffers, which may be the bytes of
-    any type, are stored exactly, with a Notice.
+        zarr.create_array(store, data=array, zarr_format=2, compressors=Qres())
+
+    Args:
+        level: Compression level: `"fast"`, `"edge"`, `"best"` or `"archive"` (the
+            default).
+        max_error: Absolute error bound; the default is lossless. Filtered chunks,
+            records and one-dimensional uint8 buffers, which may be the bytes of any
+            type, are stored exactly, with a `Notice`. Outside Zarr the codec cannot
+            detect a preceding filter such as `Delta`, so do not set a bound there.
     """
 
     codec_id = "qres"
@@ -73,11 +79,17 @@ class Qres(Codec):  # type: ignore[misc]
             self._follows_filter = True
 
     def encode(self, buf: Any) -> bytes:
+        """Compresses the chunk `buf` and returns the compressed bytes.
+
+        Raises:
+            UsageError: `level` or `max_error` is invalid, or `max_error` is set for
+                big-endian data.
+        """
         bound = self.max_error
         if bound and (self._follows_filter or not holds_values(buf)):
             warnings.warn(
                 f"max_error={bound} is not applied, and the chunk is stored "
-                "exactly: it holds filtered data, records or raw bytes; use "
+                "exactly: it contains filtered data, records or raw bytes; use "
                 "this codec for numeric arrays without filters", Notice,
                 stacklevel=2)
             bound = None
@@ -86,18 +98,24 @@ class Qres(Codec):  # type: ignore[misc]
             array = ensure_contiguous_ndarray(buf).view("u1")
         if array.dtype != array.dtype.newbyteorder("<"):
             if bound is not None:
-                raise UsageError(f"max_error: store {array.dtype} as "
-                                 f"{array.dtype.newbyteorder('<')}")
+                raise UsageError("max_error requires little-endian data; convert "
+                                 f"{array.dtype} to {array.dtype.newbyteorder('<')}")
             # Who decodes wants the same bytes, not the same numbers.
             array = array.view(array.dtype.newbyteorder("<"))
         return compress(array.reshape(-1, order="A"), level=self.level,
                         max_error=bound, threads=1)
 
     def decode(self, buf: Any, out: Any = None) -> Any:
+        """Decompresses `buf` and returns the chunk, copied into `out` if given.
+
+        Raises:
+            DataError: The chunk is corrupt or truncated.
+        """
         return ndarray_copy(decompress(ensure_contiguous_ndarray(buf),
                                        threads=1), out)
 
     def get_config(self) -> dict[str, Any]:
+        """Returns the configuration that Zarr stores with the array."""
         self._note_filters()
         return {"id": self.codec_id, "level": self.level,
                 "max_error": self.max_error}

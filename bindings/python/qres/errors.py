@@ -1,7 +1,7 @@
 """errors.py: what the library refuses, as exceptions with its own words.
 
-Codes are those of docs/errors.md. Each exception is also the one that Python
-itself would raise, so that `except FileNotFoundError` works.
+Codes are those of docs/reference/errors.md. Each exception is also the one that
+Python itself would raise, so that `except FileNotFoundError` works.
 """
 
 import errno
@@ -13,7 +13,12 @@ from ._native import lib
 
 
 class QresError(Exception):
-    """Whatever the library refuses. `code` is a number of docs/errors.md."""
+    """The base class of the exceptions that QRES raises.
+
+    Attributes:
+        code: The result code of the C library (see docs/reference/errors.md), or 0 if
+            the error was detected in Python.
+    """
 
     code = 0
 
@@ -22,35 +27,35 @@ class QresError(Exception):
 
 
 class DataError(QresError, ValueError):
-    """The file is damaged, cut, or no file of this kind."""
+    """The data is corrupt, truncated, in an unsupported format or over a limit."""
 
 
 class UsageError(QresError, ValueError):
-    """What was asked for makes no sense."""
+    """An argument is invalid, or the call is not allowed in the current state."""
 
 
 class ColumnError(QresError, KeyError):
-    """There is no such column."""
+    """A column, or an external prior that a file requires, was not found."""
 
 
 class FileError(QresError, OSError):
-    """The system cannot read or write."""
+    """A file cannot be read or written."""
 
 
 class MissingFileError(FileError, FileNotFoundError):
-    """There is no such file."""
+    """A file does not exist."""
 
 
 class FileTakenError(FileError, FileExistsError):
-    """There is such a file already."""
+    """The output file already exists."""
 
 
 class SpaceError(QresError, MemoryError):
-    """Memory ran out, or would be more than allowed."""
+    """Memory could not be allocated."""
 
 
 class Notice(UserWarning):
-    """All is well, but you should know: rows were left out, or alike."""
+    """A warning that a call succeeded with a caveat, such as skipped rows."""
 
 
 def notify(text: str) -> None:

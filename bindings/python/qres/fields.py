@@ -17,14 +17,24 @@ from .zones import portable_zone
 
 @dataclass(frozen=True)
 class Field:
-    """What is known of a column."""
+    """The description of one column.
+
+    Attributes:
+        name: The column name.
+        dtype: The NumPy type of `table[name]`.
+        unit: The unit of measurement, or None.
+        zone: The time zone of a timestamp column, such as `"Europe/Berlin"` or
+            `"+02:00"`, or None.
+        logical: The logical type; see `Logical`.
+        categories: The categories in their order, or None if the column is not
+            categorical.
+    """
 
     name: str
     dtype: "np.dtype[Any]"
     unit: Optional[str] = None
-    zone: Optional[str] = None  # of timestamps: "Europe/Berlin" or "+02:00"
+    zone: Optional[str] = None
     logical: Logical = Logical()
-    # In their order; None if the column is not categorical.
     categories: Optional[Array] = dataclasses.field(default=None, compare=False)
 
 

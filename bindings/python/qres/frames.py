@@ -46,7 +46,7 @@ def from_labels(name: str, index: Any) -> Column:
     except TypeError as error:
         reject(name, f"categories of type {error}")
     if len(set(texts)) < len(texts):
-        reject(name, "different categories that print alike")
+        reject(name, "different categories with the same string form")
     return Column(name, as_objects(texts), traits=traits)
 
 
@@ -170,8 +170,8 @@ def columns_of(frame: Any) -> tuple[list[Column], Note]:
     if isinstance(frame, np.ndarray) and frame.dtype.names:
         frame = {name: frame[name] for name in frame.dtype.names}
     if not hasattr(frame, "items"):
-        raise UsageError(f"{type(frame).__name__} is no table: give a frame, or "
-                         "a dict of columns")
+        raise UsageError(f"invalid frame of type {type(frame).__name__}: expected a "
+                         "data frame, an Arrow table or a dict of columns")
     names, arrays = list(frame), list(frame.values())
     columns = [from_sequence(name, array)
                for name, array in zip(stored_names(names), arrays)]

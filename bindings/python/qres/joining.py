@@ -37,8 +37,8 @@ def unify(name: str, arrays: list[Array]) -> list[Array]:
             if cast is not None:
                 return cast
     if is_time:
-        raise DataError(f"column {name}: no unit holds both the range and the "
-                        "precision of its files; read them separately")
+        raise DataError(f"column {name}: no time unit covers both the range and the "
+                        "precision of all files; read the files separately")
     return [as_objects(array) for array in arrays]
 
 
@@ -68,7 +68,7 @@ def common_field(fields: list[Field], dtype: "np.dtype[Any]") -> Field:
     times = [one for one in fields if one.dtype.kind == "M"]
     if len({one.zone is None for one in times}) > 1:
         notify(f"column {fields[0].name} has a time zone in only some of the files; "
-               "timestamps without one are taken as UTC")
+               "timestamps without one are assumed to be UTC")
     first = next((one for one in fields if one.dtype == dtype), fields[0])
     logical = replace(first.logical, has_nan=any(one.logical.has_nan for one in fields))
     if len({(one.logical.type, one.logical.scale) for one in fields}) > 1:

@@ -61,7 +61,7 @@ def find_files(path: PathLike) -> list[str]:
     # A listing can miss both names of a day whose log becomes a file meanwhile.
     found = [one for one in {*lister(place), *lister(place)} if not is_absent(one)]
     if not found:
-        raise MissingFileError(f"{place}: there are no .qres, .csv or .npy files")
+        raise MissingFileError(f"{place}: no .qres, .csv or .npy files found")
     return sorted(found, key=functools.cmp_to_key(compare))
 
 

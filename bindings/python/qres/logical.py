@@ -31,15 +31,26 @@ DTYPES = {"boolean": "?", "date": "M8[D]", "decimal": "O", "float16": "f2"}
 
 @dataclass(frozen=True)
 class Logical:
-    """What the values of a column mean."""
+    """The logical type of a column: how its stored values are interpreted.
 
-    type: str = "plain"  # or boolean, date, duration, clock, decimal, binary, float16
-    time_unit: Optional[str] = None  # "s", "ms", "us" or "ns"
-    precision: int = 0  # of a decimal
+    Attributes:
+        type: `"plain"`, `"boolean"`, `"date"`, `"duration"`, `"clock"` (time of day),
+            `"decimal"`, `"binary"` or `"float16"`.
+        time_unit: `"s"`, `"ms"`, `"us"`, `"ns"` or None.
+        precision: The total number of digits of a decimal.
+        scale: The number of digits after the decimal point.
+        has_nan: Whether NaN is a value distinct from null.
+        is_ordered: Whether the categories are ordered.
+        origin: The type as declared in the library that wrote the column, or None.
+    """
+
+    type: str = "plain"
+    time_unit: Optional[str] = None
+    precision: int = 0
     scale: int = 0
-    has_nan: bool = False  # NaN is a value, not a null
-    is_ordered: bool = False  # of categories
-    origin: Optional[str] = None  # the declaration in the source library
+    has_nan: bool = False
+    is_ordered: bool = False
+    origin: Optional[str] = None
 
 
 def read_logical(source: Any) -> Logical:

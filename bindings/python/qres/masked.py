@@ -48,7 +48,7 @@ def unpack_masked(data: Any, threads: Optional[int],
     try:
         dtype, shape = json.loads(text_of(lib.qres_file_info(file.file).note))["array"]
     except (ValueError, KeyError, TypeError):
-        raise DataError("the bytes hold no array: open them by qres.open") from None
+        raise DataError("the data is not an array; read it with qres.open") from None
     damage = file.look().look_behind()
     if damage is not None:
         raise damage

@@ -94,8 +94,8 @@ class File:
         handle = with_column(self.options.get("time"), self.open)
         info = lib.qres_file_info(handle)
         if info.row_count < self.row_count or layout_of(handle) != self.layout:
-            raise DataError(f"{self.path}: has changed since the table was opened; "
-                            "open the table again")
+            raise DataError(f"{self.path}: the file has changed since the table was "
+                            "opened; open the table again")
         return handle
 
     def release(self) -> None:
@@ -145,7 +145,7 @@ class File:
         self.row_count = info.row_count
         damage = self.look_behind() if self.fields else None
         if damage is not None:
-            notify(f"{damage}: only the {self.row_count} rows before are {fate}")
+            notify(f"{damage}; only the first {self.row_count} rows are {fate}")
         return self
 
     def read_arrow_schema(self, info: Any, types: Any) -> None:
@@ -228,8 +228,8 @@ class File:
             for column, cells in zip(columns, batch[0].cells[0:len(columns)]):
                 column.take(cells, count)
         if batch[0].left_out:
-            notify(f"{self.path}: {batch[0].left_out} rows are left out: they do "
-                   "not have the table's columns")
+            notify(f"{self.path}: skipped {batch[0].left_out} malformed row(s) that "
+                   "do not match the columns of the table")
         ffi.release(rows)
 
 
@@ -258,7 +258,16 @@ def listed_name(files: list[File], name: str) -> str:
 
 
 class Rows:
-    """Chosen rows and columns. They are decoded when they are asked for."""
+    """A selection of rows and columns, returned by `Table.read`.
+
+    The data is decoded on demand, so each method that returns data can raise the
+    following exceptions.
+
+    Raises:
+        DataError: The selected data is corrupt, or a file has changed.
+        UsageError: The time range is invalid, or there is no timestamp column.
+        FileError: A file cannot be read.
+    """
 
     def __init__(self, files: list[File], names: Sequence[str],
                  choices: list[Choice]) -> None:
@@ -278,20 +287,31 @@ class Rows:
                 for name in self._names}
 
     def to_numpy(self) -> dict[str, np.ndarray]:
-        """An array for each column, masked where cells are missing."""
+        """Decodes the selection into NumPy arrays.
+
+        Returns:
+            A dict from column name to array. Arrays are masked where values are null,
+            and timestamps are `datetime64` in UTC.
+        """
         if self._arrays is None:
             self._arrays = self._decode()
         return self._arrays
 
     def __getitem__(self, name: str) -> np.ndarray:
+        """Returns the selected rows of column `name` as an array.
+
+        Raises:
+            KeyError: The column is not in the selection.
+        """
         arrays = self.to_numpy()
         return arrays[name if name in arrays else listed_name(self._files, name)]
 
     def __iter__(self) -> Iterator[str]:
+        """Iterates over the selected column names."""
         return iter(self._names)
 
     def __len__(self) -> int:
-        """Rows, which have to be decoded to be counted."""
+        """Returns the number of selected rows, which requires decoding them."""
         return len(next(iter(self.to_numpy().values()), ()))
 
     def _known(self, arrays: dict[str, np.ndarray]) -> tuple[list[Field], Note]:
@@ -318,7 +338,15 @@ class Rows:
         return fields, note
 
     def to_pandas(self) -> "pandas.DataFrame":
-        """A pandas frame: times with their zone, integers as integers."""
+        """Decodes the selection into a pandas data frame.
+
+        Returns:
+            A frame in which timestamps have their time zone and integer columns with
+            nulls have a nullable type.
+
+        Raises:
+            ImportError: pandas is not installed.
+        """
         arrays = self._decode() if self._arrays is None else {
             name: array.copy() for name, array in self._arrays.items()}
         frame: pandas.DataFrame = restore_index(
@@ -326,7 +354,7 @@ class Rows:
         return frame
 
     def to_columns(self) -> tuple[list[Column], Note]:
-        """For another file, with their logical types, units and zones."""
+        """Internal: converts the selection for writing, with types, units and zones."""
         arrays = self.to_numpy()
         fields, note = self._known(arrays)
         columns = []
@@ -338,7 +366,14 @@ class Rows:
         return columns, note
 
     def __arrow_c_stream__(self, requested_schema: Any = None) -> Any:
-        """For all that reads Arrow: polars, DuckDB, pyarrow."""
+        """Exports the selection to an Arrow consumer such as DuckDB or polars.
+
+        Args:
+            requested_schema: The consumer's preferred schema, which may be ignored.
+
+        Returns:
+            A PyCapsule that contains an `ArrowArrayStream`.
+        """
         selection = self._selection()
         if not selection.is_native():
             if find_spec("pyarrow"):
@@ -351,20 +386,30 @@ class Rows:
         return Selection(self._files, self._choices, self._names)
 
     def to_arrow(self) -> "pyarrow.Table":
-        """A table of pyarrow, which must be installed for this."""
+        """Returns the selection as a pyarrow table.
+
+        Raises:
+            ImportError: pyarrow is not installed or is too old.
+        """
         table: pyarrow.Table = to_arrow(self._selection())
         return table
 
     def to_polars(self) -> "polars.DataFrame":
-        """A polars frame, without pyarrow."""
+        """Returns the selection as a polars data frame, without using pyarrow.
+
+        Raises:
+            ImportError: polars is not installed or is too old.
+        """
         frame: polars.DataFrame = to_polars(self._selection())
         return frame
 
 
 class Table:
-    """A table in a file, or in several that follow each other.
+    """A table stored in one file or in a sequence of files.
 
-    `table["temp_c"]` is a column, `table.read()` chooses rows and columns.
+    Create it with `qres.open`. A table is a context manager, can be shared between
+    threads, and can be pickled, in which case the files are opened again. After
+    `close`, accessing it raises `UsageError`.
     """
 
     def __init__(self, files: list[File]) -> None:
@@ -373,7 +418,7 @@ class Table:
     @property
     def _files(self) -> list[File]:
         if self._open is None:
-            raise UsageError("the table is closed")
+            raise UsageError("the table is closed; open it again with qres.open")
         return self._open
 
     def _with_rows(self) -> list[File]:
@@ -385,7 +430,7 @@ class Table:
 
     @property
     def fields(self) -> list[Field]:
-        """The columns: name, type, unit, zone."""
+        """The name, type, unit and time zone of each column."""
         found: dict[str, Field] = {}
         for file in self._with_rows():
             for field in file.fields:
@@ -394,29 +439,34 @@ class Table:
 
     @property
     def paths(self) -> list[str]:
+        """The paths of the files, in row order."""
         return [file.path for file in self._files]
 
     @property
     def names(self) -> list[str]:
+        """The column names."""
         return [field.name for field in self.fields]
 
     @property
     def columns(self) -> list[str]:
-        """The same as `names`, as frames call them."""
+        """The column names; an alias of `names`."""
         return self.names
 
     @property
     def shape(self) -> tuple[int, int]:
-        """Rows and columns."""
+        """The number of rows and the number of columns."""
         return len(self), len(self.names)
 
     def __len__(self) -> int:
+        """Returns the number of rows."""
         return sum(file.look().row_count for file in self._files)
 
     def __iter__(self) -> Iterator[str]:
+        """Iterates over the column names."""
         return iter(self.names)
 
     def __contains__(self, name: object) -> bool:
+        """Returns whether the table has a column called `name`."""
         return name in self.names or any(name in file.places for file in self._files)
 
     @overload
@@ -426,27 +476,52 @@ class Table:
     def __getitem__(self, name: list[str]) -> Rows: ...
 
     def __getitem__(self, name: Union[str, list[str]]) -> Union[np.ndarray, Rows]:
-        """A column, or a choice of some."""
+        """Reads one column or selects several.
+
+        Args:
+            name: A column name, or a list of column names.
+
+        Returns:
+            For one name, an array that is masked where values are null. For a list, a
+            `Rows` selection.
+
+        Raises:
+            ColumnError: A column does not exist.
+            DataError: The column is corrupt.
+        """
         if isinstance(name, list):
             return self.read(name)
         return self.read([name])[name]
 
     def __repr__(self) -> str:
         if self._open is None:
-            return "<closed table>"
+            return "<qres.Table (closed)>"
         paths = [file.path for file in self._files]
-        more = f" and {len(paths) - 1} more" if len(paths) > 1 else ""
+        more = f" and {len(paths) - 1} more file(s)" if len(paths) > 1 else ""
         columns = ", ".join(f"{field.name}: {field.dtype}"
                             for field in self.fields)
-        return f"<{paths[0]}{more}, {len(self)} rows, {columns}>"
+        return f"<qres.Table {paths[0]}{more}, {len(self)} rows, {columns}>"
 
     def read(self, names: Union[str, Sequence[str], None] = None, *,
              start: Any = None, stop: Any = None,
              rows: Optional[slice] = None) -> Rows:
-        """Chooses columns by name, and rows by time, number or both.
+        """Selects columns by name and rows by time, by number or both.
 
-        start <= time < stop, each a text as "2025-06-01 12:00", a datetime or
-        what pandas and NumPy have. A time without a zone is one of the file's.
+        Args:
+            names: A column name or a list of names. The default is all columns.
+            start: Inclusive start of the time range: a string such as `"2025-06-01
+                12:00"`, a `datetime`, a `pandas.Timestamp` or a `numpy.datetime64`. A
+                value without a time zone is compared with the file's own clock time, or
+                with UTC if the column has a named zone such as Europe/Berlin.
+            stop: Exclusive end of the time range, in the same forms as `start`.
+            rows: A slice of row numbers with step 1, such as `slice(0, 10)`.
+
+        Returns:
+            A `Rows` selection, which is decoded when it is first used.
+
+        Raises:
+            ColumnError: A column does not exist.
+            UsageError: `rows`, `start` or `stop` is invalid.
         """
         known = dict.fromkeys(self.names)
         files = self._with_rows()
@@ -454,14 +529,14 @@ class Table:
             known if names is None else [names] if isinstance(names, str) else names)]
         for name in wanted:
             if name not in known:
-                raise ColumnError(f"{self._files[0].path}: there is no column "
-                                  f"\"{name}\"; there are {', '.join(known)}")
+                raise ColumnError(f"{self._files[0].path}: unknown column "
+                                  f"\"{name}\"; available columns: {', '.join(known)}")
         if rows is not None and not isinstance(rows, slice):
-            raise UsageError(f"rows: {rows!r} is no slice: slice(0, 10) has the "
-                             "first ten")
+            raise UsageError(f"invalid rows {rows!r}: expected a slice, such as "
+                             "slice(0, 10)")
         first, end, step = (rows or slice(None)).indices(len(self))
         if step != 1:
-            raise UsageError("rows: every row between the two is read")
+            raise UsageError(f"invalid rows {rows!r}: the step must be 1")
         choices = []
         for file in files:
             own = [name for name in wanted if name in file.kinds]
@@ -472,23 +547,27 @@ class Table:
         return Rows(files, wanted, choices)
 
     def to_numpy(self) -> dict[str, np.ndarray]:
-        """An array for each column, masked where cells are missing."""
+        """Returns all columns as arrays; short for `read().to_numpy()`."""
         return self.read().to_numpy()
 
     def to_pandas(self) -> "pandas.DataFrame":
+        """Returns a pandas data frame; short for `read().to_pandas()`."""
         return self.read().to_pandas()
 
     def to_arrow(self) -> "pyarrow.Table":
+        """Returns a pyarrow table; short for `read().to_arrow()`."""
         return self.read().to_arrow()
 
     def to_polars(self) -> "polars.DataFrame":
+        """Returns a polars data frame; short for `read().to_polars()`."""
         return self.read().to_polars()
 
     def __arrow_c_stream__(self, requested_schema: Any = None) -> Any:
+        """Exports all rows; short for `read().__arrow_c_stream__(requested_schema)`."""
         return self.read().__arrow_c_stream__(requested_schema)
 
     def close(self) -> None:
-        """Rows that were chosen before live on."""
+        """Closes the table. Existing `Rows` selections remain valid."""
         self._open = None
 
     def __enter__(self) -> "Table":
@@ -503,13 +582,14 @@ def time_text(time: Any) -> Optional[str]:
     if time is None or isinstance(time, str):
         return time
     if str(time) == "NaT":
-        raise UsageError("NaT is no time: None leaves the side open")
+        raise UsageError("invalid start or stop NaT: use None for an open-ended range")
     if isinstance(time, np.datetime64):
         return str(time if time.dtype == "M8[ns]" else
                    time.astype("M8[us]")).replace("T", " ")
     if hasattr(time, "isoformat"):
         return str(time.isoformat()).replace("T", " ")
-    raise UsageError(f"{time!r} is no time")
+    raise UsageError(f"invalid start or stop {time!r}: expected a string, a datetime "
+                     "or a numpy.datetime64")
 
 
 def add_file(files: list[File], file: File) -> None:
@@ -529,7 +609,8 @@ def open_listed(path: PathLike, progress: Optional[Progress],
             if is_single(os.fspath(path)) or not is_absent(one):
                 raise
     if not files:
-        raise MissingFileError(f"{os.fspath(path)}: all its files were deleted")
+        raise MissingFileError(f"{os.fspath(path)}: all matching files were deleted "
+                               "before they could be opened")
     return files
 
 
@@ -538,14 +619,33 @@ def open_table(path: Union[PathLike, bytes, Sequence[PathLike]], *,
                prior: Optional[PathLike] = None, threads: Optional[int] = None,
                memory_max: int = 0,
                progress: Optional[Progress] = None) -> Table:
-    """Opens a .qres, CSV or .npy file, a folder, a pattern, a list or bytes.
+    """Opens one or more files as a table.
 
-    time         column that says the time of a row, if it is not found
-    time_format  how it is written: "%d/%m/%Y %H:%M"
-    prior        path of the .qprior file that a file names
-    threads      that decode; all processors unless given
-    memory_max   bytes that may be used for a batch of rows; 1 GiB unless given
-    progress     called with what is done, and of how much, 0 if nobody knows
+    The columns of a .qres file are decoded only when they are requested. A directory or
+    pattern includes rows that are still in a recorder's write-ahead logs. A truncated
+    or corrupt file yields the rows before the fault, with a `Notice`.
+
+    Args:
+        path: A .qres, CSV or .npy file, a directory, a glob pattern, a list of paths,
+            or the contents of a file as bytes.
+        time: Name of the timestamp column. By default it is detected.
+        time_format: Format of the timestamps, such as `"%d/%m/%Y %H:%M"`. By default it
+            is detected.
+        prior: Path of the .qprior file, if the file refers to an external prior.
+        threads: Number of threads. The default is the number of processors.
+        memory_max: Memory limit for one batch of rows, in bytes. 0 means 1 GiB.
+        progress: Function called as `progress(done, total)`; `total` is 0 if unknown.
+            An exception that it raises cancels the call. By default, calls that last
+            over two seconds show progress on a terminal or in a notebook.
+
+    Returns:
+        A `Table` with the rows of all files.
+
+    Raises:
+        MissingFileError: The file does not exist, or nothing matches the pattern.
+        FileError: A file cannot be read.
+        DataError: A file is malformed or has an unsupported format version.
+        UsageError: An argument is invalid, or the input format is not recognised.
     """
     options = {"time": time, "time_format": time_format, "prior": prior,
                "threads": threads, "memory_max": memory_max}
@@ -553,8 +653,9 @@ def open_table(path: Union[PathLike, bytes, Sequence[PathLike]], *,
         return Table([File("memory", path, progress, options)])
     if hasattr(path, "read") or not hasattr(path, "__iter__") and not isinstance(
             path, os.PathLike):
-        raise UsageError(f"{type(path).__name__} is no path: give one, or bytes, "
-                         "as .read() of an open file has them")
+        raise UsageError(f"invalid path of type {type(path).__name__}: expected a "
+                         "path, a list of paths or bytes; for a file object, pass "
+                         "the result of .read()")
     if isinstance(path, (str, os.PathLike)):
         return Table(open_listed(path, progress, options))
     files: list[File] = []

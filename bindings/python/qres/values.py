@@ -102,7 +102,7 @@ def from_array(name: str, values: Array, missing: Optional[Array] = None) -> Col
     if has_nan:
         values, missing = np.ma.getdata(values), np.ma.getmaskarray(values)
     if values.ndim != 1:
-        raise UsageError(f"column {name}: has {values.ndim} dimensions, not 1")
+        raise UsageError(f"column {name}: expected 1 dimension, got {values.ndim}")
     if not values.dtype.isnative:
         values = values.astype(values.dtype.newbyteorder("="))
     kind, logical = values.dtype.kind, Logical()
@@ -154,7 +154,7 @@ def exact_numbers(name: str, given: list[Any]) -> Array:
         casts = (cast_exactly(objects, dtype) for dtype in ("f8", "i8", "u8"))
         numbers = next((cast for cast in casts if cast is not None), objects)
     if numbers.dtype.kind not in "biuf":
-        reject(name, "numbers that no 64-bit type holds exactly")
+        reject(name, "numbers that no 64-bit type represents exactly")
     return numbers
 
 
@@ -196,7 +196,7 @@ def exact_times(name: str, given: list[Any], kind: str) -> Array:
             return array
     except (OverflowError, TypeError):
         pass
-    reject(name, "times that no unit holds exactly")
+    reject(name, "times that no time unit represents exactly")
 
 
 def from_datetimes(name: str, given: list[Any], missing: Array) -> Column:
@@ -204,7 +204,7 @@ def from_datetimes(name: str, given: list[Any], missing: Array) -> Column:
     zones = {id(zone): zone for zone in (getattr(one, "tzinfo", None) for one in given)}
     keys = {zone and zone_key(zone) for zone in zones.values()}
     if None in keys and len(keys) > 1:
-        reject(name, "timestamps with and without a time zone together")
+        reject(name, "a mix of timestamps with and without a time zone")
     column = from_array(name, spread(exact_times(name, given, "M"), missing))
     column.zone = keys.pop() if len(keys) == 1 else "UTC"
     return column

@@ -1,4 +1,4 @@
-"""watching.py: which sensor lies, and what a dead one would have said."""
+"""watching.py: detection of faulty sensors and estimation of missing readings."""
 
 import os
 import tempfile
@@ -17,28 +17,45 @@ from .writing import write
 
 TROUBLES = {lib.QRES_TROUBLE_MISSING: "missing", lib.QRES_TROUBLE_STILL: "still",
             lib.QRES_TROUBLE_SUSPECT: "suspect"}
+TROUBLE_LABELS = {"missing": "offline", "still": "stuck", "suspect": "suspect"}
 LASTS = (1 << 63) - 1
 
 
 @dataclass(frozen=True)
 class Event:
-    """Something is wrong with a sensor."""
+    """A period during which a sensor was offline, stuck or faulty.
+
+    Attributes:
+        column: The name of the sensor's column.
+        trouble: `"missing"` (offline), `"still"` (stuck) or `"suspect"` (the readings
+            disagree with the other sensors).
+        start: The start of the period, in UTC.
+        stop: The end of the period, or None if it is ongoing.
+        by: The mean amount by which the readings were too high, or NaN if unknown.
+        words: A description for people.
+    """
 
     column: str
-    trouble: str  # "missing", "still" or "suspect"
-    start: np.datetime64  # UTC
-    stop: Optional[np.datetime64]  # None: it lasts
-    by: float  # so much too high; NaN: nobody knows
+    trouble: str
+    start: np.datetime64
+    stop: Optional[np.datetime64]
+    by: float
     words: str
 
     def __str__(self) -> str:
         span = f"since {self.start}" if self.stop is None else (
             f"{self.start} to {self.stop}")
-        return f"{self.column}  {self.trouble}  {span}  {self.words}".rstrip()
+        label = TROUBLE_LABELS.get(self.trouble, self.trouble)
+        return f"{self.column}  {label}  {span}  {self.words}".rstrip()
 
 
 class Watched:
-    """What was found; printed, it tells all events."""
+    """The result of `watch`. Printing it lists the events, one per line.
+
+    Attributes:
+        columns: The names of the columns that were compared.
+        events: A list of `Event`, ordered by column and then by time.
+    """
 
     def __init__(self, sensors: Any) -> None:
         self._sensors = ffi.gc(sensors, lib.qres_sensors_close)
@@ -55,20 +72,29 @@ class Watched:
             for event in info.events[0:info.event_count]]
 
     def __str__(self) -> str:
-        return "\n".join(map(str, self.events)) or "nothing is wrong"
+        return "\n".join(map(str, self.events)) or "no faults detected"
 
     __repr__ = __str__
 
     def expect(self, column: str, times: Any
                ) -> tuple[np.ndarray, np.ndarray, np.ndarray]:
-        """What the neighbours say that a sensor read at these times.
+        """Estimates the readings of one sensor from the other sensors.
 
-        The value, and the least and the most that 19 of 20 readings have; NaN
-        where they say nothing. Times are datetime64 in UTC, or what pandas has.
+        Args:
+            column: One of `columns`.
+            times: The timestamps, as `datetime64` values in UTC or as a pandas series
+                or index.
+
+        Returns:
+            Three arrays: the estimate and the lower and upper limits of its 95%
+            interval. They are NaN where no estimate is available.
+
+        Raises:
+            ColumnError: The column was not compared.
         """
         if column not in self.columns:
-            raise ColumnError(f"no column \"{column}\" was compared; there are "
-                              + ", ".join(self.columns))
+            raise ColumnError(f"column \"{column}\" was not compared; compared "
+                              "columns: " + ", ".join(self.columns))
         if getattr(getattr(times, "dtype", None), "tz", None) is not None:
             times = getattr(times, "dt", times).tz_convert("UTC")
             times = getattr(times, "dt", times).tz_localize(None)
@@ -80,7 +106,8 @@ class Watched:
             ffi.from_buffer("int64_t[]", seconds), len(seconds),
             ffi.from_buffer("struct qres_expected[]", found))
         if code:
-            raise UsageError(f"{column}: cannot be told")
+            raise UsageError(f"cannot estimate column \"{column}\" "
+                             f"(result code {code})")
         return found[:, 0], found[:, 1], found[:, 2]
 
 
@@ -107,10 +134,24 @@ def watch_files(paths: list[str], time: Optional[str],
 
 def watch(table: Union[Table, PathLike, Any], *, time: Optional[str] = None,
           time_format: Optional[str] = None) -> Watched:
-    """Compares the columns of a frame, a file or an open table.
+    """Detects offline, stuck and faulty sensors by comparing related columns.
 
-    Needs a column of times and some days of readings. Of several files, columns
-    of the same name are compared.
+    Requires a timestamp column and several days of readings. With several files,
+    columns of the same name are compared.
+
+    Args:
+        table: A `Table`, a path, a directory, a glob pattern, or any frame that `write`
+            accepts.
+        time: Name of the timestamp column. By default it is detected.
+        time_format: Format of the timestamps, such as `"%d/%m/%Y %H:%M"`. By default it
+            is detected.
+
+    Returns:
+        A `Watched` object with the detected events.
+
+    Raises:
+        QresError: The input cannot be read or is not suitable for comparison, for
+            example because it has no timestamp column.
     """
     if isinstance(table, Table):
         return watch_files(table.paths, time, time_format)

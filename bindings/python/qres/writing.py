@@ -103,11 +103,12 @@ def put(path: PathLike, frame: Any, mode: int, level: Optional[str],
     columns, note = (frame.to_columns() if isinstance(frame, Rows) else
                      columns_of(frame))
     if not columns:
-        raise UsageError(f"{os.fspath(path)}: a table needs a column")
+        raise UsageError(f"{os.fspath(path)}: a table requires at least one column")
     rows = {len(column.values) for column in columns}
     if len(rows) != 1:
-        raise UsageError("the columns have " + ", ".join(
-            f"{len(column.values)}" for column in columns) + " rows")
+        raise UsageError("all columns must have the same length, but they have "
+                         + ", ".join(f"{len(column.values)}" for column in columns)
+                         + " rows")
     for column in columns[:note.index]:
         column.is_exact = True
     bounds = (plan_append(path, columns, note, max_error)
@@ -165,19 +166,36 @@ def write(path: PathLike, frame: Any, *, max_error: Bound = None,
           level: Optional[str] = None, replace: bool = True,
           threads: Optional[int] = None,
           progress: Optional[Progress] = None) -> None:
-    """Writes a pandas or polars frame, an Arrow stream, a dict or an open table.
+    """Writes a table to a .qres file.
 
-    The file appears when it is whole, in place of an old one unless `replace` is
-    False.
+    The write is atomic: the file appears only when it is complete.
 
-    max_error  0.05, or {"temp_c": 0.05}: numbers may be off by so much; Booleans,
-               categories, times, durations and the index stay exact
-    level      "fast", "edge", "best" or "archive", which is the default
+    Args:
+        path: The output file.
+        frame: A pandas or polars data frame, an object with `__arrow_c_stream__`, a
+            dict of arrays or lists, a NumPy record array, a `Table` or `Rows`.
+        max_error: Absolute error bound for lossy compression: a number for all columns,
+            or a dict such as `{"temp_c": 0.05}`. Booleans, categories, timestamps,
+            durations, strings and the index stay exact. The default is lossless.
+        level: Compression level: `"fast"`, `"edge"`, `"best"` or `"archive"` (the
+            default).
+        replace: Whether to overwrite an existing file.
+        threads: Number of threads. The default is the number of processors.
+        progress: Function called as `progress(done, total)`; `total` is 0 if unknown.
+            An exception that it raises cancels the call. By default, calls that last
+            over two seconds show progress on a terminal or in a notebook.
+
+    Raises:
+        UsageError: An argument is invalid, a column has an unsupported type, or `path`
+            has the extension of another format, such as .csv.
+        FileTakenError: The file exists and `replace` is False.
+        FileError: The file cannot be written.
+        DataError: A row exceeds the size limit.
     """
     ending = os.path.splitext(os.fspath(path))[1]
     if ending.lower() in OTHERS:
-        raise UsageError(f"{os.fspath(path)}: a .qres file is written, and no "
-                         f"{ending}: give it a name that ends in .qres")
+        raise UsageError(f"{os.fspath(path)}: cannot write the {ending} format; "
+                         "use a file name that ends in .qres")
     put(path, frame, lib.QRES_REPLACE if replace else lib.QRES_NEW, level,
         max_error, threads, progress)
 
@@ -204,11 +222,26 @@ def is_placeholder(path: PathLike, frame: Any) -> bool:
 def append(path: PathLike, frame: Any, *, max_error: Bound = None,
            threads: Optional[int] = None,
            progress: Optional[Progress] = None) -> None:
-    """Adds rows at the end of a file; columns go to those of their names.
+    """Appends rows to a .qres file, creating the file if it does not exist.
 
-    All rows go in or none. The file is made if it is not there. Values are converted
-    to the types of the file's columns; one that does not fit is an error. A file from
-    pandas.DataFrame(columns=names) takes its types from the first rows.
+    Either all rows are appended or none. Columns are matched by name, and values are
+    converted to the types of the existing columns. A file written from
+    `pandas.DataFrame(columns=names)` gets its types from the first appended rows.
+
+    Args:
+        path: The file to append to.
+        frame: The new rows, in any form that `write` accepts.
+        max_error: Absolute error bound for the new rows, as for `write`.
+        threads: Number of threads. The default is the number of processors.
+        progress: Function called as `progress(done, total)`; `total` is 0 if unknown.
+            An exception that it raises cancels the call. By default, calls that last
+            over two seconds show progress on a terminal or in a notebook.
+
+    Raises:
+        UsageError: An argument is invalid, or a value does not fit the type of its
+            column.
+        DataError: The file is corrupt, or the new rows do not match its columns.
+        FileError: The file cannot be written or is locked by another process.
     """
     if not os.path.exists(path) and is_absent(os.fspath(path)):
         write(path, frame, max_error=max_error, threads=threads,

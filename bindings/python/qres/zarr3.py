@@ -17,7 +17,16 @@ from .errors import UsageError
 
 @dataclass(frozen=True)
 class Qres(BytesBytesCodec):  # type: ignore[misc, unused-ignore]
-    """Compresses chunks without loss, as numbers if it comes first."""
+    """A lossless bytes-to-bytes codec for Zarr format 3. Requires zarr 3.
+
+    Place it first among the compressors, so that it can compress chunks as numbers.
+
+        zarr.create_array(store, data=array, compressors=Qres())
+
+    Args:
+        level: Compression level: `"fast"`, `"edge"`, `"best"` or `"archive"` (the
+            default).
+    """
 
     level: Optional[str] = None
     is_fixed_size = False
@@ -48,7 +57,7 @@ class Qres(BytesBytesCodec):  # type: ignore[misc, unused-ignore]
         return chunk_spec.prototype.buffer.from_array_like(array.view("u1"))
 
     def compute_encoded_size(self, input_byte_length: int, _: Any) -> int:
-        raise UsageError("the size of a compressed chunk is not known before")
+        raise UsageError("the size of a compressed chunk is not known in advance")
 
 
 register_codec("qres", Qres)

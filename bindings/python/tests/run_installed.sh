@@ -15,7 +15,7 @@ if ! cmp -s "$wanted" "$folder/requirements.txt"; then
     if ! "$python" -m venv "$folder" ||
         ! "$folder/bin/pip" install -q --disable-pip-version-check \
             --no-compile -r "$wanted"; then
-        echo "what requirements.txt lists cannot be installed"
+        echo "cannot install the packages in requirements.txt"
         exit 77
     fi
     cp "$wanted" "$folder/requirements.txt"

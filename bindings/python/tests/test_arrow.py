@@ -130,7 +130,7 @@ def test_options(directory):
         for name in ("v", "u"):
             errors = abs(np.array(found[name], "f8") - expected[name].to_numpy())
             assert 0 < errors.max() <= 3 and errors[40000:].max() > 0, name
-    with rejected(directory, "there is no column"):
+    with rejected(directory, "unknown column"):
         qres.write(path, table, max_error={"none": 1})
     with rejected(directory, "exists"):
         qres.write(path, table, replace=False)

@@ -152,7 +152,7 @@ def test_cut_file(folder):
         warnings.simplefilter("always")
         for _ in range(2):
             qres.append(path, {"a": [1]})
-    assert len(said) == 1 and f"{rows} rows before are kept" in str(said[0].message)
+    assert len(said) == 1 and f"{rows} rows are kept" in str(said[0].message)
     assert said[0].filename == __file__
     assert len(qres.open(path)) == rows + 2
 
