@@ -107,7 +107,7 @@ function compareColumns(decoder, bytes, found) {
 }
 
 const refuses = (decoder) =>
-  string(decoder, decoder.error()).endsWith("use the whole module, qres.wasm");
+  string(decoder, decoder.error()).endsWith("use the full module, qres.wasm");
 
 function compareText(decoder, small, whole) {
   if (decoder.text(small) !== 0) {
@@ -206,7 +206,7 @@ const cut = readFileSync(join(released, readdirSync(released)[0], "rows.txt"));
 check(
   "qres-decoder: says what is no .qres file",
   decoder.open(put(decoder, cut), cut.length) === 0 &&
-    string(decoder, decoder.error()) === "is no .qres file",
+    string(decoder, decoder.error()) === "not a .qres file",
   string(decoder, decoder.error()),
 );
 

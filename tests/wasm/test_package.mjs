@@ -89,9 +89,9 @@ test("a sensor that lies from one day on is found", () => {
 test("what cannot be opened says why", () => {
   const file = qres.compress(stations);
 
-  assert.throws(() => qres.text(file.subarray(0, 5000), "a.qres"), /^Error: a\.qres: is cut/);
-  assert.throws(() => qres.open(Buffer.from([1, 0, 2]), "b"), /^Error: b: is not text/);
-  assert.throws(() => qres.compress(stations, { level: "x" }), /none of fast/);
+  assert.throws(() => qres.text(file.subarray(0, 5000), "a.qres"), /^Error: a\.qres: truncated file/);
+  assert.throws(() => qres.open(Buffer.from([1, 0, 2]), "b"), /^Error: b: unrecognised input format/);
+  assert.throws(() => qres.compress(stations, { level: "x" }), /invalid level 'x'/);
 });
 
 test("the decoder alone reads the same columns", () => {
@@ -108,7 +108,7 @@ test("the decoder alone reads the same columns", () => {
   whole.close();
   table.close();
   assert.throws(() => table.column(1), /closed/);
-  assert.throws(() => decoder.open(stations, "a.csv"), /^Error: a\.csv: is no \.qres file/);
+  assert.throws(() => decoder.open(stations, "a.csv"), /^Error: a\.csv: not a \.qres file/);
 });
 
 test("the decoder has the cells of texts, and the original", () => {
@@ -119,7 +119,7 @@ test("the decoder has the cells of texts, and the original", () => {
   assert.deepEqual(table.texts(1), ["Süd", 'a "b"']);
   assert.deepEqual(Buffer.from(table.text()), text);
   // April or March: only the whole module tries both.
-  assert.throws(() => table.times(), /use the whole module, qres\.wasm/);
+  assert.throws(() => table.times(), /use the full module, qres\.wasm/);
   table.close();
 });
 

@@ -141,9 +141,9 @@ test("what cannot be read says why, and leaves nothing of the file before", () =
     await shows(page.locator("figcaption"), "Größe");
     await shows(page.locator("#odd"), "requires at least 10 days of readings");
     const faults = {
-      "cut.qres": [packed(stations).subarray(0, 5000), "is cut"],
+      "cut.qres": [packed(stations).subarray(0, 5000), "truncated file"],
       "empty.csv": ["", "is empty"],
-      "picture.png": [Buffer.from([137, 80, 78, 71, 0, 1, 2, 3]), "is not text"],
+      "picture.png": [Buffer.from([137, 80, 78, 71, 0, 1, 2, 3]), "unrecognised input format"],
     };
     for (const [name, [bytes, reason]] of Object.entries(faults)) {
       await drop(page, name, bytes);

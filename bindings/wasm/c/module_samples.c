@@ -14,7 +14,8 @@ int module_samples(const struct module_table *table, uint32_t column,
     double *values = module_numbers(table, column);
 
     if (values == NULL) {
-        return fault_set(fault, module_error.code, "cannot be read");
+        return fault_set(fault, module_error.code,
+                         "cannot read the values of the column");
     }
     /* In place: a float64 of wasm32 has the bytes of a sample. */
     for (size_t i = 0; i < table->rows; i++) {

@@ -57,7 +57,8 @@ int recorded_open(struct input *input, const char *path, struct fault *fault) {
         return QRES_OK;
     }
     input_memory(input, NULL, 0);
-    return fault_set(fault, QRES_E_IO, "cannot be opened: there are no files");
+    return fault_set(fault, QRES_E_IO,
+                     "cannot open: the WebAssembly module has no file system");
 }
 
 void recorded_close(struct input *input) {
@@ -66,7 +67,7 @@ void recorded_close(struct input *input) {
 
 /* Only refuse() and the allocator set errno; this saves the other texts. */
 char *strerror(int error) {
-    return (char *)(error == ENOMEM ? "out of memory" : "there are no files");
+    return (char *)(error == ENOMEM ? "out of memory" : "no file system");
 }
 
 int open(const char *path, int flags, ...) {

@@ -19,7 +19,7 @@
 #define EXPORT(name) __attribute__((export_name(name)))
 #define NS_A_MS      1000000
 #define NS_A_SECOND  INT64_C(1000000000)
-#define USE_WHOLE    "use the whole module, qres.wasm"
+#define USE_WHOLE    "use the full module, qres.wasm"
 
 /* What a walk over all chunks brings. */
 enum reading {
@@ -207,7 +207,7 @@ static int take_text(const struct qres_meaning *meaning,
                    read_time_text(shape, cell, value)
                ? QRES_OK
                : fault_set(&fault, QRES_E_RANGE,
-                           "the column has unlike times: " USE_WHOLE);
+                           "the column mixes timestamp formats; " USE_WHOLE);
 }
 
 /* Whether a number of the shape is the one that its text says. */
@@ -408,7 +408,7 @@ static int walk(struct decoded *file, enum reading reading, uint32_t column) {
     }
     if (result == QRES_OK && !file->reader.is_complete) {
         result =
-            fault_set(&fault, QRES_E_END, "is cut: it does not end with END");
+            fault_set(&fault, QRES_E_END, "truncated file: missing END chunk");
     }
     if (result == QRES_OK && file->text != NULL) {
         result = qres_table_decoder_finish(file->text); /* a head alone */
@@ -503,7 +503,8 @@ const char *decoder_name(const struct decoded *file, uint32_t column) {
 static int refuse_array(void) {
     memset(&fault, 0, sizeof fault);
     return fault_set(&fault, QRES_E_ARG,
-                     "was made from an array or from JSON: " USE_WHOLE);
+                     "cannot restore a file created from an array or JSON "
+                     "Lines; " USE_WHOLE);
 }
 
 static int read_column(struct decoded *file, enum reading reading,
@@ -525,8 +526,8 @@ double *decoder_numbers(struct decoded *file, uint32_t column) {
     memset(&fault, 0, sizeof fault);
     if (decoder_kind(file, column) == KIND_OTHER) {
         result = fault_set(&fault, QRES_E_ARG,
-                           "the column is text, or times that take more to "
-                           "read: " USE_WHOLE);
+                           "the column contains text or an unsupported "
+                           "timestamp format; " USE_WHOLE);
     } else if (values != NULL) {
         file->values = values;
         result = read_column(file, READ_NUMBERS, column);

@@ -141,7 +141,9 @@ export class Opened<Calls extends Basics & { close(at: number): void }> {
 /** The index of a column that is there. */
 export function columnOf(columns: readonly unknown[], index: number): number {
   if (!Number.isInteger(index) || !(index in columns)) {
-    throw new RangeError(`there is no column ${String(index)}`);
+    throw new RangeError(
+      `invalid column index ${String(index)}: the table has ${String(columns.length)} columns`,
+    );
   }
   return index;
 }

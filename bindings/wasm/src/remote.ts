@@ -58,7 +58,7 @@ export class Line {
       }
     });
     worker.addEventListener("error", ({ message }) => {
-      this.#fail(message || "the worker cannot be started");
+      this.#fail(message || "cannot start the worker");
     });
   }
 
@@ -84,7 +84,7 @@ export class Line {
 
   end(): void {
     this.#worker.terminate();
-    this.#fail("the worker has ended");
+    this.#fail("the worker was terminated");
   }
 
   #fail(reason: string): void {

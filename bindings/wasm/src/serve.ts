@@ -41,7 +41,7 @@ export function serve(
     const method = (object as Record<string, unknown> | undefined)?.[name];
 
     if (typeof method !== "function") {
-      throw new Error(`${name}: there is no such call, or it is closed`);
+      throw new Error(`cannot call ${name}: unknown method, or the object is closed`);
     }
     const result: unknown = method.apply(object, args);
 

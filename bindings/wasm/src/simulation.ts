@@ -295,7 +295,9 @@ class SimulatorModule implements Simulator {
       return;
     }
     if (table.length >= call.data_size(which)) {
-      throw new RangeError(`a table of ${String(table.length)} bytes`);
+      throw new RangeError(
+        `data of ${String(table.length)} bytes exceeds the limit of ${String(call.data_size(which) - 1)}`,
+      );
     }
     const room = new Uint8Array(
       call.memory.buffer,
