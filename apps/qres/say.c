@@ -8,6 +8,9 @@
 #include <inttypes.h>
 #include <stdarg.h>
 #include <stdio.h>
+#include <string.h>
+
+#include "qres/file.h"
 
 enum exit_code fault_exit_code(int result) {
     switch (result) {
@@ -45,6 +48,18 @@ enum exit_code fault_say(const struct fault *fault, const char *file) {
     }
     (void)fputs(")\n", stderr);
     return fault_exit_code(fault->result);
+}
+
+enum exit_code fault_say_recovery(const struct fault *fault, const char *file) {
+    struct fault extended = *fault;
+    size_t size = strlen(extended.reason);
+
+    /* Nothing can be recovered if the first chunk is incomplete. */
+    if (fault->result == QRES_E_END && fault->offset > QRES_MAGIC_SIZE) {
+        (void)snprintf(extended.reason + size, sizeof extended.reason - size,
+                       "; use `qres cat` to recover any earlier rows");
+    }
+    return fault_say(&extended, file);
 }
 
 static void say_line(const char *format, va_list arguments) PRINTF_LIKE(1, 0);

@@ -19,6 +19,8 @@ enum exit_code {
 
 /* "qres: file: reason (QRES_E_DATA at byte 1042)" on stderr; the code. */
 enum exit_code fault_say(const struct fault *fault, const char *file);
+/* Like fault_say, but adds how to recover rows from a truncated .qres file. */
+enum exit_code fault_say_recovery(const struct fault *fault, const char *file);
 enum exit_code fault_exit_code(int result);
 
 /* "qres: ..." on stderr. */

@@ -100,22 +100,23 @@ const char *batch_logical_problem(uint64_t kind,
                       logical->type == QRES_LOGICAL_CLOCK;
 
     if (kind > QRES_TIME_US) {
-        return "no such kind";
+        return "invalid kind: expected a value of enum qres_kind";
     }
     if (!fits_kind(kind, logical->type)) {
-        return "its logical type does not match its kind";
+        return "the logical type is not valid for this kind";
     }
     if (logical->time_unit > QRES_TIME_UNIT_NS ||
         (needs_unit != (logical->time_unit != 0) && !batch_is_time(kind))) {
-        return "its time unit does not match its type";
+        return "the time unit is not valid for this type";
     }
     if (logical->type == QRES_LOGICAL_DECIMAL
             ? logical->precision > 76 || logical->scale > 18
             : logical->precision != 0 || logical->scale != 0) {
-        return "precision (up to 76) and scale (up to 18) are for decimals";
+        return "precision (up to 76) and scale (up to 18) apply only to "
+               "decimals";
     }
     return logical->has_nan > (uint64_t)batch_is_real(kind)
-               ? "has_nan is for floats"
+               ? "has_nan applies only to floating-point columns"
                : NULL;
 }
 
@@ -144,14 +145,14 @@ static const char *field_problem(const struct qres_field *field,
 
     for (size_t i = 0; i < 4; i++) {
         if (field->later[i] != 0 || logical->later[i] != 0) {
-            return "later must be 0 in this version";
+            return "the reserved field 'later' must be 0";
         }
     }
     if (list != NULL && count != 0 &&
         (!has_values(field->kind, list) || list->present != NULL ||
          count > UINT32_MAX ||
          (field->kind == QRES_TEXT && find_bad_offset(list, count) != count))) {
-        return "its categories must be values of its kind, without nulls";
+        return "categories must be non-null values of the column's kind";
     }
     return batch_logical_problem(field->kind, logical);
 }
@@ -163,7 +164,7 @@ static int check_field(const struct qres_field *fields,
     const char *problem = field_problem(&fields[column], logical);
 
     if (name == NULL || name[0] == '\0') {
-        return fault_set(fault, QRES_E_ARG, "column %u: needs a name",
+        return fault_set(fault, QRES_E_ARG, "column %u has no name",
                          (unsigned)column + 1);
     }
     if (problem != NULL) {
@@ -171,8 +172,10 @@ static int check_field(const struct qres_field *fields,
     }
     for (uint32_t i = 0; i < column; i++) {
         if (strcmp(fields[i].name, name) == 0) {
-            return fault_set(fault, QRES_E_ARG, "there are two columns %.100s",
-                             name);
+            return fault_set(
+                fault, QRES_E_ARG,
+                "duplicate column name \"%.100s\"; rename one of the columns",
+                name);
         }
     }
     return QRES_OK;
@@ -213,7 +216,9 @@ int batch_schema_copy(struct batch_schema *schema,
 
     memset(schema, 0, sizeof *schema);
     if (fields == NULL || count == 0 || count > BATCH_COLUMNS_MAX) {
-        return fault_set(fault, QRES_E_ARG, "a table has 1 to %d columns",
+        return fault_set(fault, QRES_E_ARG,
+                         "invalid number of columns %llu: expected 1 to %d",
+                         fields != NULL ? (unsigned long long)count : 0,
                          BATCH_COLUMNS_MAX);
     }
     result = batch_schema_open(schema, (uint32_t)count);
@@ -269,7 +274,8 @@ int batch_check_cells(const struct batch_schema *schema,
 
         if (batch->cells == NULL ||
             !has_values(field->kind, &batch->cells[i])) {
-            return fault_set(fault, QRES_E_ARG, "column %.100s has no values",
+            return fault_set(fault, QRES_E_ARG,
+                             "column %.100s: the batch has no value buffer",
                              field->name);
         }
         if (field->kind == QRES_TEXT) {

@@ -211,8 +211,8 @@ static int add_csv_row(struct csv_input *in, struct format_rows *rows,
         }
         if (row.irregular || row.cells != rows->columns.count) {
             return fault_set(fault, QRES_E_DATA,
-                             "line %llu is malformed: expected %u cells, with "
-                             "balanced quotes and at most 1 MiB in all",
+                             "line %llu is malformed: expected %u cells, "
+                             "balanced quotes and a length of at most 1 MiB",
                              (unsigned long long)in->line,
                              (unsigned)rows->columns.count);
         }

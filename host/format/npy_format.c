@@ -244,8 +244,8 @@ static int put_records_header(struct format_writer *writer) {
     return result != QRES_OK || writer->text.size <= NPY_HEADER_MAX
                ? result
                : fault_set(writer->fault, QRES_E_ARG,
-                           "has too many columns of different types for an "
-                           "array: choose some with --columns");
+                           "too many columns of different types for a NumPy "
+                           "array; select fewer with --columns");
 }
 
 static int npy_begin(struct format_writer *writer) {
@@ -274,7 +274,7 @@ static int npy_begin(struct format_writer *writer) {
     writer->counts->text_columns = writer->count - array.channels;
     if (array.channels == 0) {
         return fault_set(writer->fault, QRES_E_ARG,
-                         "has no column of numbers for an array");
+                         "cannot create a NumPy array: no numeric columns");
     }
     array.rows = state->row_count;
     array.flat = array.channels == 1;

@@ -26,7 +26,8 @@ const char appender_default_zone[] = "UTC";
 void appender_enter(struct qres_appender *appender, struct fault *fault) {
     c_locale_enter(&appender->locale);
     if (appender->is_finished) {
-        (void)fault_set(fault, QRES_E_STATE, "is finished");
+        (void)fault_set(fault, QRES_E_STATE,
+                        "the appender is already finished");
     } else if (appender->broken.result != QRES_OK) {
         *fault = appender->broken;
     }
@@ -44,10 +45,10 @@ static int explain(const char *path, const struct fault *fault,
         return fault->result;
     }
     if (fault->result == QRES_E_EXISTS) {
-        reason = "exists already";
+        reason = "file already exists";
     }
     if (fault->has_offset) {
-        (void)snprintf(place, sizeof place, " at byte %llu",
+        (void)snprintf(place, sizeof place, " (at byte %llu)",
                        (unsigned long long)fault->offset);
     }
     error->code = fault->result;
@@ -182,7 +183,7 @@ static int check_later(const uint64_t *later, size_t count,
     for (size_t i = 0; i < count; i++) {
         if (later[i] != 0) {
             return fault_set(fault, QRES_E_ARG,
-                             "later must be 0 in this version");
+                             "the reserved field 'later' must be 0");
         }
     }
     return QRES_OK;
@@ -205,7 +206,9 @@ static int take_options(struct qres_appender *appender,
 
     if (result == QRES_OK && (options->bytes != NULL || options->read != NULL ||
                               options->arrow != NULL)) {
-        result = fault_set(fault, QRES_E_ARG, "only a file can be written");
+        result = fault_set(
+            fault, QRES_E_ARG,
+            "options: bytes, read and arrow must be NULL when writing");
     }
     if (result == QRES_OK) {
         result = copy_text(&appender->time, options->time, fault);
@@ -214,7 +217,8 @@ static int take_options(struct qres_appender *appender,
         result = copy_text(&appender->time_format, options->time_format, fault);
     }
     if (result == QRES_OK && options->prior != NULL) {
-        result = fault_set(fault, QRES_E_ARG, "a prior is for files to read");
+        result = fault_set(fault, QRES_E_ARG,
+                           "options: prior applies only to reading");
     }
     wish->time.columns = appender->time;
     wish->time.format = appender->time_format;
@@ -238,7 +242,8 @@ static int take_plan(struct qres_appender *appender,
                              sizeof plan->later / sizeof *plan->later, fault);
 
     if (result == QRES_OK && plan->mode > QRES_APPEND) {
-        result = fault_set(fault, QRES_E_ARG, "there is no such mode");
+        result = fault_set(fault, QRES_E_ARG, "plan: invalid mode %llu",
+                           (unsigned long long)plan->mode);
     }
     if (result == QRES_OK) {
         result = level_choose(plan->level, &wish->level, fault);
@@ -248,18 +253,21 @@ static int take_plan(struct qres_appender *appender,
     }
     if (result == QRES_OK && plan->note != NULL &&
         (plan->fields == NULL || plan->mode == QRES_APPEND)) {
-        result = fault_set(fault, QRES_E_ARG,
-                           "note: is for new files whose fields are given");
+        result = fault_set(
+            fault, QRES_E_ARG,
+            "plan: note requires fields and cannot be set when appending");
     }
     if (result == QRES_OK && plan->note != NULL &&
         strlen(plan->note) > TYPED_EXTRAS_MAX) {
-        result = fault_set(fault, QRES_E_LIMIT,
-                           "note: has %zu bytes, the limit is %zu",
-                           strlen(plan->note), TYPED_EXTRAS_MAX);
+        result = fault_set(
+            fault, QRES_E_LIMIT,
+            "plan: note has %zu bytes, which exceeds the limit of %zu",
+            strlen(plan->note), TYPED_EXTRAS_MAX);
     }
     if (result == QRES_OK && plan->source != NULL) {
-        result = fault_set(fault, QRES_E_ARG,
-                           "a column for the source is not written yet");
+        result =
+            fault_set(fault, QRES_E_ARG,
+                      "plan: source is not supported yet and must be NULL");
     }
     if (result == QRES_OK && (plan->fields != NULL || plan->field_count != 0)) {
         result = batch_schema_copy(&appender->plan, plan->fields, NULL,
@@ -291,7 +299,9 @@ static int open_target(struct qres_appender *appender, struct fault *fault) {
     int result;
 
     if (strcmp(path, "-") == 0) {
-        return fault_set(fault, QRES_E_ARG, "names no file");
+        return fault_set(
+            fault, QRES_E_ARG,
+            "standard output is not supported here; specify a file name");
     }
     if (appender->mode == QRES_APPEND) {
         result = copy_text(&appender->target, path, fault);
@@ -309,7 +319,7 @@ static int open_target(struct qres_appender *appender, struct fault *fault) {
                              appender->mode == QRES_REPLACE, fault);
     }
     if (result == QRES_OK && appender->out.temporary == NULL) {
-        result = fault_set(fault, QRES_E_ARG, "is no regular file");
+        result = fault_set(fault, QRES_E_ARG, "not a regular file");
     }
     return result == QRES_OK
                ? copy_text(&appender->target, appender->out.temporary, fault)
@@ -379,11 +389,12 @@ int qres_appender_text(struct qres_appender *appender, const char *text,
     appender_enter(appender, &fault);
     result = fault.result;
     if (result == QRES_OK && appender->plan.count != 0) {
-        result = fault_set(&fault, QRES_E_STATE,
-                           "its plan has fields: a text brings its own");
+        result = fault_set(
+            &fault, QRES_E_STATE,
+            "cannot append text to an appender whose plan has fields");
     }
     if (result == QRES_OK && size != 0 && memchr(text, '\0', size) != NULL) {
-        result = fault_set(&fault, QRES_E_DATA, "a text has no zero bytes");
+        result = fault_set(&fault, QRES_E_DATA, "the text contains a NUL byte");
     }
     if (result == QRES_OK &&
         (appender->kind == ROWS_BY_NAME || appender->kind == ROWS_TYPED)) {
@@ -420,8 +431,8 @@ int qres_appender_sync(struct qres_appender *appender,
     result = fault.result;
     if (result == QRES_OK && appender->mode != QRES_APPEND) {
         result = fault_set(&fault, QRES_E_STATE,
-                           "appears when it is finished: only what is appended "
-                           "can be synced");
+                           "sync requires append mode; in other modes the file "
+                           "is created when the appender is finished");
     }
     /* The sooner there is a file, the sooner others find it. */
     if (!has_file(appender)) {

@@ -96,7 +96,8 @@ static int convert_widening(struct qres_appender *appender,
         result = appender_find_target(appender, fault);
     }
     if (result == QRES_OK && appender->found != TARGET_TYPED) {
-        return fault_set(fault, QRES_E_IO, "was replaced while it was written");
+        return fault_set(fault, QRES_E_IO,
+                         "the file was replaced while it was being written");
     }
     if (result == QRES_OK) {
         result = input_open(&in, appender->target, fault);
@@ -194,7 +195,9 @@ int appender_finish_direct(struct qres_appender *appender,
     int result = pack_directly(appender, NULL, fault);
 
     /* The file is complete: if its commit fails, nothing more can be added. */
-    (void)fault_set(&appender->broken, QRES_E_STATE, "could not be finished");
+    (void)fault_set(
+        &appender->broken, QRES_E_STATE,
+        "an earlier attempt to finish the file failed; write it again");
     return result;
 }
 
@@ -236,8 +239,8 @@ int qres_appender_logical(struct qres_appender *appender,
         (plan->count == 0 || appender->pushed != 0 ||
          appender->packer.schema != NULL || appender->layout.printed != NULL)) {
         result = fault_set(&fault, QRES_E_STATE,
-                           "logical types need a plan with fields, and must be "
-                           "declared before the first row");
+                           "logical types require a plan with fields and must "
+                           "be declared before the first row");
     }
     if (result == QRES_OK) {
         result = batch_schema_copy(&typed, plan->fields, types, plan->count,
@@ -269,7 +272,8 @@ int qres_appender_push(struct qres_appender *appender,
     appender_enter(appender, &fault);
     result = fault.result;
     if (result == QRES_OK && appender->plan.count == 0) {
-        result = fault_set(&fault, QRES_E_STATE, "its plan has no fields");
+        result = fault_set(&fault, QRES_E_STATE,
+                           "cannot append rows: the plan has no fields");
     }
     if (result != QRES_OK || row_count == 0) {
         return appender_leave(appender, &fault, error);

@@ -81,12 +81,12 @@ static int hand_on(struct arrival *arrival, bool all) {
         result =
             qres_buffer_put(&appender->text, text->data + head, end - head);
     }
-    result =
-        result == QRES_OK
-            ? appender_settle(appender,
-                              rows_count(text->data + head, end - head),
-                              arrival->fault)
-            : fault_set(arrival->fault, result, "%s", qres_result_text(result));
+    result = result == QRES_OK
+                 ? appender_settle(appender,
+                                   rows_count(text->data + head, end - head),
+                                   arrival->fault)
+                 : fault_set(arrival->fault, result, "cannot append rows: %s",
+                             qres_result_text(result));
     if (result != QRES_OK) {
         appender->text.size = before;
         return result;
@@ -132,7 +132,8 @@ static void take_back(const struct arrival *arrival) {
     if (arrival->target_size == UINT64_MAX) {
         (void)unlink(appender->target);
     } else if (truncate(appender->target, (off_t)arrival->target_size) != 0) {
-        (void)fault_system(arrival->fault, "cannot take rows back");
+        (void)fault_system(arrival->fault,
+                           "cannot roll back the appended rows");
     }
 }
 

@@ -196,8 +196,9 @@ int arrow_plan_make(struct arrow_plan *plan, const struct ArrowSchema *schema,
     int result;
 
     if (is_struct && (schema->n_children <= 0 || schema->children == NULL)) {
-        return fault_set(fault, QRES_E_ARG,
-                         "the Arrow stream has no columns; a table needs one");
+        return fault_set(
+            fault, QRES_E_ARG,
+            "the Arrow stream has no columns; at least one is required");
     }
     plan->is_struct = is_struct;
     result =

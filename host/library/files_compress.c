@@ -36,8 +36,10 @@ static int choose_format(const char *name, uint16_t *format,
     }
     return name == NULL
                ? QRES_OK
-               : fault_set(fault, QRES_E_ARG,
-                           "format %.40s is none that can be written", name);
+               : fault_set(
+                     fault, QRES_E_ARG,
+                     "invalid format '%.40s': expected 0.2, or 1.0 to %u.%u",
+                     name, QRES_FORMAT_NEWEST >> 8, QRES_FORMAT_NEWEST & 255);
 }
 
 static int choose_type(const char *name, uint32_t *type, struct fault *fault) {
@@ -49,8 +51,8 @@ static int choose_type(const char *name, uint32_t *type, struct fault *fault) {
     }
     return name == NULL ? QRES_OK
                         : fault_set(fault, QRES_E_ARG,
-                                    "type %.40s is none of i8 to i64, u8 to "
-                                    "u64, f32 and f64",
+                                    "invalid type '%.40s': expected i8 to i64, "
+                                    "u8 to u64, f32 or f64",
                                     name);
 }
 
@@ -68,12 +70,14 @@ static int choose_level(struct pack_job *job, const char *name,
     }
     if (job->prior.bytes != NULL && job->level != QRES_LEVEL_EDGE &&
         job->level != QRES_LEVEL_BEST) {
-        return fault_set(fault, QRES_E_ARG, "a prior is for edge and best");
+        return fault_set(fault, QRES_E_ARG,
+                         "a prior requires level edge or best");
     }
     return job->level != QRES_LEVEL_ARCHIVE || has_lanes
                ? QRES_OK
                : fault_set(fault, QRES_E_ARG,
-                           "readers of %u.%u do not know level archive",
+                           "format %u.%u does not support level archive; "
+                           "choose another level or a newer format",
                            job->format >> 8, job->format & 255u);
 }
 
@@ -86,9 +90,10 @@ static int check_how(const struct qres_compression *how, struct fault *fault) {
     return later == 0 && how->replaces <= 1 && how->names_prior <= 1 &&
                    how->channels <= UINT32_MAX && how->skip <= UINT32_MAX
                ? QRES_OK
-               : fault_set(fault, QRES_E_ARG,
-                           "how: later must be 0 in this version, replaces and "
-                           "names_prior 0 or 1");
+               : fault_set(
+                     fault, QRES_E_ARG,
+                     "how: later must be 0, replaces and names_prior must be 0 "
+                     "or 1, and channels and skip must fit in 32 bits");
 }
 
 /* Finds out what the input is, and how it is to be coded. */
@@ -134,14 +139,18 @@ static int open_output(struct making *making, const char *to,
         return to == NULL ? output_call(&making->out, how->write,
                                         making->from->options.context, fault)
                           : fault_set(fault, QRES_E_ARG,
-                                      "how: write is in place of a file");
+                                      "how: write and an output path are "
+                                      "mutually exclusive");
     }
     QRES_ASSERT(to != NULL);
-    result = strcmp(to, "-") != 0
-                 ? output_open(&making->out, to, replaces, fault)
-                 : fault_set(fault, QRES_E_ARG, "names no file");
+    result =
+        strcmp(to, "-") != 0
+            ? output_open(&making->out, to, replaces, fault)
+            : fault_set(
+                  fault, QRES_E_ARG,
+                  "standard output is not supported here; specify a file name");
     if (result == QRES_OK && making->out.temporary == NULL) {
-        result = fault_set(fault, QRES_E_ARG, "is no regular file");
+        result = fault_set(fault, QRES_E_ARG, "not a regular file");
     }
     if (result == QRES_OK) {
         output_like(&making->out, &making->from->in, true);
@@ -166,7 +175,8 @@ static void tell(const struct making *making, struct qres_compressed *made) {
     const char *uncut = table_head_uncut(&making->job.head, &making->job.pack);
 
     if (making->from->in.is_unpacked) {
-        files_notice(making->from, "is a gzip file: what is in it is kept");
+        files_notice(making->from, "gzip input was unpacked; decompression "
+                                   "restores the contents, not the gzip file");
     }
     if (uncut != NULL) {
         files_notice(making->from, uncut);

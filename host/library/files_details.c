@@ -72,7 +72,7 @@ static void describe_source(const struct source_format *source,
     static const char *const words[] = {"raw samples", "NumPy array",
                                         "CSV", [SOURCE_TYPED] = "typed table"};
     static const char *const rewritten[QRES_REWRITE_KINDS] = {
-        NULL, "text cut by spaces", "JSON lines"};
+        NULL, "space-delimited text", "JSON Lines"};
     uint8_t rewrite = read_rewrite(source);
     struct qres_dialect dialect = {0};
 
@@ -147,8 +147,10 @@ static int take_group(struct walk *walk, const struct file_chunk *chunk,
             continue;
         }
         if (page.size == 0 || (page.bytes[0] & 15) >= QRES_METHOD_COUNT) {
-            return fault_at(fault, QRES_E_VERSION, page.offset,
-                            "page of column %u: unknown method", (unsigned)i);
+            return fault_at(
+                fault, QRES_E_VERSION, page.offset,
+                "a page of column %u uses an unknown encoding; upgrade QRES",
+                (unsigned)i);
         }
         stored[i].pages[page.bytes[0] & 15].count++;
         stored[i].forward += page.bytes[0] >> 7;
@@ -181,7 +183,7 @@ static int take_chunks(struct walk *walk, struct fault *fault) {
     walk->known->size = walk->in.can_seek ? walk->in.size : readable;
     return result == QRES_OK && !reader->is_complete
                ? fault_at(fault, QRES_E_END, readable,
-                          "is cut: it does not end with END")
+                          "truncated file: missing END chunk")
                : result;
 }
 

@@ -31,8 +31,8 @@ static int export_original(struct export *export,
         selection->end_row != 0 || selection->columns != NULL ||
         selection->rows != NULL) {
         return fault_set(&export->fault, QRES_E_ARG,
-                         "QRES_ORIGINAL is the whole file: nothing of it can "
-                         "be chosen");
+                         "QRES_ORIGINAL restores the entire file and cannot be "
+                         "combined with a selection");
     }
     result = files_input(export->file, false, &export->in, &export->fault);
     if (result != QRES_OK) {
@@ -59,16 +59,16 @@ void files_say_times(const struct qres_file *file,
 
     if (timeless != 0) {
         (void)snprintf(text, sizeof text,
-                       "%llu rows have no time in column \"%s\" that reads "
-                       "as %s: they are left out",
+                       "skipped %llu row(s) in which column \"%s\" has no "
+                       "timestamp in the format %s",
                        (unsigned long long)timeless, counts->time_name,
                        counts->time_format);
         files_notice(file, text);
     }
     if (counts->doubtful_rows != 0) {
         (void)snprintf(text, sizeof text,
-                       "column \"%s\" was read as %s; as %s it gives other "
-                       "rows",
+                       "ambiguous timestamps in column \"%s\": parsed as %s, "
+                       "but %s would select different rows; set time_format",
                        counts->time_name, counts->time_format,
                        counts->other_format);
         files_notice(file, text);
@@ -89,11 +89,11 @@ static void say_count(const struct qres_file *file, uint64_t count,
 /* What an export lacks is nowhere else to be seen. */
 static void say_left_out(const struct qres_file *file,
                          const struct qres_counts *counts) {
-    say_count(file, counts->odd_rows,
-              "rows without the table's columns are left out");
+    say_count(file, counts->odd_rows, "malformed rows skipped");
     say_count(file, counts->text_columns,
-              "columns of text are left out of the array");
-    say_count(file, counts->text_cells, "cells of text among numbers are NaN");
+              "text columns omitted from the array");
+    say_count(file, counts->text_cells,
+              "text cells in numeric columns converted to NaN");
     files_say_times(file, counts);
 }
 
@@ -224,8 +224,8 @@ static int run(struct export *export, const struct qres_selection *selection,
     if (result == QRES_OK &&
         ((format == NULL && form != QRES_ORIGINAL) || selection->as != 0)) {
         result = fault_set(&export->fault, QRES_E_ARG,
-                           "an export has a form of enum qres_form, and its "
-                           "selection no `as`");
+                           "export: form must be a value of enum qres_form, "
+                           "and selection.as must be 0");
     }
     if (result == QRES_OK) {
         result = format == NULL ? export_original(export, selection)
@@ -264,7 +264,8 @@ int qres_file_export(const struct qres_file *file,
     output_close(&export.out);
     files_leave(&locale);
     if (result != QRES_OK) {
-        (void)fault_set(&export.fault, result, "%s", qres_result_text(result));
+        (void)fault_set(&export.fault, result, "cannot read rows: %s",
+                        qres_result_text(result));
     }
     return files_fail_at(file, &export.fault, error);
 }

@@ -371,7 +371,9 @@ int files_fields(struct qres_file *file, struct fault *fault) {
                            : 0;
     return result == QRES_OK
                ? result
-               : fault_set(fault, result, "%s", qres_result_text(result));
+               : fault_set(fault, result,
+                           "cannot determine the column types: %s",
+                           qres_result_text(result));
 }
 
 /* ---- a choice ----------------------------------------------------------- */
@@ -394,7 +396,7 @@ static int find_field(const struct qres_file *file, const char *name,
             return QRES_OK;
         }
     }
-    return fault_set(fault, QRES_E_FOUND, "there is no column \"%.80s\"", name);
+    return fault_set(fault, QRES_E_FOUND, "unknown column \"%.80s\"", name);
 }
 
 static int choose(const struct qres_file *file, const char *const *names,
@@ -411,8 +413,9 @@ static int choose(const struct qres_file *file, const char *const *names,
     }
     if (count == 0 || count > file->info.field_count) {
         return fault_set(fault, QRES_E_ARG,
-                         count == 0 ? "names: no column is chosen"
-                                    : "names: a column comes twice");
+                         count == 0 ? "names: no columns are selected"
+                                    : "names: more names than columns; remove "
+                                      "duplicate or unknown names");
     }
     chosen = calloc(count, sizeof *chosen);
     if (chosen == NULL) {
@@ -431,22 +434,26 @@ static int check(const struct qres_selection *selection, struct fault *fault) {
          i++) {
         if (selection->later[i] != 0) {
             return fault_set(fault, QRES_E_ARG,
-                             "selection: later must be 0 in this version");
+                             "selection: the reserved field 'later' must be 0");
         }
     }
     if (selection->as > QRES_AS_TEXT) {
-        return fault_set(fault, QRES_E_ARG, "selection: as has no such value");
+        return fault_set(fault, QRES_E_ARG,
+                         "selection: invalid 'as' value %llu",
+                         (unsigned long long)selection->as);
     }
     if (selection->end_row != 0 && selection->end_row < selection->first_row) {
         return fault_set(fault, QRES_E_ARG,
-                         "selection: end_row is before first_row");
+                         "selection: end_row %llu is less than first_row %llu",
+                         (unsigned long long)selection->end_row,
+                         (unsigned long long)selection->first_row);
     }
     if ((selection->names != NULL && selection->columns != NULL) ||
         (selection->rows != NULL &&
          (selection->first_row != 0 || selection->end_row != 0))) {
         return fault_set(fault, QRES_E_ARG,
-                         "selection: columns replace names, and rows "
-                         "first_row and end_row: not both");
+                         "selection: columns cannot be combined with names, "
+                         "nor rows with first_row and end_row");
     }
     return QRES_OK;
 }

@@ -26,11 +26,11 @@ void files_leave(struct files_locale *locale) {
 /* Inner sentences name the options of the command. */
 static void put_reason(char *out, size_t size, const char *reason) {
     static const char *const words[][2] = {
-        {"; -f would replace it", ""},
-        {", or say --type", ""},
-        {": say --type and --channels", ", nor .qres or .npy"},
-        {": name its file by --prior", ""},
-        {": see --time and --time-format", ": see time in the options"},
+        {"; use -f to overwrite it", ""},
+        {", or use --type for raw samples", ""},
+        {"; for raw samples, specify --type and --channels", ""},
+        {"; specify the prior file with --prior", ""},
+        {"--time-format", "time_format"},
         {"--from", "start"},
         {"--to", "stop"},
         {"--columns", "names"},
@@ -73,7 +73,7 @@ int files_fail(const char *name, const struct fault *fault,
                fault->reason[0] != '\0' ? fault->reason
                                         : qres_result_text(fault->result));
     if (fault->has_offset) {
-        (void)snprintf(place, sizeof place, " at byte %llu",
+        (void)snprintf(place, sizeof place, " (at byte %llu)",
                        (unsigned long long)fault->offset);
     }
     error->code = fault->result;
@@ -137,7 +137,7 @@ static int check_options(const struct qres_options *options,
          i++) {
         if (options->later[i] != 0) {
             return fault_set(fault, QRES_E_ARG,
-                             "options: later must be 0 in this version");
+                             "options: the reserved field 'later' must be 0");
         }
     }
     if (options->arrow != NULL) {
@@ -148,13 +148,13 @@ static int check_options(const struct qres_options *options,
     if (options->in_order > 1 || options->only_qres > 1 ||
         (options->in_order != 0 && options->read == NULL)) {
         return fault_set(fault, QRES_E_ARG,
-                         "options: in_order and only_qres are 0 or 1, and "
-                         "in_order needs read");
+                         "options: in_order and only_qres must be 0 or 1, and "
+                         "in_order requires read");
     }
     return options->bytes == NULL || options->read == NULL
                ? QRES_OK
                : fault_set(fault, QRES_E_ARG,
-                           "options: bytes and read exclude each other");
+                           "options: bytes and read are mutually exclusive");
 }
 
 /* The program's function may give less than was asked for. */
@@ -170,7 +170,7 @@ static int read_by_call(void *context, uint64_t offset, void *out, size_t size,
 
         c_locale_resume(locale);
         if (count < 0 || (uint64_t)count > size - done) {
-            return fault_set(fault, QRES_E_IO, "cannot read");
+            return fault_set(fault, QRES_E_IO, "the read callback failed");
         }
         if (count == 0) {
             break;
@@ -212,7 +212,9 @@ static int open_input(struct qres_file *file, const char *path,
 
     if (options->bytes != NULL || (path == NULL && options->read == NULL)) {
         if (options->bytes == NULL || options->size > SIZE_MAX) {
-            return fault_set(fault, QRES_E_ARG, "there is nothing to open");
+            return fault_set(
+                fault, QRES_E_ARG,
+                "no input: specify a path, options.bytes or options.read");
         }
         input_memory(&file->in, options->bytes, (size_t)options->size);
     } else if (options->read != NULL) {
@@ -292,7 +294,7 @@ static int keep_whole(struct qres_file *file, struct fault *fault) {
 
     if (file->is_spent) {
         return fault_set(fault, QRES_E_STATE,
-                         "came through a pipe and was read before");
+                         "the input is a pipe and has already been read");
     }
     result = output_keep(&file->kept, &file->in, &whole, fault);
     if (result == QRES_OK) {

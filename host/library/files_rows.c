@@ -179,14 +179,16 @@ static int gather(struct qres_rows *rows) {
     result = printer_next(&rows->printer, &rows->more, &rows->fault);
     if (result == QRES_OK && memory_of(rows) > options->memory_max) {
         result = fault_set(&rows->fault, QRES_E_LIMIT,
-                           "a batch needs more than memory_max, %llu bytes",
+                           "a batch exceeds memory_max (%llu bytes); raise the "
+                           "limit or select fewer columns",
                            (unsigned long long)options->memory_max);
     }
     if (result != QRES_OK) {
         keep_rows(rows, 0, before);
         rows->printer.texts.size = 0;
         rows->more = false;
-        (void)fault_set(&rows->fault, result, "%s", qres_result_text(result));
+        (void)fault_set(&rows->fault, result, "cannot read rows: %s",
+                        qres_result_text(result));
     }
     return result;
 }
@@ -360,9 +362,10 @@ static int begin(struct qres_rows *rows,
     if (result == QRES_OK) {
         lend_threads(rows);
     }
-    return result == QRES_OK ? result
-                             : fault_set(&rows->fault, result, "%s",
-                                         qres_result_text(result));
+    return result == QRES_OK
+               ? result
+               : fault_set(&rows->fault, result, "cannot read rows: %s",
+                           qres_result_text(result));
 }
 
 int files_rows_open(const struct qres_file *file,

@@ -115,7 +115,7 @@ def same_requests_are_refused(node):
     assert node.record(day(1)) == 0
     port = serve(node)
     for stream, start, status, reason in (
-        ("x", "yesterday", 400, b"yesterday is no time"),
+        ("x", "yesterday", 400, b"value 'yesterday': expected a time"),
         ("none", None, 404, b"no such stream"),
     ):
         done, answer = ask_both(node, port, stream, start)

@@ -1005,9 +1005,9 @@ def gives_columns_of_all_days(node: Node) -> None:
     for words, told in (
             (("x", "--from", "2026-12-21"),
              "x: no rows in this time range; the latest row is from 2026-12-19T11:00:00Z"),
-            (("x", "--columns", "d"), "x: --columns: no column d"),
-            (("x", "--columns", "d", "--npy"), "x: --columns: no column d"),
-            (("x", "--from", "10:00"), "x: --from: 10:00 is no time"),
+            (("x", "--columns", "d"), 'x: --columns: unknown column "d"'),
+            (("x", "--columns", "d", "--npy"), 'x: --columns: unknown column "d"'),
+            (("x", "--from", "10:00"), "x: invalid --from value '10:00'"),
             (("y",), "y: no such stream; `qres query` lists the streams")):
         done = subprocess.run(
             [BUILD / "qres", "query", "--state", node.state, *words],

@@ -890,7 +890,7 @@ def takes_rows_for_posted_streams_only() -> None:
         check_answer("POST", SAMPLES, answer)
         assert answer.status == 409, answer.body
         wrong = it.ask(path + "?from=gestern").json()
-        assert wrong["message"].startswith("start: gestern is no time"), wrong
+        assert wrong["message"].startswith("invalid start value 'gestern'"), wrong
 
 
 def accepts_posts_as_compress_does() -> None:

@@ -91,9 +91,9 @@ def check_temporary_file(path):
 def check_errors(order, is_fortran):
     content = npy_bytes(order + "i2", make_rows(20, 2), is_fortran)
     assert "use format 1.2" in compress("-", "--for", "1.1", data=content, status=2)
-    assert "ends before" in compress("-", data=content[:-1], status=4)
-    assert "bytes follow" in compress("-", data=content + b"1", status=4)
-    assert "is cut" in qres("decompress", "-", "-o", "-", status=4,
+    assert "truncated NumPy" in compress("-", data=content[:-1], status=4)
+    assert "data after" in compress("-", data=content + b"1", status=4)
+    assert "truncated file" in qres("decompress", "-", "-o", "-", status=4,
                             data=compress("-", data=content)[:-3])
 
 

@@ -27,29 +27,33 @@ static const struct refused_case refused_cases[] = {
     {"later",
      {.later = {1}},
      QRES_E_ARG,
-     "selection: later must be 0 in this version"},
+     "selection: the reserved field 'later' must be 0"},
     {"the last of later",
      {.later = {[4] = 1}},
      QRES_E_ARG,
-     "selection: later must be 0 in this version"},
-    {"as", {.as = 3}, QRES_E_ARG, "selection: as has no such value"},
+     "selection: the reserved field 'later' must be 0"},
+    {"as", {.as = 3}, QRES_E_ARG, "selection: invalid 'as' value 3"},
     {"rows backwards",
      {.first_row = 3, .end_row = 2},
      QRES_E_ARG,
-     "selection: end_row is before first_row"},
+     "selection: end_row 2 is less than first_row 3"},
     {"an unknown column",
      {.names = unknown},
      QRES_E_FOUND,
-     "there is no column \"y\""},
+     "unknown column \"y\""},
     {"a column twice",
      {.names = twice},
      QRES_E_ARG,
-     "names: column 2 comes twice"},
-    {"no column", {.names = none}, QRES_E_ARG, "names: no column is chosen"},
+     "names: column 2 is listed twice"},
+    {"no column",
+     {.names = none},
+     QRES_E_ARG,
+     "names: no columns are selected"},
     {"no time",
      {.start = "noon"},
      QRES_E_ARG,
-     "start: noon is no time like 2025-06-01 12:00 or %Y-%m-%d %H:%M:%S"},
+     "invalid start value 'noon': expected a time such as 2025-06-01 12:00 or "
+     "in the format %Y-%m-%d %H:%M:%S"},
 };
 
 static void refuses(void **state) {
@@ -447,9 +451,9 @@ static void exports_tell(void **state) {
     assert_int_equal(
         qres_file_export(file, NULL, QRES_NPY, put_size, &size, &error),
         QRES_OK);
-    assert_string_equal(
-        told, "memory: rows without the table's columns are left out: 1\n"
-              "memory: columns of text are left out of the array: 1\n");
+    assert_string_equal(told,
+                        "memory: malformed rows skipped: 1\n"
+                        "memory: text columns omitted from the array: 1\n");
     qres_file_close(file);
 }
 

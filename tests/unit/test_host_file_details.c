@@ -74,7 +74,7 @@ static void tells_what_is_left(void **state) {
     details = NULL;
     file = open_bytes(bytes, size / 2);
     assert_int_equal(qres_file_details(file, &details, &error), QRES_E_END);
-    assert_non_null(strstr(error.text, "is cut"));
+    assert_non_null(strstr(error.text, "truncated file"));
     assert_non_null(details);
     assert_int_equal(details->is_complete, 0);
     assert_int_equal(details->row_count, GROUP);

@@ -121,8 +121,9 @@ static void exports_a_pipe(void **state) {
     assert_int_equal(
         qres_file_export(file, &none, QRES_CSV, take_text, &source, NULL),
         QRES_E_STATE);
-    assert_string_equal(source.last.reason,
-                        "a.qres: came through a pipe and was read before");
+    assert_string_equal(
+        source.last.reason,
+        "a.qres: the input is a pipe and has already been read");
     assert_int_equal(qres_file_info(file)->field_count, 0);
     qres_file_close(file);
     free(source.bytes);
@@ -202,13 +203,17 @@ static const struct wish_case wish_cases[] = {
     {"an unknown column",
      {.columns = "1,y"},
      QRES_E_ARG,
-     "a.qres: --columns: no column y"},
-    {"no rows", {.rows = "x"}, QRES_E_ARG, "a.qres: --rows: x is no I:J"},
+     "a.qres: --columns: unknown column \"y\""},
+    {"no rows",
+     {.rows = "x"},
+     QRES_E_ARG,
+     "a.qres: invalid --rows value 'x': expected a row number or a range I:J "
+     "with I <= J, such as 0:100"},
     {"both kinds of rows",
      {.rows = "1:2", .end_row = 5},
      QRES_E_ARG,
-     "a.qres: selection: columns replace names, and rows first_row and "
-     "end_row: not both"},
+     "a.qres: selection: columns cannot be combined with names, nor rows with "
+     "first_row and end_row"},
 };
 
 static void grants(void **state) {
@@ -295,20 +300,20 @@ static const struct unread_case unread_cases[] = {
      {.only_qres = 1},
      QRES_E_DATA,
      0,
-     "a.csv: is no .qres file"},
+     "a.csv: not a .qres file"},
     {"in order without a function",
      "a\n1\n",
      {.in_order = 1},
      QRES_E_ARG,
      UINT64_MAX,
-     "a.csv: options: in_order and only_qres are 0 or 1, and in_order needs "
-     "read"},
+     "a.csv: options: in_order and only_qres must be 0 or 1, and in_order "
+     "requires read"},
     {"a prior that is none",
      "a\n1\n",
      {.prior = "/dev/null"},
      QRES_E_DATA,
      UINT64_MAX,
-     "/dev/null: is no prior: see qres train"},
+     "/dev/null: not a prior file; create one with `qres train`"},
 };
 
 static void tells_the_parts(void **state) {

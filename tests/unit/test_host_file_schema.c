@@ -279,7 +279,7 @@ static void store_with(struct schema_record *record) {
 
 static void test_verify_reports_a_wrong_record(void **state) {
     static const char *const problems[] = {"column count", "column time",
-                                           "time key", "row count"};
+                                           "timestamp column", "row count"};
 
     (void)state;
     for (unsigned i = 0; i < 4; i++) {

@@ -293,7 +293,7 @@ static void exported_csv_can_be_appended(void **state) {
     expect(twice);
     assert_int_equal(append_text("2025-06-02 10:00,2025-06-02,1,1,1,low\n"),
                      QRES_E_RANGE);
-    assert_non_null(strstr(error.text, "timestamp[ms] with a zone"));
+    assert_non_null(strstr(error.text, "timestamp[ms] with a time zone"));
     (void)remove_path(state);
 }
 

@@ -128,15 +128,16 @@ static void refuses(void **state) {
         struct qres_compression how;
         const char *reason;
     } rows[] = {
-        {{.level = "quick"}, "memory: level quick is none"},
-        {{.format = "0.3"}, "memory: format 0.3 is none"},
-        {{.level = "archive", .format = "1.0"}, "do not know level archive"},
-        {{.type = "i12"}, "memory: type i12 is none"},
-        {{.channels = 2}, "memory: channels needs type"},
-        {{.header = "x"}, "memory: header: x is neither"},
-        {{.max_error = "a lot"}, "memory: max_error: a lot is no bound"},
+        {{.level = "quick"}, "memory: invalid level 'quick'"},
+        {{.format = "0.3"}, "memory: invalid format '0.3'"},
+        {{.level = "archive", .format = "1.0"},
+         "does not support level archive"},
+        {{.type = "i12"}, "memory: invalid type 'i12'"},
+        {{.channels = 2}, "memory: channels requires type"},
+        {{.header = "x"}, "memory: invalid header value 'x'"},
+        {{.max_error = "a lot"}, "memory: invalid max_error value 'a lot'"},
         {{.later = {1}}, "memory: how: later must be 0"},
-        {{.level = NULL}, "whole.qres: exists"}};
+        {{.level = NULL}, "whole.qres: file already exists"}};
     struct qres_options options = {.bytes = "a,b\n1,2\n3,4\n", .size = 12};
     struct qres_error error = {0};
 

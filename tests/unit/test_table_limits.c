@@ -55,14 +55,15 @@ static const struct limit_row limit_rows[] = {
      99999999999999999, "", 0, "", "integer"},
     {"39 zeros before the mark", "", 1, 99, ZEROS ZEROS, 1, "", "text"},
     {"seconds of 9 decimals", "2024-02-29 23:59:", 2, 59, ".", 9, "Z",
-     "y-m-d of 1e-9 s"},
+     "y-m-d, step 1e-9 s"},
     {"seconds of 10 decimals", "2024-02-29 23:59:", 2, 59, ".", 10, "Z",
      "text"},
-    {"years up to 9999", "", 4, 9999, "-12-31", 0, "", "y-m-d of 86400 s"},
+    {"years up to 9999", "", 4, 9999, "-12-31", 0, "", "y-m-d, step 86400 s"},
     {"a zone of 15 bytes", "2024-02-29 23:59:", 2, 59, "", 0, S15,
-     "y-m-d of 1 s"},
+     "y-m-d, step 1 s"},
     {"a zone of 16 bytes", "2024-02-29 23:59:", 2, 59, "", 0, S15 "x", "text"},
-    {"time of day, 9 decimals", "23:59:", 2, 59, ".", 9, "", "time of 1e-9 s"},
+    {"time of day, 9 decimals", "23:59:", 2, 59, ".", 9, "",
+     "time, step 1e-9 s"},
 };
 
 static size_t put_cell(const struct limit_row *row, uint64_t *seed, char *out) {

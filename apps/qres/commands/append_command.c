@@ -113,15 +113,17 @@ static void report(const struct appending *task,
         json_close(&json, '}');
         /* An exit code that is an error would have the rows appended again. */
         if (is_report_lost()) {
-            say("%s: all rows are in it, but the report could not be written",
+            say("%s: all rows were appended, but the JSON report could not be "
+                "written",
                 task->file.name);
         }
     } else if (!task->options->quiet) {
-        (void)fprintf(stderr,
-                      "%s: %" PRIu64 " rows and %" PRIu64 " more, %" PRIu64
-                      " bytes%s\n",
-                      task->file.name, task->job.index.rows, counts->rows,
-                      task->out.size, head);
+        (void)fprintf(
+            stderr,
+            "%s: appended %" PRIu64 " row%s (%" PRIu64 " in total), %" PRIu64
+            " bytes%s\n",
+            task->file.name, counts->rows, counts->rows == 1 ? "" : "s",
+            task->job.index.rows + counts->rows, task->out.size, head);
     }
 }
 
@@ -135,7 +137,7 @@ enum exit_code run_append(const struct options *options) {
     int result;
 
     if (options->source != NULL && !options->join) {
-        return say_usage("append", "--source needs --join");
+        return say_usage("append", "--source requires --join");
     }
     memset(&task, 0, sizeof task);
     task.options = options;
@@ -154,7 +156,8 @@ enum exit_code run_append(const struct options *options) {
     }
     if (result == QRES_OK && task.job.index.end != task.file.size &&
         !options->quiet) {
-        say("%s: dropped %" PRIu64 " bytes of a cut chunk at byte %" PRIu64,
+        say("%s: file was truncated; discarded %" PRIu64
+            " bytes of an incomplete chunk at byte %" PRIu64,
             path, task.file.size - task.job.index.end, task.job.index.end);
     }
     if (result == QRES_OK) {
@@ -167,8 +170,9 @@ enum exit_code run_append(const struct options *options) {
     if (result == QRES_OK) {
         report(&task, &counts);
         if (counts.repeated != 0 && !options->quiet) {
-            say("%s: row %" PRIu64 " of %s is the last row of the file again, "
-                "with its time: rows may be in it twice",
+            say("%s: warning: row %" PRIu64
+                " of %s repeats the file's last row, including its timestamp; "
+                "the file may now contain duplicate rows",
                 path, counts.repeated, about);
         }
         say_mended(path, &counts);

@@ -20,22 +20,24 @@ static void say_times(const struct qres_counts *counts, const char *path) {
     const char *name = counts->time_name;
 
     if (counts->timeless_rows != 0) {
-        say("%s: left out %" PRIu64 " row%s without a time in column \"%s\"",
+        say("%s: skipped %" PRIu64 " row%s with no timestamp in column \"%s\"",
             path, counts->timeless_rows, plural(counts->timeless_rows), name);
     }
     if (counts->unread_rows != 0) {
-        say("%s: left out %" PRIu64 " row%s where column \"%s\" does not read "
-            "as %s: see --time and --time-format",
+        say("%s: skipped %" PRIu64
+            " row%s in which column \"%s\" does not match the time format %s; "
+            "check --time and --time-format",
             path, counts->unread_rows, plural(counts->unread_rows), name,
             counts->time_format);
     }
     if (counts->doubtful_rows != 0) {
-        say("%s: column \"%s\" was read as %s; as %s it gives other rows: "
-            "say which by --time-format",
+        say("%s: ambiguous timestamps in column \"%s\": parsed as %s, but %s "
+            "would select different rows; choose one with --time-format",
             path, name, counts->time_format, counts->other_format);
     }
     if (counts->rows == 0 && name[0] != '\0') {
-        say("%s: column \"%s\" has no time in that span", path, name);
+        say("%s: no rows in the requested time range (timestamp column \"%s\")",
+            path, name);
     }
 }
 
@@ -64,7 +66,8 @@ static int open_output(struct cat *cat, const struct options *options) {
     return result == QRES_OK && cat->to.is_terminal &&
                    choice_of_form(options) == QRES_NPY
                ? fault_set(&cat->from.fault, QRES_E_ARG,
-                           "will not write binary data to a terminal")
+                           "refusing to write binary data to a terminal; use "
+                           "-o FILE or redirect the output")
                : result;
 }
 
@@ -105,7 +108,7 @@ static enum exit_code say_result(const struct cat *cat,
     if (!options->quiet && (options->from != NULL || options->to != NULL)) {
         say_times(counts, name);
     } else if (!options->quiet && options->rows != NULL && counts->rows == 0) {
-        say("%s: has no rows %s", name, options->rows);
+        say("%s: no rows in the range %s", name, options->rows);
     }
     return is_whole(counts) ? EXIT_CODE_DONE : EXIT_CODE_NO;
 }
@@ -117,7 +120,8 @@ enum exit_code run_cat(const struct options *options) {
     enum exit_code code;
 
     if (options->csv + options->npy + options->jsonl > 1) {
-        return say_usage("cat", "one of --csv, --npy and --jsonl");
+        return say_usage("cat",
+                         "--csv, --npy and --jsonl are mutually exclusive");
     }
     if (options->from != NULL || options->to != NULL ||
         choice_of_form(options) == QRES_NPY) {

@@ -91,7 +91,9 @@ static int open_output(struct task *task, struct fault *fault) {
     /* a.csv and a.npy both want a.qres. */
     if (written_has(task->written, task->index, task->out_name)) {
         fault->is_output = true;
-        return fault_set(fault, QRES_E_EXISTS, "was made from another input");
+        return fault_set(fault, QRES_E_EXISTS,
+                         "already written from another input of this command; "
+                         "process the inputs separately with -o");
     }
     result =
         interrupt_open(&task->out, task->out_name, task->options->force, fault);
@@ -99,12 +101,14 @@ static int open_output(struct task *task, struct fault *fault) {
     if (result == QRES_OK && task->options->json &&
         task->out.fd == STDOUT_FILENO) {
         return fault_set(fault, QRES_E_ARG,
-                         "--json and the data both want the standard output");
+                         "--json cannot be used when the data goes to standard "
+                         "output; use -o FILE");
     }
     if (result == QRES_OK && task->out.is_terminal &&
         task->options->output == NULL) {
         return fault_set(fault, QRES_E_ARG,
-                         "will not write binary data to a terminal");
+                         "refusing to write binary data to a terminal; use -o "
+                         "FILE or redirect the output");
     }
     if (task->joined != NULL) {
         joined_permit(task->joined, &task->out.permissions);
@@ -144,8 +148,8 @@ static enum exit_code for_each(const struct options *options,
         return worst;
     }
     if (options->operand_count > 1 && options->output != NULL) {
-        return say_usage(NULL, "-o takes one input only; compress --join makes "
-                               "one table of many");
+        return say_usage(NULL, "-o requires a single input; to combine several "
+                               "tables, use `qres compress --join`");
     }
     written = calloc(options->operand_count, sizeof *written);
     if (written == NULL) {
@@ -206,11 +210,11 @@ static void report_packed(const struct task *task,
         json_close(task->json, '}');
     } else if (!task->options->quiet) {
         (void)fprintf(stderr,
-                      "%s: %" PRIu64 " row%s of %u, %" PRIu64 " -> %" PRIu64
-                      " bytes (%.2f)\n",
+                      "%s: %" PRIu64 " row%s, %u column%s, %" PRIu64
+                      " -> %" PRIu64 " bytes (ratio %.2f)\n",
                       task->out.name, counts->rows, plural(counts->rows),
-                      (unsigned)counts->columns, counts->bytes, task->out.size,
-                      factor);
+                      (unsigned)counts->columns, plural(counts->columns),
+                      counts->bytes, task->out.size, factor);
     }
 }
 
@@ -219,16 +223,17 @@ static void say_unpacked(const struct task *task, enum source_kind kind) {
     char *name = name_with_suffix(task->out_name, SUFFIX, source_suffix(kind));
 
     if (name != NULL && task->in.is_unpacked && !task->options->quiet) {
-        say("%s: is a gzip file: what is in it is kept, and comes back as %s",
-            task->in.name, strcmp(task->out_name, "-") == 0 ? "such" : name);
+        say("%s: gzip input was unpacked; `qres decompress` restores %s, not "
+            "the gzip file",
+            task->in.name,
+            strcmp(task->out_name, "-") == 0 ? "the contents" : name);
     }
     free(name);
 }
 
 static void say_uncut(const struct task *task, const char *reason) {
     if (reason != NULL && !task->options->quiet) {
-        say("%s: %s: its lines are kept as one column of text", task->path,
-            reason);
+        say("%s: %s; stored as a single text column", task->path, reason);
     }
 }
 
@@ -271,7 +276,8 @@ static int open_packed(struct task *task, struct fault *fault) {
 static void report_all(const struct task *task, const struct pack_job *job,
                        const struct pack_counts *counts) {
     if (counts->rows == 0 && (job->time.columns != NULL || job->time.format)) {
-        say("%s: has no rows: --time and --time-format are not remembered",
+        say("%s: the input has no rows, so --time and --time-format are not "
+            "saved in the file",
             task->path);
     }
     if (task->joined != NULL) {
@@ -325,16 +331,18 @@ static enum exit_code compress_one(struct task *task) {
 
 enum exit_code run_compress(const struct options *options) {
     if (options->prior_by_digest && options->prior == NULL) {
-        return say_usage("compress", "--prior-by-digest needs --prior");
+        return say_usage("compress", "--prior-by-digest requires --prior");
     }
     if (options->prior != NULL && options->level == QRES_LEVEL_FAST) {
-        return say_usage("compress", "--prior needs level 1 or 2");
+        return say_usage(
+            "compress",
+            "--prior cannot be used with --level fast; use edge or best");
     }
     if (options->level == QRES_LEVEL_ARCHIVE && options->format != 0 &&
         options->format < QRES_FORMAT_LANES) {
         return say_usage("compress",
-                         "--for: readers of %u.%u do not know "
-                         "--level archive",
+                         "--level archive is not available with --for %u.%u; "
+                         "choose another level or a newer format",
                          options->format >> 8, options->format & 255);
     }
     if (options->join || options->source != NULL) {
@@ -509,6 +517,9 @@ static enum exit_code decompress_one(struct task *task) {
     if (result == QRES_OK) {
         result = commit_output(task, &fault);
     }
+    if (result == QRES_E_END) {
+        return fault_say_recovery(&fault, task->in.name);
+    }
     if (result != QRES_OK) {
         return say_fault(task, &fault);
     }
@@ -517,7 +528,8 @@ static enum exit_code decompress_one(struct task *task) {
                       task->out.name, rows, plural(rows), task->out.size);
     }
     if (!task->options->quiet && has_other_ending(task->out.name)) {
-        say("%s: has the plain bytes of the original, whatever its name says",
+        say("%s: written uncompressed in the original format, despite the file "
+            "extension",
             task->out.name);
     }
     return EXIT_CODE_DONE;

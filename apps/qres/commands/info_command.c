@@ -100,7 +100,7 @@ static void print_json(struct json *json, const char *name,
 
 /* ---- as a table --------------------------------------------------------- */
 
-/* "range coder"; "range coder (2 pages), as it is (1)" */
+/* "range coder"; "range coder (2 pages), uncompressed (1)" */
 static void describe_pages(const struct qres_stored_column *column,
                            char out[WORDS_SIZE]) {
     unsigned kinds = 0;
@@ -126,15 +126,17 @@ static void describe_pages(const struct qres_stored_column *column,
     }
 }
 
-/* "; least squares on p, T", or "; and p, T" for taps alone. */
+/* "; least-squares prediction from p, T", or "; predicted from p, T". */
 static void print_sources(const struct qres_details *details,
                           const struct qres_stored_column *column) {
     bool is_forward = column->forward_pages != 0;
 
     if (column->reference_count != 0) {
-        (void)fputs(is_forward ? "; least squares on" : "; with", stdout);
+        (void)fputs(is_forward ? "; least-squares prediction from"
+                               : "; predicted from",
+                    stdout);
     } else if (is_forward) {
-        (void)fputs("; least squares", stdout);
+        (void)fputs("; least-squares prediction", stdout);
     }
     for (uint64_t i = 0; i < column->reference_count; i++) {
         (void)printf("%s %s", i != 0 ? "," : "",
@@ -147,34 +149,36 @@ static void print_column(const struct qres_details *details,
     int width = shown_width(column->name);
     char words[WORDS_SIZE];
 
-    (void)printf("%s:%*s %-7s  %-5s  ", column->name,
+    (void)printf("%s%*s  %-7s  %-6s  %11.3f  %9" PRIu64 "  ", column->name,
                  width < wide ? wide - width : 0, "", column->meaning,
-                 column->type);
-    (void)printf("%s%s%s%s%s", column->spelled,
-                 column->unit[0] != '\0' ? " in " : "", column->unit,
-                 column->spelled[0] != '\0' ? "; " : "", column->coded_as);
+                 column->type, bits_a_sample(column), column->size);
+    if (column->spelled[0] != '\0') {
+        (void)printf("format %s; ", column->spelled);
+    }
+    if (column->unit[0] != '\0') {
+        (void)printf("unit %s; ", column->unit);
+    }
+    (void)fputs(column->coded_as, stdout);
     if (column->max_error > 0) {
-        (void)printf("; off by at most %.10g", column->max_error);
+        (void)printf("; error bound %.10g", column->max_error);
     }
     print_sources(details, column);
     describe_pages(column, words);
-    (void)printf("%s%s; %.3f bits/sample, %" PRIu64 " bytes\n",
-                 words[0] != '\0' ? "; " : "", words, bits_a_sample(column),
-                 column->size);
+    (void)printf("%s%s\n", words[0] != '\0' ? "; " : "", words);
 }
 
-/* "times in date, time as %Y-%m-%d %H:%M: 2025-06-01 00:00:00 to ..." */
+/* "timestamp columns: date, time (%Y-%m-%d %H:%M), 2025-06-01 ... to ..." */
 static void print_times(const struct qres_details *details) {
     if (details->time_count == 0) {
         return;
     }
-    (void)fputs("times in", stdout);
+    (void)printf("timestamp column%s:", details->time_count == 1 ? "" : "s");
     for (uint64_t i = 0; i < details->time_count; i++) {
         (void)printf("%s %s", i != 0 ? "," : "",
                      details->columns[details->times[i]].name);
     }
-    (void)printf(" as %s%s%s%s: %s to %s\n", details->time_format,
-                 details->is_time_given ? " (given)" : "",
+    (void)printf(" (%s%s%s%s), %s to %s\n", details->time_format,
+                 details->is_time_given ? ", user-specified" : "",
                  details->other_format[0] != '\0' ? " or " : "",
                  details->other_format, details->first_time,
                  details->last_time);
@@ -182,10 +186,11 @@ static void print_times(const struct qres_details *details) {
 
 static void print_lines(const struct qres_details *details) {
     if (details->header_line != 0) {
-        (void)printf("names in line %" PRIu64 ", rows from line %" PRIu64 "\n",
+        (void)printf("header row: line %" PRIu64 ", data from line %" PRIu64
+                     "\n",
                      details->header_line, details->first_line);
     } else if (details->first_line != 0) {
-        (void)printf("no names, rows from line %" PRIu64 "\n",
+        (void)printf("header row: none, data from line %" PRIu64 "\n",
                      details->first_line);
     }
 }
@@ -197,16 +202,16 @@ static void print_text(const char *name, const struct qres_details *details) {
                                 strcmp(details->origin, "typed") == 0));
     int wide = 6;
 
-    (void)printf("%s: %s, %" PRIu64 " row%s of %" PRIu64 " column%s in %" PRIu64
-                 " group%s, %" PRIu64 " bytes\n",
+    (void)printf("%s: %s, %" PRIu64 " row%s, %" PRIu64 " column%s, %" PRIu64
+                 " row group%s, %" PRIu64 " bytes\n",
                  name, details->words, details->row_count,
                  details->row_count == 1 ? "" : "s", own, own == 1 ? "" : "s",
                  details->group_count, details->group_count == 1 ? "" : "s",
                  details->size);
     if (details->prior != NULL) {
-        (void)printf("prior %s, %s\n", details->prior,
-                     details->has_prior ? "in the file"
-                                        : "which the file only names");
+        (void)printf("prior: %s (%s)\n", details->prior,
+                     details->has_prior ? "embedded"
+                                        : "external, referenced by digest");
     }
     print_times(details);
     print_lines(details);
@@ -215,6 +220,10 @@ static void print_text(const char *name, const struct qres_details *details) {
         int width = shown_width(details->columns[i].name);
 
         wide = width > wide && width <= 24 ? width : wide;
+    }
+    if (count != 0) {
+        (void)printf("%-*s  %-7s  %-6s  %11s  %9s  %s\n", wide, "column",
+                     "type", "stored", "bits/sample", "bytes", "encoding");
     }
     for (uint64_t i = 0; i < count; i++) {
         print_column(details, &details->columns[i], wide);

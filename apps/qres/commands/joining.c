@@ -69,10 +69,13 @@ void joining_report(const struct joined *joined, const struct options *options,
         json_close(json, '}');
     } else if (!options->quiet) {
         (void)fprintf(stderr,
-                      "%s: %zu of %zu files, %" PRIu64 " rows of %u, %" PRIu64
-                      " -> %" PRIu64 " bytes (%.2f)\n",
-                      out->name, files, joined->count, counts->rows,
-                      (unsigned)counts->columns, raw, out->size, ratio);
+                      "%s: joined %zu of %zu file%s, %" PRIu64
+                      " row%s, %u column%s, %" PRIu64 " -> %" PRIu64
+                      " bytes (ratio %.2f)\n",
+                      out->name, files, joined->count,
+                      joined->count == 1 ? "" : "s", counts->rows,
+                      counts->rows == 1 ? "" : "s", (unsigned)counts->columns,
+                      counts->columns == 1 ? "" : "s", raw, out->size, ratio);
     }
 }
 
@@ -103,13 +106,15 @@ static const char *find_output(const struct options *options) {
 
 static enum exit_code check_options(const struct options *options) {
     if (!options->join) {
-        return say_usage("compress", "--source needs --join");
+        return say_usage("compress", "--source requires --join");
     }
     if (options->output == NULL) {
-        return say_usage("compress", "--join needs -o OUT");
+        return say_usage("compress", "--join requires -o OUT");
     }
     if (options->type != 0 || options->channels != 0) {
-        return say_usage("compress", "--join takes text tables, no samples");
+        return say_usage("compress",
+                         "--join accepts only text tables and cannot be "
+                         "combined with --type or --channels");
     }
     return EXIT_CODE_DONE;
 }
@@ -130,7 +135,7 @@ static enum exit_code look_at_all(struct joined *joined,
             told = fault;
             told.reason[0] = '\0';
             told.result = QRES_OK;
-            (void)fault_set(&told, fault.result, "left out: %.180s",
+            (void)fault_set(&told, fault.result, "skipped: %.180s",
                             fault.reason);
             code = fault_say(&told, path);
             worst = code > worst ? code : worst;
@@ -150,8 +155,8 @@ static void tell_titles(const struct joined *joined) {
         }
     }
     if (count != 0) {
-        say("%s: the lines above its header are not those of the first file, "
-            "and are not kept (%zu such file%s)",
+        say("%s: the lines above the header row differ from those of the first "
+            "file and were dropped (%zu file%s affected)",
             first, count, count == 1 ? "" : "s");
     }
 }
@@ -168,7 +173,8 @@ static enum exit_code settle(struct joined *joined,
         return fault_say(&fault, options->output);
     }
     if (joined->early != NULL && !options->quiet) {
-        say("%s begins earlier than %s before it: rows stay in the order given",
+        say("warning: %s starts at an earlier time than the preceding input "
+            "%s; rows are kept in the order given",
             joined->early->path, joined->behind->path);
     }
     if (!options->quiet) {
@@ -206,7 +212,9 @@ enum exit_code joining_open(struct joined **joined,
     }
     input = find_output(options);
     if (input != NULL) {
-        (void)fault_set(&fault, QRES_E_ARG, "is one of the files to join");
+        (void)fault_set(&fault, QRES_E_ARG,
+                        "the output file is also an input of --join; choose "
+                        "another output");
         return fault_say(&fault, input);
     }
     if (make(&made, options, &fault) != QRES_OK) {
@@ -214,7 +222,7 @@ enum exit_code joining_open(struct joined **joined,
     }
     worst = look_at_all(made, options);
     if (joined_count(made, &bytes) == 0) {
-        say("%s: no file is left to join: nothing was written",
+        say("%s: not written, because all input files were skipped",
             options->output);
         report_none(made, options);
     } else if (worst != EXIT_CODE_INTERNAL) {

@@ -55,11 +55,12 @@ static void print_good(const struct verdict *verdict) {
     const struct qres_checked *checked = &verdict->checked;
 
     (void)fprintf(stderr,
-                  "%s: good: %" PRIu64 " row%s, %" PRIu64 " group%s, %" PRIu64
-                  " pages\n",
+                  "%s: OK, %" PRIu64 " row%s, %" PRIu64 " row group%s, %" PRIu64
+                  " page%s\n",
                   verdict->from.in.name, checked->row_count,
                   checked->row_count == 1 ? "" : "s", checked->group_count,
-                  checked->group_count == 1 ? "" : "s", checked->page_count);
+                  checked->group_count == 1 ? "" : "s", checked->page_count,
+                  checked->page_count == 1 ? "" : "s");
 }
 
 /* Damage is the answer no; a file that cannot be read is no answer. */
@@ -68,7 +69,7 @@ static enum exit_code say_faults(const struct verdict *verdict) {
 
     for (size_t i = 0; i < verdict->fault_count; i++) {
         enum exit_code code =
-            fault_say(&verdict->faults[i], verdict->from.in.name);
+            fault_say_recovery(&verdict->faults[i], verdict->from.in.name);
 
         code = code == EXIT_CODE_DATA ? EXIT_CODE_NO : code;
         worst = code > worst ? code : worst;

@@ -54,8 +54,9 @@ int fault_magic(struct fault *fault, const uint8_t *magic,
     if (result == QRES_E_VERSION) {
         return fault_at(
             fault, result, 6,
-            "is of format %u.%u, this program reads 0.2 up to %u.%u", magic[6],
-            magic[7], QRES_SPEC_MAJOR, QRES_SPEC_MINOR);
+            "unsupported format version %u.%u: this build reads 0.2 to %u.%u%s",
+            magic[6], magic[7], QRES_SPEC_MAJOR, QRES_SPEC_MINOR,
+            magic[6] != 0 ? "; upgrade QRES" : "");
     }
     return result == QRES_OK ? result
                              : fault_at(fault, result, 0, "%s", otherwise);

@@ -82,5 +82,5 @@ int folder_make(const char *path, mode_t mode) {
 int folder_keep(const char *path, struct fault *fault) {
     return folder_sync(path) == 0
                ? QRES_OK
-               : fault_system(fault, "cannot write its folder to the disk");
+               : fault_system(fault, "cannot sync the parent directory");
 }

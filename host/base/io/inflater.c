@@ -56,7 +56,7 @@ static int begin_member(struct inflater *inflater, struct fault *fault) {
     }
     if (inflater->is_padded || *stream->next_in != 0x1f) {
         return fault_at(fault, QRES_E_DATA, packed_offset(inflater),
-                        "has something else behind its gzip data");
+                        "unexpected data after the end of the gzip stream");
     }
     inflater->is_between = false;
     return inflateReset(stream) == Z_OK
@@ -72,9 +72,10 @@ static int inflate_piece(struct inflater *inflater, struct fault *fault) {
     }
     if (code != Z_OK && code != Z_STREAM_END && code != Z_BUF_ERROR) {
         return fault_at(fault, QRES_E_DATA, packed_offset(inflater),
-                        "is a damaged gzip file: %s",
-                        inflater->stream.msg != NULL ? inflater->stream.msg
-                                                     : "it needs a dictionary");
+                        "corrupt gzip file: %s",
+                        inflater->stream.msg != NULL
+                            ? inflater->stream.msg
+                            : "a preset dictionary is required");
     }
     inflater->is_between = code == Z_STREAM_END;
     return QRES_OK;
@@ -94,7 +95,7 @@ static int read_on(struct inflater *inflater, uint8_t *out, size_t size,
         if (result == QRES_OK && stream->avail_in == 0) {
             if (!inflater->is_between) {
                 result = fault_at(fault, QRES_E_END, packed_offset(inflater),
-                                  "is a gzip file that is cut");
+                                  "truncated gzip file");
             }
             break;
         }
@@ -191,8 +192,8 @@ int input_inflate(struct input *input, struct fault *fault) {
 int input_inflate(struct input *input, struct fault *fault) {
     (void)input;
     return fault_set(fault, QRES_E_ARG,
-                     "is a gzip file, which this program was built without: "
-                     "unpack it before (gunzip), or say --type");
+                     "gzip input requires a build with zlib; unpack it first "
+                     "with gunzip, or use --type for raw samples");
 }
 
 #endif

@@ -24,11 +24,11 @@ int input_open(struct input *input, const char *path, struct fault *fault) {
         return fault_system(fault, "cannot open");
     }
     if (fstat(input->fd, &status) != 0) {
-        return fault_system(fault, "cannot look at it");
+        return fault_system(fault, "cannot get the file status");
     }
     if (S_ISDIR(status.st_mode)) {
         return fault_set(fault, QRES_E_IO,
-                         "is a directory: name the files in it");
+                         "is a directory; specify the files inside it");
     }
     if (S_ISREG(status.st_mode)) {
         off_t position = lseek(input->fd, 0, SEEK_CUR);

@@ -34,7 +34,8 @@ int output_blame(struct fault *fault, const char *action) {
 
 int output_refuse(struct fault *fault) {
     fault->is_output = fault->is_output || fault->result == QRES_OK;
-    return fault_set(fault, QRES_E_EXISTS, "exists; -f would replace it");
+    return fault_set(fault, QRES_E_EXISTS,
+                     "file already exists; use -f to overwrite it");
 }
 
 /* ---- opening ------------------------------------------------------------ */
@@ -184,7 +185,7 @@ int output_append(struct output *output, const char *path, uint64_t size,
     }
     if (ftruncate(output->fd, (off_t)size) != 0 ||
         lseek(output->fd, 0, SEEK_END) < 0) {
-        return output_blame(fault, "cannot go to its end");
+        return output_blame(fault, "cannot seek to the append position");
     }
     output->size = size;
     output->old_size = size;
@@ -195,7 +196,7 @@ int output_append(struct output *output, const char *path, uint64_t size,
 int output_scratch(struct output *output, struct fault *fault) {
     const char *folder = getenv("TMPDIR");
     char path[4096];
-    int result = prepare(output, "a temporary file", fault);
+    int result = prepare(output, "temporary file", fault);
 
     if (result != QRES_OK) {
         return result;
@@ -219,7 +220,7 @@ void output_memory(struct output *output) {
 
 int output_call(struct output *output, output_sink *sink, void *context,
                 struct fault *fault) {
-    int result = prepare(output, "a call", fault);
+    int result = prepare(output, "write callback", fault);
 
     output->sink = sink;
     output->context = context;
@@ -275,7 +276,7 @@ static int write_all(struct output *output, const uint8_t *bytes, size_t size,
         return size == 0 || call_sink(output, bytes, size) == 0
                    ? QRES_OK
                    : fault_set(fault, QRES_E_CANCEL, "%s",
-                               qres_result_text(QRES_E_CANCEL));
+                               "cancelled by the caller");
     }
     while (size != 0) {
         ssize_t count = write(output->fd, bytes, size);
@@ -345,7 +346,7 @@ int output_print(struct output *output, struct fault *fault, const char *format,
     size = vsnprintf(text, sizeof text, format, arguments);
     va_end(arguments);
     if (size < 0 || (size_t)size >= sizeof text) {
-        return fault_set(fault, QRES_E_SPACE, "a line is too long");
+        return fault_set(fault, QRES_E_SPACE, "output line is too long");
     }
     return output_write(output, text, (size_t)size, fault);
 }
@@ -364,7 +365,7 @@ int output_restart(struct output *output, uint64_t size, struct fault *fault) {
         (ftruncate(output->fd, (off_t)size) != 0 ||
          lseek(output->fd, 0, SEEK_END) < 0)) {
         output->is_broken = true;
-        result = output_blame(fault, "cannot begin again");
+        result = output_blame(fault, "cannot rewind the output");
     }
     return result;
 }

@@ -54,7 +54,7 @@ void output_revert(struct output *output, struct fault *fault) {
     if (output->is_named && !undo_naming(output)) {
         extend_reason(fault, output->has_backup
                                  ? "the old file remains as .NAME~XXXXXX"
-                                 : "the new file is in place");
+                                 : "the new file was nevertheless created");
     }
     output->is_broken |= output->is_appending || output->is_named;
     output->is_appending = false;
@@ -97,7 +97,7 @@ static int replace_old(struct output *output, struct fault *fault) {
         output->has_backup || output->skips_backup || errno != ENOENT;
     return rename(output->temporary, output->place) == 0
                ? QRES_OK
-               : output_blame(fault, "cannot rename");
+               : output_blame(fault, "cannot rename the temporary file");
 }
 
 /* link() refuses a file that has appeared meanwhile; rename() would not. */
@@ -111,7 +111,7 @@ static int create_name(const struct output *output, struct fault *fault) {
     }
     return rename(output->temporary, output->place) == 0
                ? QRES_OK
-               : output_blame(fault, "cannot rename");
+               : output_blame(fault, "cannot rename the temporary file");
 }
 
 static void drop_backup(struct output *output) {
@@ -134,7 +134,7 @@ static int give_name(struct output *output, struct fault *fault) {
     output->is_named = true;
     return folder_sync(output->place) == 0
                ? QRES_OK
-               : output_blame(fault, "cannot write its folder");
+               : output_blame(fault, "cannot sync the parent directory");
 }
 
 /*

@@ -15,16 +15,21 @@ static const struct {
     const char *words;
 } refused[] = {{"\xfd"
                 "7zXZ",
-                5, "is an xz file: unpack it before (unxz), or say --type"},
+                5,
+                "xz input is not supported; unpack it first with unxz, or use "
+                "--type for raw samples"},
                {"\x28\xb5\x2f\xfd", 4,
-                "is a zstd file: unpack it before (unzstd), or say --type"},
+                "zstd input is not supported; unpack it first with unzstd, or "
+                "use --type for raw samples"},
                {"\x04\x22\x4d\x18", 4,
-                "is an lz4 file: unpack it before (unlz4), or say --type"},
+                "lz4 input is not supported; unpack it first with unlz4, or "
+                "use --type for raw samples"},
                {"7z\xbc\xaf\x27\x1c", 6,
-                "is a 7z archive: unpack it before (7z x), or say --type"},
+                "7z input is not supported; unpack it first with `7z x`, or "
+                "use --type for raw samples"},
                {"PK\x03\x04", 4,
-                "is a zip file: unpack it before (unzip), or say --type; of a "
-                "spreadsheet, save the table as CSV"}};
+                "zip input is not supported; unpack it first with unzip (save "
+                "a spreadsheet as CSV), or use --type for raw samples"}};
 
 /* "BZh", a digit, then the first block or, of nothing, the end. */
 static bool is_bzip2(const uint8_t *bytes, size_t size) {
@@ -52,7 +57,7 @@ int input_unpack(struct input *input, struct fault *fault) {
     }
     return is_bzip2(first, size)
                ? fault_set(fault, QRES_E_ARG,
-                           "is a bzip2 file: unpack it before (bunzip2), or "
-                           "say --type")
+                           "bzip2 input is not supported; unpack it first with "
+                           "bunzip2, or use --type for raw samples")
                : QRES_OK;
 }

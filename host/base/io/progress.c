@@ -20,5 +20,5 @@ int progress_tell(const struct progress *progress, uint64_t done,
     c_locale_resume(locale);
     return answer == 0
                ? QRES_OK
-               : fault_set(fault, QRES_E_CANCEL, "was ended by the caller");
+               : fault_set(fault, QRES_E_CANCEL, "cancelled by the caller");
 }

@@ -17,8 +17,8 @@
  */
 #define WALL_CLOCK_NAME "QRES_CLOCK"
 #define WALL_CLOCK_WANTED                                                      \
-    WALL_CLOCK_NAME " is REAL,TOLD,SPEED: two times in seconds since 1970, "   \
-                    "and 1 to 1000000"
+    WALL_CLOCK_NAME " must be REAL,TOLD,SPEED: two Unix times in seconds "     \
+                    "and a speed factor from 1 to 1000000"
 
 /*
  * To be called once, before there are threads.

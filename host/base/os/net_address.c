@@ -188,7 +188,9 @@ static const char *resolve_name(const struct net_address *address,
         }
     }
     freeaddrinfo(list);
-    return found->count != 0 ? NULL : "the name has no IP address";
+    return found->count != 0
+               ? NULL
+               : "the host name does not resolve to an IP address";
 }
 
 const char *net_address_resolve(const struct net_address *address,

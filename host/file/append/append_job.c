@@ -44,11 +44,14 @@ int append_lock(int *lock, const char *path, struct fault *fault) {
     if (*lock < 0) {
         return errno == ENOENT
                    ? fault_set(fault, QRES_E_FOUND,
-                               "is not there yet: compress the first rows")
+                               "file does not exist; create it with `qres "
+                               "compress` before appending")
                    : fault_system(fault, "cannot open for writing");
     }
     if (lock_whole(*lock) != 0 && (errno == EACCES || errno == EAGAIN)) {
-        return fault_set(fault, QRES_E_IO, "another append is at work on it");
+        return fault_set(
+            fault, QRES_E_IO,
+            "file is locked by another append; retry when it has finished");
     }
     return QRES_OK;
 }
@@ -60,7 +63,7 @@ static int read_schema(struct append_job *job, uint64_t offset,
 
     if (offset == 0) {
         return fault_at(fault, QRES_E_DATA, job->index.end,
-                        "has no whole SCHEMA to go on from");
+                        "cannot append: the file has no intact SCHEMA chunk");
     }
     file_reader_seek(&job->reader, offset);
     result = file_reader_next(&job->reader, &chunk, fault);
@@ -69,7 +72,7 @@ static int read_schema(struct append_job *job, uint64_t offset,
     }
     if (result == QRES_OK && !job->reader.has_schema) {
         result = fault_at(fault, QRES_E_DATA, offset,
-                          "has no whole SCHEMA to go on from");
+                          "cannot append: the file has no intact SCHEMA chunk");
     }
     return result;
 }
@@ -138,7 +141,7 @@ int append_job_open(struct append_job *job, struct input *file,
     int result = QRES_OK;
 
     if (!file->can_seek) {
-        result = fault_set(fault, QRES_E_IO, "is no regular file");
+        result = fault_set(fault, QRES_E_IO, "not a regular file");
     }
     if (result == QRES_OK) {
         result = magic_read(file, format, &job->format, fault);
@@ -148,9 +151,10 @@ int append_job_open(struct append_job *job, struct input *file,
             group_index_read(&job->index, file, GROUP_INDEX_NO_COLUMN, fault);
     }
     if (result == QRES_OK && job->index.is_damaged) {
-        result = fault_at(fault, QRES_E_DATA, job->index.end,
-                          "is damaged, not cut: rows may follow, which append "
-                          "would drop");
+        result = fault_at(
+            fault, QRES_E_DATA, job->index.end,
+            "cannot append to a corrupt file: intact rows after the corrupt "
+            "chunk would be lost; check it with `qres verify`");
     }
     if (result == QRES_OK) {
         result = look_at_end(job, file, prior, fault);
@@ -176,7 +180,7 @@ static int check_kind(const struct append_job *job, struct pack_job *next,
     if (type == 0 && next->before_size >= QRES_MAGIC_SIZE &&
         qres_magic_check(next->before) != QRES_E_DATA) {
         return fault_set(fault, QRES_E_DATA,
-                         "is a .qres file: append takes what compress takes");
+                         "cannot append a .qres file; decompress it first");
     }
     if (type != 0 ||
         (job->tail.source.kind == SOURCE_RAW && next->kind != SOURCE_NPY)) {
@@ -186,25 +190,29 @@ static int check_kind(const struct append_job *job, struct pack_job *next,
         return next->kind == SOURCE_CSV
                    ? QRES_OK
                    : fault_set(fault, QRES_E_ARG,
-                               "is %s, but the file is a table: append CSV",
+                               "cannot append %s to a table; expected CSV",
                                kinds[next->kind]);
     }
     if (next->kind != job->tail.source.kind) {
-        return fault_set(fault, QRES_E_ARG, "is %s, the file is from %s",
+        return fault_set(fault, QRES_E_ARG,
+                         "cannot append %s to a file created from %s",
                          kinds[next->kind], kinds[job->tail.source.kind]);
     }
     for (uint32_t i = 1; next->kind != SOURCE_CSV && i < schema->column_count;
          i++) {
         if (schema->columns[i].type != schema->columns[0].type) {
             return fault_set(fault, QRES_E_VERSION,
-                             "the file has channels of several types");
+                             "cannot append samples to a file whose channels "
+                             "have different types");
         }
     }
     next->channels = schema->column_count;
     next->type = (enum qres_type)schema->columns[0].type;
     if ((type != 0 && (enum qres_type)(type - 1) != next->type) ||
         (channels != 0 && channels != next->channels)) {
-        return fault_set(fault, QRES_E_ARG, "the file has %u channels of %s",
+        return fault_set(fault, QRES_E_ARG,
+                         "--type and --channels must match the existing file: "
+                         "%u channel(s) of %s",
                          (unsigned)next->channels, type_name(next->type));
     }
     return QRES_OK;
@@ -218,9 +226,8 @@ int append_job_continue(struct append_job *job, struct pack_job *next,
     if (next->level == QRES_LEVEL_ARCHIVE && job->format < QRES_FORMAT_LANES) {
         return fault_set(
             fault, QRES_E_VERSION,
-            "the file is of format %u.%u, which has no level archive: "
-            "append at another level, or decompress and compress "
-            "the file",
+            "the existing file has format %u.%u, which does not support level "
+            "archive; use another level, or decompress and recompress the file",
             job->format >> 8, job->format & 255u);
     }
     return QRES_OK;

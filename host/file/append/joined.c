@@ -120,9 +120,10 @@ static int end_part(struct joined *joined) {
     joined->feed = NULL;
     close_part(joined, part);
     joined->at++;
-    return is_same ? QRES_OK
-                   : fault_set(joined->fault, QRES_E_IO,
-                               "%s changed while it was read", part->path);
+    return is_same
+               ? QRES_OK
+               : fault_set(joined->fault, QRES_E_IO,
+                           "%s changed while it was being read", part->path);
 }
 
 /* The next bytes of the text; *got = 0 at the end. */
@@ -191,7 +192,8 @@ static int read_text(void *context, uint64_t offset, void *out, size_t size,
     }
     return result == QRES_OK
                ? result
-               : fault_set(fault, result, "%s", qres_result_text(result));
+               : fault_set(fault, result, "cannot join the tables: %s",
+                           qres_result_text(result));
 }
 
 const struct qres_table_start *joined_start(const struct joined *joined) {
@@ -200,7 +202,7 @@ const struct qres_table_start *joined_start(const struct joined *joined) {
 
 int joined_input(struct joined *joined, struct input *input) {
     memset(input, 0, sizeof *input);
-    input->name = "the joined files";
+    input->name = "joined input";
     input->source = read_text;
     input->context = joined;
     input->fd = -1;

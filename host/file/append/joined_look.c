@@ -76,7 +76,8 @@ static int open_part(struct joined *joined, struct joined_part *part,
     }
     twin = find_twin(joined, part);
     if (twin != NULL) {
-        return fault_set(fault, QRES_E_EXISTS, "is the same file as %s", twin);
+        return fault_set(fault, QRES_E_EXISTS,
+                         "duplicate input: same file as %s", twin);
     }
     part->size = joined->in.size;
     return joined->in.can_seek ? QRES_OK : copy_pipe(joined, part, fault);
@@ -150,13 +151,15 @@ static int check_kind(struct joined *joined, struct joined_part *part,
     if (result != QRES_OK) {
     } else if (size >= QRES_MAGIC_SIZE &&
                qres_magic_check(start) != QRES_E_DATA) {
-        result = fault_set(fault, QRES_E_DATA, "is a .qres file already");
+        result = fault_set(fault, QRES_E_DATA, "input is already a .qres file");
     } else if (source_detect(start, size) == SOURCE_NPY) {
-        result = fault_set(fault, QRES_E_DATA,
-                           "is a NumPy array: --join takes text tables");
+        result = fault_set(
+            fault, QRES_E_DATA,
+            "input is a NumPy array, but --join accepts only text tables");
     } else if (source_detect(start, size) == SOURCE_RAW) {
-        result = fault_set(fault, QRES_E_DATA,
-                           "is not UTF-8 text: --join takes text tables");
+        result = fault_set(
+            fault, QRES_E_DATA,
+            "input is not UTF-8 text, but --join accepts only text tables");
     } else if (joined->table.choice.separator == 0) {
         struct qres_cell text = {start, size};
 
@@ -275,17 +278,19 @@ int joined_settle(struct joined *joined, const char *source,
     int result = qres_union_settle(&joined->table, name);
 
     if (result == QRES_E_ARG) {
-        return fault_set(fault, result,
-                         follows ? "the table has no column %.100s"
-                                 : "there is a column %.100s already",
-                         source);
+        return fault_set(
+            fault, result,
+            follows ? "the existing file has no column \"%.100s\""
+                    : "column \"%.100s\" already exists; choose another name",
+            source);
     }
     if (result == QRES_OK && !follows) {
         result = describe(joined);
     }
     return result == QRES_OK
                ? result
-               : fault_set(fault, result, "%s", qres_result_text(result));
+               : fault_set(fault, result, "cannot join the tables: %s",
+                           qres_result_text(result));
 }
 
 static int read_memory(void *context, uint8_t *out, size_t size, size_t *got) {
@@ -336,12 +341,12 @@ int joined_follow(struct joined *joined, const struct source_format *source,
     }
     if (source->kind != SOURCE_CSV) {
         return fault_set(fault, QRES_E_ARG,
-                         "--join needs a file that was made from text tables");
+                         "--join requires a file created from text tables");
     }
     if (source->rewrite != NULL) {
         return fault_set(fault, QRES_E_ARG,
-                         "--join needs a file made from tables with "
-                         "separators: leave --join out");
+                         "--join requires a file created from delimited text "
+                         "such as CSV; append without --join");
     }
     result = qres_dialect_unpack(&dialect, source->detail, source->detail_size);
     if (result == QRES_OK) {
@@ -360,7 +365,8 @@ int joined_follow(struct joined *joined, const struct source_format *source,
     }
     return result == QRES_OK
                ? result
-               : fault_set(fault, result, "%s", qres_result_text(result));
+               : fault_set(fault, result, "cannot join the tables: %s",
+                           qres_result_text(result));
 }
 
 struct joined *joined_make(size_t most, const struct qres_head_choice *choice) {

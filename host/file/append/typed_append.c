@@ -100,11 +100,10 @@ static int match_fields(const struct batch_schema *schema,
         unit = schema->fields[column].unit;
         if (unit != NULL && field->unit != NULL &&
             strcmp(unit, field->unit) != 0) {
-            return fault_set(
-                fault, QRES_E_DATA,
-                "column %.60s is in %.30s, but the new rows are in "
-                "%.30s; convert them",
-                field->name, unit, field->unit);
+            return fault_set(fault, QRES_E_DATA,
+                             "column %.60s has the unit %.30s, but the new "
+                             "rows use %.30s; convert them",
+                             field->name, unit, field->unit);
         }
         sources[column] = index;
     }
@@ -245,8 +244,8 @@ static int reject_value(const struct batch_schema *schema, uint32_t column,
         (unsigned long long)(first_row + row) + 1, schema->fields[column].name,
         batch_type_name(&type, name),
         !batch_is_time(type.kind) || type.logical != QRES_LOGICAL_PLAIN ? ""
-        : type.has_zone ? " with a zone"
-                        : " without a zone",
+        : type.has_zone ? " with a time zone"
+                        : " without a time zone",
         (int)(value.text.size < 40 ? value.text.size : 40),
         (const char *)value.text.text);
 }

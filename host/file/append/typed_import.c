@@ -132,17 +132,18 @@ static int name_columns(struct csv_import *import, const struct append_job *job,
 
     if (!has_header && header == 0 && !job->is_logged &&
         has_only_strings(&import->schema)) {
-        return fault_set(fault, QRES_E_DATA,
-                         "does not begin with the column names of the file; if "
-                         "its first line is a row, use --header none");
+        return fault_set(
+            fault, QRES_E_DATA,
+            "the first line does not match the column names of the existing "
+            "file; if it is a data row, use --header none");
     }
     if (!job->by_name &&
         (count != import->schema.count ||
          (has_header && count_known_names(import, true) != count))) {
         return fault_set(
             fault, QRES_E_DATA,
-            "has other columns than the %u of the file, or another "
-            "order; --join matches them by name",
+            "the columns differ in number, name or order from the %u of the "
+            "existing file; use --join to match them by name",
             (unsigned)import->schema.count);
     }
     for (uint32_t i = 0; i < count && result == QRES_OK; i++) {

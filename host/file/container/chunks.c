@@ -106,11 +106,12 @@ int magic_read(const struct input *in, unsigned wanted, uint16_t *format,
     if (result != QRES_OK || size < sizeof magic) {
         return result;
     }
-    result = fault_magic(fault, magic, "is no .qres file");
+    result = fault_magic(fault, magic, "not a .qres file");
     *format = (uint16_t)qres_magic_format(magic);
     return result == QRES_OK && wanted != 0 && *format > wanted
                ? fault_at(fault, QRES_E_VERSION, 6,
-                          "is of format %u.%u, which readers of %u.%u refuse",
+                          "the file has format %u.%u, which is newer than the "
+                          "requested format %u.%u",
                           magic[6], magic[7], wanted >> 8, wanted & 255)
                : result;
 }

@@ -21,9 +21,17 @@ const char *method_name(enum qres_method method) {
 
 const char *method_words(enum qres_method method) {
     static const char *const words[QRES_METHOD_COUNT] = {
-        "as it is",    "constant", "bit-packed",         "Rice codes",
-        "range coder", "mixer",    "forward prediction", "values by count",
-        "lanes",       "one lane", "lanes and a list"};
+        "uncompressed",
+        "constant",
+        "bit-packed",
+        "Rice codes",
+        "range coder",
+        "context mixing",
+        "forward prediction",
+        "dictionary indexes",
+        "lanes",
+        "single lane",
+        "lanes with correction list"};
 
     return words[method];
 }
@@ -56,8 +64,9 @@ static size_t describe_base(const struct qres_column *column,
     if (column->front.unit.power != 0) {
         double step = column->front.step != 0 ? (double)column->front.step : 1;
 
-        return (size_t)snprintf(out, DESCRIBE_SIZE, "%swhole readings of %.9g",
-                                narrow, step * decimal_unit(&column->front));
+        return (size_t)snprintf(out, DESCRIBE_SIZE,
+                                "%sinteger multiples of %.9g", narrow,
+                                step * decimal_unit(&column->front));
     }
     if (is_decimal(column) && places != 0) {
         return (size_t)snprintf(out, DESCRIBE_SIZE, "%sdecimal, %u place%s",
@@ -70,8 +79,8 @@ static size_t describe_base(const struct qres_column *column,
     }
     return (size_t)snprintf(out, DESCRIBE_SIZE, "%s%s", narrow,
                             !is_float(column)    ? "integer"
-                            : is_decimal(column) ? "whole numbers"
-                                                 : "floats by their bits");
+                            : is_decimal(column) ? "integer-valued floats"
+                                                 : "float bit patterns");
 }
 
 void describe_front(const struct qres_column *column, char out[DESCRIBE_SIZE]) {
@@ -84,7 +93,8 @@ void describe_front(const struct qres_column *column, char out[DESCRIBE_SIZE]) {
     }
     size = describe_base(column, out);
     if (front->alphabet_count != 0) {
-        (void)snprintf(out + size, DESCRIBE_SIZE - size, ", %u values by rank",
+        (void)snprintf(out + size, DESCRIBE_SIZE - size,
+                       ", dictionary of %u values",
                        (unsigned)front->alphabet_count);
     } else if (front->step != 0 && front->unit.power == 0) {
         (void)snprintf(out + size, DESCRIBE_SIZE - size, ", in steps of %.10g",

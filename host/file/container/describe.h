@@ -13,7 +13,7 @@
 
 #define DESCRIBE_SIZE 128
 
-/* "decimal, 2 places, in steps of 0.02"; "integer, 14 values by rank". */
+/* "decimal, 2 places, in steps of 0.02"; "integer, dictionary of 14". */
 void describe_front(const struct qres_column *column, char out[DESCRIBE_SIZE]);
 
 /* How a table's column is spelled; "" without a table. */

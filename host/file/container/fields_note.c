@@ -46,7 +46,7 @@ int fields_note_read(struct fields_note *note, const struct input *in,
                 ? chunk_read(in, offset, (size_t)head.size, &view, fault)
                 : NULL;
     if (bytes == NULL) {
-        return fault_at(fault, QRES_E_CHECKSUM, offset, "META: is damaged");
+        return fault_at(fault, QRES_E_CHECKSUM, offset, "corrupt META chunk");
     }
     note->text = malloc(view.payload_size + 1);
     if (note->text == NULL) {

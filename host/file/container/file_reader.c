@@ -30,7 +30,7 @@ const char *chunk_name(unsigned type) {
     case QRES_CHUNK_META:
         return "META";
     default:
-        return "chunk";
+        return "unknown";
     }
 }
 
@@ -111,14 +111,15 @@ static int read_magic(struct file_reader *reader, struct fault *fault) {
     }
     if (reader->end < QRES_MAGIC_SIZE) {
         return reader->end == 0
-                   ? fault_at(fault, QRES_E_END, 0, "is empty")
-                   : fault_at(fault, QRES_E_DATA, 0, "is no .qres file");
+                   ? fault_at(fault, QRES_E_END, 0, "file is empty")
+                   : fault_at(fault, QRES_E_DATA, 0, "not a .qres file");
     }
     is_tail = memcmp(reader->bytes, "qres tail", QRES_MAGIC_SIZE) == 0;
-    result = fault_magic(fault, reader->bytes,
-                         is_tail ? "holds rows that are read with their .qres "
-                                   "file: leave out -tail"
-                                 : "is no .qres file");
+    result = fault_magic(
+        fault, reader->bytes,
+        is_tail ? "this is a write-ahead log, which is read together with its "
+                  ".qres file; remove '-tail' from the name"
+                : "not a .qres file");
     if (result != QRES_OK) {
         return result;
     }
@@ -171,7 +172,8 @@ static int adopt_schema(struct file_reader *reader,
                                      &column_count, &alphabet_count);
 
     if (result != QRES_OK) {
-        return fault_at(fault, result, chunk->offset, "SCHEMA: %s",
+        return fault_at(fault, result, chunk->offset,
+                        "cannot read SCHEMA chunk: %s",
                         qres_result_text(result));
     }
     bytes = malloc(view->payload_size + 1);
@@ -193,7 +195,8 @@ static int adopt_schema(struct file_reader *reader,
     result =
         qres_schema_unpack(&reader->schema, &space, bytes, view->payload_size);
     if (result != QRES_OK) {
-        return fault_at(fault, result, chunk->offset, "SCHEMA: %s",
+        return fault_at(fault, result, chunk->offset,
+                        "cannot read SCHEMA chunk: %s",
                         qres_result_text(result));
     }
     for (size_t i = 0; i < column_count; i++) {
@@ -231,13 +234,14 @@ static int take_chunk(struct file_reader *reader, struct file_chunk *chunk,
         }
         if (have < wanted || chunk->view.size <= have) {
             return fault_at(fault, result, reader->offset,
-                            "is cut: its last chunk, %s, is not whole",
+                            "truncated file: incomplete %s chunk",
                             chunk_name(reader->bytes[reader->start]));
         }
         wanted = chunk->view.size;
     }
     if (result != QRES_OK) {
-        return fault_at(fault, result, reader->offset, "%s: %s",
+        return fault_at(fault, result, reader->offset,
+                        "cannot read %s chunk: %s",
                         chunk_name(chunk->view.type), qres_result_text(result));
     }
     return QRES_OK;
@@ -263,7 +267,8 @@ static int take_prior(struct file_reader *reader,
     result = qres_prior_unpack(&reader->own_prior, chunk.view.payload,
                                chunk.view.payload_size);
     if (result != QRES_OK) {
-        return fault_at(fault, result, reader->offset, "PRIOR: %s",
+        return fault_at(fault, result, reader->offset,
+                        "cannot read PRIOR chunk: %s",
                         qres_result_text(result));
     }
     memcpy(reader->prior_payload, chunk.view.payload, chunk.view.payload_size);
@@ -283,7 +288,9 @@ int file_reader_refuse(const struct file_reader *reader, struct fault *fault) {
 
     prior_name(&reader->own_prior, name);
     return fault_set(fault, QRES_E_FOUND,
-                     "needs the prior %s: name its file by --prior", name);
+                     "the file requires the external prior %s; specify the "
+                     "prior file with --prior",
+                     name);
 }
 
 int file_reader_open(struct file_reader *reader, struct input *in,
@@ -413,17 +420,19 @@ int file_reader_next(struct file_reader *reader, struct file_chunk *chunk,
     case QRES_CHUNK_INDEX:
         break;
     case QRES_CHUNK_LINK:
-        return fault_set(fault, QRES_E_DATA,
-                         "is a file of packets: use qres packets decode");
+        return fault_set(
+            fault, QRES_E_DATA,
+            "this file contains packets; read it with `qres packets decode`");
     case QRES_CHUNK_PRIOR:
         return fault_at(fault, QRES_E_DATA, chunk->offset,
-                        "PRIOR: is not the first chunk");
+                        "corrupt file: the PRIOR chunk is not the first chunk");
     default:
         result = (chunk->view.type & 0x80) != 0 ? QRES_OK : QRES_E_VERSION;
         break;
     }
     return result == QRES_OK ? result
-                             : fault_at(fault, result, chunk->offset, "%s: %s",
+                             : fault_at(fault, result, chunk->offset,
+                                        "cannot read %s chunk: %s",
                                         chunk_name(chunk->view.type),
                                         qres_result_text(result));
 }

@@ -12,7 +12,8 @@
 #include "input.h"
 
 static int refuse(struct fault *fault) {
-    return fault_set(fault, QRES_E_DATA, "is no prior: see qres train");
+    return fault_set(fault, QRES_E_DATA,
+                     "not a prior file; create one with `qres train`");
 }
 
 static int read_chunk(const uint8_t *bytes, size_t size, uint8_t *prior,
@@ -26,13 +27,15 @@ static int read_chunk(const uint8_t *bytes, size_t size, uint8_t *prior,
     }
     result = qres_chunk_unpack(bytes, size, QRES_PAYLOAD_MAX, &chunk);
     if (result == QRES_E_END) {
-        return fault_at(fault, result, QRES_MAGIC_SIZE + size, "is cut");
+        return fault_at(fault, result, QRES_MAGIC_SIZE + size,
+                        "truncated prior file");
     }
     if (result == QRES_OK) {
         result = qres_prior_unpack(&there, chunk.payload, chunk.payload_size);
     }
     if (result != QRES_OK) {
-        return fault_at(fault, result, QRES_MAGIC_SIZE, "PRIOR: %s",
+        return fault_at(fault, result, QRES_MAGIC_SIZE,
+                        "cannot read PRIOR chunk: %s",
                         qres_result_text(result));
     }
     if (there.bytes == NULL || chunk.size != size) {

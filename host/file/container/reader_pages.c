@@ -18,8 +18,9 @@ int file_reader_group(struct file_reader *reader,
 
     QRES_ASSERT(chunk->view.type == QRES_CHUNK_GROUP);
     if (!reader->has_schema) {
-        return fault_at(fault, QRES_E_DATA, chunk->offset,
-                        "GROUP: there is no good SCHEMA before it");
+        return fault_at(
+            fault, QRES_E_DATA, chunk->offset,
+            "cannot read GROUP chunk: no valid SCHEMA chunk precedes it");
     }
     result = qres_group_unpack(&group->view, chunk->view.payload,
                                chunk->view.payload_size,
@@ -27,7 +28,8 @@ int file_reader_group(struct file_reader *reader,
     if (result == QRES_OK &&
         group->view.schema_version != reader->schema.version) {
         return fault_at(fault, QRES_E_DATA, chunk->offset,
-                        "GROUP: needs SCHEMA version %u, not %u",
+                        "cannot read GROUP chunk: it requires schema version "
+                        "%u, but the current version is %u",
                         (unsigned)group->view.schema_version,
                         (unsigned)reader->schema.version);
     }
@@ -37,7 +39,8 @@ int file_reader_group(struct file_reader *reader,
         result = QRES_E_LIMIT;
     }
     if (result != QRES_OK) {
-        return fault_at(fault, result, chunk->offset, "GROUP: %s",
+        return fault_at(fault, result, chunk->offset,
+                        "cannot read GROUP chunk: %s",
                         qres_result_text(result));
     }
     qres_reader_init(&group->sizes, group->view.sizes, group->view.sizes_size);
@@ -284,7 +287,8 @@ int file_reader_samples(struct file_reader *reader,
             name[0] = ' ';
             name[size + 1] = '\0';
         }
-        return fault_at(fault, result, page->offset, "page of column %u%s: %s",
+        return fault_at(fault, result, page->offset,
+                        "cannot decode a page of column %u%s: %s",
                         (unsigned)column, name, qres_result_text(result));
     }
     return QRES_OK;
@@ -308,7 +312,7 @@ static int read_columns(struct file_reader *reader, struct file_group group,
         file_group_page(&group, &page);
         if (type == QRES_TYPE_BYTES) {
             return fault_at(fault, QRES_E_DATA, page.offset,
-                            "column %u is no column of samples", (unsigned)i);
+                            "column %u is not numeric", (unsigned)i);
         }
         target.samples = samples->bytes + at;
         if (samples->row_size == 0) {

@@ -8,7 +8,8 @@
 static int tell(int result, struct fault *fault) {
     return result == QRES_OK || fault->result != QRES_OK
                ? result
-               : fault_set(fault, result, "%s", qres_result_text(result));
+               : fault_set(fault, result, "cannot restore the text: %s",
+                           qres_result_text(result));
 }
 
 int rewritten_open(struct rewritten *output, const struct source_format *source,

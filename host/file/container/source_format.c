@@ -24,8 +24,9 @@ static int take_rewrite(struct source_format *source, struct fault *fault) {
     qres_reader_init(&reader, source->detail, source->detail_size);
     size = qres_reader_size(&reader, source->detail_size);
     if (reader.error != QRES_OK || size > reader.size - reader.position) {
-        return fault_set(fault, QRES_E_DATA,
-                         "SCHEMA: its note does not tell how text is spelled");
+        return fault_set(
+            fault, QRES_E_DATA,
+            "corrupt SCHEMA chunk: invalid description of the text layout");
     }
     source->kind = SOURCE_CSV;
     source->rewrite = reader.data + reader.position;
@@ -43,7 +44,8 @@ int source_format_read(const struct qres_schema *schema,
     }
     if (schema->note[0] == SOURCE_RAW || schema->note[0] > SOURCE_TYPED) {
         return fault_set(fault, QRES_E_VERSION,
-                         "was made from a kind of input that is not known");
+                         "the file was created from an input format that this "
+                         "build does not support; upgrade QRES");
     }
     source->kind = schema->note[0];
     source->detail = schema->note + 1;
@@ -90,11 +92,10 @@ int source_refuse(const uint8_t *bytes, size_t size, struct fault *fault) {
     static const struct {
         const char *magic;
         const char *words;
-    } known[] = {
-        {"\xff\xfe", "is UTF-16 text: make it UTF-8 before (iconv -f UTF-16 -t "
-                     "UTF-8)"},
-        {"\xfe\xff", "is UTF-16 text: make it UTF-8 before (iconv -f UTF-16 -t "
-                     "UTF-8)"}};
+    } known[] = {{"\xff\xfe", "UTF-16 text is not supported; convert it with "
+                              "`iconv -f UTF-16 -t UTF-8`"},
+                 {"\xfe\xff", "UTF-16 text is not supported; convert it with "
+                              "`iconv -f UTF-16 -t UTF-8`"}};
 
     for (size_t i = 0; i < sizeof known / sizeof known[0]; i++) {
         size_t count = strlen(known[i].magic);
@@ -104,7 +105,8 @@ int source_refuse(const uint8_t *bytes, size_t size, struct fault *fault) {
         }
     }
     return fault_set(fault, QRES_E_ARG,
-                     "is not text: say --type and --channels");
+                     "unrecognised input format (not text, .npy or .qres); for "
+                     "raw samples, specify --type and --channels");
 }
 
 const char *type_name(enum qres_type type) {

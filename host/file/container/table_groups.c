@@ -16,7 +16,8 @@ static int take_schema(struct table_groups *groups, uint64_t offset,
     result = file_reader_next(&groups->reader, &chunk, fault);
     if (result == QRES_OK &&
         (chunk.view.type != QRES_CHUNK_SCHEMA || !groups->reader.has_schema)) {
-        result = fault_at(fault, QRES_E_DATA, offset, "is no SCHEMA");
+        result = fault_at(fault, QRES_E_DATA, offset,
+                          "corrupt file: expected a SCHEMA chunk");
     }
     return result == QRES_OK
                ? table_restorer_schema(&groups->table, &groups->reader, fault)
@@ -38,13 +39,14 @@ int table_groups_open(struct table_groups *groups, const struct input *in,
     }
     if (result == QRES_OK && !groups->reader.has_schema) {
         result = fault_at(fault, QRES_E_DATA, groups->reader.offset,
-                          "does not begin with a SCHEMA");
+                          "the file does not begin with a SCHEMA chunk");
     }
     if (result == QRES_OK) {
         result = source_format_read(&groups->reader.schema, &source, fault);
     }
     if (result == QRES_OK && source.kind != SOURCE_CSV) {
-        result = fault_set(fault, QRES_E_ARG, "was not made from a table");
+        result = fault_set(fault, QRES_E_ARG,
+                           "the file was not created from a text table");
     }
     if (result == QRES_OK) {
         result = table_restorer_schema(&groups->table, &groups->reader, fault);
@@ -79,7 +81,8 @@ static int decode_group_at(struct table_groups *groups, size_t index,
         result = file_reader_next(&groups->reader, &chunk, fault);
     }
     if (result == QRES_OK && chunk.view.type != QRES_CHUNK_GROUP) {
-        result = fault_at(fault, QRES_E_DATA, offset, "is no GROUP");
+        result = fault_at(fault, QRES_E_DATA, offset,
+                          "corrupt file: expected a GROUP chunk");
     }
     return result == QRES_OK
                ? table_restorer_group(&groups->table, &groups->reader, &chunk,

@@ -22,7 +22,7 @@ static int read_dialect(struct table_restorer *table,
     }
     if (result != QRES_OK) {
         return fault_at(fault, result, reader->schema_offset,
-                        "SCHEMA: its note is no dialect of a table");
+                        "corrupt SCHEMA chunk: invalid CSV dialect");
     }
     table->group.columns = table->dialect.columns;
     table->group.column =
@@ -52,10 +52,12 @@ static int read_shape(struct table_restorer *table,
     if (result == QRES_OK && shape->type != column->type) {
         result = QRES_E_DATA;
     }
-    return result == QRES_OK ? result
-                             : fault_at(fault, result, reader->schema_offset,
-                                        "SCHEMA: column %u has no good shape",
-                                        (unsigned)index);
+    return result == QRES_OK
+               ? result
+               : fault_at(
+                     fault, result, reader->schema_offset,
+                     "corrupt SCHEMA chunk: invalid cell format for column %u",
+                     (unsigned)index);
 }
 
 int table_restorer_schema(struct table_restorer *table,
@@ -70,8 +72,9 @@ int table_restorer_schema(struct table_restorer *table,
     if (result == QRES_OK &&
         (schema->column_count != table->dialect.columns + 1 ||
          schema->columns[schema->column_count - 1].type != QRES_TYPE_BYTES)) {
-        return fault_at(fault, QRES_E_DATA, reader->schema_offset,
-                        "SCHEMA: its columns are not those of the table");
+        return fault_at(
+            fault, QRES_E_DATA, reader->schema_offset,
+            "corrupt SCHEMA chunk: the columns do not match the table");
     }
     for (uint32_t i = 0; result == QRES_OK && i < table->dialect.columns; i++) {
         result = read_shape(table, reader, i, fault);
@@ -124,8 +127,9 @@ int table_restorer_group(struct table_restorer *table,
     if (result == QRES_OK &&
         (size_t)group.view.row_count * table->group.columns >
             QRES_TABLE_CELLS_MAX) {
-        return fault_at(fault, QRES_E_LIMIT, chunk->offset,
-                        "GROUP: has too many cells for a table");
+        return fault_at(
+            fault, QRES_E_LIMIT, chunk->offset,
+            "cannot read GROUP chunk: the number of cells exceeds the limit");
     }
     if (result == QRES_OK) {
         result = make_room(table, group.view.row_count, fault);
@@ -147,7 +151,8 @@ int table_restorer_group(struct table_restorer *table,
     result = side_unpack(&table->group, page.bytes, page.size);
     return result == QRES_OK
                ? result
-               : fault_at(fault, result, page.offset, "side data: %s",
+               : fault_at(fault, result, page.offset,
+                          "cannot decode the side data of a row group: %s",
                           qres_result_text(result));
 }
 
@@ -161,7 +166,8 @@ int table_restorer_write(const struct table_restorer *table,
     }
     return result == QRES_OK
                ? result
-               : fault_at(fault, result, chunk->offset, "GROUP: its text: %s",
+               : fault_at(fault, result, chunk->offset,
+                          "cannot restore the text of a row group: %s",
                           qres_result_text(result));
 }
 

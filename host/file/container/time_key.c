@@ -29,7 +29,8 @@ int time_key_columns(struct time_key *key, const struct qres_schema *schema,
             column = column_find(schema, column_count, names, size);
         }
         if (column == UINT32_MAX) {
-            return fault_set(fault, QRES_E_ARG, "--time: no column %.*s",
+            return fault_set(fault, QRES_E_ARG,
+                             "--time: unknown column \"%.*s\"",
                              (int)strcspn(names, ","), names);
         }
         key->columns[key->count++] = column;
@@ -38,7 +39,7 @@ int time_key_columns(struct time_key *key, const struct qres_schema *schema,
         }
         names += size + 1;
     }
-    return fault_set(fault, QRES_E_ARG, "--time: at most %d columns",
+    return fault_set(fault, QRES_E_ARG, "--time accepts at most %d columns",
                      TIME_COLUMNS_MAX);
 }
 
@@ -136,7 +137,7 @@ int time_note_read(struct time_key *key, const struct input *in,
                 ? chunk_read(in, offset, (size_t)head.size, &view, fault)
                 : NULL;
     if (bytes == NULL) {
-        return fault_at(fault, QRES_E_CHECKSUM, offset, "META: is damaged");
+        return fault_at(fault, QRES_E_CHECKSUM, offset, "corrupt META chunk");
     }
     if (view.payload_size <= TIME_NOTE_SIZE) {
         memcpy(text, view.payload, view.payload_size);

@@ -57,8 +57,9 @@ int npy_output_write(struct npy_output *output, uint8_t *rows, size_t count,
 
     if (qres_array_is_converted(array) &&
         row_size != qres_array_row_size(array)) {
-        return fault_set(fault, QRES_E_DATA,
-                         "GROUP: its columns differ from the array's header");
+        return fault_set(
+            fault, QRES_E_DATA,
+            "corrupt GROUP chunk: the columns do not match the NumPy header");
     }
     qres_array_swap_bytes(array, rows, count * row_size);
     if (!array->is_fortran) {

@@ -182,5 +182,6 @@ int text_pipeline_run(struct file_reader *reader, struct file_chunk *chunk,
     }
     return result == QRES_OK || fault->result != QRES_OK
                ? result
-               : fault_set(fault, result, "%s", qres_result_text(result));
+               : fault_set(fault, result, "cannot restore the text: %s",
+                           qres_result_text(result));
 }

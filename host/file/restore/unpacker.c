@@ -65,7 +65,7 @@ static int write_head(struct restorer *restorer, struct fault *fault) {
     }
     if (result != QRES_OK || !is_array_of(array, &restorer->reader.schema)) {
         return fault_at(fault, QRES_E_DATA, restorer->chunk.offset,
-                        "SCHEMA: its note is no header of an array");
+                        "corrupt SCHEMA chunk: invalid NumPy header");
     }
     return output_write(restorer->job->out, array->head.data, array->head.size,
                         fault);
@@ -92,7 +92,8 @@ static int open_text(struct restorer *restorer, struct fault *fault) {
     }
     return result == QRES_OK || fault->result != QRES_OK
                ? result
-               : fault_set(fault, result, "%s", qres_result_text(result));
+               : fault_set(fault, result, "cannot restore the text: %s",
+                           qres_result_text(result));
 }
 
 /* As restore_rows() does it, and the main loop behind that. */
@@ -184,9 +185,11 @@ static int begin(struct restorer *restorer, struct fault *fault) {
     }
     if (wanted != SOURCE_COUNT && wanted != restorer->source.kind &&
         (wanted != SOURCE_RAW || restorer->source.kind != SOURCE_NPY)) {
-        return fault_set(fault, QRES_E_ARG, "was made from a %s file, not %s",
-                         source_suffix(restorer->source.kind),
-                         source_suffix(wanted));
+        return fault_set(
+            fault, QRES_E_ARG,
+            "the file was created from %s input and cannot be restored as %s; "
+            "keep the original extension, or convert it with `qres cat`",
+            source_suffix(restorer->source.kind), source_suffix(wanted));
     }
     if (restorer->source.kind == SOURCE_CSV) {
         return open_text(restorer, fault);
@@ -235,7 +238,7 @@ static int restore_samples(struct restorer *restorer, struct fault *fault) {
     }
     if (result == QRES_OK && row_size == 0) {
         return fault_at(fault, QRES_E_DATA, restorer->chunk.offset,
-                        "GROUP: has no samples");
+                        "corrupt GROUP chunk: no numeric columns");
     }
     if (result == QRES_OK) {
         result = make_room(restorer, group.view.row_count, row_size, fault);
@@ -316,15 +319,17 @@ int unpack(const struct unpack_job *job, struct unpack_counts *counts,
     }
     if (result == QRES_OK && !restorer.reader.is_complete) {
         result = fault_at(fault, QRES_E_END, restorer.reader.offset,
-                          "is cut: it does not end with END");
+                          "truncated file: missing END chunk");
     }
     if (result == QRES_OK && restorer.source.kind == SOURCE_NPY &&
         job->wanted != SOURCE_RAW && counts->rows != restorer.npy.array.rows) {
-        result = fault_set(fault, QRES_E_DATA,
-                           job->in->can_seek
-                               ? "its header has another number of rows"
-                               : "was appended to, and cannot be read from "
-                                 "a pipe");
+        result =
+            fault_set(fault, QRES_E_DATA,
+                      job->in->can_seek
+                          ? "corrupt file: the row count does not match the "
+                            "stored NumPy header"
+                          : "a NumPy array with appended rows cannot be "
+                            "restored from a pipe; specify the file by name");
     }
     if (result == QRES_OK) {
         result = npy_output_finish(&restorer.npy, job->out, fault);

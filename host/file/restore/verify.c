@@ -135,7 +135,8 @@ static int check_rows(struct check *check, struct file_group *group,
     return result == QRES_OK
                ? result
                : fault_at(fault, result, check->chunk.offset,
-                          "GROUP: its text: %s", qres_result_text(result));
+                          "cannot restore the text of a row group: %s",
+                          qres_result_text(result));
 }
 
 /* Nulls and dictionaries must agree with the pages. */
@@ -225,7 +226,8 @@ static int check_entry(struct check *check, struct qres_index_reader *reader,
     if (result == QRES_OK && (!same_group(&place, &seen->place) ||
                               reader->column_count != seen->column_count)) {
         return fault_at(fault, QRES_E_DATA, check->chunk.offset,
-                        "INDEX: differs from the group at %" PRIu64,
+                        "corrupt INDEX chunk: it does not match the row group "
+                        "at byte %" PRIu64,
                         seen->place.offset);
     }
     for (uint32_t i = 0; result == QRES_OK && i < seen->column_count; i++) {
@@ -234,8 +236,8 @@ static int check_entry(struct check *check, struct qres_index_reader *reader,
         result = qres_index_next_column(reader, &column);
         if (result == QRES_OK && !same_column(&column, &seen->columns[i])) {
             return fault_at(fault, QRES_E_DATA, check->chunk.offset,
-                            "INDEX: differs from column %u of the group at "
-                            "%" PRIu64,
+                            "corrupt INDEX chunk: it does not match column %u "
+                            "of the row group at byte %" PRIu64,
                             (unsigned)i, seen->place.offset);
         }
     }
@@ -262,7 +264,7 @@ static void add_rows(struct check *check, const struct qres_index_group *place,
         if (fault->has_offset && fault->offset >= place->offset &&
             fault->offset - place->offset < place->size) {
             (void)snprintf(fault->reason + size, sizeof fault->reason - size,
-                           ": rows %" PRIu64 ":%" PRIu64 " cannot be read",
+                           "; rows %" PRIu64 ":%" PRIu64 " cannot be read",
                            first, first + place->row_count);
         }
     }
@@ -296,20 +298,22 @@ static int check_index(struct check *check, struct fault *fault) {
 
     if (result == QRES_OK && check->fault_count == 0 &&
         reader.previous != check->index_offset) {
-        return fault_at(fault, QRES_E_DATA, check->chunk.offset,
-                        "INDEX: does not name the INDEX before");
+        return fault_at(
+            fault, QRES_E_DATA, check->chunk.offset,
+            "corrupt INDEX chunk: wrong offset of the previous INDEX chunk");
     }
     if (result == QRES_OK && check->fault_count == 0 &&
         (reader.group_count > check->group_count ||
          reader.group_count > SEEN_MAX)) {
-        return fault_at(fault, QRES_E_DATA, check->chunk.offset,
-                        "INDEX: has %u groups, there are %zu",
-                        (unsigned)reader.group_count, check->group_count);
+        return fault_at(
+            fault, QRES_E_DATA, check->chunk.offset,
+            "corrupt INDEX chunk: it lists %u row groups, but %zu were found",
+            (unsigned)reader.group_count, check->group_count);
     }
     if (result == QRES_OK && check->fault_count == 0 &&
         reader.first_row != first_row_of(check, reader.group_count)) {
         return fault_at(fault, QRES_E_DATA, check->chunk.offset,
-                        "INDEX: tells %" PRIu64 " rows before its first group",
+                        "corrupt INDEX chunk: wrong first row number %" PRIu64,
                         reader.first_row);
     }
     /* What is damaged before it need not be told twice. */
@@ -327,14 +331,16 @@ static int check_index(struct check *check, struct fault *fault) {
     check->group_count = 0;
     return result == QRES_OK ? result
                              : fault_at(fault, result, check->chunk.offset,
-                                        "INDEX: %s", qres_result_text(result));
+                                        "cannot read INDEX chunk: %s",
+                                        qres_result_text(result));
 }
 
 static int check_end(const struct check *check, struct fault *fault) {
     if (check->fault_count == 0 &&
         check->reader.index_offset != check->index_offset) {
-        return fault_at(fault, QRES_E_DATA, check->chunk.offset,
-                        "END: does not name the last INDEX");
+        return fault_at(
+            fault, QRES_E_DATA, check->chunk.offset,
+            "corrupt END chunk: wrong offset of the last INDEX chunk");
     }
     return QRES_OK;
 }
@@ -383,7 +389,8 @@ void check_all(struct check *check, struct input *in,
         if (result == QRES_OK) {
             result = check_chunk(check, &fault);
             if (result != QRES_OK && fault.result == QRES_OK) {
-                (void)fault_set(&fault, result, "%s", qres_result_text(result));
+                (void)fault_set(&fault, result, "cannot verify: %s",
+                                qres_result_text(result));
             }
         }
         if (result != QRES_OK && !(lost && faulty)) {
@@ -399,7 +406,7 @@ void check_all(struct check *check, struct input *in,
         check_note(check, &fault);
     } else if (check->fault_count == 0 && !check->reader.is_complete) {
         (void)fault_at(&fault, QRES_E_END, check->reader.offset,
-                       "is cut: it does not end with END");
+                       "truncated file: missing END chunk");
         check_note(check, &fault);
     }
 }

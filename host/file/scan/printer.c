@@ -131,7 +131,8 @@ static int print_table_group(struct printer *printer, struct fault *fault) {
     return result == QRES_OK
                ? result
                : fault_at(fault, result, printer->chunk.offset,
-                          "GROUP: its text: %s", qres_result_text(result));
+                          "cannot restore the text of a row group: %s",
+                          qres_result_text(result));
 }
 
 /* ---- rows of typed tables and arrays ----------------------------------- */
@@ -244,7 +245,7 @@ static int print_in_order(struct printer *printer, struct fault *fault) {
             return printer->reader.is_complete
                        ? QRES_OK
                        : fault_at(fault, QRES_E_END, printer->reader.offset,
-                                  "is cut: it does not end with END");
+                                  "truncated file: missing END chunk");
         }
         if (printer->chunk.view.type == QRES_CHUNK_SCHEMA) {
             result = adopt_schema(printer, fault);
@@ -267,7 +268,8 @@ static int go_to(struct printer *printer, uint64_t offset, unsigned type,
     if (result == QRES_OK && printer->chunk.view.type != type) {
         result =
             fault_at(fault, QRES_E_DATA, offset,
-                     "INDEX: there is no %s at that byte", chunk_name(type));
+                     "corrupt INDEX chunk: no %s chunk at the listed offset",
+                     chunk_name(type));
     }
     return result;
 }
@@ -300,8 +302,9 @@ static int print_place(struct printer *printer, const struct group_place *place,
     }
     if (result == QRES_OK &&
         printer->group_row != place->first_row + place->group.row_count) {
-        result = fault_at(fault, QRES_E_DATA, place->group.offset,
-                          "INDEX: tells other rows than the GROUP");
+        result = fault_at(
+            fault, QRES_E_DATA, place->group.offset,
+            "corrupt INDEX chunk: the row count does not match the row group");
     }
     return result;
 }
@@ -321,7 +324,7 @@ int printer_next(struct printer *printer, bool *more, struct fault *fault) {
     *more = false;
     return !index->is_complete && index->rows < printer->end_row
                ? fault_at(fault, QRES_E_END, index->end,
-                          "is cut: no whole chunk follows")
+                          "truncated file: no further complete chunk")
                : QRES_OK;
 }
 
@@ -396,7 +399,7 @@ static int begin(struct printer *printer, struct fault *fault) {
     }
     if (result == QRES_OK && !printer->reader.has_schema) {
         result = fault_at(fault, QRES_E_DATA, printer->chunk.offset,
-                          "does not begin with a SCHEMA");
+                          "the file does not begin with a SCHEMA chunk");
     }
     if (result == QRES_OK) {
         result = source_format_read(&printer->reader.schema, &printer->source,
@@ -488,7 +491,8 @@ int printer_open(struct printer *printer, const struct print_job *job,
     result = begin(printer, fault);
     return result == QRES_OK || fault->result != QRES_OK
                ? result
-               : fault_set(fault, result, "%s", qres_result_text(result));
+               : fault_set(fault, result, "cannot read rows: %s",
+                           qres_result_text(result));
 }
 
 int print_rows(const struct print_job *job, struct qres_counts *counts,
@@ -508,7 +512,8 @@ int print_rows(const struct print_job *job, struct qres_counts *counts,
         result = rewritten_finish(&printer.spelled, job->out, fault);
     }
     if (result != QRES_OK && fault->result == QRES_OK) {
-        (void)fault_set(fault, result, "%s", qres_result_text(result));
+        (void)fault_set(fault, result, "cannot read rows: %s",
+                        qres_result_text(result));
     }
     printer_close(&printer);
     return result;

@@ -14,7 +14,8 @@
 static int take_column(struct printer *printer, uint32_t column,
                        struct fault *fault) {
     if (printer->positions[column] != UINT32_MAX) {
-        return fault_set(fault, QRES_E_ARG, "--columns: column %u comes twice",
+        return fault_set(fault, QRES_E_ARG,
+                         "--columns: column %u is listed twice",
                          (unsigned)column);
     }
     printer->is_whole = printer->is_whole && column == printer->chosen_count;
@@ -36,7 +37,7 @@ static int refuse_column(const struct printer *printer, const char *name,
     for (uint32_t i = 0; i < printer->column_count; i++) {
         near_word_try(&meant, column_name(&printer->reader.schema, i, own));
     }
-    return fault_set(fault, QRES_E_ARG, "--columns: no column %.*s%s",
+    return fault_set(fault, QRES_E_ARG, "--columns: unknown column \"%.*s\"%s",
                      (int)meant.size, name, meant.hint);
 }
 
@@ -144,7 +145,9 @@ static int choose_row_range(struct printer *printer, struct fault *fault) {
                read_row(&at, UINT64_MAX, &printer->end_row) && *at == '\0';
     }
     if (!good || printer->end_row < printer->first_row) {
-        return fault_set(fault, QRES_E_ARG, "--rows: %s is no I:J",
+        return fault_set(fault, QRES_E_ARG,
+                         "invalid --rows value '%.60s': expected a row number "
+                         "or a range I:J with I <= J, such as 0:100",
                          printer->job->rows);
     }
     return QRES_OK;

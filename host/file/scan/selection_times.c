@@ -50,12 +50,14 @@ static int read_bounds(struct time_filter *filter, const struct print_job *job,
 
     if (job->from != NULL && !read_bound(format, job->from, &filter->from)) {
         return fault_set(fault, QRES_E_ARG,
-                         "--from: %s is no time like 2025-06-01 12:00 or %s",
+                         "invalid --from value '%.60s': expected a time such "
+                         "as 2025-06-01 12:00 or in the format %s",
                          job->from, format);
     }
     if (job->to != NULL && !read_bound(format, job->to, &filter->to)) {
         return fault_set(fault, QRES_E_ARG,
-                         "--to: %s is no time like 2025-06-01 12:00 or %s",
+                         "invalid --to value '%.60s': expected a time such as "
+                         "2025-06-01 12:00 or in the format %s",
                          job->to, format);
     }
     return QRES_OK;
@@ -69,12 +71,13 @@ static int refuse(const struct printer *printer,
 
     if (printer->column_count == 0) {
         return fault_set(fault, QRES_E_ARG,
-                         "--from and --to need a column of times");
+                         "--from and --to require a timestamp column, but the "
+                         "file has none");
     }
     return fault_set(
         fault, QRES_E_ARG,
-        "--from and --to need a column of times, and \"%.60s\" "
-        "does not read as one: see --time and --time-format",
+        "--from and --to require a timestamp column, but \"%.60s\" does not "
+        "contain timestamps; specify --time and --time-format",
         column_name(&printer->reader.schema, times->looked_at, name));
 }
 
@@ -157,7 +160,8 @@ static int add_filter(struct printer *printer, const struct time_key *key,
     int result = time_rows_open(&filter->rows, &printer->table.dialect, key);
 
     if (result != QRES_OK) {
-        return fault_set(fault, result, "%s", qres_result_text(result));
+        return fault_set(fault, result, "cannot read timestamps: %s",
+                         qres_result_text(result));
     }
     for (uint32_t i = 0; i < key->count; i++) {
         printer->is_decoded[key->columns[i]] = true;
@@ -249,7 +253,8 @@ int selection_times(struct printer *printer, struct fault *fault) {
     }
     if (printer->source.kind != SOURCE_CSV) {
         return fault_set(fault, QRES_E_ARG,
-                         "--from and --to need a column of times");
+                         "--from and --to require a timestamp column, but the "
+                         "file has none");
     }
     result = find_times(printer, times, fault);
     if (result == QRES_OK && times->key.count != 0) {

@@ -30,8 +30,8 @@ static bool is_same_key(const struct time_key *a, const struct time_key *b) {
 static int report_mismatch(const struct schema_check *check, const char *what,
                            const char *name, struct fault *fault) {
     return fault_at(fault, QRES_E_DATA, check->record.offset,
-                    "META: the recorded schema has the wrong %s%.40s; "
-                    "decompress the file and compress it again",
+                    "corrupt META chunk: the stored schema has the wrong "
+                    "%s%.40s; decompress the file and compress it again",
                     what, name);
 }
 
@@ -83,7 +83,7 @@ static int verify_record(struct schema_check *check,
          !is_same_key(&check->times.other, &recorded->other) ||
          check->times.is_given != recorded->is_given ||
          check->times.looked_at != recorded->looked_at)) {
-        result = report_mismatch(check, "time key", "", fault);
+        result = report_mismatch(check, "timestamp column", "", fault);
     }
     for (uint32_t i = 0; result == QRES_OK && i < check->record.column_count;
          i++) {

@@ -68,7 +68,7 @@ static int check_format(struct time_key *key, const struct qres_schema *schema,
     return result != QRES_OK || reads
                ? result
                : fault_set(fault, QRES_E_ARG,
-                           "--time-format: no cell of %.60s reads as %s", name,
+                           "--time-format: no cell in %.60s matches %s", name,
                            key->format);
 }
 
@@ -90,7 +90,7 @@ int time_choice_check(const struct time_choice *choice, struct time_key *key,
     return qres_moment_format(choice->format, key->format)
                ? check_format(key, schema, dialect, group, fault)
                : fault_set(fault, QRES_E_ARG,
-                           "--time-format: %.60s is no format of times such "
-                           "as %%d.%%m.%%Y %%H:%%M",
+                           "invalid --time-format value '%.60s': expected a "
+                           "format such as %%d.%%m.%%Y %%H:%%M",
                            choice->format);
 }

@@ -267,7 +267,8 @@ int time_columns_settle(struct time_columns *times, struct table_groups *groups,
     free(wanted);
     return result == QRES_OK
                ? result
-               : fault_set(fault, result, "%s", qres_result_text(result));
+               : fault_set(fault, result, "cannot read timestamps: %s",
+                           qres_result_text(result));
 }
 
 /* ---- wishes ------------------------------------------------------------- */
@@ -325,8 +326,9 @@ static int read_wish(struct time_key *key, const struct table_groups *groups,
 
     for (uint32_t i = 0; i < key->count; i++) {
         if (key->columns[i] >= groups->column_count) {
-            return fault_at(fault, QRES_E_DATA, groups->index.note_offset,
-                            "META: names no column of the table");
+            return fault_at(
+                fault, QRES_E_DATA, groups->index.note_offset,
+                "corrupt META chunk: the timestamp column does not exist");
         }
     }
     if (result == QRES_OK && choice->columns != NULL) {
@@ -337,8 +339,8 @@ static int read_wish(struct time_key *key, const struct table_groups *groups,
     if (result == QRES_OK && choice->format != NULL &&
         !qres_moment_format(choice->format, key->format)) {
         result = fault_set(fault, QRES_E_ARG,
-                           "--time-format: %.60s is no format of times such "
-                           "as %%d.%%m.%%Y %%H:%%M",
+                           "invalid --time-format value '%.60s': expected a "
+                           "format such as %%d.%%m.%%Y %%H:%%M",
                            choice->format);
     }
     return result;
@@ -362,7 +364,8 @@ int time_columns_guess(struct time_columns *times, struct table_groups *groups,
     time_texts_close(&finder.texts);
     return result == QRES_OK
                ? result
-               : fault_set(fault, result, "%s", qres_result_text(result));
+               : fault_set(fault, result, "cannot read timestamps: %s",
+                           qres_result_text(result));
 }
 
 int time_columns_find(struct time_columns *times, struct table_groups *groups,

@@ -129,7 +129,8 @@ int time_span_find(struct time_span *span, const struct time_key *key,
     time_rows_close(&rows);
     return result == QRES_OK
                ? result
-               : fault_set(fault, result, "%s", qres_result_text(result));
+               : fault_set(fault, result, "cannot read timestamps: %s",
+                           qres_result_text(result));
 }
 
 int time_span_add(struct time_span *span, const struct time_key *key,

@@ -312,7 +312,8 @@ int typed_schema_check(const struct batch_schema *schema, struct fault *fault) {
     return result == QRES_E_LIMIT
                ? fault_set(fault, result,
                            "the note and the categories exceed the limit of "
-                           "%zu bytes; store the largest as plain columns",
+                           "%zu bytes; store the largest categorical columns "
+                           "as plain columns",
                            TYPED_EXTRAS_MAX)
                : fault_code(fault, result);
 }

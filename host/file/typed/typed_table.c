@@ -82,7 +82,7 @@ int typed_table_schema(struct typed_table *table,
         is_array != table->is_array ||
         (!is_array && schema->columns[count].type != QRES_TYPE_BYTES)) {
         return fault_at(fault, QRES_E_DATA, reader->schema_offset,
-                        "SCHEMA: another number of columns");
+                        "corrupt SCHEMA chunk: wrong number of columns");
     }
     for (uint32_t i = 0; i < count; i++) {
         result = adopt_column(table, schema, i, is_first);
@@ -90,12 +90,12 @@ int typed_table_schema(struct typed_table *table,
             return fault_code(fault, result);
         }
         if (result != QRES_OK) {
-            return fault_at(fault, result, reader->schema_offset,
-                            is_array
-                                ? "SCHEMA: column %u is no column of samples"
-                                : "SCHEMA: column %u has an invalid or "
-                                  "unknown type",
-                            (unsigned)i);
+            return fault_at(
+                fault, result, reader->schema_offset,
+                is_array ? "corrupt SCHEMA chunk: column %u is not numeric"
+                         : "cannot read SCHEMA chunk: column %u has an invalid "
+                           "or unknown type",
+                (unsigned)i);
         }
     }
     return QRES_OK;
@@ -118,7 +118,7 @@ static int read_extras(struct batch_schema *schema, const struct input *in,
     free(bytes);
     return result == QRES_OK || result == QRES_E_MEMORY
                ? fault_code(fault, result)
-               : fault_at(fault, result, offset, "META: is damaged");
+               : fault_at(fault, result, offset, "corrupt META chunk");
 }
 
 /* Only a SCHEMA that has rows counts: a killed append may leave another. */
@@ -212,7 +212,8 @@ int typed_table_group(struct typed_table *table, struct file_reader *reader,
     }
     return result == QRES_OK
                ? result
-               : fault_at(fault, result, side.offset, "side data: %s",
+               : fault_at(fault, result, side.offset,
+                          "cannot decode the side data of a row group: %s",
                           qres_result_text(result));
 }
 
@@ -414,8 +415,8 @@ int typed_table_read(struct typed_table *table, struct file_reader *reader,
     return result == QRES_OK || result == QRES_E_MEMORY
                ? fault_code(fault, result)
                : fault_at(fault, result, parts->page.offset,
-                          "values of column %u: %s", (unsigned)column,
-                          qres_result_text(result));
+                          "cannot decode the values of column %u: %s",
+                          (unsigned)column, qres_result_text(result));
 }
 
 void typed_table_close(struct typed_table *table) {

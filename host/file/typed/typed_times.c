@@ -33,7 +33,8 @@ int typed_times_choose(struct typed_times *times,
     if (result == QRES_OK && choice->format != NULL &&
         !qres_moment_format(choice->format, key->format)) {
         result = fault_set(fault, QRES_E_ARG,
-                           "--time-format: %.60s is not a format of times",
+                           "invalid --time-format value '%.60s': expected a "
+                           "format such as %%d.%%m.%%Y %%H:%%M",
                            choice->format);
     }
     times->is_given = key->count != 0 || key->format[0] != '\0';

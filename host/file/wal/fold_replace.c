@@ -17,7 +17,7 @@
 static int remove_empty_log(struct row_tail *tail, struct fault *fault) {
     int result = unlink(tail->path) == 0
                      ? folder_keep(tail->path, fault)
-                     : fault_system(fault, "cannot remove its write-ahead log");
+                     : fault_system(fault, "cannot remove the write-ahead log");
 
     tail->is_own = false;
     row_tail_close(tail);

@@ -192,7 +192,8 @@ int grow_check_names(const struct input *file, const struct row_text *names,
          (dialect.head.size != 0 &&
           (dialect.head.size != names->size ||
            memcmp(dialect.head.data, names->bytes, names->size) != 0)))) {
-        result = fault_set(fault, QRES_E_DATA, "its table has other columns");
+        result = fault_set(fault, QRES_E_DATA,
+                           "the existing file has different columns");
     }
     qres_dialect_free(&dialect);
     append_job_close(&job);

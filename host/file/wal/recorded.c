@@ -85,7 +85,9 @@ static int open_both(struct input *file, struct row_tail *tail,
         }
     }
     return result == QRES_OK && !is_steady
-               ? fault_set(fault, QRES_E_IO, "changes all the time")
+               ? fault_set(fault, QRES_E_IO,
+                           "cannot get a consistent snapshot because the file "
+                           "keeps changing; try again")
                : result;
 }
 

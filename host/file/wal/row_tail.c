@@ -90,7 +90,8 @@ static int take_rows(struct row_tail *tail, struct fault *fault) {
     }
     memcpy(line, text->data, LINE_SIZE);
     if (!read_line(tail, line)) {
-        return fault_set(fault, QRES_E_DATA, "%s has no rows of QRES",
+        return fault_set(fault, QRES_E_DATA,
+                         "%s is not a QRES write-ahead log; move it elsewhere",
                          tail->path);
     }
     text->size -= LINE_SIZE;
@@ -133,10 +134,13 @@ int row_tail_open(struct row_tail *tail, const char *path,
     while (result == QRES_OK && tail->fd < 0) {
         tail->fd = open(tail->path, O_RDWR | O_CREAT | O_CLOEXEC, 0666);
         if (tail->fd < 0) {
-            return fault_system(fault, "cannot open its -tail");
+            return fault_system(fault,
+                                "cannot open the write-ahead log (-tail)");
         }
         if (flock(tail->fd, LOCK_EX | LOCK_NB) != 0) {
-            return fault_set(fault, QRES_E_IO, "another program records to it");
+            return fault_set(
+                fault, QRES_E_IO,
+                "file is locked by another process that is writing to it");
         }
         /* Whoever closed it just now has taken its name away. */
         if (!row_tail_has_name(tail)) {
@@ -166,7 +170,9 @@ int row_tail_borrow(struct row_tail *tail, const char *path, int fd,
         result = row_tail_read(tail, fault);
     }
     if (result == QRES_OK && tail->saved < size) {
-        result = fault_set(fault, QRES_E_DATA, "its -tail lost rows");
+        result = fault_set(fault, QRES_E_DATA,
+                           "the write-ahead log (-tail) has lost rows that "
+                           "were written to it");
     }
     tail->saved = size;
     tail->rows.size = (size_t)size;
@@ -189,7 +195,8 @@ int row_tail_look(struct row_tail *tail, const char *path,
     if (tail->fd < 0) {
         return errno == ENOENT || errno == ENOTDIR
                    ? QRES_OK
-                   : fault_system(fault, "cannot open its -tail");
+                   : fault_system(fault,
+                                  "cannot open the write-ahead log (-tail)");
     }
     return row_tail_read(tail, fault);
 }
@@ -205,7 +212,8 @@ int row_tail_claim(struct row_tail *tail, const char *path, bool replaces,
     result = row_tail_open(tail, path, fault);
     return result == QRES_OK && tail->rows.size != 0 && !replaces
                ? fault_set(fault, QRES_E_EXISTS,
-                           "exists as recorded rows; -f would replace them")
+                           "a write-ahead log (-tail) with rows already exists "
+                           "for this file; use -f to overwrite it")
                : result;
 }
 
@@ -219,7 +227,7 @@ static int write_at(const struct row_tail *tail, const void *bytes, size_t size,
         ssize_t count = pwrite(tail->fd, at, size, (off_t)offset);
 
         if (count < 0 && errno != EINTR) {
-            return fault_system(fault, "cannot write its write-ahead log");
+            return fault_system(fault, "cannot write the write-ahead log");
         }
         at += count > 0 ? count : 0;
         offset += count > 0 ? (uint64_t)count : 0;
@@ -245,7 +253,7 @@ int row_tail_repair(struct row_tail *tail, struct fault *fault) {
                          "file again to recover it");
     }
     if (tail->has_excess && ftruncate(tail->fd, size) != 0) {
-        return fault_system(fault, "cannot truncate its write-ahead log");
+        return fault_system(fault, "cannot truncate the write-ahead log");
     }
     tail->has_excess = false;
     return QRES_OK;
@@ -299,7 +307,7 @@ int row_tail_add(struct row_tail *tail, const struct row_text *pieces,
 int row_tail_sync(struct row_tail *tail, struct fault *fault) {
     int result = fdatasync(tail->fd) == 0
                      ? QRES_OK
-                     : fault_system(fault, "cannot write its write-ahead log");
+                     : fault_system(fault, "cannot write the write-ahead log");
 
     if (result == QRES_OK && !tail->has_name) {
         result = folder_keep(tail->path, fault);
@@ -345,7 +353,7 @@ int row_tail_clear(struct row_tail *tail, struct fault *fault) {
     tail->has_excess = true;
     result = row_tail_repair(tail, fault);
     return result == QRES_OK && fdatasync(tail->fd) != 0
-               ? fault_system(fault, "cannot empty its write-ahead log")
+               ? fault_system(fault, "cannot empty the write-ahead log")
                : result;
 }
 

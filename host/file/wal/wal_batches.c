@@ -219,7 +219,7 @@ int wal_batches_pack(struct qres_cell lines, struct append_job *job,
             has_same_columns(&schema, job)
                 ? append_job_continue(job, next, fault)
                 : fault_set(fault, QRES_E_DATA,
-                            "its write-ahead log belongs to another table");
+                            "the write-ahead log belongs to a different table");
     }
     if (result == QRES_OK) {
         result = typed_packer_open(&packer, next, &schema, fault);
@@ -239,5 +239,5 @@ int wal_batches_pack(struct qres_cell lines, struct append_job *job,
     qres_buffer_free(&bytes);
     return result == QRES_OK || result == QRES_E_MEMORY
                ? fault_code(fault, result)
-               : fault_set(fault, result, "its write-ahead log is damaged");
+               : fault_set(fault, result, "the write-ahead log is corrupt");
 }

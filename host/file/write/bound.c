@@ -40,8 +40,10 @@ static int read_item(double *of, const struct qres_schema *columns,
         name--;
     }
     if (!read_number(item + name, size - name, &value)) {
-        return fault_set(fault, QRES_E_ARG, "%s: %.*s is no bound", option,
-                         (int)size, item);
+        return fault_set(fault, QRES_E_ARG,
+                         "invalid %s value '%.*s': expected a non-negative "
+                         "number E or NAME=E",
+                         option, (int)size, item);
     }
     if (name == 0) {
         for (uint32_t i = 0; i < columns->column_count; i++) {
@@ -51,8 +53,8 @@ static int read_item(double *of, const struct qres_schema *columns,
     }
     column = column_find(columns, columns->column_count, item, name - 1);
     if (column == UINT32_MAX) {
-        return fault_set(fault, QRES_E_ARG, "%s: no column %.*s", option,
-                         (int)name - 1, item);
+        return fault_set(fault, QRES_E_ARG, "%s: unknown column \"%.*s\"",
+                         option, (int)name - 1, item);
     }
     of[column] = value;
     return QRES_OK;
@@ -70,8 +72,8 @@ static int read_list(double *of, const struct qres_schema *columns,
 
         if (list != whole && memchr(list, '=', size) == NULL) {
             return fault_set(fault, QRES_E_ARG,
-                             "%s: %s: a bound after a comma needs a column, "
-                             "NAME=E; decimals take a point",
+                             "invalid %s value '%.80s': expected NAME=E after "
+                             "a comma; write decimals with a point",
                              option, whole);
         }
         result = read_item(of, columns, option, list, size, fault);
@@ -181,7 +183,8 @@ static int begin_measure(const struct bounds *bounds, const struct input *in,
                          struct spread **spreads, struct fault *fault) {
     if (!in->can_seek) {
         return fault_set(fault, QRES_E_ARG,
-                         "--max-error-rel needs a file that can be read twice");
+                         "--max-error-rel reads the input twice and requires a "
+                         "regular file, not a pipe");
     }
     *spreads = calloc(bounds->count, sizeof **spreads);
     return *spreads != NULL ? QRES_OK
@@ -313,7 +316,8 @@ int bounds_measure_table(struct bounds *bounds, const struct input *in,
     }
     return result == QRES_OK
                ? result
-               : fault_set(fault, result, "%s", qres_result_text(result));
+               : fault_set(fault, result, "cannot apply the error bound: %s",
+                           qres_result_text(result));
 }
 
 /* ---- the note ----------------------------------------------------------- */

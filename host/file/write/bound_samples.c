@@ -97,7 +97,8 @@ int bound_samples_open(struct bound_samples *samples, struct pack_job *job,
     bounds_close(&bounds);
     return result == QRES_OK
                ? result
-               : fault_set(fault, result, "%s", qres_result_text(result));
+               : fault_set(fault, result, "cannot apply the error bound: %s",
+                           qres_result_text(result));
 }
 
 void bound_samples_round(const struct bound_samples *samples, uint8_t *rows,

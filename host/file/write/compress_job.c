@@ -25,8 +25,9 @@ int compress_job_open(struct compress_job *job,
                          fault);
     if (result == QRES_OK && job->pack.kind != SOURCE_CSV &&
         (time->columns != NULL || time->format != NULL)) {
-        result = fault_set(fault, QRES_E_ARG,
-                           "--time and --time-format are for tables");
+        result =
+            fault_set(fault, QRES_E_ARG,
+                      "--time and --time-format apply only to text tables");
     }
     if (result == QRES_OK) {
         result =
@@ -52,10 +53,9 @@ int level_choose(const char *name, uint8_t *level, struct fault *fault) {
             return QRES_OK;
         }
     }
-    return name == NULL
-               ? QRES_OK
-               : fault_set(
-                     fault, QRES_E_ARG,
-                     "level %.40s is none of fast, edge, best and archive",
-                     name);
+    return name == NULL ? QRES_OK
+                        : fault_set(fault, QRES_E_ARG,
+                                    "invalid level '%.40s': expected fast, "
+                                    "edge, best or archive",
+                                    name);
 }

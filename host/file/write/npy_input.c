@@ -20,7 +20,7 @@ static int read_stored(const struct npy_input *input, uint64_t offset,
     result = input_read_at(&input->stored, offset, out, size, &got, fault);
     return result == QRES_OK && got != size
                ? fault_at(fault, QRES_E_END, offset + got,
-                          "ends before its array is complete")
+                          "truncated NumPy file: the array data is incomplete")
                : result;
 }
 
@@ -124,12 +124,13 @@ static int check_stored_size(const struct npy_input *input,
     if (size < array->head.size ||
         (size - array->head.size) / row_size < array->rows) {
         return fault_at(fault, QRES_E_END, size,
-                        "ends before its array is complete");
+                        "truncated NumPy file: the array data is incomplete");
     }
     end = array->head.size + array->rows * row_size;
     return size == end
                ? QRES_OK
-               : fault_at(fault, QRES_E_DATA, end, "bytes follow the array");
+               : fault_at(fault, QRES_E_DATA, end,
+                          "unexpected data after the end of the NumPy array");
 }
 
 int npy_input_open(struct npy_input *input, const struct qres_array *array,

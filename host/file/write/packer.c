@@ -62,7 +62,9 @@ static int check_group(const struct pack_job *job,
     most = most < QRES_ROWS_MAX ? most : QRES_ROWS_MAX;
     if (job->group > most) {
         return fault_set(fault, QRES_E_ARG,
-                         "--group: at most %zu rows of %u columns", most,
+                         "invalid --group value '%u': expected at most %zu "
+                         "rows for %u column(s)",
+                         (unsigned)job->group, most,
                          (unsigned)config->column_count);
     }
     config->rows = job->group;
@@ -97,18 +99,18 @@ int packer_open(struct packer *packer, const struct pack_job *job,
     }
     result = qres_encoder_size(config, &size);
     if (result != QRES_OK) {
-        return fault_set(fault, result, "%s", qres_result_text(result));
+        return fault_set(fault, result, "cannot compress: %s",
+                         qres_result_text(result));
     }
     packer->memory = malloc(size);
     if (packer->memory == NULL) {
         return fault_set(fault, QRES_E_MEMORY,
-                         "%zu bytes of memory are "
-                         "needed",
-                         size);
+                         "out of memory: cannot allocate %zu bytes", size);
     }
     result = qres_encoder_init(&packer->encoder, config, packer->memory, size);
     if (result != QRES_OK) {
-        return fault_set(fault, result, "%s", qres_result_text(result));
+        return fault_set(fault, result, "cannot compress: %s",
+                         qres_result_text(result));
     }
     if (!job->no_check) {
         qres_encoder_check(packer->encoder);
@@ -131,9 +133,9 @@ int packer_drain(struct packer *packer, struct fault *fault) {
 int packer_flush(struct packer *packer, struct fault *fault) {
     int result = qres_encoder_flush(packer->encoder);
 
-    return result == QRES_OK
-               ? packer_drain(packer, fault)
-               : fault_set(fault, result, "%s", qres_result_text(result));
+    return result == QRES_OK ? packer_drain(packer, fault)
+                             : fault_set(fault, result, "cannot compress: %s",
+                                         qres_result_text(result));
 }
 
 /* Holds back the last bytes, which are END, until the trailer is written. */
@@ -162,9 +164,9 @@ int packer_finish(struct packer *packer, struct pack_counts *counts,
                   struct fault *fault) {
     int result = qres_encoder_finish(packer->encoder);
 
-    result = result == QRES_OK
-                 ? drain_to_end(packer, fault)
-                 : fault_set(fault, result, "%s", qres_result_text(result));
+    result = result == QRES_OK ? drain_to_end(packer, fault)
+                               : fault_set(fault, result, "cannot compress: %s",
+                                           qres_result_text(result));
     counts->mended += qres_encoder_mended(packer->encoder);
     return result;
 }
@@ -229,9 +231,9 @@ static int read_header(const struct pack_job *job, struct pack_counts *counts,
     if (result == QRES_OK) {
         result = qres_array_pack(&samples->array, &samples->note);
     }
-    return result == QRES_OK
-               ? result
-               : fault_set(fault, result, "%s", qres_result_text(result));
+    return result == QRES_OK ? result
+                             : fault_set(fault, result, "cannot compress: %s",
+                                         qres_result_text(result));
 }
 
 static int push_rows(struct packer *packer, uint8_t *rows, size_t count,
@@ -246,7 +248,8 @@ static int push_rows(struct packer *packer, uint8_t *rows, size_t count,
 
         result = qres_encoder_push(packer->encoder, rows, count, &taken);
         if (result != QRES_OK) {
-            return fault_set(fault, result, "%s", qres_result_text(result));
+            return fault_set(fault, result, "cannot compress: %s",
+                             qres_result_text(result));
         }
         rows += taken * row_size;
         count -= taken;
@@ -260,15 +263,16 @@ static int refuse_rest(const struct pack_counts *counts,
                        struct fault *fault) {
     if (samples->note.size != 0 && counts->rows == samples->row_limit) {
         return fault_at(fault, QRES_E_DATA, counts->bytes - rest,
-                        "bytes follow the array");
+                        "unexpected data after the end of the NumPy array");
     }
     if (samples->note.size != 0) {
         return fault_at(fault, QRES_E_END, counts->bytes,
-                        "ends before its array is complete");
+                        "truncated NumPy file: the array data is incomplete");
     }
-    return fault_at(fault, QRES_E_DATA, counts->bytes - rest,
-                    "ends within a row: %zu of its %zu bytes are there", rest,
-                    samples->row_size);
+    return fault_at(
+        fault, QRES_E_DATA, counts->bytes - rest,
+        "incomplete last row: %zu of %zu bytes; check --type and --channels",
+        rest, samples->row_size);
 }
 
 static int push_all(const struct pack_job *job, struct pack_counts *counts,
@@ -365,7 +369,8 @@ static int compare_arrays(const struct pack_job *job,
         return QRES_OK;
     }
     return fault_set(fault, QRES_E_DATA,
-                     "is an array of %u columns of %s, the file has %u of %s",
+                     "cannot append an array with %u columns of %s to a file "
+                     "with %u columns of %s",
                      (unsigned)array->channels, type_name(array->type),
                      (unsigned)job->channels, type_name(job->type));
 }
@@ -384,8 +389,9 @@ int pack_samples(const struct pack_job *job, struct pack_counts *counts,
             result = compare_arrays(job, &samples, fault);
         }
     } else if (job->channels > QRES_COLUMNS_MAX) {
-        result = fault_set(fault, QRES_E_ARG, "--channels: at most %d",
-                           QRES_COLUMNS_MAX);
+        result = fault_set(fault, QRES_E_ARG,
+                           "invalid --channels value '%u': expected at most %d",
+                           (unsigned)job->channels, QRES_COLUMNS_MAX);
     }
     samples.row_size =
         qres_type_width(samples.array.type) * samples.array.channels;
@@ -422,18 +428,18 @@ int pack_detect(struct pack_job *job, uint32_t type, uint32_t channels,
     job->before_size = size;
     job->kind = source_detect(first, size);
     if (size >= QRES_MAGIC_SIZE && qres_magic_check(first) != QRES_E_DATA) {
-        return fault_set(fault, QRES_E_DATA, "is a .qres file already");
+        return fault_set(fault, QRES_E_DATA, "input is already a .qres file");
     }
     if (job->kind == SOURCE_RAW && job->in->is_unpacked) {
         return fault_set(fault, QRES_E_ARG,
-                         "has no text in it: unpack it before (gunzip), and "
-                         "say --type and --channels");
+                         "the gzip file does not contain text; unpack it first "
+                         "with gunzip, then specify --type and --channels");
     }
     if (job->kind == SOURCE_RAW) {
         return source_refuse(first, size, fault);
     }
     if (channels != 0) {
-        return fault_set(fault, QRES_E_ARG, "--channels needs --type");
+        return fault_set(fault, QRES_E_ARG, "--channels requires --type");
     }
     return QRES_OK;
 }

@@ -24,9 +24,10 @@ static int read_on(struct rewritten_input *input) {
     result = input->is_ended ? qres_rewriter_end(&input->rewriter, &input->text)
                              : qres_rewriter_put(&input->rewriter, piece, got,
                                                  &input->text);
-    return result == QRES_OK ? result
-                             : fault_set(input->fault, result, "%s",
-                                         qres_result_text(result));
+    return result == QRES_OK
+               ? result
+               : fault_set(input->fault, result, "cannot parse the input: %s",
+                           qres_result_text(result));
 }
 
 int rewritten_read(struct rewritten_input *input, void *out, size_t size,

@@ -36,7 +36,8 @@ int table_head_choose(struct table_head *head, const char *header,
     if (header[0] < '0' || header[0] > '9' || *end != '\0' || line == 0 ||
         line > QRES_TABLE_HEAD_MAX) {
         return fault_set(fault, QRES_E_ARG,
-                         "--header: %s is neither a line, from 1 on, nor none",
+                         "invalid --header value '%.60s': expected a line "
+                         "number from 1, or 'none'",
                          header);
     }
     head->choice.header = (uint32_t)line;
@@ -50,11 +51,12 @@ static bool is_chosen(const struct table_head *head) {
 static int explain(int result, struct fault *fault) {
     return result == QRES_E_RANGE
                ? fault_set(fault, QRES_E_ARG,
-                           "--header, --skip: its first %u bytes do not have "
-                           "so many lines and rows below them",
+                           "--header or --skip is too large: no data rows "
+                           "follow that line within the first %u bytes",
                            (unsigned)QRES_TABLE_HEAD_MAX)
            : result != QRES_OK
-               ? fault_set(fault, result, "%s", qres_result_text(result))
+               ? fault_set(fault, result, "cannot detect the table layout: %s",
+                           qres_result_text(result))
                : result;
 }
 
@@ -159,7 +161,7 @@ int table_head_detect(struct table_head *head, struct pack_job *job,
         return !is_chosen(head)
                    ? QRES_OK
                    : fault_set(fault, QRES_E_ARG,
-                               "--header and --skip are for text tables");
+                               "--header and --skip apply only to text tables");
     }
     if (job->before == NULL && !is_chosen(head)) {
         return QRES_OK; /* the input is still to be read */
@@ -212,11 +214,11 @@ const char *table_head_uncut(const struct table_head *head,
     }
     cells = count_cells(job->before, job->before_size);
     if (cells > QRES_TABLE_COLUMNS_MAX) {
-        return "has more than 4,095 columns, which is the most of a table";
+        return "the table exceeds the limit of 4,095 columns";
     }
     return cells >= LONG_LINE_CELLS && job->before_size == PACK_DETECT_SIZE &&
                    memchr(job->before, '\n', job->before_size) == NULL
-               ? "has a first line of more than 64 KiB"
+               ? "the first line exceeds the limit of 64 KiB"
                : NULL;
 }
 
@@ -268,7 +270,8 @@ int table_head_last(struct table_head *head, struct file_reader *reader,
     return result == QRES_OK || fault->result != QRES_OK
                ? result
                : fault_at(fault, result, last->group.offset,
-                          "GROUP: its text: %s", qres_result_text(result));
+                          "cannot restore the text of a row group: %s",
+                          qres_result_text(result));
 }
 
 /* ---- the next rows ------------------------------------------------------ */
@@ -277,7 +280,7 @@ int table_head_last(struct table_head *head, struct file_reader *reader,
 
 static const char *quote(const uint8_t *name, size_t size,
                          char out[QUOTE_SIZE]) {
-    (void)snprintf(out, QUOTE_SIZE, size != 0 ? "\"%.*s\"" : "without a name",
+    (void)snprintf(out, QUOTE_SIZE, size != 0 ? "\"%.*s\"" : "(unnamed)",
                    (int)(size < 40 ? size : 40), (const char *)name);
     return out;
 }
@@ -292,8 +295,8 @@ static int refuse_columns(const struct table_head *head, struct fault *fault) {
 
     if (other == UINT32_MAX) {
         return fault_at(fault, QRES_E_DATA, 0,
-                        "it has another number of columns than the file: "
-                        "%u, not %u",
+                        "wrong number of columns: the input has %u, the "
+                        "existing file has %u",
                         (unsigned)follow->columns,
                         (unsigned)head->dialect.columns);
     }
@@ -302,13 +305,15 @@ static int refuse_columns(const struct table_head *head, struct fault *fault) {
     (void)quote(follow->name.text, follow->name.size, name);
     if (other >= head->dialect.columns) {
         return fault_at(fault, QRES_E_DATA, 0,
-                        "the file does not have its column %s", name);
+                        "column %s is not in the existing file", name);
     }
     return other >= follow->columns
-               ? fault_at(fault, QRES_E_DATA, 0,
-                          "it does not have the file's column %s", own)
+               ? fault_at(
+                     fault, QRES_E_DATA, 0,
+                     "column %s of the existing file is missing from the input",
+                     own)
                : fault_at(fault, QRES_E_DATA, 0,
-                          "its column %u is %s, that of the file is %s",
+                          "column %u is named %s, but %s in the existing file",
                           (unsigned)other + 1, name, own);
 }
 
@@ -321,8 +326,8 @@ static int compare(const struct table_head *head, const struct pack_job *job,
     }
     if (head->dialect.columns == 0) {
         return fault_set(fault, QRES_E_ARG,
-                         "the file was made of nothing and has no columns: "
-                         "compress these rows instead");
+                         "the existing file was created from empty input and "
+                         "has no columns; use `qres compress` for these rows");
     }
     if (follow->columns != head->dialect.columns ||
         follow->other != UINT32_MAX) {
@@ -331,7 +336,8 @@ static int compare(const struct table_head *head, const struct pack_job *job,
     return follow->units == 0
                ? QRES_OK
                : fault_set(fault, QRES_E_DATA,
-                           "line %u, below its names, is not that of the file",
+                           "line %u, below the header row, differs from that "
+                           "of the existing file; check the units",
                            (unsigned)follow->units);
 }
 
@@ -362,8 +368,8 @@ int table_head_follow(struct table_head *head, struct pack_job *job,
         head->follow.other = UINT32_MAX;
         if (head->is_strange) {
             return fault_set(fault, QRES_E_DATA,
-                             "most of its lines are no JSON objects with the "
-                             "file's keys");
+                             "most input lines are not JSON objects with the "
+                             "keys of the existing file");
         }
     } else if (result == QRES_OK && text.size != 0) {
         result = qres_dialect_append(&head->dialect, &head->choice, last, text,
@@ -383,23 +389,24 @@ void table_head_describe(const struct table_head *head, const char *name,
                          char out[TABLE_HEAD_TEXT_SIZE]) {
     const struct qres_append_head *follow = &head->follow;
     const char *lead =
-        head->start.joins ? "; ended the line before the new ones" : "";
-    char strange[40] = "";
+        head->start.joins ? "; added a line ending before the new rows" : "";
+    char strange[56] = "";
 
     out[0] = '\0';
     if (follow->strange != 0) {
-        (void)snprintf(strange, sizeof strange, " (line %u is new)",
+        (void)snprintf(strange, sizeof strange,
+                       " (line %u is not in the existing header)",
                        (unsigned)follow->strange);
     }
     if (follow->lines == 0) {
         (void)snprintf(out, TABLE_HEAD_TEXT_SIZE, "%s", lead);
     } else if (follow->lines == 1) {
         (void)snprintf(out, TABLE_HEAD_TEXT_SIZE,
-                       "%s; left out the first line of %.80s%s", lead, name,
+                       "%s; skipped the header line of %.80s%s", lead, name,
                        strange);
     } else {
         (void)snprintf(out, TABLE_HEAD_TEXT_SIZE,
-                       "%s; left out the first %u lines of %.80s%s", lead,
+                       "%s; skipped %u header lines of %.80s%s", lead,
                        (unsigned)follow->lines, name, strange);
     }
 }

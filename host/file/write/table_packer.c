@@ -38,13 +38,14 @@ struct table_packer {
 /* What is in the table is no state of any object: the program is wrong. */
 static int tell(struct fault *fault, int result) {
     if (result == QRES_E_STATE) {
-        return fault_set(fault, result,
-                         "does not come back as it is coded, so nothing was "
-                         "written: please report this");
+        return fault_set(
+            fault, result,
+            "internal error: the compressed data failed the round-trip check, "
+            "so nothing was written; please report this bug");
     }
-    return result == QRES_OK
-               ? result
-               : fault_set(fault, result, "%s", qres_result_text(result));
+    return result == QRES_OK ? result
+                             : fault_set(fault, result, "cannot compress: %s",
+                                         qres_result_text(result));
 }
 
 static int read_text(void *context, uint8_t *out, size_t size, size_t *got) {
@@ -529,8 +530,9 @@ int pack_table(const struct pack_job *job, struct pack_counts *counts,
     table.text.counts = counts;
     table.text.fault = fault;
     if (job->group > QRES_TABLE_ROWS_MAX) {
-        return fault_set(fault, QRES_E_ARG, "--group: at most %d rows",
-                         QRES_TABLE_ROWS_MAX);
+        return fault_set(fault, QRES_E_ARG,
+                         "invalid --group value '%u': expected at most %d rows",
+                         (unsigned)job->group, QRES_TABLE_ROWS_MAX);
     }
     result = tell(fault, open_source(&table));
     if (result == QRES_OK) {

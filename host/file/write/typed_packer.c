@@ -43,7 +43,8 @@ static int choose_noted_time(struct typed_packer *packer,
     if (choice->format != NULL &&
         !qres_moment_format(choice->format, packer->time.format)) {
         return fault_set(fault, QRES_E_ARG,
-                         "--time-format: %.60s is not a format of times",
+                         "invalid --time-format value '%.60s': expected a "
+                         "format such as %%d.%%m.%%Y %%H:%%M",
                          choice->format);
     }
     return choice->columns != NULL

@@ -95,19 +95,18 @@ static int look_at_rows(struct qres_union_candidate *candidate) {
         if (row.kind == QRES_UNION_BROKEN && row.cells > dialect->columns) {
             return qres_union_refuse(
                 candidate->problem, row.offset,
-                "row %llu has %u cells, there are %u columns", number,
+                "row %llu has %u cells, but the table has %u columns", number,
                 (unsigned)row.cells, (unsigned)dialect->columns);
         }
         if (row.kind == QRES_UNION_BROKEN) {
             return qres_union_refuse(
                 candidate->problem, row.offset,
-                "row %llu has a quote that is not closed, or text "
-                "behind one",
+                "row %llu has an unclosed quote or text after a closing quote",
                 number);
         }
         if (row.kind == QRES_UNION_OTHER) {
             return qres_union_refuse(candidate->problem, row.offset,
-                                     "has another header line behind row %llu",
+                                     "a different header row follows row %llu",
                                      number - 1);
         }
         part->is_clean &= row.kind == QRES_UNION_ROW && row.is_regular;
@@ -134,15 +133,13 @@ static int check_marks(const struct qres_union_candidate *candidate) {
     if (table->mark != 0 && table->mark != mark) {
         return qres_union_refuse(
             candidate->problem, UINT64_MAX,
-            "its numbers have a decimal %s, those before it a "
-            "decimal %s",
+            "numbers use a decimal %s, but earlier input uses a decimal %s",
             names[comma], names[!comma]);
     }
     if (comma && table->separator == ',') {
-        return qres_union_refuse(
-            candidate->problem, UINT64_MAX,
-            "its numbers have a decimal comma, and commas separate "
-            "the cells of the files before it");
+        return qres_union_refuse(candidate->problem, UINT64_MAX,
+                                 "numbers use a decimal comma, but earlier "
+                                 "input is comma-delimited");
     }
     return QRES_OK;
 }

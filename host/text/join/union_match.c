@@ -99,7 +99,8 @@ static int compare_units(const struct qres_union_candidate *candidate,
             !qres_union_same(own, known)) {
             return qres_union_refuse(
                 candidate->problem, UINT64_MAX,
-                "has %.*s below the name %.*s, the files before it %.*s",
+                "unit mismatch: %.*s for column %.*s, but earlier input has "
+                "%.*s",
                 own.size < 20 ? (int)own.size : 20, own.text,
                 column->name.size < 40 ? (int)column->name.size : 40,
                 column->name.data, known.size < 20 ? (int)known.size : 20,
@@ -125,7 +126,7 @@ static int match_names(struct qres_union_candidate *candidate) {
 
             return qres_union_refuse(
                 candidate->problem, UINT64_MAX,
-                "has a column %.*s, which the table does not have",
+                "column \"%.*s\" is not in the existing file",
                 name.size < 80 ? (int)name.size : 80, name.text);
         }
         if (layout->column[i] != QRES_UNION_NEW) {
@@ -137,15 +138,15 @@ static int match_names(struct qres_union_candidate *candidate) {
         return result;
     }
     if (known == 0 && table->column_count != 0) {
-        return qres_union_refuse(
-            candidate->problem, UINT64_MAX,
-            "none of its columns is in the files before it");
+        return qres_union_refuse(candidate->problem, UINT64_MAX,
+                                 "no columns in common with earlier input");
     }
     if (table->column_count + layout->dialect.columns - known >=
         QRES_TABLE_COLUMNS_MAX) {
-        return qres_union_refuse(candidate->problem, UINT64_MAX,
-                                 "with its columns there would be more than %d",
-                                 QRES_TABLE_COLUMNS_MAX - 1);
+        return qres_union_refuse(
+            candidate->problem, UINT64_MAX,
+            "the joined table would exceed the limit of %d columns",
+            QRES_TABLE_COLUMNS_MAX - 1);
     }
     return QRES_OK;
 }
@@ -179,12 +180,11 @@ static int match_order(struct qres_union_candidate *candidate) {
         return QRES_OK;
     }
     if (layout->dialect.columns != recent->dialect.columns) {
-        return qres_union_refuse(
-            candidate->problem, UINT64_MAX,
-            "has %u columns and no header line, the file before it "
-            "has %u",
-            (unsigned)layout->dialect.columns,
-            (unsigned)recent->dialect.columns);
+        return qres_union_refuse(candidate->problem, UINT64_MAX,
+                                 "found %u columns and no header row, but the "
+                                 "previous file has %u columns",
+                                 (unsigned)layout->dialect.columns,
+                                 (unsigned)recent->dialect.columns);
     }
     memcpy(layout->column, recent->column,
            layout->dialect.columns * sizeof *layout->column);
@@ -213,8 +213,7 @@ static int match_first_names(struct qres_union_candidate *candidate) {
     if (dialect->columns != candidate->table->column_count) {
         return qres_union_refuse(
             candidate->problem, UINT64_MAX,
-            "has %u columns, the files before it have %u and no "
-            "header line",
+            "found %u columns, but earlier input has %u and no header row",
             (unsigned)dialect->columns,
             (unsigned)candidate->table->column_count);
     }
@@ -444,8 +443,9 @@ static int detect_dialect(struct qres_union_candidate *candidate) {
     }
     text->size -= is_open;
     return result == QRES_E_RANGE
-               ? qres_union_refuse(candidate->problem, UINT64_MAX,
-                                   "does not have so many lines above its rows")
+               ? qres_union_refuse(
+                     candidate->problem, UINT64_MAX,
+                     "--header or --skip is too large for this file")
                : result;
 }
 

@@ -181,7 +181,7 @@ static int describe_time(const struct qres_shape *shape, char *out,
         unit /= 10;
         digits--;
     }
-    return snprintf(out, out_size, "%s of %llu%s%.*s s",
+    return snprintf(out, out_size, "%s, step %llu%s%.*s s",
                     shape->kind == QRES_SHAPE_EPOCH ? "epoch"
                     : shape->written[0] != '\0'     ? shape->written
                                                 : orders[shape->layout.order],
@@ -210,7 +210,7 @@ int qres_shape_describe(const struct qres_shape *shape, char *out,
     static const char *const names[QRES_SHAPE_KINDS] = {
         "decimal",      "significant", "scientific", "shortest f32",
         "shortest f64", "f32 as f64",  "time",       "epoch",
-        "words",        "text"};
+        "dictionary",   "text"};
     const char *type = shape->type == QRES_TYPE_F32   ? "f32"
                        : shape->type == QRES_TYPE_F64 ? "f64"
                                                       : "decimal";

@@ -186,7 +186,7 @@ static int read_dictionary(struct qres_array *array,
         if (strcmp(key, "descr") == 0) {
             if (!take_string(dictionary, descr, sizeof descr)) {
                 return fail(problem, QRES_E_RANGE,
-                            "arrays of records are not supported");
+                            "structured NumPy arrays are not supported");
             }
             seen |= 1u;
         } else if (strcmp(key, "fortran_order") == 0) {
@@ -195,16 +195,17 @@ static int read_dictionary(struct qres_array *array,
                 array->is_fortran || take_word(dictionary, "False") ? 2u : 0u;
         } else if (strcmp(key, "shape") == 0) {
             if (!take_shape(dictionary, array)) {
-                return fail(problem, QRES_E_RANGE,
-                            "only arrays of one or two dimensions are "
-                            "supported");
+                return fail(
+                    problem, QRES_E_RANGE,
+                    "only one- and two-dimensional NumPy arrays are supported");
             }
             seen |= 4u;
         }
         (void)take(dictionary, ',');
     }
     if (seen != 7u) {
-        return fail(problem, QRES_E_DATA, "the NumPy header lacks an entry");
+        return fail(problem, QRES_E_DATA,
+                    "the NumPy header lacks descr, fortran_order or shape");
     }
     for (unsigned i = 0; i < QRES_TYPE_BYTES; i++) {
         /* One byte has no order: |i1 and <i1 are the same. */
@@ -217,8 +218,8 @@ static int read_dictionary(struct qres_array *array,
         }
     }
     return fail(problem, QRES_E_RANGE,
-                "the samples are neither integers of 8 to 64 bits nor float32 "
-                "or float64");
+                "unsupported NumPy dtype: expected 8- to 64-bit integers, "
+                "float32 or float64");
 }
 
 int qres_array_read_npy(struct qres_array *array, const uint8_t *data,
@@ -231,10 +232,11 @@ int qres_array_read_npy(struct qres_array *array, const uint8_t *data,
 
     memset(&found, 0, sizeof found);
     if (size < 12 || memcmp(data, magic, MAGIC_SIZE) != 0) {
-        return fail(problem, QRES_E_DATA, "this is no NumPy file");
+        return fail(problem, QRES_E_DATA, "not a NumPy file");
     }
     if (data[6] < 1 || data[6] > 3) {
-        return fail(problem, QRES_E_DATA, "the NumPy version is not known");
+        return fail(problem, QRES_E_DATA,
+                    "unsupported .npy format version: expected 1 to 3");
     }
     head = qres_load16(data + 8);
     if (data[6] != 1) {
@@ -243,7 +245,7 @@ int qres_array_read_npy(struct qres_array *array, const uint8_t *data,
     }
     if (head > QRES_ARRAY_HEAD_MAX - from || head > size - from) {
         return fail(problem, QRES_E_DATA,
-                    "the NumPy header is cut or too long");
+                    "the NumPy header is truncated or too long");
     }
     dictionary.text = (const char *)data + from;
     dictionary.end = dictionary.text + head;
@@ -252,12 +254,13 @@ int qres_array_read_npy(struct qres_array *array, const uint8_t *data,
         return result;
     }
     if (found.channels == 0 || found.channels > QRES_COLUMNS_MAX) {
-        return fail(problem, QRES_E_RANGE,
-                    "the array has no columns, or too many");
+        return fail(
+            problem, QRES_E_RANGE,
+            "the NumPy array has no columns or exceeds the limit of 4,096");
     }
     result = qres_buffer_put(&found.head, data, from + head);
     if (result != QRES_OK) {
-        return fail(problem, result, "memory could not be allocated");
+        return fail(problem, result, "out of memory");
     }
     *array = found;
     return QRES_OK;
