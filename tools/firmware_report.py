@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""firmware_report.py: measures flash, RAM, stack and instructions on small CPUs.
+"""firmware_report.py: measures memory and instruction counts on small CPUs.
 
     firmware_report.py             print the level 0 codec table as Markdown
     firmware_report.py packets     print the table for packets of 256 rows
@@ -11,10 +11,10 @@
                                    agree, and 1,000 more iterations of a
                                    two-instruction loop must add 2,000
 
-The tables are published in docs/reference/firmware-footprint.md; --write updates
-them. QEMU counts instructions (-icount) with the board's own timer, so the
-counts do not depend on the host. Exit status: 0 on success, 1 on failure, 77 if
-a tool is missing. Requires only the standard library.
+The tables are published in docs/reference/firmware-footprint.md; --write
+updates them. QEMU counts instructions (-icount) with the board's own timer, so
+the counts do not depend on the host. Exit status: 0 on success, 1 on failure,
+77 if a tool is missing. Requires only the standard library.
 """
 
 import argparse
@@ -118,7 +118,8 @@ def board_of(cpu, level, options):
     board = Board(cpu, level, options.build)
     tool = board.row.missing()
     if tool is not None:
-        print(f"firmware_report: {tool} not found; run tools/install-packages test")
+        print(f"firmware_report: {tool} not found; "
+              "run tools/install-packages test")
         sys.exit(1 if options.require_all else SKIPPED)
     return board
 
@@ -381,8 +382,8 @@ def command_exact(options):
         first, second = board.run(output), board.run(output)
         more = int(first["loop_twice"]) - int(first["loop"])
         same = first == second
-        print("%-11s %s instructions in both runs, %d for 1,000 iterations of a "
-              "two-instruction loop"
+        print("%-11s %s instructions in both runs, %d for 1,000 iterations of "
+              "a two-instruction loop"
               % (cpu, first["wave.encode"] if same else "different", more))
         # Timers tick faster than instructions, not in step with them.
         good = good and same and abs(more - 2000) <= 1
