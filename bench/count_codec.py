@@ -29,7 +29,7 @@ def count(program, function, *words):
 
 def main():
     if not shutil.which("valgrind"):
-        print("1..0 # SKIP no valgrind")
+        print("1..0 # SKIP valgrind is not installed")
         return 77
     found, build = {}, ""
     for level in "01":
@@ -50,7 +50,7 @@ def main():
         wrong += not good
         print(f"{'ok' if good else 'not ok'} {i} - {key}: {number} "
               f"instructions, {100 * number / known[key] - 100:+.1f} %"
-              + ("" if judged else f" # not judged: {build}"))
+              + ("" if judged else f" # no baseline for {build}"))
     print(f"1..{len(found)}")
     return 1 if wrong else 0
 

@@ -25,7 +25,7 @@ def collected(program, kind, count):
 
 def main():
     if not shutil.which("valgrind"):
-        print("1..0 # SKIP no valgrind")
+        print("1..0 # SKIP valgrind is not installed")
         return 77
     each, said = {}, {}
     for kind in ("none", "native", "model", "code"):
@@ -37,12 +37,13 @@ def main():
     for kind in each:
         each[kind] -= around
     ratio = each["code"] / each["native"]
-    print("# instructions a sample: " + ", ".join(
+    print("# instructions per sample: " + ", ".join(
         f"{kind} {count:.1f}" for kind, count in each.items()))
     same = said["native"] == said["code"]
-    print(f"{'ok' if ratio <= LIMIT else 'not ok'} 1 - byte code takes "
-          f"{ratio:.2f} times the native neuron, at most {LIMIT:.0f}")
-    print(f"{'ok' if same else 'not ok'} 2 - and predicts the same")
+    print(f"{'ok' if ratio <= LIMIT else 'not ok'} 1 - bytecode needs "
+          f"{ratio:.2f} times the instructions of the native NLMS predictor "
+          f"(limit {LIMIT:.0f})")
+    print(f"{'ok' if same else 'not ok'} 2 - both give the same predictions")
     return 0 if ratio <= LIMIT and same else 1
 
 

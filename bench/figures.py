@@ -22,8 +22,7 @@ def arguments(usage):
     data = pathlib.Path(words[1]) if len(words) > 1 \
         else HERE.parent.parent / "shared" / "data"
     if not data.is_dir():
-        print(f"SKIPPED: the public sets are not in {data.name}/ beside the "
-              "tree; nothing was measured", file=sys.stderr)
+        print(f"SKIPPED: dataset directory {data} not found", file=sys.stderr)
         sys.exit(77)
     return words[0], data
 

@@ -31,9 +31,9 @@ def main():
     success = (1 - loss) ** 2
     half, most = (attempts_until(Fraction(share), success, exchanges)
                   for share in ("0.5", "0.99"))
-    print(f"loss {float(loss):.0%} each way, exchanges: {exchanges}; "
-          f"attempts: mean {float(exchanges / success):g}, "
-          f"half within {half}, 99 % within {most}")
+    print(f"loss in each direction: {float(loss):.0%}; exchanges: {exchanges}; "
+          f"attempts to join: mean {float(exchanges / success):g}, "
+          f"median {half}, 99th percentile {most}")
 
 
 main()

@@ -68,7 +68,7 @@ static void found(void) {
 static void report(const char *what, unsigned count, clock_t since) {
     double seconds = (double)(clock() - since) / CLOCKS_PER_SEC;
 
-    (void)printf("%-28s %8.0f a second\n", what, count / seconds);
+    (void)printf("%-36s %8.0f per second\n", what, count / seconds);
 }
 
 /* ---- slots -------------------------------------------------------------- */
@@ -140,7 +140,7 @@ static int drop_garbage(void) {
         qres_store32(bytes + 2, (uint32_t)draw());
         link_session_hear(&session, START_US + i, &from, bytes, sizes[i % 4]);
     }
-    report("datagrams of garbage", DATAGRAMS, since);
+    report("invalid datagrams dropped", DATAGRAMS, since);
     return session.counts.foreign + session.counts.unknown != DATAGRAMS ||
            effects != 0;
 }
@@ -152,10 +152,10 @@ int main(void) {
     int faults;
 
     found();
-    faults = check_slots("signed slots", &verifiers[1]);
-    faults += check_slots("by libsodium alone", &verifiers[0]);
+    faults = check_slots("updates verified with cached keys", &verifiers[1]);
+    faults += check_slots("updates verified by libsodium alone", &verifiers[0]);
     faults += drop_garbage();
     known_keys_close(known);
-    (void)printf("%d faults\n", faults);
+    (void)printf("%d failures\n", faults);
     return faults != 0;
 }

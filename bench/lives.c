@@ -228,14 +228,17 @@ static double come_back(int is_dreamless) {
 int main(int argc, char **argv) {
     int ok = argc > 1;
 
-    printf("| file | columns | rows | model | mind | in storm | genes | taken "
-           "back | warm | cold | bytes |\n"
+    printf("| file | columns | rows | predictor bank, bits per sample | stream "
+           "learner, bits per sample | time in storm | genes installed | genes "
+           "rolled back | restored learner, bits per sample | new learner, "
+           "bits per sample | saved state, bytes |\n"
            "|---|--:|--:|--:|--:|--:|--:|--:|--:|--:|--:|\n");
     for (int i = 1; i < argc; i++) {
         ok &= run_file(argv[i]);
     }
-    printf("\nA, B and A again: A costs %.1f %% of before with dreams, %.1f "
-           "%% without.\n",
-           come_back(0), come_back(1));
+    printf(
+        "\nWhen an earlier pattern returns, it needs %.1f %% of its previous "
+        "bits per sample with generative replay, and %.1f %% without.\n",
+        come_back(0), come_back(1));
     return !ok;
 }

@@ -245,18 +245,24 @@ static void report(const char *path, uint64_t median, uint64_t worst,
     if (file == NULL) {
         return;
     }
-    (void)fprintf(file,
-                  "# Models after a loss of power\n\n`bench/reboot.c` on "
-                  "samples/jena.csv: %u models learn %zu samples each, are "
-                  "saved, and a\nprocess that has just begun loads them.\n\n"
-                  "| | |\n|---|---|\n"
-                  "| start to first predictions, median of %d | %.2f ms |\n"
-                  "| the slowest | %.2f ms |\n"
-                  "| the next %d samples after the reboot | %.3f bits each |\n"
-                  "| the same, cold, with the scale known | %.3f bits each |\n"
-                  "| the same, cold | %.3f bits each |\n",
-                  column_count, row_count / 2, STARTS, (double)median / 1e6,
-                  (double)worst / 1e6, AFTER, warm, known, cold);
+    (void)fprintf(
+        file,
+        "# Model recovery after a restart\n\n"
+        "Written by `bench/reboot.c` from `samples/jena.csv`.\n\n"
+        "Each of %u models trains on %zu samples and is saved. A new process "
+        "then loads\n"
+        "the models. The last three rows give the compressed size of the next "
+        "%d samples.\n"
+        "An untrained model is what a device would use without saved state.\n\n"
+        "| measurement | result |\n|---|---|\n"
+        "| time from process start to first predictions, median of %d starts | "
+        "%.2f ms |\n"
+        "| slowest start | %.2f ms |\n"
+        "| restored model | %.3f bits per sample |\n"
+        "| untrained model with a known scale | %.3f bits per sample |\n"
+        "| untrained model | %.3f bits per sample |\n",
+        column_count, row_count / 2, AFTER, STARTS, (double)median / 1e6,
+        (double)worst / 1e6, warm, known, cold);
     (void)fclose(file);
 }
 
@@ -274,12 +280,13 @@ int main(int argc, char **argv) {
         return be_reborn(argv);
     }
     if (argc < 3) {
+        (void)fputs("usage: reboot CSV DIRECTORY [REPORT]\n", stderr);
         return 2;
     }
     read_csv(argv[1]);
     count = teach(row_count / 2);
     if (save_models(argv[2]) != QRES_OK) {
-        (void)printf("not ok 1 - cannot save\n1..1\n");
+        (void)printf("not ok 1 - cannot save the models\n1..1\n");
         return 1;
     }
     memcpy(saved, models, sizeof saved);
@@ -303,13 +310,13 @@ int main(int argc, char **argv) {
         cold += cost_of(&anew, i, row_count / 2) / count;
     }
     (void)printf("# %u models, %.2f ms to the first predictions (slowest "
-                 "%.2f), %.3f bits a sample after the reboot, %.3f cold, %.3f "
-                 "with the scale known\n",
+                 "%.2f); bits per sample: %.3f restored, %.3f untrained, %.3f "
+                 "untrained with a known scale\n",
                  column_count, (double)median / 1e6,
                  (double)times[STARTS - 1] / 1e6, warm, cold, known);
-    (void)printf("%s 1 - recovered bit for bit\n"
-                 "%s 2 - every start predicts the same\n"
-                 "%s 3 - cheaper than cold\n1..3\n",
+    (void)printf("%s 1 - models are restored bit for bit\n"
+                 "%s 2 - every restart gives the same predictions\n"
+                 "%s 3 - restored models beat untrained ones\n1..3\n",
                  is_same ? "ok" : "not ok", times[0] != 0 ? "ok" : "not ok",
                  warm < cold ? "ok" : "not ok");
     if (argc > 3) {

@@ -1,18 +1,23 @@
 #!/usr/bin/env python3
-"""run_bottleneck.py: vectors of summaries, by codes, exactly and otherwise.
+"""run_bottleneck.py: compares the bottleneck model with ordinary compression.
 
-usage: run_bottleneck.py QRES [--check]
+Usage: run_bottleneck.py QRES [--check]
 
-Each column of a public set is a node with a neuron (spec/reference/model.py,
-bit for bit that of core); a round is 64 samples. A vector has 37 numbers of
-32 bits: mean, variance, least and largest of each of the 8 weights over the
-nodes; mean, least and largest log2 of the spread; the share of nodes whose
-bank uses the neuron; the mean error in spreads. All Q16.16. Two rounds of
-three train `qres gene train-bottleneck`, each third is measured. The plain
-codec gets all vectors as a table of 37 columns: as packets of one row, each
-heard of the one before (the schema apart), and as one file. The table goes
-to bench/results/bottleneck.md; with --check nothing is written, and the
-codes must be 22 bytes.
+Each column of a public dataset acts as a node with an NLMS predictor
+(spec/reference/model.py, bit-identical to the C core). A round is 64 samples. Each
+round yields a vector of 37 Q16.16 numbers:
+
+- the mean, variance, minimum and maximum of each of the 8 weights over all nodes;
+- the mean, minimum and maximum of log2 of the residual scale;
+- the fraction of nodes whose predictor bank selects the NLMS predictor;
+- the mean error, in units of the residual scale.
+
+`qres gene train-bottleneck` trains on two of every three vectors and is measured on
+the third. The standard codec compresses all vectors as a table of 37 columns, both
+as warm one-row packets (excluding the schema) and as one file.
+
+Writes bench/results/bottleneck.md, unless --check is given. Fails if the lossy codes
+exceed 22 bytes per vector.
 """
 import csv
 import json
@@ -104,18 +109,33 @@ def measure(program, name):
     return said
 
 
+INTRODUCTION = """\
+# Compressing swarm summary vectors
+
+Written by `bench/run_bottleneck.py build/release/qres`.
+
+This benchmark compares the bottleneck model of `qres gene train-bottleneck` with
+ordinary compression. Each vector summarises the predictors of a simulated swarm for
+one round in 37 32-bit numbers (148 bytes). Two thirds of the vectors train the
+model, and the rest are test vectors. Sizes are mean bytes per vector.
+
+- **lossy**: the model's codes for a test vector. **RMS error** is their error, in
+  standard deviations of each number.
+- **lossless**: the codes plus the residuals that restore the vector exactly.
+- **delta encoding**: Rice-coded differences from the previous vector.
+- **one-row packets**, **one file**: the standard QRES codec, measured on all
+  vectors. The packet sizes exclude the schema.
+- **gene**: the total size of the serialised model in bytes.
+
+| dataset | vectors: all, test | lossy | RMS error | lossless | delta encoding | \
+one-row packets | one file | gene |"""
+
+
 def main():
     if not (DATA / f"{SETS[0]}.csv").exists():
-        print(f"1..0 # SKIP no public sets in {DATA}")
+        print(f"1..0 # SKIP public datasets not found in {DATA}")
         return 77
-    lines = ["# Vectors of summaries", "",
-             "`bench/run_bottleneck.py`: 37 numbers, 148 bytes; bytes a vector "
-             "of the third that",
-             "training has not seen (the plain codec: of all). Error: root mean square in standard "
-             "deviations of a number.", "",
-             "| set | vectors, held | codes | error | codes and rest | "
-             "differences | packets of one row | one file | gene |",
-             "|---|---|---|---|---|---|---|---|---|"]
+    lines = [INTRODUCTION, "|---|---|---|---|---|---|---|---|---|"]
     worst = 0
     for name in SETS:
         m = measure(sys.argv[1], name)
@@ -126,8 +146,8 @@ def main():
             f"{m['delta_bytes']:.1f} | {m['packets']:.1f} | {m['file']:.1f} | "
             f"{m['model_bytes']} |")
         print(lines[-1])
-    print(f"{'ok' if worst <= 22 else 'not ok'} 1 - codes take "
-          f"{worst:.1f} bytes, at most 22")
+    print(f"{'ok' if worst <= 22 else 'not ok'} 1 - lossy codes use "
+          f"{worst:.1f} bytes per vector (limit 22)")
     if "--check" not in sys.argv:
         out = ROOT / "bench/results/bottleneck.md"
         out.write_text("\n".join(lines) + "\n", encoding="utf-8")

@@ -1,12 +1,17 @@
 #!/usr/bin/env python3
-"""run_bound.py: a bound of the error against SZ3 and zfp, into bench/results/.
+"""run_bound.py: compares lossy compression with SZ3 and zfp.
 
-Usage: run_bound.py QRES [DATA] [--check]. Each of nine public sets, as
-float32, is coded with --max-error-rel 1e-2, 1e-3 and 1e-4 at every level; the
-decoded values are compared here again, in float64. The peers' figures are the
-published ones of bench/peers.csv, at the same bounds; "ideal" is the code
-length of an experiment with a mixing model, no file. --check fails if a value
-is too far off, or the highest level is below SZ3 on a set of measurements.
+Usage: run_bound.py QRES [DATA] [--check]
+
+Compresses nine public datasets as float32 with --max-error-rel 1e-2, 1e-3 and 1e-4 at
+every level, checks the decompressed values in float64, and writes
+bench/results/bound.md. Results for other codecs come from bench/peers.csv.
+
+DATA is the directory of public datasets (default: ../shared/data, relative to the
+source tree). If it is missing, nothing is measured and the exit code is 77.
+
+--check fails if a value exceeds its bound, or if the highest level has a lower ratio
+than SZ3 on a real (not synthetic) dataset.
 """
 
 import array
@@ -67,18 +72,32 @@ def published():
                 if row["table"].startswith("bound_")}
 
 
+INTRODUCTION = """\
+# Lossy compression with an error bound
+
+Written by `bench/run_bound.py build/release/qres`.
+
+Nine public datasets are compressed as float32 with `--max-error-rel`, then
+decompressed and checked against the bound in float64. The columns for the levels and
+the other codecs are compression ratios: float32 bytes divided by compressed bytes.
+
+- **bound**: the error bound, as a fraction of the range that contains the central
+  99% of a column's values.
+- **max error / bound**: the largest error at any level, divided by the bound. It
+  must not exceed 1. A value of 0 means that the result was lossless.
+- **SZ3**, **zfp**, **quantised + pco-12**: stored results from `bench/peers.csv` at
+  the same bounds. The last is Pcodec at level 12 on quantised values.
+- **ideal**: the ratio calculated from the code length of an experimental mixing
+  model on quantised values. That experiment writes no file.
+- **QRES / ideal**: the ratio of the highest level shown, divided by the ideal ratio.
+"""
+
+
 def write(results, levels, peers, out):
-    print("# A bound of the error\n", file=out)
-    print("Written by `bench/run_bound.py build/release/qres`. Ratio = "
-          "float32 bytes / file bytes; the bound is that\npart of the range "
-          "that 99 % of a column's values have, and was checked in float64: "
-          "`off` is the largest\ndistance over the bound. SZ3, zfp and pco "
-          "on quantised values are published figures (`bench/peers.csv`);\n"
-          "ideal: the code length of an experiment with mixed models on "
-          "quantised values, no file.\n", file=out)
-    print("| bound | set | " + " | ".join(f"level {x}" for x in levels)
-          + " | off | SZ3 | zfp | quantised, pco-12 | ideal | of ideal |",
-          file=out)
+    print(INTRODUCTION, file=out)
+    print("| bound | dataset | " + " | ".join(f"level {x}" for x in levels)
+          + " | max error / bound | SZ3 | zfp | quantised + pco-12 | ideal "
+          "| QRES / ideal |", file=out)
     print("|---|---|" + "---:|" * (len(levels) + 6), file=out)
     for bound in BOUNDS:
         for name in SETS:
@@ -112,8 +131,8 @@ def main():
     below = [(name, bound) for name in SETS for bound in BOUNDS
              if "sine" not in name and results[name, bound, levels[-1]][0]
              < peers[bound, "SZ3", name]]
-    print(f"too far off: {far or 'none'}; below SZ3 on measured sets: "
-          f"{below or 'none'}")
+    print(f"error bound exceeded: {far or 'none'}; ratio below SZ3 on real "
+          f"datasets: {below or 'none'}")
     return "--check" in sys.argv and bool(far or below)
 
 

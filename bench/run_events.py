@@ -1,9 +1,11 @@
 #!/usr/bin/env python3
-"""run_events.py: what the log of events costs a member of a swarm.
+"""run_events.py: measures the disk and CPU cost of a swarm node's event log.
 
-Usage: run_events.py BUILD [SECONDS] [ROUND]. Eight members live on this machine, with
-rounds of ROUND seconds (5), for SECONDS (600); every other one writes a log. Prints bytes
-a day, and processor time with and without.
+Usage: run_events.py BUILD [SECONDS] [ROUND]
+
+Runs eight local nodes for SECONDS (default 600) with rounds of ROUND seconds (default
+5). Half of them write an event log. Prints the log's growth per day, and the CPU time
+per day with and without it.
 """
 
 from __future__ import annotations
@@ -70,9 +72,9 @@ def main() -> int:
                 member.terminate()
             for member in members:
                 member.communicate(timeout=60)
-    print(f"log: {statistics.mean(grown) * DAY_S / seconds / 1e6:.1f} MB a day")
-    print(f"processor time a day: {statistics.mean(used[1::2]) * DAY_S / seconds:.0f} s "
-          f"with a log, {statistics.mean(used[::2]) * DAY_S / seconds:.0f} s without")
+    print(f"event log: {statistics.mean(grown) * DAY_S / seconds / 1e6:.1f} MB per day")
+    print(f"CPU time per day: {statistics.mean(used[1::2]) * DAY_S / seconds:.0f} s "
+          f"with the log, {statistics.mean(used[::2]) * DAY_S / seconds:.0f} s without")
     return 0
 
 

@@ -1,13 +1,14 @@
 #!/usr/bin/env python3
-"""run_evidence.py: what the project claims, measured, for the dashboard.
+"""run_evidence.py: measures the project's claims for the dashboard.
 
 Usage: run_evidence.py BUILD [--check [NAME...]]
 
-Runs scenarios and the command of the folder BUILD, and writes what came out to
-web/sample/evidence.json. A claim is the first comment of its scenario, and the
-simulator judges whether it holds. With --check nothing is written: the exit code
-is 1 if a claim does not hold, or if a run is not the one in the file. Names
-choose scenarios to check. All of them take minutes.
+Runs qres and the simulator scenarios from the directory BUILD, and writes the results
+to web/sample/evidence.json. Each claim is the opening comment of its scenario, and
+the simulator decides whether it holds. Running all scenarios takes minutes.
+
+--check writes nothing, and exits with code 1 if a claim fails or a result differs
+from the file. NAME restricts the check to the named scenarios.
 """
 
 from __future__ import annotations
@@ -54,7 +55,7 @@ def claim_of(scenario: str) -> str:
     lines = (ROOT / "sim" / "scenarios" / f"{scenario}.ini").read_text()
     comment = re.match(r"(?:;.*\n)+", lines)
     if comment is None:
-        sys.exit(f"{scenario}: has no claim")
+        sys.exit(f"{scenario}: the scenario has no opening comment to use as its claim")
     text = " ".join(comment[0].replace(";", "").split())
     text = text.removeprefix("Claim: ").split(". ")[0].removesuffix(".")
     return text[0].upper() + text[1:]
@@ -117,7 +118,7 @@ def main() -> int:
     parser.add_argument("--check", action="store_true")
     options = parser.parse_intermixed_args()
     if options.names and not options.check:
-        parser.error("names go with --check")
+        parser.error("scenario names require --check")
     build = options.build.resolve()
     chosen = [run for run in RUNS
               if not options.names or run.split()[0] in options.names]
@@ -131,7 +132,7 @@ def main() -> int:
         known = json.loads(FILE.read_text())["claims"]
         changed = [claim["command"] for claim in claims if claim not in known]
         for command in changed:
-            print(f"not as in {FILE.name}: {command}")
+            print(f"result differs from {FILE.name}: {command}")
         return 0 if all_hold and not changed else 1
     version = subprocess.run([build / "qres", "--version"], check=True,
                              capture_output=True, text=True).stdout.split()[1]

@@ -1,9 +1,9 @@
 #!/usr/bin/env python3
-"""run_frames.py: CPU time of frames against arrays, bench/results/frames.md.
+"""run_frames.py: compares the CPU time of DataFrames and NumPy arrays.
 
 Usage: run_frames.py QRES [--write]. Requires the installed Python package and pandas;
 polars and pyarrow are measured if they are installed. Prints the report; --write also
-replaces the one in bench/results.
+writes it to bench/results/frames.md.
 """
 
 import importlib
@@ -79,7 +79,7 @@ def compare(path: Path, level: str, rows: int, dtype: str,
     packed, encode = timed(lambda: [qres.compress(one, level=level, threads=1)
                                     for one in arrays])
     _, decode = timed(lambda: [qres.decompress(one, threads=1) for one in packed])
-    case = f"{level} | {rows} | {dtype}{' and time' if has_time else ''}"
+    case = f"{level} | {rows} | {dtype}{' and timestamp' if has_time else ''}"
     yield (f"| {case} | array | {sum(map(len, packed))} | {encode:.0f} | "
            f"{decode:.0f} | | |")
     for library, frame, method in make_frames(numbers, has_time):
@@ -88,7 +88,7 @@ def compare(path: Path, level: str, rows: int, dtype: str,
         _, write = timed(partial(qres.write, path, frame, level=level, threads=1))
         found, read = timed(partial(read_frame, path, method))
         if not found.equals(frame):
-            raise SystemExit(f"the {library} frame of {case} came back changed")
+            raise SystemExit(f"{case}: the {library} frame changed in a round trip")
         yield (f"| {case} | {library} | {path.stat().st_size} | {write:.0f} | "
                f"{read:.0f} | {mark(write / encode, RATIO_MAX)} | "
                f"{mark(read / decode, RATIO_MAX)} |")
@@ -107,29 +107,38 @@ def open_times(command: str, directory: Path) -> Iterator[str]:
     for origin, path in (("`qres.write`", written), ("CSV", compressed)):
         shape, spent = timed(partial(lambda one: qres.open(one, threads=1).shape, path))
         if shape != (rows, COLUMNS + 1):
-            raise SystemExit(f"{path} has the shape {shape}")
+            raise SystemExit(f"{path}: shape is {shape}; expected {rows, COLUMNS + 1}")
         yield f"| {origin} | {path.stat().st_size} | {mark(spent, OPEN_MS_MAX)} |"
 
 
 def report(command: str, directory: Path) -> Iterator[str]:
-    yield f"""# Frames
+    yield f"""# DataFrame speed
 
-Written by `bench/run_frames.py QRES --write`. Process CPU time in
-milliseconds, one thread, the median of {REPEATS} calls on a shared machine.
-The data are {COLUMNS} random walks with two decimals. Arrays use `qres.compress` and
-`qres.decompress`; frames use `qres.write` and `qres.open`. Bold: above the target of
-{RATIO_MAX} times the array, or of {OPEN_MS_MAX} ms to open a file.
+Written by `bench/run_frames.py QRES --write`.
+
+This benchmark measures the overhead of DataFrames (`qres.write` and `qres.open`)
+over NumPy arrays (`qres.compress` and `qres.decompress`). The data consists of
+{COLUMNS} random walks with two decimal places. Times are process CPU time on one
+thread, the median of {REPEATS} calls on a shared machine.
+
+Bold values miss the target: at most {RATIO_MAX} times the array's time to write or
+read, and at most {OPEN_MS_MAX} ms to open a file.
 
 ## Writing and reading
 
-| level | rows | numbers | held as | bytes | write | read | write ratio | read ratio |
+The last two columns divide the DataFrame's time by the array's time.
+
+| level | rows | column types | container | compressed bytes | write, ms | \
+read, ms | write / array | read / array |
 |---|---:|---|---|---:|---:|---:|---:|---:|"""
     qres.decompress(qres.compress(np.zeros(10)))
     for level, rows in SIZES:
         for dtype, has_time in (("float32", False), ("float64", False),
                                 ("float32", True)):
             yield from compare(directory / "a.qres", level, rows, dtype, has_time)
-    yield "\n## Opening\n\n| made from | bytes | open |\n|---|---:|---:|"
+    yield ("\n## Opening a file\n\n"
+           "Opening reads the column names, their types and the row count.\n\n"
+           "| source | compressed bytes | open, ms |\n|---|---:|---:|")
     yield from open_times(command, directory)
 
 

@@ -1,11 +1,14 @@
 #!/usr/bin/env python3
-"""run_merging.py: rules against liars, into results/merging.md and .svg.
+"""run_merging.py: compares aggregation rules under Byzantine attack.
 
 Usage: run_merging.py MERGING [--check]
 
-MERGING is the program of bench/merging.c, which says what is measured. With
---check the exit code is 1 if the default rule loses in a fleet of one kind
-with 40 % liars or fewer, or if members that judge lose anywhere.
+MERGING is the program built from bench/merging.c. Writes merging.md and merging.svg
+in bench/results.
+
+--check fails if another rule beats the trimmed mean in the temperature fleet with at
+most 40% Byzantine nodes, or if peer evaluation is ever more than 1 point worse than a
+node's own weights.
 """
 
 from __future__ import annotations
@@ -20,6 +23,7 @@ import figures
 SEEDS = 50
 MARGIN = 5  # points that count as a difference
 DEFAULT, JUDGED, ALONE = "default", "judged", "alone"
+LABELS = {DEFAULT: "trimmed mean", JUDGED: "peer evaluation"}
 FLEETS = {"one kind": "40 temperatures",
           "all columns": "40 sensors of 14 kinds"}
 
@@ -37,6 +41,11 @@ def measure(program: str) -> Grid:
         shares.setdefault(int(row["share"]), {})[row["rule"]] \
             = float(row["cost"])
     return grid
+
+
+def label(rule: str) -> str:
+    """The name of a rule in the report."""
+    return LABELS.get(rule, rule)
 
 
 def better(costs: dict[str, float]) -> list[str]:
@@ -91,13 +100,13 @@ def draw(grid: Grid) -> str:
                    + (' font-size="10"' if cost >= 999.5 else "")
                    + f'>{cost:.0f}</text>')
 
-    text(10, 20, "What merged weights cost honest members, in % of no weights",
-         'font-size="15" font-weight="bold"')
-    text(10, 40, "Blue: they help. Brown: they harm. Across: % of the members "
-         f"that lie. Framed: another rule beats the default by more than "
+    text(10, 20, "Prediction error of honest nodes with aggregated weights, in % "
+         "of the error with zero weights", 'font-size="15" font-weight="bold"')
+    text(10, 40, "Blue: helpful. Brown: harmful. Columns: % of Byzantine nodes. "
+         "Outlined: another rule beats the trimmed mean (the default) by more than "
          f"{MARGIN} points.")
-    text(10, 56, "Judged: each member tries all that is said on its own samples, "
-         "and learns from what helps.")
+    text(10, 56, "Peer evaluation: each node tests all published weights on its own "
+         "samples and learns only from those that help.")
     for f, (fleet, attacks) in enumerate(grid.items()):
         top = 90 + f * fleet_height
         text(10, top, FLEETS[fleet], 'font-size="14" font-weight="bold"')
@@ -112,26 +121,36 @@ def draw(grid: Grid) -> str:
                     cell(x + k * WIDTH, y + 20 + j * HEIGHT, costs[rule],
                          rule == DEFAULT and bool(better(costs)))
             for j, rule in enumerate(rules if i % ACROSS == 0 else []):
-                text(LEFT - 8, y + 34 + j * HEIGHT, rule, 'text-anchor="end"'
+                text(LEFT - 8, y + 34 + j * HEIGHT, label(rule), 'text-anchor="end"'
                      + (' font-weight="bold"' if rule == DEFAULT else ""))
     return "\n".join(out) + "\n</svg>\n"
 
 
 # ---- the tables -------------------------------------------------------------
 
-INTRODUCTION = """# Merging with liars
+INTRODUCTION = """# Aggregation under Byzantine attack
 
 Written by `bench/run_merging.py build/release/bench/merging`.
 
-40 members learn places of samples/jena.csv and say their weights; some of them lie.
-A figure is what the merged weights cost an honest member on its next 256 samples, in
-percent of no weights at all: the median over the members of {seeds} fleets. Lower is
-better, and above 100 they harm. *default* is `qres_merge_trimmed`. *judged* is no
-merge: each member learns from what helps on its own last samples
-([protocol 13](../../spec/protocol.md#13-judgement)). The tables show for each rule the
-attack that costs most, and the picture all eight.
+Each of 40 nodes trains a predictor on its own part of `samples/jena.csv` and
+publishes the weights. Some nodes are *Byzantine*: they collude and publish harmful
+weights. In the first fleet, all nodes measure temperature. In the second, the nodes
+are spread over all 14 columns.
 
-![Cost by fleet, attack, rule and share of liars](merging.svg)
+Each value is the prediction error of the aggregated weights on an honest node's next
+256 samples, as a percentage of the error with zero weights. It is the median over
+the honest nodes of {seeds} random fleets. Lower is better, and values above 100 mean
+that the weights are harmful.
+
+The columns are aggregation rules. *Trimmed mean* is the QRES default,
+`qres_merge_trimmed`. With *peer evaluation*, there is no aggregation: each node
+tests the published weights on its own recent samples and learns only from those that
+help ([protocol, section 13](../../spec/protocol.md#13-peer-evaluation)).
+
+The figure shows all eight attacks. The first two tables show the result of the most
+harmful attack for each rule and percentage of Byzantine nodes.
+
+![Prediction error by fleet, attack, rule and Byzantine fraction](merging.svg)
 """
 
 
@@ -139,8 +158,9 @@ def write_worst(fleet: str, attacks: dict[str, dict[int, dict[str, float]]]
                 ) -> str:
     first = next(iter(attacks.values()))
     rules = [rule for rule in first[0] if rule != ALONE]
-    out = [f"\n## {FLEETS[fleet]}\n\nWith its own weights alone a member pays "
-           f"{first[0][ALONE]:.0f}.\n\n| liars | {' | '.join(rules)} |\n|---:|"
+    out = [f"\n## {FLEETS[fleet]}\n\nA node that uses only its own weights has an "
+           f"error of {first[0][ALONE]:.0f}%.\n\n"
+           f"| Byzantine nodes | {' | '.join(map(label, rules))} |\n|---:|"
            + "---:|" * len(rules) + "\n"]
     for share in first:
         worst = (max(shares[share][rule] for shares in attacks.values())
@@ -151,13 +171,14 @@ def write_worst(fleet: str, attacks: dict[str, dict[int, dict[str, float]]]
 
 
 def write_lost(grid: Grid) -> str:
-    out = [(f"\n## Where the default loses\n\nBy more than {MARGIN} points, to "
-            "these rules, the best one first:\n\n| fleet | attack | liars | "
-            "default | better |\n|---|---|---:|---:|---|\n")]
+    out = [("\n## Where other rules beat the trimmed mean\n\nThese are the cases in "
+            f"which another rule is better by more than {MARGIN} percentage\npoints. "
+            "The best rule is listed first.\n\n| fleet | attack | Byzantine nodes | "
+            "trimmed mean | better rules |\n|---|---|---:|---:|---|\n")]
     for fleet, attacks in grid.items():
         for attack, shares in attacks.items():
             for share, costs in shares.items():
-                rules = ", ".join(f"{rule} {costs[rule]:,.0f}"
+                rules = ", ".join(f"{label(rule)} {costs[rule]:,.0f}"
                                   for rule in better(costs))
                 if rules:
                     out.append(f"| {FLEETS[fleet]} | {attack} | {share} % | "

@@ -1,12 +1,14 @@
 #!/usr/bin/env python3
-"""run_packets.py: packets of 256 rows of the public sets, into results/.
+"""run_packets.py: measures the compression ratio of 256-row packets.
 
-Usage: run_packets.py QRES [DATA] [--check]. DATA is the folder of the sets,
-../shared/data beside the tree if not given; without it nothing is measured
-and the exit code is 77. Each file becomes interleaved float32 (empty and NA
-cells NaN), then packets of all its columns, cold and warm, at both levels;
-every file is decoded and compared. Packets count with head and CRC-16, the
-schema's bytes stand beside. --check fails if a target is missed.
+Usage: run_packets.py QRES [DATA] [--check]
+
+Converts each file to interleaved float32 (empty and NA cells become NaN), encodes it
+as cold and warm packets at levels 0 and 1, and verifies the round trip. Writes
+bench/results/packets.md. --check fails if a target is missed.
+
+DATA is the directory of public datasets (default: ../shared/data, relative to the
+source tree). If it is missing, nothing is measured and the exit code is 77.
 """
 
 import array
@@ -58,7 +60,7 @@ def code(qres, folder, content, columns, words):
     subprocess.run([qres, "packets", "decode", packed, "-o", back, "-fq"],
                    check=True)
     if back.read_bytes() != content:
-        raise SystemExit(f"{words}: not what was coded")
+        raise SystemExit(f"{words}: decoded data differs from the input")
     return json.loads(done.stdout)
 
 
@@ -114,18 +116,30 @@ def bold(value, wanted):
         else f"{value:.2f}"
 
 
+INTRODUCTION = """\
+# Compression of 256-row packets
+
+Written by `bench/run_packets.py build/release/qres`. All round trips were verified.
+
+Each packet holds 256 rows of all columns of a dataset. Values are compression
+ratios: float32 bytes divided by packet bytes, including the header and CRC-16.
+Packets use level 1 unless stated. Bold values meet the target in the next column.
+
+- **cold**: packets that can each be decoded alone.
+- **warm**: packets that can be decoded only after the previous one.
+- **cold, trained on 25%**: the initial predictor state is trained on only the first
+  quarter of the rows.
+- **link, bytes**: the size of the configuration that both ends hold in advance (the
+  schema, transforms and initial predictor state). The ratios exclude it.
+- **best other codec**: the best stored result for blocks of 256 samples, from
+  `bench/peers.csv`.
+
+| dataset | cold | target | warm | target | cold, trained on 25% | cold, level 0 | \
+warm, level 0 | link, bytes | best other codec |"""
+
+
 def write_table(results, peers, means, out):
-    print("# Packets of 256 rows\n", file=out)
-    print("Written by `bench/run_packets.py build/release/qres`; every byte "
-          "was decoded and compared.", file=out)
-    print("Ratio = float32 bytes / packet bytes with head and CRC-16; all "
-          "columns of a table are in one packet. The schema, with front ends "
-          "and starts, is what both ends know beforehand; its bytes stand "
-          "beside. *Quarter*: cold, with starts learned from the first "
-          "quarter of the rows alone. Peers: blocks of 256 samples "
-          "(`bench/peers.csv`). Bold: the target is met.\n", file=out)
-    print("| set | cold | target | warm | target | quarter | cold, level 0 "
-          "| warm, level 0 | schema, bytes | best peer |", file=out)
+    print(INTRODUCTION, file=out)
     print("|---|" + "---:|" * 9, file=out)
     for name in figures.SETS:
         cold, warm = TARGETS.get(name, (None, None))
@@ -136,9 +150,10 @@ def write_table(results, peers, means, out):
               f"{ratio(results, name, 'warm 0'):.2f} | "
               f"{results[name, 'cold']['schema_bytes']:,} | "
               f"{peers[name][0]:.2f} {peers[name][1]} |", file=out)
-    print(f"\nGeometric mean of cold / best peer: {means[0]:.3f} over the 16 "
-          f"sets with a target (target {ALL}), {means[1]:.3f} without "
-          f"{', '.join(HIDDEN)} (target {OTHERS}).", file=out)
+    print("\nThe geometric mean of the cold ratio divided by the best other "
+          f"codec's ratio is\n{means[0]:.3f} over the 16 datasets that have a "
+          f"target (target: {ALL}). It is {means[1]:.3f}\nexcluding "
+          f"{', '.join(HIDDEN)} (target: {OTHERS}).", file=out)
 
 
 def missed(results, means):
@@ -160,7 +175,7 @@ def main():
     with open(figures.results("packets.md"), "w") as out:
         write_table(results, peers, means, out)
     faults = list(missed(results, means))
-    print("missed: " + ("; ".join(faults) or "nothing"), file=sys.stderr)
+    print("missed targets: " + ("; ".join(faults) or "none"), file=sys.stderr)
     return 1 if faults and "--check" in sys.argv else 0
 
 

@@ -1,12 +1,15 @@
 #!/usr/bin/env python3
-"""run_predictors.py: the neuron against last value and second difference.
+"""run_predictors.py: compares the NLMS predictor with simpler predictors.
 
-Usage: run_predictors.py QRES [DATA] [--check]. Writes results/predictors.md. DATA is
-the folder of the public sets, ../shared/data beside the tree if not given;
-without it nothing is measured and the exit code is 77. Each file becomes
-interleaved float32; `qres neuron` codes the residuals of each predictor with
-a coder and a spread of its own, by the range coder of level 1. --check fails
-if the model is more than 3 % above the better of both on any set.
+Usage: run_predictors.py QRES [DATA] [--check]
+
+Converts each file to interleaved float32 and measures the encoded size of each
+predictor's residuals with `qres neuron`. Writes bench/results/predictors.md. --check
+fails if, on any dataset, the model needs over 3% more bits than the better of the
+last-value and second-difference predictors.
+
+DATA is the directory of public datasets (default: ../shared/data, relative to the
+source tree). If it is missing, nothing is measured and the exit code is 77.
 """
 
 import json
@@ -42,17 +45,32 @@ def measure(qres, data, name, folder):
     return sums
 
 
+INTRODUCTION = """\
+# The NLMS predictor compared with simpler predictors
+
+Written by `bench/run_predictors.py build/release/qres`.
+
+Values are bits per sample, so lower is better. The residuals of each predictor are
+encoded with the range coder of level 1, using a separate coder state and residual
+scale. Except in the level 1 column, floats that do not lie on a decimal grid are
+converted to 30-bit integers.
+
+- **last value**: predicts that the previous sample repeats.
+- **second difference**: extrapolates a line through the previous two samples.
+- **model**: the predictor bank of level 0. It uses whichever of the NLMS predictor
+  and the two simple predictors has recently been the most accurate.
+- **level 1**: complete files, including headers. They also use cross-column
+  prediction and coefficients stored in each page.
+- **change**: the column to its left, relative to the better simple predictor.
+- **anomaly score**: the sum of the anomaly scores, which estimate the bits needed
+  for each sample, relative to the bits that the model actually uses.
+
+| dataset | last value | second difference | model | change | level 1 | change | \
+anomaly score |"""
+
+
 def write_table(results, out):
-    print("# The neuron against simpler predictors\n\nWritten by "
-          "`bench/run_predictors.py build/release/qres`. Bits a sample by the "
-          "range coder of level 1, each predictor with a coder and a spread "
-          "of its own. *Model*: neuron, line and last value, the best of them "
-          "lately, as in level 0; against the better of both. *Level 1*: "
-          "whole files, heads and all, in which columns hear of others and "
-          "pages bring coefficients. *Surprise*: how far it is from the bits "
-          "of the model. Floats on no decimal grid are 30-bit numbers but in "
-          "files.\n\n| set | last value | second difference | model | | "
-          "level 1 | | surprise |\n|---|" + "---:|" * 7, file=out)
+    print(INTRODUCTION + "\n|---|" + "---:|" * 7, file=out)
     wins = [0, 0]
     for name, sums in results.items():
         bits = [8 * sums[key] / sums["samples"] for key in
@@ -65,8 +83,9 @@ def write_table(results, out):
               f"{100 * (bits[3] / best - 1):+.1f} % | "
               f"{100 * (sums['surprise_bits'] / 8 / sums['coded_bytes'] - 1):+.1f} % |",
               file=out)
-    print(f"\nBelow both: the model on {wins[0]} of {len(results)} sets, "
-          f"level 1 on {wins[1]} (target 12). Surprise is within 3 % on "
+    print(f"\nThe model beats both simple predictors on {wins[0]} of "
+          f"{len(results)} datasets, and level 1\non {wins[1]} (target: 12). "
+          "The anomaly score is within 3% of the actual size on "
           f"{sum(1 for s in results.values() if abs(off(s)) < 0.03)}.",
           file=out)
 

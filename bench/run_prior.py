@@ -1,12 +1,15 @@
 #!/usr/bin/env python3
-"""run_prior.py: what priors are worth on sets that they do not know.
+"""run_prior.py: measures how much priors help on datasets they were not trained on.
 
-Usage: run_prior.py QRES TRAIN_PRIOR [DATA]. QRES is the command, TRAIN_PRIOR
-the program of train_prior.c, DATA the folder of the 18 public sets,
-../shared/data beside the tree if left out; without it the exit code is 77.
-Each set is coded as float32 at level 1 from even chances, with a prior of all
-other sets, with the shipped one, which knows all, and its second half with a
-prior that qres train learned from its first. Writes results/prior.md.
+Usage: run_prior.py QRES TRAIN_PRIOR [DATA]
+
+QRES is the qres executable, and TRAIN_PRIOR is the program built from train_prior.c.
+Each dataset is compressed as float32 at level 1 with no prior, a prior trained on the
+other datasets, and the built-in prior. Its second half is also compressed with a
+prior trained on its first half. Writes bench/results/prior.md.
+
+DATA is the directory of public datasets (default: ../shared/data, relative to the
+source tree). If it is missing, nothing is measured and the exit code is 77.
 """
 import math
 import pathlib
@@ -85,17 +88,29 @@ def mean(pairs):
                            / len(pairs)) - 1)
 
 
+INTRODUCTION = """\
+# Effect of priors on file size
+
+Written by `bench/run_prior.py build/release/qres build/release/bench/train_prior`.
+
+A *prior* supplies the entropy coder's initial probabilities. Each dataset is
+compressed as float32 at level 1, with row groups of 256 and 16,384 rows. Percentages
+are changes in file size, so negative is better. They exclude the 23 bytes that
+identify a prior in a file.
+
+- **no prior**: the file size with uniform initial probabilities. It is the baseline
+  for the next two columns.
+- **held out**: a prior trained on the other 17 datasets.
+- **built-in**: the prior that ships with QRES, trained on all 18 datasets.
+- **custom**: a prior that `qres train` learned from the first half of the dataset,
+  measured on the second half. Its baseline is the built-in prior.
+
+| dataset | 256 rows: no prior, bytes | held out, % | built-in, % | \
+16,384 rows: no prior, bytes | held out, % | built-in, % | 256 rows: custom, % |"""
+
+
 def write(results, out):
-    print("# Priors\n", file=out)
-    print("Written by `bench/run_prior.py build/release/qres "
-          "build/release/bench/train_prior`. Files of float32 at level 1, in "
-          "per cent of their size from even chances (none); a minus is "
-          "smaller. *Left out*: a prior of the 17 other sets. *Shipped*: it "
-          "knows all. *Own*: the second half of the set with what `qres "
-          "train` learned from the first, against the shipped prior; the 23 "
-          "bytes that name a prior are not counted.\n", file=out)
-    print("| set | 256: none, bytes | left out | shipped | 16384: none, bytes "
-          "| left out | shipped | own, 256 |", file=out)
+    print(INTRODUCTION, file=out)
     print("|---|" + "---:|" * 7, file=out)
     for name in SETS:
         cells = []
@@ -124,7 +139,7 @@ def main():
     data = pathlib.Path(sys.argv[3] if len(sys.argv) > 3
                         else HERE.parent.parent / "shared/data")
     if not data.is_dir():
-        print(f"SKIPPED: no sets in {data.name}/", file=sys.stderr)
+        print(f"SKIPPED: dataset directory {data} not found", file=sys.stderr)
         return 77
     with tempfile.TemporaryDirectory() as folder:
         subprocess.run([sys.argv[2], folder, "--leave-out",
@@ -133,7 +148,8 @@ def main():
     with open(HERE / "results/prior.md", "w") as out:
         write(results, out)
     for group in GROUPS:
-        print(f"{group}: a prior of all sets against the shipped one "
+        print(f"row groups of {group} rows: size with a prior retrained on all "
+              "datasets, relative to the built-in prior: "
               f"{mean([(results[n, group, 'all'], results[n, group, 'shipped']) for n in SETS]):+.2f} %")
     return 0
 

@@ -1,10 +1,12 @@
 #!/usr/bin/env python3
-"""run_readings.py: floats that devices make of whole readings, into results/.
+"""run_readings.py: measures compression of floats scaled from integer readings.
 
-Usage: run_readings.py QRES [--print]. A random walk of 16,384 readings of a
-12-bit converter becomes floats by the rules that firmware has, in binary32 and
-in binary64. Packets of 256 rows, cold, and files at level 1 are decoded and
-compared; beside them stands what the readings themselves take as int32.
+Usage: run_readings.py QRES [--print]
+
+Converts a random walk of 16,384 12-bit readings to float32 and float64 with formulas
+that are common in firmware. Measures cold 256-row packets and level 1 files, verifies
+the round trips, and compares the sizes with those of the int32 readings. Writes
+bench/results/readings.md, or standard output with --print.
 """
 
 import array
@@ -60,15 +62,35 @@ def run(qres, folder, content, kind):
     subprocess.run([qres, "packets", "decode", packed, "-o", back, "-fq"],
                    check=True)
     if back.read_bytes() != content:
-        raise SystemExit(f"{kind}: not what was coded")
+        raise SystemExit(f"{kind}: decoded packets differ from the input")
     subprocess.run([qres, "compress", raw, "-o", packed, "-fq", "--level", "1",
                     *words], check=True)
     size = packed.stat().st_size
     subprocess.run([qres, "decompress", packed, "-o", back, "-fq"], check=True)
     if back.read_bytes() != content:
-        raise SystemExit(f"{kind}: not what was compressed")
+        raise SystemExit(f"{kind}: decompressed file differs from the input")
     report = json.loads(done.stdout)
     return report["packet_bytes"], report["schema_bytes"], size
+
+
+INTRODUCTION = """\
+# Floats scaled from integer readings
+
+Written by `bench/run_readings.py build/release/qres`. All round trips were verified.
+
+Firmware often converts an integer reading to a float with a simple formula. This
+benchmark shows how much that conversion increases the compressed size. The input is
+a random walk of {rows:,} readings `r` from a 12-bit converter. Each operation in a
+formula rounds to the float type. All values are sizes in bytes.
+
+- **packets**: all cold packets of 256 rows. A cold packet can be decoded alone.
+- **link**: the configuration that both ends hold in advance to decode the packets.
+- **file**: a compressed file at level 1.
+
+For comparison, the unconverted int32 readings need {0:,} bytes as packets, {1:,}
+for the link and {2:,} as a file.
+
+| formula | float32: packets | link | file | float64: packets | link | file |"""
 
 
 def write_table(qres, out):
@@ -77,16 +99,7 @@ def write_table(qres, out):
         folder = pathlib.Path(name)
         whole = run(qres, folder, array.array("i", readings).tobytes(),
                     "i32le")
-        print("# Floats made of readings\n", file=out)
-        print("Written by `bench/run_readings.py build/release/qres`; every "
-              f"byte was decoded and compared. {ROWS:,} readings r of a "
-              "12-bit converter, a random walk; each operation rounds to the "
-              "type. Bytes of packets of 256 rows, cold, of what both ends "
-              "know beforehand, and of a file at level 1. As int32 the "
-              f"readings take {whole[0]:,}, {whole[1]:,} and {whole[2]:,}.\n",
-              file=out)
-        print("| rule | float32: packets | link | file | float64: packets "
-              "| link | file |", file=out)
+        print(INTRODUCTION.format(*whole, rows=ROWS), file=out)
         print("|---|" + "---:|" * 6, file=out)
         for rule, apply in RULES.items():
             small = array.array("f", [apply(r, single) for r in readings])

@@ -1,18 +1,21 @@
 #!/usr/bin/env python3
-"""run_regimes.py: how early and how rightly regimes alarm, into results/.
+"""run_regimes.py: measures the warning time and false alarms of anomaly detection.
 
-Usage: run_regimes.py QRES [DATA] [--check]. Writes regimes.md, regimes.csv
-(all curves) and regimes.svg. Ramps and calm streams are drawn from fixed
-seeds; DATA is the folder of the public sets, ../shared/data beside the tree
-if not given: without it the exit code is 77. --check fails if a target is
-missed. Beside the detector stand a plain z-score and the CUSUM of Page on the
-samples themselves, both with mean and deviation of the 1,000 samples before
-(on drawn streams: of the first 1,000, which are calm).
+Usage: run_regimes.py QRES [DATA] [--check]
 
-Lead counts from the first alarm behind the start of a ramp to the true
-onset, the tick at which the ramp without its noise crosses the level; not to
-an alarm of our own. A false alarm is one that begins in a calm stream; alarms
-less than 64 ticks apart are one.
+Writes regimes.md, regimes.csv (all curves) and regimes.svg in bench/results. --check
+fails if a target is missed. Synthetic streams use fixed seeds.
+
+DATA is the directory of public datasets (default: ../shared/data, relative to the
+source tree). If it is missing, nothing is measured and the exit code is 77.
+
+The baselines are a z-score and Page's CUSUM on the raw samples. Both use the mean and
+standard deviation of the previous 1,000 samples or, on synthetic streams, of the
+first 1,000, which contain no anomaly.
+
+The warning time runs from the first alarm after a ramp starts until the noise-free
+ramp reaches a fixed level. A false alarm is one that begins in a stream without
+anomalies. In the threshold curves, alarms within 64 samples of each other count once.
 """
 
 import csv
@@ -332,26 +335,25 @@ def draw(curves, labelled, out):
     def lead_y(lead):
         return 340 - 260 * min(max(lead, 0), 40) / 40
 
-    text(70, 28, "Lead on 100 ramps, all five kinds of calm",
+    text(70, 28, f"Warning time on {len(SLOPES) * len(NOISES) * REPEATS} ramps",
          'font-weight="bold"')
-    text(70, 46, "median ticks before the true onset; further left and up is "
-         "better")
+    text(70, 46, "median in samples; the top left is best")
     for lead in (0, 10, 20, 30, 40):
         print(f'<path d="M70 {lead_y(lead)}H430" stroke="#e3e6ea"/>', file=out)
         text(60, lead_y(lead) + 4, lead, 'text-anchor="end"')
     for rate in (0.1, 1, 10, 100):
         print(f'<path d="M{rate_x(rate)} 80V340" stroke="#e3e6ea"/>', file=out)
         text(rate_x(rate), 358, rate, 'text-anchor="middle"')
-    text(250, 380, "false alarms per 10,000 calm ticks (0.1: or fewer)",
+    text(250, 380, "false alarms per 10,000 normal samples (clamped at 0.1)",
          'text-anchor="middle"')
-    text(540, 28, "NAB, labelled streams", 'font-weight="bold"')
-    text(540, 46, "square: regimes as they are shipped")
+    text(540, 28, "Precision and recall on NAB", 'font-weight="bold"')
+    text(540, 46, "the square marks the default QRES settings")
     for part in (0, 0.25, 0.5, 0.75, 1):
         print(f'<path d="M540 {340 - 260 * part}H900M{540 + 360 * part} 80V340"'
               ' stroke="#e3e6ea"/>', file=out)
         text(530, 344 - 260 * part, part, 'text-anchor="end"')
         text(540 + 360 * part, 358, part, 'text-anchor="middle"')
-    text(720, 380, "recall of windows", 'text-anchor="middle"')
+    text(720, 380, "recall of anomaly windows", 'text-anchor="middle"')
     text(500, 70, "precision")
     for i, (name, points) in enumerate(curves.items()):
         path([(rate_x(p[2]), lead_y(p[3])) for p in from_most(
@@ -375,55 +377,104 @@ def best_near(labelled, name, alarm_count):
 
 def labelled_rows(title, labelled, windows, out):
     shipped = labelled["shipped", 0]
-    rows = [("qres, PRESTORM or STORM", shipped),
-            ("qres, STORM from calm", labelled["storm", 0])]
+    rows = [("QRES, prestorm or storm", shipped),
+            ("QRES, storm without prestorm", labelled["storm", 0])]
     for name in ("z-score", "CUSUM"):
         key = best_near(labelled, name, shipped[2])
         rows.append((f"{name} above {key[1]:.2f}", labelled[key]))
-    print(f"\n{title}, {windows} windows\n\n| | alarms | precision | recall |"
-          "\n|---|---:|---:|---:|", file=out)
+    print(f"\n### {title} ({windows} windows)\n\n"
+          "| detector | alarms | precision | recall |\n|---|---:|---:|---:|", file=out)
     for name, (precision, recall, count) in rows:
         print(f"| {name} | {count} | {precision:.2f} | {recall:.2f} |",
               file=out)
+
+
+CALM_LABELS = {"white": "white noise", "Laplace": "Laplace noise",
+               "correlated": "autocorrelated noise", "walk": "random walk",
+               "daily": "daily cycle with noise"}
+RAMPS_TEXT = """\
+# Anomaly detection: warning time and false alarms
+
+Written by `bench/run_regimes.py build/release/qres`.
+
+QRES assigns a *regime* to each sample of a stream: *calm* (normal), *prestorm* (an
+early warning), *storm* (an anomaly) or *adapting*. This benchmark compares these
+alarms with two standard detectors, a z-score and Page's CUSUM. The figure varies
+each detector's threshold, and `regimes.csv` contains its data.
+
+![Warning time, false alarms, precision and recall by threshold](regimes.svg)
+
+## Ramps
+
+Each synthetic ramp rises from noise to a level of {level:g}, which it reaches after
+{fastest:.0f} to {slowest:.0f} samples. The test combines {slopes} slopes and
+{noises} noise levels, with {repeats} ramps for each combination. The *warning time*
+is the number of samples from the first prestorm or storm alarm until the noise-free
+ramp reaches that level.
+
+- Median warning time: **{median:g} samples** (target: at least 4).
+- 10th percentile: {tenth} samples.
+- Ramps without an alarm: {missed}.
+
+The table gives the median warning time in samples for each quarter of the slopes.
+
+| noise (standard deviation) | gentlest slopes | gentle | steep | steepest |
+|---:|---:|---:|---:|---:|"""
+CALM_TEXT = """\
+
+## False alarms
+
+These synthetic streams contain no anomalies. Rates are per 10,000 samples, and the
+target for all alarms is at most 1.
+
+| stream | samples | all alarms | storm alarms |
+|---|---:|---:|---:|"""
+DELAY_TEXT = """\
+
+## Delay compared with CUSUM
+
+The CUSUM threshold is {threshold:.2f}, at which it raises no more false alarms on
+white noise than the storm alarm does. On the ramps, the storm alarm follows the
+CUSUM alarm by this many samples:
+
+- Median: **{median:g}** (target: at most 3).
+- 90th percentile: {ninetieth:g}.
+- Ramps with a delay of at most 3: {share:.0f}%.
+
+## Labelled data
+
+The first 15% of each stream (at least 800 rows) is used only for training. The
+z-score and CUSUM use the threshold whose number of alarms is closest to that of
+QRES. *Precision* is the fraction of alarms inside an anomaly window, and *recall* is
+the fraction of windows that contain an alarm. NAB is the Numenta Anomaly Benchmark.
+In the Jena weather data, a window extends 3 hours either side of a pressure drop."""
 
 
 def write_report(calm, ramps, delay, sets, out):
     shipped, ticks = calm
     lead = [None if e["pre"] is None else e["onset"] - e["pre"]
             for e in ramps]
-    print("# Regimes\n\nWritten by `bench/run_regimes.py "
-          "build/release/qres`; curves of all thresholds are in "
-          "`regimes.csv`, drawn in `regimes.svg`.\n\n## Ramps\n", file=out)
-    print(f"{len(SLOPES)} slopes x {len(NOISES)} noise levels x {REPEATS} "
-          f"ramps to a level of {LEVEL:g}, which they cross after "
-          f"{LEVEL / SLOPES[-1]:.0f} to {LEVEL / SLOPES[0]:.0f} ticks. Lead "
-          "from PRESTORM to the true onset: "
-          f"**median {middle(lead):g} ticks** (target 4), a tenth of ramps "
-          f"{sorted(-999 if v is None else v for v in lead)[len(lead) // 10]}"
-          f" or less, {sum(1 for v in lead if v is None)} without alarm.\n",
-          file=out)
-    print("| noise | median lead, by slope: 5 slowest | 5 | 5 | 5 steepest |"
-          "\n|---:|---:|---:|---:|---:|", file=out)
+    print(RAMPS_TEXT.format(
+        level=LEVEL, fastest=LEVEL / SLOPES[-1], slowest=LEVEL / SLOPES[0],
+        slopes=len(SLOPES), noises=len(NOISES), repeats=REPEATS,
+        median=middle(lead), missed=sum(1 for v in lead if v is None),
+        tenth=sorted(-999 if v is None else v for v in lead)[len(lead) // 10]),
+        file=out)
     for noise in NOISES:
         parts = [middle([v for v, e in zip(lead, ramps) if e["noise"] == noise
                          and SLOPES.index(e["slope"]) // 5 == part])
                  for part in range(4)]
         print(f"| {noise:g} | " + " | ".join(f"{p:g}" for p in parts) + " |",
               file=out)
-    print("\n| calm streams | ticks | false alarms per 10,000 (target 1) | "
-          "of them STORM |\n|---|---:|---:|---:|", file=out)
+    print(CALM_TEXT, file=out)
     for kind, (pre, storm) in shipped.items():
-        print(f"| {kind} | {ticks[kind]:,} | {pre:.2f} | {storm:.2f} |",
-              file=out)
+        print(f"| {CALM_LABELS[kind]} | {ticks[kind]:,} | {pre:.2f} | "
+              f"{storm:.2f} |", file=out)
     threshold, late = delay
-    print(f"\nSTORM against a CUSUM (above {threshold:.2f}) of at most as many "
-          "false alarms in white noise: "
-          f"**median {middle(late):g} ticks later**, "
-          f"nine tenths {sorted(late)[len(late) * 9 // 10]:g} or less, "
-          f"{100 * sum(1 for v in late if v <= 3) / len(late):.0f} % at most "
-          "3 (target 3).\n\n## Labelled streams\n\nThe first 15 % (800 rows "
-          "at least) only teach. Peers at the threshold that gives as many "
-          "alarms as ours.", file=out)
+    print(DELAY_TEXT.format(
+        threshold=threshold, median=middle(late),
+        ninetieth=sorted(late)[len(late) * 9 // 10],
+        share=100 * sum(1 for v in late if v <= 3) / len(late)), file=out)
     for title, labelled, windows in sets:
         labelled_rows(title, labelled, windows, out)
 
@@ -439,7 +490,7 @@ def main():
         sets = [("NAB", labelled, windows)]
         for least in (1.6, 3.6):
             values, spans = falls(data, least)
-            sets.append((f"Jena, pressure falls of {least} hPa in 3 hours",
+            sets.append((f"Jena: pressure drops of {least} hPa in 3 hours",
                          *measure_labelled(qres, [("", values, spans)],
                                            grids)))
     least = 1e4 / ticks["white"]  # what can be counted at all

@@ -1,10 +1,11 @@
 #!/usr/bin/env python3
-"""run_scale.py: swarms of many sizes, into results/scale.md.
+"""run_scale.py: measures simulated swarms of several sizes.
 
-Usage: run_scale.py QRES-SIM [NODES[xROUNDS]...]. Runs the scenario ten-thousand
-with 1,000, 5,000 and 10,000 nodes for 120 rounds, or with those that are given.
-Each size has a process of its own with two threads; the largest takes minutes.
-Columns of other sizes stay in the table.
+Usage: run_scale.py QRES-SIM [NODES[xROUNDS]...]
+
+Runs the ten-thousand scenario for each size (default: 1,000, 5,000 and 10,000 nodes
+for 120 rounds) in a separate process with two threads. The largest takes minutes.
+Updates bench/results/scale.md and keeps its columns for other sizes.
 """
 
 import json
@@ -23,24 +24,33 @@ WIRE = 52    # bytes of IP, UDP and encryption around a datagram
 MODEL = 8 * 4  # of eight weights, as federated averaging sends them
 SETTLED = 8  # rounds before the first state is everybody's
 
-HEAD = f"""# Swarms of many sizes
+HEAD = f"""# Swarm scalability
 
-Written by `bench/run_scale.py build/release/qres-sim`: rounds of {ROUND_S} s, 1 %
-loss, eight weights, 16 speakers a round, signatures that are hashes. *One state*:
-the share of rounds in which all nodes held the same state to the bit, looked at in
-the middle of the round, from the {SETTLED}th on. *New slots*: those that a node
-checked and took in. *Plain federated averaging*: what it would send for the same
-weights if each node sends them to one server each round and gets the mean.
+Written by `bench/run_scale.py build/release/qres-sim`.
+
+The simulated swarms use rounds of {ROUND_S} s, 1% packet loss, a model of eight
+weights and 16 publishers per round. Hashes stand in for signatures.
+
+- **Rounds in agreement**: rounds in which all nodes held a bit-identical global
+  model, checked in the middle of each round after the first {SETTLED}.
+- **Idle node state**: the size of a node's packed state in the simulator.
+- **Updates processed**: the published model updates multiplied by the number of
+  nodes, because every node verifies and accepts each update.
+- **Federated averaging**: the calculated traffic if, in every round, each node sent
+  the same weights to a central server and received the mean.
 
 """
-NAMES = ("nodes", "rounds", "rounds with one state",
-         "a node at rest, bytes",
-         "all memory of the simulator, bytes a node",
-         "time with two threads, seconds", "processor time, seconds",
-         "new slots a second of processor time",
-         "sent a second by a node, bytes",
-         "plain federated averaging: a node, bytes a second",
-         "plain federated averaging: its server")
+NAMES = ("nodes",
+         "rounds",
+         "rounds in agreement",
+         "idle node state, bytes",
+         "total simulator memory, bytes per node",
+         "elapsed time with two threads, s",
+         "CPU time, s",
+         "updates processed per CPU second",
+         "traffic sent per node, bytes/s",
+         "federated averaging: traffic per node, bytes/s",
+         "federated averaging: server traffic, bytes/s")
 
 
 def watch(pid):
@@ -68,7 +78,8 @@ def run(simulator, nodes, rounds):
              f"{rounds} rounds", "--threads", "2", "--quiet", "--json", path])
         child.returncode, cpu, peak = watch(child.pid)
         if child.returncode != 0:
-            sys.exit(f"{nodes} nodes: exit code {child.returncode}")
+            sys.exit(f"qres-sim failed with {nodes} nodes: exit code "
+                     f"{child.returncode}")
         with open(path, encoding="utf-8") as file:
             return json.load(file)["runs"][0], cpu, peak
 

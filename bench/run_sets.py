@@ -1,12 +1,16 @@
 #!/usr/bin/env python3
-"""run_sets.py: ratio and speed on the 18 public sets, into bench/results/.
+"""run_sets.py: measures compression ratio and speed on the 18 public datasets.
 
-Usage: run_sets.py QRES [DATA] [--check]. DATA is the folder of the sets,
-../shared/data beside the tree if not given; without it nothing is measured
-and the exit code is 77. Each set is coded as float32 at both levels in groups
-of 256, 4,096, 16,384 and 65,536 rows; `qres bench` decodes and compares every
-byte. zstd -19 runs beside on the raw bytes of each column; pco-12 is the
-published figure of bench/peers.csv. --check fails if a target is missed.
+Usage: run_sets.py QRES [DATA] [--check]
+
+Runs `qres bench`, which verifies every round trip, on each dataset as float32 at
+levels 0 and 1 with row groups of 256, 4,096, 16,384 and 65,536 rows. Compares the
+ratios with zstd -19 on the raw bytes of each column and with the pco-12 results in
+bench/peers.csv. Writes sets.md and sets.csv in bench/results. --check fails if a
+target is missed.
+
+DATA is the directory of public datasets (default: ../shared/data, relative to the
+source tree). If it is missing, nothing is measured and the exit code is 77.
 """
 
 import csv
@@ -95,20 +99,29 @@ def mean(ratios):
     return math.exp(sum(map(math.log, ratios)) / len(ratios))
 
 
+INTRODUCTION = """\
+# Compression of the 18 public datasets
+
+Written by `bench/run_sets.py build/release/qres`. All round trips were verified.
+
+The compression ratio is float32 bytes divided by file bytes, with row groups of
+{rows:,} rows. Speeds are MB of float32 per second of CPU time, on one core of a
+shared machine ({processor}).
+
+- **level 1**, **level 0**: QRES ratios. Bold values match or beat both other codecs.
+- **level 1, narrowest type**: the ratio relative to the narrowest integer type that
+  holds the sensor's decimal values, instead of float32.
+- **zstd -19**: the ratio on the raw bytes of each column, measured in the same run.
+- **pco-12**: the stored ratio of Pcodec at level 12, from `bench/peers.csv`.
+
+| dataset | level 1 | level 0 | level 1, narrowest type | zstd -19 | pco-12 | \
+level 1 encode, MB/s | level 1 decode, MB/s | level 0 encode, MB/s | \
+level 0 decode, MB/s |"""
+
+
 def write_tables(results, pco, out):
     zstd_wins, pco_wins = wins(results, pco)
-    print("# The 18 public sets\n", file=out)
-    print("Written by `bench/run_sets.py build/release/qres`; every byte was "
-          "decoded and compared.", file=out)
-    print(f"Ratio = float32 bytes / file bytes, groups of {DEFAULT:,} rows; "
-          "MB/s of float32, one core, CPU time, shared machine "
-          f"({processor()}).\n", file=out)
-    print("`of own width`: against the smallest integers that hold the "
-          "sensor's decimals. zstd -19 saw the raw bytes of each column in "
-          "the same run; pco-12 is published, `bench/peers.csv`. Bold: level "
-          "1 is at least both.\n", file=out)
-    print("| set | level 1 | level 0 | of own width | zstd -19 | pco-12 | "
-          "1 enc | 1 dec | 0 enc | 0 dec |", file=out)
+    print(INTRODUCTION.format(rows=DEFAULT, processor=processor()), file=out)
     print("|---|" + "---:|" * 9, file=out)
     for name in SETS:
         one, zero = (results[name, level, DEFAULT] for level in (1, 0))
@@ -125,11 +138,12 @@ def write_tables(results, pco, out):
             [results[name, 1, DEFAULT]["own"] for name in SETS],
             [results[name, 1, DEFAULT]["zstd"] for name in SETS],
             [pco["pco-12", name] for name in SETS])) + " | | | | |", file=out)
-    print(f"\nLevel 1 is at least zstd -19 on {zstd_wins} of {len(SETS)} sets "
-          f"and at least pco-12 on {pco_wins}.\n", file=out)
-    print("## By rows a group\n", file=out)
-    print("| set | " + " | ".join(f"{level}: {group}" for level in (1, 0)
-                                  for group in GROUPS) + " |", file=out)
+    print(f"\nLevel 1 matches or beats zstd -19 on {zstd_wins} of {len(SETS)} "
+          f"datasets, and pco-12 on {pco_wins}.\n", file=out)
+    print("## Compression ratio by row group size\n", file=out)
+    print("| dataset | " + " | ".join(
+        f"level {level}, {group} rows" for level in (1, 0) for group in GROUPS)
+        + " |", file=out)
     print("|---|" + "---:|" * (2 * len(GROUPS)), file=out)
     for name in SETS:
         cells = [f"{results[name, level, group]['ratio']:.2f}"
@@ -155,8 +169,7 @@ def main():
     data = pathlib.Path(words[1]) if len(words) > 1 \
         else HERE.parent.parent / "shared" / "data"
     if not data.is_dir():
-        print(f"SKIPPED: the public sets are not in {data.name}/ beside the "
-              "tree; nothing was measured", file=sys.stderr)
+        print(f"SKIPPED: dataset directory {data} not found", file=sys.stderr)
         return 77
     results, pco = measure(words[0], data), published()
     (HERE / "results").mkdir(exist_ok=True)
@@ -165,7 +178,8 @@ def main():
     with open(HERE / "results" / "sets.csv", "w", newline="") as out:
         write_csv(results, out)
     zstd_wins, pco_wins = wins(results, pco)
-    print(f"at least zstd -19 on {zstd_wins}, pco-12 on {pco_wins}")
+    print(f"level 1 matches or beats zstd -19 on {zstd_wins} datasets, and "
+          f"pco-12 on {pco_wins}")
     if "--check" in sys.argv:
         return zstd_wins < ZSTD_WINS or pco_wins < PCO_WINS
     return 0

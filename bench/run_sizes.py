@@ -1,11 +1,12 @@
 #!/usr/bin/env python3
-"""run_sizes.py: coded sizes at every level, compared with bench/sizes.csv.
+"""run_sizes.py: checks compressed sizes at every level against bench/sizes.csv.
 
-Usage: run_sizes.py QRES [DATA] [--write]. The shipped samples are coded as
-the CSV files they are; with DATA, the folder of the public sets, each set as
-float32, its files summed. Sizes have no tolerance: a difference is said, and
-the exit code is 1. --write puts the new sizes into the file; rows that were
-not measured stay as they are.
+Usage: run_sizes.py QRES [DATA] [--write]
+
+Compresses the CSV files in samples/. If DATA, the directory of public datasets, is
+given, it also compresses each dataset as float32 and sums the sizes of its files. Any
+difference is reported and gives exit code 1. --write records the new sizes and keeps
+the rows that were not measured.
 """
 
 import csv
@@ -71,13 +72,14 @@ def main():
         wrong += not good
         print(f"{'ok' if good else 'not ok'} {number} - {' '.join(key)}"
               f" -> {sizes[1]} bytes"
-              + ("" if good else f", not {known.get(key, ['', 'none'])[1]}"))
+              + ("" if good else f", expected {known.get(key, ['', 'none'])[1]}"))
     print(f"1..{len(found)}")
     if "--write" in sys.argv:
         write({**known, **found})
         return 0
     if wrong:
-        print("# meant so? bench/run_sizes.py QRES --write takes the new sizes")
+        print("# if the change is intended, record the new sizes with "
+              "bench/run_sizes.py QRES --write")
     return wrong != 0
 
 

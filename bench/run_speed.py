@@ -1,11 +1,14 @@
 #!/usr/bin/env python3
-"""run_speed.py: speed of every level on the public sets, bench/results/speed.md.
+"""run_speed.py: measures the speed of levels 0 to 2 on the public datasets.
 
-Usage: run_speed.py QRES [DATA]. DATA is the folder of the sets,
-../shared/data beside the tree if not given; without it nothing is measured
-and the exit code is 77. `qres bench` codes and decodes each set as float32,
-and as int32 where its decimals allow it, and compares every byte. zstd -3
-and xz -6 see the same float32 bytes, a column at a time, in the same run.
+Usage: run_speed.py QRES [DATA]
+
+Runs `qres bench`, which verifies every round trip, on each dataset as float32, and as
+int32 if its values fit when scaled. Also compresses the float32 bytes of each column
+with zstd -3 and xz -6. Writes bench/results/speed.md.
+
+DATA is the directory of public datasets (default: ../shared/data, relative to the
+source tree). If it is missing, nothing is measured and the exit code is 77.
 """
 
 import array
@@ -105,7 +108,8 @@ def row(name, mine, goal):
 
 def head(out, level, what):
     print(f"\n## Level {level}{what}\n", file=out)
-    print("| set | ratio | encode | decode | zstd -3 | xz -6 |", file=out)
+    print("| dataset | ratio | encode, MB/s | decode, MB/s | zstd -3 ratio "
+          "| xz -6 ratio |", file=out)
     print("|---|" + "---:|" * 5, file=out)
 
 
@@ -145,19 +149,26 @@ def write_integers(qres, data, beside, out):
     means(rows, out)
 
 
+INTRODUCTION = """\
+# Speed of levels 0 to 2
+
+Written by `bench/run_speed.py build/release/qres`. All round trips were verified.
+
+Speeds are MB of float32 (int32 in the integer table) per second of CPU time, on one
+core of a shared machine. Each is the fastest of three runs, except that level 2 runs
+once. For level 3, the default, see the [summary](summary.md).
+
+Bold speeds miss the target: 120 MB/s at level 0 (150 for integers), 40 at level 1
+and 1.2 at level 2. The last two columns are the compression ratios of zstd and xz on
+the float32 bytes of each column."""
+
+
 def main():
     qres, data = figures.arguments(__doc__)
     beside = {name: peers(figures.files_of(data, name))
               for name in figures.SETS}
     with open(figures.results("speed.md"), "w") as out:
-        print("# Speed\n", file=out)
-        print("Written by `bench/run_speed.py build/release/qres`; every byte "
-              "was decoded and\ncompared. MB/s of float32 (of int32 for "
-              "integers), one core, CPU time, the\nfastest of three runs "
-              "(level 2: one) on a shared machine. Bold: below the target\n"
-              "of 120 (150 for integers) at level 0, 40 at level 1, 1.2 at "
-              "level 2. zstd -3 and\nxz -6: their ratios on the same float32 "
-              "bytes, a column at a time.", file=out)
+        print(INTRODUCTION, file=out)
         for level in ("0", "1", "2"):
             write_level(qres, data, level, beside, out)
             if level == "0":

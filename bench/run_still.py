@@ -1,11 +1,14 @@
 #!/usr/bin/env python3
-"""run_still.py: whether dead sensors are found, into results/still.md.
+"""run_still.py: measures the detection of stuck sensors.
 
-Usage: run_still.py QRES [DATA] [--check]. DATA is the folder of the public
-sets, ../shared/data beside the tree if not given: without it the exit code is
-77. Each column is read as it is, for false alarms, and with freezes of 1, 3 and
-7 days planted in the second half of its time; the rule's constants were chosen
-on the first half. --check fails if a target is missed.
+Usage: run_still.py QRES [DATA] [--check]
+
+Counts false alarms in the second half of each column, then injects faults there that
+hold the value constant for 1, 3 and 7 days. The detector's constants were chosen on
+the first half. Writes bench/results/still.md. --check fails if a target is missed.
+
+DATA is the directory of public datasets (default: ../shared/data, relative to the
+source tree). If it is missing, nothing is measured and the exit code is 77.
 """
 
 import array
@@ -28,7 +31,7 @@ SETS = (
     ("pressure", "fleet/beijing_pressure_hpa.csv", 1, (), True),
     ("temperature", "fleet/beijing_temperature_c.csv", 1, (), True),
     ("PM2.5", "fleet/beijing_pm25_ug.csv", 1, (), True),
-    ("ozone, which rests at its limit of detection",
+    ("ozone (often at its detection limit)",
      "fleet/beijing_ozone_ug.csv", 1, (), False),
     ("Jena: pressure, temperature, humidity, wind", "tables/jena_2016h1.csv",
      6, ("p (mbar)", "T (degC)", "rh (%)", "wv (m/s)"), True),
@@ -104,15 +107,29 @@ def measure(qres, path, pace, wanted):
     return alarms, years, [100 * count / planted for count in found]
 
 
+INTRODUCTION = f"""\
+# Stuck-sensor detection
+
+Written by `bench/run_still.py build/release/qres`.
+
+This benchmark tests the stuck-sensor check of `qres neuron`, which examines one
+sensor at a time. The first four rows use hourly readings from stations in Beijing.
+Only the second half of each column is evaluated, because the detector's constants
+were chosen on the first half.
+
+- **device-years**, **false alarms**: the amount of unmodified data, and the number
+  of alarms that it raised.
+- **detected**: the percentage of injected faults that raised an alarm. A fault holds
+  the value constant for 1, 3 or 7 days. Each column gets {FREEZES} of each length.
+
+| quantity | device-years | false alarms | detected: 1 day | detected: 3 days | \
+detected: 7 days |"""
+
+
 def main():
     command, data = figures.arguments(__doc__)
     missed = False
-    lines = ["# Sensors that stand still", "",
-             ("Written by `bench/run_still.py build/release/qres`: "
-              f"{FREEZES} freezes of each length planted in the second half of "
-              "each column."), "",
-             "| | device-years | false alarms | found: 1 day | 3 days | 7 days |",
-             "|---|---:|---:|---:|---:|---:|"]
+    lines = [INTRODUCTION, "|---|---:|---:|---:|---:|---:|"]
     with tempfile.TemporaryDirectory() as folder:
         qres = Qres(command, folder)
         for name, path, pace, wanted, has_targets in SETS:

@@ -1,15 +1,20 @@
 #!/usr/bin/env python3
-"""run_stream.py: silence on the public sets, into results/silence.md.
+"""run_stream.py: measures predictive suppression on the public datasets.
 
-Usage: run_stream.py QRES [DATA] [--check]. DATA is the folder of the sets,
-../shared/data beside the tree if not given; without it nothing is measured
-and the exit code is 77. Each set runs through both ends of a stream at
-bounds of 0, 1, 2 and 10 units of each column's last digit, without loss and,
-at 2 units, with 30 and 90 % of the frames and asks lost but in the last two
-heartbeats. Beside it: the same samples raw (each column as its narrowest
-integers), by send-on-delta with the same bounds (4 bytes a message, the gap,
-which columns, their narrowest integers), and as packets of one row each.
---check fails if a target is missed.
+Usage: run_stream.py QRES [DATA] [--check]
+
+Simulates both ends of a stream with error bounds of 0, 1, 2 and 10 units of each
+column's last digit. At 2 units, it also loses 30% and 90% of the frames and
+retransmission requests, except during the last two heartbeat intervals.
+
+The baselines are the raw samples in each column's narrowest integer type, one-row
+packets, and send-on-delta with the same bounds. A send-on-delta message contains 4
+bytes of overhead, the number of rows skipped, a column mask and the changed values.
+
+Writes bench/results/silence.md. --check fails if a target is missed.
+
+DATA is the directory of public datasets (default: ../shared/data, relative to the
+source tree). If it is missing, nothing is measured and the exit code is 77.
 """
 import json
 import pathlib
@@ -133,21 +138,21 @@ def targets(sets):
     settled = sum(run["samples"]["exact"] + run["samples"]["confirmed"]
                   for run in runs)
     worst = max(run["worst_error_of_bound"] for run in runs)
-    yield ("every sample that is said to be exact or confirmed is, with and "
-           "without losses", wrong == 0 and worst <= 1,
-           f"{wrong} of {settled:,} are not; the largest error is {worst:.3f} "
-           "of its bound")
+    yield ("exact and confirmed samples are within their bounds, with and "
+           "without loss", wrong == 0 and worst <= 1,
+           f"{wrong} violations in {settled:,} samples; the largest error is "
+           f"{worst:.3f} times its bound")
     late = [one.name for one in sets for run in one.losses.values()
             if run.get("rows_to_recover", 2**64) > run["heartbeat_rows"]]
     most = max(run.get("rows_to_recover", 0) for one in sets
                for run in one.losses.values())
-    yield ("all is known again within a heartbeat after the last loss",
-           not late, ", ".join(late) or f"{most} rows at most")
+    yield ("the receiver recovers within one heartbeat interval of the last loss",
+           not late, ", ".join(late) or f"at most {most} rows")
     larger = [f"{one.name} at {bound}" for one in sets
               for bound, run in one.runs.items()
               if run["bytes"] > run["send_on_delta_bytes"]]
-    yield ("no stream takes more than send-on-delta", not larger,
-           ", ".join(larger) or f"{len(sets) * len(BOUNDS)} streams")
+    yield ("no stream sends more bytes than send-on-delta", not larger,
+           ", ".join(larger) or f"{len(sets) * len(BOUNDS)} streams checked")
 
 
 def table(head, rows):
@@ -157,40 +162,61 @@ def table(head, rows):
         yield "| " + " | ".join(row) + " |\n"
 
 
-HEAD = """# Silence on the public sets
+HEAD = """# Predictive suppression on the public datasets
 
-`bench/run_stream.py build/release/qres`: bytes a day, or a row where the set does not
-tell its period. `2r`: off by two units of the last digit at most. *Expected*: samples, and
-rows as a whole, that the receiver foresees; only such rows are silent. Silence lasts an
-hour, but 24 to 1,024 rows, in a storm a 60th of it. Columns that have no last digit
-(z-normalised series) stay exact at any bound. Frames have no header but their own 4 bytes.
+Written by `bench/run_stream.py build/release/qres`.
+
+With predictive suppression, `qres stream` omits a row when the receiver can predict
+all its values within the error bound. Traffic is in bytes per day, or bytes per row
+(`/row`) if the dataset has no known sampling period. It includes 4 bytes of overhead
+per frame, but no network headers.
+
+- **0**, **1r**, **2r**, **10r**: the error bound, in units of each column's last
+  digit. Columns without a last digit, such as z-normalised series, stay exact.
+- **raw**: every sample stored in the narrowest type that holds its column.
+- **one-row packets**: lossless QRES packets of one row each.
+- **send-on-delta / QRES**: the traffic of a sender that transmits a value whenever
+  it changes by more than the bound, and the traffic of `qres stream`.
+- **predicted**: the percentages of samples and of whole rows that the receiver
+  predicts within the bound. Only whole rows are suppressed.
+
+The sender transmits a heartbeat after one hour of suppressed rows, limited to
+between 24 and 1,024 rows, or after 512 rows if the period is unknown. During a
+*storm* (a detected anomaly), heartbeats are 60 times as frequent.
 
 """
 LOSSES_HEAD = """
-## Losses, at 2r
+## Frame loss with a bound of 2r
 
-Shares of the samples; the last two heartbeats lose nothing, and *recovers* is how many
-rows after the last loss all is known again. Bytes are those sent, against the same stream
-without loss: what is asked for is sent again.
+Frames and retransmission requests are lost at the given rate, except during the last
+two heartbeat intervals. Four columns give the percentage of samples with each final
+status at the receiver: *exact*, *confirmed* (within the bound), *provisional* (an
+unconfirmed prediction) or *unknown* (affected by a loss).
+
+- **rows to recover**: the rows from the last loss until all values are known again,
+  out of the rows in a heartbeat interval.
+- **relative traffic**: the bytes sent, including retransmissions, divided by the
+  bytes sent without loss.
+- **key frames**: the number of frames from which a receiver can restart.
 
 """
 
 
 def write(path, sets):
-    head = ["set", "columns", "rows", "raw", "packets of a row"]
+    head = ["dataset", "columns", "rows", "raw", "one-row packets"]
     for bound in BOUNDS:
-        head += [f"{bound}: on delta / stream", "expected: samples / rows"]
+        head += [f"{bound}: send-on-delta / QRES", "predicted: samples / rows"]
     with open(path, "w", encoding="utf-8") as out:
         out.write(HEAD)
         out.writelines(table(head, [one.line() for one in sets]))
         out.write(LOSSES_HEAD)
-        out.writelines(table(["set", "loss", "exact", "confirmed",
-                              "provisional", "unknown", "recovers", "bytes",
-                              "keys"],
+        out.writelines(table(["dataset", "loss", "exact", "confirmed",
+                              "provisional", "unknown", "rows to recover",
+                              "relative traffic", "key frames"],
                              [line for one in sets
                               for line in one.loss_lines()]))
         out.write("\n## Targets\n\n")
-        out.writelines(table(["target", "met", "figure"],
+        out.writelines(table(["target", "met", "result"],
                              [[text, "yes" if met else "**no**", figure]
                               for text, met, figure in targets(sets)]))
 
@@ -208,17 +234,17 @@ def main():
                 continue
             one = Set(qres, data / f"{name}.csv", pathlib.Path(folder))
             if one.columns > COLUMNS_MAX:
-                print(f"# {name}: more than {COLUMNS_MAX} columns")
+                print(f"# skipped {name}: more than {COLUMNS_MAX} columns")
                 continue
             sets.append(one)
             print(" | ".join(one.line()), flush=True)
     if not sets:
-        print(f"skipped: no sets in {data}")
+        print(f"SKIPPED: no datasets found in {data}")
         return 77
     write(tree / "bench/results/silence.md", sets)
     missed = [text for text, met, _ in targets(sets) if not met]
     for text in missed:
-        print(f"# missed: {text}")
+        print(f"# missed target: {text}")
     return 1 if missed and "--check" in sys.argv else 0
 
 

@@ -1,12 +1,22 @@
 #!/usr/bin/env python3
-"""run_summary.py: all sets against the best peers, into bench/results/.
+"""run_summary.py: compares QRES with the best other codec on each public dataset.
 
-Usage: run_summary.py QRES [DATA] [--check]. Writes what `qres bench --summary
-DATA` says, as float32 and as float64, and `qres bench --published DATA`.
---check fails below the targets: geometric means of ours over the best peer of
-1.18 and 1.10 at level 1, 1.31 and 1.18 at level 2 (all sets; without three
-that are said there), 1.25 and 1.18 for cold packets, 1.15 as float64; and, on
-the synthetic series of published figures, below those.
+Usage: run_summary.py QRES [DATA] [--check]
+
+Writes the output of `qres bench --summary DATA` (as float32 and float64) and of
+`qres bench --published DATA` to bench/results/summary.md.
+
+DATA is the directory of public datasets (default: ../shared/data, relative to the
+source tree). If it is missing, nothing is measured and the exit code is 77.
+
+--check fails if a synthetic series misses its published ratio, or if the geometric
+mean of the QRES ratio divided by the best other ratio is below a target:
+
+                 all datasets   excluding the three named in the report
+  level 1        1.18           1.10
+  level 2        1.31           1.18
+  cold packets   1.25           1.18
+  float64        1.15
 """
 
 import json
@@ -22,7 +32,7 @@ SAID = {"SmoothSine (proxy)": 31.8, "Wafer (proxy)": 4.98,
         "ECG5000 (proxy)": 4.98}
 RUNS = (("As float32", ["--summary"]),
         ("As float64", ["--summary", "--view", "f64"]),
-        ("What was published", ["--published"]))
+        ("Datasets of the published benchmark", ["--published"]))
 
 
 def bench(qres, data, options):
@@ -44,24 +54,39 @@ def misses(qres, data):
     for name, wanted in WANTED.items():
         for mean, least in zip(single.get(name, []), wanted):
             if mean < least:
-                yield f"{name}: {mean}, wanted {least}"
+                yield f"{name}: {mean} is below the target of {least}"
     best = max(mean[0] for mean in means(qres, data,
                                          ["--view", "f64"]).values())
     if best < WANTED_F64:
-        yield f"float64: {best}, wanted {WANTED_F64}"
+        yield f"float64: {best} is below the target of {WANTED_F64}"
     for row in json.loads(bench(qres, data, ["--published", "--json"])):
         if "at most" in row["figure"] and "float32" in row["figure"]:
             reached = max(value for key, value in row.items()
                           if key.startswith("qres level"))
             if reached < SAID.get(row["series"], 0):
-                yield f"{row['series']}: {reached}"
+                yield f"{row['series']}: {reached} is below the published ratio"
+
+
+INTRODUCTION = """\
+# Comparison with the best other codecs
+
+Written by `bench/run_summary.py build/release/qres`.
+
+Each section is the output of `qres bench` on the public datasets. A compression
+ratio is the size of the raw samples divided by the compressed size. The results for
+other codecs in the first two sections come from `bench/peers.csv`. In their names,
+`pco` is Pcodec and `TP` is TurboPFor. A *cold packet* can be decoded without any
+earlier packet.
+
+In the last section, *proxy* marks a synthetic series, `bytes` is the mean size of a
+sample in the narrowest type that holds it, and `published` is the ratio that the
+first QRES benchmarks reported."""
 
 
 def main():
     qres, data = figures.arguments(__doc__)
     with open(figures.results("summary.md"), "w") as out:
-        print("# Against the best of the others\n\nWritten by "
-              "`bench/run_summary.py build/release/qres`.", file=out)
+        print(INTRODUCTION, file=out)
         for title, options in RUNS:
             print(f"\n## {title}: `qres bench {' '.join(options)}`\n\n```\n"
                   f"{bench(qres, data, options).rstrip()}\n```", file=out)

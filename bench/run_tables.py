@@ -1,12 +1,14 @@
 #!/usr/bin/env python3
-"""run_tables.py: whole CSV files against xz -9e, into bench/results/.
+"""run_tables.py: compares QRES with xz -9e on complete CSV files.
 
-Usage: run_tables.py QRES [DATA] [--check]. Every CSV file in DATA/tables and
-DATA/tables/nab, with its times, words and gaps, is coded at every level by
-`qres compress` and must come back byte for byte. DATA is the folder
-../shared/data beside the tree if not given; without it nothing is measured
-and the exit code is 77. --check fails if the geometric mean of coded size
-over that of `xz -9e` is above 0.7 at level 1 or the highest level.
+Usage: run_tables.py QRES [DATA] [--check]
+
+Compresses every CSV file under DATA/tables at every level, verifies that it is
+restored byte for byte, and writes bench/results/tables.md. --check fails if, at any
+level above 0, the geometric mean size exceeds 0.7 times that of `xz -9e`.
+
+DATA is the directory of public datasets (default: ../shared/data, relative to the
+source tree). If it is missing, nothing is measured and the exit code is 77.
 """
 
 import lzma
@@ -34,7 +36,7 @@ def code(qres, path, text, level):
         subprocess.run([qres, "decompress", "-q", str(coded), "-o",
                         str(back)], check=True)
         if back.read_bytes() != text:
-            raise SystemExit(f"{path.name}: other bytes came back")
+            raise SystemExit(f"{path.name}: restored file differs from the input")
         return coded.stat().st_size
 
 
@@ -48,12 +50,22 @@ def measure(qres, data, levels):
     return rows
 
 
+INTRODUCTION = """\
+# Complete CSV files compared with xz
+
+Written by `bench/run_tables.py build/release/qres`. Every file was restored byte for
+byte.
+
+The files are compressed as published, with timestamps, text and missing values.
+Sizes are in bytes. Each **/ xz** column divides the size of the QRES file by the
+size from `xz -9e`, so lower is better. Rows are sorted by the last column, worst
+first.
+"""
+
+
 def write(rows, levels, means, out):
-    print("# Whole CSV files\n", file=out)
-    print("Written by `bench/run_tables.py build/release/qres`; every file "
-          "came back byte for byte.\nBytes of the text, of `xz -9e` and of "
-          "the .qres file, and that over xz, the largest first.\n", file=out)
-    print("| file | text | xz -9e |" + "".join(
+    print(INTRODUCTION, file=out)
+    print("| file | CSV | xz -9e |" + "".join(
         f" level {level} | / xz |" for level in levels), file=out)
     print("|---|---:|---:|" + "---:|---:|" * len(levels), file=out)
     for name, size, xz, coded in sorted(
@@ -61,7 +73,7 @@ def write(rows, levels, means, out):
         print(f"| {name} | {size} | {xz} |" + "".join(
             f" {coded[level]} | {coded[level] / xz:.3f} |"
             for level in levels), file=out)
-    print(f"| geometric mean of {len(rows)} | | |" + "".join(
+    print(f"| geometric mean of {len(rows)} files | | |" + "".join(
         f" | **{means[level]:.3f}** |" for level in levels), file=out)
 
 
@@ -74,8 +86,8 @@ def main():
     with open(figures.results("tables.md"), "w") as out:
         write(rows, levels, means, out)
     for level in levels:
-        print(f"level {level}: {means[level]:.3f} of xz -9e, geometric mean "
-              f"of {len(rows)} files")
+        print(f"level {level}: {means[level]:.3f} times the size from xz -9e "
+              f"(geometric mean of {len(rows)} files)")
     return "--check" in sys.argv and \
         max(means[level] for level in levels[1:]) > WANTED
 

@@ -1,24 +1,29 @@
 #!/usr/bin/env python3
-"""run_watch.py: which lying sensors `qres watch` finds, into results/watch.md.
+"""run_watch.py: measures which injected sensor faults `qres watch` detects.
 
 Usage: run_watch.py QRES [DATA] [--all | --between]
 
-DATA is the folder of the public sets; without it the exit code is 77. Faults
-are planted into hourly readings of real stations, one at a time, behind 90
-days of history; found means that within 7 days `watch` names that station.
-The constants of the rule were chosen on the months before those judged here
-(from March 2015 on) and on made stations. That a sensor may sway as it always
-did was learned here, from a station which one limit for all blamed for weather;
-how little counts as a beginning was settled here, too.
---all judges the months before, too. --between judges the weeks halfway between
-these, which had no say, and only prints.
+Injects faults, one at a time, into hourly readings of real stations after 90 days of
+history. A fault is detected if `watch` reports the station within 7 days. Writes
+bench/results/watch.md.
 
-Beside it stand the buddy check and the spatial consistency test of titanlib
-(package titanlib; without it they are left out), hour by hour with the places
-of the stations: as they come, and given the same usual differences as `watch`
-learns. For each quantity they get the threshold and the number of flagged
-hours of a day that find most at no more false alarms than ours, which is more
-than a user could choose.
+DATA is the directory of public datasets (default: ../shared/data, relative to the
+source tree). If it is missing, nothing is measured and the exit code is 77.
+
+The evaluation starts in March 2015. The detector's constants were chosen on earlier
+months and on synthetic stations, with two exceptions that were tuned on the evaluated
+months: the allowance for a sensor's usual variation, and the smallest deviation that
+counts as the start of a fault.
+
+  --all      also evaluate the earlier months
+  --between  evaluate the weeks halfway between the usual ones, which were not used
+             for tuning, and only print the results
+
+If the titanlib package is installed, its buddy check and spatial consistency test run
+hourly as baselines, using the station coordinates. Each runs on the raw readings and
+on readings corrected for each station's usual difference. For each quantity, they get
+the threshold and the number of flagged hours per day that detect the most faults with
+no more false alarms than `watch`. A user could not choose these in advance.
 """
 
 from __future__ import annotations
@@ -81,7 +86,7 @@ FAULTS: dict[str, Fault] = {
     "too low": lambda q, x, h, _: x - q.offset,
     "drifts up": lambda q, x, h, _: x + q.drift * h / 24,
     "drifts down": lambda q, x, h, _: x - q.drift * h / 24,
-    "frozen": lambda q, x, h, first: first,
+    "stuck": lambda q, x, h, first: first,
     "jumps": lambda q, x, h, _: x + 2 * q.offset * (1 if h * 7 % 5 > 1 else -1),
 }
 
@@ -295,12 +300,13 @@ def report(qres: str, one: Set, first: int) -> str:
     judge(qres, one, trials)
     every = healthy + trials
     ours = share(every, lambda t: t.ours)
-    text = (f"\n## {q.name}: {q.offset:g} {q.unit}, or {q.drift:g} a day\n\n"
-            f"{len(healthy)} weeks of {len(one.stations)} stations. Their "
-            "readings as published, in one table of all months, have "
-            f"{alarms_a_year(qres, one, first):.1f} alarms a device-year.\n\n"
-            f"| found within 7 days, % | {' | '.join(FAULTS)} | mean | "
-            f"healthy weeks with an alarm, % |\n|---|{'---:|' * 8}\n"
+    text = (f"\n## {q.name}: offset {q.offset:g} {q.unit}, drift {q.drift:g} "
+            f"{q.unit} per day\n\nThe test covers {len(healthy)} station-weeks "
+            f"from {len(one.stations)} stations. On the unmodified readings of\n"
+            "the whole period, `qres watch` raises "
+            f"{alarms_a_year(qres, one, first):.1f} alarms per device-year.\n\n"
+            f"| detector | {' | '.join(FAULTS)} | mean | "
+            f"false alarms |\n|---|{'---:|' * 8}\n"
             + row("qres watch", ours))
     if titanlib is not None:
         with ProcessPoolExecutor(2) as pool:
@@ -309,16 +315,40 @@ def report(qres: str, one: Set, first: int) -> str:
                     strict=True):
                 trial.flags = flags
         for check, name in (("buddy", "titanlib buddy check"),
-                            ("sct", "titanlib sct"),
-                            ("usual buddy", "buddy check, usual differences"),
-                            ("usual sct", "sct, usual differences")):
+                            ("sct", "titanlib SCT"),
+                            ("usual buddy", "buddy check, bias-corrected"),
+                            ("usual sct", "SCT, bias-corrected")):
             text += row(name, best_of(every, check, ours[""]))
     found = [t.off_h for t in trials if t.off_h is not None
-             and t.fault in ("too high", "too low", "frozen")]
+             and t.fault in ("too high", "too low", "stuck")]
     if found:
-        text += (f"\n`from` is off by {statistics.median(found):.0f} hours in "
-                 "the middle of those that begin at once.\n")
+        text += ("\nFor offsets and stuck values, the median error of the reported "
+                 f"start time is\n{statistics.median(found):.0f} hours.\n")
     return text
+
+
+INTRODUCTION = """\
+# Faulty-sensor detection
+
+Written by `bench/run_watch.py build/release/qres`.
+
+Faults are injected, one at a time, into hourly readings from stations in Beijing,
+after 90 days of history. A fault counts as detected if the station is reported
+within 7 days. The tables give percentages.
+
+- **too high**, **too low**: a constant offset, stated in the heading.
+- **drifts up**, **drifts down**: an error that grows at the rate in the heading.
+- **stuck**: the value stays constant.
+- **jumps**: the error alternates irregularly between plus and minus twice the
+  offset.
+- **false alarms**: station-weeks with an alarm although no fault was injected.
+
+The baselines are the buddy check and the spatial consistency test (SCT) of titanlib.
+In the *bias-corrected* rows, each station's usual difference from the others is
+subtracted first, as `qres watch` does. Each baseline uses the settings that detect
+the most faults with no more false alarms than `qres watch`. This favours the
+baselines, because a user could not choose those settings in advance.
+"""
 
 
 def main() -> int:
@@ -326,8 +356,7 @@ def main() -> int:
     first = 0 if "--all" in sys.argv else SECOND_HALF
     if "--between" in sys.argv:
         first += STEP // 2
-    text = ("# Which sensor lies\n\nWritten by `bench/run_watch.py "
-            "build/release/qres`, which says how.\n")
+    text = INTRODUCTION
     for quantity in QUANTITIES:
         text += report(qres, load(quantity, data), first)
         print(text.rsplit("\n## ", 1)[1], flush=True)

@@ -48,7 +48,7 @@ static void read_csv(const char *path) {
     FILE *file = fopen(path, "r");
 
     if (file == NULL || fgets(line, sizeof line, file) == NULL) {
-        (void)fprintf(stderr, "SKIPPED: %s cannot be read\n", path);
+        (void)fprintf(stderr, "SKIPPED: cannot read %s\n", path);
         exit(77);
     }
     row_count = 0;
@@ -240,8 +240,9 @@ static size_t send_all(unsigned rows, const uint8_t *prior) {
 enum { EVEN, SHIPPED, TRAIN, SWARM, LIARS, PRIORS };
 
 static int print_file(const char *path) {
-    static const char *const names[] = {"even chances", "shipped", "train",
-                                        "swarm", "swarm, 3 of 10 lie"};
+    static const char *const names[] = {
+        "none (uniform)", "built-in", "trained centrally",
+        "trained by the swarm", "trained by the swarm, 30 % Byzantine nodes"};
     static const unsigned rows[] = {64, 256};
     uint8_t priors[PRIORS][QRES_PRIOR_SIZE];
     size_t sizes[PRIORS][2];
@@ -281,7 +282,8 @@ static int print_file(const char *path) {
 int main(int argc, char **argv) {
     int ok = argc > 1;
 
-    printf("| file | prior | packets of 64 rows, bytes | | of 256 rows | |\n"
+    printf("| file | prior | 64-row packets, bytes | change | 256-row packets, "
+           "bytes | change |\n"
            "|---|---|--:|--:|--:|--:|\n");
     for (int i = 1; i < argc; i++) {
         ok &= print_file(argv[i]);

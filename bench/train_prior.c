@@ -40,7 +40,7 @@ static uint8_t *read_file(const char *name, size_t *size) {
         (end = ftell(file)) < 0 || fseek(file, 0, SEEK_SET) != 0 ||
         (bytes = malloc((size_t)end + 1)) == NULL ||
         fread(bytes, 1, (size_t)end, file) != (size_t)end) {
-        fail("cannot be read", name);
+        fail("cannot read the file", name);
         return NULL;
     }
     (void)fclose(file);
@@ -61,7 +61,7 @@ static void learn_group(struct qres_trainer *trainer,
     if (qres_trainer_learn(trainer, schema->columns, cells,
                            schema->column_count,
                            qres_decoder_rows(decoder)) != QRES_OK) {
-        fail("cannot be coded", name);
+        fail("cannot train on a row group", name);
     }
 }
 
@@ -79,12 +79,12 @@ static void learn_file(struct qres_trainer *trainer, const char *name) {
     if (qres_decoder_size(&config, &memory_size) != QRES_OK ||
         (memory = malloc(memory_size)) == NULL ||
         qres_decoder_init(&decoder, &config, memory, memory_size) != QRES_OK) {
-        fail("no memory", name);
+        fail("out of memory", name);
         return;
     }
     while (event != QRES_EVENT_END) {
         if (qres_decoder_next(decoder, &event) != QRES_OK) {
-            fail("damaged", name);
+            fail("corrupt file", name);
         }
         if (event == QRES_EVENT_GROUP) {
             learn_group(trainer, decoder, name);
@@ -94,7 +94,7 @@ static void learn_file(struct qres_trainer *trainer, const char *name) {
             if (taken == size ||
                 qres_decoder_push(decoder, bytes + taken, size - taken,
                                   &more) != QRES_OK) {
-                fail("cut", name);
+                fail("truncated file", name);
             }
             taken += more;
         }
@@ -117,7 +117,7 @@ static void write_file(const char *folder, const char *name,
     file = fopen(path, "wb");
     if (file == NULL || fwrite(out, 1, size, file) != size ||
         fclose(file) != 0) {
-        fail("cannot be written", path);
+        fail("cannot write the file", path);
     }
 }
 
@@ -135,7 +135,7 @@ static void write_prior(const char *folder, unsigned left_out,
         chosen[i] = i != left_out ? trainers[i] : NULL;
     }
     if (qres_trainer_fit(&choice, prior) != QRES_OK) {
-        fail("no memory", name);
+        fail("out of memory", name);
     }
     write_file(folder, name, prior);
     if (left_out == SETS_MAX) {
@@ -149,19 +149,20 @@ int main(int count, char **words) {
     for (int i = 2 + leaves_out; i < count; i++) {
         if (set_count == SETS_MAX ||
             qres_trainer_open(&trainers[set_count], BITS_MAX) != QRES_OK) {
-            fail("no memory", words[i]);
+            fail("too many datasets, or out of memory", words[i]);
         }
         names[set_count] = words[i];
         while (++i < count && strcmp(words[i], "--") != 0) {
             learn_file(trainers[set_count], words[i]);
         }
         if (qres_trainer_residuals(trainers[set_count]) == 0) {
-            fail("nothing to learn from", names[set_count]);
+            fail("the dataset has no samples to train on", names[set_count]);
         }
         set_count++;
     }
     if (set_count < 2) {
-        (void)fputs("usage: train_prior OUT NAME FILE... [-- NAME FILE...]\n",
+        (void)fputs("usage: train_prior DIRECTORY [--leave-out] NAME FILE... "
+                    "-- NAME FILE... [-- ...]\n",
                     stderr);
         return 2;
     }

@@ -1,13 +1,15 @@
 #!/usr/bin/env python3
-"""train_prior.py: trains the shipped prior on the 18 public sets.
+"""train_prior.py: trains the built-in prior on the 18 public datasets.
 
-usage: train_prior.py QRES TRAIN_PRIOR [DATA] [--write]
+Usage: train_prior.py QRES TRAIN_PRIOR [DATA] [--write]
 
-QRES is the command, TRAIN_PRIOR the program of train_prior.c, DATA the folder
-of the sets, ../shared/data beside the tree if left out. Prints whether
-spec/prior.txt is what comes out; --write replaces it, and then
-tools/make_prior.py and a build make it the shipped one. run_prior.py says
-what it is worth. Exit code 77: the sets are not there.
+QRES is the qres executable, and TRAIN_PRIOR is the program built from train_prior.c.
+Reports whether the result matches spec/prior.txt. --write replaces that file; to
+build the new prior in, run tools/make_prior.py and rebuild. run_prior.py measures the
+benefit of a prior.
+
+DATA is the directory of public datasets (default: ../shared/data, relative to the
+source tree). If it is missing, nothing is measured and the exit code is 77.
 """
 import array
 import csv
@@ -79,7 +81,7 @@ def main():
     data = pathlib.Path(words[2] if len(words) > 2
                         else TREE.parent / "shared/data")
     if not data.is_dir():
-        print(f"SKIPPED: no sets in {data.name}/", file=sys.stderr)
+        print(f"SKIPPED: dataset directory {data} not found", file=sys.stderr)
         return 77
     with tempfile.TemporaryDirectory() as folder:
         subprocess.run([words[1], folder, *compress(words[0], data, folder)],
@@ -87,8 +89,9 @@ def main():
         found = text(pathlib.Path(folder, "all.qprior").read_bytes()[HEAD:-4])
     if "--write" in sys.argv:
         SOURCE.write_text(found)
-    print("spec/prior.txt is what comes out" if SOURCE.read_text() == found
-          else "spec/prior.txt is another one")
+    print("spec/prior.txt matches the trained prior"
+          if SOURCE.read_text() == found
+          else "spec/prior.txt differs from the trained prior; --write replaces it")
     return SOURCE.read_text() != found
 
 

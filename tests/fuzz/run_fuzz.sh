@@ -28,9 +28,17 @@ outcome=none
 [ $status -eq 0 ] || outcome=$(grep -E 'SUMMARY|not so|ERROR' "$log" |
     head -n 1 | cut -c 1-60)
 table=bench/results/fuzz.md
-[ -e $table ] || printf '%s\n\n%s\n%s\n' '# Fuzzing, by ./check --long' \
-    '| target | seconds | inputs | edges | peak MB | findings |' \
-    '|---|---|---|---|---|---|' >$table
+[ -e $table ] || cat >$table <<'END'
+# Fuzzing results
+
+Written by `tests/fuzz/run_fuzz.sh`, which `./check --long` runs.
+
+Each row is the latest recorded libFuzzer run of one target. *Edges* is the number
+of control-flow edges covered. *Findings* shows the first error reported, if any.
+
+| target | duration, s | inputs tested | edges | peak memory, MB | findings |
+|---|---|---|---|---|---|
+END
 sed -i "/^| $name |/d" $table
 printf '| %s | %s | %s | %s | %s | %s |\n' "$name" "$seconds" \
     "$(figure number_of_executed_units)" "$coverage" \

@@ -28,7 +28,7 @@ qres_test(model.tables LABELS model COMMAND ${Python3_EXECUTABLE}
 qres_test(model.odds LABELS model check COMMAND ${Python3_EXECUTABLE}
   bench/join_odds.py 0.9)
 set_tests_properties(model.odds PROPERTIES PASS_REGULAR_EXPRESSION
-  "mean 100, half within 69, 99 % within 459\n")
+  "mean 100, median 69, 99th percentile 459\n")
 
 if(NOT QRES_SANITIZE)
   foreach(part joins faults window)

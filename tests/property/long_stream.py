@@ -89,7 +89,22 @@ def read_so_far():
     for line in Path("/proc/self/io").read_text().splitlines():
         if line.startswith("rchar:"):
             return int(line.split()[1])
-    raise SystemExit("/proc/self/io tells nothing")
+    raise SystemExit("/proc/self/io: no rchar line found")
+
+
+INTRODUCTION = f"""\
+# Compressing a stream larger than memory
+
+Written by `tests/property/long_stream.py`.
+
+Four columns of float32 are piped through `qres compress` and `qres decompress`, each
+limited to {LIMIT >> 20} MB of address space, and every byte is verified. `qres cat`
+then reads 100 rows from the middle of the file. Times are elapsed times.
+
+| rows per row group | raw bytes | compressed bytes | compress, s | decompress, s | \
+bytes read by `qres cat` |
+|---|---:|---:|---:|---:|---:|
+"""
 
 
 def main():
@@ -105,21 +120,16 @@ def main():
             good, read = test.cat(path)
             lines.append(f"| {name} | {test.count * ROW_SIZE} | {size} | "
                          f"{encode_s:.0f} | {decode_s:.0f} | {read} |\n")
-            test.row(coded, f"groups of {name}: {words[2]} MB coded, at most "
+            case = f"row group size {name}"
+            test.row(coded, f"{case}: compresses {words[2]} MB within "
                      f"{LIMIT >> 20} MB of memory")
-            test.row(back, f"groups of {name}: decoded and compared, the same")
-            test.row(good, f"groups of {name}: 100 rows of the middle")
+            test.row(back, f"{case}: decompressed data matches the input")
+            test.row(good, f"{case}: cat returns 100 rows from the middle")
             test.row(read < READ_MAX and read < max(size // 4, 200000),
-                     f"groups of {name}: {read} bytes read for them, of "
-                     f"{size}")
+                     f"{case}: cat reads {read} of {size} bytes")
     if "--results" in words:
         with open(words[words.index("--results") + 1], "w") as out:
-            out.write("# A stream longer than memory\n\nWritten by "
-                      "`tests/property/long_stream.py`: float32 through "
-                      f"pipes, address space limited to {LIMIT >> 20} MB; "
-                      "then 100 rows\nof the middle.\n\n| rows a group | "
-                      "bytes | coded | s coding | s decoding | bytes read by "
-                      "`cat` |\n|---|---:|---:|---:|---:|---:|\n")
+            out.write(INTRODUCTION)
             out.writelines(lines)
     print(f"1..{test.done}")
     return test.bad != 0

@@ -205,7 +205,8 @@ static int check_peak(const struct run *run) {
     struct rusage usage;
 
     (void)getrusage(RUSAGE_SELF, &usage);
-    (void)printf("# %lu files, %lu refused, slowest %.3f s, peak %ld KB\n",
+    (void)printf("# %lu files, %lu rejected, slowest %.3f s, peak memory "
+                 "%ld KB\n",
                  run->count, run->errors, run->slowest, usage.ru_maxrss);
 #ifdef QRES_SLOW_BUILD
     return 0;

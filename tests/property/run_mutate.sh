@@ -14,9 +14,22 @@ cat "$log"
 
 table=bench/results/mutation.md
 mkdir -p bench/results
-[ -e $table ] || printf '%s\n\n' '# Damaged files, by ./check --long' >$table
+[ -e $table ] || cat >$table <<'END'
+# Decoding corrupt files
+
+Written by `tests/property/run_mutate.sh`, which `./check --long` runs.
+
+Valid files are corrupted in eleven ways and then decoded, either by the streaming
+decoder (`decoder`) or as `qres decompress` does it (`restore`). Decoding must stay
+within limits on time and memory, and the row groups before the corruption must be
+correct. Five of the eleven ways also repair the checksums, so some files still decode.
+
+A test case combines one kind of corruption with one class of file. *Rejected* counts
+the files that produced an error, and *slowest* is the longest time for one file.
+
+END
 sed -i "/^- $way,/d" $table
-printf -- '- %s, seed %s, %s rows failed:%s\n' "$way" "$seed" \
+printf -- '- %s, seed %s, %s test cases failed:%s\n' "$way" "$seed" \
     "$(grep -c '^not ok' "$log" || true)" \
     "$(sed -n 's/^#\( [0-9]* files.*\)/\1/p' "$log")" >>$table
 exit $status
