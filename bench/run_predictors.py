@@ -39,8 +39,8 @@ def measure(qres, data, name, folder):
         for column in json.loads(text):
             for key in KEYS:
                 sums[key] += column[key]
-        subprocess.run([qres, "compress", *words, "-o", packed, "-fq"],
-                       check=True)
+        subprocess.run([qres, "compress", *words, "--level", "1", "-o", packed,
+                        "-fq"], check=True)
         sums["file_bytes"] += packed.stat().st_size
     return sums
 

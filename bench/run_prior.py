@@ -27,8 +27,9 @@ NAMED = 23  # bytes of the chunk that names a prior
 
 
 def size_of(qres, raw, columns, group, prior=None):
-    words = [qres, "compress", "-qf", "--type", "f32le", "--channels",
-             str(columns), "--group", str(group), "-o", f"{raw}.out", raw]
+    words = [qres, "compress", "-qf", "--level", "1", "--type", "f32le",
+             "--channels", str(columns), "--group", str(group), "-o",
+             f"{raw}.out", raw]
     if prior is not None:
         words += ["--prior", prior, "--prior-by-digest"]
     subprocess.run(words, check=True)
