@@ -48,22 +48,8 @@ ANNEX: tuple[tuple[str, str, str, tuple[int, ...]], ...] = (
 
 # The paper's wording for row and column labels in bench/results.
 LABELS = {
-    "coder": "codec", "set": "dataset", "times smaller": "compression ratio",
+    "coder": "codec", "times smaller": "compression ratio",
     "MB/s written": "compression, MB/s", "MB/s read": "decompression, MB/s",
-    "best peer": "best other codec", "packets of a row": "one-row packets",
-    "0: on delta / stream": "bound 0: send-on-delta / QRES",
-    "2r: on delta / stream": "bound 2: send-on-delta / QRES",
-    "expected: samples / rows": "within bound: samples / rows",
-    "frozen": "stuck", "liars": "Byzantine", "judged": "peer evaluation",
-    "left out": "with prior",
-    "rounds with one state": "rounds with identical global models",
-    "a node at rest, bytes": "idle node, bytes",
-    "all memory of the simulator, bytes a node": "simulator memory, bytes per node",
-    "new slots a second of processor time": "new updates per CPU second",
-    "sent a second by a node, bytes": "sent per node, bytes/s",
-    "plain federated averaging: a node, bytes a second":
-        "centralised averaging: sent per node, bytes/s",
-    "plain federated averaging: its server": "centralised averaging: server, bytes/s",
 }
 
 WORD = {  # names that typst knows; all others become upright text
