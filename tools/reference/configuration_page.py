@@ -1,0 +1,302 @@
+"""configuration_page.py: generates the reference of the recorder's configuration.
+
+Module: tools/reference. The keys come from the C sources, and the defaults and presets
+from `qresd --show`. Generation fails if a key has no entry below.
+"""
+
+import re
+import subprocess
+from pathlib import Path
+from typing import NamedTuple
+
+from recorder_sources import (
+    initialiser,
+    literals,
+    read_code,
+    require_described,
+    table,
+)
+
+
+class Key(NamedTuple):
+    kind: str
+    description: str
+    default: str = "none"  # used if `qresd --show` prints no default
+
+
+SECTIONS = {
+    "Stream keys": {
+        "stdin": Key(
+            "`yes`", "Read standard input until it ends. Only one stream can."
+        ),
+        "follow": Key(
+            "path",
+            "Read the existing and appended lines of a file, or the "
+            "lines from a FIFO or serial port.",
+        ),
+        "udp": Key("address", "Receive datagrams that contain one or more lines."),
+        "post": Key("`yes`", "Accept rows through the HTTP API. Requires `http`."),
+        "by-name": Key(
+            "boolean",
+            "Each line starts with a sensor name, as in "
+            "`north 21.5`; values that arrive together form one row. Not "
+            "available for parts.",
+            "`no`",
+        ),
+    },
+    "General keys": {
+        "state": Key(
+            "path",
+            "State directory. The default is `$QRES_STATE`, otherwise "
+            "`/var/lib/qres` for root and `~/.local/state/qres` for other "
+            "users.",
+            "see description",
+        ),
+        "preset": Key("name", "Set of defaults; see [Presets](#presets)."),
+        "keep-days": Key(
+            "integer", "Delete data older than this many days; at least 1.", "unlimited"
+        ),
+        "keep-size": Key(
+            "size",
+            "Delete the oldest days until the archive fits. Rows "
+            "that arrived today are never deleted.",
+            "unlimited",
+        ),
+        "watch-days": Key(
+            "integer",
+            "Days over which columns are compared to detect "
+            "faulty sensors. Detection needs at least 14; 0 disables it.",
+        ),
+        "exec": Key(
+            "command",
+            "Program to run for each [event](metrics-and-events.md), "
+            "with the kind, stream and message appended as arguments. Quotes "
+            "group words; no shell is used.",
+        ),
+    },
+    "HTTP keys": {
+        "http": Key(
+            "address",
+            "Serve the [HTTP API](http-api.md). An address other than "
+            "loopback requires `token-file`.",
+        ),
+        "token-file": Key(
+            "path",
+            "File with the token that every request must carry: 16 "
+            "or more printable ASCII characters without spaces. Only its "
+            "owner may have access to the file.",
+        ),
+        "token-always": Key(
+            "boolean", "Require `token-file` on a loopback address too."
+        ),
+        "http-read-only": Key(
+            "boolean", "Reject POST requests. Cannot be combined with `post`."
+        ),
+        "dashboard": Key(
+            "path",
+            "Directory from which the dashboard is served. Clients "
+            "can read every file in it.",
+            "the installed one",
+        ),
+    },
+    "Swarm keys": {
+        "join": Key(
+            "path",
+            "Join file from `qres swarm init`. Give the key twice to "
+            "join one swarm and one neighbourhood.",
+        ),
+        "listen": Key(
+            "address",
+            "UDP address for other nodes. The node of a second join "
+            "file uses the next port.",
+        ),
+        "speaks": Key(
+            "`STREAM` or `STREAM:COLUMN`",
+            "Input of the node. Without a "
+            "column, a swarm node trains on the first numeric one.",
+            "the first stream",
+        ),
+        "record-events": Key(
+            "path", "Write an event log for `qres-sim replay`. Requires `join`."
+        ),
+        "events-size": Key("size", "Size limit of the event log."),
+    },
+    "Privacy keys": {
+        "privacy": Key(
+            "number or `off`",
+            "Differential privacy budget (epsilon) for all "
+            "model updates of the node; above 0 and at most 1000. Requires "
+            "`join`, and does not protect readings sent to a neighbourhood.",
+        ),
+        "privacy-delta": Key(
+            "number",
+            "The delta of the (epsilon, delta) guarantee; above 0 and at most 0.5.",
+        ),
+        "privacy-releases": Key(
+            "integer", "Number of noised updates that share the budget; 1 to 1000000."
+        ),
+        "privacy-bound": Key(
+            "number",
+            "Norm to which an update is clipped before noise "
+            "is added; above 0 and at most 16.",
+        ),
+        "privacy-days": Key(
+            "number",
+            "Days for which a noised update is republished "
+            "before the next one is made; above 0 and at most 100000.",
+        ),
+        "masked": Key(
+            "boolean",
+            "Share the model only through secure aggregation. "
+            "Requires `join`, and `masked.roster` next to the join file.",
+        ),
+        "proofs-always": Key(
+            "boolean",
+            "Refuse a roster that audits only a sample of "
+            "the updates. Requires `masked`.",
+        ),
+    },
+}
+
+INTRODUCTIONS = {
+    "Stream keys": """\
+These keys belong in a `[stream NAME]` section. Each stream has exactly one source:
+`stdin`, `follow`, `udp` or `post`. On the command line, the stream name is part of the
+argument, as in `--stdin cpu` or `--udp hut=5140`.""",
+    "Swarm keys": "See [Run a swarm](../guides/run-a-swarm.md).",
+    "Privacy keys": """\
+The `privacy-*` keys require `privacy`. See
+[Swarm privacy](../guides/swarm-privacy.md).""",
+}
+
+HEAD = """\
+# Recorder configuration
+
+This page lists every configuration key of the recorder, `qresd`. Each key is also a
+[command-line option](qresd.md): `keep-days = 90` is `--keep-days 90`. For an
+introduction, see [Run the recorder](../guides/run-the-recorder.md).
+
+```ini
+keep-days = 90
+http = 7380
+
+[stream oven]
+follow = /var/log/oven.csv
+```
+
+`qresd --config FILE --show` prints the effective configuration with the origin of each
+value. An invalid line prevents startup and is reported with its line number.
+
+## File syntax
+
+| Element | Rule |
+| --- | --- |
+| Line | `KEY = VALUE` or `[SECTION]`, up to 1 MiB. Surrounding spaces are ignored. |
+| Comment | A line that starts with `;` or `#`, or the rest of a line after a space and `;`. |
+| Quotes | Needed only if a value contains a space and `;`. Otherwise they are part of the value, except in `exec`. |
+| Repeated key | An error, even if one use is on the command line. The exception is `join`. |
+| `[stream NAME]` | Holds the stream keys. `NAME` has 1 to 100 letters, digits, `-`, `_` or `.`, and does not start with `.`. Put all other keys before the first section, or in one of the two below. |
+| `[stream NAME/PART]` | One of several sources whose rows are joined into the stream `NAME`. |
+| `[privacy]` | Optional. Here `epsilon` means `privacy`, and the `privacy-` prefix can be omitted. |
+| `[security]` | Optional. `--show` prints the HTTP keys here. |
+
+## Value types
+
+| Type | Format |
+| --- | --- |
+| boolean | `yes` or `no`. |
+| size | Bytes, with an optional suffix `K`, `M` or `G` (powers of 1024). |
+| path | Absolute, or relative to the working directory of `qresd`. |
+| address | `PORT`, `IPV4:PORT`, `[IPV6]:PORT` or `NAME:PORT`. A bare port means 127.0.0.1; for `listen` it means all addresses. |"""  # noqa: E501
+
+PRESETS = """\
+## Presets
+
+A preset supplies these values for keys that are not set explicitly. The privacy keys
+apply only if `join` is set."""
+
+
+def source_keys(root: Path) -> list[str]:
+    """Returns the global keys and the keys that select a source."""
+    recorder = root / "host/recorder"
+    keys = literals(initialiser(read_code(recorder / "config/settings.c"), "keys"))
+    for path in sorted(recorder.rglob("*.c")):
+        for fields in re.findall(
+            r"struct source_type \w+ = \{(.*?)\};", read_code(path)
+        ):
+            if ".is_joined = true" not in fields:  # parts have no key of their own
+                keys += re.findall(r'\.key = "([^"]+)"', fields)
+    return keys
+
+
+def show(build: Path, origin: str, *options: str) -> dict[str, str]:
+    """Returns the values that `qresd --show` attributes to `origin`, by key."""
+    text = subprocess.run(
+        [build / "qresd", "--show", "--join", "FILE", *options],
+        check=True,
+        stdout=subprocess.PIPE,
+        text=True,
+    ).stdout
+    aliases = {key.removeprefix("privacy-"): key for key in SECTIONS["Privacy keys"]}
+    aliases["epsilon"] = "privacy"
+    return {
+        aliases.get(key, key): value
+        for key, value in re.findall(
+            rf"^(\S+) = (.*?) +; {origin}$", text, re.MULTILINE
+        )
+    }
+
+
+def defaults(build: Path) -> dict[str, str]:
+    # Some keys are shown only if the feature that they belong to is enabled.
+    found = show(build, "default") | show(
+        build, "default", "--privacy", "1", "--masked", "yes", "--record-events", "FILE"
+    )
+    del found["state"]  # depends on the user
+    return found
+
+
+def preset_table(root: Path, build: Path) -> str:
+    code = read_code(root / "host/recorder/config/presets.c")
+    names = literals(initialiser(code, "names"))
+    plain = defaults(build)
+    values = [show(build, f"preset {name}", "--preset", name) for name in names]
+    keys = dict.fromkeys(key for preset in reversed(values) for key in preset)
+    return table(
+        ["Key", *(f"`{name}`" for name in names)],
+        (
+            [f"`{key}`", *(f"`{preset.get(key, plain[key])}`" for preset in values)]
+            for key in keys
+        ),
+    )
+
+
+def pages(root: Path, build: Path) -> dict[str, str]:
+    require_described(
+        "configuration key",
+        source_keys(root),
+        (key for keys in SECTIONS.values() for key in keys),
+        "configuration_page.py",
+    )
+    shown = defaults(build)
+    parts = [HEAD]
+    for title, keys in SECTIONS.items():
+        parts.append(f"## {title}")
+        if title in INTRODUCTIONS:
+            parts.append(INTRODUCTIONS[title])
+        parts.append(
+            table(
+                ["Key", "Type", "Default", "Description"],
+                (
+                    [
+                        f"`{name}`",
+                        key.kind,
+                        f"`{shown[name]}`" if name in shown else key.default,
+                        key.description,
+                    ]
+                    for name, key in keys.items()
+                ),
+            )
+        )
+    parts += [PRESETS, preset_table(root, build)]
+    return {"configuration.md": "\n\n".join(parts)}

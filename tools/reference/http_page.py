@@ -1,0 +1,188 @@
+"""http_page.py: generates the reference of the recorder's HTTP API.
+
+Module: tools/reference. The page is rendered from docs/openapi.json. Generation fails
+if its routes differ from the server's, or if an item has no description.
+"""
+
+import json
+import re
+from collections.abc import Iterator
+from pathlib import Path
+from typing import Any
+
+from recorder_sources import initialiser, read_code, table
+
+Json = dict[str, Any]
+
+HEAD = """\
+# HTTP API
+
+This page lists the routes that `qresd --http 7380` serves. The same information is in
+[openapi.json](../openapi.json). For examples, see
+[Connect other systems](../guides/connect-other-systems.md).
+
+Later versions may add keys to an object; existing keys keep their name and type.
+
+## Authentication and errors
+
+If [`token-file`](configuration.md) is set, every request must carry the token, either
+as `Authorization: Bearer TOKEN` or as the password of Basic authentication with any
+user name. The server does not support TLS.
+
+An error response contains an [Error](#error) object. The tables give its `code` in
+brackets. These errors apply to all routes:
+
+| Status | Cause |
+| --- | --- |
+| 401 | The token is missing or wrong (`token`). |
+| 403 | `Host` is not an IP address, `localhost`, the machine's name or the name given to `http` (`host`). |
+| 403 | The request comes from a page of another origin (`origin`). |
+| 403 | The method is POST and `http-read-only` is set (`read-only`). |
+| 404 | The path is neither a route nor a dashboard file (`path`). |
+| 405 | The route does not accept this method (`method`). |
+| 414 | The path or query string is too long (`too-long`). |
+| 429 | The limit of 100 requests per second is exceeded (`too-many`). |
+| 503 | The recorder is out of memory (`memory`). |"""  # noqa: E501
+
+
+def describe(item: Json, where: str, key: str = "description") -> str:
+    if not item.get(key):
+        raise SystemExit(f"docs/openapi.json: {where} has no {key}; add one")
+    return str(item[key])
+
+
+def type_name(schema: Json) -> str:
+    if "$ref" in schema:
+        name = schema["$ref"].rsplit("/", 1)[1]
+        return f"[{name}](#{name.lower()})"
+    if "enum" in schema:
+        return ", ".join(
+            "null" if value is None else f"`{value}`" for value in schema["enum"]
+        )
+    kinds = schema["type"] if isinstance(schema["type"], list) else [schema["type"]]
+    return " or ".join(
+        f"array of {type_name(schema['items'])}" if kind == "array" else kind
+        for kind in kinds
+    )
+
+
+def fields(schema: Json, where: str, prefix: str = "") -> Iterator[list[str]]:
+    """Yields one table row per property, including those of nested objects."""
+    for name, inner in schema.get("properties", {}).items():
+        path = prefix + name
+        optional = "" if name in schema.get("required", []) else " (optional)"
+        yield [
+            f"`{path}`",
+            type_name(inner) + optional,
+            describe(inner, f"{path} of {where}"),
+        ]
+        yield from fields(inner, where, f"{path}.")
+        yield from fields(inner.get("items", {}), where, f"{path}[].")
+
+
+def field_table(schema: Json, where: str) -> str:
+    return table(["Field", "Type", "Description"], fields(schema, where))
+
+
+def body_name(content: Json) -> str:
+    return ", ".join(
+        type_name(body["schema"]) if media == "application/json" else f"`{media}`"
+        for media, body in content.items()
+    )
+
+
+def route_section(route: str, operation: Json) -> Iterator[str]:
+    yield f"### `{route}`"
+    yield describe(operation, route, "summary")
+    if operation["parameters"]:
+        yield table(
+            ["Parameter", "In", "Type", "Description"],
+            (
+                [
+                    f"`{each['name']}`",
+                    each["in"],
+                    type_name(each["schema"]),
+                    describe(each, f"{each['name']} of {route}"),
+                ]
+                for each in operation["parameters"]
+            ),
+        )
+    if body := operation.get("requestBody"):
+        yield (
+            f"Request body ({body_name(body['content'])}). "
+            + describe(body, f"the body of {route}")
+        )
+    responses = {
+        status: response
+        for status, response in operation["responses"].items()
+        if status != "4XX"
+    }  # listed once, at the top
+    yield table(
+        ["Status", "Body", "Description"],
+        (
+            [
+                status,
+                body_name(response["content"]),
+                describe(response, f"response {status} of {route}"),
+            ]
+            for status, response in responses.items()
+        ),
+    )
+    for response in responses.values():
+        schema = response["content"].get("application/json", {}).get("schema", {})
+        if "properties" in schema:
+            yield field_table(schema, route)
+
+
+def operations(api: Json) -> dict[str, Json]:
+    """Returns each operation by route, with the parameters of its path included."""
+    return {
+        f"{method.upper()} {path}": operation
+        | {"parameters": item.get("parameters", []) + operation.get("parameters", [])}
+        for path, item in api["paths"].items()
+        for method, operation in item.items()
+        if method != "parameters"
+    }
+
+
+def served_routes(root: Path) -> set[str]:
+    rows = initialiser(read_code(root / "host/recorder/serve/web.c"), "routes")
+    return {
+        f"{method} {path}"
+        for method, path in re.findall(r'HTTP_(\w+), "([^"]+)"', rows)
+    }
+
+
+def anchor(route: str) -> str:
+    return re.sub(r"[^\w-]", "", route.lower().replace(" ", "-"))
+
+
+def pages(root: Path, build: Path) -> dict[str, str]:
+    api = json.loads((root / "docs/openapi.json").read_text("utf-8"))
+    routes = operations(api)
+    if different := served_routes(root) ^ set(routes):
+        raise SystemExit(
+            "docs/openapi.json and host/recorder/serve/web.c differ in "
+            + ", ".join(sorted(different))
+            + "; update one of them"
+        )
+    parts = [
+        HEAD,
+        "## Routes",
+        table(
+            ["Route", "Purpose"],
+            (
+                [
+                    f"[`{route}`](#{anchor(route)})",
+                    describe(operation, route, "summary"),
+                ]
+                for route, operation in routes.items()
+            ),
+        ),
+    ]
+    for route, operation in routes.items():
+        parts += route_section(route, operation)
+    parts.append("## Objects")
+    for name, schema in api["components"]["schemas"].items():
+        parts += [f"### {name}", field_table(schema, name)]
+    return {"http-api.md": "\n\n".join(parts)}

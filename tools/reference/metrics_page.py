@@ -1,0 +1,175 @@
+"""metrics_page.py: generates the reference of the recorder's metrics and events.
+
+Module: tools/reference. Metric names, types and help texts, and the event kinds, come
+from the C sources. Generation fails if a metric or an event kind cannot be described.
+"""
+
+import json
+import re
+from collections.abc import Iterator
+from pathlib import Path
+
+from http_page import field_table
+from recorder_sources import (
+    initialiser,
+    literals,
+    read_code,
+    require_described,
+    table,
+)
+
+METRIC = re.compile(
+    r'"(\w+)", "(counter|gauge|histogram)", "([^"]*)"'
+    r'(?:, "(\w+)", \{([^}]*)\})?'
+)
+# In a function that writes one metric, its name is a constant.
+NAMED_METRIC = re.compile(r'(name\[\] = ("\w+");.*?metric_begin\( ?out, )name')
+
+EVENTS = {
+    "Stream events": {
+        "storm": "An anomaly has begun: at least a quarter of the columns are in the "
+        "storm regime. The text names them.",
+        "calm": "The anomaly has ended: no column is in the storm regime.",
+        "still": "A column has repeated its value for longer than ever before. The "
+        "text has the column and the value.",
+        "moves": "That column has changed again.",
+        "silent": "No input has arrived for over a minute, and for over ten times the "
+        "longest earlier pause.",
+        "back": "Input has resumed after `silent`.",
+        "unwritten": "Writing has failed. Rows are buffered in memory, and the "
+        "recorder retries every second. The text has the cause.",
+        "written": "Writing has resumed and the buffered rows are saved.",
+        "new-file": "Rows go to an additional file for the day, because the existing "
+        "one has other columns, is corrupt, or was deleted.",
+    },
+    "Sensor events": {
+        "suspect": "A sensor is faulty: it drifts or is offset relative to similar "
+        "sensors.",
+        "frozen": "A sensor is stuck while similar sensors change.",
+        "missing": "A sensor is offline: it has had no readings for six hours while "
+        "others report. If all columns of a stream or node are offline, "
+        "that is one event.",
+        "healthy": "A `suspect`, `frozen` or `missing` condition has ended.",
+    },
+    "Swarm events": {
+        "joined": "The node has obtained the swarm's global model.",
+        "banned": "A node is banned for equivocation: it signed conflicting model "
+        "updates in one round.",
+        "healed": "During a storm, the node adopted a gene (serialised predictor) from "
+        "another node. This does not affect the archive or other events.",
+        "replaced": "A replacement device has taken the place of a node in the "
+        "neighbourhood.",
+    },
+    "WebSocket events": {
+        "missed": "The client read too slowly, so events were skipped. The only other "
+        "field is `count`, the number skipped.",
+    },
+}
+
+INTRODUCTIONS = {
+    "Stream events": "These are detected as rows arrive.",
+    "Sensor events": """\
+These come from the hourly comparison of the recorder's columns, or from
+[neighbour checks](../guides/neighbour-checks.md). In the latter case, `stream` is the
+name of the neighbourhood and the text names the node.""",
+    "Swarm events": "In these events, `stream` is the name of the swarm.",
+    "WebSocket events": "This kind is neither logged nor passed to `exec`.",
+}
+
+HEAD = """\
+# Metrics and events
+
+This page lists the Prometheus metrics and the events of the recorder, `qresd`. To set
+up scraping and alerts, see [Monitor the recorder](../guides/monitor-the-recorder.md).
+
+## Metrics
+
+`GET /metrics` serves these metrics. Counters restart at zero when the recorder starts
+or reloads its configuration. A series is omitted until it has a value. Metrics with the
+label `swarm` require `join`, and those for privacy and secure aggregation require
+`privacy` and `masked` respectively."""
+
+EVENTS_HEAD = """\
+## Events
+
+The recorder logs each event to standard error, sends it as JSON to WebSocket clients of
+`/api/v1/events`, and runs the [`exec` program](configuration.md) with `kind`, `stream`
+and `text` as its last three arguments. Match on `kind`, because the text may change
+between releases."""
+
+
+def label(name: str, values: list[str]) -> str:
+    return f"`{name}` (" + ", ".join(f"`{value}`" for value in values) + ")"
+
+
+def metric_rows(root: Path) -> Iterator[list[str]]:
+    code = NAMED_METRIC.sub(
+        r"\1\2", read_code(root / "host/recorder/serve/web_metrics.c")
+    )
+    labels = {
+        "qres_regime": ["`stream`", "`column`"],
+        "qres_members": [
+            "`swarm`",
+            label("state", literals(initialiser(code, "states"))),
+        ],
+        "qres_slot_delivery_seconds": ["`swarm`"],
+    }
+    for array, name in ("stream_metrics", "`stream`"), ("swarm_metrics", "`swarm`"):
+        labels |= {
+            found[1]: [name] for found in METRIC.finditer(initialiser(code, array))
+        }
+    labels |= {name: [] for name in re.findall(r'write_one\( ?out, "(\w+)"', code)}
+    metrics = {found[1]: found for found in METRIC.finditer(code) if found[3]}
+    used = {
+        re.sub(r"_(bucket|sum|count)$", "", name) if name not in metrics else name
+        for name in re.findall(r'"((?:qres|process)_\w+)"', code)
+    }
+    require_described("metric", used, set(metrics) & set(labels), "metrics_page.py")
+    for name, found in metrics.items():
+        extra = [label(found[4], literals(found[5]))] if found[4] else []
+        yield [
+            f"`{name}`",
+            found[2],
+            ", ".join(labels[name] + extra) or "none",
+            found[3],
+        ]
+
+
+def event_kinds(root: Path) -> set[str]:
+    """Returns the kinds passed to the hook, printed by the hourly check, or sent."""
+    recorder = root / "host/recorder"
+    verdicts = read_code(recorder / "monitor/verdicts.c")
+    kinds = set(literals(initialiser(verdicts, "kinds")))
+    for path in recorder.rglob("*.c"):
+        for argument in re.findall(
+            r"\b(?:hook_tell|hook_pass|tell)\([^,()]+, ([^,()]+),", read_code(path)
+        ):
+            kinds.update(literals(argument))
+    server = read_code(root / "host/protocol/http/http_events.c")
+    return kinds | set(re.findall(r'"kind", "([^"]+)"', server))
+
+
+def pages(root: Path, build: Path) -> dict[str, str]:
+    require_described(
+        "event kind",
+        event_kinds(root),
+        (kind for kinds in EVENTS.values() for kind in kinds),
+        "metrics_page.py",
+    )
+    api = json.loads((root / "docs/openapi.json").read_text("utf-8"))
+    parts = [
+        HEAD,
+        table(["Metric", "Type", "Labels", "Description"], metric_rows(root)),
+        EVENTS_HEAD,
+        field_table(api["components"]["schemas"]["Event"], "Event"),
+    ]
+    for title, kinds in EVENTS.items():
+        parts += [
+            f"### {title}",
+            INTRODUCTIONS[title],
+            table(
+                ["Kind", "Meaning"],
+                ([f"`{kind}`", meaning] for kind, meaning in kinds.items()),
+            ),
+        ]
+    return {"metrics-and-events.md": "\n\n".join(parts)}
