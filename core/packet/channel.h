@@ -119,9 +119,9 @@ static inline int qres_packet_knows_series(const struct qres_link *link) {
 _Static_assert(sizeof(struct qres_packet_taps) <= QRES_PACKET_TAPS_SIZE,
                "what a column with references adds");
 _Static_assert(sizeof(struct qres_packet_channel) <= QRES_PACKET_CHANNEL_SIZE,
-               "level 0: 256 bytes a channel");
+               "level 0: 256 bytes per channel");
 _Static_assert(sizeof(struct qres_packet_coder) <= QRES_PACKET_CODER_SIZE,
-               "level 1: 1.5 KB a channel");
+               "level 1: 1.5 KB per channel");
 
 /* What a cell is, and the integer that the model sees of it. */
 enum packet_cell { CELL_NORMAL, CELL_MISSING, CELL_ESCAPE };

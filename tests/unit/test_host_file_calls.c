@@ -155,8 +155,8 @@ static void gives_what_is_whole(void **state) {
     count = count_rows(rows, &result, &error);
     assert_int_equal(result, QRES_E_CHECKSUM);
     assert_true(count != 0 && count < ROWS && count % GROUP == 0);
-    assert_non_null(strstr(error.text, "memory: GROUP: "));
-    assert_non_null(strstr(error.text, " at byte "));
+    assert_non_null(strstr(error.text, "memory: cannot read GROUP chunk: "));
+    assert_non_null(strstr(error.text, " (at byte "));
     /* It stays so. */
     assert_true(count_rows(rows, &result, &error) == 0);
     assert_int_equal(result, QRES_E_CHECKSUM);
