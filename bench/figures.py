@@ -35,11 +35,11 @@ def files_of(data, name):
 
 
 def levels(qres):
-    """The levels that the command offers, as its help lists them."""
-    text = subprocess.run([qres, "compress", "--help"], capture_output=True,
+    """The levels that the command offers, as its shell completion lists them."""
+    text = subprocess.run([qres, "help", "bash"], capture_output=True,
                           text=True, check=True).stdout
-    line = next(each for each in text.splitlines() if "--level LEVEL" in each)
-    return re.findall(r"\b(\d) or ", line)
+    line = next(each for each in text.splitlines() if "compress:--level" in each)
+    return re.findall(r"\b\d\b", line)
 
 
 def mean(ratios):

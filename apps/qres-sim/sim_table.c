@@ -16,45 +16,63 @@
 
 static const struct cli_command sim_commands[SIM_COMMAND_COUNT] = {
     [SIM_COMMAND_RUN] =
-        {"run", "SCENARIO", "run a scenario and judge it",
-         "SCENARIO is a name that `qres-sim list` gives, or a file. The same "
-         "scenario and seed are the same run on every machine, with any number "
-         "of threads. The exit code is 1 if a check does not hold.",
-         1, 1},
+        {"run", "SCENARIO", "run a scenario and evaluate its checks",
+         "SCENARIO is a name from `qres-sim list`, or a scenario file. The "
+         "same scenario and seed give the same result on every machine and "
+         "with any number of threads. Exits with status 1 if a check fails.",
+         1, 1,
+         "qres-sim run agree --only loss-0 --nodes 20\n"
+         "# Change a scenario key and write an HTML report\n"
+         "qres-sim run agree --only loss-0 -n 20 --set links.loss=30% --html "
+         "run.html\n"},
     [SIM_COMMAND_REPLAY] =
         {"replay", "FILE",
-         "repeat the runs of a report, or the events of a node",
-         "FILE is a report that `run --json` wrote, or the log of a node that "
-         "`qresd --record-events` wrote. The exit code is 1 if anything is "
-         "another now; of a log, the first event that differs is named.",
-         1, 1},
-    [SIM_COMMAND_LIST] = {"list", "", "name the scenarios",
-                          "Each with its purpose. `qres-sim help scenario` "
-                          "explains what can stand in one.",
-                          0, 1},
+         "replay a simulation report or the event log of a node",
+         "FILE is a report from `qres-sim run --json`, or an event log from "
+         "`qresd --record-events`. Exits with status 1 if the replay differs "
+         "from FILE. For an event log, reports the first event that differs.",
+         1, 1,
+         "qres-sim run agree --only loss-0 --nodes 20 --json report.json\n"
+         "qres-sim replay report.json\n"},
+    [SIM_COMMAND_LIST] =
+        {"list", "", "list the built-in scenarios",
+         "Prints the name and purpose of each scenario. `qres-sim help "
+         "scenario` lists the keys of a scenario file.",
+         0, 1, "qres-sim list\n"},
     [SIM_COMMAND_SOAK] =
-        {"soak", "", "draw scenarios, seeds and faults until one fails",
-         "Stops at the first violation and prints the command that repeats "
-         "it.",
-         0, 1},
-    [SIM_COMMAND_ATTACK] = {"attack", "list", "name the attacks",
-                            "A scenario takes one with attack.kind.", 1, 1},
+        {"soak", "",
+         "run random scenarios, seeds and faults until a check fails",
+         "Runs until the time is up or a check fails, and prints the command "
+         "that reproduces each run. Exits with status 1 at the first failure.",
+         0, 1, "qres-sim soak --minutes 5 --seed 42\n"},
+    [SIM_COMMAND_ATTACK] = {"attack", "list",
+                            "list the attacks of Byzantine nodes",
+                            "Prints the name and a description of each attack. "
+                            "A scenario selects one with the key attack.kind.",
+                            1, 1, "qres-sim attack list\n"},
     [SIM_COMMAND_PROVE] =
-        {"prove", "", "let members prove their steps, with liars among them",
-         "Up to 64 nodes take steps from a common model, 12 in 6 rounds if "
-         "nothing else is said, and prove that they are short. A quarter lies "
-         "in five ways. The exit code is 1 if one is believed, or an honest "
-         "one is not.",
-         0, 1},
+        {"prove", "", "simulate norm proofs with Byzantine nodes",
+         "In each round, every node updates the global model and proves that "
+         "the norm of its update is within the bound. A quarter of the nodes "
+         "cheat, in five different ways. Exits with status 1 if a false proof "
+         "is accepted or an honest one is rejected.",
+         0, 1, "qres-sim prove --nodes 4 --time 2\n"},
     [SIM_COMMAND_BENCH] =
-        {"bench", "[SCENARIO]", "measure speed and memory by swarm size",
-         "Events a second and peak memory, each size in a process of its own.",
-         0, 1},
-    [SIM_COMMAND_HELP] = {"help", "[COMMAND|scenario|man|bash]",
-                          "explain a command or the keys of a scenario",
-                          "man and bash print the manual page and the "
-                          "completion.",
-                          0, 1},
+        {"bench", "[SCENARIO]",
+         "measure the speed and memory use of the simulator",
+         "Reports events per second and peak memory for each swarm size, "
+         "measured in separate processes. Uses the first run of SCENARIO "
+         "(default: partition-heal).",
+         0, 1, "qres-sim bench agree --nodes 20\n"},
+    [SIM_COMMAND_HELP] =
+        {"help", "[COMMAND|scenario|man|bash]",
+         "show help for a command or for scenario files",
+         "With scenario, lists the keys of a scenario file and their defaults. "
+         "With man, prints the manual page in roff format. With bash, prints "
+         "the bash completion script.",
+         0, 1,
+         "qres-sim help run\n"
+         "qres-sim help scenario\n"},
 };
 
 sim_command_run *const sim_command_runs[SIM_COMMAND_COUNT] = {
@@ -65,46 +83,74 @@ sim_command_run *const sim_command_runs[SIM_COMMAND_COUNT] = {
 };
 
 static const struct cli_option sim_option_table[] = {
-    {"nodes", "N", NULL, "members of the swarm", FIELD(nodes),
-     RUNNERS | KNOWN_BY(PROVE), 'n', OPTION_TEXT},
-    {"seed", "N", NULL, "of all chance", FIELD(seed),
-     RUNNERS | KNOWN_BY(SOAK) | KNOWN_BY(PROVE), 's', OPTION_TEXT},
-    {"time", "T", NULL, "how long: \"72 h\", \"100 rounds\"", FIELD(time),
-     RUNNERS | KNOWN_BY(PROVE), 't', OPTION_TEXT},
-    {"only", "RUN", NULL, "one run of a scenario that has several", FIELD(only),
-     RUNNERS, 0, OPTION_TEXT},
-    {"set", "KEY=VALUE", NULL, "any key of the scenario, as links.loss=30%",
+    {"nodes", "N", NULL, "number of nodes (default: set by the scenario)",
+     FIELD(nodes), KNOWN_BY(RUN), 'n', OPTION_TEXT},
+    {"nodes", "N", NULL,
+     "measure only this number of nodes (default: 100, 300, 1000 and 3000)",
+     FIELD(nodes), KNOWN_BY(BENCH), 'n', OPTION_TEXT},
+    {"nodes", "N", NULL, "number of nodes, from 2 to 64 (default: 12)",
+     FIELD(nodes), KNOWN_BY(PROVE), 'n', OPTION_TEXT},
+    {"seed", "N", NULL, "random seed (default: set by the scenario)",
+     FIELD(seed), RUNNERS, 's', OPTION_TEXT},
+    {"seed", "N", NULL, "random seed (default: 1)", FIELD(seed),
+     KNOWN_BY(SOAK) | KNOWN_BY(PROVE), 's', OPTION_TEXT},
+    {"time", "T", NULL,
+     "simulated duration, such as '72 h' or '100 rounds' (default: set by the "
+     "scenario)",
+     FIELD(time), RUNNERS, 't', OPTION_TEXT},
+    {"time", "T", NULL, "number of rounds, from 1 to 1000 (default: 6)",
+     FIELD(time), KNOWN_BY(PROVE), 't', OPTION_TEXT},
+    {"only", "RUN", NULL, "select one of the scenario's runs by name",
+     FIELD(only), RUNNERS, 0, OPTION_TEXT},
+    {"set", "KEY=VALUE", NULL,
+     "override a scenario key, as in links.loss=30%; may be given up to 16 "
+     "times",
      FIELD(changes), RUNNERS, 0, OPTION_CUSTOM},
-    {"threads", "N", NULL, "default 1", FIELD(threads), ALL & ~KNOWN_BY(HELP),
-     'j', OPTION_COUNT},
-    {"json", "FILE", NULL, "write a report as JSON; - is standard output",
-     FIELD(json), KNOWN_BY(RUN) | KNOWN_BY(REPLAY), 0, OPTION_TEXT},
-    {"csv", "FILE", NULL, "write a row for each round", FIELD(csv),
+    {"threads", "N", NULL, "number of threads (default: 1)", FIELD(threads),
+     RUNNERS | KNOWN_BY(REPLAY) | KNOWN_BY(SOAK), 'j', OPTION_COUNT},
+    {"threads", "N", NULL, "has no effect on this command", FIELD(threads),
+     KNOWN_BY(LIST) | KNOWN_BY(ATTACK) | KNOWN_BY(PROVE), 'j', OPTION_COUNT},
+    {"json", "FILE", NULL,
+     "write a JSON report to FILE, or - for standard output", FIELD(json),
      KNOWN_BY(RUN), 0, OPTION_TEXT},
-    {"html", "FILE", NULL, "write a report with plots, one file", FIELD(html),
+    {"json", "FILE", NULL,
+     "for an event log: write a JSON report to FILE, or - for standard output",
+     FIELD(json), KNOWN_BY(REPLAY), 0, OPTION_TEXT},
+    {"csv", "FILE", NULL, "write one CSV row per round to FILE", FIELD(csv),
      KNOWN_BY(RUN), 0, OPTION_TEXT},
-    {"reputation", "FILE", NULL, "write whom an honest node trusts, as JSON",
+    {"html", "FILE", NULL,
+     "write a self-contained HTML report with plots to FILE", FIELD(html),
+     KNOWN_BY(RUN), 0, OPTION_TEXT},
+    {"reputation", "FILE", NULL,
+     "write the reputation table of an honest node to FILE as JSON; requires a "
+     "scenario with swarm.judges=yes",
      FIELD(reputation), KNOWN_BY(RUN), 0, OPTION_TEXT},
-    {"events", "FROM-TO", NULL, "of a log: print these events, and end there",
-     FIELD(events), KNOWN_BY(REPLAY), 0, OPTION_TEXT},
-    {"break", "EVENT", NULL, "of a log: stop a debugger before this event",
+    {"events", "FROM-TO", NULL,
+     "for an event log: print this range of events, then stop", FIELD(events),
+     KNOWN_BY(REPLAY), 0, OPTION_TEXT},
+    {"break", "EVENT", NULL,
+     "for an event log: stop in the attached debugger before this event number",
      FIELD(stop), KNOWN_BY(REPLAY), 0, OPTION_TEXT},
     {"trust", NULL, NULL,
-     "of a log: take up a node's memory; only from people you "
-     "trust",
+     "for an event log: load the memory snapshot with which a rotated log "
+     "begins. This is unsafe unless you trust the source of the log",
      FIELD(trust), KNOWN_BY(REPLAY), 0, OPTION_FLAG},
-    {"view", NULL, NULL, "watch the swarm in the terminal", FIELD(view),
-     KNOWN_BY(RUN), 'v', OPTION_FLAG},
-    {"check", NULL, NULL, "stop at the first violation", FIELD(check),
+    {"view", NULL, NULL, "show the swarm live; requires a terminal",
+     FIELD(view), KNOWN_BY(RUN), 'v', OPTION_FLAG},
+    {"check", NULL, NULL, "stop at the first failed check", FIELD(check),
      KNOWN_BY(RUN), 0, OPTION_FLAG},
-    {"minutes", "N", NULL, "of real time, default 10", FIELD(minutes),
-     KNOWN_BY(SOAK), 'm', OPTION_COUNT},
-    {"force", NULL, NULL, "replace files that exist", FIELD(force),
+    {"minutes", "N", NULL, "wall-clock duration in minutes (default: 10)",
+     FIELD(minutes), KNOWN_BY(SOAK), 'm', OPTION_COUNT},
+    {"force", NULL, NULL, "overwrite existing files", FIELD(force),
      KNOWN_BY(RUN) | KNOWN_BY(REPLAY), 'f', OPTION_FLAG},
-    {"quiet", NULL, NULL, "say nothing but violations", FIELD(quiet),
-     ALL & ~KNOWN_BY(HELP), 'q', OPTION_FLAG},
-    {"help", NULL, NULL, "explain the command", FIELD(help), ALL, 'h',
+    {"quiet", NULL, NULL, "print only failed checks and errors", FIELD(quiet),
+     KNOWN_BY(RUN) | KNOWN_BY(REPLAY) | KNOWN_BY(SOAK) | KNOWN_BY(PROVE), 'q',
      OPTION_FLAG},
+    {"quiet", NULL, NULL, "print only the names", FIELD(quiet), KNOWN_BY(LIST),
+     'q', OPTION_FLAG},
+    {"quiet", NULL, NULL, "has no effect on this command", FIELD(quiet),
+     KNOWN_BY(ATTACK) | KNOWN_BY(BENCH), 'q', OPTION_FLAG},
+    {"help", NULL, NULL, "show this help", FIELD(help), ALL, 'h', OPTION_FLAG},
 };
 
 static bool store_change(void *target, const struct cli_option *option,
@@ -112,7 +158,8 @@ static bool store_change(void *target, const struct cli_option *option,
     struct sim_options *options = target;
 
     if (options->change_count == CHANGES_MAX) {
-        (void)snprintf(message, CLI_MESSAGE_SIZE, "--%s: more than %d",
+        (void)snprintf(message, CLI_MESSAGE_SIZE,
+                       "too many --%s options: at most %d are allowed",
                        option->name, CHANGES_MAX);
         return false;
     }
@@ -128,26 +175,47 @@ const struct cli_program sim_program = {
     .option_count = sizeof sim_option_table / sizeof sim_option_table[0],
     .store = store_change,
     .number_max = 1000000,
-    .help_head = "Usage: qres-sim COMMAND [OPTION...]\n\n"
-                 "Runs swarms of the shipped node in a world of lossy links, "
-                 "failing power\nand attackers. One seed, one run.\n",
-    .help_tail = "Begin with `qres-sim run agree`, or watch it: `qres-sim "
-                 "run storm-cure --view`.\nExit codes: 0 done, 1 a check does "
-                 "not hold, 2 usage, 3 input or output,\n4 malformed "
-                 "scenario, 5 no memory.\n",
+    .help_head = "Usage: qres-sim COMMAND [OPTION...] [ARGUMENT]\n"
+                 "\n"
+                 "Deterministic simulator for QRES swarms. Runs the production "
+                 "node code with\n"
+                 "packet loss, power failures and Byzantine nodes.\n",
+    .help_tail =
+        "Run `qres-sim COMMAND --help` for the options and examples of a "
+        "command, and\n"
+        "`qres-sim --version` for the version.\n"
+        "\n"
+        "Exit status: 0 success, 1 failed check, 2 usage error, 3 I/O error,\n"
+        "4 malformed scenario or input, 5 out of memory or internal error.\n",
+    .examples = "qres-sim list\n"
+                "qres-sim run agree\n"
+                "# Watch a simulation in the terminal\n"
+                "qres-sim run storm-cure --view\n",
     .manual_head = ".TH QRES-SIM 1 2026-12-17 \"qres " QRES_VERSION_TEXT
                    "\" \"User Commands\"\n"
-                   ".SH NAME\nqres\\-sim \\- run a swarm of QRES nodes in a "
-                   "deterministic world\n.SH SYNOPSIS\n",
+                   ".SH NAME\n"
+                   "qres\\-sim \\- deterministic simulator for QRES swarms\n"
+                   ".SH SYNOPSIS\n",
     .manual_description =
-        "Runs the shipped node with a virtual clock, lossy links,\n"
-        "failing power and attackers, and judges what came of it.\n"
-        "The same scenario and seed are the same run everywhere.\n",
-    .manual_tail = ".SH EXIT STATUS\n.TP\n0\nDone.\n"
-                   ".TP\n1\nA check does not hold.\n"
-                   ".TP\n2\nThe command line makes no sense.\n"
-                   ".TP\n3\nA file cannot be read or written, or exists.\n"
-                   ".TP\n4\nA scenario is malformed.\n"
-                   ".TP\n5\nThere is not enough memory.\n",
+        ".B qres\\-sim\n"
+        "runs the production node code of a swarm with a virtual clock, "
+        "packet\n"
+        "loss, power failures and Byzantine nodes, and evaluates the checks "
+        "of\n"
+        "a scenario.\n"
+        "The same scenario and seed give the same result on every machine.\n",
+    .manual_tail =
+        ".SH EXIT STATUS\n"
+        ".TP\n0\nSuccess.\n"
+        ".TP\n1\nA check failed, or a replay differs.\n"
+        ".TP\n2\nThe command line is invalid.\n"
+        ".TP\n3\nA file cannot be read or written, or already exists.\n"
+        ".TP\n4\nA scenario, report or event log is malformed.\n"
+        ".TP\n5\nOut of memory, an internal error, or a feature that this "
+        "build does\n"
+        "not include.\n"
+        ".SH SEE ALSO\n"
+        ".BR qres (1),\n"
+        ".BR qresd (8)\n",
     .operand_words = "qres-sim list --quiet",
 };

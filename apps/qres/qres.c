@@ -54,7 +54,7 @@ int main(int argc, const char **argv) {
         return (int)say_usage(NULL, WALL_CLOCK_WANTED);
     }
     if (argc < 2) {
-        return (int)say_usage(NULL, "which command?");
+        return (int)say_usage(NULL, "missing command");
     }
     if (is_one_of(argv[1], "--help", "-h")) {
         cli_print_help(&qres_program);

@@ -26,88 +26,99 @@ static const struct cli_option qresd_option_table[] = {
     {"follow", "STREAM=FILE", NULL,
      "record lines appended to a file, FIFO or serial port", SETTING},
     {"udp", "STREAM=PORT", NULL,
-     "record datagrams of one or more lines from this machine; ADDRESS:PORT "
-     "listens on another address",
+     "record UDP datagrams, each with one or more lines; PORT listens on "
+     "127.0.0.1, ADDRESS:PORT on that address",
      SETTING},
     {"post", "STREAM", NULL, "record rows posted over HTTP; requires --http",
      SETTING},
     {"by-name", "STREAM", NULL,
-     "each line starts with a name, as in \"north 21.5\"; values that arrive "
-     "together form one row",
+     "each line of STREAM starts with a column name, as in \"north 21.5\"; "
+     "values that arrive together form one row",
      SETTING},
     {"state", "DIR", NULL,
-     "state directory (default: $QRES_STATE, else /var/lib/qres for root and "
+     "state directory (default: $QRES_STATE, otherwise /var/lib/qres for root "
+     "and "
      "~/.local/state/qres for other users)",
      SETTING},
-    {"keep-days", "N", NULL, "delete data older than N days", SETTING},
+    {"keep-days", "N", NULL,
+     "delete data older than N days (default: keep all)", SETTING},
     {"keep-size", "BYTES", NULL,
      "delete the oldest data until the rest fits in BYTES; accepts the "
-     "suffixes K, M and G",
+     "suffixes K, M and G (default: no limit)",
      SETTING},
     {"watch-days", "N", NULL,
-     "detect faulty sensors by comparing columns over N days (default 56; 0 "
+     "detect faulty sensors by comparing columns over N days (default: 56; 0 "
      "disables it)",
      SETTING},
     {"exec", "PROGRAM", NULL,
-     "run PROGRAM with the arguments KIND STREAM TEXT for each event; kinds: "
+     "run PROGRAM with the arguments KIND STREAM TEXT for each event; KIND is "
+     "one of "
      "storm, calm, still, moves, silent, back, unwritten, written, new-file, "
-     "suspect, frozen, missing, healthy, replaced, joined, banned",
+     "suspect, frozen, missing, healthy, replaced, joined, banned, healed",
      SETTING},
     {"join", "FILE", NULL,
-     "join the swarm of this file from `qres swarm init`; give it twice to "
-     "join a swarm and a neighbourhood",
+     "join a swarm with a join file from `qres swarm init`; may be given "
+     "twice, for a swarm and a neighbourhood",
      SETTING},
     {"listen", "PORT", NULL,
-     "port or ADDRESS:PORT for other members (default 7300); a second node "
+     "listen for swarm peers on PORT or ADDRESS:PORT (default: 7300); a second "
+     "node "
      "uses the next port",
      SETTING},
     {"speaks", "STREAM", NULL,
-     "train the node on the first numeric column of STREAM, or on "
+     "train the swarm node on the first numeric column of STREAM, or on "
      "STREAM:COLUMN (default: the first stream)",
      SETTING},
     {"http", "PORT", NULL,
-     "serve HTTP to this machine; ADDRESS:PORT serves there, and requires "
-     "--token-file unless it is a loopback address",
+     "serve the HTTP API and dashboard; PORT listens on 127.0.0.1, and "
+     "ADDRESS:PORT requires --token-file unless ADDRESS is a loopback address",
      SETTING},
     {"token-file", "FILE", NULL,
      "require the token in FILE in every HTTP request", SETTING},
     {"dashboard", "DIR", NULL,
      "serve the dashboard from DIR (default: the installed one)", SETTING},
     {"record-events", "FILE", NULL,
-     "log the node's events, without its secret key, for `qres-sim replay`",
+     "write the node's event log to FILE for `qres-sim replay`; it excludes "
+     "the secret key",
      SETTING},
-    {"events-size", "BYTES", NULL, "size limit of the event log (default 64M)",
+    {"events-size", "BYTES", NULL, "size limit of the event log (default: 64M)",
      SETTING},
     {"privacy", "EPSILON", NULL,
-     "differential privacy budget for everything that the node publishes; see "
-     "docs/guides/swarm-privacy.md",
+     "differential privacy budget for everything that the node publishes "
+     "(default: no noise is added); see `qres privacy --help`",
      SETTING},
     {"privacy-delta", "P", NULL,
-     "probability of exceeding the budget (default 1e-6)", SETTING},
+     "probability of exceeding the budget (default: 1e-6)", SETTING},
     {"privacy-releases", "N", NULL,
-     "number of model updates that share the budget (default 4)", SETTING},
+     "number of model updates that share the budget (default: 4)", SETTING},
     {"privacy-bound", "NORM", NULL,
-     "clip each model update to this norm before adding noise (default 0.25)",
+     "clip each model update to this norm before adding noise (default: 0.25)",
      SETTING},
     {"privacy-days", "N", NULL,
-     "days for which one update is repeated (default 91)", SETTING},
+     "days for which a noised update is republished before the next one "
+     "(default: 91)",
+     SETTING},
     {"masked", "yes|no", "yes no",
-     "share the model only through secure aggregation", SETTING},
+     "share the model only through secure aggregation (default: no)", SETTING},
     {"proofs-always", "yes|no", "yes no",
-     "with --masked: join only sums in which every model has a proof, not "
-     "those that are audited on request",
+     "with --masked, take part only if every model includes a norm proof, and "
+     "reject rosters created with --audit (default: no)",
      SETTING},
     {"preset", "NAME", "minimal production high-security",
-     "defaults for privacy and HTTP: minimal, production or high-security; see "
-     "docs/guides/run-the-recorder.md",
+     "defaults for privacy and HTTP: minimal, production or high-security; "
+     "--show prints the resulting configuration",
      SETTING},
     {"token-always", "yes|no", "yes no",
-     "require the token from this machine too", SETTING},
+     "require --token-file even if --http listens on a loopback address "
+     "(default: no)",
+     SETTING},
     {"http-read-only", "yes|no", "yes no",
-     "reject HTTP requests that post rows, or start or stop the node", SETTING},
+     "reject HTTP requests that post rows, or start or stop the node (default: "
+     "no)",
+     SETTING},
     {"config", "FILE", NULL,
-     "read these options as KEY = VALUE lines; the keys of a stream follow "
-     "[stream NAME]",
+     "read options from FILE as KEY = VALUE lines, with one [stream NAME] "
+     "section per stream",
      FIELD_OF(config), 0, 0, OPTION_CUSTOM},
     {"show", NULL, NULL,
      "print the effective configuration and the origin of each value",
@@ -118,8 +129,7 @@ static const struct cli_option qresd_option_table[] = {
      "run the hourly maintenance once: compact old days, compare columns and "
      "report the findings",
      FIELD_OF(tend), 0, 0, OPTION_FLAG},
-    {"help", NULL, NULL, "print this list of options", FIELD_OF(help), 0, 0,
-     OPTION_FINAL},
+    {"help", NULL, NULL, "show this help", FIELD_OF(help), 0, 0, OPTION_FINAL},
     {"version", NULL, NULL, "print the version", FIELD_OF(version), 0, 0,
      OPTION_FINAL},
 };
@@ -134,8 +144,8 @@ static bool store_source(struct settings *settings,
 
     if (equals == NULL) {
         (void)snprintf(message, CLI_MESSAGE_SIZE,
-                       "invalid --%s value \"%.80s\": expected %s",
-                       option->name, value, option->argument);
+                       "invalid --%s value '%.80s': expected %s", option->name,
+                       value, option->argument);
         return false;
     }
     stream = strndup(value, (size_t)(equals - value));
@@ -175,20 +185,33 @@ const struct cli_program qresd_program = {
     .option_count = sizeof qresd_option_table / sizeof qresd_option_table[0],
     .store = store_setting,
     .accepts_prefixes = true,
-    .help_head = "Usage: qresd SOURCE... [OPTION...]\n\n"
-                 "Records lines of numbers until it is stopped. Rows are "
-                 "synced to disk within\n"
-                 "5 seconds; `qres query` reads them.\n",
+    .help_head = "Usage: qresd SOURCE... [OPTION...]\n"
+                 "\n"
+                 "Record sensor time series until stopped. Rows are synced to "
+                 "disk within\n"
+                 "5 seconds, and `qres query` reads them.\n",
     .help_tail = "A SOURCE is --stdin, --follow, --udp or --post. Streams "
                  "named home/north and\n"
                  "home/south share the table home. An ADDRESS is an IPv4 "
                  "address, an IPv6\n"
                  "address in brackets or a host name.\n"
-                 "`qresd help man` prints the manual page, `qresd help bash` "
-                 "the completion.\n",
+                 "\n"
+                 "`qresd help man` prints the manual page, and `qresd help "
+                 "bash` prints the bash\n"
+                 "completion script.\n"
+                 "\n"
+                 "Exit status: 0 success, 2 usage or configuration error, 3 "
+                 "I/O error.\n",
+    .examples =
+        "# Record standard input as the stream oven\n"
+        "qresd --stdin oven < oven.csv\n"
+        "# Follow a log file, keep 90 days and serve the dashboard\n"
+        "qresd --follow oven=oven.csv --keep-days 90 --http 7380\n"
+        "# Check that the sources in a configuration file deliver rows\n"
+        "qresd --config qresd.ini --test\n",
     .manual_head = ".TH QRESD 8 2026-12-21 \"QRES\" \"System Administration\"\n"
                    ".SH NAME\n"
-                   "qresd \\- record telemetry\n"
+                   "qresd \\- recorder daemon for sensor time series\n"
                    ".SH SYNOPSIS\n"
                    ".B qresd\n"
                    "\\fISOURCE\\fR... [\\fIOPTION\\fR...]\n"
@@ -196,55 +219,81 @@ const struct cli_program qresd_program = {
                    ".B qresd \\-\\-config\n"
                    "\\fIFILE\\fR [\\fB\\-\\-test\\fR]\n",
     .manual_description =
-        "Keeps what programs print, what is added to files, and datagrams.\n"
-        "What was read is\n"
-        "compressed, and safe on the disk within seconds.\n"
-        ".BR qres (1)\n"
-        "gives it back, also meanwhile.\n"
+        ".B qresd\n"
+        "records lines of sensor readings from standard input, files, FIFOs,\n"
+        "serial ports, UDP and HTTP.\n"
+        "Rows are synced to disk within 5 seconds and stored compressed.\n"
+        ".B qres query\n"
+        "reads them, even while the recorder is running.\n"
         ".PP\n"
-        "A settings file takes the same keys as the options, without\n"
-        "dashes; those of a stream stand below its name:\n"
+        "A SOURCE is \\-\\-stdin, \\-\\-follow, \\-\\-udp or \\-\\-post.\n"
+        "Streams named home/north and home/south share the table home.\n"
+        "An ADDRESS is an IPv4 address, an IPv6 address in brackets or a host\n"
+        "name.\n"
+        ".PP\n"
+        "A configuration file uses the option names, without the leading\n"
+        "dashes, as keys.\n"
+        "The keys of a stream belong in its section:\n"
         ".PP\n"
         ".nf\n"
-        "    keep-size = 2G\n"
+        "    keep\\-size = 2G\n"
         "    [stream oven]\n"
         "    follow = /var/log/oven.csv\n"
         ".fi\n",
     .manual_tail =
-        ".SH AS A SERVICE\n"
-        "Write streams into\n"
+        ".SH RUNNING AS A SERVICE\n"
+        "Define the streams in\n"
         ".IR /etc/qres/qresd.ini ,\n"
-        "and see their first rows, then start the recorder for now and every "
-        "boot:\n"
+        "check their first rows, then enable and start the service:\n"
         ".PP\n"
-        ".nf\n"
-        "    qresd --config /etc/qres/qresd.ini --test\n"
-        "    systemctl enable --now qresd\n"
-        ".fi\n"
+        ".EX\n"
+        "qresd \\-\\-config /etc/qres/qresd.ini \\-\\-test\n"
+        "systemctl enable \\-\\-now qresd\n"
+        ".EE\n"
         ".PP\n"
-        "It runs as a user of its own, who reads what every user may read.\n"
+        "The service runs as a dedicated user that can read only\n"
+        "world-readable files.\n"
+        "To grant more access, run\n"
         ".B systemctl edit qresd\n"
-        "gives it more, such as the line\n"
+        "and add a line such as\n"
         ".B SupplementaryGroups=adm\n"
-        "below\n"
-        ".BR [Service] .\n"
+        "to the\n"
+        ".B [Service]\n"
+        "section.\n"
         ".SH SIGNALS\n"
         ".TP\n"
         ".B SIGHUP\n"
-        "The settings are read again. If a line is wrong, the old ones hold.\n"
+        "Reload the configuration.\n"
+        "If it is invalid, the previous configuration stays in effect.\n"
         "Ignored while standard input, a FIFO or a serial port is being read.\n"
         ".TP\n"
         ".BR SIGTERM \", \" SIGINT\n"
-        "All rows are written, and the recorder ends.\n"
+        "Write all pending rows and exit.\n"
+        ".TP\n"
+        ".B SIGUSR1\n"
+        "Leave the swarm and continue recording.\n"
+        ".SH EXIT STATUS\n"
+        ".TP\n"
+        "0\n"
+        "Success.\n"
+        ".TP\n"
+        "2\n"
+        "The command line or the configuration is invalid.\n"
+        ".TP\n"
+        "3\n"
+        "An I/O error occurred, some rows could not be stored, or a stream\n"
+        "delivered no row with \\-\\-test.\n"
         ".SH FILES\n"
         ".TP\n"
         ".I /etc/qres/qresd.ini\n"
-        "Settings of the service.\n"
+        "Configuration of the service.\n"
         ".TP\n"
         ".I /var/lib/qres\n"
-        "What was recorded. It stays if the package is removed or purged.\n"
+        "State directory with the recorded data.\n"
+        "It is kept when the package is removed or purged.\n"
         ".SH SEE ALSO\n"
-        ".BR qres (1)\n",
+        ".BR qres (1),\n"
+        ".BR qres\\-sim (1)\n",
 };
 
 void qresd_usage_error(const char *reason) {

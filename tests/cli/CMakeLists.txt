@@ -23,6 +23,11 @@ qres_test(cli LABELS cli TIMEOUT 600
 qres_test(cli.manual LABELS cli
   COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/check_manual.sh $<TARGET_FILE:qres>)
 
+# The examples and option values in the help work with the real programs.
+qres_test(cli.help LABELS cli TIMEOUT 900
+  COMMAND ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/test_help.py
+          $<TARGET_FILE_DIR:qres>)
+
 # Where threads are watched for races, the cases that have some.
 if(QRES_SANITIZE STREQUAL thread)
   foreach(case compress_threads decompress_threads_damaged)

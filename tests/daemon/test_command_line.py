@@ -60,11 +60,11 @@ def reports_usage_errors(work):
             ("--te", "ambiguous option --te; use one of --test, --tend"),
             ("--=a", "unknown option --"),
             ("--nonsense --help", "unknown option --nonsense"),
-            ("--stdin", "--stdin needs STREAM"),
-            ("--test=yes", "--test takes no value"),
-            ("--udp 5140", 'invalid --udp value "5140": expected STREAM=PORT'),
-            ("--stdin a word", 'unexpected argument "word"'),
-            ("--stdin a -- --test", 'unexpected argument "--test"'),
+            ("--stdin", "missing value: expected --stdin STREAM"),
+            ("--test=yes", "--test does not accept a value, but 'yes' was given"),
+            ("--udp 5140", "invalid --udp value '5140': expected STREAM=PORT"),
+            ("--stdin a word", "unexpected argument 'word'"),
+            ("--stdin a -- --test", "unexpected argument '--test'"),
             ("help none", "expected man or bash")]:
         done = run(work, "qresd", *words.split())
         assert done.returncode == 2 and message in done.stderr, (words, done)
@@ -77,8 +77,8 @@ def simulator_suggests_corrections(work):
             ("rum", 'did you mean "run"?'),
             ("help replai", 'did you mean "replay"?'),
             ("run agree --node 5", 'did you mean "--nodes"?'),
-            ("run agree -j1000001", "the maximum is 1000000"),
-            ("run agree" + " --set a=b" * 17, "--set: more than 16")]:
+            ("run agree -j1000001", "expected an integer from 1 to 1000000"),
+            ("run agree" + " --set a=b" * 17, "too many --set options: at most 16")]:
         done = run(work, "qres-sim", *words.split())
         assert done.returncode == 2 and message in done.stderr, (words, done)
 

@@ -7,14 +7,32 @@
 
 #include "cli_help.h"
 
-#define ROFF_WIDTH 70
+#define ROFF_WIDTH 68
 
-/* Wraps the text, and escapes hyphens, backslashes and a leading dot. */
+/* Escapes the characters that roff would interpret or typeset differently. */
+static size_t print_escaped(const char *text, size_t size) {
+    size_t printed = 0;
+
+    for (size_t i = 0; i < size; i++) {
+        const char plain[] = {text[i], '\0'};
+        const char *escaped = text[i] == '-'    ? "\\-"
+                              : text[i] == '\\' ? "\\e"
+                              : text[i] == '\'' ? "\\(aq"
+                              : text[i] == '`'  ? "\\(ga"
+                                                : plain;
+
+        (void)fputs(escaped, stdout);
+        printed += strlen(escaped);
+    }
+    return printed;
+}
+
+/* Wraps and escapes the first line of the text. */
 static void print_roff(const char *text) {
     size_t column = 0;
 
-    while (*text != '\0') {
-        size_t word = strcspn(text, " ");
+    while (*text != '\0' && *text != '\n') {
+        size_t word = strcspn(text, " \n");
 
         if (column != 0) {
             bool breaks = column + 1 + word > ROFF_WIDTH;
@@ -22,19 +40,57 @@ static void print_roff(const char *text) {
             (void)putchar(breaks ? '\n' : ' ');
             column = breaks ? 0 : column + 1;
         }
-        if (column == 0 && (*text == '.' || *text == '\'')) {
+        if (column == 0 && *text == '.') {
             (void)fputs("\\&", stdout);
         }
-        column += word;
-        for (; word != 0; word--, text++) {
-            if (*text == '-' || *text == '\\') {
-                (void)putchar('\\');
-                column++;
-            }
-            (void)putchar(*text == '\\' ? 'e' : *text);
-        }
+        column += print_escaped(text, word);
+        text += word;
         text += strspn(text, " ");
     }
+}
+
+/* Prints a phrase that starts with a lower-case letter as a sentence. */
+static void print_roff_sentence(const char *phrase) {
+    (void)putchar(phrase[0] - 'a' + 'A');
+    print_roff(phrase + 1);
+    (void)fputs(".\n", stdout);
+}
+
+static void print_roff_description(const char *text) {
+    for (const char *at = text; *at != '\0'; at = cli_line_next(at)) {
+        int term = cli_term_size(at);
+
+        if (term != 0) {
+            (void)fputs(".TP\n.B ", stdout);
+            (void)print_escaped(at, (size_t)term);
+            (void)putchar('\n');
+            print_roff_sentence(at + term + 1);
+        } else {
+            (void)fputs(".PP\n", stdout);
+            print_roff(at);
+            (void)putchar('\n');
+        }
+    }
+}
+
+static void print_roff_examples(const char *examples) {
+    (void)fputs(".EX\n", stdout);
+    for (const char *at = examples; *at != '\0'; at = cli_line_next(at)) {
+        (void)print_escaped(at, strcspn(at, "\n"));
+        (void)putchar('\n');
+    }
+    (void)fputs(".EE\n", stdout);
+}
+
+/* Prints "COMMAND [option...] OPERANDS" and ends the line. */
+static void print_roff_usage(const struct cli_program *program,
+                             const struct cli_command *command) {
+    print_roff(program->name);
+    (void)printf(" %s\\fR [\\fIoption\\fR...]", command->name);
+    if (command->operands[0] != '\0') {
+        (void)printf(" \\fI%s\\fR", command->operands);
+    }
+    (void)putchar('\n');
 }
 
 static void print_roff_option(const struct cli_option *option) {
@@ -49,22 +105,16 @@ static void print_roff_option(const struct cli_option *option) {
         (void)printf(" \\fI%s\\fR", option->argument);
     }
     (void)putchar('\n');
-    print_roff(option->help);
-    (void)fputs(".\n", stdout);
+    print_roff_sentence(option->help);
 }
 
 static void print_roff_command(const struct cli_program *program, unsigned id) {
     const struct cli_command *command = &program->commands[id];
 
     (void)fputs(".SS ", stdout);
-    print_roff(program->name);
-    (void)printf(" %s \\fR[\\fIoption\\fR...] \\fI%s\\fR\n", command->name,
-                 command->operands);
-    (void)putchar(command->purpose[0] - 'a' + 'A');
-    print_roff(command->purpose + 1);
-    (void)fputs(".\n", stdout);
-    print_roff(command->text);
-    (void)putchar('\n');
+    print_roff_usage(program, command);
+    print_roff_sentence(command->purpose);
+    print_roff_description(command->text);
     for (size_t i = 0; i < program->option_count; i++) {
         const struct cli_option *option = &program->options[i];
 
@@ -73,15 +123,15 @@ static void print_roff_command(const struct cli_program *program, unsigned id) {
             print_roff_option(option);
         }
     }
+    (void)fputs(".PP\nExamples:\n.PP\n", stdout);
+    print_roff_examples(command->examples);
 }
 
 void cli_print_manual(const struct cli_program *program) {
     (void)fputs(program->manual_head, stdout);
     for (unsigned i = 0; i < program->command_count; i++) {
         (void)fputs(i != 0 ? ".br\n\\fB" : "\\fB", stdout);
-        print_roff(program->name);
-        (void)printf(" %s\\fR [\\fIoption\\fR...] \\fI%s\\fR\n",
-                     program->commands[i].name, program->commands[i].operands);
+        print_roff_usage(program, &program->commands[i]);
     }
     (void)printf(".SH DESCRIPTION\n%s.SH %s\n", program->manual_description,
                  program->command_count != 0 ? "COMMANDS" : "OPTIONS");
@@ -92,5 +142,7 @@ void cli_print_manual(const struct cli_program *program) {
          i++) {
         print_roff_option(&program->options[i]);
     }
+    (void)fputs(".SH EXAMPLES\n", stdout);
+    print_roff_examples(program->examples);
     (void)fputs(program->manual_tail, stdout);
 }

@@ -48,30 +48,36 @@ bool cli_find_command(struct cli_line *line, const char *name) {
         }
         near_word_try(&meant, line->program->commands[i].name);
     }
-    return complain(line, "%s is not a command%s", name, meant.hint);
+    return complain(line, "unknown command \"%s\"%s", name, meant.hint);
 }
 
 /* ---- values ------------------------------------------------------------- */
+
+static uint32_t number_max(const struct cli_program *program,
+                           const struct cli_option *option) {
+    if (option->choices != NULL) {
+        return (uint32_t)strtoul(option->choices, NULL, 10);
+    }
+    return program->number_max != 0 ? program->number_max : UINT32_MAX;
+}
 
 static bool store_number(const struct cli_parser *parser,
                          const struct cli_option *option, const char *text,
                          uint32_t *field) {
     uint32_t min = option->kind == OPTION_COUNT;
-    uint32_t max = parser->program->number_max != 0
-                       ? parser->program->number_max
-                       : UINT32_MAX;
+    uint32_t max = number_max(parser->program, option);
     size_t digits = strspn(text, "0123456789");
     unsigned long long number = strtoull(text, NULL, 10); /* saturates */
+    bool is_number = digits != 0 && text[digits] == '\0';
 
-    if (digits == 0 || text[digits] != '\0' || number < min) {
-        return complain(parser->line,
-                        "--%s: %s is no whole number from %" PRIu32 " on",
-                        option->name, text, min);
-    }
-    if (number > max) {
-        return complain(parser->line,
-                        "--%s: %s is too large; the maximum is %" PRIu32,
-                        option->name, text, max);
+    if (!is_number || number < min || number > max) {
+        (void)complain(parser->line,
+                       "invalid --%s value '%.200s': expected an integer ",
+                       option->name, text);
+        return max == UINT32_MAX && (!is_number || number < min)
+                   ? complain(parser->line, "of at least %" PRIu32, min)
+                   : complain(parser->line, "from %" PRIu32 " to %" PRIu32, min,
+                              max);
     }
     *field = (uint32_t)number;
     return true;
@@ -89,10 +95,14 @@ static bool store_choice(struct cli_line *line, const struct cli_option *option,
             return true;
         }
     }
-    (void)complain(line, "--%s: %s is not a %s:", option->name, text,
-                   option->argument);
+    (void)complain(line, "invalid --%s value '%.200s': expected", option->name,
+                   text);
     for (at = option->choices; *at != '\0'; at = cli_choice_next(at)) {
-        (void)complain(line, " %.*s", cli_choice_size(at), at);
+        const char *before = at == option->choices          ? ""
+                             : *cli_choice_next(at) != '\0' ? ","
+                                                            : " or";
+
+        (void)complain(line, "%s %.*s", before, cli_choice_size(at), at);
     }
     return false;
 }
@@ -105,7 +115,9 @@ static bool store_option(struct cli_parser *parser,
 
     if (option->argument == NULL) {
         if (value != NULL) {
-            return complain(line, "--%s takes no value", option->name);
+            return complain(
+                line, "--%s does not accept a value, but '%.200s' was given",
+                option->name, value);
         }
         *(bool *)field = true;
         parser->is_final = option->kind == OPTION_FINAL;
@@ -113,7 +125,8 @@ static bool store_option(struct cli_parser *parser,
         return true;
     }
     if (value == NULL && parser->next == line->word_count) {
-        return complain(line, "--%s needs %s", option->name, option->argument);
+        return complain(line, "missing value: expected --%s %s", option->name,
+                        option->argument);
     }
     value = value != NULL ? value : line->words[parser->next++];
     switch (option->kind) {
@@ -150,9 +163,8 @@ static bool reject_option(struct cli_line *line, const char *word,
         return complain(line, "unknown option %.*s%s", (int)size, word,
                         meant.hint);
     }
-    return complain(line, "%s has no option %.*s%s",
-                    program->commands[line->command].name, (int)size, word,
-                    meant.hint);
+    return complain(line, "unknown option %.*s for %s%s", (int)size, word,
+                    program->commands[line->command].name, meant.hint);
 }
 
 static bool has_prefix(const struct cli_line *line,
@@ -244,20 +256,21 @@ static bool check_operand_count(struct cli_line *line) {
 
     if (line->program->command_count == 0) {
         return line->operand_count == 0 ||
-               complain(line, "unexpected argument \"%s\": expected an option",
+               complain(line, "unexpected argument '%s': expected an option",
                         line->words[0]);
     }
     command = &line->program->commands[line->command];
     if (line->operand_count < command->operand_min) {
-        return complain(line, "%s needs %s", command->name, command->operands);
+        return complain(line, "missing argument: expected %s %s", command->name,
+                        command->operands);
     }
     if (line->operand_count <= command->operand_max) {
         return true;
     }
-    return command->operands[0] == '\0'
-               ? complain(line, "%s takes options only", command->name)
-               : complain(line, "%s takes %s only", command->name,
-                          command->operands);
+    return complain(line, "unexpected argument '%.200s': %s accepts only %s",
+                    line->words[command->operand_max], command->name,
+                    command->operands[0] != '\0' ? command->operands
+                                                 : "options");
 }
 
 bool cli_parse(struct cli_line *line, void *target) {

@@ -28,7 +28,11 @@ enum cli_option_kind {
 struct cli_option {
     const char *name;
     const char *argument; /* its name in the help; NULL: there is none */
-    const char *choices;  /* "a=0 b=1"; only to be completed: "a b"; or NULL */
+    /*
+     * The accepted values, or NULL. OPTION_CHOICE: "a=0 b=1". OPTION_COUNT and
+     * OPTION_NUMBER: the maximum, in decimal. Others: "a b", for completion.
+     */
+    const char *choices;
     const char *help;
     size_t field;      /* offset in the program's struct */
     unsigned commands; /* a bit for each command that accepts the option */
@@ -40,9 +44,14 @@ struct cli_command {
     const char *name;
     const char *operands; /* as in the usage line */
     const char *purpose;  /* one line, starting with a lower-case letter */
-    const char *text;     /* a paragraph for the help and the manual page */
+    /*
+     * The description in the help and the manual page: one paragraph per line.
+     * A line with a tab is a list item, "term\tdefinition".
+     */
+    const char *text;
     size_t operand_min;
     size_t operand_max;
+    const char *examples; /* shell commands and comments, each ending in \n */
 };
 
 struct cli_program {
@@ -65,6 +74,7 @@ struct cli_program {
 
     const char *help_head;   /* above the list of commands or options */
     const char *help_tail;   /* below it */
+    const char *examples;    /* of the program; the format of a command's */
     const char *manual_head; /* roff, from .TH to the generated sections */
     const char *manual_description; /* roff, follows the commands' synopsis */
     const char *manual_tail;        /* roff, follows commands and options */
@@ -76,6 +86,24 @@ static inline bool cli_accepts(const struct cli_program *program,
                                const struct cli_option *option) {
     return program->command_count == 0 ||
            (option->commands >> command & 1) != 0;
+}
+
+static inline bool cli_has_choices(const struct cli_option *option) {
+    return option->choices != NULL && option->kind != OPTION_COUNT &&
+           option->kind != OPTION_NUMBER;
+}
+
+/* The start of the line after the first; empty at the end. */
+static inline const char *cli_line_next(const char *text) {
+    text += strcspn(text, "\n");
+    return text + (*text == '\n');
+}
+
+/* The length of the term if the first line is a list item, otherwise 0. */
+static inline int cli_term_size(const char *text) {
+    size_t size = strcspn(text, "\t\n");
+
+    return text[size] == '\t' ? (int)size : 0;
 }
 
 /* The length of the word at the start of `choices`. */

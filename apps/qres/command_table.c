@@ -1,0 +1,319 @@
+/*
+ * command_table.c: the commands, with their descriptions and examples.
+ *
+ * Program: qres. tests/cli/test_help.py runs the examples.
+ */
+#include "options.h"
+
+const struct cli_command command_table[COMMAND_COUNT] = {
+    [COMMAND_COMPRESS] =
+        {"compress", "IN...",
+         "compress CSV, JSON Lines, NumPy or raw sample files",
+         "Writes each IN to a .qres file in the same directory. Compression is "
+         "lossless unless you set an error bound. The output is decoded and "
+         "compared as it is written, so the original can be deleted "
+         "afterwards.\n"
+         "Text tables (delimited by comma, semicolon, pipe, tab or spaces, "
+         "with or without a header row), JSON Lines and NumPy .npy files are "
+         "detected by content. A gzip file is unpacked first. Other input is "
+         "read as raw little-endian samples and requires --type.\n"
+         "With --join, the rows of all inputs form one table, in the order "
+         "given, and decompress restores that table rather than the individual "
+         "files. Columns are matched by name. An incompatible file is reported "
+         "and skipped entirely.",
+         1, SIZE_MAX,
+         "# Write weather.qres\n"
+         "qres compress weather.csv\n"
+         "# Allow an error of 0.05 in one column\n"
+         "qres compress weather.csv --max-error temp=0.05 -o lossy.qres\n"
+         "# Combine daily files into one table\n"
+         "qres compress --join day1.csv day2.csv -o days.qres\n"
+         "# Compress three channels of 16-bit samples from standard input\n"
+         "qres compress --type i16 --channels 3 - < samples.raw > "
+         "samples.qres\n"},
+    [COMMAND_DECOMPRESS] =
+        {"decompress", "IN...", "restore the original files",
+         "Writes each IN to a file in the same directory, with the extension "
+         "of the original format. The result is byte-identical to the original "
+         "unless it was compressed with an error bound or --join.\n"
+         "If OUT has the extension of another format (.csv, .npy or .raw), the "
+         "data is converted. Floats in CSV have enough digits to be read back "
+         "exactly.",
+         1, SIZE_MAX,
+         "qres decompress weather.qres -o restored.csv\n"
+         "# Convert to a NumPy array\n"
+         "qres decompress weather.qres -o weather.npy\n"},
+    [COMMAND_APPEND] =
+        {"append", "FILE IN", "append rows to a .qres file",
+         "Appends the rows of IN to FILE. IN must have the same columns; a "
+         "repeated header row is skipped. With --join, the columns of a text "
+         "table may be in a different order, and some may be missing.\n"
+         "Only the end of FILE is modified, so existing rows survive a crash. "
+         "If FILE is truncated, the data after its last intact row group is "
+         "discarded first.",
+         2, 2, "qres append weather.qres day2.csv\n"},
+    [COMMAND_INFO] =
+        {"info", "FILE...", "show the schema and size of .qres files",
+         "Shows the number of rows, the timestamp column and the position of "
+         "the header row. For each column, shows its logical type, cell "
+         "format, encoding, error bound and compressed size.",
+         1, SIZE_MAX,
+         "qres info weather.qres\n"
+         "qres info --json weather.qres\n"},
+    [COMMAND_VERIFY] = {"verify", "FILE...",
+                        "check the integrity of .qres files",
+                        "Verifies every checksum and decodes every page. If a "
+                        "file is corrupt or truncated, reports the problem and "
+                        "its byte offset, and exits with status 1.",
+                        1, SIZE_MAX, "qres verify weather.qres\n"},
+    [COMMAND_CAT] =
+        {"cat", "FILE", "print selected rows and columns of a .qres file",
+         "Uses the file's index to decode only the row groups that the "
+         "selection requires. A file that is truncated or has no index is read "
+         "from the start.\n"
+         "The timestamp column is detected automatically unless --time and "
+         "--time-format specify it. A TIME with a time zone denotes an "
+         "instant; one without is compared with the local time written in each "
+         "row.\n"
+         "Exits with status 1 if it had to skip rows that might match the "
+         "selection.",
+         1, 1,
+         "qres cat weather.qres --columns time,temp --rows 100:200\n"
+         "# Export one day as JSON Lines\n"
+         "qres cat weather.qres --from 2016-02-01 --to 2016-02-02 -o "
+         "day.jsonl\n"},
+    [COMMAND_BENCH] =
+        {"bench", "FILE...", "measure compression ratio and speed",
+         "Compresses each FILE in memory, decompresses it and compares every "
+         "byte. The encoding speed excludes the verification that compress "
+         "performs.\n"
+         "By default, the numeric columns of a table are measured as float32 "
+         "samples, with nulls as NaN, and other codecs receive one column at a "
+         "time. With --view text, all codecs receive the file unchanged. The "
+         "column \"integer ratio\" is the compression ratio relative to the "
+         "narrowest integer type that holds the values.\n"
+         "With --summary and a directory that contains the public datasets, "
+         "compares every level with the best stored result of other codecs.",
+         1, SIZE_MAX,
+         "qres bench weather.csv\n"
+         "# Compare with zstd and xz on the CSV text\n"
+         "qres bench weather.csv --view text --peers zstd,xz\n"},
+    [COMMAND_PACKETS] =
+        {"packets", "encode|decode IN",
+         "encode or decode rows as packets for a radio link",
+         "encode\tread the numeric columns of IN and write the link header, "
+         "followed by the packets, each prefixed with its 16-bit size. IN may "
+         "be a .qres file or any file that compress accepts\n"
+         "decode\tread such a file and write its rows as raw samples, "
+         "little-endian and interleaved. Exits with status 4 if a packet "
+         "cannot be decoded\n"
+         "The link header contains the schema and the initial model, which "
+         "both ends must have in advance. A cold packet can be decoded with "
+         "the link header alone; a warm packet also requires the preceding "
+         "packet.",
+         2, 2,
+         "# 64 rows per packet; every eighth packet is cold\n"
+         "qres packets encode weather.csv --rows 64 --resync 8 -o "
+         "weather.packets\n"
+         "qres packets decode weather.packets -o weather.f32\n"},
+    [COMMAND_TRAIN] =
+        {"train", "FILE...",
+         "train a prior that improves compression of short row groups",
+         "A prior is the set of initial probabilities for the entropy coder of "
+         "levels 1 and 2. The built-in prior covers many kinds of sensor; one "
+         "trained on your own data makes short row groups smaller.\n"
+         "FILE may be a .qres file or any file that compress accepts. Training "
+         "requires at least 4096 samples. Pass the result to other commands "
+         "with --prior.",
+         1, SIZE_MAX,
+         "qres train weather.csv -o fleet.qprior\n"
+         "qres compress day1.csv --group 256 --prior fleet.qprior\n"},
+    [COMMAND_NEURON] =
+        {"neuron", "FILE", "show predictions, anomaly scores and regimes",
+         "Runs the NLMS predictor over each numeric column. Reports the "
+         "anomaly score (the cost of a sample in bits under the model), the "
+         "bits per sample at level 1, spikes, the final weights as a gene, and "
+         "a timeline of regimes:\n"
+         ".\tcalm: the signal behaves normally\n"
+         "p\tprestorm: an anomaly may be starting\n"
+         "S\tstorm: a sustained anomaly\n"
+         "a\tadapting: the model is learning a new normal\n"
+         "=\tstuck: the value has been constant for unusually long\n"
+         "On a terminal, the timeline uses colours unless NO_COLOR is set. "
+         "FILE may be a .qres file or any file that compress accepts. --svg, "
+         "and --json without --summary, cover one column: the first, unless "
+         "--column selects another.",
+         1, 1,
+         "qres neuron weather.csv\n"
+         "qres neuron weather.csv --column temp --svg temp.svg\n"},
+    [COMMAND_GENE] =
+        {"gene", "ACTION [GENE...]",
+         "inspect, store and assemble genes (serialised predictors)",
+         "A gene is a serialised predictor: a set of weights or a small "
+         "bytecode program. GENE is a file, or at least the first 8 hex digits "
+         "of the ID of a gene in the model store. Every gene is validated "
+         "before use. ACTION is one of:\n"
+         "list\tlist the genes in the model store\n"
+         "show\tprint the ID, kind, size and fitness of each GENE\n"
+         "import\tadd gene files to the model store\n"
+         "export\twrite GENE to OUT\n"
+         "asm\tassemble a source file into a gene\n"
+         "dis\tdisassemble the bytecode of GENE\n"
+         "train-bottleneck\ttrain an autoencoder gene that encodes each row of "
+         "a raw i32 file in 22 bytes, with loss. Two thirds of the rows are "
+         "used for training and the rest for testing",
+         1, SIZE_MAX,
+         "printf 'level r0\\npredict r0\\n' | qres gene asm - -o level.gene\n"
+         "qres gene show level.gene\n"
+         "qres gene import level.gene\n"
+         "qres gene list\n"},
+    [COMMAND_STREAM] =
+        {"stream", "send|receive|simulate FILE",
+         "send or receive rows with predictive suppression",
+         "The sender and the receiver keep the same model of each column. A "
+         "row that the model predicts within the error bound is not sent. A "
+         "stream has at most 24 columns.\n"
+         "send\tsend the numeric columns of FILE to OUT or over UDP. FILE may "
+         "be a .qres file or any file that compress accepts\n"
+         "receive\tdecode the output of send, and write a CSV line whenever "
+         "more is known about a row. With --udp, FILE is the --link file that "
+         "send wrote, and lost frames are requested again\n"
+         "simulate\trun both ends on FILE over a link that loses frames in "
+         "both directions, and report the traffic and the status of the "
+         "samples. Exits with status 5 if a reported status is wrong\n"
+         "The receiver gives each sample a status: e (exact), c (confirmed "
+         "within the error bound), p (provisional: predicted but not yet "
+         "confirmed) or u (unknown because frames were lost). The options that "
+         "configure the model apply to send and simulate.",
+         2, 2,
+         "# Estimate the traffic with an error bound of 0.1 and 30 % frame "
+         "loss\n"
+         "qres stream simulate weather.csv --bound 0.1 --loss 0.3\n"
+         "qres stream send weather.csv --bound 0.1 -o weather.qst\n"
+         "qres stream receive weather.qst -o received.csv\n"},
+    [COMMAND_WATCH] =
+        {"watch", "FILE...", "detect drifting, stuck and offline sensors",
+         "Compares columns that measure the same quantity, either in one table "
+         "or in one file per device, aligned by timestamp. Correlated columns, "
+         "called neighbours, are found automatically and provide an estimate "
+         "for each sensor. Each finding has a time range and one of these "
+         "kinds:\n"
+         "suspect\tthe readings deviate from the estimate. Detection requires "
+         "ten days of readings and two neighbours\n"
+         "stuck\tthe value has stopped changing (\"still\" in JSON)\n"
+         "offline\tthere are no readings for six hours or more (\"missing\" in "
+         "JSON)\n"
+         "FILE may be a .qres file or any file that compress accepts.",
+         1, SIZE_MAX,
+         "qres watch stations.csv\n"
+         "# Impute missing values and plot each column against its estimate\n"
+         "qres watch stations.csv --fill filled.csv --svg stations.svg\n"},
+    [COMMAND_QUERY] =
+        {"query", "[STREAM]", "print rows recorded by qresd",
+         "Prints the rows of STREAM, or lists the streams if none is given. "
+         "Rows can be queried as soon as they are synced to disk, while the "
+         "recorder is running. Lines that the recorder could not parse are in "
+         "the stream STREAM.text.",
+         0, 1,
+         "qres query\n"
+         "qres query oven --last 2h\n"
+         "qres query oven --from 2016-02-01 --to 2016-02-02 -o oven.csv\n"},
+    [COMMAND_NODE] =
+        {"node", "status|peers|leave",
+         "show the status of running recorders, or leave a swarm",
+         "Contacts each qresd process that uses the state directory. Exits "
+         "with status 1 if no such recorder is running, or, for peers and "
+         "leave, if none is in a swarm.\n"
+         "status\tprint the status of each stream and of the recorder's swarm "
+         "node\n"
+         "peers\tlist the peers of the swarm node\n"
+         "leave\tleave the swarm; recording continues",
+         1, 1,
+         "qres node status\n"
+         "qres node peers --json\n"},
+    [COMMAND_SWARM] =
+        {"swarm", "init NAME|roster FOLDER|replace FILE",
+         "create a swarm and the join files for its nodes",
+         "A swarm is a group of recorders that exchange model updates, or "
+         "check each other's sensors, without a server. The global model that "
+         "a swarm trains does not currently improve a recorder's compression "
+         "or anomaly detection.\n"
+         "init\tcreate the directory NAME with the key of the certificate "
+         "authority and one join file per node. A join file contains the "
+         "node's secret key and the swarm's policy. The policy cannot be "
+         "changed later; create a new swarm instead\n"
+         "roster\twrite FOLDER/masked.roster, which assigns the nodes to "
+         "groups for secure aggregation. Copy it to every node, and create it "
+         "again when nodes join or leave\n"
+         "replace\tcreate a join file for a device that replaces the node with "
+         "the join file FILE. authority.key must be in the same directory as "
+         "FILE",
+         2, 2,
+         "qres swarm init greenhouse --nodes 8 --contacts 192.0.2.7:7300\n"
+         "qres swarm roster greenhouse\n"
+         "# Create a neighbourhood, whose nodes check each other's column "
+         "temp\n"
+         "qres swarm init hill --nodes 5 --neighbours temp\n"
+         "qres swarm replace hill/node-02.join\n"},
+    [COMMAND_CERT] =
+        {"cert", "revoke FOLDER NUMBER... | install FILE...",
+         "revoke the certificates of swarm nodes",
+         "revoke\tsign a revocation for each node NUMBER with the authority "
+         "key in FOLDER, the directory that swarm init created. Writes one "
+         "small file per node, which is not secret. Exits with status 1 if a "
+         "number was never issued\n"
+         "install\tpass revocation files to the nodes on this machine. One "
+         "machine is enough, because nodes forward revocations. Exits with "
+         "status 1 if the state directory contains no node of that swarm\n"
+         "A revocation cannot be undone.",
+         2, SIZE_MAX,
+         "qres cert revoke greenhouse 3\n"
+         "# On any machine of the swarm\n"
+         "qres cert install greenhouse/node-03.revoked\n"},
+    [COMMAND_PROOF] =
+        {"proof", "make [FILE] | check FILE...",
+         "create or verify a zero-knowledge norm proof",
+         "A norm proof shows that a model update is no longer than --bound, in "
+         "the Euclidean norm, without revealing the weights. The update is the "
+         "difference from the weights in --parent.\n"
+         "make\tread up to 16 weights from FILE (one row or column of text, or "
+         "a .npy file) and write a proof of about 1 KB. With --readings, omit "
+         "FILE: the weights are those that the NLMS predictor learns from the "
+         "readings\n"
+         "check\tverify each proof against --bound, --parent and --round. "
+         "Reports why a proof is invalid, and exits with status 1 if any is\n"
+         "For an audit, give check the --opening file, which reveals the "
+         "update. With --readings as well, check repeats the training.",
+         1, SIZE_MAX,
+         "echo 0.1 -0.2 0.05 > weights.txt\n"
+         "qres proof make weights.txt --bound 0.5 -o update.proof\n"
+         "qres proof check update.proof --bound 0.5\n"},
+    [COMMAND_PRIVACY] =
+        {"privacy", "plan",
+         "estimate the cost of differential privacy in a swarm",
+         "Nodes can add noise to their model updates to limit what others "
+         "learn about their samples. plan reports the noise that a privacy "
+         "budget requires, the error that it adds to the global model, and the "
+         "settings at which that model would be useful. Exits with status 1 if "
+         "the noise makes the model useless.",
+         1, 1, "qres privacy plan --nodes 64 --epsilon 8\n"},
+    [COMMAND_HELP] = {"help", "[COMMAND|man|bash]", "show help for a command",
+                      "With man, prints the manual page in roff format. With "
+                      "bash, prints the bash completion script.",
+                      0, 1,
+                      "qres help compress\n"
+                      "qres help bash > qres.bash\n"},
+};
+
+command_run *const command_runs[COMMAND_COUNT] = {
+    [COMMAND_COMPRESS] = run_compress, [COMMAND_DECOMPRESS] = run_decompress,
+    [COMMAND_APPEND] = run_append,     [COMMAND_INFO] = run_info,
+    [COMMAND_VERIFY] = run_verify,     [COMMAND_CAT] = run_cat,
+    [COMMAND_BENCH] = run_bench,       [COMMAND_PACKETS] = run_packets,
+    [COMMAND_TRAIN] = run_train,       [COMMAND_NEURON] = run_neuron,
+    [COMMAND_GENE] = run_gene,         [COMMAND_STREAM] = run_stream,
+    [COMMAND_WATCH] = run_watch,       [COMMAND_QUERY] = run_query,
+    [COMMAND_NODE] = run_node,         [COMMAND_SWARM] = run_swarm,
+    [COMMAND_CERT] = run_cert,         [COMMAND_PROOF] = run_proof,
+    [COMMAND_PRIVACY] = run_privacy,   [COMMAND_HELP] = run_help,
+};
