@@ -792,7 +792,8 @@ def knows_what_it_said_when_power_fails(node: Node) -> None:
 
 def waits_for_a_full_disk(node: Node) -> None:
     hook = node.folder / "hook"
-    hook.write_text('#!/bin/sh\nprintf "%s|" "$@" >>told\n')
+    # The hook inherits the recorder's file size limit, which its output would exceed.
+    hook.write_text('#!/bin/sh\nulimit -S -f unlimited\nprintf "%s|" "$@" >>told\n')
     hook.chmod(0o755)
     process = node.start("--stdin", "x", "--exec", f"{hook} now", limit=100)
     assert process.stdin is not None
