@@ -5,7 +5,7 @@
  *
  * The `kind` of a field is the memory layout of its values. A logical type adds
  * what those values mean, so a program that ignores this header still reads
- * every column. Rules and errors are those of qres-files.h.
+ * every column. The conventions and general error codes of qres-files.h apply.
  */
 #ifndef QRES_SCHEMA_H
 #define QRES_SCHEMA_H
@@ -31,6 +31,7 @@ enum qres_logical_type {
     QRES_LOGICAL_FLOAT16   /* QRES_F32: widened from binary16 */
 };
 
+/* Seconds, milliseconds, microseconds or nanoseconds. */
 enum qres_time_unit {
     QRES_TIME_UNIT_NONE,
     QRES_TIME_UNIT_S,
@@ -48,8 +49,8 @@ struct qres_logical {
      * the unit of the values.
      */
     uint64_t time_unit;
-    uint64_t precision; /* of a decimal: digits in all, up to 76 */
-    uint64_t scale;     /* of a decimal: digits after the point, up to 18 */
+    uint64_t precision; /* total digits of a decimal, up to 76 */
+    uint64_t scale;     /* fractional digits of a decimal, up to 18 */
     uint64_t has_nan;   /* 1: NaN is a value, and only `present` marks nulls */
     /*
      * Categories in their order, as values of the field's kind without nulls;
@@ -58,16 +59,16 @@ struct qres_logical {
      */
     const struct qres_cells *categories;
     uint64_t category_count;
-    uint64_t is_ordered;
+    uint64_t is_ordered; /* 1: the order of the categories is a ranking */
     /* How the source library declared the column, kept verbatim; or NULL. */
     const char *origin;
-    uint64_t later[4]; /* 0 */
+    uint64_t later[4]; /* reserved */
 };
 
 /*
- * Returns one logical type for each field of qres_file_info, valid as long as
- * the file, or NULL if the file cannot be read. Columns of text files and
- * arrays are plain. Thread-safe.
+ * Returns one logical type for each field of qres_file_info, valid until
+ * qres_file_close, or NULL if the file cannot be read. Columns of text files
+ * and arrays are plain. Thread-safe.
  */
 const struct qres_logical *qres_file_logical(const struct qres_file *file);
 
@@ -96,8 +97,8 @@ int qres_appender_logical(struct qres_appender *appender,
  *
  * Returns 0, QRES_E_ARG for an unsupported type, QRES_E_RANGE for a value that
  * cannot be stored, QRES_E_DATA for a malformed array, QRES_E_IO if the stream
- * fails, or an error of the appender. All rows are written or none: to that
- * end, rows for an existing file are collected in memory first.
+ * fails, or an error of the appender. Writes all rows or none, so rows for an
+ * existing file are collected in memory first.
  */
 int qres_arrow_write(const char *path, struct ArrowArrayStream *stream,
                      const struct qres_plan *plan,

@@ -1,10 +1,13 @@
 /*
- * qres-sensors.h: which sensor lies, stands still or is dead, and since when.
+ * qres-sensors.h: faulty-sensor detection and imputation.
  *
- * Room: watch (host/sensors); link libqres-files. Spec: spec/arithmetic.md 8.
+ * Module: watch; link libqres-files. Spec: spec/arithmetic.md 8.
  *
- * Columns of tables are compared with those that mostly move with them, as by
- * `qres watch`. Rules and errors are those of qres-files.h.
+ * Like `qres watch`, these functions treat numeric columns as sensors and
+ * compare each with its neighbours, the columns that correlate with it. See
+ * docs/guides/faulty-sensors.md for the data that this requires. The
+ * conventions and general error codes of qres-files.h apply. Threads may share
+ * an open qres_sensors.
  */
 #ifndef QRES_SENSORS_H
 #define QRES_SENSORS_H
@@ -18,54 +21,81 @@ extern "C" {
 #pragma GCC visibility push(default)
 #endif
 
-struct qres_sensors; /* what was found out about the columns of some tables */
+struct qres_sensors; /* the analysis of one or more tables */
 
+/* The kind of a sensor fault. */
 enum qres_trouble {
-    QRES_TROUBLE_MISSING, /* there are no readings */
-    QRES_TROUBLE_STILL,   /* they do not change, though those of others do */
-    QRES_TROUBLE_SUSPECT  /* they are not what others say */
+    QRES_TROUBLE_MISSING, /* offline: there are no readings */
+    QRES_TROUBLE_STILL,   /* stuck: the readings do not change */
+    QRES_TROUBLE_SUSPECT  /* the readings deviate from the estimate */
 };
-#define QRES_LASTS INT64_MAX /* in place of an end */
 
+/* The end time of a fault that continues to the end of the data. */
+#define QRES_LASTS INT64_MAX
+
+/*
+ * A period during which one sensor was faulty. `by`, `low` and `high` are in
+ * the unit of the column, and are NaN if no estimate is available.
+ */
 struct qres_trouble_event {
-    const char *column; /* "T", of several tables "a.csv:T" */
-    const char *words;  /* "reads 2.60 hPa too high" */
+    const char *column; /* "T", or "a.csv:T" if there are several tables */
+    const char *words;  /* description of the fault, for display */
     uint64_t trouble;   /* enum qres_trouble */
-    int64_t from_s;     /* seconds since 1970 UTC */
-    int64_t to_s;       /* or QRES_LASTS */
-    double by;          /* mean of what it read too much; NaN: nobody knows */
-    double low;         /* the least that others say; NaN: the same */
-    double high;
+    int64_t from_s;     /* start, in seconds since 1970 UTC */
+    int64_t to_s;       /* end, or QRES_LASTS */
+    double by;          /* mean of reading minus estimate */
+    double low;         /* lowest estimate during the period */
+    double high;        /* highest estimate during the period */
 };
 
+/* The faults that were detected, and the columns that were analysed. */
 struct qres_sensors_found {
-    const struct qres_trouble_event *events; /* by column, then by time */
+    const struct qres_trouble_event *events; /* sorted by column, then time */
     uint64_t event_count;
-    const char *const *columns; /* those that were compared */
+    const char *const *columns; /* [column_count] names */
     uint64_t column_count;
 };
 
-/* Reads the tables and compares them; of the options times count. */
+/*
+ * Reads tables, aligns them by timestamp and detects faulty sensors.
+ *
+ *   sensors  out  release it with qres_sensors_close
+ *   paths    in   [path_count] files in any format that qres_open accepts
+ *   options  in   only `time` and `time_format` are used; may be NULL
+ *
+ * Returns 0, an error from reading a table, QRES_E_ARG if a table has no valid
+ * timestamps, or QRES_E_RANGE if the timestamps span more than 100 years.
+ */
 int qres_sensors_open(struct qres_sensors **sensors, const char *const *paths,
                       uint64_t path_count, const struct qres_options *options,
                       struct qres_error *error);
-/* Lives as long as the sensors. */
+
+/* Returns the results, which are valid until qres_sensors_close. */
 const struct qres_sensors_found *
 qres_sensors_info(const struct qres_sensors *sensors);
-/* What the others say that a column read; NaN: nothing. */
+
+/* An estimate of a reading, in the column's unit. All NaN if there is none. */
 struct qres_expected {
     double value;
-    double low; /* 19 of 20 readings are within these */
-    double high;
+    double low;  /* lower limit of the 95% prediction interval */
+    double high; /* upper limit */
 };
+
 /*
- *   column    in           its place in the info
- *   times_s   in   [count] seconds since 1970 UTC
- *   expected  out  [count]
+ * Estimates a sensor's readings from its neighbours, for example to impute
+ * missing values.
+ *
+ *   column    in            index into `columns` of qres_sensors_info
+ *   times_s   in   [count]  seconds since 1970 UTC; INT64_MIN gives NaN
+ *   expected  out  [count]  one estimate per timestamp
+ *
+ * Returns 0, or QRES_E_ARG if `column` is out of range.
  */
 int qres_sensors_expect(const struct qres_sensors *sensors, uint64_t column,
                         const int64_t *times_s, uint64_t count,
                         struct qres_expected *expected);
+
+/* Frees the analysis and its results. Accepts NULL. */
 void qres_sensors_close(struct qres_sensors *sensors);
 
 #ifdef __GNUC__

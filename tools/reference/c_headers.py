@@ -107,7 +107,8 @@ def render(name: str, source: str) -> str:
     summary = comment_text(opening[0]).partition(": ")[2]
     blocks = [f"# {name}", prose(summary[0].upper() + summary[1:])]
     level, is_unnamed = "##", False
-    for item in parse(LINKAGE.sub("", guarded[2])):
+    body = re.sub(r"^// (.*)$", r"/* \1 */", guarded[2], flags=re.MULTILINE)
+    for item in parse(LINKAGE.sub("", body)):
         if isinstance(item, str):
             blocks.append(f"## {item}")
             level, is_unnamed = "###", False
