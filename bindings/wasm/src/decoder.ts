@@ -34,33 +34,56 @@ interface Exports extends Basics {
   ends(): number;
 }
 
-/** "other": text, or what only the whole module tells from it. */
+/** "other" is text, or a type that only qres.wasm can distinguish from text. */
 export type Kind = "number" | "time" | "other";
 
+/** Describes a column of a table. */
 export interface Column {
+  /** Unique: a second "a" becomes "a_2". */
   name: string;
   kind: Kind;
+  /** The logical type; "plain" if the column has none. */
   logical: Logical;
+  /** The resolution of timestamps, durations and times of day, or "". */
   timeUnit: TimeUnit;
 }
 
-/** A table. It holds memory of the module until it is closed. */
+/**
+ * An open table, which holds WebAssembly memory until it is closed. Returned
+ * arrays are copies. Methods throw an Error on failure.
+ */
 export interface Table {
+  /** The number of rows. */
   readonly rows: number;
   readonly columns: Column[];
-  /** When each row was, in ms since 1970, UTC; null if no column says it. */
+  /**
+   * Returns the timestamps in milliseconds since 1970 UTC, or null if the table
+   * has none. For a text table, uses the first column that is not numeric, and
+   * throws if it cannot be read as timestamps.
+   */
   times(): Float64Array | null;
-  /** NaN where a number is missing; times in ms since 1970. */
+  /**
+   * Returns a column as numbers, with NaN for nulls. Timestamps are in
+   * milliseconds since 1970 UTC.
+   */
   column(index: number): Float64Array;
-  /** The cells of any column, unquoted. Nulls of a typed table are "". */
+  /** Returns any column as unquoted strings. Nulls of a typed table are "". */
   texts(index: number): string[];
-  /** The text that it was made from, byte for byte; a typed table as CSV. */
+  /**
+   * Returns the original text, byte for byte if it was compressed losslessly,
+   * or CSV for a typed table. Throws for JSON Lines and arrays.
+   */
   text(): Uint8Array;
+  /** Frees the table. Arrays that it returned remain valid. */
   close(): void;
 }
 
+/** The read-only library. Features that it lacks require qres.wasm. */
 export interface Decoder {
-  /** Opens a .qres file; an Error says why it cannot be. */
+  /**
+   * Opens a copy of a .qres file, or throws an Error whose message begins with
+   * `name`. The caller must close the table.
+   */
   open(bytes: Uint8Array, name?: string): Table;
 }
 
@@ -176,7 +199,7 @@ function failure(memory: Memory<Exports>, name: string): Error {
   return new Error(`${name}: ${memory.error().message}`);
 }
 
-/** The module qres-decoder.wasm, from its file, its address or its bytes. */
+/** Loads qres-decoder.wasm from a path, a URL or its bytes. */
 export async function load(source: Source): Promise<Decoder> {
   const memory = new Memory(await instantiate<Exports>(source));
 
