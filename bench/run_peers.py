@@ -1,18 +1,17 @@
 #!/usr/bin/env python3
-"""run_peers.py: QRES beside others in one run, into results/peers.md and .svg.
+"""run_peers.py: compares QRES with other compressors in one run.
 
 Usage: run_peers.py QRES [DATA]
 
-DATA is the folder of the public sets; without it the exit code is 77. Needs the
-packages numpy, pcodec, zstandard, blosc2 and fpzip; one that is missing is left
-out, and said.
+Writes results/peers.md and peers.svg. DATA is the directory of the public datasets;
+without it the exit code is 77. Requires numpy, and skips those of pcodec, zstandard,
+blosc2 and fpzip that are not installed.
 
-All see the same float32 values and give them back bit for bit, each column as an
-array of its own; blosc2 shuffles bytes before zstd -9. Speeds are processor time
-of one thread, the fastest of RUNS for each coder, warm: MB of float32 a second.
-`qres bench` measures QRES in the same way from within, the choice of front ends
-included; it writes from interleaved rows, as `compress` does. Sets are weighted
-alike.
+Every compressor receives the same float32 values, one array per column, and must
+restore them bit for bit. blosc2 shuffles bytes before zstd -9. Speeds are MB of
+float32 per second of CPU time on one thread, the best of five warm runs. `qres bench`
+measures QRES in the same way, including the choice of transforms; like `compress`,
+it encodes from interleaved rows. All datasets have equal weight.
 """
 
 from __future__ import annotations
@@ -21,6 +20,7 @@ import json
 import lzma
 import math
 import pathlib
+import re
 import subprocess
 import sys
 import time
@@ -34,7 +34,7 @@ import figures
 try:
     import numpy as np
 except ImportError:
-    print("SKIPPED: numpy is not there", file=sys.stderr)
+    print("SKIPPED: numpy is not installed", file=sys.stderr)
     sys.exit(77)
 
 RUNS = 5
@@ -193,8 +193,8 @@ def draw(points: dict[str, tuple[float, float, float]]) -> str:
         out.append(f'<text x="{x:.1f}" y="{y:.1f}" fill="#424a53" {more}>'
                    f'{words}</text>')
 
-    text(LEFT, 18, "Times smaller than float32, 18 sets; further up and right "
-         "is better", 'font-weight="bold"')
+    text(LEFT, 18, "Compression ratio on 18 float32 datasets; higher and further "
+         "right is better", 'font-weight="bold"')
     for whole in range(1, int(top) + 1):
         y = y_of(whole)
         out.append(f'<path d="M{LEFT} {y:.1f}h{WIDTH}" stroke="#e3e6ea"/>')
@@ -204,8 +204,8 @@ def draw(points: dict[str, tuple[float, float, float]]) -> str:
             x = x_of(tick)
             out.append(f'<path d="M{x:.1f} {TOP}v{HEIGHT}" stroke="#e3e6ea"/>')
             text(x, TOP + HEIGHT + 18, f"{tick:,}", 'text-anchor="middle"')
-    text(LEFT + WIDTH / 2, TOP + HEIGHT + 40, "MB of float32 read a second, "
-         "one core", 'text-anchor="middle"')
+    text(LEFT + WIDTH / 2, TOP + HEIGHT + 40, "Decompression speed, MB/s of float32, "
+         "one thread", 'text-anchor="middle"')
     names: list[tuple[float, float]] = []
     for name, (ratio, _, speed) in sorted(points.items(),
                                           key=lambda point: -point[1][0]):
@@ -217,6 +217,15 @@ def draw(points: dict[str, tuple[float, float, float]]) -> str:
         names.append((x, y))
         text(x + 9, y + 4, name)
     return "\n".join(out) + "\n</svg>\n"
+
+
+def processor() -> str:
+    """The CPU model as Linux reports it, and whether it has AVX2."""
+    path = pathlib.Path("/proc/cpuinfo")
+    info = path.read_text() if path.exists() else ""
+    model = re.search(r"^model name\s*: (.*)$", info, re.MULTILINE)
+    return (f"{model[1] if model else 'an unknown CPU'}, "
+            f"{'with' if ' avx2 ' in info else 'without'} AVX2")
 
 
 def main() -> int:
@@ -240,13 +249,15 @@ def main() -> int:
 
     means = {name: (mean(name, 0), mean(name, 1), mean(name, 2))
              for name in names}
-    out = ["# QRES beside others\n\nWritten by `bench/run_peers.py "
-           "build/release/qres`, which says how.\n\nGeometric means over the 18 "
-           "public sets:\n\n| coder | times smaller | MB/s written | MB/s read |"
+    out = ["# QRES and other compressors\n\nWritten by `bench/run_peers.py "
+           f"build/release/qres` on one thread of\n{processor()}. "
+           "[Benchmarks](../../docs/concepts/benchmarks.md)\ndescribes the method.\n\n"
+           "Geometric means over the 18 public datasets as float32:\n\n"
+           "| compressor | ratio | compress, MB/s | decompress, MB/s |"
            "\n|---|---:|---:|---:|\n"]
     out += [f"| {name} | {ratio:.2f} | {write:,.0f} | {read:,.0f} |\n"
             for name, (ratio, write, read) in means.items()]
-    out.append("\nTimes smaller, by set:\n\n| set | " + " | ".join(names)
+    out.append("\nCompression ratio by dataset:\n\n| dataset | " + " | ".join(names)
                + " |\n|---|" + "---:|" * len(names) + "\n")
     for set_name, rows in results.items():
         cells = (f"{rows[name].figures()[0]:.2f}" for name in names)
