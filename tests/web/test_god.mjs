@@ -10,8 +10,8 @@ withBrowser();
 /** The run's digest at this time, which both worlds have then reached. */
 async function digest(page, time) {
   const note = page.locator("footer .note");
-  await shows(note, ` until ${time} s`);
-  const [, found] = /^run ([0-9a-f]{8}) /.exec(await note.textContent());
+  await shows(note, ` at ${time} s`);
+  const [, found] = /^digest ([0-9a-f]{8}) /.exec(await note.textContent());
   return found;
 }
 
@@ -36,7 +36,7 @@ test("a run has the digest of its command, also after power was cut", () =>
       const calm = await digest(page, "17.50");
       assert.equal(digestOf(await repeat(page)), calm);
       // By keyboard, a little to the right.
-      await page.getByRole("button", { name: /^If nodes talk: place/ }).focus();
+      await page.getByRole("button", { name: /^With gossip: position/ }).focus();
       await page.keyboard.press("ArrowRight");
       await page.getByRole("button", { name: "Cut power" }).focus();
       await page.keyboard.press("Enter");
@@ -56,8 +56,8 @@ test("liars are caught in the round that the command says", () =>
     `god?${SMALL}&liars=30&reading=60`,
     async (page) => {
       await digest(page, "18.00");
-      const [, round] = /the last liar was caught in round (\d+)/.exec(await repeat(page));
-      await shows(page.locator("li"), `round ${round}: a liar was caught`);
+      const [, round] = /the last ban for equivocation was in round (\d+)/.exec(await repeat(page));
+      await shows(page.locator("li"), `round ${round}: an attacker was banned`);
     },
     copying,
   ));
@@ -95,14 +95,14 @@ test("the legend counts what the pictures show", () =>
       }),
     );
     const seen = await looks(page);
-    legends.forEach(({ storm = 0, prestorm = 0, healed = 0, adapting = 0, calm = 0 }, i) => {
+    legends.forEach(({ storm = 0, prestorm = 0, recovered = 0, adapting = 0, calm = 0 }, i) => {
       assert.deepEqual(seen[i], {
         full: storm + prestorm,
-        hollow: healed + adapting,
+        hollow: recovered + adapting,
         dot: calm,
       });
     });
-    assert.ok(legends[0].healed > legends[1].healed);
+    assert.ok(legends[0].recovered > legends[1].recovered);
     await fits(page);
     await isAccessible(page);
   }));
@@ -114,7 +114,7 @@ test("who goes back and does something there has another run", () =>
     await shows(page.locator("footer"), "15.00 s");
     await page.getByRole("button", { name: "Split in two" }).click();
     await digest(page, "15.50");
-    await page.getByRole("button", { name: "Join again" }).waitFor();
+    await page.getByRole("button", { name: "Rejoin" }).waitFor();
     await page.getByRole("combobox", { name: "Nodes" }).selectOption("100");
     await shows(page.locator("footer"), "seed 7, 100 nodes");
     await page.getByRole("button", { name: "Pause" }).waitFor(); // it plays
@@ -122,6 +122,6 @@ test("who goes back and does something there has another run", () =>
 
 test("a run that cannot be says why", () =>
   open("god?deeds=dance+16+s", async (page) => {
-    await shows(page.locator("main"), "This run is not possible");
+    await shows(page.locator("main"), "Cannot run this simulation");
     await shows(page.locator("main p"), /dance/);
   }));

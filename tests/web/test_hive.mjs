@@ -25,8 +25,8 @@ test("who opens the recorder's address has the answers, and each number", () =>
   open(
     "",
     async (page) => {
-      await shows(page.locator(".answer"), "All well");
-      assert.deepEqual(await answers(page), ["All well", `${ROWS} rows`, "Nothing now"]);
+      await shows(page.locator(".answer"), "All healthy");
+      assert.deepEqual(await answers(page), ["All healthy", `${ROWS} rows`, "Nothing now"]);
       await page.getByRole("listbox").focus();
       await page.keyboard.press("ArrowRight");
       await page.getByRole("region", { name: "box" }).waitFor();
@@ -41,9 +41,9 @@ test("who opens the recorder's address has the answers, and each number", () =>
           [name, value, expected, regime].map(String),
         ),
       );
-      await shows(page.locator("dd"), `${ROWS} read, ${ROWS} of them safe`);
+      await shows(page.locator("dd"), `${ROWS} read, ${ROWS} synced to disk`);
       await page.keyboard.press("Escape");
-      await shows(page.locator("h2"), "Look here first");
+      await shows(page.locator("h2"), "Needs attention");
       // The same readings as curves, and as a table.
       await page.getByRole("button", { name: "Curves" }).click();
       const panel = page.getByRole("listitem").filter({ hasText: "box" });
@@ -82,12 +82,12 @@ test("a recorder that is killed is called lost, and live when it is back", () =>
     async (page) => {
       await shows(page.locator("header"), "Live, 1 stream recorded at");
       await recorder.kill();
-      await shows(page.locator("header"), /No word since \d\d:\d\d, trying again/);
-      await shows(page.locator("h2"), "Was my fleet well?");
-      await shows(page.locator(".reason"), "Nothing here is live until nodes speak again.");
+      await shows(page.locator("header"), /No response since \d\d:\d\d, retrying/);
+      await shows(page.locator("h2"), "Was my fleet healthy?");
+      await shows(page.locator(".reason"), "Updates resume when the recorder responds.");
       await recorder.start();
       await shows(page.locator("header"), "Live, 1 stream recorded at");
-      await shows(page.locator("h2"), "Is my fleet well?");
+      await shows(page.locator("h2"), "Is my fleet healthy?");
     },
     { at: at(), losing: true },
   ));
@@ -134,11 +134,11 @@ test("sensors that drift, stand still or are dead, the worst first", () =>
   open(
     "hive",
     async (page) => {
-      await shows(page.locator(".answer"), "Mostly: 4 of 12 are odd");
-      assert.equal((await answers(page))[2], "Node 5 says nothing");
+      await shows(page.locator(".answer"), "Mostly: 4 of 12 have problems");
+      assert.equal((await answers(page))[2], "Node 5 is offline");
       const names = await page.locator(".first button").allTextContents();
       assert.deepEqual(names, ["Node 5", "Node 3", "Node 2", "Node 4"]);
-      await shows(page.locator(".why"), /silent since.*neighbours say 11\.9, within 1\.2/);
+      await shows(page.locator(".why"), /offline since.*estimate 11\.9 ± 1\.2/);
       await fits(page);
       await isAccessible(page);
       await page.getByRole("button", { name: "Node 2", exact: true }).click();
@@ -179,21 +179,21 @@ async function middle(page, serial) {
 }
 
 const VERDICTS = [
-  [100, 0, "All well", "Nothing now"],
-  [100, 20, "Mostly: 20 of 100 in a storm", "10 nodes wait for help"],
-  [3, 3, "No: 2 of 3 wait for help", "2 nodes wait for help"],
+  [100, 0, "All healthy", "Nothing now"],
+  [100, 20, "Mostly: 20 of 100 in a storm", "10 nodes not recovered"],
+  [3, 3, "No: 2 of 3 in a storm", "2 nodes not recovered"],
 ];
 for (const [count, stormy, answer, odd] of VERDICTS) {
   test(`${stormy} of ${count} nodes in a storm: ${answer}`, () =>
     open(
       "hive",
       async (page) => {
-        await shows(page.locator("header"), `Live, all ${count} nodes heard`);
+        await shows(page.locator("header"), `Live, all ${count} nodes online`);
         const found = await answers(page);
         assert.deepEqual([found[0], found[2]], [answer, odd]);
         if (stormy === 0) return;
-        await shows(page.locator(".why"), /^storm for \d:\d\d, no help yet$/);
-        await shows(page.locator(".what"), `Node 2 healed by node ${count}`);
+        await shows(page.locator(".why"), /^storm for \d:\d\d, not recovered$/);
+        await shows(page.locator(".what"), `Node 2 recovered with a gene from node ${count}`);
       },
       { route: served(answering(swarm(count, stormy))) },
     ));
@@ -273,7 +273,7 @@ test("ten thousand nodes: zoom, move, choose, and the colour of each regime", ()
 
       await map(page).press("Home");
       await map(page).press("ArrowRight");
-      await shows(page.getByRole("option"), "Node 2, storm, healed");
+      await shows(page.getByRole("option"), "Node 2, storm, recovered");
       const before = await camera(page);
       await map(page).press("Shift+ArrowRight");
       assert.ok((await camera(page))[0] > before[0]);
@@ -293,24 +293,24 @@ test("what changes is told once, and what makes no sense is dropped", () => {
   return open(
     "hive",
     async (page) => {
-      await shows(page.locator(".answer"), "All well");
+      await shows(page.locator(".answer"), "All healthy");
       members[6] = { ...member(7, "storm", { since_s: 0 }), stamp: 5000 };
       await shows(page.locator(".answer"), "Mostly: 1 of 1,200 in a storm");
-      await shows(page.locator(".what"), "Node 7: a storm began");
+      await shows(page.locator(".what"), "Node 7: storm started");
       members[6] = { ...members[6], healed_by: 9, stamp: 5001 };
-      await shows(page.locator(".what"), "Node 7 healed by node 9");
+      await shows(page.locator(".what"), "Node 7 recovered with a gene from node 9");
       assert.equal(await page.locator(".what").count(), 2);
 
       socket.send("{");
       socket.send(`{"kind": "storm", "stream": "s", "text": "${"x".repeat(5000)}"}`);
       socket.send('{"kind": "storm", "stream": "s", "text": 5}');
-      await shows(page.locator("footer"), "3 answers dropped");
+      await shows(page.locator("footer"), "3 malformed messages dropped");
       socket.send('{"kind": "storm", "stream": "box", "text": "is odd", "time": ""}');
       await shows(page.locator(".what"), "box: is odd");
       isBroken = true;
-      await shows(page.locator("header"), "No word since");
+      await shows(page.locator("header"), "No response since");
       isBroken = false;
-      await shows(page.locator("header"), "Live, all 1,200 nodes heard");
+      await shows(page.locator("header"), "Live, all 1,200 nodes online");
     },
     {
       route: served(
@@ -333,7 +333,7 @@ test("nobody asks for a page that is not seen, and who comes back has the news",
   return open(
     "hive",
     async (page) => {
-      await shows(page.locator(".answer"), "All well");
+      await shows(page.locator(".answer"), "All healthy");
       await hide(page, true);
       await page.waitForTimeout(500); // for an answer that is on its way
       const before = asked;
@@ -343,7 +343,7 @@ test("nobody asks for a page that is not seen, and who comes back has the news",
       await hide(page, false);
       await shows(page.locator(".answer"), "Mostly: 1 of 100 in a storm");
       members[6] = member(7, "calm", { heard_s: 400, is_silent: true });
-      await shows(page.locator(".answer"), "Node 7 says nothing");
+      await shows(page.locator(".answer"), "Node 7 is offline");
       await shows(page.locator(".reason"), /^for 6:4\d$/);
     },
     {

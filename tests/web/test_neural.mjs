@@ -36,7 +36,7 @@ test("expectation, measurement and surprise of readings all over", () =>
       assert.equal(came, `${say(value)} °C`);
       const reason = await page.locator(".reason").nth(1).textContent();
       const off = Math.abs(value - prediction).toFixed(2);
-      assert.equal(reason, `${off} off, a surprise of ${surprise.toFixed(1)} bits`);
+      assert.equal(reason, `residual ${off}, anomaly score ${surprise.toFixed(1)} bits`);
     }
   }));
 

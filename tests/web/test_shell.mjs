@@ -64,13 +64,13 @@ test("by keyboard, all is reached in order and seen", () =>
       tour.push(on.name);
     }
     assert.deepEqual(tour, [
-      "Skip to the page",
+      "Skip to content",
       "Light",
       "Connect",
-      "Hive Mind Your fleet, now",
-      "God View Try a storm first",
-      "Weather Replay 19 days, replayed",
-      "Neural Graph How a node guesses",
+      "Hive Mind Live fleet status",
+      "God View Simulate a storm",
+      "Weather Replay Replay 19 days",
+      "Neural Graph How a node predicts",
       "Show as vibration",
       "Play",
       "Back",
@@ -94,7 +94,7 @@ test("the footer leads to what is claimed, and how it was measured", () =>
     await row.locator("summary").click();
     await shows(row.locator("li"), findings[1].text);
     await row.getByRole("button", { name: /^Run again/ }).click();
-    await shows(row.getByRole("status"), /^([1-9]\d* %|the same here|here \w{8})$/);
+    await shows(row.getByRole("status"), /^([1-9]\d* %|digest matches|differs: \w{8})$/);
     await fits(page, true);
     await isAccessible(page);
   }));
@@ -115,7 +115,7 @@ test("Connect says that nobody answers where no recorder serves the page", () =>
     "weather",
     async (page) => {
       await page.getByRole("button", { name: "Connect" }).click();
-      await shows(page.locator("header"), "Not connected, no recorder answers at");
+      await shows(page.locator("header"), "Not connected, no recorder found at");
       assert.equal(await page.getByRole("button", { name: "Connect" }).count(), 1);
     },
     {
@@ -135,7 +135,7 @@ test("a recorder that stops is called lost, and live when it is back", () => {
       await page.getByRole("button", { name: "Connect" }).click();
       await shows(header, "Live, 1 stream recorded at");
       alive = false;
-      await shows(header, /No word since \d\d:\d\d, trying again/);
+      await shows(header, /No response since \d\d:\d\d, retrying/);
       alive = true;
       await shows(header, "Live, 1 stream recorded at");
       await page.getByRole("button", { name: "Disconnect" }).click();

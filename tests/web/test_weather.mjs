@@ -120,7 +120,7 @@ test("as a machine, the module replays its vibration", () =>
     await page.getByRole("button", { name: "Show as vibration" }).click();
     await page.getByRole("img", { name: /^Vibration at .* mm\/s, storm since/ }).waitFor();
     await page.getByRole("button", { name: "Step" }).click();
-    await shows(page.locator(".reason"), "vibration is LEARNING from 13:30 on");
+    await shows(page.locator(".reason"), "vibration has been LEARNING since 13:30");
     await page.getByRole("button", { name: "Show pressure" }).click();
     await page.getByRole("img", { name: /^Pressure/ }).waitFor();
   }));
@@ -130,5 +130,5 @@ test("the page has the digest of a native build", () =>
     const program = join(process.env.QRES_BUILD, "bindings/wasm/wasm_digest");
     const digest = execFileSync(program, { encoding: "utf8" }).slice(0, 8);
     // If not: web/module is older than core; web/README.md says how it is made.
-    await shows(page.locator("footer"), `model ${digest}, as on every node`);
+    await shows(page.locator("footer"), `digest ${digest}, identical on every node`);
   }));

@@ -25,7 +25,7 @@
     class="skip"
     onclick={() => document.getElementById("page")?.focus()}
   >
-    Skip to the page
+    Skip to content
   </button>
   <p class="name">QRES</p>
   <p class="status">
@@ -59,7 +59,7 @@
   {#await page.load() then { default: Page }}
     <Page />
   {:catch}
-    <p>This page could not be loaded. Is the server still there?</p>
+    <p>This page could not be loaded. Check that the server is running.</p>
   {/await}
 </main>
 <footer>

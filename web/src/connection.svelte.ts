@@ -122,8 +122,8 @@ function heard({ status, members: all }: Said): string {
   if (all && all.length > 1) {
     const silent = status.node?.fleet?.silent ?? 0;
     return silent === 0
-      ? `all ${count(all.length)} nodes heard`
-      : `${count(all.length - silent)} of ${count(all.length)} nodes heard`;
+      ? `all ${count(all.length)} nodes online`
+      : `${count(all.length - silent)} of ${count(all.length)} nodes online`;
   }
   const streams = status.streams.length;
   return `${streams} ${streams === 1 ? "stream" : "streams"} recorded at ${host}`;
@@ -150,16 +150,16 @@ export const connection = {
       case "off":
         return undefined;
       case "asking":
-        return { kind: `Asking ${host}`, status: "" };
+        return { kind: `Connecting to ${host}`, status: "" };
       case "live":
         return { kind: "Live", status: heard(said!) };
       case "lost":
         return {
-          kind: `No word since ${wallClock(said!.time)}`,
-          status: "trying again",
+          kind: `No response since ${wallClock(said!.time)}`,
+          status: "retrying",
         };
       case "error":
-        return { kind: "Not connected", status: `no recorder answers at ${host}` };
+        return { kind: "Not connected", status: `no recorder found at ${host}` };
     }
   },
   get action(): string {

@@ -10,5 +10,5 @@ export const modelDigest = new Promise<string>((done, fail) => {
     done(event.data);
     worker.terminate();
   };
-  worker.onerror = () => fail(new Error("The module has no digest."));
+  worker.onerror = () => fail(new Error("Cannot compute the digest of the WebAssembly module."));
 });

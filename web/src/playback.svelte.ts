@@ -10,10 +10,10 @@ export interface Speed {
 }
 
 const SPEEDS: Speed[] = [
-  { readings: 1, name: "10 minutes a second" },
-  { readings: 6, name: "1 hour a second" },
-  { readings: 36, name: "6 hours a second" },
-  { readings: 144, name: "1 day a second" },
+  { readings: 1, name: "10 minutes per second" },
+  { readings: 6, name: "1 hour per second" },
+  { readings: 36, name: "6 hours per second" },
+  { readings: 144, name: "1 day per second" },
 ];
 
 export class Playback {

@@ -61,7 +61,7 @@ async function open(): Promise<Recording> {
   const [qres, answer] = await Promise.all([load(module), fetch(sample)]);
   const table = qres.open(new Uint8Array(await answer.arrayBuffer()));
   const times = table.times()?.map((time) => time / 1000);
-  if (!times) throw new Error("The recording has no column of times.");
+  if (!times) throw new Error("The recording has no timestamp column.");
   const sensors = SENSORS.map(({ title, ...what }) => {
     const column = table.columns.findIndex(({ name }) => name === title);
     return sensor(table, { column, ...what });

@@ -28,7 +28,7 @@
     }
     const digest = await world.digest();
     differs = digest !== claim.digest;
-    said = differs ? `here ${digest.slice(0, 8)}` : "the same here";
+    said = differs ? `differs: ${digest.slice(0, 8)}` : "digest matches";
   }
 
   async function start(): Promise<void> {

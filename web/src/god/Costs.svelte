@@ -40,8 +40,8 @@
     const high = Math.min(Math.max(y(other.costly) + 4, 10), height - 18);
     const low = Math.min(Math.max(y(one.costly) + 4, high + 14), height - 4);
     return [
-      { text: `talking: ${count(one.costly)}`, y: low },
-      { text: `silent: ${count(other.costly)}`, y: high },
+      { text: `gossip: ${count(one.costly)}`, y: low },
+      { text: `isolated: ${count(other.costly)}`, y: high },
     ];
   });
   const end = $derived(x(timeOf(playback.known)));

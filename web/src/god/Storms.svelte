@@ -50,7 +50,7 @@
       setTimeout(() => (isCopied = false), 2000);
     } catch {
       // Pages that come by HTTP from another machine may not.
-      prompt("Repeat this run:", text);
+      prompt("Command to reproduce this run:", text);
     }
   }
   function again(): void {
@@ -63,7 +63,7 @@
   const [answers, came] = $derived.by(() => {
     if (!scenes || !worlds.isReady) {
       const lived = `${decimal(worlds.lived, 1)} of ${BEGIN} s`;
-      const words = { answer: "Learning what is calm", reason: `${lived}; then a storm comes` };
+      const words = { answer: "Learning the baseline", reason: `${lived}; then the storm starts` };
       return [[words, words], { answer: "Not known yet", reason: "wait for the storm" }];
     }
     return [
@@ -76,8 +76,8 @@
   const healed = $derived(reached(worlds.talking, Math.min(playback.reading, playback.known)));
   const news = $derived.by(() => {
     if (!scenes || scenes[0].covered === 0) return "";
-    if (healed === undefined) return "The storm is there";
-    return `Healed: ${scenes[0].healed} where nodes talk, ${scenes[1].healed} where they are silent`;
+    if (healed === undefined) return "The storm has started";
+    return `Recovered: ${scenes[0].healed} nodes with gossip, ${scenes[1].healed} without`;
   });
   /** Read aloud, once a second at most. */
   let spoken = $state("");
@@ -89,31 +89,31 @@
 
   $effect(() => {
     const { seed, nodes } = worlds.run;
-    frame.kind = "Made-up fleet";
-    frame.status = "computed on this page by the code that nodes run";
+    frame.kind = "Simulated fleet";
+    frame.status = "runs the real node code in your browser";
     frame.facts = [
       `storm-cure, seed ${seed}, ${count(nodes)} nodes`,
       `${decimal(worlds.isReady ? time : worlds.lived, 2)} s`,
     ];
     frame.note = worlds.digest
-      ? `run ${worlds.digest.text.slice(0, 8)} until ${decimal(worlds.digest.time, 2)} s`
+      ? `digest ${worlds.digest.text.slice(0, 8)} at ${decimal(worlds.digest.time, 2)} s`
       : "";
   });
 </script>
 
 {#if worlds.fault}
-  <h2>This run is not possible</h2>
+  <h2>Cannot run this simulation</h2>
   <p>{worlds.fault}</p>
 {:else}
   <p class="unseen" role="status">{spoken}</p>
   <div class="god">
-    <Answer question="If nodes talk" {...answers[0]!} />
-    <Answer question="If they are silent" {...answers[1]!} />
-    <Answer question="What came of it" {...came} />
+    <Answer question="With gossip" {...answers[0]!} />
+    <Answer question="Without gossip" {...answers[1]!} />
+    <Answer question="Time to recover" {...came} />
     {#if scenes}
       {#each [worlds.talking, worlds.silent] as world, i (i)}
         <World
-          name={i === 0 ? "If nodes talk" : "If they are silent"}
+          name={i === 0 ? "With gossip" : "Without gossip"}
           x={worlds.x}
           y={worlds.y}
           scene={scenes[i]!}
@@ -124,7 +124,7 @@
       {/each}
     {/if}
     <div class="panel">
-      <h2>The world</h2>
+      <h2>Settings</h2>
       {#each SETTINGS as { key, name, usual, offered, unit = "" } (key)}
         {@const value = worlds.run[key]}
         <label>
@@ -149,7 +149,7 @@
           {/if}
         </label>
       {/each}
-      <h2>Do something</h2>
+      <h2>Inject a fault</h2>
       <div class="deeds">
         <button
           class="framed placed"
@@ -161,7 +161,7 @@
           class="framed"
           disabled={!worlds.isReady}
           onclick={() => act((at) => `${isSplit ? "join" : "split"} ${at}`)}
-          >{isSplit ? "Join again" : "Split in two"}</button
+          >{isSplit ? "Rejoin" : "Split in two"}</button
         >
         <button
           class="framed placed"
@@ -172,11 +172,11 @@
         <button
           class="framed"
           disabled={!worlds.isReady}
-          onclick={() => act((at) => `liars ${at} 10 %`)}>Add liars</button
+          onclick={() => act((at) => `liars ${at} 10 %`)}>Add attackers</button
         >
       </div>
       <ul>
-        {#if banned}<li>round {Math.floor(banned / ROUND)}: a liar was caught</li>{/if}
+        {#if banned}<li>round {Math.floor(banned / ROUND)}: an attacker was banned</li>{/if}
         {#each deedsOf(deeds).reverse() as one, i (i)}
           <li>{one.time} s: {one.name}</li>
         {/each}
@@ -184,9 +184,9 @@
     </div>
     <div class="below">
       <div class="bar">
-        <h2>Nodes that cost more than in calm</h2>
+        <h2>Nodes over 10 % above their calm bit rate</h2>
         <PlaybackBar {playback}>
-          <button class="quiet" onclick={again}>Start again</button>
+          <button class="quiet" onclick={again}>Restart</button>
           <button
             class="quiet"
             disabled={!worlds.digest}

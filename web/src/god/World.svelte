@@ -75,7 +75,7 @@
   <button
     style:width="{size}px"
     style:height="{size}px"
-    aria-label="{name}: place for what you do, {place.x} % from the left, {place.y} % from the top"
+    aria-label="{name}: position of the next fault, {place.x} % from the left, {place.y} % from the top"
     onkeydown={press}
     onclick={point}
   >

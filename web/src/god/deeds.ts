@@ -13,10 +13,10 @@ export const CUT_RADIUS = 15;
 
 const NAMES: Record<string, string> = {
   cut: "power cut",
-  split: "split in two",
-  join: "joined again",
+  split: "network split",
+  join: "network rejoined",
   move: "storm moved",
-  liars: "liars added",
+  liars: "attackers added",
 };
 
 export interface Deed {

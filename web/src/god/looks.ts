@@ -22,9 +22,9 @@ export const LOOKS: readonly Look[] = [
   { name: "prestorm", path: SHAPES[PRESTORM], colour: "--prestorm" },
   { name: "storm", path: SHAPES[STORM], colour: "--storm" },
   { name: "adapting", path: SHAPES[ADAPTING], isHollow: true, colour: "--adapting" },
-  { name: "healed", path: SHAPES[STORM], isHollow: true, colour: "--storm" },
+  { name: "recovered", path: SHAPES[STORM], isHollow: true, colour: "--storm" },
   { name: "no power", path: "M-3.5-3.5L3.5 3.5M3.5-3.5L-3.5 3.5", isHollow: true, colour: "--calm" },
-  { name: "liar", path: "M0 4.5L5-4.5H-5Z", colour: "--ink" },
+  { name: "attacker", path: "M0 4.5L5-4.5H-5Z", colour: "--ink" },
 ];
 
 /** In the order of the legend. */

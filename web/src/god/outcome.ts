@@ -16,12 +16,12 @@ const seconds = (time: number): string => `${decimal(time, 1)} s`;
 function first({ healings }: World, time: number): string | undefined {
   const one = healings.find(({ by }) => by >= 0);
   return one && one.time <= time
-    ? `${seconds(time - one.time)} after node ${one.by} shared its cure`
+    ? `${seconds(time - one.time)} after node ${one.by} shared its gene`
     : undefined;
 }
 
 function healed({ healed, covered }: Scene): string {
-  return `${count(healed)} of ${count(covered)} healed`;
+  return `${count(healed)} of ${count(covered)} recovered`;
 }
 
 export function ifTalking(world: World, scene: Scene, time: number): Words {
@@ -33,7 +33,7 @@ export function ifSilent(scene: Scene, time: number): Words {
   if (scene.covered === 0) return before(scene, time);
   return {
     answer: healed(scene),
-    reason: "the same storm; only the talking is off",
+    reason: "the same storm, but nodes share no genes",
   };
 }
 
@@ -42,7 +42,7 @@ function before({ counts }: Scene, time: number): Words {
   const all = counts.reduce((sum, one) => sum + one, 0);
   return {
     answer: `${count(counts[CALM]!)} of ${count(all)} calm`,
-    reason: left > 0 ? `a storm comes in ${seconds(left)}` : "there is no storm",
+    reason: left > 0 ? `the storm starts in ${seconds(left)}` : "there is no storm",
   };
 }
 
@@ -61,11 +61,11 @@ export function reached({ scenes }: World, known: number): number | undefined {
 
 /** `talking`, `silent`: see reached(). */
 export function outcome(talking?: number, silent?: number): Words {
-  const reason = "until nine of ten had a cure";
+  const reason = "for 90 % of nodes, with and without gossip";
   const words = (reading?: number): string =>
     reading === undefined ? "never" : seconds(timeOf(reading) - STORM);
   if (talking === undefined) {
-    return { answer: "Not known yet", reason: "until nine of ten have a cure" };
+    return { answer: "Not known yet", reason: "waiting for 90 % of nodes to recover" };
   }
-  return { answer: `${words(talking)} or ${words(silent)}`, reason };
+  return { answer: `${words(talking)} vs ${words(silent)}`, reason };
 }

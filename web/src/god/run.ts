@@ -30,10 +30,10 @@ export const SETTINGS: {
   unit?: string;
 }[] = [
   { key: "nodes", name: "Nodes", usual: 400, offered: [100, 400, 1024, 2500, 10000] },
-  { key: "loss", name: "Messages lost", usual: 5, offered: [0, 5, 20, 50, 90], unit: "%" },
-  { key: "radius", name: "Storm's radius", usual: 45, offered: [15, 30, 45, 70], unit: "%" },
-  { key: "knowing", name: "Know a cure", usual: 1, offered: [0, 1, 2, 4, 9] },
-  { key: "liars", name: "Liars", usual: 0, offered: [0, 5, 10, 30], unit: "%" },
+  { key: "loss", name: "Packet loss", usual: 5, offered: [0, 5, 20, 50, 90], unit: "%" },
+  { key: "radius", name: "Storm radius", usual: 45, offered: [15, 30, 45, 70], unit: "%" },
+  { key: "knowing", name: "Gene holders", usual: 1, offered: [0, 1, 2, 4, 9] },
+  { key: "liars", name: "Attackers", usual: 0, offered: [0, 5, 10, 30], unit: "%" },
   { key: "seed", name: "Seed", usual: 1, offered: [] },
 ];
 

@@ -55,7 +55,7 @@
     const quoted = (one: string): string => `"${one.replaceAll('"', '""')}"`;
     const plain = (one: string): string => one.replaceAll(",", "").replace("−", "-");
     const lines = [
-      ["time", ...panels.map(({ name }) => quoted(name))],
+      ["time", ...panels.map(({ name, header }) => quoted(header ?? name))],
       ...rows(panels, memory.time, span).map(([at, texts]) => [
         new Date(at).toISOString(),
         ...texts.map(plain),
@@ -79,10 +79,10 @@
         max={span}
         value={cursor}
         oninput={(event) => (back = span - event.currentTarget.valueAsNumber)}
-        aria-valuetext="{lasted((back * STEP) / 1000)} before"
+        aria-valuetext="{lasted((back * STEP) / 1000)} ago"
       />
       <span>
-        {back === 0 && isLive ? "now" : `${lasted((back * STEP) / 1000)} before`}; move the pointer,
+        {back === 0 && isLive ? "now" : `${lasted((back * STEP) / 1000)} ago`}; move the pointer,
         or press the arrow keys
       </span>
     </label>
@@ -92,7 +92,7 @@
   </div>
   {#if isTable}
     <!-- svelte-ignore a11y_no_noninteractive_tabindex (it scrolls) -->
-    <div class="table" tabindex="0" role="region" aria-label="The same as numbers">
+    <div class="table" tabindex="0" role="region" aria-label="Chart data">
       <table>
         <thead>
           <tr>

@@ -53,15 +53,15 @@
   function forHow(mark: Mark): string {
     const since = memory.since(mark);
     const relapse = memory.relapse(mark);
-    if (relapse !== undefined) return `storm came back ${lasted(relapse / 1000)} after a cure`;
+    if (relapse !== undefined) return `storm returned ${lasted(relapse / 1000)} after recovery`;
     let words = LOOKS[mark.state === "estimated" ? "missing" : mark.state].legend;
     if (mark.healer !== undefined && mark.state === "healed") {
-      words = `storm, healed by node ${mark.healer},`;
+      words = `storm, recovered with a gene from node ${mark.healer},`;
     }
     if (since !== undefined && time - since > DAY) {
       words += ` since ${shortDay(since / 1000)} ${clock(since / 1000)} UTC`;
     } else if (since !== undefined) words += ` for ${lasted((time - since) / 1000)}`;
-    if (mark.state === "storm" && swarm.includes(mark)) words += ", no help yet";
+    if (mark.state === "storm" && swarm.includes(mark)) words += ", not recovered";
     return mark.reason ? `${words}: ${mark.reason}` : words;
   }
 
@@ -71,12 +71,12 @@
       ...[node, neighbourhood].flatMap((one) =>
         one ? [`node ${one.serial} of ${one.swarm}`] : [],
       ),
-      `${lasted(process.uptime_s)} since its start`,
+      `uptime ${lasted(process.uptime_s)}`,
       ...(connection.dropped > 0
-        ? [`${some(connection.dropped, "answer")} dropped, not as they should be`]
+        ? [`${some(connection.dropped, "malformed message")} dropped`]
         : []),
     ];
-    frame.note = node?.model ? `shared model ${node.model.slice(0, 8)}` : "";
+    frame.note = node?.model ? `global model ${node.model.slice(0, 8)}` : "";
   });
 </script>
 
@@ -119,7 +119,7 @@
         />
       {/if}
       <section class="first">
-        <h2>Look here first</h2>
+        <h2>Needs attention</h2>
         <ul>
           {#each first.slice(0, LISTED) as mark (mark.id)}
             <li class="row">
@@ -129,7 +129,7 @@
               <span class="curve"><Curve past={memory.past(mark.id)} now={time} height={20} /></span>
             </li>
           {:else}
-            <li class="row none">Nobody needs you.</li>
+            <li class="row none">No problems.</li>
           {/each}
           {#if first.length > LISTED}
             <li class="row none">and {count(first.length - LISTED)} more</li>
@@ -137,7 +137,7 @@
         </ul>
       </section>
       <section>
-        <h2>What happened</h2>
+        <h2>Recent events</h2>
         <ul>
           {#each memory.happened as one, i (memory.happened.length - i)}
             <li class="row">
@@ -148,7 +148,7 @@
               <span class="what" title={one.text}>{one.text}</span>
             </li>
           {:else}
-            <li class="row none">Nothing since this page was opened.</li>
+            <li class="row none">No events since this page was opened.</li>
           {/each}
         </ul>
       </section>

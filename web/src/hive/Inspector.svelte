@@ -33,9 +33,9 @@
   {#if past}
     <p class="what">
       {#if past.hasValues}
-        <b>{shown.reading}</b> the last {lasted((reach(past, memory.time) * STEP) / 1000)}
+        <b>{shown.reading}</b> over the last {lasted((reach(past, memory.time) * STEP) / 1000)}
       {:else}
-        How it was in the last 15 minutes
+        Status over the last 15 minutes
       {/if}
     </p>
     <Curve {past} now={memory.time} height={past.hasValues ? 130 : 12} />
@@ -43,7 +43,7 @@
   {#if shown.columns.length > 0}
     <table>
       <thead>
-        <tr><th>Column</th><th>Reads</th><th>Expected next</th><th>State</th></tr>
+        <tr><th>Column</th><th>Reading</th><th>Predicted next</th><th>Regime</th></tr>
       </thead>
       <tbody>
         {#each shown.columns as column (column.name)}

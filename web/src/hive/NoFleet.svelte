@@ -4,7 +4,7 @@
 
   let { state }: { state: string } = $props();
   const host = location.host;
-  const where = "A recorder that runs with --http 7380 shows its fleet at http://localhost:7380";
+  const where = "Start qresd with --http 7380 and open http://localhost:7380";
 </script>
 
 <div class="none">
@@ -13,22 +13,22 @@
     {#if state === "error"}
       <Answer
         question="What went wrong?"
-        answer="No recorder answers here"
+        answer="No recorder at this address"
         reason={where}
       />
     {:else if state === "asking"}
       <Answer
-        question="Is my fleet well?"
-        answer="Asking {host}"
-        reason="The answer comes when the recorder has spoken."
+        question="Is my fleet healthy?"
+        answer="Connecting to {host}"
+        reason="Waiting for the recorder to respond."
       />
     {:else}
       <Answer
-        question="Is my fleet well?"
+        question="Is my fleet healthy?"
         answer="No fleet yet"
-        reason="{where}. To see first what it does:"
+        reason="{where}. Or try a demo:"
       />
-      <a href="#god">Try a storm</a>
+      <a href="#god">Simulate a storm</a>
       <a href="#weather">Replay weather</a>
     {/if}
   </div>

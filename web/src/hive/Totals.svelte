@@ -22,7 +22,7 @@
     </h2>
     <div class="place"><Plot {panel} /></div>
     <p class="axis">
-      <span>{lasted((span * STEP) / 1000)} before</span><span>{now}</span>
+      <span>{lasted((span * STEP) / 1000)} ago</span><span>{now}</span>
     </p>
   </section>
 {/each}

@@ -17,19 +17,19 @@ export function past({ question, answer }: Words, clock: string): Words {
     question: question.replace("Is ", "Was ").replace(" is ", " was "),
     answer: answer.replace("Nothing now", "Nothing then").replace(/^(Mostly|No): /, ""),
     reason: question.startsWith("Is ")
-      ? `at ${clock}. Nothing here is live until nodes speak again.`
+      ? `at ${clock}. Updates resume when the recorder responds.`
       : `at ${clock}`,
   };
 }
 
-const WELL = "Is my fleet well?";
+const WELL = "Is my fleet healthy?";
 const DAY = 86400000;
 
 function unheard(heard: number, all: number, thing: string): Words {
   return {
     question: WELL,
-    answer: `${count(heard)} of ${count(all)} ${thing}heard`,
-    reason: "The answer comes when most have spoken.",
+    answer: `${count(heard)} of ${count(all)} ${thing}reporting`,
+    reason: "Waiting for at least half of them to report.",
   };
 }
 
@@ -48,11 +48,11 @@ function ofMarks(marks: Mark[]): Words {
   if (2 * heard.length < marks.length || heard.length === 0) {
     return unheard(heard.length, marks.length, "");
   }
-  if (faulty.length === 0) return { question: WELL, answer: "All well", reason };
+  if (faulty.length === 0) return { question: WELL, answer: "All healthy", reason };
   const faults = new Set(faulty.map(({ state }) => LOOKS[state].fault!));
   const [fault] = faults;
   const isOne = faulty.length === 1;
-  const words = faults.size > 1 ? "are odd" : fault![isOne ? 0 : 1];
+  const words = faults.size > 1 ? "have problems" : fault![isOne ? 0 : 1];
   const verdict = 2 * faulty.length >= heard.length ? "No" : "Mostly";
   return {
     question: WELL,
@@ -69,18 +69,18 @@ function ofSwarm(marks: Mark[]): Words {
   const told = all - heard - (states.new ?? 0);
   if (2 * told < all) return unheard(told, all, "nodes ");
   const both = storm + healed;
-  let answer = "All well";
-  if (2 * storm >= all) answer = `No: ${count(storm)} of ${count(all)} wait for help`;
-  else if (2 * missing >= all) answer = `No: ${count(missing)} of ${count(all)} say nothing`;
+  let answer = "All healthy";
+  if (2 * storm >= all) answer = `No: ${count(storm)} of ${count(all)} in a storm`;
+  else if (2 * missing >= all) answer = `No: ${count(missing)} of ${count(all)} are offline`;
   else if (both > 0) answer = `Mostly: ${count(both)} of ${count(all)} in a storm`;
   else if (missing > 0) {
-    answer = `Mostly: ${count(missing)} of ${count(all)} ${missing === 1 ? "says" : "say"} nothing`;
+    answer = `Mostly: ${count(missing)} of ${count(all)} ${missing === 1 ? "is" : "are"} offline`;
   }
   if (both === 0) return { question: WELL, answer, reason: listed(states) };
   const help =
     healed === 0
-      ? "none of them healed yet"
-      : `${count(healed)} of them healed by neighbours, ${count(storm)} not yet`;
+      ? "none has recovered yet"
+      : `${count(healed)} recovered by gene transfer, ${count(storm)} not yet`;
   const others = listed(states, ["storm", "healed", "prestorm", "adapting"]);
   return { question: WELL, answer, reason: others ? `${help}; ${others}` : help };
 }
@@ -91,7 +91,7 @@ export function wellness(groups: Group[]): Words {
   const words = ofSwarm(swarm.marks);
   const others = groups.flatMap((group) => (group === swarm ? [] : group.marks));
   const isOdd = others.some(({ state }) => isFault(state));
-  return words.answer === "All well" && isOdd ? ofMarks(others) : words;
+  return words.answer === "All healthy" && isOdd ? ofMarks(others) : words;
 }
 
 export function sent({ status }: Said): Words {
@@ -102,7 +102,7 @@ export function sent({ status }: Said): Words {
     return {
       question: "What is recorded?",
       answer: some(rows, "row"),
-      reason: safe === rows ? "all of them safe" : `${count(safe)} of them safe`,
+      reason: safe === rows ? "all synced to disk" : `${count(safe)} synced to disk`,
     };
   }
   const bytes = nodes.reduce((sum, node) => sum + node.sent_bytes, 0);
@@ -113,27 +113,27 @@ export function sent({ status }: Said): Words {
   const each = Math.round(bytes / Math.max(status.process.uptime_s, 1));
   return {
     question: "What is sent?",
-    answer: `${some(each, "byte")} a second`,
-    reason: `on average, to ${some(links, "node")}; ${some(safe, "row")} safe here`,
+    answer: `${some(each, "byte")} per second`,
+    reason: `on average, to ${some(links, "node")}; ${some(safe, "row")} synced to disk`,
   };
 }
 
 /** `waiting`: nodes of a whole swarm in a storm, who is so for longest first. */
 export function oddity(sorted: Mark[], waiting: Mark[], now: number): Words {
-  const question = "What is odd?";
+  const question = "What needs attention?";
   const [worst] = sorted;
   if (!worst || !isFault(worst.state)) {
-    return { question, answer: "Nothing now", reason: "nobody needs a look" };
+    return { question, answer: "Nothing now", reason: "no faults or storms" };
   }
   if (waiting[0] && worst === waiting[0]) {
     const { name, since } = waiting[0];
     const long = since === undefined ? "" : lasted((now - since) / 1000);
     return waiting.length === 1
-      ? { question, answer: `${name} waits for help`, reason: `in a storm${long && ` for ${long}`}` }
+      ? { question, answer: `${name} has not recovered`, reason: `in a storm${long && ` for ${long}`}` }
       : {
           question,
-          answer: `${count(waiting.length)} ${waiting.length < 100 ? "nodes " : ""}wait for help`,
-          reason: `${name} longest${long && `: ${long}`}`,
+          answer: `${count(waiting.length)} ${waiting.length < 100 ? "nodes " : ""}not recovered`,
+          reason: `${name} has been in a storm longest${long && `: ${long}`}`,
         };
   }
   const [one] = LOOKS[worst.state].fault!;
@@ -141,7 +141,7 @@ export function oddity(sorted: Mark[], waiting: Mark[], now: number): Words {
   const long = now - since < DAY ? `for ${lasted((now - since) / 1000)}` : "";
   return {
     question,
-    answer: worst.state === "storm" ? `${worst.name}: a storm` : `${worst.name} ${one}`,
-    reason: worst.reason || long || "it is not what it was",
+    answer: worst.state === "storm" ? `${worst.name} is in a storm` : `${worst.name} ${one}`,
+    reason: worst.reason || long || "anomaly detected",
   };
 }

@@ -3,6 +3,7 @@ import type { Known } from "../members";
 import type { Column, Node, Said } from "../recorder";
 import { count, decimal, exact, lasted, some } from "../words";
 import type { Mark } from "./fleet";
+import { LOOKS } from "./states";
 
 export interface Facts {
   /** What the curve shows. */
@@ -29,12 +30,12 @@ function ofStream(name: string, said: Said): Facts {
     reading: columns[0]?.name ?? "",
     columns,
     rows: [
-      ["Last word", ago(silent_s)],
-      ["Rows", `${count(rows_read)} read, ${count(rows_safe)} of them safe`],
+      ["Last data", ago(silent_s)],
+      ["Rows", `${count(rows_read)} read, ${count(rows_safe)} synced to disk`],
       ...(text_lines_safe > 0
-        ? [["Text", some(text_lines_safe, "line")] as [string, string]]
+        ? [["Unparsed", some(text_lines_safe, "line")] as [string, string]]
         : []),
-      ...events.map(({ kind, text }): [string, string] => [`Is ${kind}`, text]),
+      ...events.map(({ kind, text }): [string, string] => [`Sensor ${LOOKS[kind].legend}`, text]),
     ],
   };
 }
@@ -47,12 +48,12 @@ function ofSelf(node: Node, said: Said): Facts["rows"] {
     ["Memory", `${decimal(resident_bytes / 1e6, 1)} MB`],
     ["Status", node.trouble ?? `in round ${count(node.round)}, up for ${lasted(uptime_s)}`],
     [
-      "Shared model",
+      "Global model",
       node.model
-        ? `made by ${node.authors}, the same on ${node.same} of ${node.shown} that show theirs`
+        ? `from ${node.authors} nodes; identical on ${node.same} of ${node.shown} that report one`
         : "none yet",
     ],
-    ["It has sent", some(node.sent_bytes, "byte")],
+    ["Sent", some(node.sent_bytes, "byte")],
   ];
 }
 
@@ -61,14 +62,14 @@ function ofMember(known: Known, node: Node, now: number): Facts["rows"] {
   const { serial, address, heard_s, told, sent_bytes, healed_by, storm_s, trouble } = known;
   const peer = node.peers.find((one) => one.serial === serial);
   const rows: Facts["rows"] = [
-    ["Address", address ?? "not known here"],
-    ["Last word", ago(heard_s)],
+    ["Address", address ?? "unknown"],
+    ["Last seen", ago(heard_s)],
   ];
-  if (sent_bytes !== null) rows.push(["It has sent", some(sent_bytes, "byte")]);
-  if (healed_by !== null) rows.push(["Healed by", `node ${healed_by}`]);
-  if (storm_s !== null) rows.push(["Its last storm", `took ${lasted(storm_s)}`]);
-  if (trouble !== null) rows.push(["Shared model", `none: ${trouble}`]);
-  if (peer) rows.push(["Messages lost", percent(peer.loss, 0)]);
+  if (sent_bytes !== null) rows.push(["Sent", some(sent_bytes, "byte")]);
+  if (healed_by !== null) rows.push(["Gene from", `node ${healed_by}`]);
+  if (storm_s !== null) rows.push(["Last storm", `lasted ${lasted(storm_s)}`]);
+  if (trouble !== null) rows.push(["Global model", `none: ${trouble}`]);
+  if (peer) rows.push(["Packet loss", percent(peer.loss, 0)]);
   // Large fleets are not told whole each time.
   if (now > told) rows.push(["As of", `${lasted((now - told) / 1000)} ago`]);
   return rows;
@@ -81,23 +82,23 @@ function ofOther(serial: number, node: Node, said: Said): Facts["rows"] {
     (one) => one.swarm === node.swarm && one.author === serial,
   );
   const rows: Facts["rows"] = [
-    ["Address", peer?.address ?? "not known here: others hand on what it says"],
+    ["Address", peer?.address ?? "unknown; other nodes forward its updates"],
     [
       "Status",
       spoke
-        ? `spoke in round ${count(spoke.round)} of ${count(node.round)}`
-        : "has not spoken of late",
+        ? `last published in round ${count(spoke.round)} of ${count(node.round)}`
+        : "has not published recently",
     ],
   ];
   if (peer) {
-    rows.push(["Messages lost", percent(peer.loss, 0)]);
-    if (peer.ahead_s !== 0) rows.push(["Its clock", `${peer.ahead_s} s ahead`]);
+    rows.push(["Packet loss", percent(peer.loss, 0)]);
+    if (peer.ahead_s !== 0) rows.push(["Clock", `${peer.ahead_s} s ahead`]);
   }
   if (standing) {
     const words = standing.trusted ? "trusted" : "not trusted";
     rows.push([
-      "Standing",
-      `${words}: ${standing.points} of 1, after ${some(standing.words, "word")}`,
+      "Reputation",
+      `${words}: ${standing.points} of 1, after ${some(standing.words, "update")}`,
     ]);
   }
   return rows;
@@ -111,10 +112,10 @@ function ofPlace(place: number, column: string, node: Node): Facts["rows"] {
   const { value, expected, bound, since_s, state } = found;
   const since = new Date(since_s * 1000).toISOString().slice(0, 16).replace("T", " ");
   return [
-    [state === "missing" ? "It read last" : "Reads", value === null ? "nothing" : exact(value)],
+    [state === "missing" ? "Last reading" : "Reading", value === null ? "none" : exact(value)],
     [
-      "Neighbours say",
-      expected === null ? "nothing yet" : `${exact(expected)}, within ${bound}`,
+      "Estimate",
+      expected === null ? "none yet" : `${exact(expected)} ± ${bound}`,
     ],
     ...(since_s === 0 ? [] : [["Since", `${since} UTC`] as [string, string]]),
   ];
@@ -142,7 +143,7 @@ export function facts({ id }: Mark, said: Said): Facts {
   let rows = ofOther(serial, node, said);
   if (serial === node.serial) rows = ofSelf(node, said);
   else if (known) {
-    const names = ["Standing", "Its clock"];
+    const names = ["Reputation", "Clock"];
     const others = rows.filter(([name]) => names.includes(name));
     rows = [...ofMember(known, node, said.time), ...others];
   }

@@ -54,10 +54,10 @@ function streamMark(stream: Stream, model: Model | undefined): Mark {
   if (!stream.writes) return mark("unwritten", "its rows cannot be written");
   const [worst] = [...events].sort((a, b) => rank(a.kind) - rank(b.kind));
   if (stream.is_silent) {
-    return mark("missing", "nothing comes, for longer than ever before");
+    return mark("missing", "no data for longer than any earlier gap");
   }
   if (worst) return mark(worst.kind, worst.text);
-  if (stream.silent_s === null) return mark("new", "nothing came yet");
+  if (stream.silent_s === null) return mark("new", "no data received yet");
   const state = regimeOf(stream, columns);
   const odd = columns.filter((column) => column.regime === "storm");
   return mark(
@@ -123,7 +123,7 @@ function memberMarks(node: Node, said: Said): Mark[] {
         label: String(serial),
         name: `Node ${serial}`,
         state,
-        reason: state === "missing" ? "no word of it in the last rounds" : "",
+        reason: state === "missing" ? "no updates in recent rounds" : "",
       };
     });
 }
@@ -132,7 +132,7 @@ function placeMark(place: Place, node: Node): Mark {
   const { expected, bound, state, value, since_s } = place;
   const columns = new Set(node.places!.map(({ column }) => column));
   const several = columns.size > 1;
-  const says = expected === null ? "" : `neighbours say ${exact(expected)}, within ${bound}`;
+  const says = expected === null ? "" : `estimate ${exact(expected)} ± ${bound}`;
   const shown: State =
     state === "healthy"
       ? "calm"

@@ -152,7 +152,7 @@ class Memory {
       news.push({
         time: last ? time : since,
         state: "healed",
-        text: `${mark.name} healed by node ${mark.healer}`,
+        text: `${mark.name} recovered with a gene from node ${mark.healer}`,
         healing: [`node ${mark.healer}`, mark.id],
       });
     } else if (isOther ? isNews(last.state, mark.state) : isFresh && !QUIET.includes(mark.state)) {
@@ -218,7 +218,7 @@ function isNews(before: State, now: State): boolean {
 }
 
 function became({ name, state, reason }: Mark): string {
-  if (state === "storm") return `${name}: a storm began`;
+  if (state === "storm") return `${name}: storm started`;
   return reason ? `${name}: ${reason}` : `${name} is ${LOOKS[state].legend}`;
 }
 

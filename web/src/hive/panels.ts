@@ -9,6 +9,8 @@ import { STATES, type State } from "./states";
 export interface Panel {
   id: string;
   name: string;
+  /** Its column name in the exported CSV file, if that is not `name`. */
+  header?: string;
   note: string;
   /** NaN: not known. */
   values: number[];
@@ -66,8 +68,9 @@ export function summaries({ totals, time, isSending }: Recent, span: number): Pa
       parts: odd.map((state) => [state, series(({ states }) => states[state] ?? 0)]),
     },
     {
-      ...{ id: "sent", name: `${isSending ? "Bytes" : "Rows"} a second` },
-      note: isSending ? "that this node sends" : "that are read",
+      ...{ id: "sent", name: `${isSending ? "Bytes" : "Rows"} per second` },
+      header: `${isSending ? "Bytes" : "Rows"} a second`,
+      note: isSending ? "sent by this node" : "read by this recorder",
       ...{ isAmount: true, say: whole },
       // 0 again after a start
       values: series(
@@ -78,13 +81,13 @@ export function summaries({ totals, time, isSending }: Recent, span: number): Pa
   ];
   if (totals.some(({ same }) => same !== undefined)) {
     panels.push({
-      ...{ id: "same", name: "Nodes that agree", note: "same shared model, to the bit" },
+      ...{ id: "same", name: "Nodes that agree", note: "bit-identical global model" },
       ...{ isAmount: true, say: whole, values: series(({ same }) => same) },
     });
   }
   if (totals.some(({ lost }) => lost !== undefined)) {
     panels.push({
-      ...{ id: "lost", name: "Messages lost", note: "percent, of neighbours" },
+      ...{ id: "lost", name: "Messages lost", note: "percent, on links to peers" },
       ...{ isAmount: true, say: (value) => decimal(value, 1) },
       values: series(({ lost }) => lost && 100 * lost),
     });

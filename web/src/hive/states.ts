@@ -36,23 +36,23 @@ export const LOOKS: Record<State, Look> = {
   unwritten: {
     path: "M-4.5-4.5L4.5 4.5M4.5-4.5L-4.5 4.5",
     isHollow: true,
-    legend: "not written",
+    legend: "failing to write",
     fault: ["cannot be written", "cannot be written"],
   },
   missing: {
     path: SQUARE,
-    legend: "silent",
-    fault: ["says nothing", "say nothing"],
+    legend: "offline",
+    fault: ["is offline", "are offline"],
   },
   frozen: {
     path: "M-4-4.5H-1V4.5H-4ZM1-4.5H4V4.5H1Z",
-    legend: "frozen",
-    fault: ["stands still", "stand still"],
+    legend: "stuck",
+    fault: ["is stuck", "are stuck"],
   },
   suspect: {
     path: "M0 4.5L5-4.5H-5Z",
-    legend: "suspect",
-    fault: ["reads wrong", "read wrong"],
+    legend: "faulty",
+    fault: ["is faulty", "are faulty"],
   },
   storm: {
     path: SHAPES[2],
@@ -63,19 +63,19 @@ export const LOOKS: Record<State, Look> = {
     path: SQUARE,
     isHollow: true,
     legend: "estimated",
-    fault: ["says nothing", "say nothing"],
+    fault: ["is offline", "are offline"],
   },
   healed: {
     path: SHAPES[2],
     isHollow: true,
-    legend: "storm, healed",
+    legend: "storm, recovered",
     fault: ["in a storm", "in a storm"],
   },
   prestorm: { path: SHAPES[1], legend: "prestorm" },
   adapting: { path: SHAPES[3], isHollow: true, legend: "adapting" },
   calm: { path: SHAPES[0], legend: "calm" },
-  heard: { path: "M2 0A2 2 0 1 1-2 0A2 2 0 1 1 2 0Z", isHollow: true, legend: "heard" },
-  new: { path: "M-2.5 0H2.5", isHollow: true, legend: "not heard yet" },
+  heard: { path: "M2 0A2 2 0 1 1-2 0A2 2 0 1 1 2 0Z", isHollow: true, legend: "online" },
+  new: { path: "M-2.5 0H2.5", isHollow: true, legend: "not seen yet" },
 };
 
 const RANKS = Object.fromEntries(STATES.map((state, i) => [state, i]));

@@ -152,9 +152,9 @@
 {/snippet}
 
 <svg {width} height={total} aria-hidden="true">
-  {@render heading(0, "What changed lately", `${sensor.unit} from one reading to the next`)}
-  {@render heading(1, "Three guesses", "and how far each was off lately")}
-  {@render heading(2, "Expected and measured", `${sensor.unit}; the shade is what may stay silent`)}
+  {@render heading(0, "Recent changes", `${sensor.unit} from one reading to the next`)}
+  {@render heading(1, "Three predictors", "with their recent mean error")}
+  {@render heading(2, "Predicted and measured", `${sensor.unit}; the band is the error bound`)}
 
   {#each rows as row, i (i)}
     <!-- svelte-ignore a11y_no_static_element_interactions (arrow keys do it) -->
@@ -262,7 +262,7 @@
       {decimal(value, sensor.places)}
     </text>
     <text class="small" {x} y={scale.texts[i]! + 17}>
-      {i === 0 ? `expected, ± ${sensor.allowed}` : "measured"}
+      {i === 0 ? `predicted, ± ${sensor.allowed}` : "measured"}
     </text>
   {/each}
   {#if Math.abs(scale.texts[0] - scale.texts[1]) > 84}
@@ -271,23 +271,23 @@
       y={(scale.texts[0] + scale.texts[1]) / 2 + 9}
     >
       {decimal(off, sensor.places)}
-      {sensor.unit} of surprise
+      {sensor.unit} residual
     </text>
   {/if}
 </svg>
 
 <p class="exact" role="status">
   {#if tap}
-    {clock(times[Math.max(tap.reading, 0)]!)} weighs
-    <b>{decimal(tap.weight / ONE, 6)}</b>, which the node has as the whole number
-    <b>{tap.weight}</b>: so many times 1 / 65536.
+    The change at {clock(times[Math.max(tap.reading, 0)]!)} has weight
+    <b>{decimal(tap.weight / ONE, 6)}</b>, stored as the integer
+    <b>{tap.weight}</b> in units of 1/65536.
   {:else}
-    Point at a change, or press ↓, to see its weight as the node has it.
+    Point at a change, or press ↓, to see its exact weight.
   {/if}
 </p>
 
 <div class="unseen"><table>
-  <caption>What the node had before it</caption>
+  <caption>Inputs and weights of the predictor</caption>
   <thead>
     <tr><th>Time</th><th>Change in {sensor.unit}</th><th>Weight</th></tr>
   </thead>

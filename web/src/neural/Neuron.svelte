@@ -41,7 +41,7 @@
   const why = $derived(
     now.chosen === LEARNED
       ? `from its last ${["no", "one", "two", "three", "four", "five", "six", "seven", "eight"][guesses.taps]!} changes, weighted`
-      : `heard is "${GUESSES[now.chosen]!}", the best guess of late`,
+      : `from "${GUESSES[now.chosen]!}", recently the best predictor`,
   );
 
   $effect(() => {
@@ -51,26 +51,26 @@
       "samples/jena.csv",
       `reading ${count(reading + 1)} of ${count(times.length)}`,
     ];
-    frame.note = "whole numbers only: the same on every chip";
+    frame.note = "integer arithmetic: identical on every processor";
   });
 </script>
 
 <div class="neuron">
   <div class="answers">
     <Answer
-      question="What did the node expect?"
+      question="What was predicted?"
       answer={say(now.expected)}
       reason={why}
     />
     <Answer
-      question="What came?"
+      question="What was measured?"
       answer={say(now.measured)}
-      reason="{decimal(Math.abs(now.measured - now.expected), sensor.places)} off, a surprise of {now.surprise.toFixed(1)} bits"
+      reason="residual {decimal(Math.abs(now.measured - now.expected), sensor.places)}, anomaly score {now.surprise.toFixed(1)} bits"
     />
     <Answer
-      question="What followed?"
-      answer={sent ? "It was sent" : "It stayed silent"}
-      reason="where the receiver expected {say(believed)}"
+      question="Was it sent?"
+      answer={sent ? "Sent" : "Suppressed"}
+      reason="the receiver predicted {say(believed)}"
     />
   </div>
   <div
@@ -100,7 +100,7 @@
     {/each}
   </PlaybackBar>
   <div>
-    <h3>Surprise <span>measured minus expected, reading by reading</span></h3>
+    <h3>Residual <span>measured minus predicted, for each reading</span></h3>
     <Surprises
       {sensor}
       {surprise}

@@ -3,7 +3,7 @@ import type { Guesses } from "qres";
 import type { Sensor } from "../recording";
 
 /** In the order of the module's candidates. */
-export const GUESSES = ["as before", "straight on", "learned"] as const;
+export const GUESSES = ["last value", "linear trend", "NLMS"] as const;
 export const LEARNED = 2;
 const LATELY = 16; // readings
 

@@ -12,21 +12,21 @@
   frame.kind = "Measured";
   frame.status = `on ${date}, with QRES ${version}`;
   frame.facts = [`QRES ${version}`, "seed 1"];
-  frame.note = "each run gives the same bits on every processor";
+  frame.note = "every run is bit-identical on all processors";
 </script>
 
 <div class="answers">
   <Answer
-    question="Does it hold?"
+    question="Do the claims hold?"
     answer={verdict}
-    reason={allHold ? "one that breaks moves to the top" : "those that break are on top"}
+    reason={allHold ? "a failed claim would be listed first" : "failed claims are listed first"}
   />
   <Answer
-    question="Who says so?"
-    answer="Your own machine"
+    question="How can I verify them?"
+    answer="On your own machine"
     reason="press Run again, or paste a command into a terminal"
   />
-  <Answer question="When was it?" answer={date} reason="with QRES {version}" />
+  <Answer question="When were they measured?" answer={date} reason="with QRES {version}" />
 </div>
 <table>
   <thead>
@@ -34,7 +34,7 @@
       <th scope="col">Claim</th>
       <th scope="col">Measured</th>
       <th scope="col">Command</th>
-      <th scope="col" class="run">Run</th>
+      <th scope="col" class="run">Digest</th>
     </tr>
   </thead>
   <tbody>

@@ -64,13 +64,13 @@
   const odd = $derived(oddities(sensors, times, reading));
 
   let digest = $state("");
-  modelDigest.then((said) => (digest = `model ${said.slice(0, 8)}, as on every node`));
+  modelDigest.then((said) => (digest = `digest ${said.slice(0, 8)}, identical on every node`));
   $effect(() => {
     const end = times.at(-1)!;
     frame.kind = "Recording";
     frame.status = `Jena, ${day(times[0]!)} to ${day(end)} ${year(end)}`;
     frame.note = machine
-      ? "vibration: 2 mm/s, and 1 more for each mbar that pressure fell in an hour"
+      ? "synthetic vibration: 2 mm/s, plus 1 mm/s per mbar of hourly pressure drop"
       : digest;
   });
   $effect(() => {
@@ -86,14 +86,14 @@
     <Answer
       question="What was sent?"
       answer="{count(sent)} of {count(readings)} readings"
-      reason="the others were as expected"
+      reason="the rest were predicted within the error bound"
     />
     <Answer
-      question="How much is that?"
+      question="How much traffic was that?"
       answer="{kilobytes(bytes)} KB instead of {kilobytes(readings * 4)}"
-      reason="at 4 bytes each, and all within their ±"
+      reason="compared with 4 bytes per reading"
     />
-    <Answer question="What is odd?" {...odd} />
+    <Answer question="What is unusual?" {...odd} />
   </div>
   <div
     class="tracks"
@@ -116,7 +116,7 @@
         seek={(to) => playback.seek(to)}
       >
         {#if i === 0}
-          {#if machine}<span>of a machine, from falls of pressure</span>{/if}
+          {#if machine}<span>synthetic, derived from pressure</span>{/if}
           <button class="quiet" onclick={change}>
             {machine ? "Show pressure" : "Show as vibration"}
           </button>
@@ -131,7 +131,7 @@
         <path class="band" d="M0 0H18V12H0Z" />
         <path class="ink" d="M0 8C5 2 9 9 18 4" />
       </svg>
-      measured, within what the receiver expects
+      reading and the receiver's error band
       <svg width="10" height="12" aria-hidden="true">
         <path class="ink" d="M1 1V11M5 1V11M9 1V11" />
       </svg>

@@ -28,9 +28,9 @@ export function oddities(
         ? "LEARNING"
         : `in ${REGIMES[second.run.regime]!}`;
     const from = clock(times[second.run.from]!);
-    return { answer, reason: `${second.name.toLowerCase()} is ${state} from ${from} on` };
+    return { answer, reason: `${second.name.toLowerCase()} has been ${state} since ${from}` };
   }
-  if (learns) return { answer, reason: `what is calm after the storm, from ${since} on` };
+  if (learns) return { answer, reason: `adapting to a new baseline since ${since}` };
   return { answer, reason: "the others are calm" };
 }
 
@@ -42,5 +42,5 @@ function before(sensors: Sensor[], times: Float64Array, reading: number): string
   if (!storms[0]) return "no storm so far";
   const { name, run } = storms[0];
   const end = times[run.until]!;
-  return `the last storm, of ${name.toLowerCase()}, ended ${shortDay(end)} ${clock(end)}`;
+  return `the last storm (${name.toLowerCase()}) ended ${shortDay(end)} ${clock(end)}`;
 }
