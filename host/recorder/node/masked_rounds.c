@@ -245,7 +245,7 @@ static void tell_blame(const struct masked_rounds *masked, uint8_t who,
 
     if (fault == MASK_FAULT_OWES) {
         news("node %" PRIu64 " sent no norm proof for its update in secure "
-                             "aggregation round %" PRIu32
+             "aggregation round %" PRIu32
              "; it is excluded until it does or the roster is replaced",
              masked->round.parties[who].serial, masked->round.number);
         return;

@@ -155,7 +155,7 @@ static void drop(void *context, const struct qres_drop *peer) {
 
     if (peer->reason == QRES_DROP_DISTRUSTED) {
         news("node %" PRIu64 " is distrusted for now: its model updates make "
-                             "predictions on this node worse",
+             "predictions on this node worse",
              peer->serial);
     }
     link_udp_drop(&host->link, peer->serial);

@@ -53,7 +53,7 @@ void node_host_note(void *context, const struct qres_notice *notice) {
         (void)snprintf(
             text, sizeof text,
             "node %" PRIu64 " joined swarm %s; the global model aggregates "
-                            "updates from %" PRIu32 " nodes",
+            "updates from %" PRIu32 " nodes",
             host->file.certificate.serial, host->file.name, notice->value);
         tell(host, "joined", text);
     } else if (notice->note == QRES_NOTE_BAN) {
