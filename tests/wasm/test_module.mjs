@@ -250,7 +250,7 @@ for (const gossips of ["yes", "no"]) {
   );
   check(
     "qres-sim: what is over cannot be done",
-    sim.act(run, lend("join 20 s")) === 0 && string(sim, sim.error()).includes("is over"),
+    sim.act(run, lend("join 20 s")) === 0 && string(sim, sim.error()).includes("in the past"),
   );
   sim.close(run);
 }
