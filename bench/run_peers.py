@@ -77,7 +77,7 @@ def coders() -> Iterator[tuple[str, Coder]]:
         yield "pco -12", (lambda x: standalone.simple_compress(x, config),
                           read_pco)
     except ImportError:
-        print("pcodec is not there: no pco", file=sys.stderr)
+        print("pcodec is not installed; skipping pco", file=sys.stderr)
     try:
         import zstandard
 
@@ -89,7 +89,7 @@ def coders() -> Iterator[tuple[str, Coder]]:
                 partial(write_zstd, level), lambda b, x: from_bytes(
                     zstandard.ZstdDecompressor().decompress(b), x))
     except ImportError:
-        print("zstandard is not there: no zstd", file=sys.stderr)
+        print("zstandard is not installed; skipping zstd", file=sys.stderr)
     yield "xz -6", (lambda x: lzma.compress(x.tobytes(), preset=6),
                     lambda b, x: from_bytes(lzma.decompress(b), x))
     try:
@@ -102,14 +102,14 @@ def coders() -> Iterator[tuple[str, Coder]]:
                 filters=[blosc2.Filter.SHUFFLE], nthreads=1),
             lambda b, x: from_bytes(blosc2.decompress2(b, nthreads=1), x))
     except ImportError:
-        print("blosc2 is not there", file=sys.stderr)
+        print("blosc2 is not installed; skipping it", file=sys.stderr)
     try:
         import fpzip
 
         yield "fpzip", (lambda x: fpzip.compress(x, precision=0),
                         lambda b, x: fpzip.decompress(b).reshape(-1))
     except ImportError:
-        print("fpzip is not there", file=sys.stderr)
+        print("fpzip is not installed; skipping it", file=sys.stderr)
 
 
 def fastest(work: Callable[[], T], size: int) -> tuple[float, T]:

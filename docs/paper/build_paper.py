@@ -46,12 +46,6 @@ ANNEX: tuple[tuple[str, str, str, tuple[int, ...]], ...] = (
      "datasets, for row groups of 256 and 16,384 rows."), (0, 1, 2, 4, 5)),
 )
 
-# The paper's wording for row and column labels in bench/results.
-LABELS = {
-    "coder": "codec", "times smaller": "compression ratio",
-    "MB/s written": "compression, MB/s", "MB/s read": "decompression, MB/s",
-}
-
 WORD = {  # names that typst knows; all others become upright text
     "abs", "approx", "floor", "hat", "log", "ln", "max", "min", "mu", "prop", "sqrt",
     "sum", "theta"}
@@ -101,7 +95,6 @@ def quoted(text: str) -> str:
 def table(lines: list[str], columns: tuple[int, ...] = (), caption: str = "") -> str:
     rows = [[cell.strip(" *") for cell in line.strip().strip("|").split("|")]
             for line in lines if not re.fullmatch(r"\|[-:| ]+\|", line.strip())]
-    rows = [[LABELS.get(cell, cell) for cell in row] for row in rows]
     picked = columns or tuple(range(len(rows[0])))
     rows = [row for row in rows if any(row[c] for c in picked[2:])]  # of other columns
     numbers = [all(re.match(r"[-+]?[\d-]", row[c]) or not row[c] for row in rows[1:])
