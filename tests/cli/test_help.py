@@ -118,7 +118,7 @@ def check_choices(name: str, text: str, choices: Choices, build: Path,
         for value in values:
             chosen = f"{option} {value}"
             if option == "--type":  # few samples, but enough to train a prior
-                size = 4200 * int(value.strip("iufle")) // 8
+                size = 4400 * max(4, int(value.strip("iufle")) // 8)
                 (work / "samples.raw").write_bytes(RAW[:size])
             # The slower commands get the shorter table.
             table = "day1.csv" if command in ("qres bench", "qres stream") \
