@@ -15,7 +15,7 @@
 
 /* By enum watch_kind: the values in JSON, and the labels in the text report. */
 static const char *const kinds[] = {"missing", "still", "suspect"};
-static const char *const kind_labels[] = {"offline", "stuck", "suspect"};
+static const char *const kind_labels[] = {"offline", "stuck", "faulty"};
 
 /* ---- words -------------------------------------------------------------- */
 

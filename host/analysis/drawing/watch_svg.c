@@ -241,7 +241,7 @@ static void draw_own(struct drawing *drawing, const struct panel *panel) {
 /* ---- head and times ----------------------------------------------------- */
 
 static void draw_head(struct drawing *drawing, double height, size_t panels) {
-    static const char *const names[] = {"estimate", "suspect", "stuck",
+    static const char *const names[] = {"estimate", "faulty", "stuck",
                                         "offline"};
     static const char *const fills[] = {"#bcd7f5", "#f6c9c6", "#fbe3a6",
                                         "#dfe3e8"};
