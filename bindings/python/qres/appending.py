@@ -168,7 +168,7 @@ def fit_column(column: Column, target: Target) -> None:
     # A text file may count seconds since 1970.
     elif has != gets and ((has, gets, target.spec) != ("timestamps", "numbers", "")
                           or target.file.is_typed):
-        raise UsageError(f"{target.where} contains {has}, but the new values are "
+        raise UsageError(f"{target.where} has {has}, but the new values are "
                          f"{gets}; convert them")
     check_labels(column, target)
     if not target.file.is_typed:

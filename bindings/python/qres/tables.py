@@ -623,7 +623,7 @@ def open_table(path: Union[PathLike, bytes, Sequence[PathLike]], *,
 
     The columns of a .qres file are decoded only when they are requested. A directory or
     pattern includes rows that are still in a recorder's write-ahead logs. A truncated
-    or corrupt file yields the rows before the fault, with a `Notice`.
+    file yields its complete row groups, with a `Notice`.
 
     Args:
         path: A .qres, CSV or .npy file, a directory, a glob pattern, a list of paths,

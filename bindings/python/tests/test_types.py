@@ -172,7 +172,7 @@ def test_masked_arrays(directory):
                 np.testing.assert_array_equal(found.compressed(), given.compressed())
     assert qres.decompress(qres.compress(np.ma.masked_all(()))).mask
     qres.write(directory / "a.qres", {"a": [1]})
-    with rejected(directory, "no array"):
+    with rejected(directory, "not an array"):
         qres.decompress((directory / "a.qres").read_bytes())
 
 

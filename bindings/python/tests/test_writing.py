@@ -92,7 +92,7 @@ def test_many_long_names(directory):
     assert table.names == names and table[names[-1]][0] == 1999 / 7
     qres.write(directory / "b.qres", table, level="fast")
     assert qres.open(directory / "b.qres").names == names
-    with rejected(directory, "4095 columns"):
+    with rejected(directory, "columns 4096: expected 1 to 4095"):
         qres.write(directory / "c.qres", pd.DataFrame(np.zeros((1, 4096))))
 
 
