@@ -10,6 +10,7 @@ theme:
   name: material
   font: false
   features: [navigation.tabs, navigation.top]
+extra_css: [manual.css]
 markdown_extensions:
   - pymdownx.highlight
   - pymdownx.superfences
@@ -108,5 +109,7 @@ nav:
           - contributing/design-swarm.md
           - contributing/design-cryptography.md
           - contributing/design-browser.md
+      - Dashboard: web/README.md
+      - Sample data: samples/README.md
       - contributing/releases.md
       - SECURITY.md

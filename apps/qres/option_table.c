@@ -353,7 +353,7 @@ static const struct cli_option option_table[] = {
      FIELD(gene), KNOWN_BY(NEURON), 0, OPTION_TEXT},
     {"gene", "GENE", NULL,
      "predict with this gene: a file, or at least 8 digits of an ID in the "
-     "model store ./swarms_memory",
+     "model store directory swarms_memory",
      FIELD(gene), KNOWN_BY(STREAM), 0, OPTION_TEXT},
     {"store", "FOLDER", NULL,
      "directory of the model store (default: swarms_memory)", FIELD(store),

@@ -112,6 +112,8 @@ def render(name: str, source: str) -> str:
         if isinstance(item, str):
             blocks.append(f"## {item}")
             level, is_unnamed = "###", False
+        elif item.code.startswith("#include"):
+            continue
         elif item.name:
             code = prototype(item.code) if " " not in item.name else item.code
             blocks += [f"{level} `{item.name}`", f"```c\n{code}\n```",

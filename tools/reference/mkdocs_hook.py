@@ -22,6 +22,10 @@ ROOT = Path(__file__).resolve().parent.parent.parent
 OUTSIDE = ("CHANGELOG.md", "SECURITY.md", "spec/*.md", "bench/results/*",
            "samples/README.md", "web/README.md")
 C_INDEX = "reference/c-api.md"
+# Navigation entries that become sections: their title, and the added pages in them.
+SECTIONS = {C_INDEX: ("C API", "reference/c/"),
+            "reference/specifications.md": ("Specifications", "spec/"),
+            "concepts/benchmarks.md": ("Benchmarks", "bench/results/")}
 CODE_OR_LINK = re.compile(
     r"^ *```.*?^ *```|`[^`\n]*`|(!?\[((?:[^\]`]|`[^`]*`)*)\])\(([^)\s]+)\)",
     re.MULTILINE | re.DOTALL)
@@ -48,7 +52,21 @@ def slugify(title: str, separator: str) -> str:
     return re.sub(r"[^\w\- ]", "", title.lower()).replace(" ", separator)
 
 
+def expand(nav: Any) -> Any:
+    """Lists the added pages in the navigation, below their index pages."""
+    if isinstance(nav, list):
+        return [expand(entry) for entry in nav]
+    if isinstance(nav, dict):
+        return {title: expand(entry) for title, entry in nav.items()}
+    if nav not in SECTIONS:
+        return nav
+    title, prefix = SECTIONS[nav]
+    return {title: [nav, *(path for path in added_pages().values()
+                           if path.startswith(prefix) and path.endswith(".md"))]}
+
+
 def on_config(config: Any) -> Any:
+    config["nav"] = expand(config["nav"])
     config["mdx_configs"].setdefault("toc", {})["slugify"] = slugify
     return config
 
