@@ -14,7 +14,7 @@ async function bytesOf(source) {
     }
     const response = await fetch(source);
     if (!response.ok) {
-        throw new Error(`${address}: ${String(response.status)}`);
+        throw new Error(`cannot fetch ${address}: HTTP status ${String(response.status)}`);
     }
     return response.arrayBuffer();
 }

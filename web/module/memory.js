@@ -76,7 +76,7 @@ export class Opened {
 /** The index of a column that is there. */
 export function columnOf(columns, index) {
     if (!Number.isInteger(index) || !(index in columns)) {
-        throw new RangeError(`there is no column ${String(index)}`);
+        throw new RangeError(`invalid column index ${String(index)}: the table has ${String(columns.length)} columns`);
     }
     return index;
 }

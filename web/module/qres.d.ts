@@ -1,125 +1,177 @@
 import { type Source } from "./bytes_of.js";
 import { type Logical, type TimeUnit } from "./logical.js";
 export type { Logical, TimeUnit };
-/** How text is compressed; what is left out is as `qres compress` has it. */
+/** Compression settings. The defaults are those of `qres compress`. */
 export interface CompressOptions {
-    /** The file, as errors say it. */
+    /** The file name to show in error messages. Default: "file". */
     name?: string;
+    /** Default: "archive". */
     level?: "fast" | "edge" | "best" | "archive";
-    /** The largest error allowed: "0.05", or "temp_c=0.05,rain_mm=0.1". */
+    /**
+     * Absolute error bound for all columns ("0.05") or for each column
+     * ("temp_c=0.05,rain_mm=0.1"). Default: lossless.
+     */
     maxError?: string;
 }
-/** "integer" and "real" are numbers; "text" has none. */
+/** The type of a column's values: numbers, strings or timestamps. */
 export type Kind = "integer" | "real" | "text" | "time";
+/** Describes a column of a table. */
 export interface Column {
     name: string;
     kind: Kind;
-    /** "hPa"; or "". */
+    /** The unit, such as "hPa", or "" if unknown. */
     unit: string;
-    /** How its cells are spelled, for people: "2 decimals"; or "". */
+    /** The cell format for display, such as "2 decimals", or "". */
     spelled: string;
-    /** Of times: "+02:00", "Europe/Berlin"; or "". */
+    /**
+     * The time zone of timestamps, such as "+02:00" or "Europe/Berlin", or "".
+     */
     zone: string;
+    /** The logical type; "plain" if the column has none. */
     logical: Logical;
+    /** The resolution of timestamps, durations and times of day, or "". */
     timeUnit: TimeUnit;
-    /** Of a decimal: digits in all and after the point; otherwise 0. */
+    /** The total digits of a decimal; otherwise 0. */
     precision: number;
+    /** The fractional digits of a decimal; otherwise 0. */
     scale: number;
-    /** The categories in their order, as text; null if it is not categorical. */
+    /** The categories in order, or null if the column is not categorical. */
     categories: string[] | null;
     /** Whether the order of the categories is a ranking. */
     ordered: boolean;
 }
-/** Silent telemetry of one column; an element a row in each array. */
+/**
+ * Simulated predictive suppression of one column, in which the sender omits
+ * samples that the receiver can predict. Each array has one element per row.
+ */
 export interface Replay {
-    /** What the receiver believed before the sample came; NaN before the first. */
+    /** The receiver's prediction of the sample; NaN before the first sample. */
     expected: Float64Array;
-    /** Between them the sender may stay silent. */
+    /** The lower limit of the range in which a sample can be suppressed. */
     low: Float64Array;
+    /** The upper limit of that range. */
     high: Float64Array;
-    /** What the receiver has in the end. */
+    /** The value that the receiver reconstructs. */
     received: Float64Array;
-    /** 1: something was sent. */
+    /** 1 if data was sent for this row, otherwise 0. */
     sent: Uint8Array;
-    /** Bytes sent up to here. */
+    /** The cumulative number of bytes sent. */
     bytes: Uint32Array;
-    /** 0 calm, 1 a storm may come, 2 storm, 3 adapting. */
+    /** The sender's regime: 0 calm, 1 prestorm, 2 storm, 3 adapting. */
     regime: Uint8Array;
 }
-/** What `chosen` says where nothing was expected: there was no sample. */
+/** The value of `Guesses.chosen` for a row without a sample. */
 export declare const NOTHING_CHOSEN = 255;
-/** The model of one column before each sample, stage by stage. */
+/**
+ * The state of one column's predictor before each sample. Arrays are flat and
+ * row-major. A step is one unit of the column's integer representation. Qm.n is
+ * fixed point with n fractional bits.
+ */
 export interface Guesses {
-    /** Last changes that the model looks at. */
+    /** The number of recent differences that the predictor uses as inputs. */
     taps: number;
-    /** [rows][taps] Q16.16, newest first; 1.0 is 2^shift steps of the column. */
+    /** [rows][taps] The inputs, newest first, in Q16.16; see `shift`. */
     changes: Int32Array;
-    /** [rows][taps] Q16.16. */
+    /** [rows][taps] The weights of the NLMS predictor, in Q16.16. */
     weights: Int32Array;
-    /** [rows][3] changes expected, in steps: as before, straight on, learned. */
+    /**
+     * [rows][3] The differences, in steps, of three candidate predictions: the
+     * previous value, linear extrapolation and the NLMS predictor.
+     */
     candidates: Int32Array;
-    /** Which of the three is heard; NOTHING_CHOSEN without a sample. */
+    /** [rows] The index of the selected candidate, or NOTHING_CHOSEN. */
     chosen: Uint8Array;
-    /** The change that is expected, in steps: that of the chosen candidate. */
+    /** [rows] The selected candidate's difference, in steps. */
     expected: Int32Array;
-    /** Bits that the sample was worth, Q24.8. */
+    /** [rows] The anomaly score: the cost of the sample in bits, in Q24.8. */
     surprise: Int32Array;
+    /** An input of 1.0 represents 2^shift steps. */
     shift: number;
-    /** [rows] the value that is expected, as a number of the column. */
+    /** [rows] The predicted value, in the column's unit. */
     expectedValue: Float64Array;
-    /** [rows][3] the same of each candidate. */
+    /** [rows][3] Each candidate's predicted value, in the column's unit. */
     candidateValues: Float64Array;
 }
-/** Something odd about one sensor, as `qres watch` tells it. */
+/** A period during which a sensor was faulty, as reported by `qres watch`. */
 export interface Suspicion {
+    /** The index in `Table.columns`. */
     column: number;
+    /** The sensor is offline, is stuck, or deviates from its estimate. */
     what: "silent" | "stands still" | "suspect";
-    /** ms since 1970; `to` is Infinity while it lasts. */
+    /** The start, in milliseconds since 1970 UTC. */
     from: number;
+    /** The end, or Infinity if the fault continues to the end of the data. */
     to: number;
-    /** "reads 2.60 hPa too high"; "" where nobody can say by how much. */
+    /** A description of the deviation for display, or "" if it is unknown. */
     words: string;
 }
-/** What watching a table came to. */
+/** The result of faulty-sensor detection. */
 export interface Verdict {
-    /** Sensors that were long enough there; the others may lie unnoticed. */
+    /** The number of sensors with enough data; faults in others may be missed. */
     judged: number;
     suspicions: Suspicion[];
 }
-/** A table. It holds memory of the module until it is closed. */
+/**
+ * An open table, which holds WebAssembly memory until it is closed. Returned
+ * arrays are copies. Methods throw an Error on failure.
+ */
 export interface Table {
+    /** The number of rows. */
     readonly rows: number;
     readonly columns: Column[];
-    /** Bytes as a .qres file. */
+    /** The size as a .qres file, in bytes. */
     readonly size: number;
-    /** Bytes as text. */
+    /** The size as text, in bytes. */
     readonly textSize: number;
-    /** When each row was, in ms since 1970, UTC; null if no column says it. */
+    /**
+     * Returns the first timestamp column in milliseconds since 1970 UTC, or null
+     * if the table has none.
+     */
     times(): Float64Array | null;
-    /** NaN where a number is missing; times in ms since 1970. */
+    /**
+     * Returns a column as numbers, with NaN for nulls. Timestamps are in
+     * milliseconds since 1970 UTC.
+     */
     column(index: number): Float64Array;
-    /** The cells of any column as text, with every digit; null for nulls. */
+    /** Returns any column as strings with all digits, and null for nulls. */
     texts(index: number): (string | null)[];
-    /** The table as a .qres file. */
+    /** Returns the table as a .qres file. */
     file(): Uint8Array;
-    /** The text that it was made from, byte for byte; a typed table as CSV. */
+    /**
+     * Returns the original text, byte for byte if it was compressed losslessly,
+     * or CSV for a typed table.
+     */
     text(): Uint8Array;
+    /**
+     * Simulates predictive suppression of a column. `allowedError` is the error
+     * bound, in the column's unit.
+     */
     replay(index: number, allowedError: number): Replay;
+    /** Runs the predictor over a column and returns its state at each row. */
     guesses(index: number): Guesses;
-    /** Which sensors lie, by their neighbours; it takes days of several. */
+    /**
+     * Detects faulty sensors by comparing each column with correlated columns.
+     * Requires timestamps and about ten days of readings from several sensors.
+     */
     watch(): Suspicion[];
-    /** The same, and of how many it can be told. */
+    /** Like `watch`, but also counts the sensors that have enough data. */
     judge(): Verdict;
+    /** Frees the table. Arrays that it returned remain valid. */
     close(): void;
 }
+/** The loaded library. Methods throw an Error on failure. */
 export interface Qres {
-    /** Of what the module computes; a native build prints the same. */
+    /** Returns the conformance digest, which equals that of a native build. */
     digest(): string;
-    /** Opens a .qres file or text; an Error says why it cannot be. */
+    /**
+     * Opens a copy of a .qres file or text table; the caller must close it.
+     * `name` appears in error messages.
+     */
     open(bytes: Uint8Array, name?: string): Table;
+    /** Compresses a text table and returns the .qres file. */
     compress(text: Uint8Array, options?: CompressOptions): Uint8Array;
-    /** The text that a .qres file was made from. */
+    /** Decompresses a .qres file; see `Table.text`. */
     text(file: Uint8Array, name?: string): Uint8Array;
 }
-/** The module, from its file, its address or its bytes. */
+/** Loads qres.wasm from a path, a URL or its bytes. */
 export declare function load(source: Source): Promise<Qres>;

@@ -6,7 +6,7 @@
 import { instantiate } from "./bytes_of.js";
 import { cellText, LOGICALS, TIME_UNITS, } from "./logical.js";
 import { columnOf, Memory, Opened } from "./memory.js";
-/** What `chosen` says where nothing was expected: there was no sample. */
+/** The value of `Guesses.chosen` for a row without a sample. */
 export const NOTHING_CHOSEN = 255;
 const KINDS = [
     ...["real", "real"],
@@ -222,7 +222,7 @@ class Module {
         }
     }
 }
-/** The module, from its file, its address or its bytes. */
+/** Loads qres.wasm from a path, a URL or its bytes. */
 export async function load(source) {
     return new Module(await instantiate(source));
 }

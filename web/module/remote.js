@@ -16,7 +16,7 @@ export class Line {
             }
         });
         worker.addEventListener("error", ({ message }) => {
-            this.#fail(message || "the worker cannot be started");
+            this.#fail(message || "cannot start the worker");
         });
     }
     /** The id of the call, and what comes of it. */
@@ -35,7 +35,7 @@ export class Line {
     }
     end() {
         this.#worker.terminate();
-        this.#fail("the worker has ended");
+        this.#fail("the worker was terminated");
     }
     #fail(reason) {
         for (const { reject } of this.#waiting.values()) {

@@ -19,7 +19,7 @@ export function serve(load, opener, describe) {
         const object = target === undefined ? module : opened.get(target);
         const method = object?.[name];
         if (typeof method !== "function") {
-            throw new Error(`${name}: there is no such call, or it is closed`);
+            throw new Error(`cannot call ${name}: unknown method, or the object is closed`);
         }
         const result = method.apply(object, args);
         if (name === "close" && target !== undefined) {

@@ -7,18 +7,23 @@
  */
 import { instantiate } from "./bytes_of.js";
 import { Memory, Opened } from "./memory.js";
+/** The names of the values in `Picture.power`. */
 export const POWER = ["off", "asleep", "on"];
+/** The names of the values in `Picture.regime`. */
 export const REGIMES = ["calm", "prestorm", "storm", "adapting"];
+/** The flags in `Picture.marks`. */
 export const MARKS = {
+    /** The node has joined the swarm. */
     joined: 1,
-    /** It uses a gene: its own find, or a neighbour's. */
+    /** The node uses a gene that it evolved or received from a neighbour. */
     gene: 2,
+    /** The node is Byzantine. */
     liar: 4,
-    /** The storm is over it. */
+    /** The node is inside the storm. */
     inStorm: 8,
-    /** It has the shared model that most have. */
+    /** The node has the most common version of the global model. */
     agrees: 16,
-    /** A sample costs it over a tenth more than in calm: it is not healed. */
+    /** The node needs over 10% more bits per sample than in calm conditions. */
     costly: 32,
 };
 /** enum qres_note */
@@ -136,14 +141,14 @@ class SimulatorModule {
             return;
         }
         if (table.length >= call.data_size(which)) {
-            throw new RangeError(`a table of ${String(table.length)} bytes`);
+            throw new RangeError(`data of ${String(table.length)} bytes exceeds the limit of ${String(call.data_size(which) - 1)}`);
         }
         const room = new Uint8Array(call.memory.buffer, call.data(which), call.data_size(which));
         room.fill(0);
         room.set(table);
     }
 }
-/** The simulator, from the file, address or bytes of qres-sim.wasm. */
+/** Loads qres-sim.wasm from a path, a URL or its bytes. */
 export async function loadSimulator(source) {
     return new SimulatorModule(await instantiate(source));
 }
