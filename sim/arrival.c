@@ -114,8 +114,9 @@ static void tell_times(struct sim_run *run, uint64_t *values) {
         "%u nodes joined: 50 %% within %.1f rounds, 99 %% within %.1f rounds",
         times.count, (double)times.half / period, (double)times.most / period);
     watch_find(run, 0,
-               "join requests per node: median %llu, 99th percentile %llu "
-               "(calculated for a single server: %u and %u)",
+               "join requests per node: median %llu, 99th percentile %llu (for "
+               "comparison, asking one central server at the same packet loss "
+               "would take %u and %u)",
                (unsigned long long)questions.half,
                (unsigned long long)questions.most,
                count_attempts(run->scenario, 0.5),

@@ -233,7 +233,8 @@ static const char *find_lack(const struct sim_scenario *scenario,
         return "there is no storm zone to move; set zone.radius";
     }
     return deed->kind == SIM_DEED_LIARS && scenario->privacy.epsilon != 0
-               ? "attackers cannot be combined with privacy.epsilon"
+               ? "attackers cannot be combined with privacy.epsilon; remove "
+                 "one of them"
                : NULL;
 }
 

@@ -181,8 +181,8 @@ void ghost_judge(const struct ghost_counts *counts,
          counts->wrong);
     if (counts->closed != counts->rounds) {
         find(verdict, 0,
-             "rounds without a sum: %u lost too many nodes, %u lost their "
-             "aggregator, %u were disrupted by an attacker",
+             "rounds without a sum: %u lost too many nodes, %u lost the node "
+             "that collects the updates, %u were disrupted by an attacker",
              counts->few, counts->deserted, counts->spoiled);
     }
     if (scenario->masks.audits != 0) {
@@ -201,7 +201,8 @@ void ghost_judge(const struct ghost_counts *counts,
          (unsigned long long)counts->own_most, (unsigned long long)day, asked);
     if (counts->told != 0) {
         find(verdict, 0,
-             "the aggregator forwards %llu bytes per round on average",
+             "the node that collects a group's updates forwards %llu bytes per "
+             "round on average",
              (unsigned long long)(counts->passed_on / counts->told));
     }
 }

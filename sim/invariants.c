@@ -170,8 +170,10 @@ static void check_round(struct sim_run *run, uint32_t host, uint64_t before) {
     if (sim_world_since(run->world, host) + run->scenario->swarm.period_us <
             sim_world_now(run->world) &&
         round < before) {
-        watch_find(run, 1, "node %u went back from round %llu to %llu", host,
-                   (unsigned long long)before, (unsigned long long)round);
+        watch_find(
+            run, 1,
+            "node %u went back from round %llu to %llu; please report this bug",
+            host, (unsigned long long)before, (unsigned long long)round);
     }
 }
 

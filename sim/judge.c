@@ -33,7 +33,8 @@ static void judge_conservation(struct sim_run *run) {
     }
     if (ended != begun) {
         watch_find(run, 1,
-                   "%llu datagrams were sent, but %llu are accounted for",
+                   "%llu datagrams were sent, but %llu are accounted for; "
+                   "please report this bug",
                    (unsigned long long)begun, (unsigned long long)ended);
     }
 }
@@ -73,12 +74,13 @@ static void judge_agreement(struct sim_run *run) {
                    "world.time or reduce check.equal_after");
         return;
     }
-    watch_find(
-        run, share(worst->equal, worst->awake) < scenario->check.equal,
-        "%.1f %% of honest nodes hold the same global model in the worst round "
-        "from round %u onwards (required: %.1f %%; worst at %.1f s)",
-        percent(worst->equal, worst->awake), first,
-        percent(scenario->check.equal, SIM_ALL), (double)worst->time_us / 1e6);
+    watch_find(run, share(worst->equal, worst->awake) < scenario->check.equal,
+               "at least %.1f %% of honest nodes hold the same global model in "
+               "every round from round %u onwards (check.equal requires %.1f "
+               "%%; lowest at %.1f s)",
+               percent(worst->equal, worst->awake), first,
+               percent(scenario->check.equal, SIM_ALL),
+               (double)worst->time_us / 1e6);
 }
 
 /* A remark, no violation: some runs want to see what comes of it. */
@@ -90,7 +92,8 @@ static void judge_ripening(struct sim_run *run) {
     if (wanted > scenario->swarm.ripening && scenario->links.loss != 0) {
         watch_find(run, 0,
                    "note: model updates become final after %u rounds, but %.0f "
-                   "%% loss requires %u (swarm.ripening)",
+                   "%% loss requires %u; raise swarm.ripening, or global "
+                   "models may differ",
                    scenario->swarm.ripening,
                    percent(scenario->links.loss, SIM_ALL), wanted);
     }
@@ -179,8 +182,8 @@ static int judge_bans(struct sim_run *run) {
             if (run->faces[host].banned != 0 &&
                 sim_members_banned(run->members, host, author)) {
                 watch_find(run, 1,
-                           "node %u holds equivocation evidence against honest "
-                           "node %u",
+                           "node %u holds evidence that honest node %u signed "
+                           "conflicting updates (equivocation)",
                            host, author);
                 return 1;
             }
@@ -286,9 +289,10 @@ static void judge_kept(struct sim_run *run) {
         return;
     }
     if (run->saving_before <= 0) {
-        watch_find(run, 1,
-                   "check.keeps has no baseline: joining nodes saved nothing "
-                   "in the previous run");
+        watch_find(
+            run, 1,
+            "check.keeps has no baseline: joining nodes saved nothing in the "
+            "previous run; remove check.keeps or change that run");
     } else {
         double kept = 100 * run->verdict.saving / run->saving_before;
 
@@ -374,7 +378,8 @@ static void judge_cures(struct sim_run *run) {
     if (cures.least == NULL) {
         watch_find(
             run, 1,
-            "no node was in the storm for as long as check.healed_after");
+            "no node was in the storm for as long as check.healed_after; lower "
+            "it, or increase world.time or zone.radius");
         return;
     }
     if (check->healed != 0) {
@@ -431,7 +436,8 @@ void sim_run_judge(struct sim_run *run) {
     sim_world_digest(run->world, run->verdict.digest);
     sim_world_total(run->world, &run->verdict.total);
     if (run->row_count == 0) {
-        watch_find(run, 1, "the run is shorter than a round");
+        watch_find(run, 1,
+                   "the run is shorter than a round; increase world.time");
         return;
     }
     judge_conservation(run);

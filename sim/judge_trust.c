@@ -146,7 +146,7 @@ void judge_trust(struct sim_run *run) {
     if (words != 0 && trust->liars == 0) {
         watch_find(run, 1,
                    "cannot measure how long an attacker is trusted: no node "
-                   "evaluated enough of its updates");
+                   "evaluated enough of its updates; increase world.time");
     } else if (words != 0) {
         watch_find(run, trust->words >= words,
                    "an attacker is trusted for at most %u of its updates "

@@ -105,7 +105,9 @@ int sim_run_step(struct sim_run *run, uint64_t until_us) {
         result = sim_members_result(run->members);
     }
     if (result == QRES_E_LIMIT) {
-        watch_find(run, 1, "node %u is stuck in a timer loop at %.3f s",
+        watch_find(run, 1,
+                   "node %u is stuck in a timer loop at %.3f s; this is an "
+                   "internal error, please report this bug",
                    sim_world_stuck(run->world),
                    (double)sim_world_now(run->world) / 1e6);
         return 0;

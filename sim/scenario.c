@@ -128,7 +128,8 @@ static int begin_run(struct reader *reader, const char *name) {
     *run = scenarios->runs[0];
     if ((size_t)snprintf(run->name, sizeof run->name, "%s/%s", reader->name,
                          name) >= sizeof run->name) {
-        return scenario_fail(reader->problem, "[run %s]: the name is too long",
+        return scenario_fail(reader->problem,
+                             "[run %s]: the name is too long; shorten it",
                              name);
     }
     memset(reader->seen, 0, sizeof reader->seen);
@@ -240,7 +241,8 @@ static const char *find_problem(const struct sim_scenario *scenario) {
     if (4 + 2 * QRES_SLOT_SIZE_MAX(swarm->dimension) >
         qres_policy_room(&policy)) {
         return "swarm.dimension is too large for swarm.datagram: a message "
-               "must hold two model updates";
+               "must hold two model updates; lower swarm.dimension or raise "
+               "swarm.datagram";
     }
     if (scenario->faults.awake_min > scenario->faults.awake_max) {
         return "faults.awake_min must not exceed faults.awake_max";

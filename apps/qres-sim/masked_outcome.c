@@ -32,8 +32,9 @@ enum exit_code outcome_mask(struct outcome *outcome,
         (uint32_t)(scenario->world.time_us / scenario->swarm.period_us);
 
     if (options->view) {
-        return say(EXIT_CODE_USAGE, "--view does not support secure "
-                                    "aggregation scenarios (masks.group)");
+        return say(EXIT_CODE_USAGE,
+                   "--view does not support secure aggregation scenarios "
+                   "(masks.group); run without --view");
     }
     outcome->scenario = scenario;
     outcome->rows = calloc(most + 1, sizeof *outcome->rows);

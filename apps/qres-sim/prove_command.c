@@ -90,8 +90,9 @@ enum exit_code run_prove(const struct sim_options *options) {
         print(&result);
     }
     return holds ? EXIT_CODE_DONE
-                 : say(EXIT_CODE_NO, "check failed: a proof was wrongly "
-                                     "accepted or rejected, or a sum is wrong");
+                 : say(EXIT_CODE_NO,
+                       "check failed: a proof was wrongly accepted or "
+                       "rejected, or a sum is wrong; please report this bug");
 }
 
 #else

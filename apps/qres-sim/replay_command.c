@@ -54,9 +54,11 @@ static enum exit_code repeat(const struct sim_options *options, char *command,
     if (session == NULL) {
         return say(EXIT_CODE_FAULT, "out of memory");
     }
-    code = count > 2
-               ? sim_options_parse(&own, SIM_COMMAND_RUN, count - 2, words + 2)
-               : say(EXIT_CODE_DATA, "the report contains an invalid command");
+    code =
+        count > 2
+            ? sim_options_parse(&own, SIM_COMMAND_RUN, count - 2, words + 2)
+            : say(EXIT_CODE_DATA, "the report contains an invalid command; "
+                                  "create it again with `qres-sim run --json`");
     if (code == EXIT_CODE_DONE) {
         own.threads = options->threads;
         own.quiet = true;
@@ -198,7 +200,10 @@ enum exit_code run_replay(const struct sim_options *options) {
                    options->operand);
     }
     if (code == EXIT_CODE_DONE && !replay.is_whole) {
-        return say(EXIT_CODE_DATA, "%s: truncated report", options->operand);
+        return say(
+            EXIT_CODE_DATA,
+            "%s: truncated report; create it again with `qres-sim run --json`",
+            options->operand);
     }
     return code == EXIT_CODE_DONE && replay.others != 0 ? EXIT_CODE_NO : code;
 }

@@ -70,10 +70,10 @@ enum exit_code run_sim_bench(const struct sim_options *options) {
         }
         if (child < 0 || waitpid(child, &status, 0) != child ||
             !WIFEXITED(status)) {
-            return say(
-                EXIT_CODE_FAULT,
-                "the benchmark process for %s nodes crashed or could not start",
-                list[first]);
+            return say(EXIT_CODE_FAULT,
+                       "the benchmark process for %s nodes crashed or could "
+                       "not start; check that enough memory is free",
+                       list[first]);
         }
         if (WEXITSTATUS(status) != 0) { /* and has said why */
             return (enum exit_code)WEXITSTATUS(status);

@@ -169,7 +169,9 @@ static int run_recorder(struct recorder *recorder) {
     if (recorder->is_again) {
         listening_hand_on();
         own_program_restart(recorder->words);
-        news("cannot restart to reload the configuration: %s", strerror(errno));
+        news("cannot restart to reload the configuration: %s; recording has "
+             "stopped, so start qresd again",
+             strerror(errno));
         return QRESD_EXIT_IO;
     }
     return code;

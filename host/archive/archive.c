@@ -285,9 +285,11 @@ static int begin_file(struct archive *archive, const char *day,
         }
         archive->passed = *fault;
     }
-    return fault_set(fault, QRES_E_LIMIT,
-                     "reached the limit of %d files for the day %s",
-                     FILES_A_DAY - 1, day);
+    return fault_set(
+        fault, QRES_E_LIMIT,
+        "reached the limit of %d files for the day %s; each change of columns "
+        "starts a file, so keep the columns constant or use separate streams",
+        FILES_A_DAY - 1, day);
 }
 
 /* ---- rows ---------------------------------------------------------------- */

@@ -112,7 +112,7 @@ def syntax(work):
             (stream + 'follow = "a ;b" ; note\n', ['follow = "a ;b"'], ""),
             ("exec = sh -c 'a ; b' ; it's\n", ["exec = sh -c 'a ; b'"], ""),
             (stream + "follow = a ;b.csv\n", ["follow = a"],
-             'q.ini:2: warning: the value ends before the comment "b.csv"'),
+             'q.ini:2: warning: the value is cut short by the comment "b.csv"'),
             (stream + "follow = a # oven\n", ["follow = a # oven"],
              "q.ini:2: warning: # is part of the value"),
             (stream + "stdin = no\n", ["stdin = yes"], "q.ini:2: warning: this key"),
@@ -192,7 +192,7 @@ def hook_errors_are_logged(work):
     for line in "one", "two", "end", "the exec program exited with status 3":
         assert f"qresd: ./hook: {line}\n" in log, log
     log = run_hook(work, "head -c 200000 /dev/zero | tr '\\0' @ >&2; kill -KILL $$")
-    assert "./hook: terminated by signal 9" in log, log[-300:]
+    assert "./hook: the exec program was terminated by signal 9" in log, log[-300:]
     assert log.count("@") == 200000 * log.count("terminated by")
 
 

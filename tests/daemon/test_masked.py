@@ -176,13 +176,13 @@ def rosters_that_do_not_count(folder: Path) -> None:
     refuses("masked.roster: cannot read")
     qres(folder, "swarm", "roster", "other")
     shutil.copy(folder / "other/masked.roster", roster)
-    refuses("the roster belongs to another swarm")
+    refuses("the roster (list of participating nodes) belongs to another swarm")
     roster.unlink()
     qres(folder, "swarm", "roster", "fleet")
     refuses("")
     whole = roster.read_bytes()
     roster.write_bytes(whole[:100] + bytes([whole[100] ^ 1]) + whole[101:])
-    refuses("the roster is not signed")
+    refuses("the roster (list of participating nodes) is not signed")
     roster.write_bytes(whole[:-1])
     refuses("corrupt, or not a roster")
     roster.write_bytes(whole)
@@ -192,7 +192,7 @@ def rosters_that_do_not_count(folder: Path) -> None:
     refuses(UNMASKED, "--masked", "no")
     (memory / "masked").unlink()
     qres(folder, "swarm", "roster", "fleet", "--audit", "25")
-    refuses("requires proofs only on request", "--masked", "yes",
+    refuses("was created with --audit", "--masked", "yes",
             "--proofs-always", "yes")
 
 
@@ -285,8 +285,8 @@ def who_cannot_prove_is_left_out(folder: Path) -> None:
             folder, "node", "status", "--state", "state")
         for number in honest - {1}:
             log = (folder / f"log{number}").read_text()
-            assert log.count("sent no norm proof") == 1, log
-            assert "node 2 sent no norm proof" in log, log
+            assert log.count("sent no proof that its update") == 1, log
+            assert "node 2 sent no proof that its update" in log, log
     finally:
         swarm.end()
 

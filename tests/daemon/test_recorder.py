@@ -362,7 +362,7 @@ def keeps_a_table_that_grows(node: Node) -> None:
 def keeps_tables_apart(node: Node) -> None:
     assert node.record("a,b\n1,2\nc,d,e\n3,4,5\n") == 0
     assert node.rows() == ["a,b", "1,2", "c,d,e", "3,4,5"]
-    assert "starting a new one" in node.said, node.said
+    assert "continues in a new one" in node.said, node.said
 
 
 def follows_a_file(node: Node) -> None:
@@ -426,7 +426,7 @@ def puts_what_speaks_together_into_a_row(node: Node) -> None:
             process.terminate()
             assert node.end(process) == 0
     assert node.rows() == ["south,north", *(f"{i}.5,{i}.5" for i in range(4))]
-    assert "starting a new one" not in node.said, node.said
+    assert "continues in a new one" not in node.said, node.said
 
 
 def refuses_wrong_settings(node: Node) -> None:
@@ -451,7 +451,7 @@ def refuses_wrong_settings(node: Node) -> None:
             ("[stream a/b]\nudp = 1\n[stream a.b]\nudp = 2\n",
              ':4: cannot add a source to stream "a.b": it already has one'),
             ("[stream a.b]\nudp = 1\n[stream a/b]\nudp = 2\n",
-             ':4: cannot add part "a/b": it is stored with a dot'),
+             ':4: cannot add part "a/b": NAME/PART is stored as NAME.PART'),
             ("[stream a/b.c]\nudp = 1\n[stream a/b]\nudp = 2\n",
              ':4: ambiguous part name "b"'),
             ("[stream a/b]\nudp = 1\nby-name = yes\n", ":3: cannot set by-name"),
@@ -992,7 +992,7 @@ def says_what_it_could_not_keep(node: Node) -> None:
     node.state = Path("/dev/null/state")
     assert node.record("1,2\n") == 3
     assert "1 rows lost: cannot create the directory" in node.said, node.said
-    assert "starting a new one" not in node.said, node.said
+    assert "continues in a new one" not in node.said, node.said
 
 
 def gives_columns_of_all_days(node: Node) -> None:
@@ -1026,7 +1026,7 @@ def passes_a_damaged_file(node: Node) -> None:
     content[:8] = b"damaged!"
     path.write_bytes(content)
     assert node.record(count(5, 9)) == 0
-    assert "starting a new one" in node.said, node.said
+    assert "continues in a new one" in node.said, node.said
     assert path.read_bytes() == content
     done = subprocess.run(  # which keeps nobody from the others
         [BUILD / "qres", "query", "--state", node.state, "x"],
@@ -1056,7 +1056,7 @@ def passes_damaged_state(node: Node) -> None:
     process.kill()
     assert node.end(process) != 0
     assert "the saved read position is corrupt" in node.said, node.said
-    assert "starting a new one: its write-ahead log was deleted" in node.said, node.said
+    assert "a new one: its write-ahead log was deleted" in node.said, node.said
     assert node.rows()[1:] == count(30, 40).split()
     assert node.record("50,1\n") == 0
     assert node.rows()[1:] == [*count(30, 40).split(), "50,1"]

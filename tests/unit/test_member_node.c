@@ -127,24 +127,26 @@ static void it_says_why_it_is_alone(void **state) {
     begin(0);
     power_on(&world.hosts[0]); /* the one that is to be called first */
     live(35 * SECOND_US);
-    assert_words(
-        0,
-        "no node has connected yet, and the join file lists no other contact");
+    assert_words(0, "no node has connected yet, and the join file lists no "
+                    "other node's address; start the other nodes");
     power_off(&world.hosts[0]);
     power_on(&world.hosts[1]);
     live(4 * SECOND_US);
-    assert_words(1, "no answer from 192.0.2.1:7");
+    assert_words(1, "no answer from 192.0.2.1:7; check that qresd runs there "
+                    "and that its UDP port is open");
     power_on(&world.hosts[0]);
     power_on(&world.hosts[2]);
     live(12 * SECOND_US);
-    assert_words(1, "only 3 of the required 5 nodes have published");
+    assert_words(1, "only 3 of the required 5 nodes have published a model "
+                    "update; wait, or start more nodes");
     power_on_with(&world.hosts[3], &(struct member_past){0});
     for (int i = 0; i < 63; i++) {
         assert_int_equal(look(3).wanted, 64 - i);
         member_sample(world.hosts[3].member, clock_of(&world.hosts[3]), i % 7);
     }
     live(4 * SECOND_US);
-    assert_words(3, "only 3 of the required 5 nodes have published; this node "
+    assert_words(3, "only 3 of the required 5 nodes have published a model "
+                    "update; this node "
                     "publishes after 1 more reading");
     member_sample(world.hosts[3].member, clock_of(&world.hosts[3]), 7);
     assert_int_equal(look(3).wanted, 0);

@@ -33,7 +33,10 @@ static enum exit_code complain(int result, const char *path,
     } else if (result == QRES_E_IO || result == QRES_E_FOUND) {
         (void)fault_system(&fault, "cannot read");
     } else {
-        (void)fault_set(&fault, result, "corrupt, or not a %s", wanted);
+        (void)fault_set(&fault, result,
+                        "corrupt, or not a %s; check the path, or restore the "
+                        "file from a copy",
+                        wanted);
     }
     return fault_say(&fault, path);
 }

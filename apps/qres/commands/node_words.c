@@ -44,7 +44,7 @@ static void print_stream(const char *stream) {
                      json_number(stream, "silent_s"));
     }
     (void)printf("%s\n", json_is(json_member(stream, "writes"), "false")
-                             ? ", CANNOT WRITE"
+                             ? ", CANNOT WRITE (see the recorder's log)"
                              : "");
     for (const char *event = json_next(events, NULL); event != NULL;
          event = json_next(events, event)) {
@@ -166,7 +166,7 @@ static void print_owing(const char *masked) {
     for (const char *serial = json_next(owing, NULL); serial != NULL;
          serial = json_next(owing, serial)) {
         (void)printf("  node %lld is excluded from secure aggregation until it "
-                     "sends its norm proof\n",
+                     "proves that its update is within the norm limit\n",
                      strtoll(serial, NULL, 10));
     }
 }
@@ -176,13 +176,14 @@ static void print_masked(const char *node) {
     static const char *const reasons[] = {
         "few keys",  "few updates",   "few shares", "bad shares",
         "wrong sum", "no aggregator", "left out"};
-    static const char *const labels[] = {"too few keys",
-                                         "too few updates",
-                                         "too few shares",
-                                         "invalid shares",
-                                         "invalid sum",
-                                         "no aggregator",
-                                         "this node's keys arrived late"};
+    static const char *const labels[] = {
+        "too few nodes sent keys",
+        "too few nodes sent updates",
+        "too few nodes sent key shares",
+        "a node sent invalid key shares",
+        "the sum did not match the updates",
+        "the node that collects the updates was unreachable or faulty",
+        "this node's keys arrived late"};
     const char *masked = json_member(node, "masked");
     const char *before = ": ";
     long long voids = 0;

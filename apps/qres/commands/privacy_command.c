@@ -165,9 +165,10 @@ enum exit_code run_privacy(const struct options *options) {
     fleet.norm = (double)policy.norm / QRES_Q16_ONE;
     fleet.terms.dimension = policy.dimension;
     if (privacy_plan(&plan, &fleet) != QRES_OK) {
-        return say_usage("privacy",
-                         "no noise level satisfies this combination of "
-                         "--epsilon, --delta, --bound and --rounds");
+        return say_usage(
+            "privacy",
+            "no noise level satisfies this combination of --epsilon, --delta, "
+            "--bound and --rounds; raise --epsilon or lower --rounds");
     }
     if (options->json) {
         write_json(&fleet, &plan);

@@ -131,9 +131,10 @@ static int take_step(struct step *step, const char *path, int32_t *values,
 
     if (result == QRES_OK && step->parent_count != 0 &&
         step->parent_count != count) {
-        result =
-            fault_set(fault, QRES_E_DATA, "has %u weights, but --parent has %u",
-                      (unsigned)count, (unsigned)step->parent_count);
+        result = fault_set(fault, QRES_E_DATA,
+                           "has %u weights, but --parent has %u; both must "
+                           "come from the same model",
+                           (unsigned)count, (unsigned)step->parent_count);
     }
     for (uint32_t i = 0; result == QRES_OK && i < count; i++) {
         int64_t moved = (int64_t)values[i] - step->parent[i];
@@ -141,7 +142,8 @@ static int take_step(struct step *step, const char *path, int32_t *values,
         if (moved != (int32_t)moved) {
             result =
                 fault_set(fault, QRES_E_RANGE,
-                          "weight %u differs from --parent by more than 32767",
+                          "weight %u differs from --parent by more than 32767; "
+                          "check that --parent is the model that was updated",
                           (unsigned)i + 1);
         }
         values[i] = (int32_t)moved;
@@ -272,17 +274,21 @@ static enum exit_code make(struct step *step, const char *path) {
     file = step->expected;
     opening.dimension = file.dimension;
     if (norm_proof_size(file.dimension, file.bound_squared) == 0) {
-        return say_usage("proof", "cannot prove %u weights with --bound %g",
+        return say_usage("proof",
+                         "cannot prove %u weights with --bound %g; use fewer "
+                         "weights or a smaller bound",
                          (unsigned)file.dimension, step->bound);
     }
     result = prove(step, &file, &opening);
     if (result == QRES_E_RANGE) {
-        say("%s: the update has norm %g, which exceeds --bound %g", path,
-            length_of(opening.values, opening.dimension), step->bound);
+        say("%s: the update has norm %g, which exceeds --bound %g; scale the "
+            "update down or raise --bound",
+            path, length_of(opening.values, opening.dimension), step->bound);
         return EXIT_CODE_NO;
     }
     if (result != QRES_OK) {
-        say("%s: cannot create the proof: %s", path, qres_result_text(result));
+        say("%s: cannot create the proof: %s; please report this bug", path,
+            qres_result_text(result));
         return EXIT_CODE_INTERNAL;
     }
     if (target == NULL && strcmp(path, "-") == 0) {
@@ -314,7 +320,7 @@ struct checked {
     struct proof_file file;
     struct norm_statement statement;
     enum transition_verdict verdict;
-    char reason[100]; /* "" if it holds */
+    char reason[128]; /* "" if it holds */
     bool is_read;
 };
 
@@ -402,9 +408,9 @@ static void find_second(struct checked *list, size_t count) {
                 strcmp(list[i].file.sender, ANYONE) != 0 &&
                 strcmp(list[i].file.sender, list[j].file.sender) == 0) {
                 list[i].verdict = TRANSITION_OTHER_SENDER;
-                (void)snprintf(
-                    list[i].reason, sizeof list[i].reason,
-                    "an earlier file has a proof from the same sender");
+                (void)snprintf(list[i].reason, sizeof list[i].reason,
+                               "an earlier file has a proof from the same "
+                               "sender; only one per sender is accepted");
             }
         }
     }
@@ -451,7 +457,7 @@ static enum exit_code audit(struct step *step, struct checked *own) {
          memcmp(commitment.bytes, own->file.commitment, POINT_SIZE) != 0)) {
         own->verdict = TRANSITION_UNPROVED;
         (void)snprintf(own->reason, sizeof own->reason,
-                       "%.60s is the opening of another proof",
+                       "the --opening file %.60s belongs to another proof",
                        step->options->opening);
     } else if (own->verdict == TRANSITION_HOLDS && !step->options->quiet &&
                !step->options->json) {

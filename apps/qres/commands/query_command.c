@@ -73,7 +73,8 @@ static enum exit_code check_options(const struct options *options) {
         return say_usage("query", "use only one of --csv, --npy and --jsonl");
     }
     if (options->output != NULL && options->operand_count == 0) {
-        return say_usage("query", "-o requires a STREAM");
+        return say_usage(
+            "query", "-o requires a STREAM; `qres query` lists the streams");
     }
     if (options->last != NULL && query_time_duration(options->last) == 0) {
         return say_usage("query",

@@ -55,7 +55,8 @@ static enum exit_code read_contacts(struct swarm_founding *founding,
         if (link_address_is_local(contact)) {
             return say_usage("swarm",
                              "invalid --contacts value '%s': a link-local "
-                             "address is not unique across networks",
+                             "address is not unique across networks; use an "
+                             "address that all nodes can reach",
                              text);
         }
         founding->contact_count++;
@@ -217,7 +218,8 @@ static void report(const struct swarm_founding *founding) {
                networks[founding->network].sent);
     }
     if (founding->column_count == 0 && founding->nodes < 5) {
-        printf("warning: a global model requires at least 5 nodes\n");
+        printf("warning: a global model requires at least 5 nodes; create the "
+               "swarm with --nodes 5 or more to get one\n");
     }
     printf("%s/authority.key: certificate authority key; do not copy it to the "
            "nodes\n",

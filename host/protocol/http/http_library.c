@@ -41,9 +41,11 @@ const struct http_library *http_library_load(char *reason, size_t room) {
     }
     HTTP_LIBRARY_CALLS(FIND)
     if (found != CALL_COUNT) {
-        (void)snprintf(reason, room,
-                       "%s is incompatible: it lacks required functions",
-                       QRES_WEBSOCKETS_NAME);
+        (void)snprintf(
+            reason, room,
+            "%s is incompatible: it lacks required functions; install the "
+            "libwebsockets version that qresd was built with",
+            QRES_WEBSOCKETS_NAME);
         return NULL;
     }
     return &loaded;

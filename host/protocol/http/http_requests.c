@@ -257,7 +257,7 @@ int http_begin_request(struct http_exchange *exchange) {
     if (!read_request(exchange)) {
         exchange->is_last = true;
         http_refuse(exchange, 414, "too-long",
-                    "the path or query string is too long");
+                    "the path or query string is too long; shorten the URL");
     } else if (!is_welcome(exchange)) {
         exchange->is_last =
             exchange->request.method != HTTP_GET || has_body(exchange);

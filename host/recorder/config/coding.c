@@ -95,8 +95,10 @@ int code_apart(const char *path, int tail, uint64_t size, const char *names,
         return archive_code(path, tail, size, names, fault);
     }
     if (got != (ssize_t)sizeof told) {
-        return fault_set(fault, QRES_E_STATE,
-                         "the compression process exited unexpectedly");
+        return fault_set(
+            fault, QRES_E_STATE,
+            "the compression process exited unexpectedly; check the system log "
+            "for an out-of-memory kill, or else report this bug");
     }
     *fault = told;
     return told.result;

@@ -57,7 +57,7 @@ void hook_pass(struct hook *hook, const char *kind, const char *stream,
     }
     if (hook->exec != NULL && hook->running == RUNNING_MOST) {
         news("%s: not run for the %s event of %s: %u instances are still "
-             "running",
+             "running; make the exec program finish sooner",
              hook->exec, kind, stream, RUNNING_MOST);
     } else if (hook->exec != NULL) {
         run(hook, kind, stream, text);

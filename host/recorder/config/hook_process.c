@@ -164,8 +164,8 @@ static void on_process_exit(uv_process_t *process, int64_t code, int signal) {
     own->hook->running--;
     close_errors(own);
     if (signal != 0) {
-        news("%s: terminated by signal %d (%s)", own->name, signal,
-             strsignal(signal));
+        news("%s: the exec program was terminated by signal %d (%s)", own->name,
+             signal, strsignal(signal));
     } else if (code != 0) {
         news("%s: the exec program exited with status %lld", own->name,
              (long long)code);

@@ -225,9 +225,13 @@ static bool is_apart(const struct settings *settings,
 
         if (other->part != NULL && other->table == part->table &&
             share_names(part->part, other->part)) {
-            return refuse(
-                reason, "ambiguous part name", part->part,
-                "one part's name must not be another's followed by a dot");
+            (void)snprintf(
+                reason, REASON_SIZE,
+                "ambiguous part name \"%.100s\": its column names "
+                "(PART.COLUMN) could clash with those of \"%.100s\" in the "
+                "same stream; rename one of these NAME/PART sources",
+                part->part, other->part);
+            return false;
         }
     }
     return true;
@@ -255,7 +259,8 @@ static struct stream_setting *find_stream(struct settings *settings,
     if (table != NULL && (table->by_name || table->part != NULL ||
                           (table->type != NULL && !has_parts(table)))) {
         (void)refuse(reason, "cannot add a part to stream", own,
-                     "a stream has either its own source or parts, not both");
+                     "a stream has either its own source or parts ([stream "
+                     "NAME/PART] sections), not both; remove one or the other");
         table = NULL;
     }
     own[slash - name] = '.';
@@ -264,8 +269,8 @@ static struct stream_setting *find_stream(struct settings *settings,
     if (part != NULL) {
         if (part->part == NULL && part->type != NULL) {
             (void)refuse(reason, "cannot add part", name,
-                         "it is stored with a dot for the slash, and another "
-                         "stream has that name");
+                         "NAME/PART is stored as NAME.PART, and another stream "
+                         "has that name; rename one of them");
             return NULL;
         }
         table->type = joined_type(settings);
@@ -295,9 +300,10 @@ static bool put_source(struct settings *settings, const char *name,
         return refuse(
             reason, "cannot add a source to stream", name,
             has_parts(stream)
-                ? "a stream has either its own source or parts, not both"
-                : "it already has one; to join several, name them as parts, as "
-                  "in home/north");
+                ? "a stream has either its own source or parts ([stream "
+                  "NAME/PART] sections), not both; remove one or the other"
+                : "it already has one; to join several sources into one "
+                  "stream, name each STREAM/PART, as in home/north");
     }
     for (size_t i = 0; i < settings->count && type->is_unique; i++) {
         if (settings->streams[i].type == type) {
@@ -324,7 +330,8 @@ static bool put_by_name(struct settings *settings, const char *name,
     }
     if (stream->part != NULL || has_parts(stream)) {
         return refuse(reason, "cannot set by-name for stream", name,
-                      "it applies only to streams without parts");
+                      "by-name requires a stream with a single source, not one "
+                      "joined from NAME/PART sources");
     }
     return put_choice(&stream->by_name, keys[KEY_NAME], value, reason);
 }

@@ -27,7 +27,8 @@ static bool check_members(const struct settings *settings,
     }
     if (settings->proofs_always && !settings->masked &&
         settings_origin(settings, "proofs-always")->preset == NULL) {
-        return refuse(reason, "proofs-always requires masked = yes");
+        return refuse(reason, "proofs-always applies only to secure "
+                              "aggregation; set masked = yes or remove it");
     }
     if (are_idle) {
         return refuse(reason, "privacy-releases, privacy-delta, privacy-bound "

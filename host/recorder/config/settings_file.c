@@ -228,8 +228,9 @@ static bool take_value(struct settings_reader *reader, const char *name,
     value = trim(value);
     value = is_command ? value : unquote(value);
     if (is_text && *comment != '\0' && !is_blank(*comment)) {
-        warn(reader, "the value ends before the comment", comment,
-             "put it in quotes to include the semicolon");
+        warn(reader, "the value is cut short by the comment", comment,
+             "if the semicolon belongs to the value, put the whole value in "
+             "quotes");
     }
     if (is_text &&
         (strstr(value, " #") != NULL || strstr(value, "\t#") != NULL)) {

@@ -198,7 +198,9 @@ void tending_tick(struct tending *tending) {
     result = start(tending, words);
     free(words);
     if (result != 0) {
-        news("cannot start the hourly maintenance: %s", uv_strerror(result));
+        news("cannot start the hourly maintenance (compaction and sensor "
+             "check): %s; will retry in an hour",
+             uv_strerror(result));
     }
 }
 
@@ -230,7 +232,9 @@ static void pack_stream(const char *state, const char *stream,
 
         fault = (struct fault){0};
         if (archive_pack(list.paths[i], &gain, &fault) != QRES_OK) {
-            news("%s: not compacted: %s", list.paths[i], fault.reason);
+            news("%s: not compacted: %s; its rows are kept, and compaction "
+                 "will be retried",
+                 list.paths[i], fault.reason);
         } else if (gain.after != 0) {
             (void)printf("%s: compacted %.10s from %llu to %llu bytes\n",
                          stream, strrchr(list.paths[i], '/') + 1,
@@ -296,7 +300,8 @@ static void report_trim(struct tending *tending, const struct retention *limits,
     }
     if (is_over_size && !tending->is_over_size) {
         news("the archive has %llu bytes, more than keep-size, because rows "
-             "that arrived today are never deleted",
+             "that arrived today are never deleted; raise keep-size or record "
+             "less data",
              (unsigned long long)result->bytes);
     }
     tending->is_over_size = is_over_size;
@@ -316,7 +321,9 @@ void tending_trim(struct tending *tending, const struct settings *settings,
     }
     limits.stepped_from_s = tending->stepped_from_s;
     if (retention_apply(state, &limits, &result, &fault) != QRES_OK) {
-        news("retention is postponed: %s", fault.reason);
+        news("cannot delete old data (keep-days, keep-size): %s; will retry in "
+             "10 minutes",
+             fault.reason);
         return;
     }
     tending->stepped_from_s = 0;

@@ -224,7 +224,8 @@ static void read_stream(struct review *review, const char *state) {
         fault = (struct fault){0};
         if (archive_text(list.paths[i], 0, take_text, review, &fault) !=
             QRES_OK) {
-            news("%s: the sensor check skipped unreadable hourly summaries: %s",
+            news("%s: the sensor check skipped unreadable hourly summaries: "
+                 "%s; check the files with `qres verify`",
                  name, fault.reason);
         }
     }

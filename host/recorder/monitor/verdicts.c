@@ -203,7 +203,8 @@ void verdicts_tell(const struct review *review, const char *folder) {
     is_kept = file != NULL && fclose(file) == 0 && is_kept;
     if (!is_kept || rename(next, path) != 0) {
         news("%s: cannot save the results of the sensor check; its events may "
-             "be reported again",
+             "be reported again; check the free space and permissions of the "
+             "state directory",
              review->settings->streams[review->stream].name);
     }
     free(told);

@@ -36,9 +36,9 @@ bool blurring_open(struct blurring *blurring, const struct settings *settings,
     }
     if (!(terms.epsilon > 0)) {
         if (access(blurring->path, F_OK) == 0) {
-            news(
-                "warning: this node used differential privacy before, but "
-                "`privacy` is now off: it publishes its weights without noise");
+            news("warning: this node used differential privacy before, but "
+                 "`privacy` is now off: it publishes its weights without "
+                 "noise; set `privacy` again if this is unintended");
         }
         return true;
     }
@@ -53,7 +53,8 @@ bool blurring_open(struct blurring *blurring, const struct settings *settings,
     }
     if (blurring->budget.missing != 0) {
         news("%s: the privacy budget file is an old copy; counting %" PRIu64
-             " noised updates that may have been published since as spent",
+             " noised updates that may have been published since as spent; no "
+             "action is needed",
              blurring->path, blurring->budget.missing);
     }
     /* The previous process may have failed to sync the file. */
@@ -91,8 +92,10 @@ static void is_kept(uv_work_t *work, int status) {
         blurring->is_failing = has_failed;
         news("%s: %s", blurring->path,
              has_failed ? "cannot write the privacy budget; the node publishes "
-                          "no model updates until it can"
-                        : "the privacy budget can be written again");
+                          "no model updates until it can; check the free space "
+                          "and permissions"
+                        : "the privacy budget can be written again; publishing "
+                          "resumes");
     }
     if (!has_failed) {
         blurring->budget = blurring->next;

@@ -35,7 +35,8 @@ void masked_left(const char *folder) {
         news(
             "warning: this node used secure aggregation before, but `masked` "
             "is now off: it publishes its own model to all nodes, and its "
-            "group waits for it in every round until a new roster excludes it");
+            "group waits for it in every round until a new roster (`qres swarm "
+            "roster`) excludes it; set masked = yes if this is unintended");
     }
     free(path);
 }

@@ -231,29 +231,34 @@ static void say_mean(struct masked_rounds *masked) {
 static void tell_blame(const struct masked_rounds *masked, uint8_t who,
                        enum mask_fault fault) {
     static const char *const faults[] = {
-        [MASK_FAULT_KEYS] = "sent guessable keys",
-        [MASK_FAULT_PROOF] = "submitted an update without a valid norm proof",
+        [MASK_FAULT_KEYS] = "sent encryption keys that anyone can guess",
+        [MASK_FAULT_PROOF] = "submitted a model update without a valid proof "
+                             "that its norm is within the limit",
         [MASK_FAULT_SHARE] =
-            "revealed a different share from the one it received",
+            "revealed a key share that differs from the one it received",
         [MASK_FAULT_DEALT] =
-            "distributed shares that do not reconstruct its secret",
+            "distributed key shares that do not reconstruct its secret key",
         [MASK_FAULT_TWICE] = "sent conflicting messages",
-        [MASK_FAULT_LIST] = "listed invalid entries as aggregator",
+        [MASK_FAULT_LIST] = "was collecting the group's updates and sent out a "
+                            "list with invalid entries",
         [MASK_FAULT_SUM] =
-            "published a sum that does not match the commitments",
+            "published a sum that does not match the submitted updates",
         [MASK_FAULT_COMPLAINT] = "falsely accused another node"};
 
     if (fault == MASK_FAULT_OWES) {
-        news("node %" PRIu64 " sent no norm proof for its update in secure "
-             "aggregation round %" PRIu32
-             "; it is excluded until it does or the roster is replaced",
+        news("node %" PRIu64 " sent no proof that its update is within the "
+             "norm limit in secure aggregation round %" PRIu32
+             "; it is excluded until it does or masked.roster is replaced; to "
+             "exclude it permanently, run `qres cert revoke`",
              masked->round.parties[who].serial, masked->round.number);
         return;
     }
-    news(
-        "node %" PRIu64
-        " violated the protocol in secure aggregation round %" PRIu32 ": it %s",
-        masked->round.parties[who].serial, masked->round.number, faults[fault]);
+    news("node %" PRIu64
+         " violated the protocol in secure aggregation round %" PRIu32
+         ": it %s; to exclude it, run `qres cert revoke`, then `qres swarm "
+         "roster`, and distribute the new roster",
+         masked->round.parties[who].serial, masked->round.number,
+         faults[fault]);
 }
 
 static void take_outcome(struct masked_rounds *masked) {
@@ -274,7 +279,8 @@ static void take_outcome(struct masked_rounds *masked) {
         masked->is_failing = outcome->is_failing;
         news("%s: %s", masked->memory_path,
              outcome->is_failing
-                 ? "cannot write the file; secure aggregation is suspended"
+                 ? "cannot write the file; secure aggregation is suspended "
+                   "until it is writable; check the free space and permissions"
                  : "the file is writable again; secure aggregation resumes");
     }
     if (outcome->has_sum) {
@@ -412,14 +418,14 @@ static bool read_roster(struct masked_rounds *masked, struct fault *fault) {
                (next.roster.rules.proof_size == 0 &&
                 next.roster.rules.share == 0)) {
         (void)fault_set(fault, QRES_E_DATA,
-                        "the roster was not made for recorders");
+                        "the roster has parameters that qresd cannot use");
     } else if (next.roster.rules.proof_size == 0 && masked->proofs_always) {
         (void)fault_set(fault, QRES_E_STATE,
-                        "the roster requires proofs only on request (--audit), "
-                        "but this node has proofs-always");
+                        "the roster was created with --audit, which this "
+                        "node's proofs-always setting forbids");
     } else if (mask_roster_find(&next.roster, masked->serial, &position) < 0) {
         (void)fault_set(fault, QRES_E_FOUND,
-                        "the roster does not list node %" PRIu64,
+                        "the roster does not list this node, number %" PRIu64,
                         masked->serial);
     } else if (!make_places(masked, mask_roster_groups(&next.roster))) {
         (void)fault_set(fault, QRES_E_MEMORY, "out of memory");
@@ -439,8 +445,9 @@ static void renew_roster(struct masked_rounds *masked) {
     bool is_stale = !read_roster(masked, &fault);
 
     if (is_stale && !masked->is_stale) {
-        news("%s: %s; keeping the previous roster", masked->roster_path,
-             fault.reason);
+        news("%s: %s; keeping the previous roster until you copy a valid one "
+             "here from `qres swarm roster`",
+             masked->roster_path, fault.reason);
     }
     masked->is_stale = is_stale;
 }
@@ -545,8 +552,8 @@ bool masked_open(struct masked_rounds *masked,
         return true; /* it records, and tells no model */
     }
     if (!read_roster(masked, &fault)) {
-        news("masked: %s: %s; copy the latest roster from `qres swarm roster` "
-             "to this path",
+        news("masked: %s: %s; run `qres swarm roster` to list the "
+             "participating nodes, and copy its masked.roster to this path",
              masked->roster_path, fault.reason);
         return false;
     }

@@ -65,8 +65,9 @@ bool membership_open(struct membership **membership,
     if (is_right && all->count == 2 &&
         (all->nodes[0].neighbours == NULL) ==
             (all->nodes[1].neighbours == NULL)) {
-        news("join: both join files are of the same type; expected one swarm "
-             "and one neighbourhood");
+        news("join: both join files are of the same type; expected one for a "
+             "swarm and one for a neighbourhood (`qres swarm init "
+             "--neighbours`)");
         return false;
     }
     return is_right;

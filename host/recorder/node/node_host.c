@@ -113,7 +113,8 @@ static void is_written(uv_work_t *work, int result) {
         host->is_failing = has_failed;
         news("%s: %s", host->folder,
              has_failed
-                 ? "cannot write the node's state; publishing is suspended"
+                 ? "cannot write the node's state; publishing is suspended "
+                   "until it is writable; check the free space and permissions"
                  : "the node's state is writable again; publishing resumes");
     }
     if (host->slot != NULL && host->is_open) {
@@ -154,8 +155,9 @@ static void drop(void *context, const struct qres_drop *peer) {
     struct node_host *host = context;
 
     if (peer->reason == QRES_DROP_DISTRUSTED) {
-        news("node %" PRIu64 " is distrusted for now: its model updates make "
-             "predictions on this node worse",
+        news("node %" PRIu64
+             " is distrusted for now: its model updates make predictions on "
+             "this node worse; check its sensor if this persists",
              peer->serial);
     }
     link_udp_drop(&host->link, peer->serial);
@@ -203,7 +205,9 @@ static void is_told(void *context, const struct link_effect *effect) {
     if (effect->kind == LINK_REVOKED) {
         tell_revoked(host, effect->serial);
         if (revocation_keep(host->state, effect->bytes, &fault) != QRES_OK) {
-            news("cannot store the revocation: %s", fault.reason);
+            news("cannot store the revocation: %s; fix this and run `qres cert "
+                 "install`, or a restart may forget it",
+                 fault.reason);
         }
     }
     member_link(host->member, link_udp_now(), effect);
@@ -247,9 +251,9 @@ static void tell_log(struct node_host *host) {
 
     if (is_failing != host->is_unlogged) {
         host->is_unlogged = is_failing;
-        news("%s",
-             is_failing
-                 ? "cannot write the event log; node events are not recorded"
+        news(is_failing
+                 ? "cannot write the event log; node events are not recorded; "
+                   "check the free space and permissions"
                  : "the event log is writable again; node events are recorded");
     }
 }
@@ -317,13 +321,15 @@ static void tell_neighbours(struct node_host *host, const struct gauges *gauges,
         int64_t reading;
 
         if (column == SIZE_MAX) {
-            say_once(host, i, "the input has no such column");
+            say_once(host, i,
+                     "the input has no such column; use the column names given "
+                     "to `qres swarm init --neighbours`");
         } else if (gauges_reading(gauges, column, cell, &decimals, &reading) &&
                    !neighbours_read(host->neighbours, i, time_s, reading,
                                     decimals)) {
             say_once(host, i,
                      "a reading is outside the range set by `qres swarm init "
-                     "--neighbours`");
+                     "--neighbours`; check the sensor and its unit");
         }
     }
 }
@@ -354,7 +360,9 @@ static bool lock_file(struct node_host *host, const char *path) {
     host->lock = open(path, O_RDONLY | O_CLOEXEC);
     if (host->lock >= 0 && flock(host->lock, LOCK_EX | LOCK_NB) != 0 &&
         errno == EWOULDBLOCK) {
-        news("%s: another qresd is already using this join file", path);
+        news("%s: another qresd is already using this join file; stop it, or "
+             "give each recorder its own join file",
+             path);
         return false;
     }
     return true;
@@ -442,7 +450,8 @@ static bool read_file(struct node_host *host, const char *path) {
              ? "other users can access this secret file; run chmod 600 on it"
          : result == QRES_E_FOUND || result == QRES_E_IO
              ? strerror(errno)
-             : "corrupt, or not a join file from `qres swarm init`");
+             : "corrupt, or not a join file from `qres swarm init`; copy this "
+               "node's .join file again");
     return false;
 }
 
@@ -562,7 +571,9 @@ void node_host_free(struct node_host *host) {
     if (host->is_started) {
         take_all(host);
         if (save_all(host) != QRES_OK) {
-            news("%s: cannot save the node's state", host->folder);
+            news("%s: cannot save the node's state; check the free space and "
+                 "permissions",
+                 host->folder);
         }
     }
     if (host->disk.bytes != NULL) {

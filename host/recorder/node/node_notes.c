@@ -18,7 +18,8 @@ static void tell_losses(struct node_host *host, uint32_t wanted) {
         news("warning: packet loss is higher than swarm %s was created for: "
              "model updates need %" PRIu32
              " rounds to reach all nodes but are final after %u, so global "
-             "models may differ; see `qres swarm init --network`",
+             "models may differ; improve the network, or create a new swarm "
+             "with a higher loss rate in `qres swarm init --network`",
              host->file.name, wanted, host->policy.ripening);
     }
 }
@@ -61,7 +62,9 @@ void node_host_note(void *context, const struct qres_notice *notice) {
         (void)snprintf(
             text, sizeof text,
             "node %" PRIu64
-            " is banned: it signed conflicting model updates in round %" PRIu64,
+            " is banned: it signed conflicting model updates in round %" PRIu64
+            "; its updates are ignored; check whether two machines use its "
+            "join file",
             notice->author, notice->round);
         tell(host, "banned", text);
     } else if (notice->note == QRES_NOTE_CURED) {

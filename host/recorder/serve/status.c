@@ -148,8 +148,10 @@ bool status_writes(const struct status *status, char reason[STATUS_REASON]) {
     }
     if (statvfs(status->state, &disk) == 0 && disk.f_blocks != 0 &&
         disk.f_bavail == 0) {
-        (void)snprintf(reason, STATUS_REASON, "%.200s: the disk is full",
-                       status->state);
+        (void)snprintf(
+            reason, STATUS_REASON,
+            "%.200s: the disk is full; free some space, or set keep-size",
+            status->state);
         return false;
     }
     return true;

@@ -75,7 +75,8 @@ static void listen_to_events(struct web *web,
         http_listen(exchange);
     } else {
         http_refuse(exchange, 426, "upgrade",
-                    "this route requires a WebSocket connection");
+                    "this route requires a WebSocket connection; connect with "
+                    "a WebSocket client");
     }
 }
 
@@ -206,7 +207,8 @@ static bool read_token(struct web *web, const char *path) {
             "%s: %s", path,
             result == QRES_E_STATE
                 ? "other users can access this secret file; run chmod 600 on it"
-            : result == QRES_E_DATA ? "the token file is longer than 256 bytes"
+            : result == QRES_E_DATA ? "the token file is longer than 256 "
+                                      "bytes; it must contain only the token"
                                     : strerror(errno));
         return false;
     }
@@ -252,7 +254,10 @@ static bool begin(struct web *web) {
     }
     web->dashboard = web_find_dashboard(settings->dashboard);
     if (web->dashboard < 0 && settings->dashboard != NULL) {
-        news("dashboard: cannot read %s/index.html", settings->dashboard);
+        news("dashboard: cannot read %s/index.html; set dashboard to the "
+             "directory that contains the dashboard's files, or remove the "
+             "setting",
+             settings->dashboard);
         return false;
     }
     config.socket = listening_tcp(&endpoint);

@@ -89,7 +89,9 @@ static const struct stream_metric stream_metrics[] = {
      time_outliers},
     {"qres_stream_last_timestamp_seconds", "gauge",
      "Unix time at which the source last delivered input.", last_time},
-    {"qres_stream_writes", "gauge", "1 if writing works, 0 while it fails.",
+    {"qres_stream_writes", "gauge",
+     "1 if the stream's rows can be written to disk, 0 while writing fails; "
+     "the log gives the reason.",
      writes},
     {"qres_stream_bits_per_sample", "gauge",
      "Compressed bits per sample, including the timestamp column.",

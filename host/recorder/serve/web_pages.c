@@ -63,7 +63,9 @@ void web_write_streams(struct web *web, struct json *json) {
 
 static bool is_member(const struct web *web, struct http_exchange *exchange) {
     if (web->config.status->membership == NULL) {
-        http_refuse(exchange, 404, "alone", "this recorder is not in a swarm");
+        http_refuse(
+            exchange, 404, "alone",
+            "this recorder is not in a swarm; start qresd with --join FILE");
         return false;
     }
     return true;

@@ -78,8 +78,9 @@ static struct source *find_source(struct web *web, const char *name,
         if (source->type->post == NULL || source->part != NULL ||
             source->lines.by_name) {
             http_refuse(exchange, 409, "source",
-                        "this stream does not accept posted rows; that "
-                        "requires the source post, without parts or by-name");
+                        "this stream does not accept posted rows; start qresd "
+                        "with --post NAME, using a plain name (not NAME/PART) "
+                        "and no by-name");
             return NULL;
         }
         if (source->stream.is_failing) {

@@ -57,7 +57,8 @@ static void end_answer(struct reader *reader) {
     http_wait(exchange, &(struct http_worker){0});
     if (reader->refusal_size < 2) {
         http_refuse(exchange, 500, "damaged",
-                    "the query process exited unexpectedly");
+                    "the query process exited unexpectedly; retry, and report "
+                    "this bug if it happens again");
     } else {
         char *code = reader->refusal + 1;
         char *message = code + strcspn(code, " ");
@@ -229,12 +230,14 @@ void web_rows(struct web *web, const struct http_request *request,
         return;
     }
     if (!archive_is_name(name)) {
-        http_refuse(exchange, 404, "stream", "no such stream");
+        http_refuse(exchange, 404, "stream",
+                    "no such stream; GET /api/v1/streams lists them");
         return;
     }
     if (strlen(web->config.status->state) >= 4096) {
         http_refuse(exchange, 500, "damaged",
-                    "the path of the state directory exceeds 4095 bytes");
+                    "the path of the state directory exceeds 4095 bytes; start "
+                    "qresd with a shorter --state");
         return;
     }
     reader = web->readers == READERS_MOST || own_program(program) != 0

@@ -49,8 +49,9 @@ static int count_rows(struct follow *follow, enum stream_content content,
     }
     free(path);
     if (of_count.result != QRES_OK) {
-        news("%s: the last lines may be recorded twice: %s", config->name,
-             of_count.reason);
+        news("%s: cannot count the rows already stored, so the last lines may "
+             "be recorded twice: %s",
+             config->name, of_count.reason);
     }
     rows += own->saved.kept[content].done;
     own->since[content] = rows > before ? rows - before : 0;

@@ -58,7 +58,8 @@ static const char *try_rows(const char *body, size_t size, uint64_t *rows) {
     if (trial.fault == NULL && result != QRES_OK) {
         trial.fault = "out of memory";
     } else if (trial.fault == NULL && trial.rows == 0) {
-        trial.fault = "the body contains no rows";
+        trial.fault = "the body contains no rows; send CSV with a header row "
+                      "and at least one data row, or JSON Lines";
     } else if (trial.fault == NULL && lines.named.size == 0 &&
                !lines.has_pairs) {
         trial.fault = "no header row; the first line must name the columns";

@@ -123,7 +123,7 @@ void source_recall_columns(struct source *source) {
                   (struct qres_cell){last.head.data, last.head.size}) !=
             QRES_OK) {
         news("%s: cannot restore all recorded column names; new rows may start "
-             "another file",
+             "another file; no rows are lost, and no action is needed",
              source->stream.config.name);
     }
     source->lines.has_quoted_strings = last.quotes_strings;

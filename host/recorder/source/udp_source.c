@@ -107,7 +107,8 @@ static bool report_drops(const struct source *source) {
     }
     if (dropped != reader->overflowed) {
         news("%s: dropped %llu datagrams because too many rows were waiting "
-             "for the disk",
+             "for the disk; send more slowly, or check that the disk is "
+             "writable and fast enough",
              name, (unsigned long long)(dropped - reader->overflowed));
     }
     return dropped != 0;

@@ -161,8 +161,10 @@ void stream_check_silence(struct stream *stream) {
         stream->pause_count >= PAUSE_COUNT_MIN && pause > SILENCE_MIN_S &&
         pause > SILENCE_FACTOR * stream->pause_max_s) {
         stats->is_silent = true;
-        hook_tell(stream->config.hook, "silent", stream->config.name,
-                  "no data received for %lld s", (long long)pause);
+        hook_tell(
+            stream->config.hook, "silent", stream->config.name,
+            "no data received for %lld s; check the device and its connection",
+            (long long)pause);
     }
 }
 

@@ -182,7 +182,8 @@ static void collect(struct stream *stream) {
 
         if (passed->result != QRES_OK) {
             hook_tell(stream->config.hook, "new-file", stream->config.name,
-                      "cannot append to the day file, starting a new one: %s",
+                      "cannot append to this day's archive file, so recording "
+                      "continues in a new one: %s",
                       passed->reason);
             *passed = (struct fault){0};
         }

@@ -155,10 +155,11 @@ int mask_memory_read(struct mask_memory *memory, const char *path,
     (void)fclose(file);
     return unpack(memory, bytes, size) == QRES_OK
                ? QRES_OK
-               : fault_set(fault, QRES_E_DATA,
-                           "corrupt secure aggregation state; deleting it "
-                           "resets the state, but an update may then be "
-                           "submitted twice, which can reveal it");
+               : fault_set(
+                     fault, QRES_E_DATA,
+                     "corrupt secure aggregation state; delete this file and "
+                     "restart qresd to reset it, at the risk of submitting a "
+                     "model update twice, which can reveal it");
 }
 
 int mask_memory_write(const struct mask_memory *memory, const char *path,

@@ -21,12 +21,15 @@ static int explain(int result, const struct qres_swarm_policy *policy,
     return fault_set(
         fault, result, "%s",
         is_roster && memcmp(bytes + 8, policy->swarm, QRES_SWARM_ID_SIZE) != 0
-            ? "the roster belongs to another swarm"
+            ? "the roster (list of participating nodes) belongs to another "
+              "swarm"
         : result == QRES_E_VERSION
-            ? "the roster has a newer format than this program reads"
+            ? "the roster (list of participating nodes) has a newer format, "
+              "which requires a newer release of QRES"
         : result == QRES_E_CHECKSUM
-            ? "the roster is not signed by the swarm's certificate authority"
-            : "corrupt, or not a roster from `qres swarm roster`");
+            ? "the roster (list of participating nodes) is not signed by the "
+              "swarm's certificate authority"
+            : "corrupt, or not a roster (list of participating nodes)");
 }
 
 int mask_roster_open(struct mask_roster_file *file, const char *path,

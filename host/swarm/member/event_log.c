@@ -90,7 +90,8 @@ static int open_file(struct event_log *log, struct fault *fault) {
         (void)fault_system(fault, "cannot open the event log");
     } else if (flock(file, LOCK_EX | LOCK_NB) != 0) {
         (void)fault_set(fault, QRES_E_STATE,
-                        "another process is writing this event log");
+                        "another process is writing this event log; stop it, "
+                        "or choose another file for record-events");
     } else if (!S_ISREG(status.st_mode) ||
                (status.st_size != 0 &&
                 (pread(file, magic, sizeof magic, 0) != sizeof magic ||

@@ -166,13 +166,15 @@ static enum event_look fail(struct event_replay *replay, int result) {
         return EVENT_LOOK_MISSING;
     }
     replay->reason =
-        result == QRES_E_CHECKSUM  ? "corrupt or truncated"
-        : result == QRES_E_VERSION ? "written by another version of this "
-                                     "program or on another CPU type"
-        : result == QRES_E_STATE   ? "the start of the log is missing"
-        : result == QRES_E_ARG ? "they continue from a memory snapshot; use "
-                                 "--trust to load it if you trust its source"
-                               : "malformed";
+        result == QRES_E_CHECKSUM ? "corrupt or truncated"
+        : result == QRES_E_VERSION
+            ? "written by another version of this program or on another CPU "
+              "type; replay it with the same version on the same CPU type"
+        : result == QRES_E_STATE ? "the start of the log is missing, so these "
+                                   "events cannot be replayed"
+        : result == QRES_E_ARG   ? "they continue from a memory snapshot; use "
+                                   "--trust to load it if you trust its source"
+                                 : "malformed";
     member_close(replay->member); /* what follows makes no sense to it */
     replay->member = NULL;
     replay->has_begun = 0;

@@ -67,8 +67,9 @@ int member_disk_open(struct member_disk *disk, const char *folder,
             open_store(&disk->others_files, &disk->others, folder, "others");
     }
     if (result == QRES_E_STATE) {
-        (void)fault_set(fault, result,
-                        "another process is already running this node");
+        (void)fault_set(
+            fault, result,
+            "another process is already running this node; stop it first");
     } else if (result == QRES_E_IO) {
         (void)fault_system(fault, "cannot open the node's state");
     } else if (result != QRES_OK) {

@@ -27,6 +27,25 @@ static void name_contacts(const struct member_status *status,
             before = ", ";
         }
     }
+    if (size < MEMBER_WORDS_SIZE) {
+        (void)snprintf(
+            out + size, MEMBER_WORDS_SIZE - size,
+            "; check that qresd runs there and that its UDP port is open");
+    }
+}
+
+/* Appends the next step when too few nodes have published. */
+static void add_next_step(const struct member_status *status, char *out) {
+    size_t size = strlen(out);
+
+    if (status->wanted == 0) {
+        (void)snprintf(out + size, MEMBER_WORDS_SIZE - size,
+                       "; wait, or start more nodes");
+        return;
+    }
+    (void)snprintf(out + size, MEMBER_WORDS_SIZE - size,
+                   "; this node publishes after %" PRIu32 " more reading%s",
+                   status->wanted, status->wanted == 1 ? "" : "s");
 }
 
 void member_words(const struct member_status *status,
@@ -45,7 +64,7 @@ void member_words(const struct member_status *status,
     case MEMBER_NO_CONTACT:
         (void)snprintf(out, MEMBER_WORDS_SIZE,
                        "no node has connected yet, and the join file lists no "
-                       "other contact");
+                       "other node's address; start the other nodes");
         break;
     case MEMBER_NO_ANSWER:
         name_contacts(status, file, out);
@@ -64,26 +83,23 @@ void member_words(const struct member_status *status,
                        clock_s < 0 ? "behind" : "ahead of");
         break;
     case MEMBER_FEW:
-        (void)snprintf(out, MEMBER_WORDS_SIZE,
-                       "only %" PRIu32
-                       " of the required %d nodes have published",
-                       status->authors, QRES_STATE_AUTHORS_MIN);
-        if (status->wanted != 0) {
-            size_t size = strlen(out);
-
-            (void)snprintf(out + size, MEMBER_WORDS_SIZE - size,
-                           "; this node publishes after %" PRIu32
-                           " more reading%s",
-                           status->wanted, status->wanted == 1 ? "" : "s");
-        }
+        (void)snprintf(
+            out, MEMBER_WORDS_SIZE,
+            "only %" PRIu32
+            " of the required %d nodes have published a model update",
+            status->authors, QRES_STATE_AUTHORS_MIN);
+        add_next_step(status, out);
         break;
     case MEMBER_YOUNG:
         (void)snprintf(out, MEMBER_WORDS_SIZE,
-                       "waiting for model updates to become final");
+                       "waiting for model updates to become final, which takes "
+                       "a few rounds; no action is needed");
         break;
     case MEMBER_UNCONFIRMED:
-        (void)snprintf(out, MEMBER_WORDS_SIZE,
-                       "too few nodes have confirmed the same model so far");
+        (void)snprintf(
+            out, MEMBER_WORDS_SIZE,
+            "too few nodes have confirmed the same model so far; wait a few "
+            "rounds, then check the links with `qres node peers`");
         break;
     }
 }
@@ -91,16 +107,23 @@ void member_words(const struct member_status *status,
 const char *member_trouble_words(unsigned trouble) {
     static const char *const words[] = {
         [MEMBER_WELL] = "",
-        [MEMBER_EXPIRED] = "certificate expired or not yet valid",
-        [MEMBER_NO_CONTACT] = "no contact to connect to",
-        [MEMBER_NO_ANSWER] = "no answer from its contacts",
-        [MEMBER_FOREIGN] = "reached only by another swarm",
-        [MEMBER_CLOCK] = "clock differs from its peers",
-        [MEMBER_FEW] = "too few publishers for a global model",
+        [MEMBER_EXPIRED] =
+            "certificate expired or not yet valid; check its clock",
+        [MEMBER_NO_CONTACT] =
+            "knows no other node's address; start the other nodes",
+        [MEMBER_NO_ANSWER] =
+            "no answer from the addresses in its join file; check the network",
+        [MEMBER_FOREIGN] =
+            "reached only by another swarm; check its join file and port",
+        [MEMBER_CLOCK] = "clock differs from its peers; synchronise it",
+        [MEMBER_FEW] = "fewer than 5 nodes have published a model update; wait "
+                       "or start more nodes",
         [MEMBER_YOUNG] = "waiting for its first global model",
-        [MEMBER_UNCONFIRMED] = "too few nodes confirm its model",
-        [FLEET_UNWRITTEN] = "cannot write to its disk"};
+        [MEMBER_UNCONFIRMED] =
+            "too few nodes confirm its model; wait, then check its links",
+        [FLEET_UNWRITTEN] = "cannot write to its disk; check its free space"};
 
-    return trouble < sizeof words / sizeof words[0] ? words[trouble]
-                                                    : "unknown problem";
+    return trouble < sizeof words / sizeof words[0]
+               ? words[trouble]
+               : "unknown problem; run `qres node status` on that node";
 }

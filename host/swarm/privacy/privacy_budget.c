@@ -146,9 +146,11 @@ int privacy_budget_open(struct privacy_budget *budget, const char *path,
     }
     result = unpack(budget, bytes, size);
     if (result != QRES_OK) {
-        return fault_set(fault, result,
-                         "the privacy budget file is corrupt or belongs to "
-                         "another node, so the spent budget is unknown");
+        return fault_set(
+            fault, result,
+            "the privacy budget file is corrupt or belongs to another node, so "
+            "the spent budget is unknown; restore this node's file from a "
+            "backup (deleting it lets the node exceed its budget)");
     }
     charge_missing(budget, (int64_t)qres_load64(bytes + 48),
                    (int64_t)status.st_ctime, speed);

@@ -143,9 +143,9 @@ int proof_file_take(struct proof_file *file, const char *text,
                          "not a proof file from `qres proof make`");
     }
     if (json_number(text, "version") > 1) {
-        return fault_set(
-            fault, QRES_E_VERSION,
-            "the proof has a newer format than this program reads");
+        return fault_set(fault, QRES_E_VERSION,
+                         "the proof has a newer format than this program "
+                         "reads; upgrade qres");
     }
     file->dimension = (uint32_t)member_number(text, "values");
     file->bound_squared = member_number(text, "bound_squared");
@@ -155,7 +155,8 @@ int proof_file_take(struct proof_file *file, const char *text,
         member_bytes(text, "parent", file->parent, 32) != 32 ||
         member_bytes(text, "commitment", file->commitment, POINT_SIZE) !=
             POINT_SIZE) {
-        return fault_set(fault, QRES_E_DATA, "corrupt proof file");
+        return fault_set(fault, QRES_E_DATA,
+                         "corrupt proof file; ask the sender for another copy");
     }
     return QRES_OK;
 }
@@ -193,8 +194,9 @@ int proof_secret_write(const struct proof_secret *secret, const char *path,
     ristretto_wipe(text, sizeof text);
     if (result == QRES_E_EXISTS) {
         return fault_set(fault, result,
-                         "already exists and may be the opening of another "
-                         "proof; choose a new file name");
+                         "already exists and is not overwritten, because it "
+                         "may hold the secret needed to audit an earlier "
+                         "proof; give --opening a new file name");
     }
     return result == QRES_OK ? result : fault_system(fault, "cannot write");
 }
@@ -252,13 +254,13 @@ int proof_secret_read(struct proof_secret *secret, const char *path,
         result = take_secret(secret, text);
     }
     if (result == QRES_E_VERSION) {
-        (void)fault_set(
-            fault, result,
-            "the opening has a newer format than this program reads");
+        (void)fault_set(fault, result,
+                        "the --opening file has a newer format than this "
+                        "program reads; upgrade qres");
     } else if (result != QRES_OK) {
-        result = fault_set(
-            fault, QRES_E_DATA,
-            "corrupt, or not an opening from `qres proof make --opening`");
+        result = fault_set(fault, QRES_E_DATA,
+                           "corrupt, or not the secret file written by `qres "
+                           "proof make --opening`");
     }
     ristretto_wipe(text, sizeof text);
     return result;

@@ -75,17 +75,25 @@ static int take_join(struct census *census, const char *path,
     int result = join_file_read(&join, &policy, path);
 
     if (result != QRES_OK) {
-        return fault_set(fault, result, "cannot read the join file %s",
-                         strrchr(path, '/') + 1);
+        return fault_set(fault, result, "cannot read the join file %s: %s",
+                         strrchr(path, '/') + 1,
+                         result == QRES_E_STATE
+                             ? "other users can access it; run chmod 600 on it"
+                             : "it is unreadable or corrupt; restore it or "
+                               "move it out of the directory");
     }
     if (memcmp(policy.authority, census->authority.sign_public,
                QRES_KEY_SIZE) != 0) {
-        result = fault_set(fault, QRES_E_DATA, "%s belongs to another swarm",
+        result = fault_set(fault, QRES_E_DATA,
+                           "%s belongs to a different swarm from "
+                           "authority.key; move it out of the directory",
                            strrchr(path, '/') + 1);
     } else if (join.column_count != 0) {
-        result = fault_set(fault, QRES_E_DATA,
-                           "a neighbourhood exchanges readings, not models, so "
-                           "it cannot use secure aggregation");
+        result = fault_set(
+            fault, QRES_E_DATA,
+            "this swarm was created with --neighbours and exchanges readings, "
+            "not models, so it cannot use secure aggregation; run it without a "
+            "roster and without --masked");
     } else {
         party.serial = join.certificate.serial;
         memcpy(party.key, join.certificate.key, QRES_KEY_SIZE);
@@ -135,7 +143,10 @@ static int take_before(struct census *census, struct fault *fault) {
         return QRES_OK;
     }
     if (result != QRES_OK) {
-        return fault_set(fault, result, MASK_ROSTER_NAME ": %s", own.reason);
+        return fault_set(fault, result,
+                         MASK_ROSTER_NAME ": %s; replace it with this swarm's "
+                                          "latest roster from one of its nodes",
+                         own.reason);
     }
     for (unsigned i = 0; i < census->before.roster.count; i++) {
         const uint8_t *entry =
@@ -215,7 +226,8 @@ static int make(struct census *census, const struct roster_founding *founding,
     if (census->count < 5) {
         return fault_set(fault, QRES_E_RANGE,
                          "secure aggregation requires at least 5 nodes, but "
-                         "there are only %u",
+                         "there are only %u; the directory must contain a join "
+                         "file for each node, and revoked nodes do not count",
                          census->count);
     }
     if (rules.share == 0) {
@@ -241,17 +253,21 @@ int roster_found(const struct roster_founding *founding,
         return result == QRES_E_FOUND || result == QRES_E_IO
                    ? fault_system(fault, "cannot open authority.key")
                    : fault_set(fault, result,
-                               "authority.key is corrupt or accessible to "
-                               "other users (expected mode 600)");
+                               result == QRES_E_STATE
+                                   ? "other users can access authority.key; "
+                                     "run chmod 600 on it"
+                                   : "authority.key is corrupt; restore it "
+                                     "from a backup, or create a new swarm "
+                                     "with `qres swarm init`");
     }
     census.parties = calloc(PARTIES_MAX, sizeof *census.parties);
     result = census.parties == NULL
                  ? fault_set(fault, QRES_E_MEMORY, "out of memory")
                  : take_joins(&census, fault);
     if (result == QRES_OK && !census.has_policy) {
-        result = fault_set(
-            fault, QRES_E_FOUND,
-            "the directory contains no join file; at least one is required");
+        result = fault_set(fault, QRES_E_FOUND,
+                           "the directory contains no join file; copy the "
+                           ".join files of the participating nodes into it");
     }
     if (result == QRES_OK) {
         result = take_before(&census, fault);

@@ -221,14 +221,20 @@ static int open_authority(struct nursery *nursery, struct fault *fault) {
                    ? fault_system(fault, "cannot open authority.key in the "
                                          "directory of the join file")
                    : fault_set(fault, result,
-                               "authority.key is corrupt or accessible to "
-                               "other users (expected mode 600)");
+                               result == QRES_E_STATE
+                                   ? "other users can access authority.key; "
+                                     "run chmod 600 on it"
+                                   : "authority.key is corrupt; restore it "
+                                     "from a backup, or create a new swarm "
+                                     "with `qres swarm init`");
     }
     return memcmp(nursery->authority.sign_public, nursery->policy.authority,
                   QRES_KEY_SIZE) == 0
                ? QRES_OK
                : fault_set(fault, QRES_E_DATA,
-                           "authority.key belongs to another swarm");
+                           "authority.key belongs to another swarm; put the "
+                           "join file in the directory that `qres swarm init` "
+                           "created for it");
 }
 
 int swarm_replace(const char *file, uint64_t *serial, struct fault *fault) {
@@ -247,8 +253,11 @@ int swarm_replace(const char *file, uint64_t *serial, struct fault *fault) {
         return result == QRES_E_FOUND || result == QRES_E_IO
                    ? fault_system(fault, "cannot read")
                    : fault_set(fault, result,
-                               "not a join file, or accessible to other users "
-                               "(expected mode 600)");
+                               result == QRES_E_STATE
+                                   ? "other users can access this secret file; "
+                                     "run chmod 600 on it"
+                                   : "corrupt, or not a join file from `qres "
+                                     "swarm init`");
     }
     result = open_authority(&nursery, fault);
     if (result == QRES_OK) {
