@@ -150,7 +150,7 @@ def sum_is_that_of_all(folder: Path) -> None:
         for number in 1, 3, 4, 5, 6:
             log = (folder / f"log{number}").read_text()
             assert "node 2 violated the protocol" in log, log
-            assert "distributed shares" in log, log
+            assert "distributed key shares" in log, log
         swarm.wait_for(lambda nodes: len({node["model"] for node in nodes.values()}) == 1
                        and nodes[1]["authors"] == 6)
     finally:
