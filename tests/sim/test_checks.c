@@ -321,7 +321,7 @@ static void forgery_is_noticed(void **state) {
     run_with(BASE, forge_step, &fault, &run);
     assert_true(fault.count != 0);
     assert_true(is_found(&run, "forged model update") ||
-                is_found(&run, "equivocation evidence against"));
+                is_found(&run, "holds evidence that honest node"));
     sim_run_close(&run);
 }
 
