@@ -72,12 +72,14 @@ int reading_open(struct reading *reading, const char *path,
     return qres_open(&reading->file, path, &wish, NULL);
 }
 
-enum exit_code reading_say(const struct reading *reading) {
+enum exit_code reading_say(const struct reading *reading,
+                           const char *truncated) {
     return reading->fault.result == QRES_OK
                ? EXIT_CODE_DONE
-               : fault_say(&reading->fault, reading->blamed != NULL
-                                                ? reading->blamed
-                                                : reading->in.name);
+               : fault_say_advice(&reading->fault,
+                                  reading->blamed != NULL ? reading->blamed
+                                                          : reading->in.name,
+                                  ADVICE_VERIFY, truncated);
 }
 
 void reading_close(struct reading *reading) {

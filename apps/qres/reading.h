@@ -32,7 +32,8 @@ void reading_fault(struct fault *fault, const struct qres_failure *what);
 int reading_open(struct reading *reading, const char *path,
                  const struct qres_options *options);
 /* Says the error, if there was one. */
-enum exit_code reading_say(const struct reading *reading);
+enum exit_code reading_say(const struct reading *reading,
+                           const char *truncated); /* see fault_remedy */
 void reading_close(struct reading *reading);
 
 #endif

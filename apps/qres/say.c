@@ -8,9 +8,6 @@
 #include <inttypes.h>
 #include <stdarg.h>
 #include <stdio.h>
-#include <string.h>
-
-#include "qres/file.h"
 
 enum exit_code fault_exit_code(int result) {
     switch (result) {
@@ -36,12 +33,14 @@ enum exit_code fault_exit_code(int result) {
     }
 }
 
-enum exit_code fault_say(const struct fault *fault, const char *file) {
+enum exit_code fault_say_advice(const struct fault *fault, const char *file,
+                                const char *corrupt, const char *truncated) {
     const char *reason = fault->reason[0] != '\0'
                              ? fault->reason
                              : qres_result_text(fault->result);
 
-    (void)fprintf(stderr, "qres: %s: %s (%s", file, reason,
+    (void)fprintf(stderr, "qres: %s: %s%s (%s", file, reason,
+                  fault_remedy(fault, corrupt, truncated),
                   qres_result_name(fault->result));
     if (fault->has_offset) {
         (void)fprintf(stderr, " at byte %" PRIu64, fault->offset);
@@ -50,16 +49,8 @@ enum exit_code fault_say(const struct fault *fault, const char *file) {
     return fault_exit_code(fault->result);
 }
 
-enum exit_code fault_say_recovery(const struct fault *fault, const char *file) {
-    struct fault extended = *fault;
-    size_t size = strlen(extended.reason);
-
-    /* Nothing can be recovered if the first chunk is incomplete. */
-    if (fault->result == QRES_E_END && fault->offset > QRES_MAGIC_SIZE) {
-        (void)snprintf(extended.reason + size, sizeof extended.reason - size,
-                       "; use `qres cat` to recover any earlier rows");
-    }
-    return fault_say(&extended, file);
+enum exit_code fault_say(const struct fault *fault, const char *file) {
+    return fault_say_advice(fault, file, ADVICE_VERIFY, ADVICE_CAT);
 }
 
 static void say_line(const char *format, va_list arguments) PRINTF_LIKE(1, 0);

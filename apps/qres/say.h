@@ -19,8 +19,12 @@ enum exit_code {
 
 /* "qres: file: reason (QRES_E_DATA at byte 1042)" on stderr; the code. */
 enum exit_code fault_say(const struct fault *fault, const char *file);
-/* Like fault_say, but adds how to recover rows from a truncated .qres file. */
-enum exit_code fault_say_recovery(const struct fault *fault, const char *file);
+/* What fault_say advises for a corrupt and for a truncated .qres file. */
+#define ADVICE_VERIFY "; run `qres verify` to locate the damage"
+#define ADVICE_CAT    "; use `qres cat` to recover any earlier rows"
+/* Like fault_say, for the commands that this advice names. */
+enum exit_code fault_say_advice(const struct fault *fault, const char *file,
+                                const char *corrupt, const char *truncated);
 enum exit_code fault_exit_code(int result);
 
 /* "qres: ..." on stderr. */

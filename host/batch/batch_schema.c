@@ -285,7 +285,7 @@ int batch_check_cells(const struct batch_schema *schema,
         if (row != batch->row_count) {
             return fault_set(fault, QRES_E_DATA,
                              "row %llu, column %.80s: the string has invalid "
-                             "offsets",
+                             "offsets; they must not be negative or decrease",
                              (unsigned long long)(first_row + row) + 1,
                              field->name);
         }

@@ -274,7 +274,8 @@ static int npy_begin(struct format_writer *writer) {
     writer->counts->text_columns = writer->count - array.channels;
     if (array.channels == 0) {
         return fault_set(writer->fault, QRES_E_ARG,
-                         "cannot create a NumPy array: no numeric columns");
+                         "cannot create a NumPy array: no numeric columns; "
+                         "select a numeric column, or export CSV");
     }
     array.rows = state->row_count;
     array.flat = array.channels == 1;

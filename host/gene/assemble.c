@@ -5,6 +5,7 @@
  */
 #include <errno.h>
 #include <stdarg.h>
+#include <stdbool.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -186,9 +187,8 @@ static int read_block(struct assembler *own) {
     bytes[1] = (uint8_t)first;
     bytes[2] = (uint8_t)count;
     if (qres_bfp_encode(&bfp, weights, count, 16) != QRES_OK) {
-        return fail(
-            own,
-            "weights cannot be represented in 16-bit block floating point");
+        return fail(own, "weights cannot be represented in 16-bit block "
+                         "floating point; use weights from -8 to 8");
     }
     qres_bfp_pack(&bfp, bytes + 3);
     return put(own, &own->blocks, bytes, 3 + QRES_BFP_SIZE(count));
@@ -309,7 +309,10 @@ static int read_instruction(struct assembler *own, size_t first) {
         operation++;
     }
     if (operation == QRES_OP_COUNT) {
-        return fail(own, "unknown operation '%s'", word);
+        return fail(
+            own,
+            "unknown operation '%s'; see the instruction table in spec/gene.md",
+            word);
     }
     if (instruction_count(own) == QRES_PROGRAM_INSTRUCTIONS) {
         return fail(own, "program has more than %d instructions",
@@ -326,7 +329,10 @@ static int read_instruction(struct assembler *own, size_t first) {
         result =
             at < own->word_count
                 ? read_operand(own, kinds[i], own->words[at++], bytes + 1 + i)
-                : fail(own, "too few operands for '%s'", word);
+                : fail(own,
+                       "too few operands for '%s'; see the instruction table "
+                       "in spec/gene.md",
+                       word);
         if (result != QRES_OK) {
             return result;
         }
@@ -346,7 +352,7 @@ static int add_label(struct assembler *own, char *word) {
     word[strlen(word) - 1] = '\0';
     for (size_t i = 0; i < own->label_count; i++) {
         if (strcmp(own->labels[i].name, word) == 0) {
-            return fail(own, "duplicate label '%s'", word);
+            return fail(own, "duplicate label '%s'; rename one of them", word);
         }
     }
     if (own->label_count == LABELS_MAX) {
@@ -445,25 +451,48 @@ static int join(struct assembler *own, uint8_t *body, size_t *size) {
     return result;
 }
 
+/* Explains why the instruction at byte `offset` of the code was rejected. */
+static const char *explain_instruction(const struct part *code, size_t offset) {
+    bool is_predict = code->data[offset] == QRES_OP_PREDICT;
+    bool is_last = offset + 4 == code->size;
+
+    if (is_predict != is_last) {
+        return is_last
+                   ? "the program must end with a predict instruction, such as "
+                     "'predict r0'"
+                   : "predict must be the last instruction; move or remove it";
+    }
+    if (code->data[offset] == QRES_OP_SKIP ||
+        code->data[offset] == QRES_OP_AGAIN) {
+        return "invalid operand or jump; a jump must stay in the program and "
+               "must not enter, leave or nest a loop";
+    }
+    return "operand out of range; use registers r0 to r15, declared b, c, s "
+           "and t names, and the ranges in spec/gene.md";
+}
+
 static int verify(struct assembler *own, const uint8_t *body, size_t size) {
-    static const char *const reasons[] = {
-        "invalid program: check operand ranges, jumps and the final predict "
-        "instruction",
-        "a weight is outside the range -8 to 8",
-        "program exceeds the execution cost (fuel) limit"};
     struct qres_program program;
     size_t where = 0;
     int result = qres_program_load(&program, body, size, &where);
     size_t code = size - own->code.size;
+    bool is_in_code = where >= code && where < size;
 
-    own->fault->line = where >= code && own->code.size != 0
-                           ? own->lines[(where - code) / 4]
-                           : 1;
-    if (result != QRES_OK) {
+    own->fault->line = is_in_code ? own->lines[(where - code) / 4] : 1;
+    if (result == QRES_E_RANGE) {
+        (void)fail(own, "a weight is outside the range -8 to 8");
+    } else if (result == QRES_E_LIMIT) {
+        (void)fail(own, "program exceeds the execution cost limit of 2000 "
+                        "(fuel); use fewer instructions or repeats");
+    } else if (result != QRES_OK) {
         (void)fail(own, "%s",
-                   reasons[result == QRES_E_RANGE   ? 1
-                           : result == QRES_E_LIMIT ? 2
-                                                    : 0]);
+                   is_in_code
+                       ? explain_instruction(&own->code, (where - code) / 4 * 4)
+                   : own->code.size == 0
+                       ? "the program has no instructions; it requires at "
+                         "least 'predict r0'"
+                       : "invalid block, const, table or state declaration; "
+                         "see the limits in spec/gene.md");
     }
     return result;
 }

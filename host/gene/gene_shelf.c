@@ -13,7 +13,8 @@
 
 #define IMAGE_ROOM (4u << 20)
 #define NOT_FOUND                                                              \
-    "no such file or stored gene; an ID requires at least 8 hex digits (see "  \
+    "no such file or stored gene (serialised predictor); an ID requires at "   \
+    "least 8 hex digits (see "                                                 \
     "qres gene list)"
 
 const char *gene_kind_name(unsigned kind) {
@@ -38,7 +39,10 @@ void gene_hex(const uint8_t *bytes, size_t size, char *out) {
 static int set(struct fault *fault, int result) {
     return result == QRES_E_IO
                ? fault_system(fault, "cannot access the model store")
-               : fault_set(fault, result, "cannot use the model store: %s",
+               : fault_set(fault, result,
+                           "cannot use the model store (the directory of "
+                           "stored genes): %s; restore it from a backup, or "
+                           "use another directory",
                            qres_result_text(result));
 }
 
@@ -202,8 +206,16 @@ int gene_copy_load(struct gene_copy *copy, const char *name, const char *store,
                         "version %u; upgrade qres",
                         copy->bytes[2], QRES_GENE_VERSION);
     }
+    if (result != QRES_OK &&
+        (copy->size < 2 || memcmp(copy->bytes, "QG", 2) != 0)) {
+        return fault_set(fault, result,
+                         "not a gene (a serialised predictor); create one with "
+                         "`qres gene asm` or `qres gene export`");
+    }
     if (result != QRES_OK) {
-        return fault_set(fault, result, "not a valid gene: %s",
+        return fault_set(fault, result,
+                         "invalid gene file (a serialised predictor): %s; "
+                         "copy, export or assemble it again",
                          qres_result_text(result));
     }
     qres_gene_id(&hash, copy->bytes, copy->size, id);

@@ -27,7 +27,7 @@ void appender_enter(struct qres_appender *appender, struct fault *fault) {
     c_locale_enter(&appender->locale);
     if (appender->is_finished) {
         (void)fault_set(fault, QRES_E_STATE,
-                        "the appender is already finished");
+                        "the appender is already finished; open a new one");
     } else if (appender->broken.result != QRES_OK) {
         *fault = appender->broken;
     }
@@ -52,9 +52,10 @@ static int explain(const char *path, const struct fault *fault,
                        (unsigned long long)fault->offset);
     }
     error->code = fault->result;
-    (void)snprintf(error->text, sizeof error->text, "%s%s: %s%s",
-                   size > 200 ? "..." : "",
-                   size > 200 ? path + size - 200 : path, reason, place);
+    (void)snprintf(
+        error->text, sizeof error->text, "%s%s: %s%s%s",
+        size > 180 ? "..." : "", size > 180 ? path + size - 180 : path, reason,
+        fault_remedy(fault, FAULT_SEE_MANUAL, FAULT_SEE_MANUAL), place);
     return fault->result;
 }
 
@@ -319,7 +320,9 @@ static int open_target(struct qres_appender *appender, struct fault *fault) {
                              appender->mode == QRES_REPLACE, fault);
     }
     if (result == QRES_OK && appender->out.temporary == NULL) {
-        result = fault_set(fault, QRES_E_ARG, "not a regular file");
+        result = fault_set(
+            fault, QRES_E_ARG,
+            "not a regular file; pipes and devices are not supported here");
     }
     return result == QRES_OK
                ? copy_text(&appender->target, appender->out.temporary, fault)
@@ -389,12 +392,13 @@ int qres_appender_text(struct qres_appender *appender, const char *text,
     appender_enter(appender, &fault);
     result = fault.result;
     if (result == QRES_OK && appender->plan.count != 0) {
-        result = fault_set(
-            &fault, QRES_E_STATE,
-            "cannot append text to an appender whose plan has fields");
+        result = fault_set(&fault, QRES_E_STATE,
+                           "cannot append text to an appender whose plan has "
+                           "fields; append batches of rows instead");
     }
     if (result == QRES_OK && size != 0 && memchr(text, '\0', size) != NULL) {
-        result = fault_set(&fault, QRES_E_DATA, "the text contains a NUL byte");
+        result = fault_set(&fault, QRES_E_DATA,
+                           "the text contains a NUL byte; remove or escape it");
     }
     if (result == QRES_OK &&
         (appender->kind == ROWS_BY_NAME || appender->kind == ROWS_TYPED)) {

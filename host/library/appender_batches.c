@@ -96,8 +96,9 @@ static int convert_widening(struct qres_appender *appender,
         result = appender_find_target(appender, fault);
     }
     if (result == QRES_OK && appender->found != TARGET_TYPED) {
-        return fault_set(fault, QRES_E_IO,
-                         "the file was replaced while it was being written");
+        return fault_set(
+            fault, QRES_E_IO,
+            "the file was replaced while it was being written; open it again");
     }
     if (result == QRES_OK) {
         result = input_open(&in, appender->target, fault);
@@ -273,7 +274,8 @@ int qres_appender_push(struct qres_appender *appender,
     result = fault.result;
     if (result == QRES_OK && appender->plan.count == 0) {
         result = fault_set(&fault, QRES_E_STATE,
-                           "cannot append rows: the plan has no fields");
+                           "cannot append rows: the plan has no fields; set "
+                           "plan.fields, or append text instead");
     }
     if (result != QRES_OK || row_count == 0) {
         return appender_leave(appender, &fault, error);

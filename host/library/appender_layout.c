@@ -249,8 +249,10 @@ static int reject_text_cell(const struct text_layout *layout, uint64_t row,
     return fault_set(fault, result, "row %llu, column %.80s: %s",
                      (unsigned long long)row + 1, name,
                      result == QRES_E_RANGE
-                         ? "a text table holds only the years 1 to 9999"
-                         : "a text table cannot hold a NUL byte; remove or "
+                         ? "a file created from text such as CSV holds only "
+                           "the years 1 to 9999; correct the timestamp"
+                         : "a file created from text such as CSV cannot hold a "
+                           "NUL byte; remove or "
                            "escape it");
 }
 

@@ -70,8 +70,9 @@ static int choose_level(struct pack_job *job, const char *name,
     }
     if (job->prior.bytes != NULL && job->level != QRES_LEVEL_EDGE &&
         job->level != QRES_LEVEL_BEST) {
-        return fault_set(fault, QRES_E_ARG,
-                         "a prior requires level edge or best");
+        return fault_set(
+            fault, QRES_E_ARG,
+            "a prior (a model from `qres train`) requires level edge or best");
     }
     return job->level != QRES_LEVEL_ARCHIVE || has_lanes
                ? QRES_OK
@@ -150,7 +151,9 @@ static int open_output(struct making *making, const char *to,
                   fault, QRES_E_ARG,
                   "standard output is not supported here; specify a file name");
     if (result == QRES_OK && making->out.temporary == NULL) {
-        result = fault_set(fault, QRES_E_ARG, "not a regular file");
+        result = fault_set(
+            fault, QRES_E_ARG,
+            "not a regular file; pipes and devices are not supported here");
     }
     if (result == QRES_OK) {
         output_like(&making->out, &making->from->in, true);

@@ -29,7 +29,7 @@ static void put_reason(char *out, size_t size, const char *reason) {
         {"; use -f to overwrite it", ""},
         {", or use --type for raw samples", ""},
         {"; for raw samples, specify --type and --channels", ""},
-        {"; specify the prior file with --prior", ""},
+        {"; specify the prior file with --prior", "; pass its path as prior"},
         {"--time-format", "time_format"},
         {"--from", "start"},
         {"--to", "stop"},
@@ -77,9 +77,10 @@ int files_fail(const char *name, const struct fault *fault,
                        (unsigned long long)fault->offset);
     }
     error->code = fault->result;
-    (void)snprintf(error->text, sizeof error->text, "%.80s%s: %s%s",
+    (void)snprintf(error->text, sizeof error->text, "%.80s%s: %s%s%s",
                    strlen(name) > 80 ? "..." : "",
                    strlen(name) > 80 ? name + strlen(name) - 77 : name, reason,
+                   fault_remedy(fault, FAULT_SEE_MANUAL, FAULT_SEE_MANUAL),
                    place);
     return fault->result;
 }
@@ -294,7 +295,8 @@ static int keep_whole(struct qres_file *file, struct fault *fault) {
 
     if (file->is_spent) {
         return fault_set(fault, QRES_E_STATE,
-                         "the input is a pipe and has already been read");
+                         "the input is a pipe and has already been read; save "
+                         "it to a file to read it more than once");
     }
     result = output_keep(&file->kept, &file->in, &whole, fault);
     if (result == QRES_OK) {

@@ -84,9 +84,14 @@ struct taking {
 static void refuse(struct taking *taking, int result, size_t at) {
     struct packet_counts *counts = taking->counts;
 
-    (void)fault_at(&counts->damage, result, at,
-                   "cannot decode packet %" PRIu64 ": %s",
-                   counts->packets + counts->refused, qres_result_text(result));
+    (void)fault_at(
+        &counts->damage, result, at, "cannot decode packet %" PRIu64 ": %s; %s",
+        counts->packets + counts->refused, qres_result_text(result),
+        result == QRES_E_END || result == QRES_E_DUPLICATE ||
+                result == QRES_E_LATE
+            ? "it was skipped"
+            : "decoding resumes at the next self-contained (cold) packet, "
+              "which `encode --resync N` makes more frequent");
     counts->refused++;
 }
 

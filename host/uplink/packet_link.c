@@ -286,7 +286,9 @@ static int unpack_link(struct packet_link *own,
     }
     if (result != QRES_OK) {
         return fault_at(fault, result, QRES_MAGIC_SIZE,
-                        "invalid link header: %s", qres_result_text(result));
+                        "cannot read the link header (the settings at the "
+                        "start of a packet file): %s; obtain an intact copy",
+                        qres_result_text(result));
     }
     for (uint32_t i = 0; i < own->schema.column_count; i++) {
         own->row_size += qres_type_width((enum qres_type)own->columns[i].type);
@@ -301,9 +303,13 @@ int packet_link_read(struct packet_link *own, const uint8_t *file, size_t size,
 
     memset(own, 0, sizeof *own);
     if (size < QRES_MAGIC_SIZE) {
-        return fault_set(fault, QRES_E_END, "not a packet file: too short");
+        return fault_set(fault, QRES_E_END,
+                         "not a packet file: too short; create one with `qres "
+                         "packets encode`");
     }
-    result = fault_magic(fault, file, "not a packet file");
+    result =
+        fault_magic(fault, file,
+                    "not a packet file; create one with `qres packets encode`");
     if (result != QRES_OK) {
         return result;
     }
@@ -311,7 +317,8 @@ int packet_link_read(struct packet_link *own, const uint8_t *file, size_t size,
                                QRES_PAYLOAD_MAX + QRES_CHUNK_EXTRA, &view);
     if (result == QRES_E_END) {
         return fault_at(fault, result, size,
-                        "truncated file: incomplete link header");
+                        "truncated file: it ends before the first packet; "
+                        "obtain a complete copy");
     }
     if (result == QRES_OK && view.type != QRES_CHUNK_LINK) {
         return fault_set(
@@ -319,8 +326,10 @@ int packet_link_read(struct packet_link *own, const uint8_t *file, size_t size,
             "not a packet file; use qres decompress for .qres files");
     }
     if (result != QRES_OK) {
-        return fault_at(fault, result, 0, "not a packet file: %s",
-                        qres_result_text(result));
+        return fault_at(
+            fault, result, 0,
+            "not a packet file: %s; create one with `qres packets encode`",
+            qres_result_text(result));
     }
     own->chunk_size = view.size;
     return unpack_link(own, &view, fault);
@@ -358,7 +367,8 @@ int packet_link_fits(const struct packet_link *own,
     if (set->series_count != own->schema.column_count) {
         return fault_set(
             fault, QRES_E_DATA,
-            "column count %u does not match the --link file, which has %u",
+            "column count %u does not match the --link file, which has %u; "
+            "supply the same columns, or omit --link",
             (unsigned)set->series_count, (unsigned)own->schema.column_count);
     }
     for (uint32_t i = 0; i < set->series_count; i++) {

@@ -209,7 +209,8 @@ int telemetry_link_learn(struct telemetry_link *own,
     memset(&learned, 0, sizeof learned);
     if (set->series_count > QRES_STREAM_COLUMNS_MAX) {
         return fault_set(fault, QRES_E_LIMIT,
-                         "too many columns (%u): a stream supports at most %d",
+                         "too many columns (%u): a stream supports at most %d; "
+                         "split the table",
                          (unsigned)set->series_count, QRES_STREAM_COLUMNS_MAX);
     }
     simple.learn = choice->learn != 0 ? choice->learn : LEARN_DEFAULT;
@@ -335,6 +336,19 @@ static int give_gene(struct telemetry_ends *ends, uint32_t columns,
     qres_gene_id(&hash, gene.bytes, gene.size, gene.id);
     for (uint32_t i = 0; result == QRES_OK && i < columns; i++) {
         result = qres_stream_sender_gene(&ends->sender, i, &gene);
+    }
+    if (result == QRES_E_VERSION) {
+        return fault_set(
+            fault, result,
+            "a %s gene cannot be used as a predictor; give --gene a linear or "
+            "code gene, such as one from `qres gene asm`",
+            gene_kind_name(ends->gene.gene.kind));
+    }
+    if (result == QRES_E_SPACE) {
+        return fault_set(fault, result,
+                         "the --gene predictor (%zu bytes) does not fit in one "
+                         "frame; use a smaller one",
+                         ends->gene.size);
     }
     return outcome(fault, result);
 }

@@ -52,9 +52,12 @@ static int read_whole(struct input *in, uint8_t *bytes, size_t size,
     size_t got = 0;
     int result = input_read(in, bytes, size, &got, fault);
 
-    return result != QRES_OK ? result
-           : got < size      ? fault_set(fault, QRES_E_END, "truncated stream")
-                             : QRES_OK;
+    if (result == QRES_OK && got < size) {
+        return fault_set(
+            fault, QRES_E_END,
+            "truncated stream; obtain a complete copy, or send it again");
+    }
+    return result;
 }
 
 /* Type and length of a chunk; a varint ends with a byte below 128. */
@@ -273,7 +276,9 @@ int telemetry_receive_file(struct telemetry_ends *ends,
         }
         size = qres_load16(frame);
         result = got == 2 ? read_whole(in, frame, size, fault)
-                          : fault_set(fault, QRES_E_END, "truncated stream");
+                          : fault_set(fault, QRES_E_END,
+                                      "truncated stream; obtain a complete "
+                                      "copy, or send it again");
         if (result == QRES_OK) {
             int error = qres_stream_receiver_push(&ends->receiver, frame, size);
 
@@ -283,7 +288,9 @@ int telemetry_receive_file(struct telemetry_ends *ends,
     }
     return result != QRES_OK ? result
            : worst != QRES_OK
-               ? fault_set(fault, worst, "cannot decode a frame: %s",
+               ? fault_set(fault, worst,
+                           "cannot decode a frame: %s; obtain an intact copy "
+                           "of the stream, or send it again",
                            qres_result_text(worst))
                : QRES_OK;
 }

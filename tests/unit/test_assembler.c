@@ -41,8 +41,7 @@ struct text {
 
 static const struct text texts[] = {
     {"nothing", "", 1, QRES_E_DATA,
-     "invalid program: check operand ranges, jumps and the final predict "
-     "instruction"},
+     "the program has no instructions; it requires at least 'predict r0'"},
     {"comments", "; a\n\n  predict r0 ; b", 0, QRES_OK, ""},
     {"labels and commas",
      BLOCK "dot r0,b0\nskip r0, done\nabs r0, r0\ndone: predict r0\n", 0,
@@ -54,16 +53,17 @@ static const struct text texts[] = {
            "table t0 0 1 2 3 4 5 6 7 8 9 10 11 12 13 14 15 -16\n"
            "const r1 c1\nstore r1 s2\nload r2 s2\ntable r0 r2 t0\npredict r0",
      0, QRES_OK, ""},
-    {"no operation", "jump r0\n", 1, QRES_E_DATA, "unknown operation 'jump'"},
+    {"no operation", "jump r0\n", 1, QRES_E_DATA,
+     "unknown operation 'jump'; see the instruction table in spec/gene.md"},
     {"an operand too few", "abs r0\npredict r0", 1, QRES_E_DATA,
-     "too few operands for 'abs'"},
+     "too few operands for 'abs'; see the instruction table in spec/gene.md"},
     {"an operand too many", "abs r0 r1 r2\npredict r0", 1, QRES_E_DATA,
      "unexpected operand 'r2'"},
     {"not a register", "\npredict b0", 2, QRES_E_DATA,
      "invalid operand 'b0': expected r followed by a number"},
     {"register 16", "abs r16 r0\npredict r0", 1, QRES_E_DATA,
-     "invalid program: check operand ranges, jumps and the final predict "
-     "instruction"},
+     "operand out of range; use registers r0 to r15, declared b, c, s and t "
+     "names, and the ranges in spec/gene.md"},
     {"not a number", "shift r0 r0 x\npredict r0", 1, QRES_E_DATA,
      "invalid number 'x': expected -47 to 47"},
     {"rate 5000", BLOCK "learn b0 5000\npredict r0", 2, QRES_E_DATA,
@@ -89,7 +89,7 @@ static const struct text texts[] = {
     {"17 states", "state 17\npredict r0", 1, QRES_E_DATA,
      "invalid number '17': expected 0 to 16"},
     {"a label twice", "a: level r0\na: predict r0", 2, QRES_E_DATA,
-     "duplicate label 'a'"},
+     "duplicate label 'a'; rename one of them"},
     {"a label nowhere", "skip r0 b\npredict r0", 1, QRES_E_DATA,
      "undefined label 'b'"},
     {"skip back", "b: level r0\nskip r0 b\npredict r0", 2, QRES_E_DATA,
@@ -97,15 +97,18 @@ static const struct text texts[] = {
     {"again ahead", "again b 2\nb: predict r0", 1, QRES_E_DATA,
      "label 'b' is out of range: it must be 1 to 255 instructions earlier"},
     {"again once", "b: level r0\nagain b 1\npredict r0", 2, QRES_E_DATA,
-     "invalid program: check operand ranges, jumps and the final predict "
-     "instruction"},
+     "invalid operand or jump; a jump must stay in the program and must not "
+     "enter, leave or nest a loop"},
     {"too much fuel",
      "block b0 lags 1 0 0 0 0 0 0 0 0 0 0\n"
      "b: dot r0 b0\nagain b 255\npredict r0",
-     1, QRES_E_LIMIT, "program exceeds the execution cost (fuel) limit"},
+     1, QRES_E_LIMIT,
+     "program exceeds the execution cost limit of 2000 (fuel); use fewer "
+     "instructions or repeats"},
     {"no predict", "level r0\n", 1, QRES_E_DATA,
-     "invalid program: check operand ranges, jumps and the final predict "
-     "instruction"},
+     "the program must end with a predict instruction, such as 'predict r0'"},
+    {"predict too early", "predict r0\npredict r0", 1, QRES_E_DATA,
+     "predict must be the last instruction; move or remove it"},
     {"a long word", "aaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaa r0", 1,
      QRES_E_DATA, "token or line is too long"},
 };

@@ -44,7 +44,7 @@ static const struct refused_case refused_cases[] = {
     {"a column twice",
      {.names = twice},
      QRES_E_ARG,
-     "names: column 2 is listed twice"},
+     "names: column 2 is listed twice; list each column once"},
     {"no column",
      {.names = none},
      QRES_E_ARG,

@@ -121,9 +121,9 @@ static void exports_a_pipe(void **state) {
     assert_int_equal(
         qres_file_export(file, &none, QRES_CSV, take_text, &source, NULL),
         QRES_E_STATE);
-    assert_string_equal(
-        source.last.reason,
-        "a.qres: the input is a pipe and has already been read");
+    assert_string_equal(source.last.reason,
+                        "a.qres: the input is a pipe and has already been "
+                        "read; save it to a file to read it more than once");
     assert_int_equal(qres_file_info(file)->field_count, 0);
     qres_file_close(file);
     free(source.bytes);

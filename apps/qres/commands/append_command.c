@@ -114,7 +114,7 @@ static void report(const struct appending *task,
         /* An exit code that is an error would have the rows appended again. */
         if (is_report_lost()) {
             say("%s: all rows were appended, but the JSON report could not be "
-                "written",
+                "written; do not append them again",
                 task->file.name);
         }
     } else if (!task->options->quiet) {
@@ -172,7 +172,8 @@ enum exit_code run_append(const struct options *options) {
         if (counts.repeated != 0 && !options->quiet) {
             say("%s: warning: row %" PRIu64
                 " of %s repeats the file's last row, including its timestamp; "
-                "the file may now contain duplicate rows",
+                "if that input was appended before, the file now contains "
+                "duplicate rows",
                 path, counts.repeated, about);
         }
         say_mended(path, &counts);

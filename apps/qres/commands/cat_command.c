@@ -36,7 +36,8 @@ static void say_times(const struct qres_counts *counts, const char *path) {
             path, name, counts->time_format, counts->other_format);
     }
     if (counts->rows == 0 && name[0] != '\0') {
-        say("%s: no rows in the requested time range (timestamp column \"%s\")",
+        say("%s: no rows in the requested time range (timestamp column "
+            "\"%s\"); check --from and --to",
             path, name);
     }
 }
@@ -100,7 +101,12 @@ static enum exit_code say_result(const struct cat *cat,
     if (cat->from.fault.result != QRES_OK) {
         return cat->from.fault.is_output
                    ? fault_say(&cat->from.fault, cat->to.name)
-                   : reading_say(&cat->from);
+                   : reading_say(&cat->from,
+                                 options->output != NULL
+                                     ? "; omit -o and redirect the output to "
+                                       "keep the earlier rows"
+                                     : "; only the rows before this point are "
+                                       "recoverable");
     }
     if (!options->quiet) {
         say_left_out(counts, name);
@@ -108,7 +114,8 @@ static enum exit_code say_result(const struct cat *cat,
     if (!options->quiet && (options->from != NULL || options->to != NULL)) {
         say_times(counts, name);
     } else if (!options->quiet && options->rows != NULL && counts->rows == 0) {
-        say("%s: no rows in the range %s", name, options->rows);
+        say("%s: no rows in the range %s; `qres info` shows the row count",
+            name, options->rows);
     }
     return is_whole(counts) ? EXIT_CODE_DONE : EXIT_CODE_NO;
 }

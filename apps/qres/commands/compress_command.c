@@ -233,7 +233,9 @@ static void say_unpacked(const struct task *task, enum source_kind kind) {
 
 static void say_uncut(const struct task *task, const char *reason) {
     if (reason != NULL && !task->options->quiet) {
-        say("%s: %s; stored as a single text column", task->path, reason);
+        say("%s: %s; stored as a single text column, which is lossless but "
+            "compresses less",
+            task->path, reason);
     }
 }
 
@@ -518,7 +520,7 @@ static enum exit_code decompress_one(struct task *task) {
         result = commit_output(task, &fault);
     }
     if (result == QRES_E_END) {
-        return fault_say_recovery(&fault, task->in.name);
+        return fault_say(&fault, task->in.name);
     }
     if (result != QRES_OK) {
         return say_fault(task, &fault);
@@ -529,7 +531,7 @@ static enum exit_code decompress_one(struct task *task) {
     }
     if (!task->options->quiet && has_other_ending(task->out.name)) {
         say("%s: written uncompressed in the original format, despite the file "
-            "extension",
+            "extension; rename it, or convert it with another tool",
             task->out.name);
     }
     return EXIT_CODE_DONE;

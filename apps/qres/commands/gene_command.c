@@ -210,10 +210,10 @@ static enum exit_code disassemble(const char *name,
     if (result == QRES_OK) {
         result = qres_gene_program(&copy.gene, &program);
         if (result != QRES_OK) {
-            (void)fault_set(
-                &fault, result,
-                "cannot disassemble a %s gene: it contains no bytecode",
-                gene_kind_name(copy.gene.kind));
+            (void)fault_set(&fault, result,
+                            "cannot disassemble a %s gene: it contains no "
+                            "bytecode; use `qres gene show` to inspect it",
+                            gene_kind_name(copy.gene.kind));
         }
     }
     code = result == QRES_OK
@@ -374,10 +374,11 @@ enum exit_code run_gene(const struct options *options) {
             continue;
         }
         if (action->needs_operand != (options->operand_count > 1)) {
-            return say_usage("gene", "gene %s %s", word,
-                             action->needs_operand
-                                 ? "requires a GENE or file argument"
-                                 : "does not accept arguments");
+            return say_usage(
+                "gene", "gene %s %s", word,
+                action->needs_operand
+                    ? "requires an argument: a file or the ID of a stored gene"
+                    : "does not accept arguments");
         }
         if (!action->needs_operand) {
             return action->run(NULL, options);

@@ -249,7 +249,7 @@ static enum exit_code info_one(const char *path, const struct options *options,
     }
     /* What was readable stands on stdout before the reason it ended. */
     (void)fflush(stdout);
-    code = reading_say(&reading);
+    code = reading_say(&reading, ADVICE_CAT);
     reading_close(&reading);
     return code;
 }

@@ -156,7 +156,8 @@ static void tell_titles(const struct joined *joined) {
     }
     if (count != 0) {
         say("%s: the lines above the header row differ from those of the first "
-            "file and were dropped (%zu file%s affected)",
+            "file and were dropped (%zu file%s affected); keep the input files "
+            "if you need those lines",
             first, count, count == 1 ? "" : "s");
     }
 }
@@ -174,7 +175,8 @@ static enum exit_code settle(struct joined *joined,
     }
     if (joined->early != NULL && !options->quiet) {
         say("warning: %s starts at an earlier time than the preceding input "
-            "%s; rows are kept in the order given",
+            "%s; rows are kept in the order given, so reorder the inputs if "
+            "you need time order",
             joined->early->path, joined->behind->path);
     }
     if (!options->quiet) {

@@ -355,7 +355,9 @@ static int show_all(struct show *show, struct fault *fault) {
                             "no numeric column '%s'; --column accepts a name "
                             "or an index from 0",
                             options->column)
-                : fault_set(fault, QRES_E_FOUND, "no numeric columns found");
+                : fault_set(fault, QRES_E_FOUND,
+                            "no numeric columns found; check the header row "
+                            "and the number format");
     }
     return result;
 }
@@ -372,9 +374,11 @@ static int take_gene(struct show *show, struct gene_copy *copy,
     result = gene_copy_load(copy, name, show->options->store, fault);
     if (result == QRES_OK &&
         qres_gene_program(&copy->gene, program) != QRES_OK) {
-        result = fault_set(fault, QRES_E_VERSION,
-                           "a %s gene cannot be used as a predictor",
-                           gene_kind_name(copy->gene.kind));
+        result =
+            fault_set(fault, QRES_E_VERSION,
+                      "a %s gene cannot be used as a predictor; give --gene a "
+                      "linear or code gene, such as one from `qres gene asm`",
+                      gene_kind_name(copy->gene.kind));
     }
     show->gene = copy->id;
     show->plan.program = program;

@@ -150,14 +150,16 @@ enum exit_code run_packets(const struct options *options) {
                                     "output; give -o a file name");
     }
     if (options->link != NULL && strcmp(action, "decode") == 0) {
-        return say_usage("packets", "--link applies only to encode; decode "
-                                    "reads the link header from IN");
+        return say_usage("packets",
+                         "--link applies only to encode; omit it, because IN "
+                         "contains the settings that decode requires");
     }
     if (options->link != NULL && (options->packet_rows != 0 ||
                                   options->learn != 0 || options->has_level)) {
-        return say_usage("packets",
-                         "--link cannot be combined with --rows, --learn or "
-                         "--level, because the link header fixes them");
+        return say_usage(
+            "packets",
+            "--link cannot be combined with --rows, --learn or --level, "
+            "because it reuses the settings of that packet file");
     }
     if (strcmp(action, "encode") == 0) {
         return encode(path, options);

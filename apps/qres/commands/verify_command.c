@@ -68,8 +68,10 @@ static enum exit_code say_faults(const struct verdict *verdict) {
     enum exit_code worst = EXIT_CODE_DONE;
 
     for (size_t i = 0; i < verdict->fault_count; i++) {
-        enum exit_code code =
-            fault_say_recovery(&verdict->faults[i], verdict->from.in.name);
+        enum exit_code code = fault_say_advice(
+            &verdict->faults[i], verdict->from.in.name,
+            "; restore a backup, or recover any readable rows with `qres cat`",
+            ADVICE_CAT);
 
         code = code == EXIT_CODE_DATA ? EXIT_CODE_NO : code;
         worst = code > worst ? code : worst;

@@ -117,7 +117,9 @@ static void say_timeless(const struct watch_tables *all) {
         const struct watch_table *table = &all->tables[i];
 
         if (table->timeless != 0) {
-            say("%s: skipped %zu row%s with a missing or implausible timestamp",
+            say("%s: skipped %zu row%s with a missing or implausible "
+                "timestamp; if that is unexpected, check --time and "
+                "--time-format",
                 table->path, table->timeless, table->timeless == 1 ? "" : "s");
         }
     }

@@ -127,8 +127,9 @@ def fit_numbers(column: Column, target: Target) -> None:
 
 def fit_text_column(column: Column, target: Target, has: str, gets: str) -> None:
     if column.logical.type == "decimal":
-        raise UsageError(f"{target.where} is in a text table, which cannot store "
-                         "decimals; convert them to floats, or rewrite the file")
+        raise UsageError(f"{target.where} cannot store Decimal values, because the "
+                         "file was created from text such as CSV; convert them to "
+                         "floats, or write all rows to a new file with qres.write")
     if has == gets == "timestamps":
         fit_times(column, target)
     elif has == gets != "strings":
@@ -151,8 +152,8 @@ def check_labels(column: Column, target: Target) -> None:
     if "labels" in column.traits and listed is not None:
         new = set(column.values[~column.nulls()].tolist()) - set(listed.tolist())
         if new:
-            raise UsageError(f"{target.where} has no category {min(new)}; rewrite the "
-                             "file to add it")
+            raise UsageError(f"{target.where} has no category {min(new)}; to add it, "
+                             "write all rows again with qres.write")
 
 
 def fit_column(column: Column, target: Target) -> None:

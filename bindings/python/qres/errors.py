@@ -75,11 +75,13 @@ CLASSES: dict[int, type[QresError]] = {
 
 
 # Of the command, as --time COLUMN: here it is the argument time.
-OPTION = re.compile(r"(?<=[ (])--([a-z][a-z-]+)( COLUMN)?")
+OPTION = re.compile(r"`qres [^`]*`|(?<=[ (])--([a-z][a-z-]+)( COLUMN)?")
 
 
 def own_words(text: str) -> str:
-    return OPTION.sub(lambda found: found[1].replace("-", "_"), text)
+    """Renames command-line options to arguments, except in a quoted command."""
+    return OPTION.sub(
+        lambda found: found[1].replace("-", "_") if found[1] else found[0], text)
 
 
 def make_error(code: int, text: str) -> QresError:

@@ -229,7 +229,8 @@ class File:
                 column.take(cells, count)
         if batch[0].left_out:
             notify(f"{self.path}: skipped {batch[0].left_out} malformed row(s) that "
-                   "do not match the columns of the table")
+                   "do not match the columns of the table; they remain in the file, "
+                   "and `qres decompress` restores them")
         ffi.release(rows)
 
 

@@ -107,7 +107,7 @@ class Watched:
             ffi.from_buffer("struct qres_expected[]", found))
         if code:
             raise UsageError(f"cannot estimate column \"{column}\" "
-                             f"(result code {code})")
+                             f"(result code {code}); please report this bug")
         return found[:, 0], found[:, 1], found[:, 2]
 
 

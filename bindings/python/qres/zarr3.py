@@ -57,7 +57,9 @@ class Qres(BytesBytesCodec):  # type: ignore[misc, unused-ignore]
         return chunk_spec.prototype.buffer.from_array_like(array.view("u1"))
 
     def compute_encoded_size(self, input_byte_length: int, _: Any) -> int:
-        raise UsageError("the size of a compressed chunk is not known in advance")
+        raise UsageError("the size of a compressed chunk is not known in advance; do "
+                         "not use this codec where Zarr requires a fixed size, such "
+                         "as for a shard index")
 
 
 register_codec("qres", Qres)

@@ -168,11 +168,11 @@ int fleet_fit(const struct fleet *fleet, uint8_t prior[QRES_PRIOR_SIZE],
     QRES_ASSERT(trainer != NULL); /* by fleet_learn */
     samples = qres_trainer_residuals(trainer);
     if (samples < RESIDUALS_MIN) {
-        return fault_set(
-            fault, QRES_E_DATA,
-            "too little training data: %" PRIu64
-            " usable numeric samples, but at least %d are required",
-            samples, RESIDUALS_MIN);
+        return fault_set(fault, QRES_E_DATA,
+                         "too little training data: %" PRIu64
+                         " usable numeric samples, but at least %d are "
+                         "required; supply more or longer files",
+                         samples, RESIDUALS_MIN);
     }
     return qres_trainer_fit(&choice, prior) == QRES_OK
                ? QRES_OK

@@ -63,7 +63,8 @@ static int take_cells(const struct sample_set *set, double *numbers, size_t max,
 
     if (set->left_out != 0) {
         return fault_set(fault, QRES_E_DATA,
-                         "contains non-numeric or out-of-range values");
+                         "contains non-numeric or out-of-range values; "
+                         "expected only finite numbers");
     }
     if (set->malformed_rows != 0) {
         return fault_set(fault, QRES_E_DATA,

@@ -210,7 +210,8 @@ static int fill_from_table(struct sample_set *set,
         }
         if (reader->columns[i].size != set->rows * sizeof *values) {
             return fault_set(reader->fault, QRES_E_DATA,
-                             "file changed while it was being read");
+                             "file changed while it was being read; retry when "
+                             "it is no longer being written");
         }
         for (size_t row = 0; row < set->rows; row++) {
             store_float(first + row * set->series_count * width, values[row],
@@ -253,7 +254,8 @@ static int load_table(struct sample_set *set, struct sample_reader *reader,
     }
     if (set->series_count == 0) {
         return fault_set(reader->fault, QRES_E_DATA,
-                         "no numeric columns found");
+                         "no numeric columns found; check the header row and "
+                         "the number format");
     }
     set->malformed_rows = reader->malformed_rows;
     set->series = calloc(set->series_count, sizeof *set->series);

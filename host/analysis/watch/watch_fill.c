@@ -189,7 +189,8 @@ static int copy_rows(struct fill *fill, struct qres_rows *texts,
         }
         if (result == QRES_OK && text->row_count != value->row_count) {
             result = fail(fill, QRES_E_DATA, fill->table->path,
-                          "file changed while it was being read");
+                          "file changed while it was being read; retry when it "
+                          "is no longer being written");
         }
         if (result == QRES_OK) {
             result = put_rows(fill, text, value, first);

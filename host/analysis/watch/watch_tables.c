@@ -478,8 +478,9 @@ static int open_table(struct watch_tables *all, struct watch_table *table,
         drop_strays(all, table);
     }
     if (result == QRES_OK && table->timeless == table->row_count) {
-        result = fail(error, QRES_E_ARG, table->path,
-                      "no row has a valid timestamp");
+        result = fail(
+            error, QRES_E_ARG, table->path,
+            "no row has a valid timestamp; check --time and --time-format");
     }
     if (result == QRES_OK) {
         result = choose_columns(all, table);

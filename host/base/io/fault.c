@@ -94,3 +94,80 @@ int fault_code(struct fault *fault, int result) {
                ? result
                : fault_set(fault, result, "%s", qres_result_text(result));
 }
+
+/*
+ * Whether the fault is damage in a .qres file. The test uses the reason,
+ * because struct qres_failure carries nothing else across the library's API.
+ */
+static bool is_damage(const struct fault *fault) {
+    static const char *const marks[] = {" chunk",
+                                        "corrupt file",
+                                        "cannot decode a page",
+                                        "cannot decode the",
+                                        "cannot restore the text",
+                                        "cannot read rows",
+                                        "cannot read timestamps"};
+    bool is_marked = false;
+
+    for (size_t i = 0; i < sizeof marks / sizeof marks[0]; i++) {
+        is_marked = is_marked || strstr(fault->reason, marks[i]) != NULL;
+    }
+    return is_marked &&
+           (fault->result == QRES_E_DATA || fault->result == QRES_E_CHECKSUM ||
+            fault->result == QRES_E_END || fault->result == QRES_E_LIMIT);
+}
+
+/* Whether the reason gives no cause other than the text of its result code. */
+static bool is_generic(const struct fault *fault) {
+    const char *text = qres_result_text(fault->result);
+    size_t size = strlen(fault->reason);
+
+    return size == 0 ||
+           (size >= strlen(text) &&
+            strcmp(fault->reason + size - strlen(text), text) == 0);
+}
+
+static const char *generic_remedy(int result) {
+    switch (result) {
+    case QRES_E_ARG:
+        return "; check the options, and report a bug if they are valid";
+    case QRES_E_SPACE:
+    case QRES_E_STATE:
+        return "; please report this bug";
+    case QRES_E_VERSION:
+        return "; a newer version of QRES may support it";
+    case QRES_E_LIMIT:
+        return "; see \"Exit codes and limits\" in the manual";
+    case QRES_E_DATA:
+    case QRES_E_CHECKSUM:
+    case QRES_E_END:
+    case QRES_E_RANGE:
+        return "; check the input, and report a bug if it is valid";
+    default:
+        return "";
+    }
+}
+
+const char *fault_remedy(const struct fault *fault, const char *corrupt,
+                         const char *truncated) {
+    if (strstr(fault->reason, "; ") != NULL) {
+        return "";
+    }
+    /* These remedies are here to keep them out of the WebAssembly decoder. */
+    if (strcmp(fault->reason, "not a .qres file") == 0) {
+        return "; create one with `qres compress`";
+    }
+    if (strcmp(fault->reason, "file is empty") == 0) {
+        return "; copy or create it again";
+    }
+    if (!is_damage(fault)) {
+        return is_generic(fault) ? generic_remedy(fault->result) : "";
+    }
+    if (strstr(fault->reason, "truncated file") == NULL) {
+        return corrupt;
+    }
+    /* Nothing can be recovered if the first chunk is incomplete. */
+    return fault->offset > QRES_MAGIC_SIZE
+               ? truncated
+               : "; no rows can be recovered, so obtain a complete copy";
+}

@@ -44,4 +44,14 @@ bool fault_is_outside(int result);
 /* QRES_E_IO (or _EXISTS, _FOUND) from errno: "cannot open: ...". */
 int fault_system(struct fault *fault, const char *action);
 
+/*
+ * Returns the text to print after a reason that names no remedy, or "".
+ * `corrupt` and `truncated` are the caller's advice for a damaged .qres file;
+ * like the result, each starts with "; ".
+ */
+const char *fault_remedy(const struct fault *fault, const char *corrupt,
+                         const char *truncated);
+/* The advice for callers of the library, who may not have the qres command. */
+#define FAULT_SEE_MANUAL "; see \"Recover a damaged file\" in the manual"
+
 #endif

@@ -56,7 +56,8 @@ static int begin_member(struct inflater *inflater, struct fault *fault) {
     }
     if (inflater->is_padded || *stream->next_in != 0x1f) {
         return fault_at(fault, QRES_E_DATA, packed_offset(inflater),
-                        "unexpected data after the end of the gzip stream");
+                        "unexpected data after the end of the gzip stream; "
+                        "unpack it first with gunzip");
     }
     inflater->is_between = false;
     return inflateReset(stream) == Z_OK
@@ -72,7 +73,7 @@ static int inflate_piece(struct inflater *inflater, struct fault *fault) {
     }
     if (code != Z_OK && code != Z_STREAM_END && code != Z_BUF_ERROR) {
         return fault_at(fault, QRES_E_DATA, packed_offset(inflater),
-                        "corrupt gzip file: %s",
+                        "corrupt gzip file: %s; obtain an intact copy",
                         inflater->stream.msg != NULL
                             ? inflater->stream.msg
                             : "a preset dictionary is required");
@@ -94,8 +95,9 @@ static int read_on(struct inflater *inflater, uint8_t *out, size_t size,
         result = refill(inflater, fault);
         if (result == QRES_OK && stream->avail_in == 0) {
             if (!inflater->is_between) {
-                result = fault_at(fault, QRES_E_END, packed_offset(inflater),
-                                  "truncated gzip file");
+                result =
+                    fault_at(fault, QRES_E_END, packed_offset(inflater),
+                             "truncated gzip file; obtain a complete copy");
             }
             break;
         }

@@ -143,7 +143,8 @@ int output_open(struct output *output, const char *path, bool force,
     if (stat(path, &status) == 0) {
         if (S_ISDIR(status.st_mode)) {
             fault->is_output = true;
-            return fault_set(fault, QRES_E_IO, "is a directory");
+            return fault_set(fault, QRES_E_IO,
+                             "is a directory; specify a file name");
         }
         if (!S_ISREG(status.st_mode)) {
             output->fd = open(path, O_WRONLY | O_CLOEXEC);
@@ -346,7 +347,8 @@ int output_print(struct output *output, struct fault *fault, const char *format,
     size = vsnprintf(text, sizeof text, format, arguments);
     va_end(arguments);
     if (size < 0 || (size_t)size >= sizeof text) {
-        return fault_set(fault, QRES_E_SPACE, "output line is too long");
+        return fault_set(fault, QRES_E_SPACE,
+                         "output line is too long; please report this bug");
     }
     return output_write(output, text, (size_t)size, fault);
 }

@@ -53,7 +53,8 @@ void output_revert(struct output *output, struct fault *fault) {
     }
     if (output->is_named && !undo_naming(output)) {
         extend_reason(fault, output->has_backup
-                                 ? "the old file remains as .NAME~XXXXXX"
+                                 ? "the old file remains in the same directory "
+                                   "under a hidden name, .NAME~XXXXXX"
                                  : "the new file was nevertheless created");
     }
     output->is_broken |= output->is_appending || output->is_named;

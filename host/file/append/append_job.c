@@ -62,8 +62,10 @@ static int read_schema(struct append_job *job, uint64_t offset,
     int result;
 
     if (offset == 0) {
-        return fault_at(fault, QRES_E_DATA, job->index.end,
-                        "cannot append: the file has no intact SCHEMA chunk");
+        return fault_at(
+            fault, QRES_E_DATA, job->index.end,
+            "cannot append: the file has no intact SCHEMA chunk (column "
+            "definitions); create a new file with `qres compress`");
     }
     file_reader_seek(&job->reader, offset);
     result = file_reader_next(&job->reader, &chunk, fault);
@@ -71,8 +73,10 @@ static int read_schema(struct append_job *job, uint64_t offset,
         result = file_reader_refuse(&job->reader, fault);
     }
     if (result == QRES_OK && !job->reader.has_schema) {
-        result = fault_at(fault, QRES_E_DATA, offset,
-                          "cannot append: the file has no intact SCHEMA chunk");
+        result = fault_at(
+            fault, QRES_E_DATA, offset,
+            "cannot append: the file has no intact SCHEMA chunk (column "
+            "definitions); create a new file with `qres compress`");
     }
     return result;
 }
@@ -141,7 +145,9 @@ int append_job_open(struct append_job *job, struct input *file,
     int result = QRES_OK;
 
     if (!file->can_seek) {
-        result = fault_set(fault, QRES_E_IO, "not a regular file");
+        result = fault_set(
+            fault, QRES_E_IO,
+            "not a regular file; pipes and devices cannot be appended to");
     }
     if (result == QRES_OK) {
         result = magic_read(file, format, &job->format, fault);
@@ -195,15 +201,17 @@ static int check_kind(const struct append_job *job, struct pack_job *next,
     }
     if (next->kind != job->tail.source.kind) {
         return fault_set(fault, QRES_E_ARG,
-                         "cannot append %s to a file created from %s",
+                         "cannot append %s to a file created from %s; convert "
+                         "the input, or compress it to a new file",
                          kinds[next->kind], kinds[job->tail.source.kind]);
     }
     for (uint32_t i = 1; next->kind != SOURCE_CSV && i < schema->column_count;
          i++) {
         if (schema->columns[i].type != schema->columns[0].type) {
-            return fault_set(fault, QRES_E_VERSION,
-                             "cannot append samples to a file whose channels "
-                             "have different types");
+            return fault_set(
+                fault, QRES_E_VERSION,
+                "cannot append samples to a file whose channels have different "
+                "types; compress them to a new file");
         }
     }
     next->channels = schema->column_count;

@@ -120,10 +120,11 @@ static int end_part(struct joined *joined) {
     joined->feed = NULL;
     close_part(joined, part);
     joined->at++;
-    return is_same
-               ? QRES_OK
-               : fault_set(joined->fault, QRES_E_IO,
-                           "%s changed while it was being read", part->path);
+    return is_same ? QRES_OK
+                   : fault_set(joined->fault, QRES_E_IO,
+                               "%s changed while it was being read; retry when "
+                               "it is no longer being written",
+                               part->path);
 }
 
 /* The next bytes of the text; *got = 0 at the end. */

@@ -151,15 +151,17 @@ static int check_kind(struct joined *joined, struct joined_part *part,
     if (result != QRES_OK) {
     } else if (size >= QRES_MAGIC_SIZE &&
                qres_magic_check(start) != QRES_E_DATA) {
-        result = fault_set(fault, QRES_E_DATA, "input is already a .qres file");
+        result = fault_set(
+            fault, QRES_E_DATA,
+            "input is already a .qres file; decompress it before joining");
     } else if (source_detect(start, size) == SOURCE_NPY) {
-        result = fault_set(
-            fault, QRES_E_DATA,
-            "input is a NumPy array, but --join accepts only text tables");
+        result = fault_set(fault, QRES_E_DATA,
+                           "input is a NumPy array, but --join accepts only "
+                           "text tables; convert it to UTF-8 CSV");
     } else if (source_detect(start, size) == SOURCE_RAW) {
-        result = fault_set(
-            fault, QRES_E_DATA,
-            "input is not UTF-8 text, but --join accepts only text tables");
+        result = fault_set(fault, QRES_E_DATA,
+                           "input is not UTF-8 text, but --join accepts only "
+                           "text tables; convert it to UTF-8 CSV");
     } else if (joined->table.choice.separator == 0) {
         struct qres_cell text = {start, size};
 
@@ -280,7 +282,8 @@ int joined_settle(struct joined *joined, const char *source,
     if (result == QRES_E_ARG) {
         return fault_set(
             fault, result,
-            follows ? "the existing file has no column \"%.100s\""
+            follows ? "the existing file has no column \"%.100s\"; `qres info` "
+                      "lists its columns"
                     : "column \"%.100s\" already exists; choose another name",
             source);
     }
@@ -341,7 +344,8 @@ int joined_follow(struct joined *joined, const struct source_format *source,
     }
     if (source->kind != SOURCE_CSV) {
         return fault_set(fault, QRES_E_ARG,
-                         "--join requires a file created from text tables");
+                         "--join requires a file created from text tables such "
+                         "as CSV; append without --join");
     }
     if (source->rewrite != NULL) {
         return fault_set(fault, QRES_E_ARG,

@@ -111,7 +111,8 @@ int magic_read(const struct input *in, unsigned wanted, uint16_t *format,
     return result == QRES_OK && wanted != 0 && *format > wanted
                ? fault_at(fault, QRES_E_VERSION, 6,
                           "the file has format %u.%u, which is newer than the "
-                          "requested format %u.%u",
+                          "requested format %u.%u; omit --for, or decompress "
+                          "the file and compress it again with --for",
                           magic[6], magic[7], wanted >> 8, wanted & 255)
                : result;
 }

@@ -28,14 +28,16 @@ static int read_chunk(const uint8_t *bytes, size_t size, uint8_t *prior,
     result = qres_chunk_unpack(bytes, size, QRES_PAYLOAD_MAX, &chunk);
     if (result == QRES_E_END) {
         return fault_at(fault, result, QRES_MAGIC_SIZE + size,
-                        "truncated prior file");
+                        "truncated prior file; copy it again, or recreate it "
+                        "with `qres train`");
     }
     if (result == QRES_OK) {
         result = qres_prior_unpack(&there, chunk.payload, chunk.payload_size);
     }
     if (result != QRES_OK) {
         return fault_at(fault, result, QRES_MAGIC_SIZE,
-                        "cannot read PRIOR chunk: %s",
+                        "cannot read the prior file: %s; copy it again, or "
+                        "recreate it with `qres train`",
                         qres_result_text(result));
     }
     if (there.bytes == NULL || chunk.size != size) {

@@ -46,7 +46,8 @@ int table_groups_open(struct table_groups *groups, const struct input *in,
     }
     if (result == QRES_OK && source.kind != SOURCE_CSV) {
         result = fault_set(fault, QRES_E_ARG,
-                           "the file was not created from a text table");
+                           "this operation requires a file created from "
+                           "delimited text such as CSV");
     }
     if (result == QRES_OK) {
         result = table_restorer_schema(&groups->table, &groups->reader, fault);

@@ -30,7 +30,8 @@ int time_key_columns(struct time_key *key, const struct qres_schema *schema,
         }
         if (column == UINT32_MAX) {
             return fault_set(fault, QRES_E_ARG,
-                             "--time: unknown column \"%.*s\"",
+                             "--time: unknown column \"%.*s\"; expected a name "
+                             "from the header row",
                              (int)strcspn(names, ","), names);
         }
         key->columns[key->count++] = column;

@@ -95,7 +95,8 @@ static int write_spooled_column(struct npy_output *output,
             result = got == size
                          ? output_write(out, output->column.data, size, fault)
                          : fault_set(fault, QRES_E_IO,
-                                     "a temporary file was truncated");
+                                     "a temporary file was truncated; check "
+                                     "the free disk space and retry");
         }
         offset += (uint64_t)output->array.channels * size;
     }

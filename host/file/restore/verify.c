@@ -263,9 +263,11 @@ static void add_rows(struct check *check, const struct qres_index_group *place,
 
         if (fault->has_offset && fault->offset >= place->offset &&
             fault->offset - place->offset < place->size) {
-            (void)snprintf(fault->reason + size, sizeof fault->reason - size,
-                           "; rows %" PRIu64 ":%" PRIu64 " cannot be read",
-                           first, first + place->row_count);
+            (void)snprintf(
+                fault->reason + size, sizeof fault->reason - size,
+                "; rows %" PRIu64 ":%" PRIu64
+                " cannot be read; select the others with `qres cat --rows`",
+                first, first + place->row_count);
         }
     }
 }

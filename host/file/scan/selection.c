@@ -14,9 +14,10 @@
 static int take_column(struct printer *printer, uint32_t column,
                        struct fault *fault) {
     if (printer->positions[column] != UINT32_MAX) {
-        return fault_set(fault, QRES_E_ARG,
-                         "--columns: column %u is listed twice",
-                         (unsigned)column);
+        return fault_set(
+            fault, QRES_E_ARG,
+            "--columns: column %u is listed twice; list each column once",
+            (unsigned)column);
     }
     printer->is_whole = printer->is_whole && column == printer->chosen_count;
     printer->positions[column] = printer->chosen_count;

@@ -72,7 +72,7 @@ static int refuse(const struct printer *printer,
     if (printer->column_count == 0) {
         return fault_set(fault, QRES_E_ARG,
                          "--from and --to require a timestamp column, but the "
-                         "file has none");
+                         "file has none; select by row number instead");
     }
     return fault_set(
         fault, QRES_E_ARG,
@@ -254,7 +254,7 @@ int selection_times(struct printer *printer, struct fault *fault) {
     if (printer->source.kind != SOURCE_CSV) {
         return fault_set(fault, QRES_E_ARG,
                          "--from and --to require a timestamp column, but the "
-                         "file has none");
+                         "file has none; select by row number instead");
     }
     result = find_times(printer, times, fault);
     if (result == QRES_OK && times->key.count != 0) {

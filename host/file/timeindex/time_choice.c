@@ -67,9 +67,11 @@ static int check_format(struct time_key *key, const struct qres_schema *schema,
     }
     return result != QRES_OK || reads
                ? result
-               : fault_set(fault, QRES_E_ARG,
-                           "--time-format: no cell in %.60s matches %s", name,
-                           key->format);
+               : fault_set(
+                     fault, QRES_E_ARG,
+                     "--time-format: no cell in %.60s matches %s; correct the "
+                     "format, or choose another column with --time",
+                     name, key->format);
 }
 
 int time_choice_check(const struct time_choice *choice, struct time_key *key,

@@ -204,10 +204,10 @@ static int cut_half(const char *path, const struct tail_fold *fold,
     result = input_open(&file, path, fault);
     if (result != QRES_OK || file.size <= fold->offset) {
     } else if (has_others(&file, fold->offset, fault)) {
-        result =
-            fault_set(fault, QRES_E_DATA,
-                      "the file was appended to during an interrupted merge of "
-                      "its write-ahead log (-tail); some rows may be in both");
+        result = fault_set(
+            fault, QRES_E_DATA,
+            "the file was appended to during an interrupted merge of "
+            "its write-ahead log (-tail); check both files for duplicate rows");
     } else if (!truncate_durably(path, fold->offset)) {
         result =
             fault_system(fault, "cannot remove a partially written row group");

@@ -193,7 +193,8 @@ int grow_check_names(const struct input *file, const struct row_text *names,
           (dialect.head.size != names->size ||
            memcmp(dialect.head.data, names->bytes, names->size) != 0)))) {
         result = fault_set(fault, QRES_E_DATA,
-                           "the existing file has different columns");
+                           "the existing file has different columns; write the "
+                           "new rows to another file");
     }
     qres_dialect_free(&dialect);
     append_job_close(&job);

@@ -138,9 +138,9 @@ int row_tail_open(struct row_tail *tail, const char *path,
                                 "cannot open the write-ahead log (-tail)");
         }
         if (flock(tail->fd, LOCK_EX | LOCK_NB) != 0) {
-            return fault_set(
-                fault, QRES_E_IO,
-                "file is locked by another process that is writing to it");
+            return fault_set(fault, QRES_E_IO,
+                             "file is locked by another process that is "
+                             "writing to it; retry when it has finished");
         }
         /* Whoever closed it just now has taken its name away. */
         if (!row_tail_has_name(tail)) {
@@ -170,9 +170,10 @@ int row_tail_borrow(struct row_tail *tail, const char *path, int fd,
         result = row_tail_read(tail, fault);
     }
     if (result == QRES_OK && tail->saved < size) {
-        result = fault_set(fault, QRES_E_DATA,
-                           "the write-ahead log (-tail) has lost rows that "
-                           "were written to it");
+        result = fault_set(
+            fault, QRES_E_DATA,
+            "the write-ahead log (-tail) is shorter than the data written to "
+            "it, so rows were lost; check whether another program modified it");
     }
     tail->saved = size;
     tail->rows.size = (size_t)size;
@@ -212,8 +213,9 @@ int row_tail_claim(struct row_tail *tail, const char *path, bool replaces,
     result = row_tail_open(tail, path, fault);
     return result == QRES_OK && tail->rows.size != 0 && !replaces
                ? fault_set(fault, QRES_E_EXISTS,
-                           "a write-ahead log (-tail) with rows already exists "
-                           "for this file; use -f to overwrite it")
+                           "a write-ahead log (-tail) with rows from an "
+                           "earlier recording already exists for this file; "
+                           "use -f to overwrite it")
                : result;
 }
 

@@ -215,11 +215,12 @@ int wal_batches_pack(struct qres_cell lines, struct append_job *job,
         result = read_schema_line(&in, &schema);
     }
     if (result == QRES_OK && job != NULL) {
-        result =
-            has_same_columns(&schema, job)
-                ? append_job_continue(job, next, fault)
-                : fault_set(fault, QRES_E_DATA,
-                            "the write-ahead log belongs to a different table");
+        result = has_same_columns(&schema, job)
+                     ? append_job_continue(job, next, fault)
+                     : fault_set(fault, QRES_E_DATA,
+                                 "the write-ahead log (-tail) has different "
+                                 "columns from the file; move it elsewhere to "
+                                 "use the file without its rows");
     }
     if (result == QRES_OK) {
         result = typed_packer_open(&packer, next, &schema, fault);
@@ -239,5 +240,7 @@ int wal_batches_pack(struct qres_cell lines, struct append_job *job,
     qres_buffer_free(&bytes);
     return result == QRES_OK || result == QRES_E_MEMORY
                ? fault_code(fault, result)
-               : fault_set(fault, result, "the write-ahead log is corrupt");
+               : fault_set(fault, result,
+                           "the write-ahead log (-tail) is corrupt; move it "
+                           "elsewhere to use the file without its rows");
 }

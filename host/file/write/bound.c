@@ -53,8 +53,10 @@ static int read_item(double *of, const struct qres_schema *columns,
     }
     column = column_find(columns, columns->column_count, item, name - 1);
     if (column == UINT32_MAX) {
-        return fault_set(fault, QRES_E_ARG, "%s: unknown column \"%.*s\"",
-                         option, (int)name - 1, item);
+        return fault_set(
+            fault, QRES_E_ARG,
+            "%s: unknown column \"%.*s\"; expected a name from the header row",
+            option, (int)name - 1, item);
     }
     of[column] = value;
     return QRES_OK;

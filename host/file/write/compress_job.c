@@ -25,9 +25,9 @@ int compress_job_open(struct compress_job *job,
                          fault);
     if (result == QRES_OK && job->pack.kind != SOURCE_CSV &&
         (time->columns != NULL || time->format != NULL)) {
-        result =
-            fault_set(fault, QRES_E_ARG,
-                      "--time and --time-format apply only to text tables");
+        result = fault_set(fault, QRES_E_ARG,
+                           "--time and --time-format apply only to text tables "
+                           "such as CSV; omit them");
     }
     if (result == QRES_OK) {
         result =

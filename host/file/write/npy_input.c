@@ -20,7 +20,8 @@ static int read_stored(const struct npy_input *input, uint64_t offset,
     result = input_read_at(&input->stored, offset, out, size, &got, fault);
     return result == QRES_OK && got != size
                ? fault_at(fault, QRES_E_END, offset + got,
-                          "truncated NumPy file: the array data is incomplete")
+                          "truncated NumPy file: the array data is incomplete; "
+                          "copy or save it again")
                : result;
 }
 
@@ -124,13 +125,14 @@ static int check_stored_size(const struct npy_input *input,
     if (size < array->head.size ||
         (size - array->head.size) / row_size < array->rows) {
         return fault_at(fault, QRES_E_END, size,
-                        "truncated NumPy file: the array data is incomplete");
+                        "truncated NumPy file: the array data is incomplete; "
+                        "copy or save it again");
     }
     end = array->head.size + array->rows * row_size;
-    return size == end
-               ? QRES_OK
-               : fault_at(fault, QRES_E_DATA, end,
-                          "unexpected data after the end of the NumPy array");
+    return size == end ? QRES_OK
+                       : fault_at(fault, QRES_E_DATA, end,
+                                  "unexpected data after the end of the NumPy "
+                                  "array; save one array per file");
 }
 
 int npy_input_open(struct npy_input *input, const struct qres_array *array,

@@ -263,11 +263,13 @@ static int refuse_rest(const struct pack_counts *counts,
                        struct fault *fault) {
     if (samples->note.size != 0 && counts->rows == samples->row_limit) {
         return fault_at(fault, QRES_E_DATA, counts->bytes - rest,
-                        "unexpected data after the end of the NumPy array");
+                        "unexpected data after the end of the NumPy array; "
+                        "save one array per file");
     }
     if (samples->note.size != 0) {
         return fault_at(fault, QRES_E_END, counts->bytes,
-                        "truncated NumPy file: the array data is incomplete");
+                        "truncated NumPy file: the array data is incomplete; "
+                        "copy or save it again");
     }
     return fault_at(
         fault, QRES_E_DATA, counts->bytes - rest,
@@ -368,11 +370,12 @@ static int compare_arrays(const struct pack_job *job,
         (array->type == job->type && array->channels == job->channels)) {
         return QRES_OK;
     }
-    return fault_set(fault, QRES_E_DATA,
-                     "cannot append an array with %u columns of %s to a file "
-                     "with %u columns of %s",
-                     (unsigned)array->channels, type_name(array->type),
-                     (unsigned)job->channels, type_name(job->type));
+    return fault_set(
+        fault, QRES_E_DATA,
+        "cannot append an array with %u columns of %s to a file with %u "
+        "columns of %s; convert the array, or compress it to a new file",
+        (unsigned)array->channels, type_name(array->type),
+        (unsigned)job->channels, type_name(job->type));
 }
 
 int pack_samples(const struct pack_job *job, struct pack_counts *counts,
@@ -428,7 +431,9 @@ int pack_detect(struct pack_job *job, uint32_t type, uint32_t channels,
     job->before_size = size;
     job->kind = source_detect(first, size);
     if (size >= QRES_MAGIC_SIZE && qres_magic_check(first) != QRES_E_DATA) {
-        return fault_set(fault, QRES_E_DATA, "input is already a .qres file");
+        return fault_set(fault, QRES_E_DATA,
+                         "input is already a .qres file; to compress it with "
+                         "other options, decompress it first");
     }
     if (job->kind == SOURCE_RAW && job->in->is_unpacked) {
         return fault_set(fault, QRES_E_ARG,

@@ -161,7 +161,8 @@ int table_head_detect(struct table_head *head, struct pack_job *job,
         return !is_chosen(head)
                    ? QRES_OK
                    : fault_set(fault, QRES_E_ARG,
-                               "--header and --skip apply only to text tables");
+                               "--header and --skip apply only to text tables "
+                               "such as CSV; omit them");
     }
     if (job->before == NULL && !is_chosen(head)) {
         return QRES_OK; /* the input is still to be read */
@@ -294,26 +295,28 @@ static int refuse_columns(const struct table_head *head, struct fault *fault) {
     const uint8_t *text;
 
     if (other == UINT32_MAX) {
-        return fault_at(fault, QRES_E_DATA, 0,
-                        "wrong number of columns: the input has %u, the "
-                        "existing file has %u",
-                        (unsigned)follow->columns,
-                        (unsigned)head->dialect.columns);
+        return fault_at(
+            fault, QRES_E_DATA, 0,
+            "wrong number of columns: the input has %u, the existing file has "
+            "%u; supply the same columns, or compress the input to a new file",
+            (unsigned)follow->columns, (unsigned)head->dialect.columns);
     }
     text = qres_dialect_name(&head->dialect, other, &size);
     (void)quote(text, size, own);
     (void)quote(follow->name.text, follow->name.size, name);
     if (other >= head->dialect.columns) {
-        return fault_at(fault, QRES_E_DATA, 0,
-                        "column %s is not in the existing file", name);
+        return fault_at(
+            fault, QRES_E_DATA, 0,
+            "column %s is not in the existing file; rename or remove it", name);
     }
     return other >= follow->columns
-               ? fault_at(
-                     fault, QRES_E_DATA, 0,
-                     "column %s of the existing file is missing from the input",
-                     own)
+               ? fault_at(fault, QRES_E_DATA, 0,
+                          "column %s of the existing file is missing from the "
+                          "input; add it, or use `qres append --join`",
+                          own)
                : fault_at(fault, QRES_E_DATA, 0,
-                          "column %u is named %s, but %s in the existing file",
+                          "column %u is named %s, but %s in the existing file; "
+                          "rename or reorder the columns",
                           (unsigned)other + 1, name, own);
 }
 
@@ -367,9 +370,10 @@ int table_head_follow(struct table_head *head, struct pack_job *job,
         head->follow.columns = head->dialect.columns;
         head->follow.other = UINT32_MAX;
         if (head->is_strange) {
-            return fault_set(fault, QRES_E_DATA,
-                             "most input lines are not JSON objects with the "
-                             "keys of the existing file");
+            return fault_set(
+                fault, QRES_E_DATA,
+                "most input lines are not JSON objects with the keys of the "
+                "existing file; compress the input to a new file");
         }
     } else if (result == QRES_OK && text.size != 0) {
         result = qres_dialect_append(&head->dialect, &head->choice, last, text,

@@ -93,21 +93,23 @@ static int look_at_rows(struct qres_union_candidate *candidate) {
         unsigned long long number = (unsigned long long)part->rows + 1;
 
         if (row.kind == QRES_UNION_BROKEN && row.cells > dialect->columns) {
-            return qres_union_refuse(
-                candidate->problem, row.offset,
-                "row %llu has %u cells, but the table has %u columns", number,
-                (unsigned)row.cells, (unsigned)dialect->columns);
+            return qres_union_refuse(candidate->problem, row.offset,
+                                     "row %llu has %u cells, but the table has "
+                                     "%u columns; correct the row",
+                                     number, (unsigned)row.cells,
+                                     (unsigned)dialect->columns);
         }
         if (row.kind == QRES_UNION_BROKEN) {
-            return qres_union_refuse(
-                candidate->problem, row.offset,
-                "row %llu has an unclosed quote or text after a closing quote",
-                number);
+            return qres_union_refuse(candidate->problem, row.offset,
+                                     "row %llu has an unclosed quote or text "
+                                     "after a closing quote; correct the row",
+                                     number);
         }
         if (row.kind == QRES_UNION_OTHER) {
-            return qres_union_refuse(candidate->problem, row.offset,
-                                     "a different header row follows row %llu",
-                                     number - 1);
+            return qres_union_refuse(
+                candidate->problem, row.offset,
+                "a different header row follows row %llu; split the file there",
+                number - 1);
         }
         part->is_clean &= row.kind == QRES_UNION_ROW && row.is_regular;
         if (row.kind == QRES_UNION_ROW) {
@@ -133,13 +135,15 @@ static int check_marks(const struct qres_union_candidate *candidate) {
     if (table->mark != 0 && table->mark != mark) {
         return qres_union_refuse(
             candidate->problem, UINT64_MAX,
-            "numbers use a decimal %s, but earlier input uses a decimal %s",
+            "numbers use a decimal %s, but earlier input uses a decimal %s; "
+            "convert the numbers to match",
             names[comma], names[!comma]);
     }
     if (comma && table->separator == ',') {
-        return qres_union_refuse(candidate->problem, UINT64_MAX,
-                                 "numbers use a decimal comma, but earlier "
-                                 "input is comma-delimited");
+        return qres_union_refuse(
+            candidate->problem, UINT64_MAX,
+            "numbers use a decimal comma, but earlier input is "
+            "comma-delimited; convert them to decimal points");
     }
     return QRES_OK;
 }

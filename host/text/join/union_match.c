@@ -100,7 +100,7 @@ static int compare_units(const struct qres_union_candidate *candidate,
             return qres_union_refuse(
                 candidate->problem, UINT64_MAX,
                 "unit mismatch: %.*s for column %.*s, but earlier input has "
-                "%.*s",
+                "%.*s; convert it",
                 own.size < 20 ? (int)own.size : 20, own.text,
                 column->name.size < 40 ? (int)column->name.size : 40,
                 column->name.data, known.size < 20 ? (int)known.size : 20,
@@ -124,10 +124,11 @@ static int match_names(struct qres_union_candidate *candidate) {
         if (layout->column[i] == QRES_UNION_NEW && table->fixed) {
             struct qres_cell name = qres_union_name(&layout->dialect, i);
 
-            return qres_union_refuse(
-                candidate->problem, UINT64_MAX,
-                "column \"%.*s\" is not in the existing file",
-                name.size < 80 ? (int)name.size : 80, name.text);
+            return qres_union_refuse(candidate->problem, UINT64_MAX,
+                                     "column \"%.*s\" is not in the existing "
+                                     "file; rename or remove it",
+                                     name.size < 80 ? (int)name.size : 80,
+                                     name.text);
         }
         if (layout->column[i] != QRES_UNION_NEW) {
             known++;
@@ -138,15 +139,17 @@ static int match_names(struct qres_union_candidate *candidate) {
         return result;
     }
     if (known == 0 && table->column_count != 0) {
-        return qres_union_refuse(candidate->problem, UINT64_MAX,
-                                 "no columns in common with earlier input");
+        return qres_union_refuse(
+            candidate->problem, UINT64_MAX,
+            "no columns in common with earlier input; check its header row, or "
+            "compress it separately");
     }
     if (table->column_count + layout->dialect.columns - known >=
         QRES_TABLE_COLUMNS_MAX) {
-        return qres_union_refuse(
-            candidate->problem, UINT64_MAX,
-            "the joined table would exceed the limit of %d columns",
-            QRES_TABLE_COLUMNS_MAX - 1);
+        return qres_union_refuse(candidate->problem, UINT64_MAX,
+                                 "the joined table would exceed the limit of "
+                                 "%d columns; join fewer files",
+                                 QRES_TABLE_COLUMNS_MAX - 1);
     }
     return QRES_OK;
 }
@@ -180,11 +183,12 @@ static int match_order(struct qres_union_candidate *candidate) {
         return QRES_OK;
     }
     if (layout->dialect.columns != recent->dialect.columns) {
-        return qres_union_refuse(candidate->problem, UINT64_MAX,
-                                 "found %u columns and no header row, but the "
-                                 "previous file has %u columns",
-                                 (unsigned)layout->dialect.columns,
-                                 (unsigned)recent->dialect.columns);
+        return qres_union_refuse(
+            candidate->problem, UINT64_MAX,
+            "found %u columns and no header row, but the previous file has %u "
+            "columns; add a header row",
+            (unsigned)layout->dialect.columns,
+            (unsigned)recent->dialect.columns);
     }
     memcpy(layout->column, recent->column,
            layout->dialect.columns * sizeof *layout->column);
@@ -213,7 +217,8 @@ static int match_first_names(struct qres_union_candidate *candidate) {
     if (dialect->columns != candidate->table->column_count) {
         return qres_union_refuse(
             candidate->problem, UINT64_MAX,
-            "found %u columns, but earlier input has %u and no header row",
+            "found %u columns, but earlier input has %u and no header row; add "
+            "header rows to all files",
             (unsigned)dialect->columns,
             (unsigned)candidate->table->column_count);
     }

@@ -175,18 +175,22 @@ static int read_dictionary(struct qres_array *array,
     char descr[16];
 
     if (!take(dictionary, '{')) {
-        return fail(problem, QRES_E_DATA, "the NumPy header has no dictionary");
+        return fail(problem, QRES_E_DATA,
+                    "the NumPy header has no dictionary; save the array again "
+                    "with numpy.save");
     }
     while (!take(dictionary, '}')) {
         if (!take_string(dictionary, key, sizeof key) ||
             !take(dictionary, ':')) {
             return fail(problem, QRES_E_DATA,
-                        "the NumPy header's dictionary is malformed");
+                        "the NumPy header's dictionary is malformed; save the "
+                        "array again with numpy.save");
         }
         if (strcmp(key, "descr") == 0) {
             if (!take_string(dictionary, descr, sizeof descr)) {
                 return fail(problem, QRES_E_RANGE,
-                            "structured NumPy arrays are not supported");
+                            "structured NumPy arrays are not supported; save a "
+                            "plain numeric array or a CSV file");
             }
             seen |= 1u;
         } else if (strcmp(key, "fortran_order") == 0) {
@@ -195,9 +199,9 @@ static int read_dictionary(struct qres_array *array,
                 array->is_fortran || take_word(dictionary, "False") ? 2u : 0u;
         } else if (strcmp(key, "shape") == 0) {
             if (!take_shape(dictionary, array)) {
-                return fail(
-                    problem, QRES_E_RANGE,
-                    "only one- and two-dimensional NumPy arrays are supported");
+                return fail(problem, QRES_E_RANGE,
+                            "only one- and two-dimensional NumPy arrays are "
+                            "supported; reshape the array to rows and columns");
             }
             seen |= 4u;
         }
@@ -205,7 +209,8 @@ static int read_dictionary(struct qres_array *array,
     }
     if (seen != 7u) {
         return fail(problem, QRES_E_DATA,
-                    "the NumPy header lacks descr, fortran_order or shape");
+                    "the NumPy header lacks descr, fortran_order or shape; "
+                    "save the array again with numpy.save");
     }
     for (unsigned i = 0; i < QRES_TYPE_BYTES; i++) {
         /* One byte has no order: |i1 and <i1 are the same. */
@@ -245,7 +250,8 @@ int qres_array_read_npy(struct qres_array *array, const uint8_t *data,
     }
     if (head > QRES_ARRAY_HEAD_MAX - from || head > size - from) {
         return fail(problem, QRES_E_DATA,
-                    "the NumPy header is truncated or too long");
+                    "the NumPy header is truncated or too long; save the array "
+                    "again with numpy.save");
     }
     dictionary.text = (const char *)data + from;
     dictionary.end = dictionary.text + head;
@@ -254,9 +260,9 @@ int qres_array_read_npy(struct qres_array *array, const uint8_t *data,
         return result;
     }
     if (found.channels == 0 || found.channels > QRES_COLUMNS_MAX) {
-        return fail(
-            problem, QRES_E_RANGE,
-            "the NumPy array has no columns or exceeds the limit of 4,096");
+        return fail(problem, QRES_E_RANGE,
+                    "the NumPy array has no columns or exceeds the limit of "
+                    "4,096; reshape it to 1 to 4,096 columns");
     }
     result = qres_buffer_put(&found.head, data, from + head);
     if (result != QRES_OK) {
