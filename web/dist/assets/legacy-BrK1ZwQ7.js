@@ -1,0 +1,1 @@
+import{vt as e}from"./index-Du6K6Wnh.js";e();
