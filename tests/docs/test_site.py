@@ -27,6 +27,13 @@ def broken_links(site):
                 yield f"{page.relative_to(site)}: {target}"
 
 
+def unrendered_markdown(site):
+    for page in site.rglob("*.html"):
+        text = re.sub(r"<code.*?</code>", "", page.read_text(), flags=re.DOTALL)
+        for found in re.findall(r"```|\|-{3}|\]\(", text):
+            yield f"{page.relative_to(site)}: {found}"
+
+
 def undocumented_functions(site):
     """Compares the headings with the declarations, found by another method."""
     for header in (ROOT / "include").rglob("*.h"):
@@ -48,6 +55,7 @@ def main():
         subprocess.run(["mkdocs", "build", "--strict", "--site-dir", site], cwd=ROOT,
                        check=True, stderr=subprocess.STDOUT)
         rows = {"links and anchors resolve": list(broken_links(site)),
+                "code blocks, tables and links render": list(unrendered_markdown(site)),
                 "every C function has an entry": list(undocumented_functions(site))}
     print(f"1..{len(rows)}")
     for number, (name, problems) in enumerate(rows.items(), 1):

@@ -110,4 +110,6 @@ def on_page_markdown(markdown: str, page: Any, config: Any, files: Any) -> str:
                                   posixpath.dirname(here) or ".")
         return f"{label}({there}{hash_sign}{anchor})"
 
+    # Python-Markdown does not recognise a fence with words after its language.
+    markdown = re.sub(r"^(```\w+) .*$", r"\1", markdown, flags=re.MULTILINE)
     return CODE_OR_LINK.sub(translate, markdown)
