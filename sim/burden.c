@@ -53,8 +53,8 @@ void judge_burden(struct sim_run *run) {
     }
     if (without == 0 || burden->looks == 0) {
         watch_find(run, 1,
-                   "check.burden requires a wrong clock (faults.wrong_clocks) "
-                   "and a first run without one");
+                   "check.burden compares traffic with the first run; set "
+                   "faults.wrong_clocks in later runs, but not in the first");
         return;
     }
     sent = (double)burden->bytes / (double)burden->looks * DAY_US /

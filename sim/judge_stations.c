@@ -157,8 +157,8 @@ static void judge_mishap(struct sim_run *run, enum sim_mishap mishap) {
     }
     watch_find(run,
                asked != 0 && (known < members || most * QRES_HOUR_US > asked),
-               "station %u %s from hour %llu: %u of %u nodes detect it, the "
-               "first after %u h and the last after %u h (limit: %llu h)",
+               "sensor %u %s from hour %llu: %u of %u nodes detect it after "
+               "%u to %u h (required: within %llu h)",
                mishaps[mishap].host, mishaps[mishap].what,
                (unsigned long long)(since / QRES_HOUR_US), known, members,
                least, most, (unsigned long long)(asked / QRES_HOUR_US));

@@ -84,8 +84,8 @@ static void judge_costs(struct sim_run *run) {
                    middle > 1000 ||
                        (most != 0 && merged_middle > most * 1000 / SIM_ALL),
                    "median prediction error of %u honest nodes, relative to "
-                   "zero weights: %.1f %% with their own weights, %.1f %% with "
-                   "the global model",
+                   "an untrained model: %.1f %% with their own weights, "
+                   "%.1f %% with the global model",
                    count, 0.1 * (double)middle, 0.1 * (double)merged_middle);
     }
     free(own);

@@ -73,8 +73,9 @@ static enum exit_code measure_row(struct summary *summary, struct row *row) {
     }
     row->is_measured = result == QRES_OK && files.count != 0;
     if (result == QRES_OK && files.count == 0) {
-        say("bench: skipped dataset %s: not found in %s", path,
-            summary->folder);
+        say("bench: skipped dataset %s: not found in %s; see "
+            "\"Benchmarks\" in the manual for its source",
+            path, summary->folder);
     }
     if (result != QRES_OK) {
         enum exit_code code = fault_say(&fault, path);

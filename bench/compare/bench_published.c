@@ -341,8 +341,9 @@ enum exit_code bench_published(const struct options *options) {
             worst = code > worst ? code : worst;
             rows[i].is_measured = false;
         } else if (!rows[i].is_measured) {
-            say("bench: skipped dataset %s: not found in %s", subjects[i].set,
-                options->operands[0]);
+            say("bench: skipped dataset %s: not found in %s; see "
+                "\"Benchmarks\" in the manual for its source",
+                subjects[i].set, options->operands[0]);
         }
         any = any || rows[i].is_measured;
     }

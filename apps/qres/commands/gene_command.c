@@ -377,7 +377,7 @@ enum exit_code run_gene(const struct options *options) {
             return say_usage(
                 "gene", "gene %s %s", word,
                 action->needs_operand
-                    ? "requires an argument: a file or the ID of a stored gene"
+                    ? "requires a predictor file or an ID from `qres gene list`"
                     : "does not accept arguments");
         }
         if (!action->needs_operand) {

@@ -148,7 +148,8 @@ enum exit_code run_stream(const struct options *options) {
     if (options->udp != NULL ? options->link == NULL
                              : options->output == NULL) {
         return say_usage("stream", "stream send requires either -o OUT, or "
-                                   "both --udp HOST:PORT and --link FILE");
+                                   "both --udp HOST:PORT and --link FILE, "
+                                   "where it writes the receiver's settings");
     }
     return send_stream(path, options);
 }

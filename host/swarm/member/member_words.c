@@ -120,7 +120,8 @@ const char *member_trouble_words(unsigned trouble) {
                        "or start more nodes",
         [MEMBER_YOUNG] = "waiting for its first global model",
         [MEMBER_UNCONFIRMED] =
-            "too few nodes confirm its model; wait, then check its links",
+            "too few nodes confirm its model; if this persists, run `qres "
+            "node peers` on it",
         [FLEET_UNWRITTEN] = "cannot write to its disk; check its free space"};
 
     return trouble < sizeof words / sizeof words[0]

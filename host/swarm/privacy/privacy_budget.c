@@ -129,8 +129,9 @@ int privacy_budget_open(struct privacy_budget *budget, const char *path,
     result = privacy_price(&budget->price, terms);
     if (result != QRES_OK) {
         return fault_set(fault, result,
-                         "no noise level satisfies the privacy settings; raise "
-                         "privacy or lower privacy-releases");
+                         "no noise level satisfies the privacy settings; "
+                         "increase the epsilon in `privacy`, or reduce "
+                         "`privacy-releases`");
     }
     if (stat(path, &status) != 0 && errno == ENOENT) {
         return QRES_OK;

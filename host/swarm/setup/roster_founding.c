@@ -86,7 +86,7 @@ static int take_join(struct census *census, const char *path,
                QRES_KEY_SIZE) != 0) {
         result = fault_set(fault, QRES_E_DATA,
                            "%s belongs to a different swarm from "
-                           "authority.key; move it out of the directory",
+                           "authority.key; move that join file elsewhere",
                            strrchr(path, '/') + 1);
     } else if (join.column_count != 0) {
         result = fault_set(

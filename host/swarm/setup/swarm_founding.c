@@ -232,9 +232,9 @@ static int open_authority(struct nursery *nursery, struct fault *fault) {
                   QRES_KEY_SIZE) == 0
                ? QRES_OK
                : fault_set(fault, QRES_E_DATA,
-                           "authority.key belongs to another swarm; put the "
-                           "join file in the directory that `qres swarm init` "
-                           "created for it");
+                           "the join file and the authority.key beside it "
+                           "belong to different swarms; run the command in "
+                           "the directory that has the matching key");
 }
 
 int swarm_replace(const char *file, uint64_t *serial, struct fault *fault) {

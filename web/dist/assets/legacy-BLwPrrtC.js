@@ -1,0 +1,1 @@
+import{vt as e}from"./index-lfd__NX7.js";e();

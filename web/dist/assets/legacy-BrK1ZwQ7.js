@@ -1,1 +1,0 @@
-import{vt as e}from"./index-Du6K6Wnh.js";e();
