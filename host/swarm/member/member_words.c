@@ -116,12 +116,11 @@ const char *member_trouble_words(unsigned trouble) {
         [MEMBER_FOREIGN] =
             "reached only by another swarm; check its join file and port",
         [MEMBER_CLOCK] = "clock differs from its peers; synchronise it",
-        [MEMBER_FEW] = "fewer than 5 nodes have published a model update; wait "
-                       "or start more nodes",
+        [MEMBER_FEW] =
+            "fewer than 5 nodes have published; wait or start more nodes",
         [MEMBER_YOUNG] = "waiting for its first global model",
         [MEMBER_UNCONFIRMED] =
-            "too few nodes confirm its model; if this persists, run `qres "
-            "node peers` on it",
+            "too few nodes confirm its model; check `qres node peers` on it",
         [FLEET_UNWRITTEN] = "cannot write to its disk; check its free space"};
 
     return trouble < sizeof words / sizeof words[0]
