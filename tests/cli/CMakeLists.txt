@@ -24,9 +24,12 @@ qres_test(cli.manual LABELS cli
   COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/check_manual.sh $<TARGET_FILE:qres>)
 
 # The examples and option values in the help work with the real programs.
-qres_test(cli.help LABELS cli TIMEOUT 900
-  COMMAND ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/test_help.py
-          $<TARGET_FILE_DIR:qres>)
+# The test is about the texts, which are the same with sanitizers.
+if(NOT QRES_SANITIZE)
+  qres_test(cli.help LABELS cli TIMEOUT 900
+    COMMAND ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/test_help.py
+            $<TARGET_FILE_DIR:qres>)
+endif()
 
 # Where threads are watched for races, the cases that have some.
 if(QRES_SANITIZE STREQUAL thread)
