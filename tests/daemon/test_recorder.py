@@ -607,6 +607,8 @@ def reads_each_line_once(node: Node) -> None:
                 file.flush()
                 time.sleep(0.01)
                 file.write("5\n")
+        if number == 0:  # a moved file is found only if its position was saved
+            node.wait_for(lambda: node.status().get("rows_safe"))
         if number == KILLS // 4:
             log.rename(f"{log}.1")
             log.write_text("a,b\n")
@@ -616,7 +618,8 @@ def reads_each_line_once(node: Node) -> None:
     node.wait_for(lambda: node.rows()[-1:] == rows[-1:], PATIENCE_S + KILLS)
     process.terminate()
     assert node.end(process) == 0
-    assert node.rows()[1:] == rows
+    found = node.rows()[1:]
+    assert found == rows, f"{len(found)} of {len(rows)} rows, from {found[:1]}"
     assert node.rows("x.text")[1:] == words
 
 
