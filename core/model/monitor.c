@@ -14,6 +14,7 @@
 #define LOST_LENGTH   4  /* below, this very update would be lost */
 #define LOW_LENGTH    12 /* below, too few digits are left */
 #define HIGH_LENGTH   26 /* above, it may saturate before the next window */
+#define VECTOR_LENGTH 17 /* bits of the largest value of a vector, at least */
 #define WORD_LENGTH   32 /* saturated */
 #define VALUE_LIMIT   ((int64_t)32767 << 16) /* a mantissa, exactly */
 #define RETREAT       8                      /* of the scale after saturation */
@@ -139,6 +140,43 @@ int qres_update_unpack(int64_t *gradients, const uint8_t *in) {
     return result == QRES_OK
                ? qres_bfp_decode(&block, QRES_MASTER_BITS - in[0], gradients)
                : result;
+}
+
+/* value * 2^shift, rounded towards 0 and saturated. */
+static int32_t shift_value(int32_t value, int shift) {
+    uint64_t size = qres_abs64(value);
+
+    size = shift < 0 ? size >> -shift : size << (shift < 32 ? shift : 32);
+    size = size < INT32_MAX ? size : INT32_MAX;
+    return value < 0 ? -(int32_t)size : (int32_t)size;
+}
+
+void qres_monitor_scale(struct qres_monitor *monitor, const int32_t *values,
+                        size_t count, unsigned fraction, unsigned scale_max,
+                        int32_t *out) {
+    uint64_t bits = 0;
+    int shift;
+
+    QRES_ASSERT(fraction <= 62 && scale_max <= QRES_LOSS_SCALE_MAX);
+    for (size_t i = 0; i < count; i++) {
+        bits |= qres_abs64(values[i]);
+    }
+    if (!monitor->is_fixed) {
+        unsigned length = qres_bit_length64(bits) + 16;
+
+        monitor->scale = 0;
+        while (
+            monitor->scale < scale_max &&
+            (bits == 0 || length + monitor->scale < VECTOR_LENGTH + fraction)) {
+            monitor->scale += RETREAT;
+        }
+    }
+    shift = 16 + monitor->scale - (int)fraction;
+    monitor->zeros = 0;
+    for (size_t i = 0; i < count && out != NULL; i++) {
+        out[i] = shift_value(values[i], shift);
+        monitor->zeros += out[i] == 0 && values[i] != 0;
+    }
 }
 
 uint32_t qres_monitor_vanished(const struct qres_monitor *monitor) {

@@ -13,8 +13,14 @@
 
 /* How many slots a window can hold. */
 static inline uint32_t held_capacity(const struct qres_swarm_policy *policy) {
-    return 2u * policy->authors +
-           2u * policy->speakers * (policy->ripening + 2u);
+    uint32_t shards = qres_policy_shards(policy);
+    uint32_t rounds = policy->ripening + 2u;
+
+    /* A vector swarm publishes in S rounds and then pauses for G. */
+    if (qres_policy_length(policy) != 0 && shards < rounds) {
+        rounds = shards < 2 ? 2 : shards;
+    }
+    return 2u * policy->authors * shards + 2u * policy->speakers * rounds;
 }
 
 static inline const struct qres_held *
@@ -179,6 +185,39 @@ static inline uint32_t held_find(const struct qres_window *window,
         from++;
     }
     return from;
+}
+
+/*
+ * The same, for the slot that carries the same shard as one of `round`. Only in
+ * a vector swarm can there be several shards.
+ */
+static inline uint32_t held_find_shard(const struct qres_window *window,
+                                       uint32_t from, uint32_t to,
+                                       uint64_t author, uint64_t round) {
+    uint32_t step_rounds = qres_policy_step_rounds(&window->policy);
+
+    from = held_find(window, from, to, author);
+    while (from < to && step_rounds > 1 &&
+           held_round(window, &held_list(window)[from]) % step_rounds !=
+               round % step_rounds) {
+        from = held_find(window, from + 1, to, author);
+    }
+    return from;
+}
+
+/* The bytes of the slot at an index of the list. */
+static inline const uint8_t *held_bytes(const struct qres_window *window,
+                                        uint32_t index) {
+    return qres_window_bytes(window, held_list(window)[index].place);
+}
+
+/* The error that its author reported, Q0.16. */
+static inline uint16_t held_error(const struct qres_window *window,
+                                  uint32_t index) {
+    const uint8_t *bytes = held_bytes(window, index);
+
+    return qres_load16(bytes + qres_slot_tail(bytes, window->policy.dimension) +
+                       9);
 }
 
 #endif

@@ -16,7 +16,7 @@
 #include "merge.h"
 
 /* Shell sort with the gaps of Knuth, The Art of Computer Programming, 5.2.1. */
-static void sort(int32_t *values, size_t count) {
+void qres_merge_sort(int32_t *values, size_t count) {
     for (size_t gap = count > 40   ? 40
                       : count > 13 ? 13
                                    : 4;
@@ -34,22 +34,25 @@ static void sort(int32_t *values, size_t count) {
     }
 }
 
+int64_t qres_merge_divide(int64_t sum, uint64_t count) {
+    uint64_t size = qres_abs64(sum) / count;
+    uint64_t rest = qres_abs64(sum) - size * count;
+
+    size += 2 * rest + (size & 1) > count;
+    return sum < 0 ? -(int64_t)size : (int64_t)size;
+}
+
 int32_t qres_merge_trimmed(int32_t *values, size_t count) {
     size_t trimmed = merge_trimmed_count(count);
     uint64_t kept = count - 2 * trimmed;
     int64_t sum = 0;
-    uint64_t size;
-    uint64_t rest;
 
     QRES_ASSERT(count >= 1 && count <= QRES_AUTHORS_MAX);
-    sort(values, count);
+    qres_merge_sort(values, count);
     for (size_t i = trimmed; i < count - trimmed; i++) {
         sum += values[i];
     }
-    size = qres_abs64(sum) / kept;
-    rest = qres_abs64(sum) - size * kept;
-    size += 2 * rest + (size & 1) > kept;
-    sum = sum < 0 ? -(int64_t)size : (int64_t)size;
+    sum = qres_merge_divide(sum, kept);
     /* What is promised: the mean is among the values that were kept. */
     QRES_ASSERT(sum >= values[trimmed] && sum <= values[count - trimmed - 1]);
     return (int32_t)sum;

@@ -6,7 +6,13 @@
 #ifndef QRES_MERGE_H
 #define QRES_MERGE_H
 
-#include "qres/window.h"
+#include "qres/aggregate.h"
+
+/* Sorts in ascending order. */
+void qres_merge_sort(int32_t *values, size_t count);
+
+/* sum / count, rounded half to even. */
+int64_t qres_merge_divide(int64_t sum, uint64_t count);
 
 /* Values that are left out at each end. */
 static inline size_t merge_trimmed_count(size_t count) {
@@ -15,5 +21,19 @@ static inline size_t merge_trimmed_count(size_t count) {
 
 /* Variance of those that qres_merge_trimmed() kept, Q16.16, of its result. */
 int32_t qres_merge_variance(const int32_t *values, size_t count, int32_t mean);
+
+/*
+ * Multiplies a freshness weight by the reputation of an author, as seen by the
+ * node `own`. Returns 0 for an author that is distrusted.
+ */
+static inline uint16_t merge_weigh(const struct qres_reputation *reputation,
+                                   uint64_t own, uint64_t author,
+                                   uint16_t freshness) {
+    unsigned points = author == own
+                          ? QRES_POINTS_MOST
+                          : qres_reputation_points(reputation, author);
+
+    return (uint16_t)(points < QRES_POINTS_LEAST ? 0 : points * freshness);
+}
 
 #endif

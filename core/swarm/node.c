@@ -118,6 +118,24 @@ static void see_if_parked(struct step *step, uint64_t round) {
     node->parked = (uint8_t)is_parked;
 }
 
+/*
+ * In the last round of a training step, all links get the node's digest at
+ * once: their averagers wait for it (spec/vector.md 5).
+ */
+static void announce_step(struct step *step) {
+    struct qres_node *node = step->node;
+
+    if (!is_vector_swarm(step) || node->authors == 0 ||
+        (node->round + 1) % qres_policy_step_rounds(step->policy) != 0) {
+        return;
+    }
+    for (unsigned i = 0; i < QRES_ACTIVE_MAX; i++) {
+        if (node->links[i].state == LINK_OPEN) {
+            sooner(&node->links[i].due_us, step->now_us + flush_us(step));
+        }
+    }
+}
+
 void qres_node_advance(struct step *step) {
     const struct qres_swarm_policy *policy = step->policy;
     struct qres_node *node = step->node;
@@ -144,6 +162,7 @@ void qres_node_advance(struct step *step) {
         (void)qres_node_notice(step, QRES_NOTE_SINGULAR);
     }
     see_if_founded_well(step);
+    announce_step(step);
     qres_speak_plan(step);
 }
 

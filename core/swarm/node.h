@@ -50,6 +50,16 @@ static inline int take_check(struct step *step) {
     return 1;
 }
 
+static inline int is_vector_swarm(const struct step *step) {
+    return qres_policy_length(step->policy) != 0;
+}
+
+/* Whether the swarm's model is the predictor of the node's own mind. */
+static inline int shares_predictor(const struct step *step) {
+    return step->parts->mind != NULL && !is_vector_swarm(step) &&
+           step->policy->dimension == QRES_LAG_COUNT;
+}
+
 /* Notes something for the host, whose values the caller fills in. */
 struct qres_notice *qres_node_notice(struct step *step, enum qres_note note);
 

@@ -17,7 +17,8 @@
 
 /* Larger models are not told to newcomers: those wait for slots. */
 static int is_told(const struct step *step) {
-    return step->policy->dimension <= QRES_SUMMARY_DIMENSION_MAX;
+    return step->policy->dimension <= QRES_SUMMARY_DIMENSION_MAX &&
+           !is_vector_swarm(step);
 }
 
 /* What a link showed last is a state of this node's, or both have none. */
@@ -156,13 +157,17 @@ static int is_nobody(const struct step *step) {
 static int is_mute(const struct step *step) {
     const struct qres_node *node = step->node;
     uint64_t spread = step->policy->ripening + 2u;
+    const struct qres_window *window = step->window;
+    uint32_t first = node->round < spread
+                         ? 0
+                         : held_before(window, node->round - spread + 1);
     uint32_t recent = 0;
 
-    while (recent < step->window->count &&
-           held_round(step->window, qres_window_held(step->window, recent)) +
-                   spread >
-               node->round) {
-        recent++;
+    /* The shards of one author are one witness. */
+    for (uint32_t i = first; i < window->count && recent < WITNESSES_MIN; i++) {
+        recent += !is_vector_swarm(step) ||
+                  held_find(window, first, i,
+                            held_author(window, &held_list(window)[i])) == i;
     }
     return node->join.state == QRES_JOIN_VERIFYING && recent < WITNESSES_MIN &&
            node->round > node->begun + spread;

@@ -19,8 +19,7 @@ static int is_kin(const struct step *step,
 }
 
 static int is_judge(const struct step *step) {
-    return step->parts->judge != NULL && step->parts->mind != NULL &&
-           step->policy->dimension == QRES_LAG_COUNT;
+    return step->parts->judge != NULL && shares_predictor(step);
 }
 
 /* 1 if there are samples to measure by. */

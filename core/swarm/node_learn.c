@@ -45,8 +45,7 @@ void qres_learn_sample(struct step *step, int64_t sample) {
 }
 
 void qres_learn_weights(struct step *step, const int32_t *weights) {
-    if (step->parts->mind != NULL &&
-        step->policy->dimension == QRES_LAG_COUNT) {
+    if (shares_predictor(step)) {
         /* The mind judges them on its own samples, and may refuse. */
         (void)qres_mind_install_weights(step->parts->mind, step->parts->desk,
                                         weights);

@@ -26,14 +26,30 @@ void qres_speak_plan(struct step *step) {
 
     node->speak_us = NEVER;
     if (step->parts->config->relays || !node->join.may_speak ||
+        (is_vector_swarm(step) && step->parts->model == NULL) ||
         node->round < node->quiet_until || node->spoken > node->round ||
         epoch < own->first_epoch || epoch > own->last_epoch ||
+        node->round % qres_policy_step_rounds(step->policy) >=
+            qres_policy_shards(step->policy) ||
         !qres_ticket_wins(step->policy, qres_ticket(own, node->round))) {
         return;
     }
     /* Not all at once, and near enough to travel together. */
     node->speak_us = begin + step->policy->period_us / 64 +
                      qres_rng_below(&node->rng, step->policy->period_us / 64);
+}
+
+/* The shard that qres_averager_prepare() has set. */
+static void take_shard(const struct step *step,
+                       struct qres_statement *statement) {
+    const int32_t *shard = step->parts->model;
+    uint32_t extra = (uint32_t)shard[step->policy->dimension];
+
+    memcpy(statement->values, shard, step->policy->dimension * sizeof *shard);
+    statement->error = (uint16_t)extra;
+    statement->scale =
+        (uint8_t)(extra >> QRES_SHARD_SCALE_SHIFT & QRES_SLOT_SCALE_MAX);
+    statement->is_short |= (extra & QRES_SHARD_IS_SHORT) != 0;
 }
 
 static void make_statement(struct step *step,
@@ -44,7 +60,9 @@ static void make_statement(struct step *step,
     memset(statement, 0, sizeof *statement);
     statement->is_short =
         qres_regime_policy((enum qres_regime)step->node->regime)->short_form;
-    if (parts->mind != NULL) {
+    if (is_vector_swarm(step)) {
+        take_shard(step, statement);
+    } else if (parts->mind != NULL) {
         int32_t error = qres_mind_relative_error(parts->mind).raw;
 
         qres_mind_weights(parts->mind, statement->values);

@@ -4,7 +4,9 @@
  * Room: swarm. Spec: spec/protocol.md 6.
  *
  * window -> newest ripe slot of each author -> without those accused by more
- * than half -> trimmed mean of each coordinate (merge.c) -> weights, digest
+ * than half -> the policy's rule (merge.c, aggregate.c) -> weights, digest
+ *
+ * The state of a vector swarm has a digest but no weights: averager_model.c.
  */
 #include "qres/window.h"
 
@@ -14,16 +16,11 @@
 #include <string.h>
 
 /* What the tail of a slot holds (4.1), from its beginning. */
-enum { TAIL_DIGEST = 1, TAIL_ERROR = 9, TAIL_ACCUSED = 11 };
-
-static const uint8_t *bytes_of(const struct qres_window *window,
-                               uint32_t index) {
-    return qres_window_bytes(window, held_list(window)[index].place);
-}
+enum { TAIL_DIGEST = 1, TAIL_ACCUSED = 11 };
 
 static const uint8_t *tail_of(const struct qres_window *window,
                               uint32_t index) {
-    const uint8_t *bytes = bytes_of(window, index);
+    const uint8_t *bytes = held_bytes(window, index);
 
     return bytes + qres_slot_tail(bytes, window->policy.dimension);
 }
@@ -71,7 +68,7 @@ static unsigned drop_accused(const struct qres_window *window, uint16_t *chosen,
 
     for (unsigned i = 0; i < count; i++) {
         const uint8_t *tail = tail_of(window, chosen[i]);
-        unsigned accused = qres_slot_accused(bytes_of(window, chosen[i]));
+        unsigned accused = qres_slot_accused(held_bytes(window, chosen[i]));
 
         for (size_t k = 0; k < accused; k++) {
             uint64_t author = qres_load64(tail + TAIL_ACCUSED + 8 * k);
@@ -91,23 +88,94 @@ static unsigned drop_accused(const struct qres_window *window, uint16_t *chosen,
     return left;
 }
 
+/* The chosen slots of a state as the input of an aggregation. */
+struct chosen {
+    const struct qres_window *window;
+    const uint16_t *indexes;
+};
+
+static int32_t chosen_value(const void *context, size_t member, size_t index) {
+    const struct chosen *chosen = context;
+
+    return qres_slot_value(held_bytes(chosen->window, chosen->indexes[member]),
+                           index);
+}
+
+static void weigh_freshness(const struct qres_window *window,
+                            const struct qres_state *state, uint16_t *weights) {
+    uint16_t ages[QRES_AUTHORS_MAX] = {0};
+
+    for (size_t i = 0; i < state->authors; i++) {
+        const struct qres_held *held =
+            &held_list(window)[state->work.chosen[i]];
+
+        ages[i] = (uint16_t)(state->round - held_round(window, held));
+    }
+    qres_aggregate_freshness(ages, state->authors, weights);
+}
+
+static void apply_rule(const struct qres_window *window,
+                       struct qres_state *state) {
+    const struct chosen chosen = {window, state->work.chosen};
+    struct qres_updates updates = {chosen_value, &chosen, NULL, state->authors,
+                                   state->dimension};
+    uint16_t weights[QRES_AUTHORS_MAX];
+
+    if ((window->policy.reserved & QRES_POLICY_FRESHNESS) != 0) {
+        weigh_freshness(window, state, weights);
+        updates.weights = weights;
+    }
+    qres_aggregate(&updates, qres_policy_rule(&window->policy), state->values);
+}
+
+void qres_state_view(const struct qres_state *state,
+                     const struct qres_window *window,
+                     const struct qres_reputation *reputation, uint64_t own,
+                     int32_t *view) {
+    const struct chosen chosen = {window, state->work.chosen};
+    uint16_t weights[QRES_AUTHORS_MAX];
+    uint32_t factors[QRES_AUTHORS_MAX];
+    const struct qres_updates updates = {chosen_value, &chosen, weights,
+                                         state->authors, state->dimension};
+
+    QRES_ASSERT(state->authors >= QRES_STATE_AUTHORS_MIN &&
+                qres_policy_length(&window->policy) == 0);
+    weigh_freshness(window, state, weights);
+    for (size_t i = 0; i < state->authors; i++) {
+        const struct qres_held *held = &held_list(window)[chosen.indexes[i]];
+
+        weights[i] =
+            merge_weigh(reputation, own, held_author(window, held), weights[i]);
+    }
+    memcpy(view, state->values, state->dimension * sizeof *view);
+    qres_aggregate_factors(&updates, view, factors);
+    qres_aggregate_move(&updates, factors, view);
+}
+
 static void merge(const struct qres_window *window, struct qres_state *state) {
+    int is_trimmed = qres_policy_rule(&window->policy) == QRES_RULE_TRIMMED;
     int32_t *column = state->work.column;
     size_t count = state->authors;
 
     QRES_ASSERT(count >= QRES_STATE_AUTHORS_MIN && count <= QRES_AUTHORS_MAX);
+    if (!is_trimmed) {
+        apply_rule(window, state);
+    }
     for (size_t j = 0; j < state->dimension; j++) {
         for (size_t i = 0; i < count; i++) {
             column[i] =
-                qres_slot_value(bytes_of(window, state->work.chosen[i]), j);
+                qres_slot_value(held_bytes(window, state->work.chosen[i]), j);
         }
-        state->values[j] = qres_merge_trimmed(column, count);
+        if (is_trimmed) {
+            state->values[j] = qres_merge_trimmed(column, count);
+        } else {
+            qres_merge_sort(column, count);
+        }
         state->variance[j] =
             qres_merge_variance(column, count, state->values[j]);
     }
     for (size_t i = 0; i < count; i++) {
-        column[i] =
-            qres_load16(tail_of(window, state->work.chosen[i]) + TAIL_ERROR);
+        column[i] = held_error(window, state->work.chosen[i]);
     }
     state->error = (uint16_t)qres_merge_trimmed(column, count);
 }
@@ -118,6 +186,26 @@ static void push_number(struct qres_blake3 *hash, uint64_t number,
 
     qres_store64(bytes, number);
     qres_blake3_push(hash, bytes, size);
+}
+
+/* The newest final slot of each author and shard, in the window's order. */
+static void push_shards(const struct qres_window *window, uint64_t round,
+                        struct qres_blake3 *hash) {
+    const struct qres_swarm_policy *policy = &window->policy;
+    const struct qres_held *list = held_list(window);
+    uint32_t end = round < policy->ripening
+                       ? 0
+                       : held_before(window, round - policy->ripening + 1);
+
+    for (uint32_t i = end; i-- > 0;) {
+        uint64_t own = held_round(window, &list[i]);
+
+        if (own + policy->history > round &&
+            held_find_shard(window, i + 1, end, held_author(window, &list[i]),
+                            own) == end) {
+            qres_blake3_push(hash, list[i].name, QRES_SLOT_NAME);
+        }
+    }
 }
 
 static void make_digest(const struct qres_window *window,
@@ -141,6 +229,9 @@ static void make_digest(const struct qres_window *window,
         qres_blake3_push(hash, held_list(window)[state->work.chosen[i]].name,
                          QRES_SLOT_NAME);
     }
+    if (qres_policy_length(&window->policy) != 0) {
+        push_shards(window, state->round, hash);
+    }
     for (uint32_t i = 0; i < window->banned_count; i++) {
         if (banned[i].end + window->policy.history > state->round) {
             push_number(hash, banned[i].author, 8);
@@ -161,7 +252,9 @@ int qres_window_state(const struct qres_window *window, uint64_t round,
     count = choose(window, round, state->work.chosen);
     state->authors = (uint16_t)drop_accused(window, state->work.chosen, count);
     state->dropped = (uint16_t)(count - state->authors);
-    if (state->authors >= QRES_STATE_AUTHORS_MIN) {
+    if (qres_policy_length(&window->policy) != 0) {
+        state->error = UINT16_MAX;
+    } else if (state->authors >= QRES_STATE_AUTHORS_MIN) {
         merge(window, state);
     }
     make_digest(window, state);
@@ -173,7 +266,7 @@ static int shows(const struct qres_window *window, uint32_t index,
                  uint64_t round) {
     const struct qres_held *held = &held_list(window)[index];
 
-    return (bytes_of(window, index)[1] & QRES_SLOT_HAS_DIGEST) != 0 &&
+    return (held_bytes(window, index)[1] & QRES_SLOT_HAS_DIGEST) != 0 &&
            held_round(window, held) - tail_of(window, index)[0] == round;
 }
 

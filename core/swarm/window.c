@@ -33,8 +33,9 @@ static uint32_t old_limit(const struct qres_window *window) {
     uint32_t authors = window->policy.authors;
 
     QRES_ASSERT(authors != 0);
-    return 2 * authors -
-           (window->banned_count < authors ? window->banned_count : authors);
+    return qres_policy_shards(&window->policy) *
+           (2 * authors -
+            (window->banned_count < authors ? window->banned_count : authors));
 }
 
 static int is_past(const struct qres_window *window, uint64_t round) {
@@ -201,14 +202,14 @@ static struct qres_banned remove_banned(struct qres_window *window,
     return gone;
 }
 
-/* Drops an author's slots, and one more if the limit fell below the count. */
+/* Drops an author's slots, and more if the limit fell below the count. */
 static void drop_author(struct qres_window *window, uint64_t author) {
     for (uint32_t i = window->count; i-- > 0;) {
         if (held_author(window, &held_list(window)[i]) == author) {
             remove_held(window, i);
         }
     }
-    if (held_before(window, fringe_begin(window)) > old_limit(window)) {
+    while (held_before(window, fringe_begin(window)) > old_limit(window)) {
         remove_held(window, 0);
     }
 }
@@ -319,9 +320,11 @@ void qres_window_advance(struct qres_window *window, uint64_t round) {
     old = held_before(window, fringe_begin(window));
     to = old;
     for (uint32_t i = old; i-- > 0;) {
-        if (!is_past(window, held_round(window, &list[i])) &&
-            old - to < old_limit(window) &&
-            held_find(window, to, old, held_author(window, &list[i])) == old) {
+        uint64_t own = held_round(window, &list[i]);
+
+        if (!is_past(window, own) && old - to < old_limit(window) &&
+            held_find_shard(window, to, old, held_author(window, &list[i]),
+                            own) == old) {
             list[--to] = list[i];
         } else {
             qres_places_free(window, list[i].place);
@@ -351,7 +354,7 @@ static int foresee(const struct qres_window *window,
         return QRES_WINDOW_NEW;
     }
     old = held_before(window, fringe_begin(window));
-    other = held_find(window, 0, old, slot->author);
+    other = held_find_shard(window, 0, old, slot->author, slot->round);
     return other < old &&
                    held_round(window, &held_list(window)[other]) > slot->round
                ? QRES_WINDOW_PASSED
@@ -421,7 +424,7 @@ static int make_room(struct qres_window *window, const struct qres_slot *slot) {
 
         from = 0;
         to = held_before(window, fringe_begin(window));
-        other = held_find(window, from, to, slot->author);
+        other = held_find_shard(window, from, to, slot->author, slot->round);
         if (other < to) {
             remove_held(window, other);
             return 1;

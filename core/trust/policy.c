@@ -66,9 +66,52 @@ static int fits(uint32_t value, uint32_t least, uint32_t most) {
     return value >= least && value <= most;
 }
 
+int qres_policy_set_vector(struct qres_swarm_policy *policy, uint32_t length) {
+    uint32_t dimension = QRES_DIMENSION_MAX;
+    uint32_t shards;
+
+    while (dimension > 1 &&
+           4 + 2 * QRES_SLOT_SIZE_MAX(dimension) > qres_policy_room(policy)) {
+        dimension--;
+    }
+    shards = (length + dimension - 1) / dimension;
+    if (!fits(length, 1, QRES_LENGTH_MAX) || shards > QRES_SHARDS_MAX ||
+        !fits(policy->fleet, 1, QRES_SPEAKERS_MAX)) {
+        return QRES_E_RANGE;
+    }
+    policy->dimension = (uint16_t)((length + shards - 1) / shards);
+    policy->speakers = (uint16_t)policy->fleet;
+    policy->authors = (uint16_t)(policy->fleet < 5 ? 5 : policy->fleet);
+    policy->history = QRES_HISTORY_MAX;
+    policy->norm = 1000u << 16;
+    policy->reserved = QRES_POLICY_CLIPPED | QRES_POLICY_FRESHNESS |
+                       length << QRES_POLICY_LENGTH_SHIFT;
+    return QRES_OK;
+}
+
+/* Requires that the other fields are in range. */
+static int has_valid_options(const struct qres_swarm_policy *policy) {
+    uint32_t length = qres_policy_length(policy);
+    uint32_t options = policy->reserved & UINT16_MAX;
+    uint32_t rule = options & (QRES_POLICY_CLIPPED | QRES_POLICY_MEAN);
+
+    if (options >= 2 * QRES_POLICY_FORECAST ||
+        rule == (QRES_POLICY_CLIPPED | QRES_POLICY_MEAN) ||
+        (rule == 0 && (options & QRES_POLICY_FRESHNESS) != 0)) {
+        return 0;
+    }
+    if (length == 0) {
+        return (options & QRES_POLICY_FORECAST) == 0;
+    }
+    return fits(length, policy->dimension, QRES_LENGTH_MAX) &&
+           qres_policy_shards(policy) <= QRES_SHARDS_MAX &&
+           2 * qres_policy_step_rounds(policy) <= policy->history &&
+           policy->fleet <= policy->speakers &&
+           fits(policy->norm, 1, (uint32_t)INT16_MAX << 16);
+}
+
 static int is_in_range(const struct qres_swarm_policy *policy) {
     return policy->period_us >= 1000000 && policy->fleet >= 1 &&
-           policy->reserved <= QRES_POLICY_SHORT_STORMS &&
            fits(policy->speakers, 1, QRES_SPEAKERS_MAX) &&
            fits(policy->history, 8, QRES_HISTORY_MAX) &&
            fits(policy->authors, 5, QRES_AUTHORS_MAX) &&
@@ -77,7 +120,8 @@ static int is_in_range(const struct qres_swarm_policy *policy) {
            fits(policy->dimension, 1, QRES_DIMENSION_MAX) &&
            fits(policy->datagram, 100, 1200) &&
            4 + 2 * QRES_SLOT_SIZE_MAX(policy->dimension) <=
-               qres_policy_room(policy);
+               qres_policy_room(policy) &&
+           has_valid_options(policy);
 }
 
 static void pack(const struct qres_swarm_policy *policy, uint8_t *out) {

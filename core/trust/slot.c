@@ -93,7 +93,10 @@ static int is_tail(const uint8_t *bytes, const uint8_t *tail) {
 static int has_flags(const struct qres_swarm_policy *policy, uint8_t flags) {
     unsigned form = flags & ~(2u * QRES_SLOT_HAS_DIGEST - 1);
 
-    return form == 0 || (policy->reserved == QRES_POLICY_SHORT_STORMS &&
+    if (qres_policy_length(policy) != 0) {
+        form &= QRES_SLOT_IS_SHORT | QRES_SLOT_IS_SCALED; /* any scale */
+    }
+    return form == 0 || ((policy->reserved & QRES_POLICY_SHORT_STORMS) != 0 &&
                          (form == QRES_SLOT_IS_SHORT ||
                           form == (QRES_SLOT_IS_SHORT | QRES_SLOT_IS_SCALED)));
 }
@@ -140,7 +143,9 @@ int qres_slot_check(struct qres_slot *slot,
     }
     ticket = qres_ticket(certificate, slot->round);
     if ((certificate->roles & QRES_ROLE_MEMBER) == 0 ||
-        !qres_ticket_wins(policy, ticket)) {
+        !qres_ticket_wins(policy, ticket) ||
+        slot->round % qres_policy_step_rounds(policy) >=
+            qres_policy_shards(policy)) {
         return QRES_E_STATE;
     }
     if (!qres_slot_model_check(policy, slot->bytes)) {
@@ -174,6 +179,7 @@ void qres_slot_open(const struct qres_slot *slot,
     memcpy(statement->digest, tail + 1, sizeof statement->digest);
     statement->error = qres_load16(tail + 9);
     statement->is_short = (slot->bytes[1] & QRES_SLOT_IS_SHORT) != 0;
+    statement->scale = (uint8_t)qres_slot_scale(slot->bytes);
     statement->accused_count = (uint8_t)qres_slot_accused(slot->bytes);
     QRES_ASSERT(statement->accused_count <= QRES_ACCUSED_MAX);
     for (size_t i = 0; i < statement->accused_count; i++) {

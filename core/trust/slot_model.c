@@ -83,7 +83,8 @@ static void write_model(const struct qres_swarm_policy *policy,
     size_t count = policy->dimension;
     uint32_t largest = largest_of(values, count);
 
-    if (!statement->is_short || policy->reserved != QRES_POLICY_SHORT_STORMS ||
+    if (!statement->is_short ||
+        (policy->reserved & QRES_POLICY_SHORT_STORMS) == 0 ||
         scale(largest, SHORT_DROP, cut) > INT16_MAX) {
         slot[1] = 0;
         write_blocks(values, count, cut, slot + QRES_SLOT_MODEL);
@@ -114,17 +115,23 @@ void qres_slot_model_write(const struct qres_swarm_policy *policy,
                            struct qres_statement *statement, uint8_t *slot) {
     int32_t *values = statement->values;
     size_t count = policy->dimension;
+    unsigned scale_bits =
+        qres_policy_length(policy) != 0 ? statement->scale : 0u;
+    uint32_t norm = qres_policy_norm(policy, scale_bits);
 
+    QRES_ASSERT(scale_bits % 8 == 0 && scale_bits <= QRES_SLOT_SCALE_MAX);
     for (size_t i = 0; i < count; i++) {
         values[i] = values[i] > VALUE_MAX    ? VALUE_MAX
                     : values[i] < -VALUE_MAX ? -VALUE_MAX
                                              : values[i];
     }
-    write_model(policy, statement, 0, slot);
-    if (!is_within(slot, count, policy->norm)) {
-        qres_clip(values, count, policy->norm);
+    /* Rounding a shard up could take the whole vector beyond the limit. */
+    write_model(policy, statement, qres_policy_shards(policy) > 1, slot);
+    if (!is_within(slot, count, norm)) {
+        qres_clip(values, count, norm);
         write_model(policy, statement, 1, slot);
     }
+    slot[1] |= (uint8_t)(scale_bits / 8 << 6);
     /* What is written is what readers take. */
     QRES_ASSERT(qres_slot_model_check(policy, slot));
 }
@@ -159,11 +166,12 @@ static int is_short_model(const uint8_t *slot, size_t count) {
 int qres_slot_model_check(const struct qres_swarm_policy *policy,
                           const uint8_t *slot) {
     const uint8_t *in = slot + QRES_SLOT_MODEL;
+    uint32_t norm = qres_policy_norm(policy, qres_slot_scale(slot));
     struct qres_bfp block;
 
     if ((slot[1] & QRES_SLOT_IS_SHORT) != 0) {
         return is_short_model(slot, policy->dimension) &&
-               is_within(slot, policy->dimension, policy->norm);
+               is_within(slot, policy->dimension, norm);
     }
     for (size_t i = 0; i < policy->dimension; i += BLOCK) {
         size_t left = policy->dimension - i;
@@ -175,5 +183,5 @@ int qres_slot_model_check(const struct qres_swarm_policy *policy,
         }
         in += QRES_BFP_SIZE(part);
     }
-    return is_within(slot, policy->dimension, policy->norm);
+    return is_within(slot, policy->dimension, norm);
 }

@@ -54,6 +54,23 @@ QRES_API void qres_update_pack(struct qres_monitor *monitor,
 QRES_MUST_CHECK QRES_API int qres_update_unpack(int64_t *gradients,
                                                 const uint8_t *in);
 
+/*
+ * Scales a vector of any length so that it survives rounding to Q16.16. The
+ * scale is the smallest multiple of 8 that gives the largest value 17 bits.
+ *
+ *   monitor    inout           gets the scale, unless it is fixed; `zeros`
+ *                              becomes the number of values that vanished
+ *   values     in     [count]  in units of 2^-fraction
+ *   fraction   in              0 to 62
+ *   scale_max  in              a multiple of 8, at most QRES_LOSS_SCALE_MAX
+ *   out        out    [count]  in units of 2^-(16 + scale), rounded towards 0
+ *                              and saturated; NULL: only choose the scale
+ */
+QRES_API void qres_monitor_scale(struct qres_monitor *monitor,
+                                 const int32_t *values, size_t count,
+                                 unsigned fraction, unsigned scale_max,
+                                 int32_t *out);
+
 /* Share of the window's mantissas that vanished, Q16. */
 QRES_API uint32_t qres_monitor_vanished(const struct qres_monitor *monitor);
 

@@ -253,6 +253,13 @@ struct qres_judge {
     struct qres_measure measure; /* scratch */
 };
 
+/*
+ * In a vector swarm, parts.model has one more value after the d of a shard: the
+ * error in bits 0 to 15, the scale in bits 16 to 20, and this flag.
+ */
+#define QRES_SHARD_SCALE_SHIFT 16
+#define QRES_SHARD_IS_SHORT    (1 << 24)
+
 /* What belongs to a node besides its own struct; the same at every step. */
 struct qres_node_parts {
     const struct qres_node_config *config;
@@ -262,7 +269,8 @@ struct qres_node_parts {
     struct qres_mind *mind;      /* of its stream; NULL: it learns elsewhere */
     struct qres_mind_desk *desk; /* scratch of minds, with a mind only */
     struct qres_cures *cures;    /* with a mind only */
-    const int32_t *model;        /* without a mind: d values, Q16.16 */
+    const int32_t *model;        /* without a mind: d values, Q16.16; in a
+                                    vector swarm set by qres/averager.h */
     uint16_t model_error;        /* and its relative error, Q0.16 */
     struct qres_node_work *work; /* scratch, free between two steps */
     struct qres_assembly *assemblies; /* for small datagrams, or NULL */

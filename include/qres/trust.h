@@ -53,8 +53,23 @@ struct qres_signer {
 #define QRES_SPEAKERS_MAX 64
 #define QRES_RIPENING_MAX 63
 
-/* Members in a storm may say their models in Q8.8. */
-#define QRES_POLICY_SHORT_STORMS 1u
+/* Options of a policy. Release 0.3 rejects all but the first. */
+#define QRES_POLICY_SHORT_STORMS 1u  /* members in a storm publish in Q8.8 */
+#define QRES_POLICY_CLIPPED      2u  /* aggregate by QRES_RULE_CLIPPED */
+#define QRES_POLICY_MEAN         4u  /* or by QRES_RULE_MEAN */
+#define QRES_POLICY_FRESHNESS    8u  /* with either: old updates weigh less */
+#define QRES_POLICY_FORECAST     16u /* the vector holds forecast weights */
+#define QRES_POLICY_LENGTH_SHIFT 16  /* bits 16 to 31: length of the vector */
+
+#define QRES_LENGTH_MAX 8192 /* weights of a vector swarm */
+#define QRES_SHARDS_MAX 64   /* updates that carry one vector */
+
+/* How updates are aggregated: qres/aggregate.h. */
+enum qres_rule {
+    QRES_RULE_TRIMMED, /* trimmed mean of each coordinate */
+    QRES_RULE_CLIPPED, /* mean of clipped offsets around the median */
+    QRES_RULE_MEAN     /* plain mean; one attacker controls it */
+};
 
 /* What all members of a swarm have in common; the authority signs it. */
 struct qres_swarm_policy {
@@ -70,8 +85,36 @@ struct qres_swarm_policy {
     uint16_t dimension; /* d: 1..QRES_DIMENSION_MAX */
     uint16_t datagram;  /* largest datagram, bytes, 100..1200 */
     uint32_t norm;      /* C: greatest L2 norm of a model, Q16.16; 0: none */
-    uint32_t reserved;  /* options: 0 or QRES_POLICY_SHORT_STORMS */
+    uint32_t reserved;  /* options: QRES_POLICY_* */
 };
+
+static inline enum qres_rule
+qres_policy_rule(const struct qres_swarm_policy *policy) {
+    return (enum qres_rule)(policy->reserved >> 1 & 3);
+}
+
+/* Weights of a vector swarm (spec/vector.md); 0 for any other swarm. */
+static inline uint32_t
+qres_policy_length(const struct qres_swarm_policy *policy) {
+    return policy->reserved >> QRES_POLICY_LENGTH_SHIFT;
+}
+
+/* S: the updates, one per round, that carry a member's model. */
+static inline uint32_t
+qres_policy_shards(const struct qres_swarm_policy *policy) {
+    uint32_t length = qres_policy_length(policy);
+
+    return length <= policy->dimension ? 1
+                                       : (length - 1) / policy->dimension + 1;
+}
+
+/* L: the rounds of one training step; 1 unless this is a vector swarm. */
+static inline uint32_t
+qres_policy_step_rounds(const struct qres_swarm_policy *policy) {
+    return qres_policy_length(policy) == 0
+               ? 1
+               : qres_policy_shards(policy) + policy->ripening;
+}
 
 #define QRES_PIECE_HEAD 5 /* bytes before a piece of a datagram */
 /*
@@ -100,6 +143,17 @@ QRES_API uint16_t qres_policy_ripening(unsigned loss);
  * and changes what it wants otherwise; for other models also the norm.
  */
 QRES_API void qres_policy_init(struct qres_swarm_policy *policy);
+
+/*
+ * Turns a policy into that of a vector swarm with the default rule, freshness
+ * decay and a norm limit of 1000. Set `fleet` and `datagram` first.
+ *
+ * Returns 0, or QRES_E_RANGE, leaving the policy unchanged, if the fleet is not
+ * 1 to QRES_SPEAKERS_MAX, or the length is not 1 to QRES_LENGTH_MAX or needs
+ * more than QRES_SHARDS_MAX updates.
+ */
+QRES_MUST_CHECK QRES_API int
+qres_policy_set_vector(struct qres_swarm_policy *policy, uint32_t length);
 
 /*
  * Founds a swarm: fills `swarm` from the rest, signs as the authority.
@@ -174,6 +228,7 @@ QRES_API int qres_ticket_wins(const struct qres_swarm_policy *policy,
 #define QRES_SLOT_HAS_DIGEST 8
 #define QRES_SLOT_IS_SHORT   16 /* the model is in Q8.8, not in BFP-16 */
 #define QRES_SLOT_IS_SCALED  32 /* and 2^8 times as large */
+#define QRES_SLOT_SCALE_MAX  24 /* bits 6 and 7: qres_slot_scale() */
 
 /*
  * Where the parts of a slot begin: the model; age, digest, error, accused. A
@@ -195,6 +250,8 @@ struct qres_statement {
     uint16_t error; /* relative prediction error, Q0.16, saturated */
     uint64_t accused[QRES_ACCUSED_MAX]; /* authors it would ban, rising */
     uint8_t is_short; /* 1: in Q8.8, where the policy has that and it fits */
+    uint8_t scale;    /* vector swarms only: values are 2^scale times as large;
+                         0, 8, 16 or 24 */
 };
 
 /* A slot whose form was read; `bytes` are the wire's and not copied. */
@@ -266,6 +323,11 @@ static inline unsigned qres_slot_accused(const uint8_t *bytes) {
     return bytes[1] & 7;
 }
 
+/* The values of a slot in a vector swarm are 2^this times their true size. */
+static inline unsigned qres_slot_scale(const uint8_t *bytes) {
+    return 8u * (bytes[1] >> 6);
+}
+
 /* Where age, digest, error and accused begin in the bytes of a slot. */
 static inline size_t qres_slot_tail(const uint8_t *bytes, size_t dimension) {
     return (bytes[1] & QRES_SLOT_IS_SHORT) != 0
@@ -299,6 +361,13 @@ static inline int32_t qres_slot_value(const uint8_t *bytes, size_t index) {
     mantissa = (int32_t)bits - (bits > INT16_MAX ? 65536 : 0);
     return shift >= 0 ? qres_int32((uint32_t)mantissa << (shift & 31))
                       : qres_asr32(mantissa, (unsigned)-shift & 31);
+}
+
+/* The norm limit for values that are scaled by 2^scale; 0: there is none. */
+static inline uint32_t qres_policy_norm(const struct qres_swarm_policy *policy,
+                                        unsigned scale) {
+    return policy->norm > UINT32_MAX >> scale ? UINT32_MAX
+                                              : policy->norm << scale;
 }
 
 /* Clips a vector to an L2 norm, integers only, towards zero. */

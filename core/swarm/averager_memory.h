@@ -1,0 +1,46 @@
+/*
+ * averager_memory.h: the arrays that follow a struct qres_averager.
+ *
+ * Module: swarm. Spec: spec/vector.md.
+ *
+ *     contributors [M] | model [N] | submission [N] | shard [d + 1] |
+ *     indexes [M][S], into the window's list
+ */
+#ifndef AVERAGER_MEMORY_H
+#define AVERAGER_MEMORY_H
+
+#include "qres/averager.h"
+
+static inline struct qres_contributor *
+averager_contributors(struct qres_averager *averager) {
+    return (struct qres_contributor *)(averager + 1);
+}
+
+static inline int32_t *averager_model(struct qres_averager *averager) {
+    return (int32_t *)(averager_contributors(averager) +
+                       averager->policy.authors);
+}
+
+static inline int32_t *averager_submission(struct qres_averager *averager) {
+    return averager_model(averager) + qres_policy_length(&averager->policy);
+}
+
+static inline int32_t *averager_shard(struct qres_averager *averager) {
+    return averager_submission(averager) +
+           qres_policy_length(&averager->policy);
+}
+
+static inline uint16_t *averager_indexes(struct qres_averager *averager) {
+    return (uint16_t *)(averager_shard(averager) + averager->policy.dimension +
+                        1);
+}
+
+/*
+ * Computes the global model from the node's window. Returns 1 if it is a new
+ * one; otherwise the previous model stays.
+ */
+int qres_averager_compute(struct qres_averager *averager,
+                          const struct qres_node *node,
+                          const struct qres_node_parts *parts);
+
+#endif
