@@ -257,13 +257,14 @@ static const struct cli_option option_table[] = {
      FIELD(state), KNOWN_BY(QUERY) | KNOWN_BY(NODE) | KNOWN_BY(CERT), 0,
      OPTION_TEXT},
     {"nodes", "N", NULL,
-     "for init: number of nodes, from 1 to 999, or from 3 to 16 with "
+     "for init: number of nodes, from 1 to 999, at most 64 with --vector, or "
+     "from 3 to 16 with "
      "--neighbours (required)",
      FIELD(nodes), KNOWN_BY(SWARM), 0, OPTION_COUNT},
     {"contacts", "LIST", NULL,
      "for init: up to 4 bootstrap addresses, as ADDRESS:PORT,...",
      FIELD(contacts), KNOWN_BY(SWARM), 0, OPTION_TEXT},
-    {"network", "KIND", "wifi=0 radio=1 bad=2",
+    {"network", "KIND", "wifi=1 radio=2 bad=3",
      "for init: packet loss to tolerate: wifi (up to 50 %, default), radio (70 "
      "%) or bad (90 %)",
      FIELD(network), KNOWN_BY(SWARM), 0, OPTION_CHOICE},
@@ -282,6 +283,27 @@ static const struct cli_option option_table[] = {
      "given as NAME[:STEP[@MIDDLE]],... with the resolution STEP (default: "
      "0.1) and the centre MIDDLE of the range of values (default: 0)",
      FIELD(neighbours), KNOWN_BY(SWARM), 0, OPTION_TEXT},
+    {"vector", "N", NULL,
+     "for init: create a vector swarm, which averages N weights of your own "
+     "model, from 1 to 8192",
+     FIELD(vector), KNOWN_BY(SWARM), 0, OPTION_COUNT},
+    {"norm", "X", NULL,
+     "for init with --vector: reject weights whose Euclidean norm exceeds X, "
+     "from 0.001 to 32767 (default: 1000)",
+     FIELD(norm), KNOWN_BY(SWARM), 0, OPTION_TEXT},
+    {"aggregation", "RULE", "clipped=2 trimmed=1 mean=3",
+     "for init: how updates are combined: clipped (mean of clipped offsets "
+     "around the median; default with --vector), trimmed (trimmed mean; "
+     "default otherwise) or mean (not robust)",
+     FIELD(aggregation), KNOWN_BY(SWARM), 0, OPTION_CHOICE},
+    {"no-freshness", NULL, NULL,
+     "for init: give old updates the same weight as new ones, as the trimmed "
+     "mean always does",
+     FIELD(no_freshness), KNOWN_BY(SWARM), 0, OPTION_FLAG},
+    {"short-storms", NULL, NULL,
+     "for init: let nodes in a storm (a period of high error) publish shorter, "
+     "less precise updates in Q8.8",
+     FIELD(short_storms), KNOWN_BY(SWARM), 0, OPTION_FLAG},
     {"audit", "PERCENT", NULL,
      "for roster: require norm proofs only for this share of the models, "
      "selected at random after aggregation; 25 is typical (default: every "

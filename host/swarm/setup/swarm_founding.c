@@ -67,15 +67,37 @@ static void be_neighbours(const struct swarm_founding *founding,
     policy->norm = 0;
 }
 
+static void set_options(const struct swarm_founding *founding,
+                        struct qres_swarm_policy *policy) {
+    static const uint32_t rules[] = {
+        [SWARM_AGGREGATION_TRIMMED] = 0,
+        [SWARM_AGGREGATION_CLIPPED] =
+            QRES_POLICY_CLIPPED | QRES_POLICY_FRESHNESS,
+        [SWARM_AGGREGATION_MEAN] = QRES_POLICY_MEAN | QRES_POLICY_FRESHNESS};
+
+    if (founding->aggregation != SWARM_AGGREGATION_DEFAULT) {
+        policy->reserved &=
+            ~(QRES_POLICY_CLIPPED | QRES_POLICY_MEAN | QRES_POLICY_FRESHNESS);
+        policy->reserved |= rules[founding->aggregation];
+    }
+    if (founding->no_freshness) {
+        policy->reserved &= ~QRES_POLICY_FRESHNESS;
+    }
+    if (founding->short_storms) {
+        policy->reserved |= QRES_POLICY_SHORT_STORMS;
+    }
+    if (founding->norm != 0) {
+        policy->norm = founding->norm;
+    }
+}
+
 /*
  * Slots ripen for as long as they take to spread at the losses of the network,
  * in 255ths: spec/protocol.md 6.1.
  */
-static int found_policy(const struct swarm_founding *founding,
-                        struct nursery *nursery) {
+int swarm_founding_policy(const struct swarm_founding *founding,
+                          struct qres_swarm_policy *policy) {
     static const uint8_t losses[] = {128, 179, 230};
-    struct qres_signer signer = node_keys_signer(&nursery->authority);
-    struct qres_swarm_policy *policy = &nursery->policy;
 
     qres_policy_init(policy);
     policy->start_us = founding->start_us;
@@ -86,9 +108,24 @@ static int found_policy(const struct swarm_founding *founding,
     policy->ripening = qres_policy_ripening(losses[founding->network]);
     if (founding->column_count != 0) {
         be_neighbours(founding, policy);
-        if (qres_neighbourhood_size(policy) == 0) {
-            return QRES_E_RANGE;
-        }
+        return qres_neighbourhood_size(policy) == 0 ? QRES_E_RANGE : QRES_OK;
+    }
+    if (founding->length != 0 &&
+        qres_policy_set_vector(policy, founding->length) != QRES_OK) {
+        return QRES_E_RANGE;
+    }
+    set_options(founding, policy);
+    return QRES_OK;
+}
+
+static int found_policy(const struct swarm_founding *founding,
+                        struct nursery *nursery) {
+    struct qres_signer signer = node_keys_signer(&nursery->authority);
+    struct qres_swarm_policy *policy = &nursery->policy;
+    int result = swarm_founding_policy(founding, policy);
+
+    if (result != QRES_OK) {
+        return result;
     }
     memcpy(policy->authority, nursery->authority.sign_public, QRES_KEY_SIZE);
     return qres_policy_sign(policy, &signer, nursery->join.policy);

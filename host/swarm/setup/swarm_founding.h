@@ -11,6 +11,13 @@
 
 enum swarm_network { SWARM_WIFI, SWARM_RADIO, SWARM_BAD };
 
+enum swarm_aggregation {
+    SWARM_AGGREGATION_DEFAULT, /* clipped for a vector, otherwise trimmed */
+    SWARM_AGGREGATION_TRIMMED,
+    SWARM_AGGREGATION_CLIPPED,
+    SWARM_AGGREGATION_MEAN
+};
+
 enum {
     SWARM_NODES_MAX = 999,
     SWARM_PERIOD_S = 5,
@@ -36,7 +43,19 @@ struct swarm_founding {
     uint32_t kinds[SWARM_KINDS];
     uint8_t contact_count;
     struct qres_address contacts[JOIN_CONTACTS];
+    uint32_t length;      /* weights of a vector swarm; 0: any other swarm */
+    uint32_t norm;        /* limit on their L2 norm, Q16.16; 0: the default */
+    uint32_t aggregation; /* enum swarm_aggregation */
+    bool no_freshness;    /* old updates weigh as much as new ones */
+    bool short_storms;    /* members in a storm publish in Q8.8 */
 };
+
+/*
+ * Computes the policy that swarm_found() signs, without its authority and
+ * identifier. Returns 0, or QRES_E_RANGE if no such swarm is possible.
+ */
+QRES_MUST_CHECK int swarm_founding_policy(const struct swarm_founding *founding,
+                                          struct qres_swarm_policy *policy);
 
 /* Digits of a machine's number in the names of files, 2 or more. */
 int swarm_founding_digits(uint32_t nodes);

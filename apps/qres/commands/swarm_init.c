@@ -1,0 +1,389 @@
+/*
+ * swarm_init.c: qres swarm init: creates a swarm and its join files.
+ *
+ * Program: qres.
+ */
+#include "swarm_actions.h"
+
+#ifdef QRES_HAVE_SODIUM
+
+#include <math.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "archive.h"
+#include "link_address.h"
+#include "qres/neighbourhood.h"
+#include "swarm_founding.h"
+#include "wall_clock.h"
+
+#define STEP_USUAL 100000 /* millionths */
+
+/*
+ * By enum swarm_network. What a node sends is that of 8 to 100 nodes in
+ * `qres-sim run agree`, with the headers of IP and UDP, in rounds of 5 s.
+ */
+static const struct {
+    const char *losses;
+    const char *sent; /* KB/s */
+} networks[] = {{"50 %", "3.5"}, {"70 %", "5"}, {"90 %", "15"}};
+
+/* "192.0.2.7:7300,[2001:db8::1]:7300" */
+static enum exit_code read_contacts(struct swarm_founding *founding,
+                                    const char *list) {
+    while (list != NULL && *list != '\0') {
+        struct qres_address *contact =
+            &founding->contacts[founding->contact_count];
+        size_t size = strcspn(list, ",");
+        char text[LINK_ADDRESS_TEXT];
+
+        (void)snprintf(text, sizeof text, "%.*s", (int)size, list);
+        if (founding->contact_count == JOIN_CONTACTS) {
+            return say_usage("swarm", "--contacts accepts at most %d addresses",
+                             JOIN_CONTACTS);
+        }
+        if (size >= sizeof text ||
+            link_address_read(contact, text) != QRES_OK) {
+            return say_usage("swarm",
+                             "invalid --contacts value '%s': expected "
+                             "IP_ADDRESS:PORT, as in 192.0.2.7:7300",
+                             text);
+        }
+        if (link_address_is_local(contact)) {
+            return say_usage("swarm",
+                             "invalid --contacts value '%s': a link-local "
+                             "address is not unique across networks; use an "
+                             "address that all nodes can reach",
+                             text);
+        }
+        founding->contact_count++;
+        list += size + (list[size] == ',');
+    }
+    return EXIT_CODE_DONE;
+}
+
+/* A number of millionths up to `end`; false: there is none. */
+static bool read_millionths(const char *text, const char *end,
+                            int64_t *millionths) {
+    char *rest;
+    double number = strtod(text, &rest);
+
+    if (rest != end || rest == text || !(fabs(number) <= 1e12)) {
+        return false;
+    }
+    *millionths = (int64_t)round(number * 1e6);
+    return true;
+}
+
+/* "temp_c", "temp_c:0.1" or "pressure:0.1@1000" */
+static bool read_column(struct join_column *column, const char *text,
+                        size_t size) {
+    const char *end = text + size;
+    const char *colon = memchr(text, ':', size);
+    const char *at =
+        colon == NULL ? NULL : memchr(colon, '@', (size_t)(end - colon));
+    int64_t step = STEP_USUAL;
+
+    *column = (struct join_column){.middle = 0};
+    size = colon == NULL ? size : (size_t)(colon - text);
+    if (size == 0 || size > JOIN_NAME_SIZE ||
+        (colon != NULL &&
+         !read_millionths(colon + 1, at == NULL ? end : at, &step)) ||
+        (at != NULL && !read_millionths(at + 1, end, &column->middle)) ||
+        step <= 0 || step > UINT32_MAX) {
+        return false;
+    }
+    memcpy(column->name, text, size);
+    column->step = (uint32_t)step;
+    return true;
+}
+
+static enum exit_code read_neighbours(struct swarm_founding *founding,
+                                      const char *list) {
+    if (list != NULL && !archive_is_name(founding->name)) {
+        return say_usage(
+            "swarm",
+            "invalid swarm name '%s': with --neighbours it also names a "
+            "stream, so use only letters, digits, '-', '_' and '.'",
+            founding->name);
+    }
+    for (bool is_more = list != NULL; is_more;) {
+        size_t size = strcspn(list, ",");
+
+        if (founding->column_count == JOIN_COLUMNS) {
+            return say_usage("swarm", "--neighbours accepts at most %d columns",
+                             JOIN_COLUMNS);
+        }
+        if (!read_column(&founding->columns[founding->column_count], list,
+                         size)) {
+            return say_usage(
+                "swarm",
+                "invalid --neighbours value '%.*s': expected NAME, NAME:STEP "
+                "or NAME:STEP@MIDDLE, as in pressure:0.1@1000",
+                (int)size, list);
+        }
+        founding->column_count++;
+        is_more = list[size] == ',';
+        list += size + is_more;
+    }
+    return EXIT_CODE_DONE;
+}
+
+/* "6,2" */
+static enum exit_code read_kinds(struct swarm_founding *founding,
+                                 const char *list) {
+    const char *all = list;
+    uint32_t machines = 0;
+
+    for (unsigned i = 0; list != NULL && *list != '\0'; i++) {
+        size_t size = strcspn(list, ",");
+        unsigned long count = strtoul(list, NULL, 10);
+
+        if (i == SWARM_KINDS || strspn(list, "0123456789") != size ||
+            count == 0 || count > founding->nodes - machines) {
+            return say_usage(
+                "swarm",
+                "invalid --kinds value '%s': expected up to %d node counts "
+                "whose sum is at most --nodes, as in 6,2",
+                all, SWARM_KINDS);
+        }
+        founding->kinds[i] = (uint32_t)count;
+        machines += founding->kinds[i];
+        list += size + (list[size] == ',');
+    }
+    return EXIT_CODE_DONE;
+}
+
+static enum exit_code check_rounds(const struct swarm_founding *founding) {
+    if (founding->column_count == 0) {
+        return founding->period_s <= 24 * SWARM_HOUR_S
+                   ? EXIT_CODE_DONE
+                   : say_usage("swarm",
+                               "invalid --round value '%u': expected 1 to "
+                               "86400 seconds",
+                               (unsigned)founding->period_s);
+    }
+    if (founding->nodes < 3 || founding->nodes > QRES_NEIGHBOURS_MAX) {
+        return say_usage(
+            "swarm",
+            "invalid --nodes value '%u': --neighbours requires 3 to %d nodes",
+            (unsigned)founding->nodes, QRES_NEIGHBOURS_MAX);
+    }
+    return founding->period_s % SWARM_HOUR_S == 0 &&
+                   founding->period_s <= 24 * SWARM_HOUR_S &&
+                   founding->period_s / SWARM_HOUR_S * founding->column_count <=
+                       QRES_DIMENSION_MAX
+               ? EXIT_CODE_DONE
+               : say_usage("swarm",
+                           "invalid --round value '%u': --neighbours requires "
+                           "a multiple of 3600 up to 86400, and hours times "
+                           "columns must not exceed %d",
+                           (unsigned)founding->period_s, QRES_DIMENSION_MAX);
+}
+
+/* Checks the options that choose the model and its aggregation. */
+static enum exit_code check_model_options(const struct swarm_founding *founding,
+                                          const struct options *options) {
+    const char *given = founding->length != 0        ? "--vector"
+                        : founding->aggregation != 0 ? "--aggregation"
+                        : founding->no_freshness     ? "--no-freshness"
+                        : founding->short_storms     ? "--short-storms"
+                                                     : NULL;
+
+    if (given != NULL && options->neighbours != NULL) {
+        return say_usage("swarm",
+                         "%s cannot be combined with --neighbours, because a "
+                         "neighbourhood has no model; create two swarms",
+                         given);
+    }
+    if (founding->length == 0) {
+        return options->norm == NULL
+                   ? EXIT_CODE_DONE
+                   : say_usage("swarm", "--norm requires --vector N");
+    }
+    if (founding->length > QRES_LENGTH_MAX) {
+        return say_usage(
+            "swarm", "invalid --vector value '%u': expected 1 to %d weights",
+            (unsigned)founding->length, QRES_LENGTH_MAX);
+    }
+    if (founding->nodes > QRES_SPEAKERS_MAX) {
+        return say_usage(
+            "swarm",
+            "invalid --nodes value '%u': a vector swarm has at most %d nodes",
+            (unsigned)founding->nodes, QRES_SPEAKERS_MAX);
+    }
+    return options->kinds == NULL
+               ? EXIT_CODE_DONE
+               : say_usage(
+                     "swarm",
+                     "--kinds does not apply to a vector swarm, whose nodes do "
+                     "not evaluate updates on their own sensors; omit it");
+}
+
+static enum exit_code read_norm(struct swarm_founding *founding,
+                                const char *text) {
+    int64_t millionths;
+
+    if (text == NULL) {
+        return EXIT_CODE_DONE;
+    }
+    if (!read_millionths(text, text + strlen(text), &millionths) ||
+        millionths < 1000 || millionths > INT16_MAX * INT64_C(1000000)) {
+        return say_usage(
+            "swarm",
+            "invalid --norm value '%s': expected a number from 0.001 to %d",
+            text, INT16_MAX);
+    }
+    /* Rounded up, so that a norm of exactly this value is accepted. */
+    founding->norm = (uint32_t)((millionths * 65536 + 999999) / 1000000);
+    return EXIT_CODE_DONE;
+}
+
+/* What can be told of a column, so that nobody finds out in ten days. */
+static void report_columns(const struct swarm_founding *founding) {
+    for (unsigned i = 0; i < founding->column_count; i++) {
+        const struct join_column *column = &founding->columns[i];
+        double reach = (double)column->step / 1e6 * QRES_WORD_MOST / 16;
+        double middle = (double)column->middle / 1e6;
+
+        printf("column %s: readings from %.6g to %.6g\n", column->name,
+               middle - reach, middle + reach);
+    }
+}
+
+static void report_model(const struct swarm_founding *founding,
+                         const struct qres_swarm_policy *policy) {
+    static const char *const rules[] = {[QRES_RULE_TRIMMED] = "trimmed mean",
+                                        [QRES_RULE_CLIPPED] = "clipped mean",
+                                        [QRES_RULE_MEAN] = "plain mean"};
+    unsigned rounds = qres_policy_step_rounds(policy);
+    unsigned shards = qres_policy_shards(policy);
+
+    if (founding->length != 0) {
+        printf("vector of %u weight%s in %u shard%s, norm at most %.6g\n",
+               (unsigned)founding->length, founding->length == 1 ? "" : "s",
+               shards, shards == 1 ? "" : "s",
+               floor(policy->norm / 65.536) / 1000);
+        printf("a training step lasts %u s (%u rounds)\n",
+               rounds * (unsigned)founding->period_s, rounds);
+    }
+    printf("aggregation: %s%s%s\n", rules[qres_policy_rule(policy)],
+           (policy->reserved & QRES_POLICY_FRESHNESS) != 0
+               ? " with freshness decay"
+               : "",
+           founding->short_storms ? "; updates in Q8.8 during storms" : "");
+    if ((policy->reserved & ~QRES_POLICY_SHORT_STORMS) != 0) {
+        printf("nodes that run QRES 0.3 or earlier cannot join this swarm\n");
+    }
+    if (qres_policy_rule(policy) == QRES_RULE_MEAN) {
+        printf("warning: the plain mean is not robust: one faulty or malicious "
+               "node controls the global model; use --aggregation clipped "
+               "unless you trust every node\n");
+    }
+}
+
+static void report(const struct swarm_founding *founding,
+                   const struct qres_swarm_policy *policy) {
+    int digits = swarm_founding_digits(founding->nodes);
+
+    if (founding->column_count != 0) {
+        printf("created neighbourhood %s: %u nodes, rounds of %u h; fault "
+               "detection starts after %d days\n",
+               founding->name, (unsigned)founding->nodes,
+               (unsigned)founding->period_s / SWARM_HOUR_S,
+               QRES_WATCH_READY / 24);
+        report_columns(founding);
+    } else {
+        printf("created swarm %s: %u node%s, rounds of %u s, packet loss up to "
+               "%s\n",
+               founding->name, (unsigned)founding->nodes,
+               founding->nodes == 1 ? "" : "s", (unsigned)founding->period_s,
+               networks[founding->network].losses);
+    }
+    if (policy->reserved != 0) {
+        report_model(founding, policy);
+    }
+    if (founding->period_s == SWARM_PERIOD_S && founding->length == 0) {
+        printf("each node sends up to %s KB/s at that loss rate\n",
+               networks[founding->network].sent);
+    }
+    if (founding->column_count == 0 && founding->nodes < 5) {
+        printf("warning: a global model requires at least 5 nodes; create the "
+               "swarm with --nodes 5 or more to get one\n");
+    }
+    printf("%s/authority.key: certificate authority key; do not copy it to the "
+           "nodes\n",
+           founding->name);
+    if (founding->nodes == 1) {
+        printf("%s/node-%0*d.join: join file; copy it to the node\n",
+               founding->name, digits, 1);
+    } else {
+        printf("%s/node-%0*d.join to node-%0*u.join: join files; copy one to "
+               "each node\n",
+               founding->name, digits, 1, digits, (unsigned)founding->nodes);
+    }
+}
+
+enum exit_code run_swarm_init(const struct options *options) {
+    struct swarm_founding founding = {
+        .nodes = options->nodes,
+        .network = options->network != 0 ? options->network - 1 : SWARM_WIFI,
+        .period_s = options->round != 0           ? options->round
+                    : options->neighbours != NULL ? SWARM_HOUR_S
+                                                  : SWARM_PERIOD_S,
+        .start_us = (uint64_t)wall_clock_s() * 1000000,
+        .length = options->vector,
+        .aggregation = options->aggregation,
+        .no_freshness = options->no_freshness,
+        .short_storms = options->short_storms};
+    struct qres_swarm_policy policy;
+    struct fault fault = {0};
+    enum exit_code code;
+
+    founding.name = options->operands[1];
+    if (strchr(founding.name, '/') != NULL || founding.name[0] == '\0' ||
+        founding.name[0] == '.' || strlen(founding.name) > JOIN_NAME_SIZE) {
+        return say_usage("swarm",
+                         "invalid swarm name '%s': expected 1 to %d bytes, "
+                         "without '/' or a leading '.'",
+                         founding.name, JOIN_NAME_SIZE);
+    }
+    if (founding.nodes == 0) {
+        return say_usage("swarm", "init requires --nodes N");
+    }
+    if (founding.nodes > SWARM_NODES_MAX) {
+        return say_usage("swarm",
+                         "invalid --nodes value '%u': expected 1 to %d",
+                         (unsigned)founding.nodes, SWARM_NODES_MAX);
+    }
+    code = check_model_options(&founding, options);
+    if (code == EXIT_CODE_DONE) {
+        code = read_norm(&founding, options->norm);
+    }
+    if (code == EXIT_CODE_DONE) {
+        code = read_neighbours(&founding, options->neighbours);
+    }
+    if (code == EXIT_CODE_DONE) {
+        code = check_rounds(&founding);
+    }
+    if (code == EXIT_CODE_DONE) {
+        code = read_kinds(&founding, options->kinds);
+    }
+    if (code == EXIT_CODE_DONE) {
+        code = read_contacts(&founding, options->contacts);
+    }
+    if (code != EXIT_CODE_DONE) {
+        return code;
+    }
+    if (swarm_found(&founding, &fault) != QRES_OK) {
+        return fault_say(&fault, founding.name);
+    }
+    if (!options->quiet &&
+        swarm_founding_policy(&founding, &policy) == QRES_OK) {
+        report(&founding, &policy);
+    }
+    return EXIT_CODE_DONE;
+}
+
+#endif
