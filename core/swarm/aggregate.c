@@ -30,13 +30,14 @@ static int32_t value_of(const struct qres_updates *updates, size_t member,
 static void assert_valid(const struct qres_updates *updates) {
     QRES_ASSERT(updates->count >= 1 && updates->count <= QRES_AUTHORS_MAX);
     QRES_ASSERT(updates->length >= 1 && updates->length <= QRES_LENGTH_MAX);
+    QRES_ASSERT(updates->work != NULL);
     (void)updates;
 }
 
 /* The median or the trimmed mean of each coordinate. */
 static void find_centre(const struct qres_updates *updates, int is_trimmed,
                         int32_t *model) {
-    int32_t column[QRES_AUTHORS_MAX] = {0};
+    int32_t *column = (int32_t *)updates->work->factors;
     size_t count = updates->count;
 
     for (size_t j = 0; j < updates->length; j++) {
@@ -85,7 +86,7 @@ static uint64_t upper_median(const uint64_t *values, size_t count) {
 
 void qres_aggregate_factors(const struct qres_updates *updates,
                             const int32_t *model, uint32_t *factors) {
-    uint64_t distances[QRES_AUTHORS_MAX] = {0};
+    uint64_t *distances = updates->work->distances;
     uint64_t radius;
 
     assert_valid(updates);
@@ -127,8 +128,6 @@ void qres_aggregate_move(const struct qres_updates *updates,
 
 void qres_aggregate(const struct qres_updates *updates, enum qres_rule rule,
                     int32_t *model) {
-    uint32_t factors[QRES_AUTHORS_MAX];
-
     assert_valid(updates);
     if (rule == QRES_RULE_MEAN) {
         for (size_t j = 0; j < updates->length; j++) {
@@ -139,8 +138,8 @@ void qres_aggregate(const struct qres_updates *updates, enum qres_rule rule,
     }
     find_centre(updates, rule == QRES_RULE_TRIMMED, model);
     for (int i = 0; i < ITERATION_COUNT && rule == QRES_RULE_CLIPPED; i++) {
-        qres_aggregate_factors(updates, model, factors);
-        qres_aggregate_move(updates, factors, model);
+        qres_aggregate_factors(updates, model, updates->work->factors);
+        qres_aggregate_move(updates, updates->work->factors, model);
     }
 }
 
@@ -148,16 +147,10 @@ void qres_aggregate(const struct qres_updates *updates, enum qres_rule rule,
  * Age is measured from the median, not from the newest update, so that a
  * minority gains no weight by publishing more often than the rest.
  */
-void qres_aggregate_freshness(const uint16_t *ages, size_t count,
+void qres_aggregate_freshness(const uint64_t *ages, size_t count,
                               uint16_t *weights) {
-    uint64_t wide[QRES_AUTHORS_MAX] = {0};
-    uint64_t median;
+    uint64_t median = upper_median(ages, count);
 
-    QRES_ASSERT(count >= 1 && count <= QRES_AUTHORS_MAX);
-    for (size_t i = 0; i < count; i++) {
-        wide[i] = ages[i];
-    }
-    median = upper_median(wide, count);
     for (size_t i = 0; i < count; i++) {
         uint64_t halvings = ages[i] > median ? ages[i] - median : 0;
 

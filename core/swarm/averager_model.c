@@ -157,34 +157,38 @@ static uint16_t merge_errors(const struct vectors *vectors, int32_t *column) {
     return (uint16_t)qres_merge_trimmed(column, vectors->count);
 }
 
-static void weigh_freshness(const struct qres_averager *averager,
-                            uint16_t *weights) {
+/* The contributors' updates; their freshness is left in `work->weights`. */
+static struct qres_updates open_updates(const struct qres_averager *averager,
+                                        const struct vectors *vectors,
+                                        struct qres_aggregate_work *work) {
     const struct qres_contributor *all = qres_averager_contributors(averager);
-    uint16_t ages[QRES_AUTHORS_MAX] = {0};
 
-    for (size_t i = 0; i < averager->model.members; i++) {
-        ages[i] = (uint16_t)(averager->model.step - all[i].step);
+    for (size_t i = 0; i < vectors->count; i++) {
+        work->distances[i] = averager->model.step - all[i].step;
     }
-    qres_aggregate_freshness(ages, averager->model.members, weights);
+    qres_aggregate_freshness(work->distances, vectors->count, work->weights);
+    return (struct qres_updates){read_value,
+                                 vectors,
+                                 work->weights,
+                                 vectors->count,
+                                 qres_policy_length(&averager->policy),
+                                 work};
 }
 
 static void aggregate(struct qres_averager *averager,
-                      const struct vectors *vectors) {
+                      const struct vectors *vectors,
+                      struct qres_aggregate_work *work) {
     const struct qres_swarm_policy *policy = &averager->policy;
-    struct qres_updates updates = {read_value, vectors, NULL, vectors->count,
-                                   qres_policy_length(policy)};
-    uint16_t weights[QRES_AUTHORS_MAX];
-    uint32_t factors[QRES_AUTHORS_MAX];
+    struct qres_updates updates = open_updates(averager, vectors, work);
 
-    if ((policy->reserved & QRES_POLICY_FRESHNESS) != 0) {
-        weigh_freshness(averager, weights);
-        updates.weights = weights;
+    if ((policy->reserved & QRES_POLICY_FRESHNESS) == 0) {
+        updates.weights = NULL;
     }
     qres_aggregate(&updates, qres_policy_rule(policy),
                    averager_model(averager));
-    qres_aggregate_factors(&updates, averager_model(averager), factors);
+    qres_aggregate_factors(&updates, averager_model(averager), work->factors);
     for (size_t i = 0; i < vectors->count; i++) {
-        averager_contributors(averager)[i].factor = factors[i];
+        averager_contributors(averager)[i].factor = work->factors[i];
     }
 }
 
@@ -240,7 +244,7 @@ int qres_averager_compute(struct qres_averager *averager,
     model->fraction = (uint8_t)(16 + vectors.scale);
     model->error = merge_errors(&vectors, state->work.column);
     model->is_converged = model->error <= QRES_SINGULARITY_LIMIT;
-    aggregate(averager, &vectors);
+    aggregate(averager, &vectors, &state->work.rule);
     make_digest(averager, &state->work.hash);
     return 1;
 }
@@ -271,22 +275,20 @@ void qres_averager_view(struct qres_averager *averager,
     const struct qres_contributor *all = qres_averager_contributors(averager);
     struct vectors vectors = open_vectors(averager, parts->window);
     uint64_t own = parts->config->certificate.serial;
-    uint16_t weights[QRES_AUTHORS_MAX];
-    uint32_t factors[QRES_AUTHORS_MAX];
-    const struct qres_updates updates = {read_value, &vectors, weights,
-                                         averager->model.members,
-                                         qres_policy_length(&averager->policy)};
+    struct qres_aggregate_work *work = &parts->work->state.work.rule;
+    struct qres_updates updates;
 
     QRES_ASSERT(averager->model.members >= QRES_STATE_AUTHORS_MIN);
     vectors.count = averager->model.members;
     vectors.scale = averager->model.fraction - 16u;
     rate(averager, own, reputation);
-    weigh_freshness(averager, weights);
+    updates = open_updates(averager, &vectors, work);
     for (size_t i = 0; i < vectors.count; i++) {
-        weights[i] = merge_weigh(reputation, own, all[i].author, weights[i]);
-        factors[i] = all[i].factor;
+        work->weights[i] =
+            merge_weigh(reputation, own, all[i].author, work->weights[i]);
+        work->factors[i] = all[i].factor;
     }
     memcpy(view, qres_averager_weights(averager),
            updates.length * sizeof *view);
-    qres_aggregate_move(&updates, factors, view);
+    qres_aggregate_move(&updates, work->factors, view);
 }

@@ -101,55 +101,52 @@ static int32_t chosen_value(const void *context, size_t member, size_t index) {
                            index);
 }
 
-static void weigh_freshness(const struct qres_window *window,
-                            const struct qres_state *state, uint16_t *weights) {
-    uint16_t ages[QRES_AUTHORS_MAX] = {0};
+/* The updates of a state; their freshness is left in `work->weights`. */
+static struct qres_updates open_updates(const struct chosen *chosen,
+                                        struct qres_state *state) {
+    struct qres_aggregate_work *work = &state->work.rule;
 
     for (size_t i = 0; i < state->authors; i++) {
-        const struct qres_held *held =
-            &held_list(window)[state->work.chosen[i]];
-
-        ages[i] = (uint16_t)(state->round - held_round(window, held));
+        work->distances[i] =
+            state->round -
+            held_round(chosen->window,
+                       &held_list(chosen->window)[chosen->indexes[i]]);
     }
-    qres_aggregate_freshness(ages, state->authors, weights);
+    qres_aggregate_freshness(work->distances, state->authors, work->weights);
+    return (struct qres_updates){chosen_value,     chosen,
+                                 work->weights,    state->authors,
+                                 state->dimension, work};
 }
 
 static void apply_rule(const struct qres_window *window,
                        struct qres_state *state) {
     const struct chosen chosen = {window, state->work.chosen};
-    struct qres_updates updates = {chosen_value, &chosen, NULL, state->authors,
-                                   state->dimension};
-    uint16_t weights[QRES_AUTHORS_MAX];
+    struct qres_updates updates = open_updates(&chosen, state);
 
-    if ((window->policy.reserved & QRES_POLICY_FRESHNESS) != 0) {
-        weigh_freshness(window, state, weights);
-        updates.weights = weights;
+    if ((window->policy.reserved & QRES_POLICY_FRESHNESS) == 0) {
+        updates.weights = NULL;
     }
     qres_aggregate(&updates, qres_policy_rule(&window->policy), state->values);
 }
 
-void qres_state_view(const struct qres_state *state,
-                     const struct qres_window *window,
+void qres_state_view(struct qres_state *state, const struct qres_window *window,
                      const struct qres_reputation *reputation, uint64_t own,
                      int32_t *view) {
     const struct chosen chosen = {window, state->work.chosen};
-    uint16_t weights[QRES_AUTHORS_MAX];
-    uint32_t factors[QRES_AUTHORS_MAX];
-    const struct qres_updates updates = {chosen_value, &chosen, weights,
-                                         state->authors, state->dimension};
+    const struct qres_updates updates = open_updates(&chosen, state);
+    struct qres_aggregate_work *work = updates.work;
 
     QRES_ASSERT(state->authors >= QRES_STATE_AUTHORS_MIN &&
                 qres_policy_length(&window->policy) == 0);
-    weigh_freshness(window, state, weights);
     for (size_t i = 0; i < state->authors; i++) {
         const struct qres_held *held = &held_list(window)[chosen.indexes[i]];
 
-        weights[i] =
-            merge_weigh(reputation, own, held_author(window, held), weights[i]);
+        work->weights[i] = merge_weigh(
+            reputation, own, held_author(window, held), work->weights[i]);
     }
     memcpy(view, state->values, state->dimension * sizeof *view);
-    qres_aggregate_factors(&updates, view, factors);
-    qres_aggregate_move(&updates, factors, view);
+    qres_aggregate_factors(&updates, view, work->factors);
+    qres_aggregate_move(&updates, work->factors, view);
 }
 
 static void merge(const struct qres_window *window, struct qres_state *state) {

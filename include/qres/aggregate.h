@@ -3,8 +3,8 @@
  *
  * Module: swarm. Spec: spec/protocol.md 6.2.
  *
- * All functions use integers only, do not allocate and are thread-safe. Their
- * results do not depend on the order of the members.
+ * All functions use integers only and do not allocate. Their results do not
+ * depend on the order of the members. Threads must not share scratch memory.
  */
 #ifndef QRES_AGGREGATE_H
 #define QRES_AGGREGATE_H
@@ -27,9 +27,10 @@ struct qres_updates {
      */
     int32_t (*value)(const void *context, size_t member, size_t index);
     const void *context;
-    const uint16_t *weights; /* [count]; NULL: equal weights */
-    size_t count;            /* 1 to QRES_AUTHORS_MAX */
-    size_t length;           /* 1 to QRES_LENGTH_MAX */
+    const uint16_t *weights;          /* [count]; NULL: equal weights */
+    size_t count;                     /* 1 to QRES_AUTHORS_MAX */
+    size_t length;                    /* 1 to QRES_LENGTH_MAX */
+    struct qres_aggregate_work *work; /* scratch memory */
 };
 
 /*
@@ -68,9 +69,9 @@ QRES_API void qres_aggregate_move(const struct qres_updates *updates,
  * an update is older than the median one, and at least 1.
  *
  *   ages     in   [count]  in steps, from any common origin
- *   weights  out  [count]  must not overlap `ages`
+ *   weights  out  [count]
  */
-QRES_API void qres_aggregate_freshness(const uint16_t *ages, size_t count,
+QRES_API void qres_aggregate_freshness(const uint64_t *ages, size_t count,
                                        uint16_t *weights);
 
 /*
@@ -78,11 +79,12 @@ QRES_API void qres_aggregate_freshness(const uint16_t *ages, size_t count,
  * mean of the clipped updates, weighted by reputation and freshness. For a
  * vector swarm, see qres_averager_view().
  *
- *   state  in   from qres_window_state() on this window, with a model
- *   own    in   the node's serial; it trusts itself fully
- *   view   out  [d]  Q16.16; the global model if no contributor is trusted
+ *   state  inout  from qres_window_state() on this window, with a model; only
+ *                 its scratch memory changes
+ *   own    in     the node's serial; it trusts itself fully
+ *   view   out    [d]  Q16.16; the global model if no contributor is trusted
  */
-QRES_API void qres_state_view(const struct qres_state *state,
+QRES_API void qres_state_view(struct qres_state *state,
                               const struct qres_window *window,
                               const struct qres_reputation *reputation,
                               uint64_t own, int32_t *view);

@@ -69,7 +69,7 @@ static void policy_fields_have_ranges(void **state) {
     wrong[count++].dimension = QRES_DIMENSION_MAX + 1;
     wrong[count++].datagram = 99;
     wrong[count++].datagram = 1201;
-    wrong[count++].reserved = QRES_POLICY_SHORT_STORMS + 1;
+    wrong[count++].reserved = 2 * QRES_POLICY_FORECAST;
     wrong[count].datagram = 100; /* four pieces of it hold no two slots */
     wrong[count++].dimension = 40;
     for (size_t i = 0; i < count; i++) {
