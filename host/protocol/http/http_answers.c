@@ -32,7 +32,8 @@ static const char *name_status(unsigned status) {
                  {426, "Upgrade Required"},
                  {429, "Too Many Requests"},
                  {500, "Internal Server Error"},
-                 {503, "Service Unavailable"}};
+                 {503, "Service Unavailable"},
+                 {504, "Gateway Timeout"}};
 
     for (unsigned i = 0; i < sizeof known / sizeof known[0]; i++) {
         if (known[i].status == status) {
@@ -106,6 +107,12 @@ void http_refuse(struct http_exchange *exchange, unsigned status,
 void http_wait(struct http_exchange *exchange,
                const struct http_worker *worker) {
     exchange->worker = *worker;
+}
+
+void http_extend_timeout(struct http_exchange *exchange, unsigned seconds) {
+    exchange->server->library->set_timeout(exchange->socket,
+                                           PENDING_TIMEOUT_HTTP_CONTENT,
+                                           (int)(seconds + PATIENCE_S));
 }
 
 void http_begin(struct http_exchange *exchange, const char *type) {

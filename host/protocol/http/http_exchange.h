@@ -69,6 +69,8 @@ int http_take_body(struct http_exchange *exchange, const void *bytes,
 int http_end_body(struct http_exchange *exchange);
 /* 0: the connection is one of events from now on. */
 int http_begin_upgrade(struct http_exchange *exchange, const char *what);
+/* Writes the rest of a short answer before the connection is closed. */
+int http_end_at_once(struct http_exchange *exchange);
 /* Nobody waits for the answer, or it is on its way. */
 void http_end_request(struct http_exchange *exchange);
 /* Milliseconds of the machine's monotonic clock. */

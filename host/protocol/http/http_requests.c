@@ -296,7 +296,7 @@ int http_take_body(struct http_exchange *exchange, const void *bytes,
 }
 
 /* The connection ends with what there is of an answer, as it is short. */
-static int end_at_once(struct http_exchange *exchange) {
+int http_end_at_once(struct http_exchange *exchange) {
     if (exchange->out.size != exchange->written) {
         (void)exchange->server->library->write(
             exchange->socket, exchange->out.data + exchange->written,
@@ -316,7 +316,7 @@ int http_end_body(struct http_exchange *exchange) {
         if (exchange->worker.hurry != NULL) {
             exchange->worker.hurry(exchange->worker.context);
         }
-        return end_at_once(exchange);
+        return http_end_at_once(exchange);
     }
     exchange->is_whole = true;
     if (!exchange->is_refused) {
@@ -341,5 +341,5 @@ int http_begin_upgrade(struct http_exchange *exchange, const char *what) {
             return 0;
         }
     }
-    return end_at_once(exchange);
+    return http_end_at_once(exchange);
 }

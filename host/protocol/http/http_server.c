@@ -203,6 +203,12 @@ void http_leave(struct http_server *server) {
 }
 
 void http_close(struct http_server *server) {
+    for (struct http_exchange *each = server->exchanges; each != NULL;
+         each = each->next) {
+        if (each->is_answered && !each->is_gone) {
+            (void)http_end_at_once(each);
+        }
+    }
     uv_close((uv_handle_t *)&server->knocks, NULL);
     uv_close((uv_handle_t *)&server->pause, NULL);
     (void)close(server->config.socket);

@@ -74,7 +74,7 @@ struct http_server *http_open(const struct http_config *config, char *reason,
 void http_count(const struct http_server *server, struct http_counts *counts);
 /* Leaves further connections to whoever has the socket next. */
 void http_leave(struct http_server *server);
-/* Ends all connections and closes its handles. */
+/* Sends finished answers, ends all connections and closes its handles. */
 void http_close(struct http_server *server);
 /* The loop has run to its end; NULL: nothing. */
 void http_free(struct http_server *server);
@@ -89,6 +89,8 @@ void http_refuse(struct http_exchange *exchange, unsigned status,
 /* The answer comes later. */
 void http_wait(struct http_exchange *exchange,
                const struct http_worker *worker);
+/* Keeps the connection open for an answer that takes up to `seconds`. */
+void http_extend_timeout(struct http_exchange *exchange, unsigned seconds);
 /* In pieces of any number and size: begin, send, end. */
 void http_begin(struct http_exchange *exchange, const char *type);
 /* After each piece the worker waits for go_on(). */

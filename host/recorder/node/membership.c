@@ -73,6 +73,17 @@ bool membership_open(struct membership **membership,
     return is_right;
 }
 
+struct node_host *membership_swarm_node(struct membership *membership) {
+    for (size_t i = 0; membership != NULL && i < membership->count; i++) {
+        struct node_host *node = &membership->nodes[i];
+
+        if (node->neighbours == NULL && node->is_started && node->is_open) {
+            return node;
+        }
+    }
+    return NULL;
+}
+
 void membership_row(struct membership *membership, const struct gauges *gauges,
                     struct qres_cell head, struct qres_cell row, int64_t time_s,
                     bool is_live) {

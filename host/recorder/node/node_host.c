@@ -280,60 +280,6 @@ static void is_due(uv_timer_t *timer) {
 
 /* ---- samples ------------------------------------------------------------ */
 
-/* The column of a name, and its cell; SIZE_MAX: there is none. */
-static size_t find_cell(struct qres_cell head, struct qres_cell row,
-                        const char *wanted, struct qres_cell *cell) {
-    struct qres_cell name;
-    size_t column = 0;
-
-    while (qres_row_next_cell(&head, ',', &name) &&
-           qres_row_next_cell(&row, ',', cell)) {
-        if (name.size == strlen(wanted) &&
-            memcmp(name.text, wanted, name.size) == 0) {
-            return column;
-        }
-        column++;
-    }
-    return SIZE_MAX;
-}
-
-static void say_once(struct node_host *host, uint32_t column,
-                     const char *what) {
-    if ((host->said >> column & 1) == 0) {
-        host->said |= 1u << column;
-        news("column %s is not sent to neighbours: %s",
-             host->file.columns[column].name, what);
-    }
-}
-
-/* The column that `speaks` names is the one that neighbours share, if any. */
-static void tell_neighbours(struct node_host *host, const struct gauges *gauges,
-                            struct qres_cell head, struct qres_cell row,
-                            int64_t time_s) {
-    const char *own =
-        host->file.column_count == 1 ? host->speaker.column : NULL;
-
-    for (uint32_t i = 0; i < host->file.column_count; i++) {
-        struct qres_cell cell;
-        size_t column = find_cell(
-            head, row, own != NULL ? own : host->file.columns[i].name, &cell);
-        uint32_t decimals;
-        int64_t reading;
-
-        if (column == SIZE_MAX) {
-            say_once(host, i,
-                     "the input has no such column; use the column names given "
-                     "to `qres swarm init --neighbours`");
-        } else if (gauges_reading(gauges, column, cell, &decimals, &reading) &&
-                   !neighbours_read(host->neighbours, i, time_s, reading,
-                                    decimals)) {
-            say_once(host, i,
-                     "a reading is outside the range set by `qres swarm init "
-                     "--neighbours`; check the sensor and its unit");
-        }
-    }
-}
-
 void node_host_row(struct node_host *host, const struct gauges *gauges,
                    struct qres_cell head, struct qres_cell row, int64_t time_s,
                    bool is_live) {
@@ -341,7 +287,7 @@ void node_host_row(struct node_host *host, const struct gauges *gauges,
     int64_t sample;
 
     if (host->neighbours != NULL) {
-        tell_neighbours(host, gauges, head, row, time_s);
+        node_host_tell_neighbours(host, gauges, head, row, time_s);
     } else if (is_live &&
                speaker_read(&host->speaker, head, row, &sample, &is_apart)) {
         if (is_apart) {
@@ -516,7 +462,7 @@ static bool open_member(struct node_host *host, const struct settings *settings,
     if (host->member == NULL) {
         news("out of memory");
     }
-    return host->member != NULL &&
+    return host->member != NULL && model_host_open(host, settings) &&
            blurring_open(&host->blurring, settings, host->member, &host->file,
                          hook->loop);
 }
@@ -560,6 +506,7 @@ void node_host_end(struct node_host *host) {
             member_stop(host->member, link_udp_now());
         }
         host->is_open = false;
+        model_host_end(host);
         blurring_end(&host->blurring);
         masked_end(&host->masked);
         link_udp_close(&host->link);
@@ -589,6 +536,7 @@ void node_host_free(struct node_host *host) {
     blurring_free(&host->blurring);
     masked_free(&host->masked);
     fleet_end(host);
+    model_host_free(host);
     free(host->folder);
     free(host->reputation);
     free(host->speaker.column);

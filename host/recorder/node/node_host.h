@@ -16,6 +16,7 @@
 #include "link_udp.h"
 #include "masked_rounds.h"
 #include "member_disk.h"
+#include "model_host.h"
 #include "neighbour_news.h"
 #include "settings.h"
 #include "speaker.h"
@@ -40,8 +41,9 @@ struct node_host {
     struct neighbours *neighbours; /* of a neighbourhood; or NULL */
     struct neighbour_news news;    /* of that */
     struct fleet_host fleet;       /* of a swarm that shares models */
-    const uint8_t *next;           /* slot to be stored; NULL: nothing */
-    const uint8_t *slot;           /* the worker's */
+    struct model_host model;
+    const uint8_t *next; /* slot to be stored; NULL: nothing */
+    const uint8_t *slot; /* the worker's */
     uint32_t next_size;
     uint32_t slot_size;
     int slot_result; /* the worker's */
@@ -89,6 +91,12 @@ void node_host_look(struct node_host *host, struct member_status *status);
 void node_host_end(struct node_host *host);
 /* The loop is over: what it holds is kept. */
 void node_host_free(struct node_host *host);
+
+/* node_readings.c: node_host_row() for a node of a neighbourhood. */
+void node_host_tell_neighbours(struct node_host *host,
+                               const struct gauges *gauges,
+                               struct qres_cell head, struct qres_cell row,
+                               int64_t time_s);
 
 /* node_notes.c: for struct member_port. */
 void node_host_note(void *context, const struct qres_notice *notice);

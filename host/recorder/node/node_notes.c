@@ -69,6 +69,9 @@ void node_host_note(void *context, const struct qres_notice *notice) {
         tell(host, "banned", text);
     } else if (notice->note == QRES_NOTE_CURED) {
         tell_cure(host, notice->author);
+    } else if (notice->note == QRES_NOTE_SINGULAR && host->neighbours == NULL &&
+               qres_policy_length(&host->policy) == 0) {
+        model_host_tell_converged(host);
     } else if (notice->note == QRES_NOTE_ADDRESS) {
         link_udp_locate(&host->link, &notice->peer);
     } else if (notice->note == QRES_NOTE_HASTY) {

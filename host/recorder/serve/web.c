@@ -47,6 +47,8 @@ static const struct route {
     {HTTP_GET, "/api/v1/rounds", .page = web_rounds},
     {HTTP_GET, "/api/v1/reputation", .page = web_reputation},
     {HTTP_GET, "/api/v1/genes", .page = web_genes},
+    {HTTP_GET, "/api/v1/model", .page = web_get_model},
+    {HTTP_POST, "/api/v1/model", .page = web_post_model},
     {HTTP_GET, "/api/v1/events", .page = listen_to_events},
 };
 
@@ -311,6 +313,7 @@ void web_free(struct web *web) {
     if (web != NULL) {
         http_free(web->server);
         web_forget_posts(web);
+        web_free_submission(web);
         if (web->dashboard >= 0) {
             (void)close(web->dashboard);
         }

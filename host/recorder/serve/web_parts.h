@@ -20,7 +20,8 @@ struct web {
     int socket;                 /* the server's */
     int dashboard;              /* its folder; -1: there is none */
     char token[TOKEN_MOST + 1];
-    struct post *posts; /* web_posts.c */
+    struct post *posts;                /* web_posts.c */
+    struct web_submission *submission; /* web_model.c; or NULL */
     unsigned readers;
 };
 
@@ -56,6 +57,11 @@ web_page web_post;
 /* Rows were written, or cannot be. */
 void web_look_at_posts(struct web *web);
 void web_forget_posts(struct web *web);
+
+/* web_model.c */
+web_page web_get_model;
+web_page web_post_model;
+void web_free_submission(struct web *web);
 
 /* web_dashboard.c */
 /* The folder, which was said or else NULL, opened; -1: it has no pages. */

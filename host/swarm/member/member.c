@@ -10,63 +10,13 @@
 #include <string.h>
 
 #include "event_log.h"
-#include "known_keys.h"
+#include "member_state.h"
 #include "reputation_pack.h"
-#include "qres/roster.h"
-
-enum {
-    PEERS = 64,   /* that have keys: 5 links, and who asks for one */
-    GONE = 16,    /* addresses out of reach that the node is to be told */
-    DROPPED = 16, /* peers that are heard no more */
-    PIECES = 16   /* datagrams in pieces that are under way, or lost */
-};
 
 #define SAMPLES_LEAST 64 /* before its weights are worth saying */
 /* The same where they are said once in months. */
 #define RELEASE_LEAST 1024
 #define NEVER         UINT64_MAX
-
-struct member {
-    struct member_port port;
-    struct node_keys keys;
-    struct known_keys *known;
-    struct qres_node node;
-    struct qres_node_config config;
-    struct qres_node_parts parts;
-    struct qres_node_work work;
-    struct qres_mind mind;
-    struct qres_mind_desk desk;
-    struct qres_cures cures;
-    struct qres_judge judge;
-    struct neighbours *neighbours; /* in the place of a mind; or NULL */
-    struct qres_roster roster;
-    struct event_log *log; /* or NULL */
-    struct link_config link;
-    struct link_peer peers[PEERS];
-    int32_t merged[QRES_DIMENSION_MAX];
-    int32_t model[QRES_DIMENSION_MAX]; /* the words of neighbours */
-    struct delivery delivery;
-    struct qres_address gone[GONE];
-    struct qres_drop dropped[DROPPED]; /* a ring */
-    uint64_t foreign;                  /* datagrams, while it had links */
-    uint64_t now_us;                   /* of the last event */
-    uint64_t due_us;
-    uint32_t gone_count;
-    uint32_t dropped_count;
-    uint32_t samples; /* up to SAMPLES_LEAST */
-    uint32_t spoken_size;
-    uint32_t storing; /* bytes that are on their way to the disk */
-    uint8_t has_sensor;
-    uint8_t own_contacts; /* bits of contacts that are its own addresses */
-    uint8_t is_parked;    /* 1: it has to begin anew */
-    uint8_t is_blurred;   /* its mind is its own, and the node has none */
-    uint8_t spoken[QRES_STORED_MAX(QRES_DIMENSION_MAX)];
-    uint8_t stored[QRES_STORED_MAX(QRES_DIMENSION_MAX)];
-    uint8_t store[QRES_STORED_MAX(QRES_DIMENSION_MAX)];
-    uint8_t datagram[QRES_DATAGRAM_MAX];
-    struct qres_notice notices[QRES_NOTICES_MAX];
-    struct qres_drop drops[QRES_DROPS_MAX];
-};
 
 /* ---- steps -------------------------------------------------------------- */
 
@@ -108,15 +58,23 @@ static void step(struct member *member, struct qres_node_event *event,
                                  .drops = member->drops,
                                  .notice_limit = QRES_NOTICES_MAX,
                                  .drop_limit = QRES_DROPS_MAX};
+    struct member_vector *vector = &member->vector;
+    unsigned events;
 
     event->now_us = now_us;
     member->now_us = now_us;
     if (member->neighbours != NULL) {
         neighbours_speak(member->neighbours, round_of(member), member->model);
     }
+    if (vector->averager != NULL) {
+        qres_averager_prepare(vector->averager, &member->config, &member->parts,
+                              now_us);
+    }
     event_log_event(member->log, event, &outlet);
     qres_node_handle(&member->node, &member->parts, event, &outlet);
     event_log_effects(member->log, &outlet);
+    events = member_vector_update(vector, &member->node, &member->parts,
+                                  outlet.store_size, &member->judge.reputation);
     delivery_look(&member->delivery, member->parts.window, now_us,
                   event->kind == QRES_EVENT_DATAGRAM);
     if (member->neighbours != NULL) {
@@ -133,6 +91,9 @@ static void step(struct member *member, struct qres_node_event *event,
                                             member->merged);
         }
         member->port.note(member->port.context, &outlet.notices[i]);
+    }
+    if (events != 0 && vector->on_model != NULL) {
+        vector->on_model(vector->context, events);
     }
 }
 
@@ -336,6 +297,10 @@ const struct qres_reputation *member_reputation(const struct member *member) {
     return member->neighbours != NULL ? NULL : &member->judge.reputation;
 }
 
+struct member_vector *member_vector(struct member *member) {
+    return &member->vector;
+}
+
 const struct delivery *member_delivery(const struct member *member) {
     return &member->delivery;
 }
@@ -434,6 +399,9 @@ static enum member_trouble find_trouble(const struct member *member,
     if (member->neighbours != NULL) {
         return MEMBER_WELL; /* each judges by what it hears */
     }
+    if (member->vector.averager != NULL) {
+        return MEMBER_WELL; /* it is idle until weights are submitted */
+    }
     if (status->report.authors == 0 &&
         status->authors < QRES_STATE_AUTHORS_MIN) {
         return MEMBER_FEW;
@@ -460,7 +428,9 @@ void member_look(struct member *member, const struct link_counts *counts,
     status->own_contacts = member->own_contacts;
     status->clock_us = clock_off(member, &status->report);
     status->authors = qres_window_authors(member->parts.window);
-    status->wanted = member->has_sensor ? wanted(member) : 0;
+    status->wanted = member->has_sensor && member->vector.averager == NULL
+                         ? wanted(member)
+                         : 0;
     status->trouble = find_trouble(member, counts, status);
 }
 
@@ -507,12 +477,13 @@ struct member *member_open(const struct join_file *file,
         .contact_count = file->contact_count,
         .relays = file->column_count == 0 || !has_sensor};
     memcpy(member->config.contacts, file->contacts, sizeof file->contacts);
-    if (!make_room(member)) {
+    if (!make_room(member) || !member_vector_open(&member->vector, policy)) {
         member_close(member);
         return NULL;
     }
     member->has_sensor = has_sensor && file->column_count == 0 &&
-                         policy->dimension == QRES_LAG_COUNT;
+                         (policy->dimension == QRES_LAG_COUNT ||
+                          qres_policy_length(policy) != 0);
     node_keys_derive(&member->keys, file->secret);
     node_keys_random(&config.seed, sizeof config.seed);
     qres_mind_init(&member->mind, &config);
@@ -552,6 +523,7 @@ void member_listen(struct member *member, struct neighbours *neighbours) {
 }
 
 void member_blur(struct member *member) {
+    QRES_ASSERT(member->vector.averager == NULL);
     take_mind(member);
     member->config.relays = 1;
     member->is_blurred = 1;
@@ -588,6 +560,7 @@ void member_close(struct member *member) {
         free(member->parts.window);
         known_keys_close(member->known);
         free(member->parts.assemblies);
+        member_vector_close(&member->vector);
         sodium_memzero(member, sizeof *member);
         free(member);
     }

@@ -13,6 +13,7 @@
 #include "delivery.h"
 #include "join_file.h"
 #include "link_session.h"
+#include "member_vector.h"
 #include "neighbouring.h"
 #include "qres/mind.h"
 #include "qres/report.h"
@@ -133,6 +134,9 @@ size_t member_pack_others(const struct member *member,
                           uint8_t out[MEMBER_OTHERS_MAX]);
 /* NULL: it judges nobody. */
 const struct qres_reputation *member_reputation(const struct member *member);
+
+/* Never NULL, but only a member of a vector swarm has an averager. */
+struct member_vector *member_vector(struct member *member);
 
 const struct delivery *member_delivery(const struct member *member);
 

@@ -1,0 +1,356 @@
+/*
+ * membership_model.c: submissions, models and their watchers.
+ *
+ * Module: recorder/node. Spec: spec/vector.md.
+ */
+#include "membership_model.h"
+
+static int refuse_submission(struct fault *fault) {
+    return fault_set(
+        fault, QRES_E_STATE,
+        "this recorder is not in a vector swarm; create one with "
+        "`qres swarm init --vector N` and start qresd with --join");
+}
+
+#ifdef QRES_HAVE_SODIUM
+
+#include <inttypes.h>
+#include <math.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "member_words.h"
+#include "node_host.h"
+
+/* Returns NULL unless the recorder is in a vector swarm. */
+static struct node_host *find_vector_node(struct membership *membership) {
+    struct node_host *host = membership_swarm_node(membership);
+
+    return host != NULL && qres_policy_length(&host->policy) != 0 ? host : NULL;
+}
+
+bool membership_describe(struct membership *membership,
+                         struct swarm_info *info) {
+    struct node_host *host = membership_swarm_node(membership);
+    const struct member_vector *vector;
+
+    if (host == NULL) {
+        return false;
+    }
+    vector = member_vector(host->member);
+    *info = (struct swarm_info){
+        .name = host->file.name,
+        .length = qres_policy_length(&host->policy),
+        .is_forecast = (host->policy.reserved & QRES_POLICY_FORECAST) != 0,
+        .step_us =
+            host->policy.period_us * qres_policy_step_rounds(&host->policy),
+        .submissions = vector->submissions,
+        .vanished = vector->vanished};
+    if (vector->averager != NULL) {
+        info->submission = (enum qres_submission)vector->averager->submission;
+        info->scale = vector->averager->monitor.scale;
+    }
+    return true;
+}
+
+/* ---- submissions -------------------------------------------------------- */
+
+int membership_submit(struct membership *membership, const double *weights,
+                      size_t count, double error, struct fault *fault) {
+    struct node_host *host = find_vector_node(membership);
+
+    return host == NULL ? refuse_submission(fault)
+                        : member_vector_submit(member_vector(host->member),
+                                               weights, count, error, fault);
+}
+
+/* Members whose newest update is recent enough for the next global model. */
+static uint32_t count_submitters(const struct node_host *host, uint64_t round) {
+    uint64_t rounds = qres_policy_step_rounds(&host->policy);
+    uint64_t steps = host->policy.history / (2 * rounds);
+    struct member_speaker speaker;
+    uint32_t slot = 0;
+    uint32_t count = 0;
+
+    while (member_next_speaker(host->member, &slot, &speaker)) {
+        count += speaker.round / rounds + steps > round / rounds;
+    }
+    return count;
+}
+
+static const char *explain_progress(const struct node_host *host) {
+    const struct qres_node *node = member_inside(host->member).node;
+
+    if (host->is_failing) {
+        return "the node cannot write its state; check the free space and "
+               "permissions";
+    }
+    if (node->join.state == QRES_JOIN_BANNED) {
+        return "this node is banned; give it a new join file";
+    }
+    if (!node->join.may_speak || node->round < node->quiet_until) {
+        return "this node is still joining the swarm; wait a few steps";
+    }
+    if (member_vector(host->member)->averager->submission ==
+        QRES_SUBMISSION_PENDING) {
+        return "the weights are published in the next step; wait longer";
+    }
+    return NULL;
+}
+
+void membership_explain_wait(struct membership *membership,
+                             char reason[MEMBERSHIP_REASON_SIZE]) {
+    struct node_host *host = find_vector_node(membership);
+    struct member_status status;
+    char words[MEMBER_WORDS_SIZE];
+    const char *progress;
+    uint32_t count;
+
+    reason[0] = '\0';
+    if (host == NULL) {
+        return;
+    }
+    node_host_look(host, &status);
+    progress = explain_progress(host);
+    count = count_submitters(host, status.report.round);
+    if (status.trouble != MEMBER_WELL) {
+        member_words(&status, &host->file, words);
+        (void)snprintf(reason, MEMBERSHIP_REASON_SIZE, "%s%.280s",
+                       status.report.open_count == 0 ? "no peers: " : "",
+                       words);
+    } else if (progress != NULL) {
+        (void)snprintf(reason, MEMBERSHIP_REASON_SIZE, "%s", progress);
+    } else if (count < QRES_STATE_AUTHORS_MIN) {
+        (void)snprintf(reason, MEMBERSHIP_REASON_SIZE,
+                       "only %" PRIu32 " of the required %d members have "
+                       "submitted weights; submit on more members",
+                       count, QRES_STATE_AUTHORS_MIN);
+    } else {
+        (void)snprintf(reason, MEMBERSHIP_REASON_SIZE,
+                       "the step is not final yet, or too few peers have "
+                       "confirmed its model; wait longer, then check the links "
+                       "with `qres node peers`");
+    }
+}
+
+/* ---- models ------------------------------------------------------------- */
+
+static void set_weights(struct node_host *host, const int32_t *values,
+                        int fraction, struct swarm_model *model) {
+    for (size_t i = 0; i < model->length; i++) {
+        host->model.weights[i] = ldexp(values[i], -fraction);
+    }
+    model->weights = host->model.weights;
+}
+
+static double decode_error(uint16_t error) {
+    return error == QRES_ERROR_UNKNOWN ? (double)NAN : error / 65536.0;
+}
+
+static bool read_vector(struct node_host *host, enum swarm_view view,
+                        struct swarm_model *model) {
+    const struct member_vector *vector = member_vector(host->member);
+    const struct qres_averager *averager = vector->averager;
+    const struct qres_global_model *global = &averager->model;
+
+    if (global->members == 0) {
+        return false;
+    }
+    *model = (struct swarm_model){.step = global->step,
+                                  .round = global->round,
+                                  .members = global->members,
+                                  .error = decode_error(global->error),
+                                  .is_converged = global->is_converged,
+                                  .length = qres_policy_length(&host->policy)};
+    memcpy(model->digest, global->digest, sizeof model->digest);
+    for (uint32_t i = 0; i < model->members; i++) {
+        model->contributors[i] = qres_averager_contributors(averager)[i].author;
+    }
+    set_weights(host,
+                view == SWARM_VIEW_LOCAL ? vector->view
+                                         : qres_averager_weights(averager),
+                global->fraction, model);
+    return true;
+}
+
+static bool read_built_in(struct node_host *host, enum swarm_view view,
+                          struct swarm_model *model) {
+    const struct member_inside inside = member_inside(host->member);
+    struct qres_window *window = inside.parts->window;
+    struct qres_state state;
+    int32_t local[QRES_DIMENSION_MAX];
+
+    if (!qres_node_state(inside.node, inside.parts, &state)) {
+        return false;
+    }
+    *model =
+        (struct swarm_model){.step = state.round,
+                             .round = state.round,
+                             .members = state.authors,
+                             .error = decode_error(state.error),
+                             .is_converged = inside.node->singularity.below >=
+                                             QRES_SINGULARITY_WINDOW,
+                             .length = state.dimension};
+    memcpy(model->digest, state.digest, sizeof model->digest);
+    for (uint32_t i = 0; i < model->members; i++) {
+        model->contributors[i] =
+            qres_window_held(window, state.work.chosen[i])->author;
+    }
+    if (view == SWARM_VIEW_LOCAL) {
+        qres_state_view(&state, window, member_reputation(host->member),
+                        host->file.certificate.serial, local);
+    }
+    set_weights(host, view == SWARM_VIEW_LOCAL ? local : state.values, 16,
+                model);
+    return true;
+}
+
+static int compare_serials(const void *left, const void *right) {
+    const uint64_t *a = left;
+    const uint64_t *b = right;
+
+    return (*a > *b) - (*a < *b);
+}
+
+bool model_host_read(struct node_host *host, enum swarm_view view,
+                     struct swarm_model *model) {
+    if (!(qres_policy_length(&host->policy) != 0
+              ? read_vector(host, view, model)
+              : read_built_in(host, view, model))) {
+        return false;
+    }
+    model->swarm = host->file.name;
+    qsort(model->contributors, model->members, sizeof model->contributors[0],
+          compare_serials);
+    return true;
+}
+
+bool membership_model(struct membership *membership, enum swarm_view view,
+                      struct swarm_model *model) {
+    struct node_host *host = membership_swarm_node(membership);
+
+    return host != NULL && model_host_read(host, view, model);
+}
+
+/* ---- watchers ----------------------------------------------------------- */
+
+void membership_watch(struct membership *membership,
+                      struct model_watcher *watcher) {
+    struct node_host *host = find_vector_node(membership);
+    struct model_watcher **at;
+
+    if (host == NULL) {
+        return;
+    }
+    at = &host->model.watchers;
+    while (*at != NULL && *at != watcher) {
+        at = &(*at)->next;
+    }
+    if (*at == NULL) {
+        watcher->next = NULL;
+        *at = watcher;
+    }
+}
+
+void model_host_tell_converged(struct node_host *host) {
+    struct swarm_model model;
+    char text[HOOK_TEXT_SIZE];
+
+    if (model_host_read(host, SWARM_VIEW_GLOBAL, &model)) {
+        (void)snprintf(text, sizeof text,
+                       "swarm %s has converged: the global error of %" PRIu32
+                       " members is %.4f, below 0.01, in round %" PRIu64,
+                       model.swarm, model.members, model.error, model.round);
+        news("%s", text);
+        hook_pass(host->hook, "converged", model.swarm, text);
+    }
+}
+
+static void on_model(void *context, unsigned events) {
+    struct node_host *host = context;
+
+    if ((events & QRES_AVERAGER_CONVERGED) != 0) {
+        model_host_tell_converged(host);
+    }
+    for (struct model_watcher *watcher = host->model.watchers; watcher != NULL;
+         watcher = watcher->next) {
+        watcher->on_model(watcher->context, events);
+    }
+}
+
+/* ---- open and close ----------------------------------------------------- */
+
+bool model_host_open(struct node_host *host, const struct settings *settings) {
+    struct member_vector *vector = member_vector(host->member);
+    size_t length = qres_policy_length(&host->policy);
+
+    if (length != 0 && (settings->privacy.epsilon > 0 || settings->masked)) {
+        news("swarm %s is a vector swarm, whose weights `%s` cannot protect: "
+             "every member receives them unchanged; remove the setting and any "
+             "preset that sets it, or join another swarm",
+             host->file.name, settings->masked ? "masked" : "privacy");
+        return false;
+    }
+    host->model.weights = calloc(length != 0 ? length : host->policy.dimension,
+                                 sizeof *host->model.weights);
+    if (host->model.weights == NULL) {
+        news("out of memory");
+        return false;
+    }
+    vector->on_model = on_model;
+    vector->context = host;
+    return true;
+}
+
+void model_host_end(struct node_host *host) {
+    while (host->model.watchers != NULL) {
+        struct model_watcher *watcher = host->model.watchers;
+
+        host->model.watchers = watcher->next;
+        watcher->on_model(watcher->context, 0);
+    }
+}
+
+void model_host_free(struct node_host *host) {
+    free(host->model.weights);
+}
+
+#else
+
+bool membership_describe(struct membership *membership,
+                         struct swarm_info *info) {
+    (void)membership;
+    (void)info;
+    return false;
+}
+
+int membership_submit(struct membership *membership, const double *weights,
+                      size_t count, double error, struct fault *fault) {
+    (void)membership;
+    (void)weights;
+    (void)count;
+    (void)error;
+    return refuse_submission(fault);
+}
+
+void membership_explain_wait(struct membership *membership,
+                             char reason[MEMBERSHIP_REASON_SIZE]) {
+    (void)membership;
+    reason[0] = '\0';
+}
+
+bool membership_model(struct membership *membership, enum swarm_view view,
+                      struct swarm_model *model) {
+    (void)membership;
+    (void)view;
+    (void)model;
+    return false;
+}
+
+void membership_watch(struct membership *membership,
+                      struct model_watcher *watcher) {
+    (void)membership;
+    (void)watcher;
+}
+
+#endif

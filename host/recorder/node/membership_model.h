@@ -1,0 +1,89 @@
+/*
+ * membership_model.h: submits weights to a swarm and reads its global model.
+ *
+ * Module: recorder/node. All functions accept a NULL membership, and exist in
+ * a build without libsodium. Call them on the recorder's loop only.
+ */
+#ifndef QRESD_MEMBERSHIP_MODEL_H
+#define QRESD_MEMBERSHIP_MODEL_H
+
+#include "membership.h"
+#include "qres/averager.h"
+
+#define MEMBERSHIP_REASON_SIZE 320
+
+/* The swarm whose model the recorder shares. A neighbourhood is not one. */
+struct swarm_info {
+    const char *name;
+    uint32_t length;      /* weights of a vector swarm; 0: the built-in model */
+    bool is_forecast;     /* the recorder submits the weights itself */
+    uint64_t step_us;     /* duration of a training step, by the wall clock */
+    uint64_t submissions; /* accepted in this membership */
+    enum qres_submission submission; /* state of the last one */
+    unsigned scale;                  /* it was multiplied by 2^scale */
+    uint32_t vanished;               /* its weights that were rounded to 0 */
+};
+
+/* Returns false if the recorder is in no such swarm. */
+bool membership_describe(struct membership *membership,
+                         struct swarm_info *info);
+
+/*
+ * Submits weights to a vector swarm, replacing any earlier submission. They are
+ * published in each step until a global model includes them.
+ *
+ *   error  in  the model's error, 0 or more; NAN if unknown
+ *
+ * Returns 0, QRES_E_STATE outside a vector swarm, QRES_E_ARG for a wrong
+ * length or a value that is not finite, or QRES_E_RANGE for an excessive norm.
+ */
+int membership_submit(struct membership *membership, const double *weights,
+                      size_t count, double error, struct fault *fault);
+
+/* Explains why no global model includes the submission yet. */
+void membership_explain_wait(struct membership *membership,
+                             char reason[MEMBERSHIP_REASON_SIZE]);
+
+enum swarm_view {
+    SWARM_VIEW_GLOBAL, /* identical on all members */
+    SWARM_VIEW_LOCAL   /* weighted by this node's reputation scores */
+};
+
+struct swarm_model {
+    const char *swarm; /* its name */
+    uint64_t step;
+    uint64_t round;
+    uint8_t digest[QRES_BLAKE3_SIZE]; /* of the global model, in either view */
+    uint32_t members;
+    uint64_t contributors[QRES_AUTHORS_MAX]; /* serials, ascending */
+    double error;                            /* NAN: unknown, or 1 and above */
+    bool is_converged;
+    bool is_estimate; /* not computed from the members' updates */
+    size_t length;
+    const double *weights; /* valid until the next membership_model() */
+};
+
+/* Reads the newest model. Returns false if there is none yet. */
+bool membership_model(struct membership *membership, enum swarm_view view,
+                      struct swarm_model *model);
+
+/* Receives the new models of a vector swarm. */
+struct model_watcher {
+    /*
+     * `events` is a set of enum qres_averager_event. The callback may read the
+     * model and submit. A last call with 0 reports that the membership has
+     * ended; the watcher is then no longer registered.
+     */
+    void (*on_model)(void *context, unsigned events);
+    void *context;
+    struct model_watcher *next; /* private */
+};
+
+/*
+ * Registers a watcher, which must stay valid until the membership ends. Does
+ * nothing if it is registered already, or outside a vector swarm.
+ */
+void membership_watch(struct membership *membership,
+                      struct model_watcher *watcher);
+
+#endif

@@ -1,0 +1,33 @@
+/*
+ * model_host.h: the part of a node that serves its swarm's model.
+ *
+ * Module: recorder/node. Requires libsodium. membership_model.h is the
+ * interface for other modules.
+ */
+#ifndef QRESD_MODEL_HOST_H
+#define QRESD_MODEL_HOST_H
+
+#include "membership_model.h"
+
+struct node_host;
+
+struct model_host {
+    struct model_watcher *watchers;
+    double *weights; /* of the model that was read last */
+};
+
+/* Requires the member. Returns false, and logs why, if the node cannot run. */
+bool model_host_open(struct node_host *host, const struct settings *settings);
+/* membership_model() for this node, which is not in a neighbourhood. */
+bool model_host_read(struct node_host *host, enum swarm_view view,
+                     struct swarm_model *model);
+/* Reports the event "converged". */
+void model_host_tell_converged(struct node_host *host);
+/* Tells the watchers that the membership has ended. */
+void model_host_end(struct node_host *host);
+void model_host_free(struct node_host *host);
+
+/* membership.c: the running node that is not in a neighbourhood, or NULL. */
+struct node_host *membership_swarm_node(struct membership *membership);
+
+#endif

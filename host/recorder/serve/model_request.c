@@ -1,0 +1,136 @@
+/*
+ * model_request.c: reads weights and their error from JSON.
+ *
+ * Module: recorder/serve.
+ */
+#include "model_request.h"
+
+#include <math.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "json_text.h"
+#include "json_token.h"
+
+#define NUMBER_SIZE_MAX 400 /* "%f" prints up to 317 characters */
+#define QUOTED_MAX      24  /* bytes of the input that a message repeats */
+
+static bool equals(struct qres_cell span, const char *text) {
+    return span.size == strlen(text) && memcmp(span.text, text, span.size) == 0;
+}
+
+static int quoted_size(struct qres_cell span) {
+    return span.size < QUOTED_MAX ? (int)span.size : QUOTED_MAX;
+}
+
+static int refuse_syntax(size_t offset, struct fault *fault) {
+    return fault_set(fault, QRES_E_DATA,
+                     "invalid JSON near byte %zu: expected an object such as "
+                     "{\"weights\":[0.5,-1],\"error\":0.02}",
+                     offset);
+}
+
+/* Returns false for all but finite numbers: Python's NaN and 1e999 too. */
+static bool read_number(struct json_token token, double *value) {
+    char text[NUMBER_SIZE_MAX];
+
+    if (token.kind != JSON_TOKEN_LITERAL || token.span.size >= sizeof text ||
+        !json_is_number(token.span.text, token.span.size)) {
+        return false;
+    }
+    memcpy(text, token.span.text, token.span.size);
+    text[token.span.size] = '\0';
+    *value = strtod(text, NULL);
+    return isfinite(*value);
+}
+
+/* `offset` is that of the array in the body. */
+static int read_weights(struct model_request *request, struct qres_cell array,
+                        size_t offset, struct fault *fault) {
+    struct json_scanner scanner = {.input = array};
+    struct json_token token = json_token_next(&scanner);
+    struct json_scanner ahead = scanner;
+
+    if (token.kind != JSON_TOKEN_ARRAY) {
+        return fault_set(fault, QRES_E_DATA,
+                         "weights is %.*s: expected an array of numbers",
+                         quoted_size(array), (const char *)array.text);
+    }
+    if (json_token_next(&ahead).kind == JSON_TOKEN_ARRAY_END) {
+        return QRES_OK;
+    }
+    do {
+        double value;
+
+        token = json_token_value(&scanner);
+        if (token.kind == JSON_TOKEN_END) {
+            return refuse_syntax(offset + scanner.at, fault);
+        }
+        if (!read_number(token, &value)) {
+            return fault_set(
+                fault, QRES_E_DATA,
+                "weights[%zu] is %.*s: expected a finite number%s",
+                request->count, quoted_size(token.span),
+                (const char *)token.span.text,
+                token.kind == JSON_TOKEN_ARRAY ? "; flatten the array" : "");
+        }
+        if (request->count < request->capacity) {
+            request->weights[request->count] = value;
+        }
+        request->count++;
+        token = json_token_next(&scanner);
+    } while (token.kind == JSON_TOKEN_COMMA);
+    return token.kind == JSON_TOKEN_ARRAY_END
+               ? QRES_OK
+               : refuse_syntax(offset + scanner.at, fault);
+}
+
+static int read_error(struct model_request *request, struct json_token token,
+                      struct fault *fault) {
+    if (equals(token.span, "null") ||
+        (read_number(token, &request->error) && request->error >= 0)) {
+        return QRES_OK;
+    }
+    return fault_set(fault, QRES_E_DATA,
+                     "error is %.*s: expected a finite number, 0 or more; omit "
+                     "it if it is unknown",
+                     quoted_size(token.span), (const char *)token.span.text);
+}
+
+int model_request_parse(struct model_request *request, const void *body,
+                        size_t size, struct fault *fault) {
+    struct json_scanner scanner = {.input = {body, size}};
+    struct json_token_member member;
+    bool has_weights = false;
+    bool has_error = false;
+
+    request->count = 0;
+    request->error = NAN;
+    while (json_token_member(&scanner, &member)) {
+        int result;
+
+        if (!has_weights && equals(member.key, "\"weights\"")) {
+            has_weights = true;
+            result = read_weights(request, member.value.span,
+                                  scanner.at - member.value.span.size, fault);
+        } else if (!has_error && equals(member.key, "\"error\"")) {
+            has_error = true;
+            result = read_error(request, member.value, fault);
+        } else {
+            result = fault_set(fault, QRES_E_DATA,
+                               "unknown or repeated key %.*s: expected "
+                               "\"weights\" and optionally \"error\"",
+                               quoted_size(member.key),
+                               (const char *)member.key.text);
+        }
+        if (result != QRES_OK) {
+            return result;
+        }
+    }
+    if (!has_weights ||
+        json_token_next(&scanner).kind != JSON_TOKEN_OBJECT_END ||
+        json_token_next(&scanner).span.size != 0 || scanner.at != size) {
+        return refuse_syntax(scanner.at, fault);
+    }
+    return QRES_OK;
+}

@@ -1,0 +1,27 @@
+/*
+ * model_request.h: parses the body of POST /api/v1/model.
+ *
+ * Module: recorder/serve.
+ */
+#ifndef QRESD_MODEL_REQUEST_H
+#define QRESD_MODEL_REQUEST_H
+
+#include <stddef.h>
+
+#include "fault.h"
+
+struct model_request {
+    double *weights; /* [capacity], the caller's */
+    size_t capacity;
+    size_t count; /* in the body; only the first `capacity` are stored */
+    double error; /* NAN: absent or null */
+};
+
+/*
+ * Parses {"weights":[...],"error":NUMBER}. All numbers that it returns are
+ * finite. Returns 0, or QRES_E_DATA with the reason in `fault`.
+ */
+int model_request_parse(struct model_request *request, const void *body,
+                        size_t size, struct fault *fault);
+
+#endif
