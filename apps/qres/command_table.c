@@ -159,9 +159,12 @@ const struct cli_command command_table[COMMAND_COUNT] = {
          "export\twrite GENE to OUT\n"
          "asm\tassemble a source file into a gene\n"
          "dis\tdisassemble the bytecode of GENE\n"
-         "train-bottleneck\ttrain an autoencoder gene that encodes each row of "
-         "a raw i32 file in 22 bytes, with loss. Two thirds of the rows are "
-         "used for training and the rest for testing",
+         "train-bottleneck\ttrain an autoencoder gene for `qresd "
+         "--first-estimate`. It encodes each block of up to 40 values in at "
+         "most 22 bytes, with loss. The input is a CSV, NumPy or raw i32 file "
+         "with one vector per row, or the output of several calls of `qres "
+         "swarm model --json`. Two thirds of the vectors are used for training "
+         "and the rest for testing",
          1, SIZE_MAX,
          "printf 'level r0\\npredict r0\\n' | qres gene asm - -o level.gene\n"
          "qres gene show level.gene\n"

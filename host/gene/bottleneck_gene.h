@@ -6,6 +6,8 @@
 #ifndef QRES_HOST_BOTTLENECK_GENE_H
 #define QRES_HOST_BOTTLENECK_GENE_H
 
+#include <stdbool.h>
+
 #include "qres/gene.h"
 #include "qres/summary.h"
 
@@ -20,20 +22,25 @@ struct bottleneck_figures {
     uint64_t delta_bytes; /* differences to the vector before */
 };
 
+/* The training data of a gene. */
+struct bottleneck_vectors {
+    const int32_t *values; /* [count][length] */
+    size_t count;
+    size_t length; /* at least 1; see bottleneck_blocks.h */
+    bool is_model; /* use wider hidden layers, and a fixed training effort */
+};
+
 /*
  * Trains on two vectors of three and measures on the others.
  *
- *   vectors    in   [count][inputs]
- *   inputs     in   1..QRES_BOTTLENECK_INPUTS_MAX
  *   gene       out  [BOTTLENECK_GENE_MAX]
  *   gene_size  out
  *
  * Returns 0, QRES_E_ARG, QRES_E_DATA for fewer than 6 vectors, QRES_E_MEMORY,
  * or QRES_E_STATE if one did not come back.
  */
-QRES_MUST_CHECK int bottleneck_gene_train(const int32_t *vectors, size_t count,
-                                          unsigned inputs, uint8_t *gene,
-                                          size_t *gene_size,
-                                          struct bottleneck_figures *figures);
+QRES_MUST_CHECK int
+bottleneck_gene_train(const struct bottleneck_vectors *vectors, uint8_t *gene,
+                      size_t *gene_size, struct bottleneck_figures *figures);
 
 #endif

@@ -14,7 +14,9 @@
 #include "gene_shelf.h"
 #include "interrupt.h"
 #include "json_writer.h"
-#include "sample_input.h"
+#include "qres-files.h"
+#include "say_counts.h"
+#include "vector_file.h"
 
 /* ---- what a gene is ----------------------------------------------------- */
 
@@ -257,7 +259,7 @@ static enum exit_code assemble(const char *name,
 
 /* ---- a model of vectors ------------------------------------------------- */
 
-static void report(const struct bottleneck_figures *figures, unsigned inputs,
+static void report(const struct bottleneck_figures *figures, size_t inputs,
                    size_t count, size_t size, const struct options *options) {
     double held = (double)figures->held;
     double lossy = (double)figures->lossy_bytes / held;
@@ -269,7 +271,7 @@ static void report(const struct bottleneck_figures *figures, unsigned inputs,
         json_open(&json, NULL, '{');
         json_count(&json, "vectors", count);
         json_count(&json, "held", figures->held);
-        json_real(&json, "raw_bytes", 4.0 * inputs, 1);
+        json_real(&json, "raw_bytes", 4.0 * (double)inputs, 1);
         json_real(&json, "lossy_bytes", lossy, 1);
         json_real(&json, "error", figures->error, 4);
         json_real(&json, "exact_bytes", exact, 1);
@@ -279,7 +281,7 @@ static void report(const struct bottleneck_figures *figures, unsigned inputs,
     } else if (!options->quiet) {
         (void)fprintf(
             stderr,
-            "%zu test vectors of %u bytes; bytes per vector: %.1f "
+            "%zu test vectors of %zu bytes; bytes per vector: %.1f "
             "lossy (RMS error %.4f standard deviations), %.1f lossless, "
             "%.1f with delta encoding; gene size %zu bytes\n",
             figures->held, 4 * inputs, lossy, figures->error, exact, delta,
@@ -287,48 +289,33 @@ static void report(const struct bottleneck_figures *figures, unsigned inputs,
     }
 }
 
-static int train_on(const struct sample_set *set, uint8_t *gene, size_t *size,
+static int train_on(const struct vector_file *file, uint8_t *gene, size_t *size,
                     const struct options *options, struct fault *fault) {
-    size_t count = (size_t)set->rows * set->series_count;
+    const struct bottleneck_vectors vectors = {
+        file->values, file->count, file->length,
+        !file->is_raw || file->length > QRES_BOTTLENECK_INPUTS_MAX};
+    const struct qres_counts counts = {.odd_rows = file->malformed_rows};
     struct bottleneck_figures figures;
-    int32_t *vectors;
-    int result;
+    int result = bottleneck_gene_train(&vectors, gene, size, &figures);
 
-    if (set->type != QRES_TYPE_I32 ||
-        set->series_count > QRES_BOTTLENECK_INPUTS_MAX) {
-        return fault_set(
-            fault, QRES_E_ARG,
-            "train-bottleneck requires raw 32-bit integer vectors; use --type "
-            "i32 --channels N with N from 1 to %d",
-            QRES_BOTTLENECK_INPUTS_MAX);
-    }
-    vectors = malloc(count * sizeof *vectors);
-    if (vectors == NULL) {
-        return fault_set(fault, QRES_E_MEMORY, "out of memory");
-    }
-    for (size_t i = 0; i < count; i++) {
-        vectors[i] = qres_int32(qres_load32(set->samples + 4 * i));
-    }
-    result = bottleneck_gene_train(vectors, (size_t)set->rows,
-                                   set->series_count, gene, size, &figures);
-    free(vectors);
+    say_left_out(&counts, options->operands[1]);
     if (result != QRES_OK) {
         return result == QRES_E_DATA
                    ? fault_set(fault, result,
-                               "too few vectors to train on: found %" PRIu64
-                               ", but at least 6 are required",
-                               set->rows)
+                               "too few vectors to train on: found %zu, but at "
+                               "least 6 are required",
+                               file->count)
                    : fault_set(fault, result, "training failed: %s",
                                qres_result_text(result));
     }
-    report(&figures, set->series_count, (size_t)set->rows, *size, options);
+    report(&figures, file->length, file->count, *size, options);
     return QRES_OK;
 }
 
 static enum exit_code train(const char *name, const struct options *options) {
     static uint8_t gene[BOTTLENECK_GENE_MAX];
     const struct sample_choice samples = choice_of_samples(options);
-    struct sample_set set;
+    struct vector_file file;
     struct fault fault = {0};
     size_t size = 0;
     int result;
@@ -338,11 +325,11 @@ static enum exit_code train(const char *name, const struct options *options) {
             "gene",
             "gene train-bottleneck requires an output file; use -o OUT");
     }
-    result = sample_input_load(&set, name, &samples, &fault);
+    result = vector_file_read(&file, name, &samples, &fault);
     if (result == QRES_OK) {
-        result = train_on(&set, gene, &size, options, &fault);
+        result = train_on(&file, gene, &size, options, &fault);
     }
-    sample_set_close(&set);
+    vector_file_free(&file);
     return result == QRES_OK ? write_file(gene, size, options)
                              : fault_say(&fault, name);
 }
