@@ -8,8 +8,8 @@ if(NOT hosted OR CMAKE_CROSSCOMPILING)
 endif()
 
 # Those that read what only host knows; the others need core alone.
-set(of_host census csv events http lines link masking npy proof restore
-            rewrite settings shape table typed)
+set(of_host census csv estimate events http lines link masking npy proof
+            restore rewrite settings shape table typed)
 
 # link_target(program library)
 function(link_target program library)

@@ -367,6 +367,23 @@ def seed_census():
         + hear(5, 0x83, answer(2, 0, first)) + ask + wait)
 
 
+def seed_estimate():
+    """A transfer of three pages, one that changes model, and requests."""
+    def hear(body):
+        return b"\2\0" + part(body)
+
+    def page(index, digest=1):
+        head = b"\x85" + bytes([7] * 8 + [index] + [digest] * 8)
+        codes = b"\0\x38" * (36 if index < 2 else 6)
+        return hear(head + struct.pack("<QB", 3, 5) + codes)
+
+    wait = b"\0\0\1"
+    put("estimate", "transfer", wait + page(0) + wait + page(1) + page(2) + wait)
+    put("estimate", "changed", wait + page(0) + page(1, 2) + wait * 2 + page(0, 2))
+    put("estimate", "requests", b"\1" + b"".join(
+        hear(b"\x84" + bytes([7] * 8 + [index])) for index in range(4)))
+
+
 def seed_masking():
     """Messages that their sender changes."""
     for stage, name in [(0, "keys"), (2, "upload")]:
@@ -456,6 +473,7 @@ def main():
     seed_recorder()
     seed_links()
     seed_census()
+    seed_estimate()
     seed_masking()
     seed_proofs()
     seed_http()
