@@ -77,6 +77,10 @@ static const struct cli_option qresd_option_table[] = {
      "require the token in FILE in every HTTP request", SETTING},
     {"dashboard", "DIR", NULL,
      "serve the dashboard from DIR (default: the installed one)", SETTING},
+    {"first-estimate", "FILE", NULL,
+     "in a vector swarm, exchange an approximate global model with joining "
+     "nodes, using the gene FILE from `qres gene train-bottleneck`",
+     SETTING},
     {"record-events", "FILE", NULL,
      "write the node's event log to FILE for `qres-sim replay`; it excludes "
      "the secret key",

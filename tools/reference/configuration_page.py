@@ -116,6 +116,12 @@ SECTIONS = {
             "column, a swarm node trains on the first numeric one.",
             "the first stream",
         ),
+        "first-estimate": Key(
+            "path",
+            "A gene from `qres gene train-bottleneck`, with which the nodes of a "
+            "vector swarm send joining nodes an approximate global model. "
+            "Requires `join`.",
+        ),
         "record-events": Key(
             "path", "Write an event log for `qres-sim replay`. Requires `join`."
         ),

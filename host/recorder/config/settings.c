@@ -42,6 +42,7 @@ enum key {
     KEY_TOKEN_ALWAYS,
     KEY_READ_ONLY,
     KEY_DASHBOARD,
+    KEY_FIRST_ESTIMATE,
     KEY_NAME,
     KEY_COUNT
 };
@@ -52,7 +53,8 @@ static const char *const keys[KEY_COUNT] = {
     "http",         "token-file",     "record-events",    "events-size",
     "privacy",      "privacy-delta",  "privacy-releases", "privacy-bound",
     "privacy-days", "masked",         "proofs-always",    "preset",
-    "token-always", "http-read-only", "dashboard",        "by-name"};
+    "token-always", "http-read-only", "dashboard",        "first-estimate",
+    "by-name"};
 
 /* ---- keys ---------------------------------------------------------------- */
 
@@ -409,6 +411,8 @@ static bool put_own(struct settings *settings, unsigned key, const char *value,
         return put_text(&settings->token_file, name, value, reason);
     case KEY_DASHBOARD:
         return put_text(&settings->dashboard, name, value, reason);
+    case KEY_FIRST_ESTIMATE:
+        return put_text(&settings->first_estimate, name, value, reason);
     case KEY_EVENTS:
         return put_text(&settings->record_events, name, value, reason);
     case KEY_EVENTS_SIZE:
@@ -507,6 +511,7 @@ void settings_free(struct settings *settings) {
     free(settings->token_file);
     free(settings->dashboard);
     free(settings->record_events);
+    free(settings->first_estimate);
     free(settings->exec);
     free(settings->preset);
     *settings = (struct settings){.source_types = settings->source_types};

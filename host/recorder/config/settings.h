@@ -62,6 +62,7 @@ struct settings {
     char *http;   /* where requests are answered; NULL: nowhere */
     char *token_file;     /* what each of them must bring; or NULL */
     char *dashboard;      /* folder of its pages; NULL: as installed */
+    char *first_estimate; /* file of a bottleneck gene; or NULL */
     char *record_events;  /* file for what happens to the node; or NULL */
     uint64_t events_size; /* that it may take; 0: EVENTS_SIZE */
     struct privacy_terms privacy; /* epsilon 0: what the node says is its model

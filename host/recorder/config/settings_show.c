@@ -88,6 +88,8 @@ static void show_members(const struct shown *shown) {
                   settings->listen == NULL ? LISTEN_PORT : settings->listen);
     }
     show_text(shown, "speaks", "speaks", settings->speaks);
+    show_text(shown, "first-estimate", "first-estimate",
+              settings->first_estimate);
     show_text(shown, "record-events", "record-events", settings->record_events);
     if (settings->record_events != NULL) {
         show_number(shown, "events-size", "events-size",

@@ -59,6 +59,7 @@ struct swarm_model {
     double error;                            /* NAN: unknown, or 1 and above */
     bool is_converged;
     bool is_estimate; /* not computed from the members' updates */
+    uint64_t peer;    /* the serial of the node that sent an estimate */
     size_t length;
     const double *weights; /* valid until the next membership_model() */
 };
@@ -66,6 +67,13 @@ struct swarm_model {
 /* Reads the newest model. Returns false if there is none yet. */
 bool membership_model(struct membership *membership, enum swarm_view view,
                       struct swarm_model *model);
+
+/*
+ * Reads the first estimate (spec/first_estimate.md), which has no digest and no
+ * contributors. Returns false if there is none, or there is a global model.
+ */
+bool membership_estimate(struct membership *membership,
+                         struct swarm_model *model);
 
 /* Receives the new models of a vector swarm. */
 struct model_watcher {

@@ -193,7 +193,8 @@ static void is_told(void *context, const struct link_effect *effect) {
 
     if (effect->kind == LINK_DATAGRAM) {
         host->heard += effect->size;
-        if (masked_hear(&host->masked, effect)) {
+        if (estimate_host_receive(host, effect) ||
+            masked_hear(&host->masked, effect)) {
             return;
         }
         if (census_hear(&host->fleet.census, link_udp_now(), &effect->address,
@@ -481,7 +482,8 @@ bool node_host_open(struct node_host *host, const char *file,
     if (!read_file(host, file) || !open_disk(host, state) ||
         !open_member(host, settings, state, hook) ||
         !open_masks(host, settings, file) || !open_log(host, settings) ||
-        !open_link(host, place, hook->loop)) {
+        !open_link(host, place, hook->loop) ||
+        !estimate_host_open(host, settings, hook->loop)) {
         return false;
     }
     host->saved_ms = uv_now(hook->loop);
@@ -509,6 +511,7 @@ void node_host_end(struct node_host *host) {
         model_host_end(host);
         blurring_end(&host->blurring);
         masked_end(&host->masked);
+        estimate_host_end(host);
         link_udp_close(&host->link);
         uv_close((uv_handle_t *)&host->timer, NULL);
     }
@@ -535,6 +538,7 @@ void node_host_free(struct node_host *host) {
     neighbour_news_free(&host->news);
     blurring_free(&host->blurring);
     masked_free(&host->masked);
+    estimate_host_free(host);
     fleet_end(host);
     model_host_free(host);
     free(host->folder);

@@ -10,6 +10,7 @@
 #include <uv.h>
 
 #include "blurring.h"
+#include "estimate_host.h"
 #include "event_log.h"
 #include "fleet_host.h"
 #include "gauges.h"
@@ -42,6 +43,7 @@ struct node_host {
     struct neighbour_news news;    /* of that */
     struct fleet_host fleet;       /* of a swarm that shares models */
     struct model_host model;
+    struct estimate_host estimate;
     const uint8_t *next; /* slot to be stored; NULL: nothing */
     const uint8_t *slot; /* the worker's */
     uint32_t next_size;

@@ -56,14 +56,18 @@ static char *format_model(const struct swarm_model *model, size_t *size) {
     json_count(&json, "round", model->round);
     json_count(&json, "members", model->members);
     json_open(&json, "contributors", '[');
-    for (uint32_t i = 0; i < model->members; i++) {
+    for (uint32_t i = 0; !model->is_estimate && i < model->members; i++) {
         json_count(&json, NULL, model->contributors[i]);
     }
     json_close(&json, ']');
-    json_hex(&json, "digest", model->digest, sizeof model->digest);
+    json_hex(&json, "digest", model->is_estimate ? NULL : model->digest,
+             sizeof model->digest);
     json_exact(&json, "error", model->error);
     json_bool(&json, "converged", model->is_converged);
     json_bool(&json, "estimate", model->is_estimate);
+    if (model->is_estimate) {
+        json_count(&json, "peer", model->peer);
+    }
     json_open(&json, "weights", '[');
     for (size_t i = 0; i < model->length; i++) {
         json_exact(&json, NULL, model->weights[i]);
@@ -128,7 +132,9 @@ void web_get_model(struct web *web, const struct http_request *request,
     if (!find_swarm(web, exchange, &info)) {
         return;
     }
-    if (!membership_model(web->config.status->membership, view, &model)) {
+    if (!membership_model(web->config.status->membership, view, &model) &&
+        !(view == SWARM_VIEW_GLOBAL &&
+          membership_estimate(web->config.status->membership, &model))) {
         http_refuse(exchange, 404, "model",
                     "there is no global model yet: it requires updates from 5 "
                     "members; `qres node status` shows the progress");
