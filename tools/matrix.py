@@ -28,7 +28,9 @@ from pathlib import Path
 from platforms import (CHECKED, CONFORM, TOP, WARNINGS, Failure, build, build_core,
                        core_sources, execute, run_command, targets)
 
-GOLDEN = os.path.join(TOP, "tests", "golden", "1.1", "conformance.txt")
+# The sections of release 0.3, which never change, and those added since.
+RELEASED = os.path.join(TOP, "tests", "golden", "1.1", "conformance.txt")
+GOLDEN = os.path.join(TOP, "tests", "golden", "1.2", "conformance.txt")
 SKIPPED = 77
 COVERAGE_MIN_PERCENT = 90.0
 
@@ -85,9 +87,13 @@ def first_difference(text, golden):
     return "got %d lines, expected %d" % (len(ours), len(theirs))
 
 
+def read_released():
+    """The released sections, without the line that sums them up."""
+    return "".join(Path(RELEASED).read_text().splitlines(keepends=True)[:-1])
+
+
 def read_golden():
-    with open(GOLDEN) as file:
-        return file.read()
+    return read_released() + Path(GOLDEN).read_text()
 
 
 class Tally:
@@ -146,9 +152,9 @@ def command_run(options):
             sys.exit("matrix: unknown target; see 'tools/matrix.py list'")
     if options.update:
         text, _ = conformance(rows[0], options)
-        os.makedirs(os.path.dirname(GOLDEN), exist_ok=True)
-        with open(GOLDEN, "w") as file:
-            file.write(text)
+        if not text.startswith(read_released()):
+            sys.exit("matrix: the digest of a released section has changed")
+        Path(GOLDEN).write_text(text[len(read_released()):])
     golden = read_golden()
     tally = Tally(options)
     for target, result in in_parallel(options, rows, conformance):

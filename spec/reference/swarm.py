@@ -75,7 +75,7 @@ def model_bytes(values, rounding):
     for i in range(0, len(values), 32):
         block = values[i:i + 32]
         most = max(map(abs, block))
-        drop = most.bit_length() - 15 if most else -16
+        drop = most.bit_length() - 15 if most else 16
 
         def scale(x, drop):
             return rounding(x, 2**drop) if drop > 0 else x * 2**-drop

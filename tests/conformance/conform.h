@@ -79,5 +79,6 @@ void conform_node(struct conform *c);
 void conform_join(struct conform *c);
 void conform_neighbourhood(struct conform *c);
 void conform_privacy(struct conform *c);
+void conform_vector(struct conform *c);
 
 #endif

@@ -134,6 +134,7 @@ int main(void) {
     conform_watch(&c);
     conform_neighbourhood(&c);
     conform_privacy(&c);
+    conform_vector(&c);
     conform_section(&c, NULL);
     return 0;
 }

@@ -9,7 +9,7 @@
 #include <string.h>
 
 #include "conform_signer.h"
-#include "qres/swarm.h"
+#include "qres/averager.h"
 
 #ifndef NET_WINDOW /* bytes; tests of large models take more than a board has */
 #define NET_WINDOW 40000
@@ -19,12 +19,11 @@
 #define NET_MEMBERS 6
 #endif
 
-enum {
-    NET_NODES = NET_MEMBERS,
-    NET_QUEUE = 256,
-    NET_PIECES = 4,
-    NET_DIMENSION = 60 /* at most */
-};
+#ifndef NET_DIMENSION /* at most */
+#define NET_DIMENSION 60
+#endif
+
+enum { NET_NODES = NET_MEMBERS, NET_QUEUE = 256, NET_PIECES = 4 };
 
 struct net_datagram {
     uint64_t at_us; /* 0: free */
@@ -47,8 +46,10 @@ struct net_member {
     uint32_t notes;            /* all that were ever raised */
     struct qres_notice notice; /* the last one of those that are watched */
     uint64_t timer_us;
-    uint64_t clock_us; /* its own clock minus the right time */
-    uint64_t sent;     /* bytes */
+    uint64_t clock_us;              /* its own clock minus the right time */
+    uint64_t sent;                  /* bytes */
+    struct qres_averager *averager; /* in a vector swarm; or NULL */
+    unsigned averager_events;       /* of the last step */
     uint8_t is_off;
 };
 
@@ -142,7 +143,16 @@ static inline void net_step(struct small_net *net, unsigned index,
 
     event->now_us = stored.now_us = net->now_us + own->clock_us;
     for (;;) {
+        if (own->averager != NULL) {
+            qres_averager_prepare(own->averager, &own->config, &own->parts,
+                                  event->now_us);
+        }
         qres_node_step(&own->node, &own->parts, event, &net->effects);
+        if (own->averager != NULL) {
+            own->averager_events =
+                qres_averager_update(own->averager, &own->node, &own->parts,
+                                     net->effects.store_size);
+        }
         net_take(net, index, event);
         if (net->effects.store_size == 0) {
             return;

@@ -62,6 +62,10 @@ static void read_slot(struct dice dice) {
     rules = dice_u8(&dice);
     policy.norm = rules % 2 ? 0 : 1u << 24;
     policy.reserved = rules / 2 % 2; /* short storms */
+    if (rules / 4 % 2 != 0) { /* a vector swarm, whose updates have a scale */
+        policy.reserved |= (uint32_t)policy.dimension
+                           << QRES_POLICY_LENGTH_SHIFT;
+    }
     data = fuzz_copy(dice.data, dice.size);
     if (qres_slot_read(&slot, &policy, 5, data, dice.size) == QRES_OK) {
         certificate.serial = slot.author;
