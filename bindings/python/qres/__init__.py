@@ -4,6 +4,7 @@
     table["temp_c"]                  # a NumPy array, masked where values are null
     table.read(["temp_c"], start="2025-06-01", stop="2025-06-02").to_pandas()
     qres.write("out.qres", frame, max_error={"temp_c": 0.05})
+    weights = qres.Swarm("http://localhost:7380").average(weights)
 """
 
 from ._native import ffi as _ffi
@@ -18,9 +19,13 @@ from .errors import (
                      Notice,
                      QresError,
                      SpaceError,
+                     SwarmAccessError,
+                     SwarmConnectionError,
+                     SwarmTimeoutError,
                      UsageError,
 )
 from .fields import Field
+from .swarm import Swarm, SwarmModel
 from .tables import Rows, Table
 from .tables import open_table as open
 from .watching import Event, Watched, watch
@@ -34,6 +39,7 @@ decompress_adaptive = decompress
 
 __all__ = [
     "ColumnError", "DataError", "Event", "Field", "FileError", "FileTakenError",
-    "MissingFileError", "Notice", "QresError", "Rows", "SpaceError", "Table",
-    "UsageError", "Watched", "append", "compress", "compress_adaptive", "decompress",
-    "decompress_adaptive", "open", "watch", "write"]
+    "MissingFileError", "Notice", "QresError", "Rows", "SpaceError", "Swarm",
+    "SwarmAccessError", "SwarmConnectionError", "SwarmModel", "SwarmTimeoutError",
+    "Table", "UsageError", "Watched", "append", "compress", "compress_adaptive",
+    "decompress", "decompress_adaptive", "open", "watch", "write"]

@@ -9,8 +9,6 @@ import re
 import sys
 import warnings
 
-from ._native import lib
-
 
 class QresError(Exception):
     """The base class of the exceptions that QRES raises.
@@ -54,6 +52,18 @@ class SpaceError(QresError, MemoryError):
     """Memory could not be allocated."""
 
 
+class SwarmAccessError(QresError, PermissionError):
+    """The recorder rejected the token or the host name, or is read-only."""
+
+
+class SwarmConnectionError(QresError, ConnectionError):
+    """The recorder cannot be reached, or the server is not a recorder."""
+
+
+class SwarmTimeoutError(QresError, TimeoutError):
+    """No global model included the weights in time. The message gives the reason."""
+
+
 class Notice(UserWarning):
     """A warning that a call succeeded with a caveat, such as skipped rows."""
 
@@ -64,14 +74,6 @@ def notify(text: str) -> None:
     while frame.f_back and frame.f_globals.get("__package__") == __package__:
         frame, level = frame.f_back, level + 1
     warnings.warn(text, Notice, stacklevel=level)
-
-
-CLASSES: dict[int, type[QresError]] = {
-    lib.QRES_E_ARG: UsageError, lib.QRES_E_STATE: UsageError,
-    lib.QRES_E_RANGE: UsageError, lib.QRES_E_IO: FileError,
-    lib.QRES_E_MEMORY: SpaceError, lib.QRES_E_EXISTS: FileTakenError,
-    lib.QRES_E_FOUND: ColumnError,
-}
 
 
 # Of the command, as --time COLUMN: here it is the argument time.
@@ -86,8 +88,16 @@ def own_words(text: str) -> str:
 
 def make_error(code: int, text: str) -> QresError:
     """The exception of a code."""
+    from ._native import lib  # not at the top: swarm.py works without the extension
+
+    classes: dict[int, type[QresError]] = {
+        lib.QRES_E_ARG: UsageError, lib.QRES_E_STATE: UsageError,
+        lib.QRES_E_RANGE: UsageError, lib.QRES_E_IO: FileError,
+        lib.QRES_E_MEMORY: SpaceError, lib.QRES_E_EXISTS: FileTakenError,
+        lib.QRES_E_FOUND: ColumnError,
+    }
     text = own_words(text)
-    kind = CLASSES.get(code, DataError)
+    kind = classes.get(code, DataError)
     if code in (lib.QRES_E_IO, lib.QRES_E_FOUND) and "No such file" in text:
         kind = MissingFileError
     error = kind(text)
