@@ -236,29 +236,39 @@ const struct cli_command command_table[COMMAND_COUNT] = {
          "qres node status\n"
          "qres node peers --json\n"},
     [COMMAND_SWARM] =
-        {"swarm", "init NAME|roster FOLDER|replace FILE",
-         "create a swarm and the join files for its nodes",
-         "A swarm is a group of recorders that exchange model updates, or "
-         "check each other's sensors, without a server. The global model that "
-         "a swarm trains does not currently improve a recorder's compression "
-         "or anomaly detection.\n"
+        {"swarm", "ACTION [NAME|FILE|FOLDER]",
+         "create a swarm, or average a model through it",
+         "A swarm is a group of recorders that train a model together, or "
+         "check each other's sensors, without a server. A vector swarm (init "
+         "--vector) averages the weights of your own model.\n"
          "init\tcreate the directory NAME with the key of the certificate "
          "authority and one join file per node. A join file contains the "
          "node's secret key and the swarm's policy. The policy cannot be "
          "changed later; create a new swarm instead\n"
+         "average\tsubmit the weights in FILE or on standard input to a "
+         "recorder, wait for the global model that includes them, and print "
+         "it, one weight per line. Accepts numbers separated by commas or "
+         "white space, a JSON array, the output of --json, or a .npy file. "
+         "Exits with status 1 on a timeout\n"
+         "model\tprint the recorder's newest global model. Exits with status 1 "
+         "if there is none yet\n"
          "roster\twrite FOLDER/masked.roster, which assigns the nodes to "
          "groups for secure aggregation. Copy it to every node, and create it "
          "again when nodes join or leave\n"
          "replace\tcreate a join file for a device that replaces the node with "
          "the join file FILE. authority.key must be in the same directory as "
          "FILE",
-         2, 2,
+         1, 2,
          "qres swarm init greenhouse --nodes 8 --contacts 192.0.2.7:7300\n"
          "qres swarm roster greenhouse\n"
          "# Create a neighbourhood, whose nodes check each other's column "
          "temp\n"
          "qres swarm init hill --nodes 5 --neighbours temp\n"
-         "qres swarm replace hill/node-02.join\n"},
+         "qres swarm replace hill/node-02.join\n"
+         "# Create a vector swarm, and use it on each node\n"
+         "qres swarm init pumps --nodes 8 --vector 52\n"
+         "qres swarm average weights.npy --error 0.2 > global.txt\n"
+         "qres swarm model --json\n"},
     [COMMAND_CERT] =
         {"cert", "revoke FOLDER NUMBER... | install FILE...",
          "revoke the certificates of swarm nodes",

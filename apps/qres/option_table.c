@@ -304,6 +304,24 @@ static const struct cli_option option_table[] = {
      "for init: let nodes in a storm (a period of high error) publish shorter, "
      "less precise updates in Q8.8",
      FIELD(short_storms), KNOWN_BY(SWARM), 0, OPTION_FLAG},
+    {"url", "URL", NULL,
+     "for average and model: HTTP address of the recorder (default: "
+     "http://localhost:7380)",
+     FIELD(url), KNOWN_BY(SWARM), 0, OPTION_TEXT},
+    {"token-file", "FILE", NULL,
+     "for average and model: file with the recorder's HTTP token",
+     FIELD(token_file), KNOWN_BY(SWARM), 0, OPTION_TEXT},
+    {"timeout", "SECONDS", NULL,
+     "for average: time to wait for the global model (default: eight training "
+     "steps, and at least 60)",
+     FIELD(timeout), KNOWN_BY(SWARM), 0, OPTION_TEXT},
+    {"error", "X", NULL,
+     "for average: the error of your model, from which the swarm detects "
+     "convergence",
+     FIELD(error), KNOWN_BY(SWARM), 0, OPTION_TEXT},
+    {"local", NULL, NULL,
+     "for model: print this node's reputation-weighted view instead",
+     FIELD(local), KNOWN_BY(SWARM), 0, OPTION_FLAG},
     {"audit", "PERCENT", NULL,
      "for roster: require norm proofs only for this share of the models, "
      "selected at random after aggregation; 25 is typical (default: every "
@@ -408,6 +426,8 @@ static const struct cli_option option_table[] = {
      KNOWN_BY(STREAM), 0, OPTION_FLAG},
     {"json", NULL, NULL, "for status and peers: print the report as JSON",
      FIELD(json), KNOWN_BY(NODE), 0, OPTION_FLAG},
+    {"json", NULL, NULL, "for average and model: print all fields as JSON",
+     FIELD(json), KNOWN_BY(SWARM), 0, OPTION_FLAG},
     {"quiet", NULL, NULL,
      "suppress status messages and reports, but not errors", FIELD(quiet),
      ALL & ~(REPORTERS | KNOWN_BY(HELP)), 'q', OPTION_FLAG},

@@ -73,6 +73,11 @@ struct options {
     const char *norm;     /* limit of a vector swarm; NULL: the default */
     uint32_t vector;      /* weights; 0: not a vector swarm */
     uint32_t aggregation; /* enum swarm_aggregation */
+    const char *url;      /* of a recorder; NULL: the default */
+    const char *token_file;
+    const char *timeout;
+    const char *error; /* of a submitted model; NULL: unknown */
+    bool local;
     bool no_freshness;
     bool short_storms;
     bool one_way;

@@ -38,6 +38,7 @@ SETUP = {
 PARSED_ONLY = {
     r"qres node |qres cert install |qres-sim soak |qres-sim run (agree$|.*--view)":
         "--help",
+    r"qres swarm (average|model) ": "--help",
     r"qresd --follow ": "--show",
 }
 

@@ -8,6 +8,9 @@
 
 #include "options.h"
 
+enum exit_code run_swarm_average(const struct options *options);
+enum exit_code run_swarm_model(const struct options *options);
+
 /* Exists only in a build with libsodium. */
 enum exit_code run_swarm_init(const struct options *options);
 

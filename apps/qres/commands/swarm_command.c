@@ -81,12 +81,18 @@ static enum exit_code make_roster(const struct options *options) {
     return EXIT_CODE_DONE;
 }
 
-enum { INIT = 1, REPLACE = 2, ROSTER = 4 };
+#define WITH_SODIUM(run) run
+#else
+#define WITH_SODIUM(run) NULL
+#endif
+
+enum { INIT = 1, REPLACE = 2, ROSTER = 4, AVERAGE = 8, MODEL = 16 };
 
 struct action {
     const char *name;
     unsigned bit;
-    command_run *run;
+    const char *operand; /* that it requires, or NULL */
+    command_run *run;    /* NULL: not in this build */
 };
 
 /* Rejects an option that the action would ignore. */
@@ -109,6 +115,12 @@ static enum exit_code check_options(const struct options *options,
         {"no-freshness", options->no_freshness, INIT},
         {"short-storms", options->short_storms, INIT},
         {"audit", options->audit != 0, ROSTER},
+        {"url", options->url != NULL, AVERAGE | MODEL},
+        {"token-file", options->token_file != NULL, AVERAGE | MODEL},
+        {"json", options->json, AVERAGE | MODEL},
+        {"timeout", options->timeout != NULL, AVERAGE},
+        {"error", options->error != NULL, AVERAGE},
+        {"local", options->local, MODEL},
     };
 
     for (size_t i = 0; i < sizeof uses / sizeof uses[0]; i++) {
@@ -120,31 +132,44 @@ static enum exit_code check_options(const struct options *options,
     return EXIT_CODE_DONE;
 }
 
+static enum exit_code run_action(const struct options *options,
+                                 const struct action *action) {
+    enum exit_code code;
+
+    if (action->run == NULL) {
+        say("swarm: this command requires a build with libsodium");
+        return EXIT_CODE_INTERNAL;
+    }
+    if (action->operand != NULL && options->operand_count < 2) {
+        return say_usage("swarm", "%s requires %s", action->name,
+                         action->operand);
+    }
+    if (action->bit == MODEL && options->operand_count > 1) {
+        return say_usage(
+            "swarm",
+            "unexpected argument '%s': give the recorder's address with --url",
+            options->operands[1]);
+    }
+    code = check_options(options, action);
+    return code != EXIT_CODE_DONE ? code : action->run(options);
+}
+
 enum exit_code run_swarm(const struct options *options) {
     static const struct action actions[] = {
-        {"init", INIT, run_swarm_init},
-        {"replace", REPLACE, replace},
-        {"roster", ROSTER, make_roster},
+        {"init", INIT, "NAME", WITH_SODIUM(run_swarm_init)},
+        {"replace", REPLACE, "FILE", WITH_SODIUM(replace)},
+        {"roster", ROSTER, "FOLDER", WITH_SODIUM(make_roster)},
+        {"average", AVERAGE, NULL, run_swarm_average},
+        {"model", MODEL, NULL, run_swarm_model},
     };
 
     for (size_t i = 0; i < sizeof actions / sizeof actions[0]; i++) {
         if (strcmp(options->operands[0], actions[i].name) == 0) {
-            enum exit_code code = check_options(options, &actions[i]);
-
-            return code != EXIT_CODE_DONE ? code : actions[i].run(options);
+            return run_action(options, &actions[i]);
         }
     }
-    return say_usage("swarm",
-                     "unknown action '%s': expected init, replace or roster",
-                     options->operands[0]);
+    return say_usage(
+        "swarm",
+        "unknown action '%s': expected init, average, model, replace or roster",
+        options->operands[0]);
 }
-
-#else
-
-enum exit_code run_swarm(const struct options *options) {
-    (void)options;
-    say("swarm: this command requires a build with libsodium");
-    return EXIT_CODE_INTERNAL;
-}
-
-#endif

@@ -10,6 +10,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "json_token.h"
 #include "packed_input.h"
 #include "sample_set.h"
 #include "source_format.h"
@@ -118,8 +119,114 @@ static int take(const uint8_t *bytes, size_t size, double *numbers, size_t max,
     return result;
 }
 
-int number_list_read(const char *path, double *numbers, size_t max,
-                     size_t *count, struct fault *fault) {
+static bool read_literal(struct json_token token, double *number) {
+    char word[400]; /* "%f" prints up to 317 characters */
+    char *end;
+
+    if (token.kind != JSON_TOKEN_LITERAL || token.span.size == 0 ||
+        token.span.size >= sizeof word) {
+        return false;
+    }
+    memcpy(word, token.span.text, token.span.size);
+    word[token.span.size] = '\0';
+    *number = strtod(word, &end);
+    return end == word + token.span.size;
+}
+
+/*
+ * Reads numbers that are separated by a comma or by white space, and that may
+ * be grouped in brackets. Returns false at any other token.
+ */
+static bool take_sequence(struct json_scanner *scanner, double *numbers,
+                          size_t max, size_t *count) {
+    bool follows_value = false;
+    size_t depth = 0;
+
+    for (*count = 0;;) {
+        struct json_token token = json_token_next(scanner);
+        double number;
+
+        if (token.kind == JSON_TOKEN_END) {
+            return depth == 0 && token.span.size == 0 &&
+                   scanner->at == scanner->input.size;
+        }
+        if (token.kind == JSON_TOKEN_ARRAY) {
+            depth++;
+        } else if (token.kind == JSON_TOKEN_ARRAY_END && depth != 0) {
+            depth--;
+        } else if (read_literal(token, &number)) {
+            if (*count < max) {
+                numbers[*count] = number;
+            }
+            ++*count;
+        } else if (token.kind != JSON_TOKEN_COMMA || !follows_value) {
+            return false;
+        }
+        follows_value =
+            token.kind != JSON_TOKEN_COMMA && token.kind != JSON_TOKEN_ARRAY;
+    }
+}
+
+/* Replaces an object by the value of its key "weights", if it has just one. */
+static bool select_weights(struct json_scanner *scanner) {
+    struct json_token_member member;
+    struct qres_cell weights = {0};
+    unsigned found = 0;
+
+    while (json_token_member(scanner, &member)) {
+        if (member.key.size == 9 &&
+            memcmp(member.key.text, "\"weights\"", 9) == 0) {
+            weights = member.value.span;
+            found++;
+        }
+    }
+    if (found != 1 || json_token_next(scanner).kind != JSON_TOKEN_OBJECT_END ||
+        json_token_next(scanner).span.size != 0 ||
+        scanner->at != scanner->input.size) {
+        return false;
+    }
+    *scanner = (struct json_scanner){.input = weights};
+    return true;
+}
+
+static int take_weights(const uint8_t *bytes, size_t size, double *numbers,
+                        size_t max, size_t *count, struct fault *fault) {
+    size_t mark = size >= 3 && memcmp(bytes, "\xef\xbb\xbf", 3) == 0 ? 3 : 0;
+    struct json_scanner scanner;
+    struct json_scanner ahead;
+    enum json_token_kind first;
+
+    if (size == mark) {
+        *count = 0;
+        return QRES_OK;
+    }
+    scanner = (struct json_scanner){.input = {bytes + mark, size - mark}};
+    ahead = scanner;
+    first = json_token_next(&ahead).kind;
+    if (first == JSON_TOKEN_OBJECT && !select_weights(&scanner)) {
+        return fault_set(
+            fault, QRES_E_DATA,
+            "expected one complete JSON object with the key \"weights\"");
+    }
+    if (take_sequence(&scanner, numbers, max, count)) {
+        return QRES_OK;
+    }
+    /* A table can have a header row, or semicolons; a list cannot. */
+    if (first == JSON_TOKEN_OBJECT || first == JSON_TOKEN_ARRAY ||
+        (*count != 0 && memchr(bytes, ';', size) == NULL)) {
+        return fault_set(fault, QRES_E_DATA,
+                         "value %zu is missing or not a number, or the "
+                         "brackets do not match",
+                         *count + 1);
+    }
+    return take(bytes, size, numbers, max, count, fault);
+}
+
+typedef int list_parser(const uint8_t *bytes, size_t size, double *numbers,
+                        size_t max, size_t *count, struct fault *fault);
+
+static int read_list(const char *path, list_parser *parse, double *numbers,
+                     size_t max, size_t *count, struct fault *fault) {
     uint8_t *bytes = NULL;
     size_t size = 0;
     struct input in;
@@ -134,7 +241,7 @@ int number_list_read(const char *path, double *numbers, size_t max,
     }
     input_close(&in);
     if (result == QRES_OK) {
-        result = take(bytes, size, numbers, max, count, fault);
+        result = parse(bytes, size, numbers, max, count, fault);
     }
     free(bytes);
     if (result == QRES_OK && (*count == 0 || *count > max)) {
@@ -145,6 +252,26 @@ int number_list_read(const char *path, double *numbers, size_t max,
         if (isnan(numbers[i])) {
             result = fault_set(fault, QRES_E_DATA,
                                "value %zu is missing or not a number", i + 1);
+        }
+    }
+    return result;
+}
+
+int number_list_read(const char *path, double *numbers, size_t max,
+                     size_t *count, struct fault *fault) {
+    return read_list(path, take, numbers, max, count, fault);
+}
+
+int number_list_read_weights(const char *path, double *numbers, size_t max,
+                             size_t *count, struct fault *fault) {
+    int result = read_list(path, take_weights, numbers, max, count, fault);
+
+    for (size_t i = 0; result == QRES_OK && i < *count; i++) {
+        if (isinf(numbers[i])) {
+            result = fault_set(
+                fault, QRES_E_DATA,
+                "value %zu is infinite; check whether training has diverged",
+                i + 1);
         }
     }
     return result;

@@ -19,4 +19,12 @@
 int number_list_read(const char *path, double *numbers, size_t max,
                      size_t *count, struct fault *fault);
 
+/*
+ * The same for a model's weights, which must be finite. Also accepts a JSON
+ * array, nested or not, a JSON object with such an array under "weights", and
+ * comma-separated lines of any length.
+ */
+int number_list_read_weights(const char *path, double *numbers, size_t max,
+                             size_t *count, struct fault *fault);
+
 #endif

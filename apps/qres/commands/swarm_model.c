@@ -1,0 +1,297 @@
+/*
+ * swarm_model.c: qres swarm average and model: clients of /api/v1/model.
+ *
+ * Program: qres.
+ */
+#include <math.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <time.h>
+
+#include "http_client.h"
+#include "json_look.h"
+#include "json_writer.h"
+#include "number_list.h"
+#include "qres/trust.h"
+#include "secret_file.h"
+#include "swarm_actions.h"
+
+#define URL_DEFAULT   "http://localhost:7380"
+#define TOKEN_MAX     256
+#define TIMEOUT_MAX_S 1e8
+#define RESPONSE_S    30.0 /* allowed for a response that is due */
+#define RESTART_S     60.0 /* allowed for a restart without --timeout */
+#define RETRY_NS      250000000
+
+struct client {
+    const struct options *options;
+    const char *url;
+    struct http_call call;
+    double timeout_s; /* INFINITY: the recorder's default */
+    char token[TOKEN_MAX + 1];
+    char target[64];
+};
+
+/* Returns false unless `text` is a number from 0 to `max`. */
+static bool read_number(const char *text, double max, double *value) {
+    char *end;
+
+    *value = strtod(text, &end);
+    return end != text && *end == '\0' && *value >= 0 && *value <= max;
+}
+
+static enum exit_code read_token(struct client *client, const char *path) {
+    struct fault fault = {0};
+    size_t size = 0;
+    int result =
+        secret_file_read(path, (uint8_t *)client->token, TOKEN_MAX, &size);
+    bool is_valid = result == QRES_OK;
+
+    if (result == QRES_E_STATE) {
+        say("%s: other users can access this secret file; run chmod 600 on it",
+            path);
+        return EXIT_CODE_IO;
+    }
+    if (result != QRES_OK && result != QRES_E_DATA) {
+        (void)fault_system(&fault, "cannot read");
+        return fault_say(&fault, path);
+    }
+    size = strcspn(client->token, "\r\n");
+    for (size_t i = 0; i < size; i++) {
+        is_valid =
+            is_valid && client->token[i] > ' ' && client->token[i] <= '~';
+    }
+    if (!is_valid || size == 0) {
+        say("%s: invalid token: expected one line of at most %d printable "
+            "ASCII characters without spaces",
+            path, TOKEN_MAX);
+        return EXIT_CODE_DATA;
+    }
+    client->token[size] = '\0';
+    client->call.token = client->token;
+    return EXIT_CODE_DONE;
+}
+
+static enum exit_code open_client(struct client *client,
+                                  const struct options *options) {
+    *client = (struct client){
+        .options = options,
+        .url = options->url != NULL ? options->url : URL_DEFAULT,
+        .call = {.target = client->target, .wait_s = RESPONSE_S},
+        .timeout_s = INFINITY};
+    if (!http_url_parse(&client->call.address, client->url)) {
+        return say_usage(
+            "swarm",
+            "invalid --url value '%s': expected http://HOST:PORT, as in %s%s",
+            client->url, URL_DEFAULT,
+            strncmp(client->url, "https:", 6) == 0
+                ? "; for HTTPS, use curl or the Python package"
+                : "");
+    }
+    if (options->timeout != NULL &&
+        !read_number(options->timeout, TIMEOUT_MAX_S, &client->timeout_s)) {
+        return say_usage(
+            "swarm", "invalid --timeout value '%s': expected 0 to %.0f seconds",
+            options->timeout, TIMEOUT_MAX_S);
+    }
+    (void)snprintf(client->target, sizeof client->target, "/api/v1/model%s",
+                   options->local ? "?view=local" : "");
+    return options->token_file != NULL ? read_token(client, options->token_file)
+                                       : EXIT_CODE_DONE;
+}
+
+static enum exit_code say_unexpected(const struct client *client,
+                                     unsigned status) {
+    say("%s: unexpected response with HTTP status %u; check that this is the "
+        "--http address of a qresd that supports vector swarms",
+        client->url, status);
+    return EXIT_CODE_IO;
+}
+
+static int number_size(const char *text) {
+    return (int)strspn(text, "+-.0123456789Ee");
+}
+
+/* Prints the recorder's own digits, which parse to the exact weights. */
+static enum exit_code print_model(const struct client *client,
+                                  const char *model) {
+    const char *weights = json_member(model, "weights");
+    const char *digest = json_member(model, "digest");
+    const char *first = json_next(weights, NULL);
+    const char *item = first;
+
+    while (item != NULL && number_size(item) != 0) {
+        item = json_next(weights, item);
+    }
+    if (first == NULL || item != NULL || digest == NULL) {
+        return say_unexpected(client, 200);
+    }
+    if (client->options->json) {
+        printf("%s%s", model, model[strlen(model) - 1] == '\n' ? "" : "\n");
+        return EXIT_CODE_DONE;
+    }
+    for (item = first; item != NULL; item = json_next(weights, item)) {
+        printf("%.*s\n", number_size(item), item);
+    }
+    if (!client->options->quiet) {
+        (void)fflush(stdout);
+        (void)fprintf(
+            stderr, "%s of step %lld from %lld members, digest ",
+            json_is(json_member(model, "estimate"), "true")
+                ? "first estimate of the global model"
+            : client->options->local ? "local view of the global model"
+                                     : "global model",
+            json_number(model, "step"), json_number(model, "members"));
+        json_print(digest, stderr);
+        (void)fputc('\n', stderr);
+    }
+    return EXIT_CODE_DONE;
+}
+
+static enum exit_code report(const struct client *client,
+                             const struct http_response *response) {
+    const char *message = json_member(response->body, "message");
+    bool has_no_model = json_is(json_member(response->body, "code"), "model");
+    unsigned status = response->status;
+
+    if (status == 200) {
+        return print_model(client, response->body);
+    }
+    if (status == 401) {
+        say("%s: %s token; pass the recorder's token file with --token-file",
+            client->url, client->call.token != NULL ? "wrong" : "missing");
+        return EXIT_CODE_IO;
+    }
+    if (message == NULL || (status == 404 && !has_no_model)) {
+        return say_unexpected(client, status);
+    }
+    (void)fprintf(stderr, "qres: %s: ", client->url);
+    json_print(message, stderr);
+    (void)fputc('\n', stderr);
+    return status == 400                    ? EXIT_CODE_DATA
+           : status == 404 || status == 504 ? EXIT_CODE_NO
+                                            : EXIT_CODE_IO;
+}
+
+static void set_wait(struct client *client, double deadline_s) {
+    double left_s = fmax(deadline_s - http_clock_s(), 0);
+
+    client->call.wait_s = left_s + RESPONSE_S;
+    if (isfinite(left_s)) {
+        (void)snprintf(client->target, sizeof client->target,
+                       "/api/v1/model?timeout=%.2f", left_s);
+    }
+}
+
+/* Repeats a submission while the recorder is restarting or busy. */
+static enum exit_code request(struct client *client) {
+    const double deadline_s = http_clock_s() + client->timeout_s;
+    double retry_until_s = deadline_s;
+    bool was_reached = false;
+
+    for (;;) {
+        const double started_s = http_clock_s();
+        struct http_response response = {0};
+        struct fault fault = {0};
+        enum exit_code code = EXIT_CODE_IO;
+        bool is_temporary;
+        int result;
+
+        if (client->call.body != NULL) {
+            set_wait(client, deadline_s);
+        }
+        result = http_call(&client->call, &response, &fault);
+        was_reached = was_reached || response.was_connected;
+        is_temporary = result == QRES_OK
+                           ? response.status == 429 || response.status == 503
+                           : result == QRES_E_IO && was_reached;
+        if (isinf(deadline_s) &&
+            (isinf(retry_until_s) || http_clock_s() - started_s > RESTART_S)) {
+            retry_until_s = http_clock_s() + RESTART_S;
+        }
+        if (is_temporary && client->call.body != NULL &&
+            http_clock_s() < retry_until_s) {
+            qres_buffer_free(&response.bytes);
+            (void)nanosleep(&(struct timespec){.tv_nsec = RETRY_NS}, NULL);
+            continue;
+        }
+        if (result == QRES_OK) {
+            code = report(client, &response);
+        } else {
+            say("%s: %s; check that qresd is running with this --http address",
+                client->url, fault.reason);
+        }
+        qres_buffer_free(&response.bytes);
+        return code;
+    }
+}
+
+/* Returns allocated JSON, or NULL if memory runs out. */
+static char *format_submission(const double *weights, size_t count,
+                               double error) {
+    char *text = NULL;
+    size_t size = 0;
+    struct json json = {.to = open_memstream(&text, &size)};
+
+    if (json.to == NULL) {
+        return NULL;
+    }
+    json_open_compact(&json, NULL, '{');
+    json_open(&json, "weights", '[');
+    for (size_t i = 0; i < count; i++) {
+        json_exact(&json, NULL, weights[i]);
+    }
+    json_close(&json, ']');
+    if (!isnan(error)) {
+        json_exact(&json, "error", error);
+    }
+    json_close(&json, '}');
+    if (fclose(json.to) != 0) {
+        free(text);
+        return NULL;
+    }
+    return text;
+}
+
+enum exit_code run_swarm_average(const struct options *options) {
+    static double weights[QRES_LENGTH_MAX];
+    const char *path = options->operand_count > 1 ? options->operands[1] : "-";
+    struct fault fault = {0};
+    struct client client;
+    enum exit_code code = open_client(&client, options);
+    double error = NAN;
+    size_t count;
+    char *body;
+
+    if (code != EXIT_CODE_DONE) {
+        return code;
+    }
+    if (options->error != NULL && !read_number(options->error, 1e300, &error)) {
+        return say_usage(
+            "swarm",
+            "invalid --error value '%s': expected a finite number, 0 or more",
+            options->error);
+    }
+    if (number_list_read_weights(path, weights, QRES_LENGTH_MAX, &count,
+                                 &fault) != QRES_OK) {
+        return fault_say(&fault,
+                         strcmp(path, "-") == 0 ? "standard input" : path);
+    }
+    body = format_submission(weights, count, error);
+    if (body == NULL) {
+        say("swarm: out of memory");
+        return EXIT_CODE_INTERNAL;
+    }
+    client.call.body = body;
+    code = request(&client);
+    free(body);
+    return code;
+}
+
+enum exit_code run_swarm_model(const struct options *options) {
+    struct client client;
+    enum exit_code code = open_client(&client, options);
+
+    return code != EXIT_CODE_DONE ? code : request(&client);
+}
