@@ -127,6 +127,7 @@ if(hosted AND NOT CMAKE_CROSSCOMPILING)
     add_executable(${name} tests/unit/test_swarm_small.c
       core/swarm/window.c core/swarm/window_read.c core/swarm/window_small.c
       core/swarm/places.c core/swarm/state.c core/swarm/merge.c
+      core/swarm/aggregate.c core/mind/reputation.c
       $<TARGET_OBJECTS:test_signer> $<TARGET_OBJECTS:test_support>)
     foreach(part trust ${below_trust})
       target_sources(${name} PRIVATE $<TARGET_OBJECTS:qres_room_${part}>)
