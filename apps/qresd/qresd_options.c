@@ -54,7 +54,8 @@ static const struct cli_option qresd_option_table[] = {
      "run PROGRAM with the arguments KIND STREAM TEXT for each event; KIND is "
      "one of "
      "storm, calm, still, moves, silent, back, unwritten, written, new-file, "
-     "suspect, frozen, missing, healthy, replaced, joined, banned, healed",
+     "suspect, frozen, missing, healthy, replaced, joined, banned, healed, "
+     "converged",
      SETTING},
     {"join", "FILE", NULL,
      "join a swarm with a join file from `qres swarm init`; may be given "

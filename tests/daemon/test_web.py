@@ -187,8 +187,9 @@ def says_what_is_documented() -> None:
             if "get" in item and "{" not in path:
                 answer = it.ask(path)
                 check_answer("GET", path, answer)
-                assert answer.status == {"/api/v1/events": 426, **dict.fromkeys(
-                    OF_MEMBERS, 404)}.get(path, 200)
+                assert answer.status == {"/api/v1/events": 426, "/api/v1/model": 409,
+                                         **dict.fromkeys(OF_MEMBERS, 404)
+                                         }.get(path, 200)
                 head = it.ask(path, "HEAD")
                 assert head.status == answer.status and not head.body, path
 

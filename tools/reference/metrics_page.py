@@ -57,6 +57,9 @@ EVENTS = {
         "updates in one round.",
         "healed": "During a storm, the node adopted a gene (serialised predictor) from "
         "another node. This does not affect the archive or other events.",
+        "converged": "The global error has fallen below 0.01. In a vector swarm, this "
+        "is the error that the training code reports. With the built-in model, it is "
+        "the relative prediction error, for 256 consecutive rounds.",
         "replaced": "A replacement device has taken the place of a node in the "
         "neighbourhood.",
     },
@@ -87,7 +90,7 @@ up scraping and alerts, see [Monitor the recorder](../guides/monitor-the-recorde
 `GET /metrics` serves these metrics. Counters restart at zero when the recorder starts
 or reloads its configuration. A series is omitted until it has a value. Metrics with the
 label `swarm` require `join`, and those for privacy and secure aggregation require
-`privacy` and `masked` respectively."""
+`privacy` and `masked` respectively. Those for submissions require a vector swarm."""
 
 EVENTS_HEAD = """\
 ## Events

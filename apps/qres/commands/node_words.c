@@ -254,22 +254,56 @@ bool node_is_gathering(const char *answer) {
            json_is(json_member(fleet, "is_gathering"), "true");
 }
 
+/* Ends the first line of a node in a vector swarm, and adds its progress. */
+static void print_vector(const char *vector) {
+    const char *model = json_member(vector, "model");
+    const char *waiting = json_member(vector, "waiting");
+    long long length = json_number(vector, "length");
+
+    (void)printf(", step %lld, %lld weight%s\n", json_number(vector, "step"),
+                 length, length == 1 ? "" : "s");
+    if (!json_is(model, "null")) {
+        const char *error = json_member(model, "error");
+
+        (void)printf("  global model %.8s of step %lld, from %lld members",
+                     json_member(model, "digest") + 1,
+                     json_number(model, "step"), json_number(model, "members"));
+        if (!json_is(error, "null")) {
+            (void)printf(", error %.4f", strtod(error, NULL));
+        }
+        (void)printf("%s\n", json_is(json_member(model, "converged"), "true")
+                                 ? ", converged"
+                                 : "");
+    }
+    (void)printf("  submission: ");
+    json_print(json_member(vector, "submission"), stdout);
+    if (!json_is(waiting, "null")) {
+        (void)printf("; ");
+        json_print(waiting, stdout);
+    }
+    (void)putchar('\n');
+}
+
 /* Prints the global model and who confirms it, or why there is none. */
 static void print_node(const char *node) {
     const char *model = json_member(node, "model");
+    const char *vector = json_member(node, "vector");
     long long alive = json_number(node, "alive_bytes");
 
     print_name(node);
     (void)printf(": round %lld", json_number(node, "round"));
-    if (!json_is(model, "null")) {
+    if (vector != NULL) {
+        print_vector(vector);
+    } else if (!json_is(model, "null")) {
         (void)printf(
-            ", global model %.8s, identical on %lld of %lld publishers",
+            ", global model %.8s, identical on %lld of %lld publishers\n",
             model + 1, json_number(node, "same"), json_number(node, "shown"));
+    } else {
+        (void)putchar('\n');
     }
-    (void)putchar('\n');
     print_fleet(node);
     print_healer(node);
-    print_trouble(node, "no global model");
+    print_trouble(node, vector != NULL ? "isolated" : "no global model");
     print_revoked(node);
     print_privacy(node);
     print_masked(node);

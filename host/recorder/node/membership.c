@@ -117,6 +117,31 @@ void membership_write_list(struct membership *membership,
     }
 }
 
+static void count_model(struct node_host *node,
+                        struct membership_counts *counts) {
+    const struct member_vector *vector = member_vector(node->member);
+    struct swarm_model model;
+
+    counts->model_step = counts->model_members = NAN;
+    counts->model_error = counts->model_converged = NAN;
+    counts->submissions = counts->scale = counts->vanished = NAN;
+    if (node->neighbours == NULL &&
+        model_host_read(node, SWARM_VIEW_GLOBAL, &model) &&
+        !model.is_estimate) {
+        counts->model_step = (double)model.step;
+        counts->model_members = model.members;
+        counts->model_error = model.error;
+        counts->model_converged = model.is_converged;
+    }
+    if (vector->averager != NULL) {
+        counts->submissions = (double)vector->submissions;
+    }
+    if (vector->averager != NULL && vector->submissions != 0) {
+        counts->scale = ldexp(1, vector->averager->monitor.scale);
+        counts->vanished = vector->vanished;
+    }
+}
+
 bool membership_count(struct membership *membership, size_t number,
                       struct membership_counts *counts) {
     const struct delivery *delivery;
@@ -145,6 +170,7 @@ bool membership_count(struct membership *membership, size_t number,
                                          .within = delivery->within,
                                          .bound_count = DELIVERY_BOUNDS,
                                          .sum_s = delivery->sum_s};
+    count_model(node, counts);
     if (node->blurring.is_on) {
         counts->epsilon = blurring_epsilon(&node->blurring);
         counts->releases_left =

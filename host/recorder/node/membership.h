@@ -59,6 +59,15 @@ struct membership_counts {
     double masked_bytes[2]; /* sent, and sent as aggregator */
     double proofs[2];       /* that others sent: good, and false */
     double owing;           /* members that owe one */
+    /* Of the global model; NAN: there is none. */
+    double model_step;
+    double model_members;
+    double model_error; /* also NAN if it is unknown */
+    double model_converged;
+    /* Of a vector swarm; else NAN. The last two require a submission. */
+    double submissions;
+    double scale;
+    double vanished;
     /* What members said and the node heard, by seconds since its round began:
      * up to each bound, but not to the one before, and above all. */
     const double *bounds;

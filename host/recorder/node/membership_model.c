@@ -98,18 +98,13 @@ static const char *explain_progress(const struct node_host *host) {
     return NULL;
 }
 
-void membership_explain_wait(struct membership *membership,
+void model_host_explain_wait(struct node_host *host,
                              char reason[MEMBERSHIP_REASON_SIZE]) {
-    struct node_host *host = find_vector_node(membership);
     struct member_status status;
     char words[MEMBER_WORDS_SIZE];
     const char *progress;
     uint32_t count;
 
-    reason[0] = '\0';
-    if (host == NULL) {
-        return;
-    }
     node_host_look(host, &status);
     progress = explain_progress(host);
     count = count_submitters(host, status.report.round);
@@ -130,6 +125,16 @@ void membership_explain_wait(struct membership *membership,
                        "the step is not final yet, or too few peers have "
                        "confirmed its model; wait longer, then check the links "
                        "with `qres node peers`");
+    }
+}
+
+void membership_explain_wait(struct membership *membership,
+                             char reason[MEMBERSHIP_REASON_SIZE]) {
+    struct node_host *host = find_vector_node(membership);
+
+    reason[0] = '\0';
+    if (host != NULL) {
+        model_host_explain_wait(host, reason);
     }
 }
 
@@ -286,8 +291,8 @@ bool model_host_open(struct node_host *host, const struct settings *settings) {
 
     if (length != 0 && (settings->privacy.epsilon > 0 || settings->masked)) {
         news("swarm %s is a vector swarm, whose weights `%s` cannot protect: "
-             "every member receives them unchanged; remove the setting and any "
-             "preset that sets it, or join another swarm",
+             "every member receives them unchanged; to accept that, set "
+             "`privacy = off` and `masked = no`, which also override a preset",
              host->file.name, settings->masked ? "masked" : "privacy");
         return false;
     }

@@ -21,6 +21,9 @@ bool model_host_open(struct node_host *host, const struct settings *settings);
 /* membership_model() for this node, which is not in a neighbourhood. */
 bool model_host_read(struct node_host *host, enum swarm_view view,
                      struct swarm_model *model);
+/* membership_explain_wait() for this node, which is in a vector swarm. */
+void model_host_explain_wait(struct node_host *host,
+                             char reason[MEMBERSHIP_REASON_SIZE]);
 /* Reports the event "converged". */
 void model_host_tell_converged(struct node_host *host);
 /* Tells the watchers that the membership has ended. */

@@ -137,6 +137,49 @@ static void write_speakers(const struct node_host *host, struct json *json) {
     json_close(json, ']');
 }
 
+static void write_vector_model(struct node_host *host, struct json *json) {
+    struct swarm_model model;
+
+    if (!model_host_read(host, SWARM_VIEW_GLOBAL, &model) ||
+        model.is_estimate) {
+        json_null(json, "model");
+        return;
+    }
+    json_open(json, "model", '{');
+    json_count(json, "step", model.step);
+    json_count(json, "members", model.members);
+    json_hex(json, "digest", model.digest, sizeof model.digest);
+    json_exact(json, "error", model.error);
+    json_bool(json, "converged", model.is_converged);
+    json_close(json, '}');
+}
+
+static void write_vector(struct node_host *host, uint64_t round,
+                         struct json *json) {
+    static const char *const states[] = {
+        [QRES_SUBMISSION_NONE] = "none",
+        [QRES_SUBMISSION_PENDING] = "pending",
+        [QRES_SUBMISSION_PUBLISHED] = "published",
+        [QRES_SUBMISSION_INCLUDED] = "included"};
+    const struct member_vector *vector = member_vector(host->member);
+    unsigned state = vector->averager->submission;
+    char reason[MEMBERSHIP_REASON_SIZE];
+
+    json_open(json, "vector", '{');
+    json_count(json, "length", qres_policy_length(&host->policy));
+    json_count(json, "step", round / qres_policy_step_rounds(&host->policy));
+    json_text(json, "submission", states[state]);
+    if (state == QRES_SUBMISSION_PENDING ||
+        state == QRES_SUBMISSION_PUBLISHED) {
+        model_host_explain_wait(host, reason);
+        json_text(json, "waiting", reason);
+    } else {
+        json_null(json, "waiting");
+    }
+    write_vector_model(host, json);
+    json_close(json, '}');
+}
+
 void node_host_write(struct node_host *host, uint64_t stamp,
                      struct json *json) {
     struct member_status status;
@@ -177,6 +220,9 @@ void node_host_write(struct node_host *host, uint64_t stamp,
     json_close(json, ']');
     blurring_write(&host->blurring, json, "privacy");
     masked_write(&host->masked, json, "masked");
+    if (qres_policy_length(&host->policy) != 0) {
+        write_vector(host, report->round, json);
+    }
     if (host->neighbours != NULL) {
         write_places(host, json);
     } else {

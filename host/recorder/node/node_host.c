@@ -242,7 +242,9 @@ static void tell_trouble(struct node_host *host, uint64_t now_ms) {
         member_words(&status, &host->file, words);
         news("node %" PRIu64 " of swarm %s %s: %s",
              host->file.certificate.serial, host->file.name,
-             host->neighbours == NULL ? "has no global model" : "is isolated",
+             host->neighbours == NULL && qres_policy_length(&host->policy) == 0
+                 ? "has no global model"
+                 : "is isolated",
              words);
     }
 }

@@ -203,6 +203,47 @@ static double owing_of(const struct membership_counts *counts, unsigned which) {
     return counts->owing;
 }
 
+static double model_step_of(const struct membership_counts *counts,
+                            unsigned which) {
+    (void)which;
+    return counts->model_step;
+}
+
+static double model_members_of(const struct membership_counts *counts,
+                               unsigned which) {
+    (void)which;
+    return counts->model_members;
+}
+
+static double model_error_of(const struct membership_counts *counts,
+                             unsigned which) {
+    (void)which;
+    return counts->model_error;
+}
+
+static double model_converged_of(const struct membership_counts *counts,
+                                 unsigned which) {
+    (void)which;
+    return counts->model_converged;
+}
+
+static double submissions_of(const struct membership_counts *counts,
+                             unsigned which) {
+    (void)which;
+    return counts->submissions;
+}
+
+static double scale_of(const struct membership_counts *counts, unsigned which) {
+    (void)which;
+    return counts->scale;
+}
+
+static double vanished_of(const struct membership_counts *counts,
+                          unsigned which) {
+    (void)which;
+    return counts->vanished;
+}
+
 /* `values` are those of a further label; none has one value. */
 static const struct swarm_metric {
     const char *name;
@@ -236,6 +277,48 @@ static const struct swarm_metric {
      "reason",
      {"equivocation"},
      bans_of},
+    {"qres_model_step",
+     "gauge",
+     "Training step of the newest global model.",
+     NULL,
+     {""},
+     model_step_of},
+    {"qres_model_contributors",
+     "gauge",
+     "Members whose updates are in the newest global model.",
+     NULL,
+     {""},
+     model_members_of},
+    {"qres_model_error",
+     "gauge",
+     "Global error: the trimmed mean of the errors that members report.",
+     NULL,
+     {""},
+     model_error_of},
+    {"qres_model_converged",
+     "gauge",
+     "1 if the global model has converged (error below 0.01), else 0.",
+     NULL,
+     {""},
+     model_converged_of},
+    {"qres_model_submissions_total",
+     "counter",
+     "Weight vectors submitted to this node, excluding retries.",
+     NULL,
+     {""},
+     submissions_of},
+    {"qres_model_scale",
+     "gauge",
+     "Factor that keeps the last submission from rounding to zero.",
+     NULL,
+     {""},
+     scale_of},
+    {"qres_model_vanished_weights",
+     "gauge",
+     "Nonzero weights of the last submission that became 0 in Q16.16.",
+     NULL,
+     {""},
+     vanished_of},
     {"qres_privacy_epsilon",
      "gauge",
      "Differential privacy budget (epsilon) spent so far.",

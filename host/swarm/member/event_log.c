@@ -228,7 +228,7 @@ struct qres_signer event_log_attach(struct event_log *log,
     /* Each file begins with that, so that it needs room for more. */
     log->most = log->most < least ? least : log->most;
     log->inside = *inside;
-    log->setting.dimension = inside->parts->config->policy.dimension;
+    log->setting.dimension = event_model_count(&inside->parts->config->policy);
     log->node[0] |= inside->parts->mind == NULL ? EVENT_IS_TOLD : 0;
     return event_tap_signer(&log->tap, &inside->parts->signer);
 }
@@ -281,7 +281,7 @@ static void set_setting(struct event_log *log) {
 
     setting->flags = (parts->config->relays ? EVENT_RELAYS : 0u) |
                      (log->is_paused ? EVENT_PAUSED : 0u);
-    if (parts->mind == NULL &&
+    if (parts->model != NULL &&
         (!log->has_told || memcmp(setting->model, parts->model, size) != 0)) {
         memcpy(setting->model, parts->model, size);
         setting->flags |= EVENT_TOLD;

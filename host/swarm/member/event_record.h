@@ -99,10 +99,16 @@ int event_begin_read(struct event_begin *begin,
 enum event_flag { EVENT_RELAYS = 16, EVENT_PAUSED = 32, EVENT_TOLD = 64 };
 
 struct event_setting {
-    unsigned flags; /* enum event_flag */
-    uint16_t dimension;
-    int32_t model[QRES_DIMENSION_MAX]; /* with EVENT_TOLD: what it is to say */
+    unsigned flags;                        /* enum event_flag */
+    uint16_t dimension;                    /* event_model_count() */
+    int32_t model[QRES_DIMENSION_MAX + 1]; /* with EVENT_TOLD: parts.model */
 };
+
+/* Values in parts.model: a shard is followed by its error, scale and form. */
+static inline uint16_t
+event_model_count(const struct qres_swarm_policy *policy) {
+    return (uint16_t)(policy->dimension + (qres_policy_length(policy) != 0));
+}
 
 /* All of an event but the bytes it carries, which follow. */
 size_t event_event_pack(const struct qres_node_event *event,

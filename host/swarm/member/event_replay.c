@@ -69,7 +69,11 @@ static int open_node(struct event_replay *replay,
         return QRES_E_MEMORY;
     }
     replay->inside = member_inside(replay->member);
-    replay->setting = (struct event_setting){.dimension = policy.dimension};
+    replay->setting =
+        (struct event_setting){.dimension = event_model_count(&policy)};
+    if (qres_policy_length(&policy) != 0) { /* the log replaces the averager */
+        replay->inside.parts->model = replay->setting.model;
+    }
     if ((node->flags & EVENT_IS_TOLD) != 0) { /* as member_listen() does */
         replay->inside.parts->mind = NULL;
         replay->inside.parts->desk = NULL;

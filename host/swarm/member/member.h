@@ -123,8 +123,11 @@ void member_stored(struct member *member, uint64_t now_us, int result);
 /* Returns the size; 0: there is nothing to keep yet. */
 size_t member_pack_mind(const struct member *member,
                         uint8_t out[QRES_MIND_PACKED_MAX]);
-/* MEMBER_WINDOW_MAX bytes are enough for what 64 members say. */
-enum { MEMBER_WINDOW_MAX = 1 << 19 };
+/*
+ * MEMBER_WINDOW_MAX bytes hold the window of 64 members with the longest
+ * vector. Only the part that a window fills is ever touched.
+ */
+enum { MEMBER_WINDOW_MAX = 6 << 20 };
 size_t member_pack_window(const struct member *member, uint8_t *out,
                           size_t room);
 
