@@ -16,6 +16,11 @@ if(TARGET qresd)
   qres_test(compat.state LABELS compat COMMAND ${Python3_EXECUTABLE}
     ${here}/test_released_state.py ${PROJECT_BINARY_DIR} ${cases})
 endif()
+if(TARGET qresd AND sodium AND websockets)
+  qres_test(long.mixed_recorders LABELS long:mixed-recorders TIMEOUT 3600
+    COMMAND ${Python3_EXECUTABLE} ${here}/test_mixed_recorders.py
+            ${PROJECT_BINARY_DIR})
+endif()
 if(NOT QRES_SANITIZE)
   qres_test(compat.inventory LABELS compat COMMAND ${Python3_EXECUTABLE}
     ${here}/inventory.py check ${PROJECT_BINARY_DIR})

@@ -76,6 +76,14 @@ if(sodium)
     COMMAND ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/test_member.py
             ${PROJECT_BINARY_DIR} 1000)
 endif()
+if(sodium AND websockets)
+  qres_test(daemon.model_api LABELS cli TIMEOUT 600
+    COMMAND ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/test_model_api.py
+            ${PROJECT_BINARY_DIR})
+  qres_test(long.model_api LABELS long:member TIMEOUT 1800
+    COMMAND ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/test_model_api.py
+            ${PROJECT_BINARY_DIR} slow)
+endif()
 if(websockets)
   qres_test(daemon.query LABELS cli
     COMMAND ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/test_query.py

@@ -5,6 +5,7 @@ from __future__ import annotations
 import http.client
 import json
 import os
+import random
 import re
 import subprocess
 import sys
@@ -60,7 +61,7 @@ class Swarm:
             code = member.wait(timeout=PATIENCE_S)
             assert code == 0 or kind is not None, self.log(number)
 
-    def run(self, program: str, *words: str,
+    def run(self, program: str | Path, *words: str,
             check: bool = False) -> subprocess.CompletedProcess[str]:
         return subprocess.run(
             [self.build / program, *words], cwd=self.directory, text=True,
@@ -71,17 +72,17 @@ class Swarm:
         return ["--state", f"state{number}", "--join", f"fleet/node-{number:02}.join",
                 "--listen", f"127.0.0.1:{self.udp[number - 1]}"]
 
-    def start(self, number: int, *options: str) -> None:
+    def start(self, number: int, *options: str, qresd: Path | None = None) -> None:
         """Starts a member and waits until it serves HTTP."""
         with (self.directory / f"log{number}").open("w") as log:
             self.members[number] = subprocess.Popen(
-                [self.build / "qresd", *self.arguments(number), "--http",
+                [qresd or self.build / "qresd", *self.arguments(number), "--http",
                  "127.0.0.1:0", *options], cwd=self.directory, text=True,
                 env=self.environment, stdin=subprocess.DEVNULL, stderr=log)
 
         def find_port() -> re.Match[str] | None:
             assert self.members[number].poll() is None, self.log(number)
-            return re.search(r"listening on http://127.0.0.1:(\d+)\n", self.log(number))
+            return re.search(r"http://127.0.0.1:(\d+)\D", self.log(number))
 
         self.http[number] = int(wait_until(find_port, "the HTTP port")[1])
 
@@ -157,3 +158,17 @@ def receive(connection: http.client.HTTPConnection) -> tuple[int, Any]:
         return response.status, json.loads(text) if is_json else text
     finally:
         connection.close()
+
+
+def post_rows(swarm: Swarm, number: int, values: list[float]) -> None:
+    """Appends readings to the stream x of a member that runs with `--post x`."""
+    rows = "value\n" + "".join(f"{value:.2f}\n" for value in values)
+    answer = swarm.request(number, "/api/v1/streams/x/samples", rows,
+                           **{"Content-Type": "text/csv"})
+    assert answer[0] == 200, answer
+
+
+def calm_readings(seed: int, count: int) -> list[float]:
+    draws = random.Random(seed)
+    level = 0.0
+    return [20 + (level := 0.9 * level + draws.gauss(0, 1)) for _ in range(count)]

@@ -8,8 +8,8 @@ if(NOT hosted OR CMAKE_CROSSCOMPILING)
 endif()
 
 # Those that read what only host knows; the others need core alone.
-set(of_host census csv estimate events http lines link masking npy proof
-            restore rewrite settings shape table typed)
+set(of_host census csv estimate events http lines link masking model_request
+            npy proof restore rewrite settings shape table typed)
 
 # link_target(program library)
 function(link_target program library)
@@ -26,7 +26,7 @@ endfunction()
 
 file(GLOB targets CONFIGURE_DEPENDS fuzz_*.c)
 if(NOT TARGET qresd)
-  list(FILTER targets EXCLUDE REGEX "/fuzz_settings\\.c$")
+  list(FILTER targets EXCLUDE REGEX "/fuzz_(model_request|settings)\\.c$")
 endif()
 if(NOT websockets)
   list(FILTER targets EXCLUDE REGEX "/fuzz_http\\.c$")
@@ -48,6 +48,8 @@ foreach(source ${targets})
     set(library ${host_libraries})
     if(name STREQUAL settings)
       set(library qres_host_source)
+    elseif(name STREQUAL model_request)
+      set(library qres_host_serve)
     endif()
   endif()
 

@@ -442,6 +442,18 @@ def seed_http():
         + ask(1, "/api/v1/event", upgrade=True) + write(1))
 
 
+def seed_model_requests():
+    for name, body in {
+        "plain": b'{"weights":[0.5,-1,1e-9],"error":0.02}',
+        "spaced": b' { "error" : null ,\r\n "weights" : [ ] }\n',
+        "long": b'{"weights":[1,2,3,4,5,6,7,8,9]}',
+        "not-finite": b'{"weights":[1e999,NaN,-Infinity]}',
+        "nested": b'{"weights":[[1,2],{"a":"]"}],"loss":true}',
+        "truncated": b'{"weights":[1,2',
+    }.items():
+        put("model_request", name, body)
+
+
 def main():
     golden = [(name, bytes.fromhex(file["bytes"]))
               for name, file in examples("files.txt")]
@@ -477,6 +489,7 @@ def main():
     seed_masking()
     seed_proofs()
     seed_http()
+    seed_model_requests()
 
 
 if __name__ == "__main__":

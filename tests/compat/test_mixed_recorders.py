@@ -1,0 +1,88 @@
+#!/usr/bin/env python3
+"""test_mixed_recorders.py: qresd 0.3 and this version form one swarm.
+
+Usage: test_mixed_recorders.py BUILD [OLD-QRESD]. Prints TAP. Without OLD-QRESD, it
+builds that program from the history of this repository.
+"""
+
+import os
+import subprocess
+import sys
+import tempfile
+from pathlib import Path
+
+sys.path.insert(0, str(Path(__file__).resolve().parents[1] / "daemon"))
+
+from vector_swarm import Swarm, calm_readings, post_rows, wait_until
+
+BUILD = Path(sys.argv[1]).resolve()
+ROOT = Path(__file__).resolve().parents[2]
+OLD_COMMIT = "6396a73a54b3e6c398243bbca3fa7b07fd162dc9"
+NODES = 6
+ROUNDS = 10  # with a different model each, on which all members must agree
+
+
+def build_old_recorder(work):
+    """Returns None if the commit is not available."""
+    archive = subprocess.run(["git", "-C", ROOT, "archive", "-o", work / "tree.tar",
+                              OLD_COMMIT], check=False)
+    if archive.returncode != 0:
+        return None
+    for command in (["tar", "-xf", "tree.tar"],
+                    ["cmake", "-S", ".", "-B", "build", "-DBUILD_TESTING=OFF",
+                     "-DCMAKE_BUILD_TYPE=None", "-DCMAKE_C_FLAGS=-w"],
+                    ["cmake", "--build", "build", "-t", "qresd", "-j",
+                     str(os.cpu_count() or 1)]):
+        subprocess.run(command, cwd=work, check=True, stdout=subprocess.DEVNULL)
+    return work / "build/qresd"
+
+
+def versions_agree(work, old):
+    with Swarm(BUILD, work / "mixed", NODES, speed=1) as swarm:
+        for number in swarm.numbers:
+            swarm.start(number, "--post", "x", qresd=old if number % 2 else None)
+            post_rows(swarm, number, calm_readings(number, 500))
+            # Only this version has the route, so both versions are running.
+            routes = swarm.get(number, "/api")["routes"]
+            assert ("GET /api/v1/model" in routes) == (number % 2 == 0)
+        agreed = set()
+
+        def count_agreement():
+            nodes = [swarm.node(number) for number in swarm.numbers]
+            if (len({(node["round"], node["model"]) for node in nodes}) == 1
+                    and all(node["authors"] == NODES and node["trouble"] is None
+                            for node in nodes)):
+                agreed.add(nodes[0]["model"])
+            assert not any(node["banned"] for node in nodes), nodes
+            return len(agreed) >= ROUNDS
+
+        wait_until(count_agreement, "equal digests")
+
+
+def old_recorder_refuses_new_options(work, old):
+    for index, options in enumerate((
+            "--vector 170", "--vector 8 --aggregation trimmed", "--aggregation clipped",
+            "--aggregation clipped --no-freshness", "--aggregation mean")):
+        swarm = Swarm(BUILD, work / f"new{index}", NODES, *options.split())
+        done = swarm.run(old, *swarm.arguments(1))
+        assert done.returncode == 3 and "node-01.join: " in done.stderr, done
+        assert "listening" not in done.stderr, done
+
+
+def main():
+    cases = versions_agree, old_recorder_refuses_new_options
+    with tempfile.TemporaryDirectory() as top:
+        work = Path(top)
+        old = Path(sys.argv[2]).resolve() if sys.argv[2:] else build_old_recorder(work)
+        if old is None:
+            print("1..0 # SKIP the repository's history is not available")
+            return 77
+        print(f"1..{len(cases)}")
+        for number, case in enumerate(cases, 1):
+            case(work, old)
+            print(f"ok {number} - {case.__name__}", flush=True)
+    return 0
+
+
+if __name__ == "__main__":
+    sys.exit(main())

@@ -1,0 +1,57 @@
+/*
+ * fuzz_model_request.c: bodies of POST /api/v1/model.
+ *
+ * Tests: fuzz of recorder/serve. A body is rejected with a reason, or yields
+ * finite numbers that survive printing and parsing again.
+ */
+#include <math.h>
+
+#include "fuzz.h"
+#include "json_writer.h"
+#include "model_request.h"
+
+enum { CAPACITY = 8 };
+
+static void require_round_trip(const struct model_request *request) {
+    char text[512];
+    struct json json = {.memory = text, .memory_size = sizeof text};
+    double weights[CAPACITY];
+    struct model_request again = {.weights = weights, .capacity = CAPACITY};
+    size_t count = request->count < CAPACITY ? request->count : CAPACITY;
+    struct fault fault = {0};
+
+    json_open_compact(&json, NULL, '{');
+    json_open(&json, "weights", '[');
+    for (size_t i = 0; i < count; i++) {
+        FUZZ_REQUIRE(isfinite(request->weights[i]));
+        json_exact(&json, NULL, request->weights[i]);
+    }
+    json_close(&json, ']');
+    json_exact(&json, "error", request->error);
+    json_close(&json, '}');
+    FUZZ_REQUIRE(model_request_parse(&again, text, json.size, &fault) == 0);
+    FUZZ_REQUIRE(again.count == count);
+    for (size_t i = 0; i < count; i++) {
+        FUZZ_REQUIRE(weights[i] == request->weights[i]);
+    }
+    FUZZ_REQUIRE(isnan(request->error)
+                     ? isnan(again.error)
+                     : again.error == request->error && again.error >= 0);
+}
+
+int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size) {
+    uint8_t *body = fuzz_copy(data, size);
+    struct model_request request = {.weights =
+                                        fuzz_memory(CAPACITY * sizeof(double)),
+                                    .capacity = CAPACITY};
+    struct fault fault = {0};
+
+    if (model_request_parse(&request, body, size, &fault) == QRES_OK) {
+        require_round_trip(&request);
+    } else {
+        FUZZ_REQUIRE(fault.result == QRES_E_DATA && fault.reason[0] != '\0');
+    }
+    free(request.weights);
+    free(body);
+    return 0;
+}
