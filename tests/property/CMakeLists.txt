@@ -99,6 +99,10 @@ qres_test(property.reputations LABELS property TIMEOUT 600
 qres_test(long.reputations LABELS long:reputations TIMEOUT 7200
   COMMAND reputations 5000)
 
+add_executable(robust_training robust_training.c)
+target_link_libraries(robust_training PRIVATE libqres qres_flags m)
+qres_test(property.robust_training LABELS property COMMAND robust_training)
+
 # Masked rounds and norm proofs in which somebody changes something.
 foreach(row "masking masked_lies" "proof changed_proofs")
   string(REPLACE " " ";" row ${row})
