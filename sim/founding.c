@@ -30,7 +30,11 @@ static void make_policy(const struct sim_scenario *scenario,
     policy->dimension = (uint16_t)swarm->dimension;
     policy->datagram = (uint16_t)swarm->datagram;
     policy->norm = (uint32_t)((uint64_t)swarm->norm * 65536 / 1000);
-    policy->reserved = swarm->storms != 0 ? QRES_POLICY_SHORT_STORMS : 0;
+    policy->reserved =
+        (swarm->storms != 0 ? QRES_POLICY_SHORT_STORMS : 0) |
+        (swarm->rule == QRES_RULE_CLIPPED ? QRES_POLICY_CLIPPED : 0) |
+        (swarm->rule == QRES_RULE_MEAN ? QRES_POLICY_MEAN : 0) |
+        (swarm->freshness != 0 ? QRES_POLICY_FRESHNESS : 0);
 }
 
 void sim_found_sources(const struct sim_scenario *scenario,

@@ -102,7 +102,9 @@ void judge_drift(struct sim_run *run) {
 
         if (!sim_members_attacks(run->members, i) &&
             sim_members_drift(run->members, i, run->faces[i].round, &drift)) {
-            broken |= drift.is_broken;
+            /* Only the trimmed mean bounds each coordinate. */
+            broken |= drift.is_broken &&
+                      run->scenario->swarm.rule == QRES_RULE_TRIMMED;
             worst = drift.merged > worst.merged ? drift : worst;
         }
     }

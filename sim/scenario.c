@@ -238,6 +238,9 @@ static const char *find_problem(const struct sim_scenario *scenario) {
     if (swarm->ripening >= swarm->history) {
         return "swarm.ripening must be less than swarm.history";
     }
+    if (swarm->freshness != 0 && swarm->rule == QRES_RULE_TRIMMED) {
+        return "swarm.freshness requires swarm.aggregation = clipped or mean";
+    }
     if (4 + 2 * QRES_SLOT_SIZE_MAX(swarm->dimension) >
         qres_policy_room(&policy)) {
         return "swarm.dimension is too large for swarm.datagram: a message "

@@ -77,6 +77,8 @@ struct sim_swarm_part {
     uint32_t drops;      /* 1: hosts say who peers are, and drop some */
     uint32_t hourly;     /* 1: they are a neighbourhood: stations.h */
     uint32_t storms;     /* 1: in a storm they may say weights in Q8.8 */
+    uint32_t rule;       /* enum qres_rule */
+    uint32_t freshness;  /* 1: old updates weigh less */
 };
 
 struct sim_link_part {

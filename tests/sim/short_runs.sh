@@ -102,6 +102,8 @@ check mended 0 run mended --nodes 20
 check framing 0 run framing --nodes 40
 check many 0 run ten-thousand --nodes 100 --time '30 rounds'
 check inliers 0 run inlier-bias --nodes 40 --set 'attack.share=30 %'
+check byzantine-plain-mean 1 run inlier-bias --nodes 40 --only two-fifths-clipped \
+    --set swarm.aggregation=mean
 check eclipse 0 run eclipse --nodes 40
 check byzantine-grid 0 run byzantine-grid --nodes 40 --only extreme-60
 check flood 0 run flood --nodes 30
@@ -182,5 +184,6 @@ check no-time-for-attacks 2 run agree --set attack.kind=flood \
     --set attack.share=9%
 printf 'a\0=3' >b.ini
 check no-text 4 run b.ini
+check fresh-trimmed 2 run agree --set swarm.freshness=yes
 check wrong-key 2 run agree --set links.los=3%
 exit $failed
