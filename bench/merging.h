@@ -20,7 +20,7 @@ struct merging_rule {
                   struct word *merged);
 };
 
-#define MERGING_RULE_COUNT 7
+#define MERGING_RULE_COUNT 8
 extern const struct merging_rule merging_rules[MERGING_RULE_COUNT];
 
 /* What the liars know: everything that is said, and how many they are. */

@@ -10,7 +10,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "qres/window.h"
+#include "qres/aggregate.h"
 
 #define LAGS      QRES_LAG_COUNT
 #define STEPS     100     /* of rules that come nearer step by step */
@@ -222,8 +222,22 @@ static void merge_clipped(const struct word *words, unsigned count,
     *merged = word_of(&point);
 }
 
+/* QRES_RULE_CLIPPED: the same from the median, with an adaptive radius. */
+static void merge_clipped_mean(const struct word *words, unsigned count,
+                               struct word *merged) {
+    struct qres_aggregate_work work;
+    const struct qres_updates updates = {
+        .context = words, .count = count, .length = LAGS, .work = &work};
+
+    qres_aggregate(&updates, QRES_RULE_CLIPPED, merged->weights);
+}
+
 const struct merging_rule merging_rules[MERGING_RULE_COUNT] = {
-    {"default", merge_default},         {"mean", merge_mean},
-    {"median", merge_median},           {"Krum", merge_krum},
-    {"multi-Krum", merge_multi_krum},   {"geometric median", merge_geometric},
+    {"default", merge_default},
+    {"clipped mean", merge_clipped_mean},
+    {"mean", merge_mean},
+    {"median", merge_median},
+    {"Krum", merge_krum},
+    {"multi-Krum", merge_multi_krum},
+    {"geometric median", merge_geometric},
     {"centred clipping", merge_clipped}};

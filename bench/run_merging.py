@@ -142,8 +142,10 @@ Each value is the prediction error of the aggregated weights on an honest node's
 the honest nodes of {seeds} random fleets. Lower is better, and values above 100 mean
 that the weights are harmful.
 
-The columns are aggregation rules. *Trimmed mean* is the QRES default,
-`qres_merge_trimmed`. With *peer evaluation*, there is no aggregation: each node
+The columns are aggregation rules. *Trimmed mean* is the default for the built-in
+model, `qres_merge_trimmed`. *Clipped mean* is the default for vector swarms,
+`QRES_RULE_CLIPPED`; *centred clipping* differs from it by starting at zero with a
+fixed radius. With *peer evaluation*, there is no aggregation: each node
 tests the published weights on its own recent samples and learns only from those that
 help ([protocol, section 13](../../spec/protocol.md#13-peer-evaluation)).
 
