@@ -140,3 +140,12 @@ if(Python3_FOUND AND TARGET qres-sim AND NOT CMAKE_CROSSCOMPILING)
     COMMAND ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/run_scale.py
             $<TARGET_FILE:qres-sim>)
 endif()
+
+# A vector swarm of 16 recorders beside Flower; skipped without flwr.
+if(Python3_FOUND AND TARGET qresd AND TARGET libqres_shared
+   AND CMAKE_SYSTEM_NAME STREQUAL Linux AND NOT CMAKE_CROSSCOMPILING
+   AND NOT QRES_SANITIZE)
+  qres_test(bench.federated LABELS long:federated TIMEOUT 1800
+    COMMAND ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/run_federated.py
+            ${PROJECT_BINARY_DIR} --check)
+endif()

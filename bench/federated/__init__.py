@@ -1,0 +1,1 @@
+"""The parts of bench/run_federated.py."""

@@ -1,0 +1,126 @@
+"""Trains with Flower: a FedAvg server and 16 gRPC clients on loopback."""
+import contextlib
+import logging
+import os
+import signal
+import socket
+import struct
+import threading
+import time
+import types
+from typing import Any
+
+import numpy as np
+
+from .attacks import Fleet
+from .digits import LENGTH, MEMBERS, STEPS, Array
+from .outcome import PATIENCE_S, Outcome
+
+HEADERS = 52  # bytes of IPv4, and of TCP with timestamps
+# tcpi_bytes_acked, tcpi_bytes_received, tcpi_segs_out, tcpi_segs_in (Linux)
+TCP_INFO = struct.Struct("120xQQII")
+
+
+def load() -> Any:
+    """Imports Flower without telemetry or proxies; None if it is missing."""
+    os.environ.update(FLWR_TELEMETRY_ENABLED="0", FLWR_DISABLE_UPDATE_CHECK="1",
+                      no_grpc_proxy="127.0.0.1")
+    try:
+        import flwr
+    except ImportError:
+        return None
+    logging.getLogger("flwr").setLevel(logging.ERROR)
+    return flwr
+
+
+def copy(source: socket.socket, target: socket.socket) -> None:
+    with contextlib.suppress(OSError):
+        while data := source.recv(65536):
+            target.sendall(data)
+        target.shutdown(socket.SHUT_WR)
+
+
+class Relay:
+    """Forwards the clients' connections, so that their sockets can be read."""
+
+    def __init__(self, server: tuple[str, int]) -> None:
+        self.listener = socket.create_server(("127.0.0.1", 0))
+        self.address = f"127.0.0.1:{self.listener.getsockname()[1]}"
+        self.links: list[tuple[socket.socket, socket.socket]] = []
+        threading.Thread(target=self.accept, args=(server,), daemon=True).start()
+
+    def accept(self, server: tuple[str, int]) -> None:
+        while len(self.links) < MEMBERS:
+            client = self.listener.accept()[0]
+            while (upstream := socket.socket()).connect_ex(server) != 0:
+                upstream.close()  # the server is still starting
+                time.sleep(0.05)
+            self.links.append((client, upstream))
+            for ends in (client, upstream), (upstream, client):
+                ends[0].setsockopt(socket.IPPROTO_TCP, socket.TCP_NODELAY, 1)
+                threading.Thread(target=copy, args=ends, daemon=True).start()
+
+    def count(self) -> Array:
+        """Bytes that all clients have sent and received so far."""
+        total = np.zeros(2)
+        for client, _ in self.links:
+            down, up, segments_down, segments_up = TCP_INFO.unpack(
+                client.getsockopt(socket.IPPROTO_TCP, socket.TCP_INFO,
+                                  TCP_INFO.size))
+            total += up + HEADERS * segments_up, down + HEADERS * segments_down
+        return total
+
+    def close(self) -> None:
+        self.listener.close()
+        for link in self.links:
+            for end in link:
+                end.close()
+
+
+def run_client(flwr: Any, fleet: Fleet, member: int, address: str) -> None:
+    def fit(_: Any, parameters: list[Array], config: Any) -> Any:
+        weights = fleet.update(member, parameters[0].astype(np.float64))
+        examples = len(fleet.task.members[member][1])
+        return [weights.astype(np.float32)], examples, {}
+
+    # Flower is optional, so the subclass cannot be declared at import time.
+    client = types.new_class("Member", (flwr.client.NumPyClient,),
+                             exec_body=lambda body: body.update(fit=fit))
+    flwr.client.start_client(server_address=address, insecure=True,
+                             client=client().to_client())
+
+
+def train(flwr: Any, fleet: Fleet) -> Outcome:
+    """Call from the main thread. The first step, which connects, is not timed."""
+    with socket.create_server(("127.0.0.1", 0)) as probe:
+        port = probe.getsockname()[1]
+    relay = Relay(("127.0.0.1", port))
+    steps: dict[int, tuple[float, Array, Array]] = {}
+
+    def note(step: int, parameters: list[Array], config: Any) -> None:
+        steps[step] = time.monotonic(), relay.count(), parameters[0]
+
+    strategy = flwr.server.strategy.FedAvg(
+        min_fit_clients=MEMBERS, min_available_clients=MEMBERS,
+        fraction_evaluate=0, evaluate_fn=note, accept_failures=False,
+        initial_parameters=flwr.common.ndarrays_to_parameters(
+            [np.zeros(LENGTH, dtype=np.float32)]))
+    clients = [threading.Thread(target=run_client, daemon=True,
+                                args=(flwr, fleet, member, relay.address))
+               for member in range(MEMBERS)]
+    handlers = {number: signal.getsignal(number)
+                for number in (signal.SIGINT, signal.SIGTERM, signal.SIGQUIT)}
+    for client in clients:
+        client.start()
+    flwr.server.start_server(
+        server_address=f"127.0.0.1:{port}", strategy=strategy,
+        config=flwr.server.ServerConfig(STEPS, round_timeout=PATIENCE_S))
+    for number, handler in handlers.items():  # Flower has replaced them
+        signal.signal(number, handler)
+    for client in clients:
+        client.join(PATIENCE_S)
+    relay.close()
+    (begin, before, _), (end, after, weights) = steps[1], steps[STEPS]
+    sent, received = (after - before) / (STEPS - 1) / MEMBERS
+    return Outcome(fleet.task.accuracy(weights), (end - begin) / (STEPS - 1),
+                   sent, received)
