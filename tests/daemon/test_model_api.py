@@ -11,6 +11,7 @@ from __future__ import annotations
 import json
 import math
 import random
+import select
 import signal
 import sys
 import tempfile
@@ -162,10 +163,15 @@ def explains_a_timeout(swarm):
     # A vector that was clipped to the limit in float32 may exceed it slightly.
     expect_error(swarm.post(1, [6, 8.000001, 0], timeout=0.1), 504, "timeout",
                  "within 0.1 s: no peers: no answer from 127.0.0.1")
-    assert "submission: pending; no peers" in status_text(swarm, 1)
+    text = status_text(swarm, 1)
+    assert "submission: pending\n" in text and "isolated: no answer" in text, text
     swarm.start(2)
     wait_until(lambda: "only 1 of the required 5 members have submitted"
                in swarm.post(1, [6, 8.000001, 0], timeout=0.1)[1]["message"], "a peer")
+    assert "submission: published; " in status_text(swarm, 1)
+    # The same weights in another format, after a byte order mark, are a retry.
+    text = '\xef\xbb\xbf{\r\n "weights": [6.0, 8000001e-6, 0E0]\r\n}\r\n'
+    assert swarm.request(1, f"{MODEL}?timeout=0", text)[0] == 504
     assert submissions(swarm, 1) == 1
 
 
@@ -177,6 +183,17 @@ def keeps_one_submission_at_a_time(swarm):
     first.close()
     wait_until(lambda: swarm.post(1, [3, 2, 1], timeout=0)[0] == 504, "the disconnect")
     assert submissions(swarm, 1) == 3
+
+
+def limits_waiting_clients(swarm):
+    waiting = [swarm.send(1, WAIT, body(3, 2, 1)) for _ in range(17)]
+    answered, _, _ = select.select([each.sock for each in waiting], [], [], PATIENCE_S)
+    refused = next(each for each in waiting if each.sock in answered)
+    expect_error(receive(refused), 503, "busy", "too many clients")
+    assert swarm.request(1, "/health")[0] == 200
+    for each in waiting:
+        each.close()
+    wait_until(lambda: swarm.post(1, [1, 1, 1], timeout=0)[0] == 504, "the disconnects")
 
 
 def answers_waiters_when_it_stops(swarm):
@@ -329,7 +346,6 @@ def averages_a_sharded_vector(swarm):
     centre = [math.sin(index) for index in range(4096)]
     vectors = {number: [value + (number - 3) / 16 for value in centre]
                for number in swarm.numbers}
-    # Five members must all be included, so their first model is the same.
     with ThreadPoolExecutor(6) as pool:
         twin = pool.submit(swarm.post, 1, vectors[1])
         answers = list(pool.map(swarm.post, vectors, vectors.values()))
@@ -377,13 +393,19 @@ def serves_the_built_in_model(swarm):
 
     def find_common():
         first, second = swarm.request(1, MODEL), swarm.request(2, MODEL)
-        return first[0] == 200 and first == second and first[1]
+        local = swarm.request(1, f"{MODEL}?view=local")[1]
+        return (first[0] == 200 and first == second
+                and local.get("digest") == first[1]["digest"] and (first[1], local))
 
-    model = wait_until(find_common, "equal models")
+    model, local = wait_until(find_common, "equal models")
     check(API["components"]["schemas"]["Model"], model, "model")
     assert model["contributors"] == [1, 2, 3, 4, 5] and any(model["weights"]), model
-    local = swarm.get(1, f"{MODEL}?view=local")
-    expect_near(local["weights"], model["weights"], 0.2)
+    assert local["weights"] != model["weights"]
+    expect_near(local["weights"], model["weights"], 0.05)
+    for _ in range(4):  # the order of the updates changes from round to round
+        before = swarm.get(1, MODEL)["round"]
+        wait_until(lambda before=before: swarm.node(1)["round"] > before, "a round")
+        assert swarm.get(1, MODEL)["contributors"] == [1, 2, 3, 4, 5]
     assert "vector" not in swarm.node(1) and submissions(swarm, 1) is None
 
 
@@ -418,7 +440,7 @@ GROUPS = {
     "alone": (5, 10, "--vector 3 --norm 10", [
         refuses_privacy, refuses_privacy_at_a_reload, obeys_write_rules,
         rejects_invalid_requests, explains_a_timeout, keeps_one_submission_at_a_time,
-        answers_waiters_when_it_stops]),
+        limits_waiting_clients, answers_waiters_when_it_stops]),
     "training": (6, 10, "--vector 3 --no-freshness", [
         idle_swarm_is_healthy, members_get_one_model, tiny_weights_survive,
         reports_convergence, retries_join_a_submission, restart_signs_no_second_update,

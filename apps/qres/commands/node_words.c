@@ -255,7 +255,7 @@ bool node_is_gathering(const char *answer) {
 }
 
 /* Ends the first line of a node in a vector swarm, and adds its progress. */
-static void print_vector(const char *vector) {
+static void print_vector(const char *vector, bool is_isolated) {
     const char *model = json_member(vector, "model");
     const char *waiting = json_member(vector, "waiting");
     long long length = json_number(vector, "length");
@@ -277,7 +277,7 @@ static void print_vector(const char *vector) {
     }
     (void)printf("  submission: ");
     json_print(json_member(vector, "submission"), stdout);
-    if (!json_is(waiting, "null")) {
+    if (!is_isolated && !json_is(waiting, "null")) {
         (void)printf("; ");
         json_print(waiting, stdout);
     }
@@ -293,7 +293,7 @@ static void print_node(const char *node) {
     print_name(node);
     (void)printf(": round %lld", json_number(node, "round"));
     if (vector != NULL) {
-        print_vector(vector);
+        print_vector(vector, !json_is(json_member(node, "trouble"), "null"));
     } else if (!json_is(model, "null")) {
         (void)printf(
             ", global model %.8s, identical on %lld of %lld publishers\n",

@@ -198,8 +198,10 @@ static bool read_built_in(struct node_host *host, enum swarm_view view,
                              .length = state.dimension};
     memcpy(model->digest, state.digest, sizeof model->digest);
     for (uint32_t i = 0; i < model->members; i++) {
-        model->contributors[i] =
-            qres_window_held(window, state.work.chosen[i])->author;
+        /* `chosen` counts from the oldest, the window from the newest. */
+        uint32_t index = window->count - 1u - state.work.chosen[i];
+
+        model->contributors[i] = qres_window_held(window, index)->author;
     }
     if (view == SWARM_VIEW_LOCAL) {
         qres_state_view(&state, window, member_reputation(host->member),

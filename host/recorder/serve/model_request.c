@@ -97,9 +97,16 @@ static int read_error(struct model_request *request, struct json_token token,
                      quoted_size(token.span), (const char *)token.span.text);
 }
 
+/* Windows editors put a byte order mark before the JSON text. */
+static struct qres_cell skip_byte_order_mark(const uint8_t *body, size_t size) {
+    return size >= 3 && memcmp(body, "\xef\xbb\xbf", 3) == 0
+               ? (struct qres_cell){body + 3, size - 3}
+               : (struct qres_cell){body, size};
+}
+
 int model_request_parse(struct model_request *request, const void *body,
                         size_t size, struct fault *fault) {
-    struct json_scanner scanner = {.input = {body, size}};
+    struct json_scanner scanner = {.input = skip_byte_order_mark(body, size)};
     struct json_token_member member;
     bool has_weights = false;
     bool has_error = false;
@@ -129,7 +136,8 @@ int model_request_parse(struct model_request *request, const void *body,
     }
     if (!has_weights ||
         json_token_next(&scanner).kind != JSON_TOKEN_OBJECT_END ||
-        json_token_next(&scanner).span.size != 0 || scanner.at != size) {
+        json_token_next(&scanner).span.size != 0 ||
+        scanner.at != scanner.input.size) {
         return refuse_syntax(scanner.at, fault);
     }
     return QRES_OK;

@@ -127,7 +127,7 @@ size_t member_pack_mind(const struct member *member,
  * MEMBER_WINDOW_MAX bytes hold the window of 64 members with the longest
  * vector. Only the part that a window fills is ever touched.
  */
-enum { MEMBER_WINDOW_MAX = 6 << 20 };
+enum { MEMBER_WINDOW_MAX = 8 << 20 };
 size_t member_pack_window(const struct member *member, uint8_t *out,
                           size_t room);
 
