@@ -222,6 +222,17 @@ const struct cli_command command_table[COMMAND_COUNT] = {
          "qres query\n"
          "qres query oven --last 2h\n"
          "qres query oven --from 2016-02-01 --to 2016-02-02 -o oven.csv\n"},
+    [COMMAND_FORECAST] =
+        {"forecast", "STREAM|FILE", "forecast the next hours of a column",
+         "Prints the expected hourly means of a recorded stream, or of a .qres "
+         "or CSV file, with 90 % intervals. Each hour uses the method that "
+         "tests best on past data: weights fitted to this column, the weights "
+         "of a swarm created with `qres swarm init --forecast`, or persistence "
+         "(repeating the last value). Exits with status 1 if there are fewer "
+         "than 24 hours of data.",
+         1, 1,
+         "qres forecast oven --hours 6\n"
+         "qres forecast stations.csv --column Dongsi --json\n"},
     [COMMAND_NODE] =
         {"node", "status|peers|leave",
          "show the status of running recorders, or leave a swarm",
@@ -327,7 +338,8 @@ command_run *const command_runs[COMMAND_COUNT] = {
     [COMMAND_TRAIN] = run_train,       [COMMAND_NEURON] = run_neuron,
     [COMMAND_GENE] = run_gene,         [COMMAND_STREAM] = run_stream,
     [COMMAND_WATCH] = run_watch,       [COMMAND_QUERY] = run_query,
-    [COMMAND_NODE] = run_node,         [COMMAND_SWARM] = run_swarm,
-    [COMMAND_CERT] = run_cert,         [COMMAND_PROOF] = run_proof,
-    [COMMAND_PRIVACY] = run_privacy,   [COMMAND_HELP] = run_help,
+    [COMMAND_FORECAST] = run_forecast, [COMMAND_NODE] = run_node,
+    [COMMAND_SWARM] = run_swarm,       [COMMAND_CERT] = run_cert,
+    [COMMAND_PROOF] = run_proof,       [COMMAND_PRIVACY] = run_privacy,
+    [COMMAND_HELP] = run_help,
 };

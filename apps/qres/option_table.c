@@ -12,7 +12,8 @@
 
 #define CODERS    (KNOWN_BY(COMPRESS) | KNOWN_BY(APPEND) | KNOWN_BY(BENCH))
 #define SELECTORS (KNOWN_BY(CAT) | KNOWN_BY(QUERY))
-#define REPORTERS (KNOWN_BY(INFO) | KNOWN_BY(BENCH) | KNOWN_BY(NODE))
+#define REPORTERS                                                              \
+    (KNOWN_BY(INFO) | KNOWN_BY(BENCH) | KNOWN_BY(NODE) | KNOWN_BY(FORECAST))
 #define PRIOR_READERS                                                          \
     (KNOWN_BY(DECOMPRESS) | KNOWN_BY(APPEND) | KNOWN_BY(VERIFY) |              \
      KNOWN_BY(CAT) | KNOWN_BY(TRAIN))
@@ -162,6 +163,13 @@ static const struct cli_option option_table[] = {
      FIELD(columns), SELECTORS, 0, OPTION_TEXT},
     {"column", "A", NULL, "analyse one column, by name or by index from 0",
      FIELD(column), KNOWN_BY(NEURON), 0, OPTION_TEXT},
+    {"column", "A", NULL,
+     "the column to forecast, by name or by index from 0 (default: the one "
+     "that "
+     "the recorder shares with its swarm, otherwise the first with numbers)",
+     FIELD(column), KNOWN_BY(FORECAST), 0, OPTION_TEXT},
+    {"hours", "N", "24", "hours to forecast, from 1 to 24 (default: 24)",
+     FIELD(hours), KNOWN_BY(FORECAST), 0, OPTION_COUNT},
     {"rows", "I:J", NULL,
      "select rows I to J-1, counting from 0; I or J may be omitted",
      FIELD(rows), KNOWN_BY(CAT), 0, OPTION_TEXT},
@@ -176,12 +184,14 @@ static const struct cli_option option_table[] = {
      FIELD(last), KNOWN_BY(QUERY), 0, OPTION_TEXT},
     {"time", "A,B", NULL,
      "timestamp column, or a date column and a time column (default: detected)",
-     FIELD(time), KNOWN_BY(CAT) | KNOWN_BY(COMPRESS) | KNOWN_BY(WATCH), 0,
-     OPTION_TEXT},
+     FIELD(time),
+     KNOWN_BY(FORECAST) | KNOWN_BY(CAT) | KNOWN_BY(COMPRESS) | KNOWN_BY(WATCH),
+     0, OPTION_TEXT},
     {"time-format", "FORMAT", NULL,
      "timestamp format as for strptime, such as %d/%m/%Y (default: "
      "detected)",
-     FIELD(time_format), KNOWN_BY(CAT) | KNOWN_BY(COMPRESS) | KNOWN_BY(WATCH),
+     FIELD(time_format),
+     KNOWN_BY(FORECAST) | KNOWN_BY(CAT) | KNOWN_BY(COMPRESS) | KNOWN_BY(WATCH),
      0, OPTION_TEXT},
     {"csv", NULL, NULL, "write CSV (default)", FIELD(csv), SELECTORS, 0,
      OPTION_FLAG},
@@ -254,7 +264,8 @@ static const struct cli_option option_table[] = {
     {"state", "DIR", NULL,
      "state directory of the recorder (default: $QRES_STATE, otherwise "
      "/var/lib/qres for root and ~/.local/state/qres for other users)",
-     FIELD(state), KNOWN_BY(QUERY) | KNOWN_BY(NODE) | KNOWN_BY(CERT), 0,
+     FIELD(state),
+     KNOWN_BY(FORECAST) | KNOWN_BY(QUERY) | KNOWN_BY(NODE) | KNOWN_BY(CERT), 0,
      OPTION_TEXT},
     {"nodes", "N", NULL,
      "for init: number of nodes, from 1 to 999, at most 64 with --vector, or "
@@ -270,7 +281,8 @@ static const struct cli_option option_table[] = {
      FIELD(network), KNOWN_BY(SWARM), 0, OPTION_CHOICE},
     {"round", "SECONDS", NULL,
      "length of a round, at most 86400. For init, the default is 5, or 3600 "
-     "with --neighbours, which requires whole hours. For roster, it is the "
+     "with --forecast or --neighbours; the latter requires whole hours. For "
+     "roster, it is the "
      "interval between secure aggregations, at least 4 (default: 86400)",
      FIELD(round), KNOWN_BY(SWARM), 0, OPTION_COUNT},
     {"kinds", "LIST", NULL,
@@ -287,6 +299,10 @@ static const struct cli_option option_table[] = {
      "for init: create a vector swarm, which averages N weights of your own "
      "model, from 1 to 8192",
      FIELD(vector), KNOWN_BY(SWARM), 0, OPTION_COUNT},
+    {"forecast", NULL, NULL,
+     "for init: create a vector swarm whose recorders share the weights for "
+     "`qres forecast`",
+     FIELD(forecast), KNOWN_BY(SWARM), 0, OPTION_FLAG},
     {"norm", "X", NULL,
      "for init with --vector: reject weights whose Euclidean norm exceeds X, "
      "from 0.001 to 32767 (default: 1000)",
@@ -412,9 +428,9 @@ static const struct cli_option option_table[] = {
      KNOWN_BY(CERT), 'f', OPTION_FLAG},
     {"json", NULL, NULL, "print the report as JSON on standard output",
      FIELD(json),
-     CODERS | KNOWN_BY(INFO) | KNOWN_BY(VERIFY) | KNOWN_BY(PACKETS) |
-         KNOWN_BY(TRAIN) | KNOWN_BY(WATCH) | KNOWN_BY(PROOF) |
-         KNOWN_BY(PRIVACY),
+     CODERS | KNOWN_BY(FORECAST) | KNOWN_BY(INFO) | KNOWN_BY(VERIFY) |
+         KNOWN_BY(PACKETS) | KNOWN_BY(TRAIN) | KNOWN_BY(WATCH) |
+         KNOWN_BY(PROOF) | KNOWN_BY(PRIVACY),
      0, OPTION_FLAG},
     {"json", NULL, NULL,
      "print one line of JSON per row, or a JSON report with --summary",

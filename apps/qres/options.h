@@ -80,6 +80,8 @@ struct options {
     bool local;
     bool no_freshness;
     bool short_storms;
+    uint32_t hours; /* of a forecast; 0: default */
+    bool forecast;
     bool one_way;
     bool no_install;
     bool cold;
@@ -113,6 +115,7 @@ enum command_id {
     COMMAND_STREAM,
     COMMAND_WATCH,
     COMMAND_QUERY,
+    COMMAND_FORECAST,
     COMMAND_NODE,
     COMMAND_SWARM,
     COMMAND_CERT,
@@ -146,6 +149,7 @@ enum exit_code run_gene(const struct options *options);
 enum exit_code run_stream(const struct options *options);
 enum exit_code run_watch(const struct options *options);
 enum exit_code run_query(const struct options *options);
+enum exit_code run_forecast(const struct options *options);
 enum exit_code run_node(const struct options *options);
 enum exit_code run_swarm(const struct options *options);
 enum exit_code run_cert(const struct options *options);

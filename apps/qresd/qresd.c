@@ -12,6 +12,7 @@
 #include <unistd.h>
 
 #include "coding.h"
+#include "fit_child.h"
 #include "heap.h"
 #include "life_cycle.h"
 #include "listening.h"
@@ -197,6 +198,14 @@ int main(int argc, char **argv) {
     }
     if (argc == 7 && strcmp(argv[1], ROWS_OPTION) == 0) {
         return rows_print(argv + 2);
+    }
+    if (argc == 6 && strcmp(argv[1], FORECAST_OPTION) == 0) {
+        (void)wall_clock_set(getenv(WALL_CLOCK_NAME));
+        return forecast_print(argv + 2);
+    }
+    if (argc == 5 && strcmp(argv[1], FIT_OPTION) == 0) {
+        (void)wall_clock_set(getenv(WALL_CLOCK_NAME));
+        return fit_child_run(argv + 2);
     }
     if ((argc == 2 || argc == 3) && strcmp(argv[1], "help") == 0) {
         return print_help_topic(argv[2]);

@@ -28,6 +28,8 @@ SETUP = {
        for command in ("decompress", "append", "info", "verify", "cat")},
     "qres query": "if command -v qresd; then qresd --stdin oven <weather.csv; "
                   "else echo 'no qresd' >&2; exit 1; fi",
+    "qres forecast": "if command -v qresd; then qresd --stdin oven <weather.csv; "
+                     "else echo 'no qresd' >&2; exit 1; fi",
     "qres cert": "qres swarm init greenhouse --nodes 8",
     "qresd": "cp day1.csv oven.csv; "
              r"printf '[stream oven]\nfollow = oven.csv\n' >qresd.ini",

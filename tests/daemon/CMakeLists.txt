@@ -83,6 +83,12 @@ if(sodium AND websockets)
   qres_test(long.model_api LABELS long:member TIMEOUT 1800
     COMMAND ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/test_model_api.py
             ${PROJECT_BINARY_DIR} slow)
+  qres_test(daemon.forecast LABELS cli
+    COMMAND ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/test_forecast.py
+            ${PROJECT_BINARY_DIR})
+  qres_test(long.forecast LABELS long:member TIMEOUT 1800
+    COMMAND ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/test_forecast.py
+            ${PROJECT_BINARY_DIR} traffic)
 endif()
 if(websockets)
   qres_test(daemon.query LABELS cli

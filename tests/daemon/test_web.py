@@ -241,6 +241,27 @@ def says_each_documented_status() -> None:
     assert wanted == {each for each in seen if each[1] == SAMPLES}, wanted ^ seen
 
 
+def forecast_is_as_documented() -> None:
+    path = "/api/v1/streams/{name}/forecast"
+    lines = (ROOT / "samples/jena.csv").read_text().splitlines(keepends=True)
+    with recorder("--post", "box", "--post", "x") as it:
+        for name, count in (("x", 400), ("box", 40)):
+            it.ask(SAMPLES.replace("{name}", name), "POST",
+                   "".join(lines[:count]).encode(), {"Content-Type": "text/csv"})
+        for name, query, status, code in (
+                ("x", "?hours=0", 400, "query"), ("x", "?hours=25", 400, "query"),
+                ("x", "?hours=6h", 400, "query"), ("x", "?days=1", 400, "query"),
+                ("x", "?column=none", 400, "column"), ("none", "", 404, "stream"),
+                ("box", "", 409, "history"),
+                ("x", "?column=T%20(degC)&hours=2", 200, "")):
+            answer = it.ask(path.replace("{name}", name) + query)
+            assert answer.status == status, (query, answer.body)
+            assert answer.json().get("code", "") == code, answer.body
+            check_answer("GET", path, answer)
+        assert answer.json()["column"] == "T (degC)", answer.body
+        assert [hour["hours"] for hour in answer.json()["forecast"]] == [1, 2]
+
+
 class Listener:
     """As much of WebSocket as events need."""
 
@@ -935,6 +956,7 @@ def refuses_to_start_open() -> None:
 
 CASES: tuple[Callable[[], None], ...] = (
     has_all_routes, says_what_is_documented,
+    forecast_is_as_documented,
     says_each_documented_status, tells_events, leaves_a_swarm_and_joins_it,
     tells_of_its_swarm, gives_its_pages, gives_no_other_files, lists_all_settings,
     holds_what_its_preset_says, refuses_what_its_preset_excludes,

@@ -13,6 +13,7 @@
 #include <string.h>
 
 #include "archive.h"
+#include "forecaster.h"
 #include "link_address.h"
 #include "qres/neighbourhood.h"
 #include "swarm_founding.h"
@@ -185,7 +186,8 @@ static enum exit_code check_rounds(const struct swarm_founding *founding) {
 /* Checks the options that choose the model and its aggregation. */
 static enum exit_code check_model_options(const struct swarm_founding *founding,
                                           const struct options *options) {
-    const char *given = founding->length != 0        ? "--vector"
+    const char *given = founding->is_forecast        ? "--forecast"
+                        : founding->length != 0      ? "--vector"
                         : founding->aggregation != 0 ? "--aggregation"
                         : founding->no_freshness     ? "--no-freshness"
                         : founding->short_storms     ? "--short-storms"
@@ -196,6 +198,13 @@ static enum exit_code check_model_options(const struct swarm_founding *founding,
                          "%s cannot be combined with --neighbours, because a "
                          "neighbourhood has no model; create two swarms",
                          given);
+    }
+    if (founding->is_forecast &&
+        (options->vector != 0 || options->norm != NULL)) {
+        return say_usage("swarm",
+                         "%s cannot be combined with --forecast, which defines "
+                         "the vector; omit it",
+                         options->vector != 0 ? "--vector" : "--norm");
     }
     if (founding->length == 0) {
         return options->norm == NULL
@@ -268,6 +277,11 @@ static void report_model(const struct swarm_founding *founding,
         printf("a training step lasts %u s (%u rounds)\n",
                rounds * (unsigned)founding->period_s, rounds);
     }
+    if (founding->is_forecast) {
+        printf("recorders with %d days of history share forecast weights for "
+               "the column that --speaks names\n",
+               FORECAST_SHARING_MIN / 24);
+    }
     printf("aggregation: %s%s%s\n", rules[qres_policy_rule(policy)],
            (policy->reserved & QRES_POLICY_FRESHNESS) != 0
                ? " with freshness decay"
@@ -329,11 +343,13 @@ enum exit_code run_swarm_init(const struct options *options) {
     struct swarm_founding founding = {
         .nodes = options->nodes,
         .network = options->network != 0 ? options->network - 1 : SWARM_WIFI,
-        .period_s = options->round != 0           ? options->round
-                    : options->neighbours != NULL ? SWARM_HOUR_S
-                                                  : SWARM_PERIOD_S,
+        .period_s = options->round != 0 ? options->round
+                    : options->forecast || options->neighbours != NULL
+                        ? SWARM_HOUR_S
+                        : SWARM_PERIOD_S,
         .start_us = (uint64_t)wall_clock_s() * 1000000,
-        .length = options->vector,
+        .length = options->forecast ? FORECAST_VECTOR_LENGTH : options->vector,
+        .is_forecast = options->forecast,
         .aggregation = options->aggregation,
         .no_freshness = options->no_freshness,
         .short_storms = options->short_storms};

@@ -98,6 +98,14 @@ static void join_again(struct recorder *recorder) {
     }
 }
 
+static void share_forecast(struct recorder *recorder, bool is_behind) {
+    const struct forecast_sharing_config config = {
+        &recorder->loop, &recorder->settings, recorder->state,
+        recorder->status.membership, is_behind};
+
+    forecast_sharing_tick(&recorder->forecast, &config);
+}
+
 static void is_second(uv_timer_t *timer) {
     struct recorder *recorder = timer->data;
     /* A node without streams goes on until it is stopped. */
@@ -127,6 +135,7 @@ static void is_second(uv_timer_t *timer) {
         recorder->settings.count != 0) {
         tending_tick(&recorder->tending);
     }
+    share_forecast(recorder, is_behind || is_over);
     if (!is_done && recorder->last_ticks < LAST_TICKS) {
         /* What is left need not wait for a second; a slow disk has its time. */
         (void)uv_timer_start(timer, is_second,
@@ -139,6 +148,7 @@ static void is_second(uv_timer_t *timer) {
     status_close(&recorder->status, recorder->is_again);
     web_close(recorder->web);
     tending_stop(&recorder->tending);
+    forecast_sharing_stop(recorder->forecast);
     /* Nothing is recorded until the next start: that waits for no program. */
     hook_end(&recorder->hook, recorder->is_again ? 0 : LAST_TICKS * TICK_MS);
 }
@@ -230,6 +240,7 @@ void recorder_close(struct recorder *recorder) {
     membership_free(recorder->membership);
     web_free(recorder->web);
     (void)uv_loop_close(&recorder->loop);
+    forecast_sharing_free(recorder->forecast);
     tending_free(&recorder->tending);
     free(recorder->state);
     settings_free(&recorder->settings);

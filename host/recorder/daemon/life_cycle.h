@@ -6,6 +6,7 @@
 #ifndef QRESD_LIFE_CYCLE_H
 #define QRESD_LIFE_CYCLE_H
 
+#include "forecast_sharing.h"
 #include "sink_table.h"
 #include "source.h"
 #include "status.h"
@@ -28,8 +29,9 @@ struct recorder {
     bool is_again;   /* with the settings as they are now */
     bool is_ending;
     bool is_joining; /* again, once nothing is left of the last time */
-    struct membership *membership; /* or NULL */
-    struct web *web;               /* or NULL */
+    struct membership *membership;     /* or NULL */
+    struct web *web;                   /* or NULL */
+    struct forecast_sharing *forecast; /* or NULL */
     int word_count;
     char **words;
     /* Supplied by the program: are the settings valid if read again now? */

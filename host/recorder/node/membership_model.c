@@ -44,6 +44,9 @@ bool membership_describe(struct membership *membership,
         .is_forecast = (host->policy.reserved & QRES_POLICY_FORECAST) != 0,
         .step_us =
             host->policy.period_us * qres_policy_step_rounds(&host->policy),
+        .start_us = host->policy.start_us,
+        .valid_steps =
+            host->policy.history / (2 * qres_policy_step_rounds(&host->policy)),
         .submissions = vector->submissions,
         .vanished = vector->vanished};
     if (vector->averager != NULL) {

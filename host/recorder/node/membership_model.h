@@ -18,6 +18,8 @@ struct swarm_info {
     uint32_t length;      /* weights of a vector swarm; 0: the built-in model */
     bool is_forecast;     /* the recorder submits the weights itself */
     uint64_t step_us;     /* duration of a training step, by the wall clock */
+    uint64_t start_us;    /* when step 0 began */
+    uint64_t valid_steps; /* in which a vector counts towards global models */
     uint64_t submissions; /* accepted in this membership */
     enum qres_submission submission; /* state of the last one */
     unsigned scale;                  /* it was multiplied by 2^scale */

@@ -7,9 +7,12 @@
 
 #include <signal.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 
 #include "archive_query.h"
+#include "forecast_report.h"
+#include "wall_clock.h"
 
 #define PIECE_SIZE 65536
 
@@ -70,5 +73,38 @@ int rows_print(char **words) {
         }
     }
     archive_query_close(&query);
+    return fflush(stdout) != 0 || result != QRES_OK;
+}
+
+int forecast_print(char **words) {
+    static struct forecast_report report;
+    const struct hourly_request request = {
+        .state = words[0],
+        .source = words[1],
+        .column = words[2][0] == '\0' ? NULL : words[2],
+        .now_s = wall_clock_s()};
+    unsigned long hours = strtoul(words[3], NULL, 10);
+    struct fault fault = {0};
+    int result;
+
+    (void)signal(SIGPIPE, SIG_DFL); /* the client may be gone */
+    if (words[3][strspn(words[3], "0123456789")] != '\0' || hours < 1 ||
+        hours > FORECAST_HOURS_MAX) {
+        (void)printf("nquery invalid hours value '%.20s': expected 1 to %d",
+                     words[3], FORECAST_HOURS_MAX);
+        return 1;
+    }
+    result = forecast_report_make(&report, &request, (unsigned)hours, &fault);
+    if (result == QRES_OK) {
+        (void)putchar('y');
+        forecast_report_write(&report, &(struct json){0});
+    } else if (result == QRES_E_FOUND) {
+        refuse("stream", "no such stream; GET /api/v1/streams lists them");
+    } else {
+        refuse(result == QRES_E_ARG     ? "column"
+               : result == QRES_E_STATE ? "history"
+                                        : "damaged",
+               fault.reason);
+    }
     return fflush(stdout) != 0 || result != QRES_OK;
 }

@@ -15,4 +15,9 @@
  */
 int rows_print(char **words);
 
+#define FORECAST_OPTION "--forecast-json" /* STATE STREAM COLUMN HOURS */
+
+/* Like rows_print(), for a forecast. The column "" is the default one. */
+int forecast_print(char **words);
+
 #endif

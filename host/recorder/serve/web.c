@@ -43,6 +43,7 @@ static const struct route {
     {HTTP_GET, "/api/v1/streams", .write = web_write_streams},
     {HTTP_GET, "/api/v1/streams/{name}/samples", .page = web_rows},
     {HTTP_POST, "/api/v1/streams/{name}/samples", .page = web_post},
+    {HTTP_GET, "/api/v1/streams/{name}/forecast", .page = web_forecast},
     {HTTP_GET, "/api/v1/peers", .page = web_peers},
     {HTTP_GET, "/api/v1/rounds", .page = web_rounds},
     {HTTP_GET, "/api/v1/reputation", .page = web_reputation},

@@ -51,6 +51,7 @@ web_page web_metrics;
 
 /* web_samples.c */
 web_page web_rows;
+web_page web_forecast;
 
 /* web_posts.c */
 web_page web_post;

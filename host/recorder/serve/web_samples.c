@@ -1,5 +1,5 @@
 /*
- * web_samples.c: rows of a stream, out of the archive.
+ * web_samples.c: rows and forecasts of a stream, from a child process.
  *
  * Program: qresd.
  */
@@ -41,6 +41,16 @@ static void is_closed(uv_handle_t *handle) {
     }
 }
 
+static unsigned status_of(const char *code) {
+    if (strcmp(code, "time") == 0 || strcmp(code, "query") == 0 ||
+        strcmp(code, "column") == 0) {
+        return 400;
+    }
+    return strcmp(code, "stream") == 0    ? 404
+           : strcmp(code, "history") == 0 ? 409
+                                          : 500;
+}
+
 /* All is known when both the process and its output have ended. */
 static void end_answer(struct reader *reader) {
     struct http_exchange *exchange = reader->exchange;
@@ -66,11 +76,7 @@ static void end_answer(struct reader *reader) {
         if (*message != '\0') {
             *message++ = '\0';
         }
-        http_refuse(exchange,
-                    strcmp(code, "stream") == 0 ? 404
-                    : strcmp(code, "time") == 0 ? 400
-                                                : 500,
-                    code, message);
+        http_refuse(exchange, status_of(code), code, message);
     }
 }
 
@@ -211,24 +217,16 @@ static bool take_words(const struct http_request *request, const char **from,
     return strcmp(*form, "csv") == 0 || strcmp(*form, "jsonl") == 0;
 }
 
-void web_rows(struct web *web, const struct http_request *request,
-              const char *name, struct http_exchange *exchange) {
-    static char option[] = ROWS_OPTION;
-    const char *from = "";
-    const char *to = "";
-    const char *form = "csv";
+/* Runs `option` STATE NAME and up to three `arguments`, which NULL ends. */
+static void run_query(struct web *web, char *option, const char *name,
+                      const char *const *arguments, const char *type,
+                      struct http_exchange *exchange) {
     char program[OWN_PROGRAM_SIZE];
     char text[4096 + 2048]; /* a path, and the words of a request */
     char *at = text;
     char *words[] = {program, option, NULL, NULL, NULL, NULL, NULL, NULL};
     struct reader *reader;
 
-    if (!take_words(request, &from, &to, &form)) {
-        http_refuse(exchange, 400, "word",
-                    "invalid query parameter: expected from=TIME, to=TIME, "
-                    "form=csv or form=jsonl");
-        return;
-    }
     if (!archive_is_name(name)) {
         http_refuse(exchange, 404, "stream",
                     "no such stream; GET /api/v1/streams lists them");
@@ -251,13 +249,13 @@ void web_rows(struct web *web, const struct http_request *request,
     }
     reader->web = web;
     reader->exchange = exchange;
-    reader->type = form[0] == 'c' ? "text/csv" : "application/x-ndjson";
+    reader->type = type;
     web->readers++;
     words[2] = copy(&at, web->config.status->state);
     words[3] = copy(&at, name);
-    words[4] = copy(&at, from);
-    words[5] = copy(&at, to);
-    words[6] = copy(&at, form);
+    for (size_t i = 0; arguments[i] != NULL; i++) {
+        words[4 + i] = copy(&at, arguments[i]);
+    }
     if (start(reader, words) != 0) {
         http_refuse(exchange, 503, "busy",
                     "cannot start the query process; retry later");
@@ -266,4 +264,42 @@ void web_rows(struct web *web, const struct http_request *request,
     http_wait(exchange, &(struct http_worker){
                             .go_on = go_on, .stop = stop, .context = reader});
     go_on(reader);
+}
+
+void web_rows(struct web *web, const struct http_request *request,
+              const char *name, struct http_exchange *exchange) {
+    static char option[] = ROWS_OPTION;
+    const char *arguments[] = {"", "", "csv", NULL};
+
+    if (!take_words(request, &arguments[0], &arguments[1], &arguments[2])) {
+        http_refuse(exchange, 400, "word",
+                    "invalid query parameter: expected from=TIME, to=TIME, "
+                    "form=csv or form=jsonl");
+        return;
+    }
+    run_query(web, option, name, arguments,
+              arguments[2][0] == 'c' ? "text/csv" : "application/x-ndjson",
+              exchange);
+}
+
+void web_forecast(struct web *web, const struct http_request *request,
+                  const char *name, struct http_exchange *exchange) {
+    static char option[] = FORECAST_OPTION;
+    const char *arguments[] = {"", "24", NULL};
+
+    for (unsigned i = 0; i < request->word_count; i++) {
+        const char *word = request->words[i];
+
+        if (strncmp(word, "column=", strlen("column=")) == 0) {
+            arguments[0] = word + strlen("column=");
+        } else if (strncmp(word, "hours=", strlen("hours=")) == 0) {
+            arguments[1] = word + strlen("hours=");
+        } else {
+            http_refuse(exchange, 400, "query",
+                        "invalid query parameter: expected column=NAME or "
+                        "hours=N");
+            return;
+        }
+    }
+    run_query(web, option, name, arguments, "application/json", exchange);
 }

@@ -115,6 +115,7 @@ int swarm_founding_policy(const struct swarm_founding *founding,
         return QRES_E_RANGE;
     }
     set_options(founding, policy);
+    policy->reserved |= founding->is_forecast ? QRES_POLICY_FORECAST : 0;
     return QRES_OK;
 }
 

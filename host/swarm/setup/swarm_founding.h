@@ -47,6 +47,7 @@ struct swarm_founding {
     uint32_t norm;        /* limit on their L2 norm, Q16.16; 0: the default */
     uint32_t aggregation; /* enum swarm_aggregation */
     bool no_freshness;    /* old updates weigh as much as new ones */
+    bool is_forecast;     /* the vector holds forecast weights */
     bool short_storms;    /* members in a storm publish in Q8.8 */
 };
 

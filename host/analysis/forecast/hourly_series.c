@@ -1,0 +1,339 @@
+/*
+ * hourly_series.c: averages the rows of a stream or file by the hour.
+ *
+ * Module: analysis/forecast. Spec: spec/forecast.md 1.
+ */
+#include "hourly_series.h"
+
+#include <math.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "archive.h"
+#include "qres-files.h"
+
+#define HOUR_S    3600
+#define DAY_S     86400
+#define VALUE_MAX 1e100 /* larger numbers are fill values, and would overflow */
+#define BIN_COUNT (FORECAST_HISTORY_MAX + 1) /* and an incomplete hour */
+
+struct bin {
+    int64_t hour; /* since 1970 */
+    double sum;
+    uint64_t count;
+};
+
+struct hourly_reader {
+    const struct hourly_request *request;
+    struct hourly_series *series;
+    struct fault failure;       /* of the current file */
+    int64_t last_hour;          /* -1: no value yet */
+    struct bin bins[BIN_COUNT]; /* a ring; rows may come in any order */
+};
+
+static void add_value(struct hourly_reader *reader, double time_s,
+                      double value) {
+    struct bin *bin;
+    int64_t hour;
+
+    reader->series->rows++;
+    if (!(time_s >= 0 && time_s <= (double)(reader->request->now_s + DAY_S) &&
+          fabs(value) <= VALUE_MAX)) {
+        reader->series->skipped_rows++;
+        return;
+    }
+    hour = (int64_t)time_s / HOUR_S;
+    bin = &reader->bins[hour % BIN_COUNT];
+    if (hour > bin->hour) {
+        *bin = (struct bin){.hour = hour};
+    }
+    if (hour == bin->hour) {
+        bin->sum += value;
+        bin->count++;
+    }
+    reader->last_hour = hour > reader->last_hour ? hour : reader->last_hour;
+}
+
+static struct bin bin_of(const struct hourly_reader *reader, int64_t hour) {
+    return hour >= 0 && reader->bins[hour % BIN_COUNT].hour == hour
+               ? reader->bins[hour % BIN_COUNT]
+               : (struct bin){0};
+}
+
+static void take_means(const struct hourly_reader *reader) {
+    struct hourly_series *series = reader->series;
+    int64_t last = reader->last_hour;
+
+    /* The mean of an hour that has just begun is not an hourly mean. */
+    if (4 * bin_of(reader, last).count < 3 * bin_of(reader, last - 1).count) {
+        last--;
+    }
+    for (int64_t hour = last - FORECAST_HISTORY_MAX + 1; hour <= last; hour++) {
+        struct bin bin = bin_of(reader, hour);
+
+        if (bin.count != 0 || series->count != 0) {
+            series->values[series->count++] =
+                bin.count != 0 ? bin.sum / (double)bin.count : (double)NAN;
+        }
+    }
+    series->last_s = last * HOUR_S;
+}
+
+/* ---- one file ----------------------------------------------------------- */
+
+static bool is_time(const struct qres_field *field) {
+    return field->kind == QRES_TIME || field->kind == QRES_TIME_US;
+}
+
+/* A column of text can hold numbers too, between words such as "error". */
+static bool has_numbers(const struct qres_file *file,
+                        const struct qres_field *field) {
+    const char *const names[] = {field->name, NULL};
+    const struct qres_selection selection = {.names = names, .as = QRES_AS_F64};
+    const struct qres_batch *batch = NULL;
+    struct qres_rows *rows = NULL;
+    bool is_found = false;
+
+    if (is_time(field) ||
+        qres_file_read(file, &selection, &rows, NULL) != QRES_OK) {
+        return false;
+    }
+    while (!is_found && qres_rows_next(rows, &batch, NULL) == QRES_OK &&
+           batch->row_count != 0) {
+        const double *values = batch->cells[0].values;
+
+        for (uint64_t i = 0; i < batch->row_count && !is_found; i++) {
+            is_found = !isnan(values[i]);
+        }
+    }
+    qres_rows_close(rows);
+    return is_found;
+}
+
+static const struct qres_field *find_field(const struct qres_info *info,
+                                           const char *name) {
+    for (uint64_t i = 0; i < info->field_count; i++) {
+        if (strcmp(info->fields[i].name, name) == 0) {
+            return &info->fields[i];
+        }
+    }
+    return NULL;
+}
+
+/* The newest file that has the column decides what an index or NULL means. */
+static const struct qres_field *choose_field(struct hourly_reader *reader,
+                                             const struct qres_file *file) {
+    const struct qres_info *info = qres_file_info(file);
+    const char *wanted = reader->request->column;
+    const struct qres_field *first = NULL;
+    const struct qres_field *field;
+
+    for (uint64_t i = 0; i < info->field_count && first == NULL; i++) {
+        first = has_numbers(file, &info->fields[i]) ? &info->fields[i] : NULL;
+    }
+    field = wanted == NULL ? first : find_field(info, wanted);
+    if (field == NULL && wanted != NULL && wanted[0] != '\0' &&
+        wanted[strspn(wanted, "0123456789")] == '\0' &&
+        strtoull(wanted, NULL, 10) < info->field_count) {
+        field = &info->fields[strtoull(wanted, NULL, 10)];
+    }
+    if (field == NULL || is_time(field) ||
+        strlen(field->name) >= HOURLY_NAME_SIZE) {
+        return NULL;
+    }
+    memcpy(reader->series->column, field->name, strlen(field->name) + 1);
+    reader->series->is_first_column = field == first;
+    return field;
+}
+
+static int add_rows(struct hourly_reader *reader, const struct qres_file *file,
+                    const char *time, const char *column) {
+    const char *const names[] = {time, column, NULL};
+    const struct qres_selection selection = {.names = names, .as = QRES_AS_F64};
+    const struct qres_batch *batch = NULL;
+    struct qres_rows *rows = NULL;
+    int result = qres_file_read(file, &selection, &rows, NULL);
+
+    while (result == QRES_OK &&
+           (result = qres_rows_next(rows, &batch, NULL)) == QRES_OK &&
+           batch->row_count != 0) {
+        const double *times = batch->cells[0].values;
+        const double *values = batch->cells[1].values;
+
+        for (uint64_t i = 0; i < batch->row_count; i++) {
+            add_value(reader, times[i], values[i]);
+        }
+    }
+    qres_rows_close(rows);
+    return result;
+}
+
+/* Damage can hide the columns of a file; reading it reports the cause. */
+static int check_readable(const struct qres_file *file) {
+    const struct qres_batch *batch = NULL;
+    struct qres_rows *rows = NULL;
+    int result = qres_file_read(file, NULL, &rows, NULL);
+
+    if (result == QRES_OK) {
+        result = qres_rows_next(rows, &batch, NULL);
+    }
+    qres_rows_close(rows);
+    return result;
+}
+
+static int add_columns(struct hourly_reader *reader,
+                       const struct qres_file *file) {
+    const struct qres_info *info = qres_file_info(file);
+    const struct qres_field *time = NULL;
+    const struct qres_field *field;
+
+    for (uint64_t i = 0; i < info->field_count && time == NULL; i++) {
+        time = is_time(&info->fields[i]) ? &info->fields[i] : NULL;
+    }
+    if (time == NULL) {
+        int result = check_readable(file);
+
+        return result != QRES_OK || info->row_count == 0
+                   ? result
+                   : fault_set(
+                         &reader->failure, QRES_E_ARG,
+                         "no timestamp column; for a file, name it with --time "
+                         "and --time-format");
+    }
+    field = reader->series->column[0] == '\0'
+                ? choose_field(reader, file)
+                : find_field(info, reader->series->column);
+    if (field == NULL) {
+        return QRES_OK;
+    }
+    if (reader->last_hour < 0) {
+        reader->series->has_zone = time->zone != NULL;
+    }
+    return add_rows(reader, file, time->name, field->name);
+}
+
+static void on_failure(void *context, const struct qres_failure *what) {
+    struct hourly_reader *reader = context;
+
+    (void)fault_set(&reader->failure, what->code, "%s", what->reason);
+}
+
+static int add_file(struct hourly_reader *reader, const char *path) {
+    const struct hourly_request *request = reader->request;
+    bool is_stream = request->state != NULL;
+    const struct qres_options options = {
+        .time = is_stream ? "0" : request->time,
+        .time_format = is_stream ? NULL : request->time_format,
+        .only_qres = is_stream,
+        .failure = on_failure,
+        .context = reader};
+    struct qres_file *file = NULL;
+    int result;
+
+    reader->failure = (struct fault){0};
+    result = qres_open(&file, path, &options, NULL);
+    if (result == QRES_OK) {
+        result = add_columns(reader, file);
+    }
+    qres_file_close(file);
+    return fault_code(&reader->failure, result);
+}
+
+/* ---- a stream ----------------------------------------------------------- */
+
+/* Newest first. A time zone can put a row into the file of an adjacent day. */
+static int add_stream(struct hourly_reader *reader, struct fault *fault) {
+    const struct hourly_request *request = reader->request;
+    char first[ARCHIVE_DAY_SIZE] = "0000-00-00";
+    char tomorrow[ARCHIVE_DAY_SIZE];
+    struct archive_list files = {0};
+    struct fault damage = {0};
+    int result = QRES_E_FOUND;
+
+    archive_day_of(request->now_s + DAY_S, tomorrow);
+    if (archive_is_name(request->source)) {
+        result = archive_list(&files, request->state, request->source, first,
+                              tomorrow, &damage);
+    }
+    if (result != QRES_OK) {
+        return fault_set(fault, result, "%s",
+                         result == QRES_E_FOUND ? "no such stream"
+                                                : damage.reason);
+    }
+    for (size_t i = files.count; i-- > 0;) {
+        if (strcmp(strrchr(files.paths[i], '/') + 1, first) < 0) {
+            break;
+        }
+        result = add_file(reader, files.paths[i]);
+        /* Not found: the file has no rows yet, or retention deleted it. */
+        if (result != QRES_OK && result != QRES_E_FOUND) {
+            reader->series->damaged_files += result != QRES_E_ARG;
+            damage = reader->failure;
+        }
+        if (reader->last_hour >= BIN_COUNT + 24) {
+            archive_day_of((reader->last_hour - BIN_COUNT) * HOUR_S - DAY_S,
+                           first);
+        }
+    }
+    archive_list_free(&files);
+    if (reader->last_hour < 0 && damage.result != QRES_OK) {
+        *fault = damage;
+        return damage.result;
+    }
+    return QRES_OK;
+}
+
+static int check_column(const struct hourly_reader *reader,
+                        struct fault *fault) {
+    const char *wanted = reader->request->column;
+
+    if (reader->series->column[0] == '\0' && wanted != NULL) {
+        return fault_set(fault, QRES_E_ARG,
+                         "no column '%.60s' with values; choose a numeric "
+                         "column from the header row",
+                         wanted);
+    }
+    if (reader->series->column[0] == '\0') {
+        return fault_set(fault, QRES_E_ARG,
+                         "no column contains numbers; a forecast requires a "
+                         "numeric column");
+    }
+    if (reader->last_hour < 0) {
+        return fault_set(fault, QRES_E_ARG,
+                         "column '%.60s' has no numbers with a timestamp "
+                         "between 1970 and tomorrow; choose another column, or "
+                         "check the clock",
+                         reader->series->column);
+    }
+    return QRES_OK;
+}
+
+int hourly_series_read(struct hourly_series *series,
+                       const struct hourly_request *request,
+                       struct fault *fault) {
+    struct hourly_reader *reader = calloc(1, sizeof *reader);
+    int result;
+
+    memset(series, 0, sizeof *series);
+    if (reader == NULL) {
+        return fault_code(fault, QRES_E_MEMORY);
+    }
+    reader->request = request;
+    reader->series = series;
+    reader->last_hour = -1;
+    if (request->state != NULL) {
+        result = add_stream(reader, fault);
+    } else {
+        result = add_file(reader, request->source);
+        *fault = result == QRES_OK ? *fault : reader->failure;
+    }
+    if (result == QRES_OK) {
+        result = check_column(reader, fault);
+    }
+    if (result == QRES_OK) {
+        take_means(reader);
+    }
+    free(reader);
+    return result;
+}
