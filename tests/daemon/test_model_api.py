@@ -383,6 +383,13 @@ def publishes_q8_8_in_a_storm(swarm):
     assert replayed.check_logs(BUILD, swarm.directory) == 1
 
 
+def forecast_swarm_refuses_weights(swarm):
+    swarm.start(1)
+    length = swarm.node(1)["vector"]["length"]
+    expect_error(swarm.post(1, [0] * length, timeout=0), 409, "swarm", "forecast swarm")
+    assert submissions(swarm, 1) == 0
+
+
 def serves_the_built_in_model(swarm):
     for number in swarm.numbers:
         swarm.start(number, "--post", "x")
@@ -448,6 +455,7 @@ GROUPS = {
     "shards": (5, 4, "--vector 4096 --no-freshness", [averages_a_sharded_vector]),
     "storm": (5, 5, "--vector 1 --aggregation mean --no-freshness --short-storms",
               [publishes_q8_8_in_a_storm]),
+    "forecast": (5, 1, "--forecast", [forecast_swarm_refuses_weights]),
     "built-in": (5, 2, "", [serves_the_built_in_model]),
     "slow-convergence": (5, 8, "", [built_in_model_converges]),
     "slow-idleness": (6, 10, "--vector 3", [outlasts_idleness]),
