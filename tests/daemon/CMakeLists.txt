@@ -98,3 +98,17 @@ if(websockets)
     COMMAND ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/test_web.py
             ${PROJECT_BINARY_DIR})
 endif()
+if(sodium AND websockets)
+  foreach(name swarm_clients training)
+    qres_test(daemon.${name} LABELS cli COMMAND ${Python3_EXECUTABLE}
+      ${CMAKE_CURRENT_SOURCE_DIR}/test_${name}.py ${PROJECT_BINARY_DIR})
+  endforeach()
+  foreach(example classifier network)
+    qres_test(long.training.${example} LABELS long:training TIMEOUT 3600
+      COMMAND ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/test_training.py
+              ${PROJECT_BINARY_DIR} ${example} 16)
+  endforeach()
+  qres_test(long.training.script LABELS long:training TIMEOUT 3600
+    COMMAND ${CMAKE_COMMAND} -E env "PATH=${PROJECT_BINARY_DIR}:$ENV{PATH}"
+            ${PROJECT_SOURCE_DIR}/examples/python/run_swarm.sh)
+endif()

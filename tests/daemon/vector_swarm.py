@@ -72,12 +72,13 @@ class Swarm:
         return ["--state", f"state{number}", "--join", f"fleet/node-{number:02}.join",
                 "--listen", f"127.0.0.1:{self.udp[number - 1]}"]
 
-    def start(self, number: int, *options: str, qresd: Path | None = None) -> None:
+    def start(self, number: int, *options: str, qresd: Path | None = None,
+              port: int = 0) -> None:
         """Starts a member and waits until it serves HTTP."""
         with (self.directory / f"log{number}").open("w") as log:
             self.members[number] = subprocess.Popen(
                 [qresd or self.build / "qresd", *self.arguments(number), "--http",
-                 "127.0.0.1:0", *options], cwd=self.directory, text=True,
+                 f"127.0.0.1:{port}", *options], cwd=self.directory, text=True,
                 env=self.environment, stdin=subprocess.DEVNULL, stderr=log)
 
         def find_port() -> re.Match[str] | None:

@@ -1,0 +1,162 @@
+#!/usr/bin/env python3
+"""test_training.py: recorders train the Python examples over a lossy network.
+
+Usage: test_training.py BUILD [classifier|network MEMBERS]. Prints TAP. The network
+loses 30 % of all datagrams. After the first model, one member is killed and the last
+one joins.
+"""
+
+from __future__ import annotations
+
+import json
+import os
+import re
+import subprocess
+import sys
+import tempfile
+from collections import defaultdict
+from pathlib import Path
+from statistics import mean
+
+import swarm_package
+from faulty_network import Faults, FaultyNetwork
+from vector_swarm import MODEL, PATIENCE_S, Swarm, free_ports, wait_until
+
+BUILD = Path(sys.argv[1]).resolve()
+EXAMPLE, NODES = (sys.argv[2], int(sys.argv[3])) if sys.argv[2:] else ("classifier", 6)
+SCRIPT, LENGTH = {"classifier": ("train_together.py", 52),
+                  "network": ("train_network.py", 4356)}[EXAMPLE]
+SPEED = 2 if sys.argv[2:] else 4  # rounds per second
+KILLED, LATE = 2, NODES  # the killed member is one of the two contacts
+SURVIVORS = [number for number in range(1, NODES + 1) if number != KILLED]
+
+# Prints every result of average(), so that the example itself runs unchanged.
+TRACE = """
+import hashlib, json
+from .weights import flatten
+
+def traced(self, weights, average=Swarm.average):
+    result = average(self, weights, timeout=600)
+    print(json.dumps({"step": self.last.step, "digest": self.last.digest,
+                      "contributors": self.last.contributors,
+                      "hash": hashlib.sha256(flatten(result).tobytes()).hexdigest()}),
+          flush=True)
+    return result
+
+Swarm.average = traced
+"""
+
+
+class Training(Swarm):
+    """A swarm whose members reach each other only through a FaultyNetwork."""
+
+    def __init__(self, directory: Path, python: str) -> None:
+        ports = free_ports(NODES)
+        self.network = FaultyNetwork("127.0.0.1", ports, Faults(loss=0.3), seed=1)
+        contacts = ",".join(f"127.0.0.1:{port}" for port in self.network.ports[:2])
+        super().__init__(BUILD, directory, NODES, "--vector", str(LENGTH),
+                         "--contacts", contacts, speed=SPEED)
+        self.udp = ports
+        self.python = python
+        self.trainers: dict[int, subprocess.Popen[bytes]] = {}
+        swarm_package.install(directory, TRACE)
+
+    def __exit__(self, kind: object, *rest: object) -> None:
+        for trainer in self.trainers.values():
+            trainer.kill()
+            trainer.wait()
+        try:
+            super().__exit__(kind, *rest)
+        finally:
+            self.network.close()
+
+    def train(self, number: int) -> None:
+        self.start(number)
+        with (self.directory / f"out{number}").open("w") as out:
+            self.trainers[number] = subprocess.Popen(
+                [self.python, "-B", swarm_package.ROOT / "examples" / "python" / SCRIPT,
+                 f"http://127.0.0.1:{self.http[number]}", str(number), str(NODES)],
+                stdout=out, env={**os.environ, "PYTHONPATH": str(self.directory),
+                                 "OMP_NUM_THREADS": "1"})
+
+    def output(self, number: int) -> str:
+        return (self.directory / f"out{number}").read_text()
+
+    def results(self, number: int) -> list[dict]:
+        return [json.loads(line)
+                for line in re.findall(r"^{.*}$", self.output(number), re.MULTILINE)]
+
+
+def survivors_finish(swarm: Training) -> None:
+    for number in range(1, LATE):
+        swarm.train(number)
+    wait_until(lambda: swarm.results(KILLED), "the first model")
+    swarm.trainers[KILLED].kill()
+    swarm.kill(KILLED)
+    swarm.train(LATE)
+    for number in SURVIVORS:
+        assert swarm.trainers[number].wait(timeout=10 * PATIENCE_S) == 0, number
+        assert all(number in each["contributors"] for each in swarm.results(number))
+    assert swarm.results(LATE)[0]["step"] > swarm.results(KILLED)[0]["step"]
+
+
+def all_links_were_lossy(swarm: Training) -> None:
+    lossy = {f"127.0.0.1:{port}" for port in swarm.network.ports}
+    addresses = {peer["address"] for number in SURVIVORS
+                 for peer in swarm.node(number)["peers"]}
+    assert addresses and addresses <= lossy, addresses
+    assert swarm.network.reused == 0
+    sent = mean(swarm.network.sent[number - 1] for number in SURVIVORS)
+    print(f"# a member sent {sent / 1000:.0f} KB on average")
+
+
+def each_step_has_one_model(swarm: Training) -> None:
+    steps = defaultdict(list)
+    for number in swarm.numbers:
+        for result in swarm.results(number):
+            steps[result["step"]].append((result["digest"], result["hash"]))
+    for step, models in steps.items():
+        assert len(set(models)) == 1, (step, models)
+    counts = [len(steps[step]) for step in sorted(steps)]
+    print(f"# members that received the model of each step: {counts}")
+    assert sum(count > 1 for count in counts) >= 2, counts
+
+
+def all_end_with_one_model(swarm: Training) -> None:
+    last = max((swarm.results(number)[-1] for number in SURVIVORS),
+               key=lambda result: result["step"])
+
+    def find_common() -> dict | None:
+        models = [swarm.get(number, MODEL) for number in SURVIVORS]
+        is_common = all(model == models[0] for model in models)
+        return models[0] if is_common and models[0]["step"] >= last["step"] else None
+
+    model = wait_until(find_common, "equal models")
+    assert LATE in model["contributors"] and len(model["weights"]) == LENGTH, model
+
+
+def together_beats_alone(swarm: Training) -> None:
+    scores = [re.search(r"alone (\S+)%, together (\S+)%", swarm.output(number))
+              for number in SURVIVORS]
+    alone, together = ([float(score[i]) for score in scores] for i in (1, 2))
+    for name, values in ("alone", alone), ("together", together):
+        print(f"# accuracy {name}: mean {mean(values):.1f} %, "
+              f"{min(values)} to {max(values)} %")
+    assert min(together) > mean(alone) and mean(together) > mean(alone) + 5
+
+
+def main() -> int:
+    python = swarm_package.find_python()
+    cases = (survivors_finish, all_links_were_lossy, each_step_has_one_model,
+             all_end_with_one_model, together_beats_alone)
+    print(f"1..{len(cases)}")
+    with (tempfile.TemporaryDirectory() as directory,
+          Training(Path(directory) / "swarm", python) as swarm):
+        for number, case in enumerate(cases, 1):
+            case(swarm)
+            print(f"ok {number} - {case.__name__}", flush=True)
+    return 0
+
+
+if __name__ == "__main__":
+    sys.exit(main())
