@@ -41,10 +41,10 @@ trap 'exit 130' INT TERM
 # Without the installed package, use the tree's qres.Swarm, which is plain Python.
 if ! "$python" -c 'from qres import Swarm' 2>/dev/null; then
     mkdir "$work/qres"
-    for module in swarm weights errors; do
+    for module in swarm_client weights errors; do
         cp "$here/../../bindings/python/qres/$module.py" "$work/qres"
     done
-    echo 'from .swarm import Swarm' >"$work/qres/__init__.py"
+    echo 'from .swarm_client import Swarm' >"$work/qres/__init__.py"
     export PYTHONPATH="$work${PYTHONPATH:+:$PYTHONPATH}"
 fi
 

@@ -24,7 +24,7 @@ def install(directory: Path, addition: str = "") -> None:
     """Creates the package `qres` in `directory`; `addition` runs on import."""
     package = directory / "qres"
     package.mkdir(parents=True)
-    for module in "swarm", "weights", "errors":
+    for module in "swarm_client", "weights", "errors":
         shutil.copy(ROOT / "bindings" / "python" / "qres" / f"{module}.py", package)
     (package / "__init__.py").write_text(
-        f"from .errors import *\nfrom .swarm import Swarm, SwarmModel\n{addition}")
+        f"from .errors import *\nfrom .swarm_client import Swarm, SwarmModel\n{addition}")

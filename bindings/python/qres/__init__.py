@@ -25,7 +25,7 @@ from .errors import (
                      UsageError,
 )
 from .fields import Field
-from .swarm import Swarm, SwarmModel
+from .swarm_client import Swarm, SwarmModel
 from .tables import Rows, Table
 from .tables import open_table as open
 from .watching import Event, Watched, watch

@@ -88,7 +88,7 @@ def own_words(text: str) -> str:
 
 def make_error(code: int, text: str) -> QresError:
     """The exception of a code."""
-    from ._native import lib  # not at the top: swarm.py works without the extension
+    from ._native import lib  # here, so that Swarm works without the extension
 
     classes: dict[int, type[QresError]] = {
         lib.QRES_E_ARG: UsageError, lib.QRES_E_STATE: UsageError,

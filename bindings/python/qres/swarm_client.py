@@ -1,4 +1,4 @@
-"""swarm.py: federated averaging through a recorder's HTTP API.
+"""swarm_client.py: federated averaging through a recorder's HTTP API.
 
 This module, weights.py and errors.py do not need the compiled extension.
 """
