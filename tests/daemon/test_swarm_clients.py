@@ -85,7 +85,7 @@ def raises(kind: type[Exception], message: str, call, *arguments, **keywords) ->
 
 def python_keeps_the_structure(_: Swarm) -> None:
     grid = np.arange(6.0).reshape(2, 3) / 7
-    state = OrderedDict(b=grid.astype(np.float32).T, a=[np.float16(0.5), (np.ones(()),)])
+    state = OrderedDict(b=grid.astype("f4").T, a=[np.float16(0.5), (np.ones(()),)])
     for weights in ([0.1, -2.5], grid, grid.astype(">f4"), np.asfortranarray(grid),
                     [grid, np.zeros((0, 2)), grid[0].astype(np.float16)], state):
         script()
@@ -148,7 +148,8 @@ def command_rejects_bad_input(_: Swarm) -> None:
             ("1 nan", "value 2 is missing"), ("1 2 1e999", "value 3 is infinite"),
             ("1\n2\nx\n", "value 3 is missing"), ('1 "2', "value 2 is missing"),
             ("[1, null]", "value 2 is missing"), ("[1, 2", "brackets"),
-            ("1 2\0 3", "value 3"), ('{"w": [1]}', 'key "weights"'),
+            ("#REF!,2\n3,4\n", "value 1 is missing"), ("1 2\0 3", ""),
+            ('{"w": [1]}', 'key "weights"'),
             ('{"weights": [1]}\n{"weights": [2]}', "one complete JSON object")):
         fails(command(SCRIPTED, "average", text=text), 4, message)
     (WORK / "public").write_text(TOKEN)

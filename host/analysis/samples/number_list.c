@@ -189,6 +189,19 @@ static bool select_weights(struct json_scanner *scanner) {
     return true;
 }
 
+static bool first_line_has_number(const uint8_t *bytes, size_t size) {
+    const uint8_t *end = memchr(bytes, '\n', size);
+    struct json_scanner scanner = {
+        .input = {bytes, end != NULL ? (size_t)(end - bytes) : size}};
+    struct json_token token;
+    double number;
+
+    do {
+        token = json_token_next(&scanner);
+    } while (token.kind != JSON_TOKEN_END && !read_literal(token, &number));
+    return token.kind != JSON_TOKEN_END;
+}
+
 static int take_weights(const uint8_t *bytes, size_t size, double *numbers,
                         size_t max, size_t *count, struct fault *fault) {
     size_t mark = size >= 3 && memcmp(bytes, "\xef\xbb\xbf", 3) == 0 ? 3 : 0;
@@ -213,7 +226,9 @@ static int take_weights(const uint8_t *bytes, size_t size, double *numbers,
     }
     /* A table can have a header row, or semicolons; a list cannot. */
     if (first == JSON_TOKEN_OBJECT || first == JSON_TOKEN_ARRAY ||
-        (*count != 0 && memchr(bytes, ';', size) == NULL)) {
+        (source_detect(bytes, size) == SOURCE_CSV &&
+         memchr(bytes, ';', size) == NULL &&
+         first_line_has_number(bytes + mark, size - mark))) {
         return fault_set(fault, QRES_E_DATA,
                          "value %zu is missing or not a number, or the "
                          "brackets do not match",
