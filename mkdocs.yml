@@ -54,6 +54,7 @@ nav:
           - guides/firmware-swarm.md
       - Swarms:
           - guides/run-a-swarm.md
+          - guides/train-your-own-model.md
           - guides/neighbour-checks.md
           - guides/revoke-a-node.md
           - guides/swarm-privacy.md
