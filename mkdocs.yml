@@ -108,6 +108,7 @@ nav:
           - contributing/design-storage.md
           - contributing/design-nodes.md
           - contributing/design-swarm.md
+          - contributing/design-learning.md
           - contributing/design-cryptography.md
           - contributing/design-browser.md
       - Dashboard: web/README.md
