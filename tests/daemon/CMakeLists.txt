@@ -94,6 +94,10 @@ if(websockets)
   qres_test(daemon.query LABELS cli
     COMMAND ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/test_query.py
             ${PROJECT_BINARY_DIR})
+  if(sodium)
+    qres_test(daemon.first_estimate LABELS cli COMMAND ${Python3_EXECUTABLE}
+      ${CMAKE_CURRENT_SOURCE_DIR}/test_first_estimate.py ${PROJECT_BINARY_DIR})
+  endif()
   qres_test(daemon.web LABELS cli
     COMMAND ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/test_web.py
             ${PROJECT_BINARY_DIR})

@@ -42,9 +42,18 @@ static int to_fixed(double value, size_t vector, size_t index, int32_t *out,
 
 static int convert_set(struct vector_file *file, const struct sample_set *set,
                        struct fault *fault) {
-    double *column = malloc((size_t)set->rows * sizeof *column + 1);
+    double *column;
     int result = QRES_OK;
 
+    /* Skipping a column would shift all later weights. */
+    if (set->left_out != 0) {
+        return fault_set(fault, QRES_E_DATA,
+                         "found columns that are empty or not numeric (%u of "
+                         "%u); correct them, or remove all but the weights",
+                         (unsigned)set->left_out,
+                         (unsigned)(set->left_out + set->series_count));
+    }
+    column = malloc((size_t)set->rows * sizeof *column + 1);
     file->count = (size_t)set->rows;
     file->length = set->series_count;
     file->malformed_rows = set->malformed_rows;
