@@ -15,7 +15,8 @@
 #include "qres/bits.h"
 
 enum {
-    MODEL_CODES = 16,        /* per block, unless it has fewer values */
+    MODEL_BLOCK_BITS = 176, /* of all codes of a block, at most */
+    MODEL_CODE_BITS_MAX = 11,
     MODEL_EXAMPLES = 100000, /* blocks that training visits, with repeats, */
     MODEL_PASSES_MIN = 10    /* in addition to these passes over all */
 };
@@ -160,8 +161,12 @@ choose_config(const struct bottleneck_vectors *vectors, size_t block_count) {
 
     if (vectors->is_model) {
         config.hidden = QRES_BOTTLENECK_HIDDEN_MAX;
-        config.codes =
-            config.inputs < MODEL_CODES ? config.inputs : MODEL_CODES;
+        config.codes = config.inputs < QRES_BOTTLENECK_CODES_MAX
+                           ? config.inputs
+                           : QRES_BOTTLENECK_CODES_MAX;
+        config.bits = MODEL_BLOCK_BITS / config.codes < MODEL_CODE_BITS_MAX
+                          ? MODEL_BLOCK_BITS / config.codes
+                          : MODEL_CODE_BITS_MAX;
         config.passes =
             MODEL_PASSES_MIN + (unsigned)(MODEL_EXAMPLES / (block_count + 1));
     }
