@@ -16,7 +16,8 @@ round yields a vector of 37 Q16.16 numbers:
 the third. The standard codec compresses all vectors as a table of 37 columns, both
 as warm one-row packets (excluding the schema) and as one file.
 
-Writes bench/results/bottleneck.md, unless --check is given. Fails if the lossy codes
+Unless --check is given, it also measures the first estimate with the qresd beside QRES
+(joining_estimate.py), and writes bench/results/bottleneck.md. Fails if the lossy codes
 exceed 22 bytes per vector.
 """
 import csv
@@ -110,9 +111,11 @@ def measure(program, name):
 
 
 INTRODUCTION = """\
-# Compressing swarm summary vectors
+# The bottleneck autoencoder
 
-Written by `bench/run_bottleneck.py build/release/qres`.
+Written by `/usr/bin/python3 bench/run_bottleneck.py build/dev/qres`.
+
+## Compressing swarm summary vectors
 
 This benchmark compares the bottleneck model of `qres gene train-bottleneck` with
 ordinary compression. Each vector summarises the predictors of a simulated swarm for
@@ -149,6 +152,8 @@ def main():
     print(f"{'ok' if worst <= 22 else 'not ok'} 1 - lossy codes use "
           f"{worst:.1f} bytes per vector (limit 22)")
     if "--check" not in sys.argv:
+        from joining_estimate import measure as measure_estimate  # requires NumPy
+        lines += ["", measure_estimate(Path(sys.argv[1]).resolve().parent)]
         out = ROOT / "bench/results/bottleneck.md"
         out.write_text("\n".join(lines) + "\n", encoding="utf-8")
     return worst > 22
