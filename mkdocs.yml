@@ -55,6 +55,7 @@ nav:
       - Swarms:
           - guides/run-a-swarm.md
           - guides/train-your-own-model.md
+          - guides/first-estimate.md
           - guides/neighbour-checks.md
           - guides/revoke-a-node.md
           - guides/swarm-privacy.md

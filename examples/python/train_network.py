@@ -45,6 +45,6 @@ for _ in range(5):
 
 scores = [np.mean(predict(layers, test_x)[1].argmax(axis=1) == test_y)
           for layers in (alone, together)]
-assert swarm.last is not None
+assert swarm.last and swarm.last.digest
 print(f"member {member}: alone {scores[0]:.1%}, together {scores[1]:.1%}, "
       f"step {swarm.last.step}, digest {swarm.last.digest[:16]}")

@@ -31,6 +31,6 @@ for _ in range(6):
     together = swarm.average(train(together))
 
 scores = [np.mean((test_x @ w).argmax(axis=1) == test_y) for w in (alone, together)]
-assert swarm.last is not None
+assert swarm.last and swarm.last.digest
 print(f"member {member}: alone {scores[0]:.1%}, together {scores[1]:.1%}, "
       f"step {swarm.last.step}, digest {swarm.last.digest[:16]}")

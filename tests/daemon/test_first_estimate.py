@@ -10,14 +10,17 @@ cannot compute the global model then, so the estimate does not race with it.
 from __future__ import annotations
 
 import math
+import subprocess
 import sys
 import tempfile
 import time
 from pathlib import Path
 
+from swarm_package import find_python, install
 from vector_swarm import MODEL, Swarm, wait_until
 
 BUILD = Path(sys.argv[1]).resolve()
+PYTHON = find_python()
 LENGTH = 41  # two blocks, one of them padded
 FOUNDERS = range(1, 6)
 JOINER, WITHOUT_GENE, OTHER_GENE = 6, 7, 8
@@ -85,6 +88,21 @@ def serves_an_estimate(swarm: Swarm) -> None:
     assert swarm.request(JOINER, f"{MODEL}?view=local")[0] == 404
 
 
+def clients_mark_it(swarm: Swarm) -> None:
+    url = f"http://127.0.0.1:{swarm.http[JOINER]}"
+    peer = swarm.get(JOINER, MODEL)["peer"]
+    done = swarm.run("qres", "swarm", "model", "--url", url, "--quiet", check=True)
+    assert len(done.stdout.split()) == LENGTH, done
+    assert done.stderr.startswith("unverified first estimate"), done
+    assert done.stderr.endswith(f"from node {peer}\n"), done
+
+    install(swarm.directory)
+    code = f"import qres; m = qres.Swarm({url!r}).model()\n"
+    code += "print(m.estimate, m.digest, m.peer)"
+    printed = subprocess.check_output([PYTHON, "-c", code], cwd=swarm.directory)
+    assert printed.decode() == f"True None {peer}\n", printed
+
+
 def serves_none_without_the_same_gene(swarm: Swarm) -> None:
     for number in (WITHOUT_GENE, OTHER_GENE):
         assert swarm.request(number, MODEL)[0] == 404
@@ -103,7 +121,7 @@ def replaces_it_with_the_verified_model(swarm: Swarm) -> None:
 
 
 def main() -> None:
-    cases = [refuses_unusable_genes, serves_an_estimate,
+    cases = [refuses_unusable_genes, serves_an_estimate, clients_mark_it,
              serves_none_without_the_same_gene, never_answers_a_submission_with_it,
              replaces_it_with_the_verified_model]
     print(f"1..{len(cases)}")

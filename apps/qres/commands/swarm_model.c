@@ -134,15 +134,19 @@ static enum exit_code print_model(const struct client *client,
     for (item = first; item != NULL; item = json_next(weights, item)) {
         printf("%.*s\n", number_size(item), item);
     }
-    if (!client->options->quiet) {
-        (void)fflush(stdout);
-        (void)fprintf(
-            stderr, "%s of step %lld from %lld members, digest ",
-            json_is(json_member(model, "estimate"), "true")
-                ? "first estimate of the global model"
-            : client->options->local ? "local view of the global model"
-                                     : "global model",
-            json_number(model, "step"), json_number(model, "members"));
+    (void)fflush(stdout);
+    if (json_is(json_member(model, "estimate"), "true")) {
+        /* A warning, so --quiet does not suppress it. */
+        (void)fprintf(stderr,
+                      "unverified first estimate of the global model of step "
+                      "%lld, from node %lld\n",
+                      json_number(model, "step"), json_number(model, "peer"));
+    } else if (!client->options->quiet) {
+        (void)fprintf(stderr, "%s of step %lld from %lld members, digest ",
+                      client->options->local ? "local view of the global model"
+                                             : "global model",
+                      json_number(model, "step"),
+                      json_number(model, "members"));
         json_print(digest, stderr);
         (void)fputc('\n', stderr);
     }

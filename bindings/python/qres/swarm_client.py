@@ -48,11 +48,13 @@ class SwarmModel:
         members: The number of members whose weights it includes.
         contributors: Their node numbers.
         digest: 64 hexadecimal digits. Global models with equal digests have equal
-            weights.
+            weights. None for an estimate.
         error: The trimmed mean of the errors that the members reported, or None.
         converged: Whether that error is below 0.01.
-        estimate: Whether this is only a joining node's first estimate.
+        estimate: Whether this is only a joining node's first estimate, which is
+            approximate and unverified. `Swarm.average` never returns one.
         weights: The weights, as a one-dimensional float64 array.
+        peer: The number of the node that sent an estimate, or None.
     """
 
     swarm: str
@@ -60,11 +62,12 @@ class SwarmModel:
     round: int
     members: int
     contributors: tuple[int, ...]
-    digest: str
+    digest: str | None
     error: float | None
     converged: bool
     estimate: bool
     weights: Vector
+    peer: int | None = None
 
     def weights_like(self, template: Weights) -> Weights:
         """Returns the weights with the structure, shapes and dtypes of `template`.
@@ -181,7 +184,8 @@ class Swarm:
     def model(self) -> SwarmModel | None:
         """Returns the newest global model, or None if there is none yet.
 
-        It submits nothing, and raises the same exceptions as `average`.
+        It submits nothing, and raises the same exceptions as `average`. A joining node
+        with the setting `first-estimate` may return a model whose `estimate` is true.
         """
         return self._request("", None, self.timeout)
 
@@ -258,6 +262,7 @@ class Swarm:
                 fields = json.loads(content)
                 fields["contributors"] = tuple(fields["contributors"])
                 fields["weights"] = np.array(fields["weights"], dtype=float).ravel()
+                fields.setdefault("peer", None)
                 return SwarmModel(**{name: fields[name]
                                      for name in SwarmModel.__dataclass_fields__})
             except (ValueError, TypeError, KeyError):
