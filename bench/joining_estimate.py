@@ -7,6 +7,8 @@ with libsodium and the HTTP server. All sockets are on loopback.
 from __future__ import annotations
 
 import json
+import os
+import platform
 import re
 import statistics
 import sys
@@ -19,8 +21,8 @@ from pathlib import Path
 import numpy as np
 from numpy.typing import NDArray
 
-ROOT = Path(__file__).resolve().parents[1]
-sys.path[:0] = [str(ROOT / "examples/python"), str(ROOT / "tests/daemon")]
+sys.path.insert(0, str(Path(__file__).resolve().parents[1] / "examples" / "python"))
+sys.path.insert(0, str(Path(__file__).resolve().parents[1] / "tests" / "daemon"))
 
 from vector_swarm import MODEL, Swarm, wait_until
 from weather_data import CLASSES, FEATURES, split
@@ -156,8 +158,8 @@ def fetch_estimate(swarm: Swarm, last_round: int) -> tuple[Floats, int]:
     late = swarm.numbers[-1]
     wait_until(lambda: swarm.node(1)["round"] > last_round + 256, "expiry")
     swarm.start(late, "--first-estimate", "earlier.gene")
-    found = wait_until(lambda: re.search(r"estimate .* in (\d+) bytes", swarm.log(late)),
-                       "the estimate")
+    pattern = re.compile(r"estimate .* in (\d+) bytes")
+    found = wait_until(lambda: pattern.search(swarm.log(late)), "the estimate")
     model = swarm.get(late, MODEL)
     assert model["estimate"]
     return np.array(model["weights"]), int(found[1])
@@ -197,16 +199,16 @@ REPORT = f"""\
 ## First estimate for a joining node
 
 A swarm of {MEMBERS} recorders on loopback holds one of the weather classifiers of
-`examples/python` after {STEPS} training steps. NumPy averages the earlier steps, and the
-recorders the last one. The gene is trained on the {STEPS} global models of an earlier run,
-in which the same training set was divided differently among the members. The earlier
-run of the last row also started from other random weights.
+`examples/python` after {STEPS} training steps. NumPy averages the earlier steps, and
+the recorders the last one. The gene is trained on the {STEPS} global models of an
+earlier run, in which the same training set was divided differently among the members.
+The earlier run of the last row also started from other random weights.
 
 Times are from the start of `qresd` until `GET /api/v1/model` returns any model, with
-{ROUND_S} s rounds, polled every 0.05 s; they are medians of {JOINS} joins.
-Bytes are the payload that the joining node sent and received. The estimate's
-bytes come in addition to the others, and the gene must be copied to each node
-beforehand.
+{ROUND_S} s rounds, polled every 0.05 s. They are medians of {JOINS} joins on
+{os.cpu_count()} {platform.machine()} cores. Bytes are the payload that the joining node
+sent and received. The estimate's bytes come in addition to the others, and the gene
+must be copied to each node beforehand.
 
 | model | seconds without the setting | seconds with it | estimate came first | \
 bytes until the verified model | bytes of the estimate | bytes of the gene |
@@ -218,8 +220,8 @@ in per cent of the test set. Two alternatives are shown for comparison: **rounde
 the verified model, rounded to as many bits per weight as fit the size of the codes,
 and **earlier** is the last model of the earlier run, which needs no transfer.
 
-| model | verified: accuracy | estimate: error | accuracy | rounded: error | accuracy | \
-earlier: error | accuracy |
+| model | verified: accuracy | estimate: error | accuracy | rounded: error | \
+accuracy | earlier: error | accuracy |
 |---|--:|--:|--:|--:|--:|--:|--:|
 {{qualities}}"""
 

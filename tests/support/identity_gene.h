@@ -1,8 +1,8 @@
 /*
  * identity_gene.h: a bottleneck body whose result is known without training.
  *
- * Spec: spec/gene.md 10. The first IDENTITY_CODES values of a block pass through
- * it, to within 2^-12 if they are between -3 and 3. The others become 0.
+ * Spec: spec/gene.md 10. The first IDENTITY_CODES values of a block are kept,
+ * to within 2^-12 if they are between -3 and 3. The others become 0.
  */
 #ifndef QRES_TESTS_IDENTITY_GENE_H
 #define QRES_TESTS_IDENTITY_GENE_H
