@@ -41,17 +41,25 @@ def copy(source: socket.socket, target: socket.socket) -> None:
 
 
 class Relay:
-    """Forwards the clients' connections, so that their sockets can be read."""
+    """Forwards the clients' connections, so that their sockets can be read.
+
+    Each client has its own port, because gRPC channels of one process share a
+    connection if they have the same address.
+    """
 
     def __init__(self, server: tuple[str, int]) -> None:
-        self.listener = socket.create_server(("127.0.0.1", 0))
-        self.address = f"127.0.0.1:{self.listener.getsockname()[1]}"
+        self.listeners = [socket.create_server(("127.0.0.1", 0))
+                          for _ in range(MEMBERS)]
         self.links: list[tuple[socket.socket, socket.socket]] = []
         threading.Thread(target=self.accept, args=(server,), daemon=True).start()
 
+    def address(self, member: int) -> str:
+        return f"127.0.0.1:{self.listeners[member].getsockname()[1]}"
+
     def accept(self, server: tuple[str, int]) -> None:
-        while len(self.links) < MEMBERS:
-            client = self.listener.accept()[0]
+        for listener in self.listeners:
+            with listener:
+                client = listener.accept()[0]
             while (upstream := socket.socket()).connect_ex(server) != 0:
                 upstream.close()  # the server is still starting
                 time.sleep(0.05)
@@ -63,7 +71,7 @@ class Relay:
     def count(self) -> Array:
         """Bytes that all clients have sent and received so far."""
         total = np.zeros(2)
-        for client, _ in self.links:
+        for client, _ in list(self.links):
             down, up, segments_down, segments_up = TCP_INFO.unpack(
                 client.getsockopt(socket.IPPROTO_TCP, socket.TCP_INFO,
                                   TCP_INFO.size))
@@ -71,7 +79,6 @@ class Relay:
         return total
 
     def close(self) -> None:
-        self.listener.close()
         for link in self.links:
             for end in link:
                 end.close()
@@ -106,7 +113,7 @@ def train(flwr: Any, fleet: Fleet) -> Outcome:
         initial_parameters=flwr.common.ndarrays_to_parameters(
             [np.zeros(LENGTH, dtype=np.float32)]))
     clients = [threading.Thread(target=run_client, daemon=True,
-                                args=(flwr, fleet, member, relay.address))
+                                args=(flwr, fleet, member, relay.address(member)))
                for member in range(MEMBERS)]
     handlers = {number: signal.getsignal(number)
                 for number in (signal.SIGINT, signal.SIGTERM, signal.SIGQUIT)}
