@@ -1,1 +1,1 @@
-"""The parts of bench/run_federated.py."""
+"""__init__.py: the parts of bench/run_federated.py."""

@@ -1,4 +1,4 @@
-"""Attacks on aggregation.
+"""attacks.py: attacks on aggregation.
 
 The attackers collude, see all honest updates before they publish, and can
 evaluate the rule. An attack returns one row for each attacker.

@@ -1,4 +1,4 @@
-"""The learning task: softmax regression on scikit-learn's handwritten digits.
+"""digits.py: softmax regression on scikit-learn's handwritten digits.
 
 Images are pooled to 4 x 4 pixels and standardised, so a model has
 (16 + 1) x 10 = 170 weights. Local training is deterministic, so every system

@@ -1,4 +1,4 @@
-"""Synchronous training in one process, with the library's arithmetic."""
+"""experiments.py: training in one process, with the library's arithmetic."""
 import functools
 from dataclasses import dataclass
 

@@ -1,4 +1,4 @@
-"""The aggregation, reputation and wire format of libqres, through ctypes."""
+"""library.py: aggregation, reputation and updates of libqres, through ctypes."""
 import ctypes as c
 from pathlib import Path
 from typing import Any, NamedTuple

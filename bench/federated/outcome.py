@@ -1,4 +1,4 @@
-"""The result of training over real sockets."""
+"""outcome.py: the result of training over real sockets."""
 from dataclasses import dataclass
 
 PATIENCE_S = 300

@@ -1,4 +1,4 @@
-"""Runs the measurements and formats them as Markdown."""
+"""report.py: runs the measurements and formats them as Markdown."""
 import os
 import platform
 import sys

@@ -1,4 +1,4 @@
-"""Trains with Flower: a FedAvg server and 16 gRPC clients on loopback."""
+"""with_flower.py: trains with a FedAvg server and 16 gRPC clients on loopback."""
 import contextlib
 import logging
 import os

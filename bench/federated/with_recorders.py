@@ -1,4 +1,4 @@
-"""Trains with 16 qresd processes on loopback, and one thread for each."""
+"""with_recorders.py: trains with 16 qresd processes on loopback."""
 import collections
 import sys
 import tempfile
