@@ -24,7 +24,8 @@ Signing = c.CFUNCTYPE(None, c.c_void_p, c.c_void_p, c.c_size_t, c.c_void_p)
 class Updates(c.Structure):
     _fields_ = [("value", c.c_void_p), ("context", c.c_void_p),
                 ("weights", c.c_void_p), ("count", c.c_size_t),
-                ("length", c.c_size_t), ("work", c.c_void_p)]
+                ("length", c.c_size_t), ("work", c.c_void_p),
+                ("weight", c.c_void_p)]
 
 
 class Policy(c.Structure):
@@ -110,11 +111,11 @@ class Library:
         return moved / float(ONE)
 
     def freshness(self, ages: list[int]) -> NDArray[np.uint16]:
-        given = np.array(ages, dtype=np.uint64)
-        weights = np.zeros(len(ages), dtype=np.uint16)
-        self.c.qres_aggregate_freshness(address(given), c.c_size_t(len(given)),
-                                        address(weights))
-        return weights
+        weigh = self.c.qres_aggregate_freshness
+        weigh.argtypes, weigh.restype = [c.c_uint64, c.c_uint64], c.c_uint16
+        now, median = max(ages), sorted(ages)[len(ages) // 2]
+        return np.array([weigh(now - age, now - median) for age in ages],
+                        dtype=np.uint16)
 
     def rate(self, reputation: NDArray[np.uint64],
              factors: NDArray[np.uint32]) -> list[int]:

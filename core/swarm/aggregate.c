@@ -69,46 +69,70 @@ static uint64_t distance_of(const struct qres_updates *updates, size_t member,
     return qres_square_root128(sum);
 }
 
-/* The value at index count / 2 in ascending order. */
-static uint64_t upper_median(const uint64_t *values, size_t count) {
+/* Distances in two parts, so that they fit into a small stack frame. */
+struct distances {
+    uint32_t *low;
+    uint8_t high[QRES_AUTHORS_MAX];
+};
+
+static uint64_t distance_at(const struct distances *all, size_t index) {
+    return (uint64_t)all->high[index] << 32 | all->low[index];
+}
+
+/* The distance at index count / 2 in ascending order. */
+static uint64_t upper_median(const struct distances *all, size_t count) {
     uint64_t median = 0;
 
     for (size_t i = 0; i < count; i++) {
+        uint64_t own = distance_at(all, i);
         size_t below = 0;
 
         for (size_t k = 0; k < count; k++) {
-            below += values[k] < values[i];
+            below += distance_at(all, k) < own;
         }
-        median = below <= count / 2 && values[i] > median ? values[i] : median;
+        median = below <= count / 2 && own > median ? own : median;
     }
     return median;
 }
 
 void qres_aggregate_factors(const struct qres_updates *updates,
                             const int32_t *model, uint32_t *factors) {
-    uint64_t *distances = updates->work->distances;
+    struct distances all = {.low = factors};
+    size_t count = updates->count;
     uint64_t radius;
 
     assert_valid(updates);
-    for (size_t i = 0; i < updates->count; i++) {
-        distances[i] = distance_of(updates, i, model);
+    for (size_t i = 0; i < count; i++) {
+        uint64_t distance = distance_of(updates, i, model);
+
+        factors[i] = (uint32_t)distance;
+        all.high[i] = (uint8_t)(distance >> 32);
     }
-    radius = upper_median(distances, updates->count);
-    for (size_t i = 0; i < updates->count; i++) {
-        factors[i] = distances[i] <= radius
+    radius = upper_median(&all, count);
+    for (size_t i = 0; i < count; i++) {
+        uint64_t distance = distance_at(&all, i);
+
+        factors[i] = distance <= radius
                          ? QRES_UNCLIPPED
-                         : (uint32_t)((radius << FACTOR_BITS) / distances[i]);
+                         : (uint32_t)((radius << FACTOR_BITS) / distance);
     }
+}
+
+static uint16_t weight_of(const struct qres_updates *updates, size_t member) {
+    if (updates->weights != NULL) {
+        return updates->weights[member];
+    }
+    return updates->weight != NULL ? updates->weight(updates->context, member)
+                                   : 1;
 }
 
 void qres_aggregate_move(const struct qres_updates *updates,
                          const uint32_t *factors, int32_t *model) {
-    const uint16_t *weights = updates->weights;
     uint64_t total = 0;
 
     assert_valid(updates);
     for (size_t i = 0; i < updates->count; i++) {
-        total += weights != NULL ? weights[i] : 1u;
+        total += weight_of(updates, i);
     }
     for (size_t j = 0; j < updates->length && total != 0; j++) {
         int64_t sum = 0; /* 2^32 * 2^16 * 2^7 at most */
@@ -119,7 +143,7 @@ void qres_aggregate_move(const struct qres_updates *updates,
             if (factors != NULL) {
                 offset = offset * factors[i] / QRES_UNCLIPPED;
             }
-            sum += offset * (weights != NULL ? weights[i] : 1);
+            sum += offset * weight_of(updates, i);
         }
         /* The result lies between the old value and those of the members. */
         model[j] = (int32_t)(model[j] + qres_merge_divide(sum, total));
@@ -147,15 +171,9 @@ void qres_aggregate(const struct qres_updates *updates, enum qres_rule rule,
  * Age is measured from the median, not from the newest update, so that a
  * minority gains no weight by publishing more often than the rest.
  */
-void qres_aggregate_freshness(const uint64_t *ages, size_t count,
-                              uint16_t *weights) {
-    uint64_t median = upper_median(ages, count);
+uint16_t qres_aggregate_freshness(uint64_t step, uint64_t median_step) {
+    uint64_t halvings = step < median_step ? median_step - step : 0;
 
-    for (size_t i = 0; i < count; i++) {
-        uint64_t halvings = ages[i] > median ? ages[i] - median : 0;
-
-        weights[i] =
-            (uint16_t)(QRES_FRESHNESS_MAX >>
-                       (halvings < HALVINGS_MAX ? halvings : HALVINGS_MAX));
-    }
+    return (uint16_t)(QRES_FRESHNESS_MAX >>
+                      (halvings < HALVINGS_MAX ? halvings : HALVINGS_MAX));
 }

@@ -11,7 +11,7 @@
 size_t qres_averager_size(const struct qres_swarm_policy *policy) {
     size_t values = 2 * (size_t)qres_policy_length(policy) + policy->dimension;
     size_t member = sizeof(struct qres_contributor) +
-                    qres_policy_shards(policy) * sizeof(uint16_t);
+                    (1 + qres_policy_shards(policy)) * sizeof(uint16_t);
 
     return sizeof(struct qres_averager) + (values + 1) * sizeof(int32_t) +
            policy->authors * member;

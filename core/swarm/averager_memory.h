@@ -4,7 +4,7 @@
  * Module: swarm. Spec: spec/vector.md.
  *
  *     contributors [M] | model [N] | submission [N] | shard [d + 1] |
- *     indexes [M][S], into the window's list
+ *     member weights [M] | indexes [M][S], into the window's list
  */
 #ifndef AVERAGER_MEMORY_H
 #define AVERAGER_MEMORY_H
@@ -30,9 +30,14 @@ static inline int32_t *averager_shard(struct qres_averager *averager) {
            qres_policy_length(&averager->policy);
 }
 
-static inline uint16_t *averager_indexes(struct qres_averager *averager) {
+static inline uint16_t *
+averager_member_weights(struct qres_averager *averager) {
     return (uint16_t *)(averager_shard(averager) + averager->policy.dimension +
                         1);
+}
+
+static inline uint16_t *averager_indexes(struct qres_averager *averager) {
+    return averager_member_weights(averager) + averager->policy.authors;
 }
 
 /*

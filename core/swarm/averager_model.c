@@ -157,32 +157,36 @@ static uint16_t merge_errors(const struct vectors *vectors, int32_t *column) {
     return (uint16_t)qres_merge_trimmed(column, vectors->count);
 }
 
-/* The contributors' updates; their freshness is left in `work->weights`. */
-static struct qres_updates open_updates(const struct qres_averager *averager,
-                                        const struct vectors *vectors,
-                                        struct qres_aggregate_work *work) {
+/* Returns the weights of the contributors, set to their freshness. */
+static uint16_t *weigh_freshness(struct qres_averager *averager) {
     const struct qres_contributor *all = qres_averager_contributors(averager);
+    uint16_t *weights = averager_member_weights(averager);
+    size_t count = averager->model.members;
 
-    for (size_t i = 0; i < vectors->count; i++) {
-        work->distances[i] = averager->model.step - all[i].step;
+    for (size_t i = 0; i < count; i++) {
+        weights[i] = qres_aggregate_freshness(all[i].step, all[count / 2].step);
     }
-    qres_aggregate_freshness(work->distances, vectors->count, work->weights);
-    return (struct qres_updates){read_value,
-                                 vectors,
-                                 work->weights,
-                                 vectors->count,
-                                 qres_policy_length(&averager->policy),
-                                 work};
+    return weights;
+}
+
+static struct qres_updates open_updates(const struct vectors *vectors,
+                                        struct qres_aggregate_work *work) {
+    return (struct qres_updates){
+        .value = read_value,
+        .context = vectors,
+        .count = vectors->count,
+        .length = qres_policy_length(&vectors->window->policy),
+        .work = work};
 }
 
 static void aggregate(struct qres_averager *averager,
                       const struct vectors *vectors,
                       struct qres_aggregate_work *work) {
     const struct qres_swarm_policy *policy = &averager->policy;
-    struct qres_updates updates = open_updates(averager, vectors, work);
+    struct qres_updates updates = open_updates(vectors, work);
 
-    if ((policy->reserved & QRES_POLICY_FRESHNESS) == 0) {
-        updates.weights = NULL;
+    if ((policy->reserved & QRES_POLICY_FRESHNESS) != 0) {
+        updates.weights = weigh_freshness(averager);
     }
     qres_aggregate(&updates, qres_policy_rule(policy),
                    averager_model(averager));
@@ -244,7 +248,7 @@ int qres_averager_compute(struct qres_averager *averager,
     model->fraction = (uint8_t)(16 + vectors.scale);
     model->error = merge_errors(&vectors, state->work.column);
     model->is_converged = model->error <= QRES_SINGULARITY_LIMIT;
-    aggregate(averager, &vectors, &state->work.rule);
+    aggregate(averager, &vectors, merge_work(state));
     make_digest(averager, &state->work.hash);
     return 1;
 }
@@ -275,17 +279,18 @@ void qres_averager_view(struct qres_averager *averager,
     const struct qres_contributor *all = qres_averager_contributors(averager);
     struct vectors vectors = open_vectors(averager, parts->window);
     uint64_t own = parts->config->certificate.serial;
-    struct qres_aggregate_work *work = &parts->work->state.work.rule;
+    struct qres_aggregate_work *work = merge_work(&parts->work->state);
+    uint16_t *weights = weigh_freshness(averager);
     struct qres_updates updates;
 
     QRES_ASSERT(averager->model.members >= QRES_STATE_AUTHORS_MIN);
     vectors.count = averager->model.members;
     vectors.scale = averager->model.fraction - 16u;
     rate(averager, own, reputation);
-    updates = open_updates(averager, &vectors, work);
+    updates = open_updates(&vectors, work);
+    updates.weights = weights;
     for (size_t i = 0; i < vectors.count; i++) {
-        work->weights[i] =
-            merge_weigh(reputation, own, all[i].author, work->weights[i]);
+        weights[i] = merge_weigh(reputation, own, all[i].author, weights[i]);
         work->factors[i] = all[i].factor;
     }
     memcpy(view, qres_averager_weights(averager),

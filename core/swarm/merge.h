@@ -22,6 +22,14 @@ static inline size_t merge_trimmed_count(size_t count) {
 /* Variance of those that qres_merge_trimmed() kept, Q16.16, of its result. */
 int32_t qres_merge_variance(const int32_t *values, size_t count, int32_t mean);
 
+/* An aggregation uses the column of a state as its scratch memory. */
+static inline struct qres_aggregate_work *merge_work(struct qres_state *state) {
+    _Static_assert(sizeof state->work.column ==
+                       sizeof(struct qres_aggregate_work),
+                   "the column is large enough");
+    return (void *)state->work.column;
+}
+
 /*
  * Multiplies a freshness weight by the reputation of an author, as seen by the
  * node `own`. Returns 0 for an author that is distrusted.

@@ -88,43 +88,54 @@ static unsigned drop_accused(const struct qres_window *window, uint16_t *chosen,
     return left;
 }
 
-/* The chosen slots of a state as the input of an aggregation. */
+/* The chosen slots of a state, the newest first, as input of an aggregation. */
 struct chosen {
     const struct qres_window *window;
-    const uint16_t *indexes;
+    const struct qres_state *state;
+    const struct qres_reputation *reputation; /* NULL: not weighted by it */
+    uint64_t own;
 };
 
 static int32_t chosen_value(const void *context, size_t member, size_t index) {
     const struct chosen *chosen = context;
 
-    return qres_slot_value(held_bytes(chosen->window, chosen->indexes[member]),
-                           index);
+    return qres_slot_value(
+        held_bytes(chosen->window, chosen->state->work.chosen[member]), index);
 }
 
-/* The updates of a state; their freshness is left in `work->weights`. */
+static uint16_t chosen_weight(const void *context, size_t member) {
+    const struct chosen *chosen = context;
+    const struct qres_window *window = chosen->window;
+    const uint16_t *indexes = chosen->state->work.chosen;
+    const struct qres_held *held = &held_list(window)[indexes[member]];
+    const struct qres_held *median =
+        &held_list(window)[indexes[chosen->state->authors / 2]];
+    uint16_t freshness = qres_aggregate_freshness(held_round(window, held),
+                                                  held_round(window, median));
+
+    return chosen->reputation == NULL
+               ? freshness
+               : merge_weigh(chosen->reputation, chosen->own,
+                             held_author(window, held), freshness);
+}
+
 static struct qres_updates open_updates(const struct chosen *chosen,
                                         struct qres_state *state) {
-    struct qres_aggregate_work *work = &state->work.rule;
-
-    for (size_t i = 0; i < state->authors; i++) {
-        work->distances[i] =
-            state->round -
-            held_round(chosen->window,
-                       &held_list(chosen->window)[chosen->indexes[i]]);
-    }
-    qres_aggregate_freshness(work->distances, state->authors, work->weights);
-    return (struct qres_updates){chosen_value,     chosen,
-                                 work->weights,    state->authors,
-                                 state->dimension, work};
+    return (struct qres_updates){.value = chosen_value,
+                                 .context = chosen,
+                                 .count = state->authors,
+                                 .length = state->dimension,
+                                 .work = merge_work(state),
+                                 .weight = chosen_weight};
 }
 
 static void apply_rule(const struct qres_window *window,
                        struct qres_state *state) {
-    const struct chosen chosen = {window, state->work.chosen};
+    const struct chosen chosen = {.window = window, .state = state};
     struct qres_updates updates = open_updates(&chosen, state);
 
     if ((window->policy.reserved & QRES_POLICY_FRESHNESS) == 0) {
-        updates.weights = NULL;
+        updates.weight = NULL;
     }
     qres_aggregate(&updates, qres_policy_rule(&window->policy), state->values);
 }
@@ -132,21 +143,14 @@ static void apply_rule(const struct qres_window *window,
 void qres_state_view(struct qres_state *state, const struct qres_window *window,
                      const struct qres_reputation *reputation, uint64_t own,
                      int32_t *view) {
-    const struct chosen chosen = {window, state->work.chosen};
+    const struct chosen chosen = {window, state, reputation, own};
     const struct qres_updates updates = open_updates(&chosen, state);
-    struct qres_aggregate_work *work = updates.work;
 
     QRES_ASSERT(state->authors >= QRES_STATE_AUTHORS_MIN &&
                 qres_policy_length(&window->policy) == 0);
-    for (size_t i = 0; i < state->authors; i++) {
-        const struct qres_held *held = &held_list(window)[chosen.indexes[i]];
-
-        work->weights[i] = merge_weigh(
-            reputation, own, held_author(window, held), work->weights[i]);
-    }
     memcpy(view, state->values, state->dimension * sizeof *view);
-    qres_aggregate_factors(&updates, view, work->factors);
-    qres_aggregate_move(&updates, work->factors, view);
+    qres_aggregate_factors(&updates, view, updates.work->factors);
+    qres_aggregate_move(&updates, updates.work->factors, view);
 }
 
 static void merge(const struct qres_window *window, struct qres_state *state) {

@@ -19,6 +19,11 @@ extern "C" {
 #define QRES_FRESHNESS_MAX 256u       /* weight of an update that is current */
 #define QRES_UNCLIPPED     (1u << 24) /* clipping factor 1, Q8.24 */
 
+/* Scratch memory of an aggregation. */
+struct qres_aggregate_work {
+    uint32_t factors[QRES_AUTHORS_MAX];
+};
+
 /* The vectors of `count` members, each with `length` coordinates. */
 struct qres_updates {
     /*
@@ -27,10 +32,12 @@ struct qres_updates {
      */
     int32_t (*value)(const void *context, size_t member, size_t index);
     const void *context;
-    const uint16_t *weights;          /* [count]; NULL: equal weights */
-    size_t count;                     /* 1 to QRES_AUTHORS_MAX */
-    size_t length;                    /* 1 to QRES_LENGTH_MAX */
-    struct qres_aggregate_work *work; /* scratch memory */
+    const uint16_t *weights; /* [count]; NULL: `weight` gives them */
+    size_t count;            /* 1 to QRES_AUTHORS_MAX */
+    size_t length;           /* 1 to QRES_LENGTH_MAX */
+    struct qres_aggregate_work *work;
+    /* Returns the weight of a member. If this is NULL too, all weigh 1. */
+    uint16_t (*weight)(const void *context, size_t member);
 };
 
 /*
@@ -65,14 +72,10 @@ QRES_API void qres_aggregate_move(const struct qres_updates *updates,
                                   const uint32_t *factors, int32_t *model);
 
 /*
- * Computes freshness weights: QRES_FRESHNESS_MAX, halved for each step by which
- * an update is older than the median one, and at least 1.
- *
- *   ages     in   [count]  in steps, from any common origin
- *   weights  out  [count]
+ * Returns the freshness weight of an update: QRES_FRESHNESS_MAX, halved for
+ * each step by which it is older than the median update, and at least 1.
  */
-QRES_API void qres_aggregate_freshness(const uint64_t *ages, size_t count,
-                                       uint16_t *weights);
+QRES_API uint16_t qres_aggregate_freshness(uint64_t step, uint64_t median_step);
 
 /*
  * Computes a node's local view of a swarm that shares the built-in model: the

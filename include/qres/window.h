@@ -206,21 +206,11 @@ QRES_API uint32_t qres_slot_short(const uint8_t name[QRES_SLOT_NAME],
 
 /* ---- the state ---------------------------------------------------------- */
 
-/* Scratch memory of an aggregation (qres/aggregate.h). */
-struct qres_aggregate_work {
-    uint64_t distances[QRES_AUTHORS_MAX];
-    uint32_t factors[QRES_AUTHORS_MAX];
-    uint16_t weights[QRES_AUTHORS_MAX]; /* free for the caller's weights */
-};
-
 /* What the computation of a state works on. */
 struct qres_state_work {
     uint16_t chosen[QRES_AUTHORS_MAX];
     int32_t column[QRES_AUTHORS_MAX];
-    union {
-        struct qres_blake3 hash;
-        struct qres_aggregate_work rule;
-    };
+    struct qres_blake3 hash;
 };
 
 struct qres_state {

@@ -16,7 +16,8 @@ struct memory {
     struct qres_reputation reputation;
     int32_t rows[MEMBER_COUNT][ROW_LENGTH];
     int32_t values[LENGTH];
-    uint64_t ages[MEMBER_COUNT];
+    uint16_t weights[MEMBER_COUNT];
+    struct qres_aggregate_work work;
     struct conform *conform;
 };
 
@@ -30,21 +31,20 @@ static void fold_values(struct conform *c, const int32_t *values,
 }
 
 static void fold_rules(struct conform *c) {
-    struct qres_aggregate_work *work = &memory->net.work.state.work.rule;
     struct qres_updates updates = {
-        .context = memory->rows, .length = ROW_LENGTH, .work = work};
+        .context = memory->rows, .length = ROW_LENGTH, .work = &memory->work};
 
     conform_section(c, "aggregate");
     for (unsigned turn = 0; turn < 72; turn++) {
         updates.count = 1 + turn / 6;
-        updates.weights = turn % 2 != 0 ? work->weights : NULL;
+        updates.weights = turn % 2 != 0 ? memory->weights : NULL;
         for (size_t i = 0; i < updates.count; i++) {
-            memory->ages[i] = conform_random(c) % 12;
+            memory->weights[i] =
+                qres_aggregate_freshness(conform_random(c) % 12, 10);
             for (size_t j = 0; j < ROW_LENGTH; j++) {
                 memory->rows[i][j] = qres_int32((uint32_t)conform_wild(c));
             }
         }
-        qres_aggregate_freshness(memory->ages, updates.count, work->weights);
         qres_aggregate(&updates, (enum qres_rule)(turn % 3), memory->values);
         fold_values(c, memory->values, ROW_LENGTH);
     }

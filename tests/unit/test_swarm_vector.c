@@ -372,18 +372,23 @@ static void joiner_publishes_beside_two_others(void **state) {
 
 /* ---- hostile updates ---------------------------------------------------- */
 
+struct forged {
+    struct qres_slot slot;
+    uint8_t bytes[QRES_SLOT_SIZE_MAX(NET_DIMENSION)];
+};
+
 /* Signs a shard whose first value is `first`; returns the check's result. */
 static int forge(struct small_net *net, unsigned author, uint64_t round,
-                 int32_t first, uint8_t scale, struct qres_slot *slot,
-                 uint8_t *bytes) {
+                 int32_t first, uint8_t scale, struct forged *out) {
     const struct net_member *own = &net->members[author];
     struct qres_statement statement = {.values = {first}, .scale = scale};
     size_t size = qres_slot_write(&net->policy, &own->config.certificate, round,
-                                  &statement, &own->parts.signer, bytes);
+                                  &statement, &own->parts.signer, out->bytes);
 
-    assert_int_equal(qres_slot_read(slot, &net->policy, round, bytes, size),
-                     QRES_OK);
-    return qres_slot_check(slot, &net->policy, &own->config.certificate,
+    assert_int_equal(
+        qres_slot_read(&out->slot, &net->policy, round, out->bytes, size),
+        QRES_OK);
+    return qres_slot_check(&out->slot, &net->policy, &own->config.certificate,
                            &own->parts.signer);
 }
 
@@ -405,20 +410,19 @@ static void forged_vector_is_contained(void **state) {
     const struct forgery *row = *state;
     struct small_net *net = open_swarm(200, 0, 5, 1);
     const struct qres_averager *first = net->members[0].averager;
-    uint8_t bytes[QRES_SLOT_SIZE_MAX(100)];
-    struct qres_slot slot;
+    struct forged forged;
 
     for (unsigned i = 0; i < 5; i++) {
         submit(net, i, ONE);
     }
     net_run(net, net_round_us(net, 7));
     for (unsigned shard = 0; shard < row->shards; shard++) {
-        assert_int_equal(forge(net, 7, 6 + shard, row->first,
-                               row->scales[shard], &slot, bytes),
-                         QRES_OK);
-        (void)qres_window_add(net->members[2].parts.window, &slot);
+        assert_int_equal(
+            forge(net, 7, 6 + shard, row->first, row->scales[shard], &forged),
+            QRES_OK);
+        (void)qres_window_add(net->members[2].parts.window, &forged.slot);
     }
-    assert_int_equal(forge(net, 7, 8, ONE, 0, &slot, bytes), QRES_E_STATE);
+    assert_int_equal(forge(net, 7, 8, ONE, 0, &forged), QRES_E_STATE);
     run_steps(net, 1);
     assert_int_equal(first->model.members, row->members);
     assert_int_equal(qres_averager_weights(first)[0], ONE);
@@ -428,8 +432,7 @@ static void forged_vector_is_contained(void **state) {
 /* One window follows the clock; another gets everything at once, shuffled. */
 static void sharded_window_ignores_arrival_order(void **state) {
     enum { COUNT = 150 };
-    static uint8_t bytes[COUNT][QRES_SLOT_SIZE_MAX(179)];
-    static struct qres_slot slots[COUNT];
+    static struct forged all[COUNT];
     struct small_net *net = open_swarm(400, 0, 0, 1);
     struct qres_window *live = net->members[0].parts.window;
     struct qres_window *late = net->members[1].parts.window;
@@ -442,10 +445,9 @@ static void sharded_window_ignores_arrival_order(void **state) {
         qres_window_advance(live, round);
         for (unsigned i = 0; i < NET_NODES && round % 7 < 3; i++) {
             if (random_u64(&seed) % 4 != 0) {
-                assert_int_equal(
-                    forge(net, i, round, ONE, 0, &slots[count], bytes[count]),
-                    QRES_OK);
-                (void)qres_window_add(live, &slots[count++]);
+                assert_int_equal(forge(net, i, round, ONE, 0, &all[count]),
+                                 QRES_OK);
+                (void)qres_window_add(live, &all[count++].slot);
             }
         }
     }
@@ -453,7 +455,7 @@ static void sharded_window_ignores_arrival_order(void **state) {
     assert_int_equal(live->count, 3 * NET_NODES);
     qres_window_init(late, &net->policy, live->round);
     for (size_t i = 0; i < 20 * (size_t)COUNT; i++) {
-        (void)qres_window_add(late, &slots[random_u64(&seed) % count]);
+        (void)qres_window_add(late, &all[random_u64(&seed) % count].slot);
     }
     assert_true(qres_window_digest(live, 1) == qres_window_digest(late, 1));
     close_swarm(net);
