@@ -24,7 +24,7 @@ PEERS = range(1, 6)
 JOINER = 6
 FORECAST = "/api/v1/streams/roof/forecast"
 DAY_S = 86400
-BYTES_PER_DAY_MAX = 25000
+BYTES_PER_DAY_MAX = 20000
 
 
 def start(swarm, number, days):

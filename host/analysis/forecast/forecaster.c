@@ -45,7 +45,8 @@ int forecaster_init(struct forecaster *forecaster, const double *values,
     for (size_t i = 0; i < count; i++) {
         forecaster->known += isnan(values[i]) ? 0 : 1;
     }
-    if (forecaster->known < FORECAST_HISTORY_MIN) {
+    if (count < FORECAST_HISTORY_MIN ||
+        forecaster->known < FORECAST_HISTORY_MIN) {
         return fault_set(fault, QRES_E_STATE,
                          "too little history: %zu hour%s with values, but a "
                          "forecast requires %d; record more data",

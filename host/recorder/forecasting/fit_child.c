@@ -7,7 +7,6 @@
 
 #include <stdio.h>
 #include <string.h>
-#include <uv.h>
 
 #include "wall_clock.h"
 
@@ -46,7 +45,6 @@ int fit_child_run(char **words) {
         .column = words[2][0] == '\0' ? NULL : words[2],
         .now_s = wall_clock_s()};
 
-    (void)uv_os_setpriority(0, UV_PRIORITY_LOW);
     fit(&request, &result);
     return fwrite(&result, sizeof result, 1, stdout) != 1 ||
            fflush(stdout) != 0;
