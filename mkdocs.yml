@@ -56,6 +56,7 @@ nav:
           - guides/run-a-swarm.md
           - guides/train-your-own-model.md
           - guides/first-estimate.md
+          - guides/forecast.md
           - guides/neighbour-checks.md
           - guides/revoke-a-node.md
           - guides/swarm-privacy.md

@@ -127,6 +127,15 @@ if(TARGET qres_host_gene AND NOT CMAKE_CROSSCOMPILING)
   qres_test(bench.reboot COMMAND reboot samples/jena.csv ${scratch}/reboot)
 endif()
 
+# Forecast errors on real fleets, alone and with the fleet's weights.
+if(Python3_FOUND AND TARGET qres_host_forecast AND NOT CMAKE_CROSSCOMPILING)
+  add_executable(forecast_fleet forecast_fleet.c)
+  target_link_libraries(forecast_fleet PRIVATE qres_host_forecast qres_flags)
+  qres_test(bench.forecast LABELS long:sets TIMEOUT 1800
+    COMMAND ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/run_forecast.py
+            $<TARGET_FILE:forecast_fleet> --check)
+endif()
+
 # What a member can take of slots and of garbage.
 if(TARGET qres_host_link AND NOT CMAKE_CROSSCOMPILING)
   add_executable(link_load link_load.c)

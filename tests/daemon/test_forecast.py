@@ -55,7 +55,7 @@ def stored(swarm, number):
 
 
 def specified(past, vector, hours):
-    """The forecast and its radius by spec/forecast.md, from 48 values, newest first."""
+    """The forecast and its radius by spec/forecasting.md, from 48 values, newest first."""
     scale = sum(abs(a - b) for a, b in zip(past, past[1:])) / 47
     past = [*past, past[-1]]
     levels = [*(past[k] for k in (1, 2, 6, 23, 24)),
@@ -63,7 +63,8 @@ def specified(past, vector, hours):
     inputs = [*(level - past[0] for level in levels),
               past[24 - hours] - past[24], past[48 - hours] - past[48]]
     *weights, quantile = vector[10 * (hours - 1):10 * hours]
-    return past[0] + sum(w * x for w, x in zip(weights, inputs)), scale * math.exp(quantile)
+    change = sum(weight * value for weight, value in zip(weights, inputs))
+    return past[0] + change, scale * math.exp(quantile)
 
 
 def peers_share_weights_unasked(swarm):
@@ -80,7 +81,8 @@ def joiner_forecasts_with_the_fleet(swarm):
 
     def ask():
         status, answer = swarm.request(JOINER, FORECAST)
-        return status == 200 and answer["fleet"] and answer["history_hours"] == 48 and answer
+        is_ready = status == 200 and answer["fleet"] and answer["history_hours"] == 48
+        return is_ready and answer
 
     answer = wait_until(ask, "a forecast with the fleet's weights")
     assert answer["column"] == "temp" and not answer["stale"], answer
@@ -92,9 +94,10 @@ def joiner_forecasts_with_the_fleet(swarm):
     persistence = sum(abs(answer["last_value"] - value) for value in actual)
     assert error < 0.76 * persistence, (error, persistence)
     past = [float(ROWS[NOW - age][JOINER]) for age in range(48)]
+    weights = stored(swarm, JOINER)["weights"]
     for hour in hours:
         if hour["method"] == "fleet":
-            value, radius = specified(past, stored(swarm, JOINER)["weights"], hour["hours"])
+            value, radius = specified(past, weights, hour["hours"])
             for key, wanted in (("low", value - radius), ("high", value + radius)):
                 assert abs(hour[key] - wanted) < 1e-4, (hour, value, radius)
     # The same five vectors give the same weights in every step.
@@ -141,8 +144,8 @@ def traffic_stays_small(swarm):
     wait_for_round(88)
     wait_for_round(136)
     days, sent = (after - before for before, after in zip(first, sample()))
-    print(f"# {sent / days:.0f} bytes per member and day over {days:.2f} days, with UDP "
-          "and IP headers", flush=True)
+    print(f"# {sent / days:.0f} bytes per member and day over {days:.2f} days, "
+          "with UDP and IP headers", flush=True)
     assert sent / days <= BYTES_PER_DAY_MAX
     start(swarm, JOINER, 2)
     begin = time.monotonic()
@@ -162,7 +165,8 @@ def main():
         options, speed = [], 10
     print(f"1..{len(cases)}")
     with tempfile.TemporaryDirectory() as top, Swarm(
-            BUILD, Path(top) / "swarm", 6, "--forecast", *options, speed=speed) as swarm:
+            BUILD, Path(top) / "swarm", 6, "--forecast", *options,
+            speed=speed) as swarm:
         for number, case in enumerate(cases, 1):
             try:
                 case(swarm)

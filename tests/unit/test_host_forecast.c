@@ -218,7 +218,7 @@ static void refuses_too_little_history(void **state) {
     assert_int_equal(fit_vector(HOURS, vector), QRES_E_STATE);
 }
 
-/* Members of a swarm must agree on these: spec/forecast.md 2. */
+/* Members of a swarm must agree on these: spec/forecasting.md 2. */
 static void inputs_are_those_of_the_specification(void **state) {
     /* For x(t) = t^2 at t = 48 and a horizon of 6; the scale is 48. */
     static const double changes[FORECAST_INPUT_COUNT] = {

@@ -1,7 +1,7 @@
 /*
  * fleet_weights.c: stores and loads the fleet's forecast weights as JSON.
  *
- * Module: analysis/forecast. Spec: spec/forecast.md 7.
+ * Module: analysis/forecast. Spec: spec/forecasting.md 7.
  */
 #include "fleet_weights.h"
 

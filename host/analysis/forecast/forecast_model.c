@@ -1,7 +1,7 @@
 /*
  * forecast_model.c: inputs that tolerate gaps, and robust ridge regression.
  *
- * Module: analysis/forecast. Spec: spec/forecast.md 2 and 3.
+ * Module: analysis/forecast. Spec: spec/forecasting.md 2 and 3.
  */
 #include "forecast_model.h"
 

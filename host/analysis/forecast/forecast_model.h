@@ -1,7 +1,7 @@
 /*
  * forecast_model.h: the inputs and the linear model of one forecast horizon.
  *
- * Module: analysis/forecast. Spec: spec/forecast.md 2 and 3.
+ * Module: analysis/forecast. Spec: spec/forecasting.md 2 and 3.
  */
 #ifndef QRES_FORECAST_MODEL_H
 #define QRES_FORECAST_MODEL_H

@@ -1,7 +1,7 @@
 /*
  * forecaster.c: tests the methods on past hours and chooses among them.
  *
- * Module: analysis/forecast. Spec: spec/forecast.md 4 and 5.
+ * Module: analysis/forecast. Spec: spec/forecasting.md 4 and 5.
  */
 #include "forecaster.h"
 

@@ -1,7 +1,7 @@
 /*
  * forecaster.h: forecasts of hourly values, by the method that tests best.
  *
- * Module: analysis/forecast. Spec: spec/forecast.md 4 and 5.
+ * Module: analysis/forecast. Spec: spec/forecasting.md 4 and 5.
  */
 #ifndef QRES_FORECASTER_H
 #define QRES_FORECASTER_H

@@ -1,7 +1,7 @@
 /*
  * hourly_series.c: averages the rows of a stream or file by the hour.
  *
- * Module: analysis/forecast. Spec: spec/forecast.md 1.
+ * Module: analysis/forecast. Spec: spec/forecasting.md 1.
  */
 #include "hourly_series.h"
 

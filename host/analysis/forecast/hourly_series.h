@@ -1,7 +1,7 @@
 /*
  * hourly_series.h: the recent hourly means of one column of a stream or file.
  *
- * Module: analysis/forecast. Spec: spec/forecast.md 1.
+ * Module: analysis/forecast. Spec: spec/forecasting.md 1.
  */
 #ifndef QRES_HOURLY_SERIES_H
 #define QRES_HOURLY_SERIES_H

@@ -1,7 +1,7 @@
 /*
  * fit_child.c: the child process that fits a recorder's forecast weights.
  *
- * Module: recorder/forecasting. Spec: spec/forecast.md 6.
+ * Module: recorder/forecasting. Spec: spec/forecasting.md 6.
  */
 #include "fit_child.h"
 

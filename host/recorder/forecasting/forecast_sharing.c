@@ -1,7 +1,7 @@
 /*
  * forecast_sharing.c: submits forecast weights and stores the global model.
  *
- * Module: recorder/forecasting. Spec: spec/forecast.md 6 and 7.
+ * Module: recorder/forecasting. Spec: spec/forecasting.md 6 and 7.
  */
 #include "forecast_sharing.h"
 

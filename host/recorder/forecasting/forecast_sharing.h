@@ -1,7 +1,7 @@
 /*
  * forecast_sharing.h: the recorder's part in a forecast swarm.
  *
- * Module: recorder/forecasting. Spec: spec/forecast.md 6 and 7. A child process
+ * Module: recorder/forecasting. Spec: spec/forecasting.md 6 and 7. A child process
  * fits the weights and a worker thread stores the global model, so neither
  * delays recording.
  */
