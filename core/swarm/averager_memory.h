@@ -40,6 +40,16 @@ static inline uint16_t *averager_indexes(struct qres_averager *averager) {
     return averager_member_weights(averager) + averager->policy.authors;
 }
 
+/* Sets the fields of the model that follow from its contributors and error. */
+static inline void averager_describe_model(struct qres_averager *averager) {
+    struct qres_global_model *model = &averager->model;
+
+    model->step = averager_contributors(averager)[0].step;
+    model->round =
+        (model->step + 1) * qres_policy_step_rounds(&averager->policy) - 1;
+    model->is_converged = model->error <= QRES_SINGULARITY_LIMIT;
+}
+
 /*
  * Computes the global model from the node's window. Returns 1 if it is a new
  * one; otherwise the previous model stays.

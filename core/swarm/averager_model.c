@@ -241,13 +241,10 @@ int qres_averager_compute(struct qres_averager *averager,
             .step = step_of(parts->window, first_of(&vectors, i))};
     }
     vectors.scale = median_scale(&vectors, state->work.column);
-    model->step = averager_contributors(averager)[0].step;
-    model->round =
-        (model->step + 1) * qres_policy_step_rounds(&averager->policy) - 1;
     model->members = (uint16_t)vectors.count;
     model->fraction = (uint8_t)(16 + vectors.scale);
     model->error = merge_errors(&vectors, state->work.column);
-    model->is_converged = model->error <= QRES_SINGULARITY_LIMIT;
+    averager_describe_model(averager);
     aggregate(averager, &vectors, merge_work(state));
     make_digest(averager, &state->work.hash);
     return 1;

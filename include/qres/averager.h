@@ -155,6 +155,29 @@ QRES_API void qres_averager_view(struct qres_averager *averager,
                                  struct qres_reputation *reputation,
                                  int32_t *view);
 
+#define QRES_AVERAGER_SAVED_SIZE(length, members)                              \
+    (89 + 20 * (size_t)(members) + 4 * (size_t)(length))
+
+/*
+ * Writes the global model for storage (qres/store.h). Peers cannot supply it
+ * again once the updates that it was computed from have expired.
+ *
+ *   out  out  QRES_AVERAGER_SAVED_SIZE(length, policy.authors) bytes
+ *
+ * Returns the size, or 0 if there is no model.
+ */
+QRES_API size_t qres_averager_save(const struct qres_averager *averager,
+                                   uint8_t *out);
+
+/*
+ * Restores a saved global model after qres_averager_init(). Returns 0, or
+ * QRES_E_DATA, leaving the averager unchanged, if it is malformed or belongs to
+ * another swarm. The storage must detect corruption.
+ */
+QRES_MUST_CHECK QRES_API int
+qres_averager_restore(struct qres_averager *averager, const uint8_t *in,
+                      size_t size);
+
 #ifdef __cplusplus
 }
 #endif

@@ -125,6 +125,19 @@ static void fold_training(struct conform *c, struct small_net *net) {
     conform_u64(c, net->members[0].averager->model.step);
 }
 
+static void fold_saved(struct conform *c, struct small_net *net) {
+    struct qres_averager *averager = net->members[0].averager;
+    uint8_t *bytes = (uint8_t *)net->queue; /* the swarm has stopped */
+    size_t size = qres_averager_save(averager, bytes);
+
+    conform_section(c, "vector.saved");
+    conform_bytes(c, bytes, size);
+    qres_averager_init(averager, &net->policy);
+    conform_i32(c, qres_averager_restore(averager, bytes, size));
+    conform_u64(c, averager->model.round);
+    fold_values(c, qres_averager_weights(averager), LENGTH);
+}
+
 void conform_vector(struct conform *c) {
     _Static_assert(sizeof *memory <= SCRATCH_SIZE, "the swarm fits");
     memset(memory, 0, sizeof *memory);
@@ -132,4 +145,5 @@ void conform_vector(struct conform *c) {
     fold_rules(c);
     fold_built_in(c, &memory->net);
     fold_training(c, &memory->net);
+    fold_saved(c, &memory->net);
 }

@@ -328,9 +328,22 @@ def outliers_lose_reputation(swarm):
                for each in swarm.get(1, "/api/v1/reputation")["reputation"])
 
 
-def logs_replay(swarm):
-    for number in swarm.numbers:
+def model_survives_a_crash(swarm):
+    """A member without peers cannot confirm a model, so it must have saved it."""
+    model = swarm.average(around(7, 8, 9))
+    local = swarm.get(2, f"{MODEL}?view=local")
+    wait_until(lambda: any(bytes.fromhex(model["digest"]) in path.read_bytes()
+                           for path in swarm.directory.glob("state2/**/model*")),
+               "the saved model")
+    swarm.kill(2)
+    for number in list(swarm.members):
         swarm.stop(number)
+    swarm.start(2)
+    assert swarm.get(2, MODEL) == model
+    assert swarm.get(2, f"{MODEL}?view=local") == local
+
+
+def logs_replay(swarm):
     for number in 1, 3:  # these were restarted
         found = replayed.read(replayed.replay(
             BUILD / "qres-sim", swarm.directory / f"node{number}.events"), 0)
@@ -451,7 +464,7 @@ GROUPS = {
     "training": (6, 10, "--vector 3 --no-freshness", [
         idle_swarm_is_healthy, members_get_one_model, tiny_weights_survive,
         reports_convergence, retries_join_a_submission, restart_signs_no_second_update,
-        outliers_lose_reputation, logs_replay]),
+        outliers_lose_reputation, model_survives_a_crash, logs_replay]),
     "shards": (5, 4, "--vector 4096 --no-freshness", [averages_a_sharded_vector]),
     "storm": (5, 5, "--vector 1 --aggregation mean --no-freshness --short-storms",
               [publishes_q8_8_in_a_storm]),

@@ -353,6 +353,31 @@ static void late_joiner_gets_the_same_model_or_none(void **state) {
     close_swarm(net);
 }
 
+static void saved_model_outlives_its_updates(void **state) {
+    struct small_net *net = open_swarm(8, 0, 5, 1);
+    struct qres_averager *first = net->members[0].averager;
+    uint8_t saved[QRES_AVERAGER_SAVED_SIZE(8, NET_NODES)];
+    size_t size;
+
+    (void)state;
+    assert_int_equal(qres_averager_save(first, saved), 0);
+    submit_all(net, 5);
+    run_steps(net, 60);
+    size = qres_averager_save(first, saved);
+    start(net, 0);
+    assert_int_equal(qres_averager_restore(first, saved, size - 1),
+                     QRES_E_DATA);
+    saved[4] ^= 1; /* another swarm */
+    assert_int_equal(qres_averager_restore(first, saved, size), QRES_E_DATA);
+    saved[4] ^= 1;
+    assert_int_equal(qres_averager_restore(first, saved, size), QRES_OK);
+    run_steps(net, 2);
+    assert_memory_equal(&first->model, &net->members[1].averager->model,
+                        sizeof first->model);
+    assert_int_equal(qres_averager_weights(first)[7], ONE + 2048 + 7 * 256);
+    close_swarm(net);
+}
+
 /* Two publishers are too few witnesses, however many shards they send. */
 static void joiner_publishes_beside_two_others(void **state) {
     struct small_net *net = open_swarm(1000, 0, 7, 1);
@@ -561,6 +586,7 @@ int main(void) {
     ROWS_TEST(&rows, isolated_member_gets_no_model);
     ROWS_TEST(&rows, replaced_vector_is_never_mixed);
     ROWS_TEST(&rows, late_joiner_gets_the_same_model_or_none);
+    ROWS_TEST(&rows, saved_model_outlives_its_updates);
     ROWS_TEST(&rows, joiner_publishes_beside_two_others);
     ROWS_TABLE(&rows, forged_vector_is_contained, forgeries);
     ROWS_TEST(&rows, sharded_window_ignores_arrival_order);

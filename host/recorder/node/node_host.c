@@ -53,6 +53,7 @@ static void set_timer(struct node_host *host) {
 /* The worker has copies, as the node goes on meanwhile. */
 static void take_all(struct node_host *host) {
     member_disk_take(&host->disk, host->member);
+    member_disk_take_model(&host->disk, host->member);
     if (host->neighbours == NULL) {
         host->thoughts = *member_reputation(host->member);
         fleet_take(host);
@@ -61,8 +62,11 @@ static void take_all(struct node_host *host) {
 
 static int save_all(struct node_host *host) {
     struct fault fault = {0};
-    int result = member_disk_save(&host->disk);
+    int result = member_disk_save_model(&host->disk);
 
+    if (result == QRES_OK) {
+        result = member_disk_save(&host->disk);
+    }
     if (result == QRES_OK && host->neighbours == NULL) {
         result = reputation_write(&host->thoughts, host->reputation, &fault);
     }
@@ -78,9 +82,8 @@ static void write_all(uv_work_t *work) {
         host->slot_result =
             member_disk_speak(&host->disk, host->slot, host->slot_size);
     }
-    if (host->is_saving) {
-        host->save_result = save_all(host);
-    }
+    host->save_result =
+        host->is_saving ? save_all(host) : member_disk_save_model(&host->disk);
     if (host->has_hours) {
         neighbour_news_keep(&host->news);
     }
@@ -97,6 +100,7 @@ static void use_worker(struct node_host *host) {
     host->next = NULL;
     host->slot_result = QRES_OK;
     host->save_result = QRES_OK;
+    member_disk_take_model(&host->disk, host->member);
     host->has_hours = neighbour_news_take(&host->news);
     host->is_busy = uv_queue_work(host->timer.loop, &host->work, write_all,
                                   is_written) == 0;
@@ -127,11 +131,12 @@ static void is_written(uv_work_t *work, int result) {
     }
 }
 
-/* Hours of neighbours are kept as they come. */
+/* Hours of neighbours and global models are saved as they arrive. */
 static void save_now_and_then(struct node_host *host, uint64_t now_ms) {
     bool is_time = now_ms - host->saved_ms >= SAVE_MS;
 
-    if (!host->is_busy && (is_time || host->news.waiting.size != 0)) {
+    if (!host->is_busy && (is_time || host->news.waiting.size != 0 ||
+                           member_vector(host->member)->is_unsaved)) {
         if (is_time) {
             host->saved_ms = now_ms;
             host->is_saving = true;
@@ -344,7 +349,9 @@ static bool open_disk(struct node_host *host, const char *state) {
         (void)fault_system(&fault, "cannot create the directory");
     }
     if (fault.result != QRES_OK ||
-        member_disk_open(&host->disk, folder, &fault) != QRES_OK) {
+        member_disk_open(&host->disk, folder, &fault) != QRES_OK ||
+        (qres_policy_length(&host->policy) != 0 &&
+         member_disk_open_model(&host->disk, folder, &fault) != QRES_OK)) {
         news("%s: %s", folder, fault.reason);
     } else {
         store_policy(host, folder);

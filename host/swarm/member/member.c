@@ -142,6 +142,7 @@ void member_start(struct member *member, uint64_t now_us,
         member->config.relays = member->is_blurred || !member->has_sensor;
     }
     take_others(member, past);
+    member_vector_unpack(&member->vector, past->model, past->model_size);
     begin(member, now_us, past);
 }
 

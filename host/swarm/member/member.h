@@ -46,6 +46,8 @@ struct member_past {
     uint32_t window_size;
     uint8_t *others; /* of member_pack_others() */
     uint32_t others_size;
+    const uint8_t *model; /* of member_vector_pack() */
+    uint32_t model_size;
 };
 
 /*

@@ -1,5 +1,5 @@
 /*
- * member_disk.c: a journal of what was said, and three stores.
+ * member_disk.c: a journal of what was said, and its stores.
  *
  * Host room: member. Spec: spec/store.md 3 and 6.
  */
@@ -16,7 +16,8 @@ enum {
     MIND = QRES_STORED_MAX(QRES_DIMENSION_MAX),
     WINDOW = MIND + QRES_MIND_PACKED_MAX,
     OTHERS = WINDOW + MEMBER_WINDOW_MAX,
-    ALL = OTHERS + MEMBER_OTHERS_MAX
+    MODEL = OTHERS + MEMBER_OTHERS_MAX,
+    ALL = MODEL + MEMBER_VECTOR_PACKED_MAX
 };
 
 static int open_store(struct store_folder *files, struct qres_store *store,
@@ -50,6 +51,7 @@ int member_disk_open(struct member_disk *disk, const char *folder,
     disk->mind_files = closed;
     disk->window_files = closed;
     disk->others_files = closed;
+    disk->model_files = closed;
     disk->bytes = malloc(ALL);
     if (disk->bytes == NULL) {
         return fault_set(fault, QRES_E_MEMORY, "out of memory");
@@ -81,7 +83,21 @@ int member_disk_open(struct member_disk *disk, const char *folder,
     return result;
 }
 
+int member_disk_open_model(struct member_disk *disk, const char *folder,
+                           struct fault *fault) {
+    int result = open_store(&disk->model_files, &disk->model, folder, "model");
+
+    disk->has_model_store = result == QRES_OK;
+    if (result == QRES_E_IO) {
+        (void)fault_system(fault, "cannot open the saved global model");
+    } else if (result != QRES_OK) {
+        (void)fault_set(fault, result, "cannot read the saved global model");
+    }
+    return result;
+}
+
 void member_disk_close(struct member_disk *disk) {
+    store_folder_close(&disk->model_files);
     store_folder_close(&disk->spoken_files);
     store_folder_close(&disk->mind_files);
     store_folder_close(&disk->window_files);
@@ -94,7 +110,8 @@ void member_disk_past(struct member_disk *disk, struct member_past *past) {
     *past = (struct member_past){.spoken = disk->bytes + SPOKEN,
                                  .mind = disk->bytes + MIND,
                                  .window = disk->bytes + WINDOW,
-                                 .others = disk->bytes + OTHERS};
+                                 .others = disk->bytes + OTHERS,
+                                 .model = disk->bytes + MODEL};
     if (qres_journal_last(&disk->spoken, disk->bytes + SPOKEN, MIND,
                           &past->spoken_size) != QRES_OK) {
         past->spoken_size = 0;
@@ -107,9 +124,14 @@ void member_disk_past(struct member_disk *disk, struct member_past *past) {
                         &past->window_size) != QRES_OK) {
         past->window_size = 0;
     }
-    if (qres_store_load(&disk->others, disk->bytes + OTHERS, ALL - OTHERS,
+    if (qres_store_load(&disk->others, disk->bytes + OTHERS, MODEL - OTHERS,
                         &past->others_size) != QRES_OK) {
         past->others_size = 0;
+    }
+    if (disk->has_model_store &&
+        qres_store_load(&disk->model, disk->bytes + MODEL, ALL - MODEL,
+                        &past->model_size) != QRES_OK) {
+        past->model_size = 0;
     }
 }
 
@@ -142,6 +164,32 @@ int member_disk_save(struct member_disk *disk) {
     if (result == QRES_OK && disk->others_size != 0) {
         result = qres_store_save(&disk->others, now_us, disk->bytes + OTHERS,
                                  disk->others_size, &outcome);
+    }
+    return result;
+}
+
+void member_disk_take_model(struct member_disk *disk, struct member *member) {
+    size_t size =
+        member_vector_pack(member_vector(member), disk->bytes + MODEL);
+
+    if (size != 0) {
+        disk->model_size = (uint32_t)size;
+    }
+}
+
+/* After a failure, the model stays to be saved with the next write. */
+int member_disk_save_model(struct member_disk *disk) {
+    enum qres_save outcome;
+    int result;
+
+    if (disk->model_size == 0) {
+        return QRES_OK;
+    }
+    QRES_ASSERT(disk->has_model_store);
+    result = qres_store_save(&disk->model, store_folder_now_us(),
+                             disk->bytes + MODEL, disk->model_size, &outcome);
+    if (result == QRES_OK) {
+        disk->model_size = 0;
     }
     return result;
 }

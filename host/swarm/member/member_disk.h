@@ -16,14 +16,18 @@ struct member_disk {
     struct store_folder mind_files;
     struct store_folder window_files;
     struct store_folder others_files;
+    struct store_folder model_files;
     struct qres_journal spoken;
     struct qres_store mind;
     struct qres_store window;
     struct qres_store others;
-    uint8_t *bytes; /* of member_disk_past(), and to be saved */
+    struct qres_store model; /* opened by member_disk_open_model() */
+    uint8_t *bytes;          /* of member_disk_past(), and to be saved */
     uint32_t mind_size;
     uint32_t window_size;
     uint32_t others_size;
+    uint32_t model_size; /* taken and not saved yet */
+    bool has_model_store;
 };
 
 /*
@@ -33,6 +37,9 @@ struct member_disk {
  */
 int member_disk_open(struct member_disk *disk, const char *folder,
                      struct fault *fault);
+/* Adds the store for the global model of a vector swarm. */
+int member_disk_open_model(struct member_disk *disk, const char *folder,
+                           struct fault *fault);
 void member_disk_close(struct member_disk *disk);
 
 /* What was kept; valid until something else is. */
@@ -45,5 +52,9 @@ QRES_MUST_CHECK int member_disk_speak(struct member_disk *disk,
 /* Takes what a member holds, to be saved by another thread. */
 void member_disk_take(struct member_disk *disk, const struct member *member);
 QRES_MUST_CHECK int member_disk_save(struct member_disk *disk);
+
+/* The same for a new global model of a vector swarm, if there is one. */
+void member_disk_take_model(struct member_disk *disk, struct member *member);
+QRES_MUST_CHECK int member_disk_save_model(struct member_disk *disk);
 
 #endif

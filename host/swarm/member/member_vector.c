@@ -139,6 +139,41 @@ unsigned member_vector_update(struct member_vector *vector,
 
     if (events != 0) {
         qres_averager_view(vector->averager, parts, reputation, vector->view);
+        vector->is_unsaved = true;
     }
     return events;
+}
+
+size_t member_vector_pack(struct member_vector *vector,
+                          uint8_t out[MEMBER_VECTOR_PACKED_MAX]) {
+    size_t length;
+    size_t size;
+
+    if (!vector->is_unsaved) {
+        return 0;
+    }
+    vector->is_unsaved = false;
+    length = qres_policy_length(&vector->averager->policy);
+    size = qres_averager_save(vector->averager, out);
+    for (size_t i = 0; i < length; i++) {
+        qres_store32(out + size + 4 * i, (uint32_t)vector->view[i]);
+    }
+    return size + 4 * length;
+}
+
+void member_vector_unpack(struct member_vector *vector, const uint8_t *in,
+                          size_t size) {
+    size_t length = vector->averager == NULL
+                        ? 0
+                        : qres_policy_length(&vector->averager->policy);
+
+    if (length == 0 || size <= 4 * length ||
+        qres_averager_restore(vector->averager, in, size - 4 * length) !=
+            QRES_OK) {
+        return;
+    }
+    in += size - 4 * length;
+    for (size_t i = 0; i < length; i++) {
+        vector->view[i] = qres_int32(qres_load32(in + 4 * i));
+    }
 }

@@ -14,6 +14,7 @@ struct member_vector {
     int32_t *view;                  /* the local view of averager->model */
     int32_t *scratch;               /* a submission in fixed point */
     uint64_t submissions;           /* accepted since the member was opened */
+    bool is_unsaved;   /* the model is newer than member_vector_pack() */
     uint32_t vanished; /* weights of the last one that were rounded to 0 */
     /*
      * Called after a step that produced a new global model, with a set of enum
@@ -51,5 +52,21 @@ unsigned member_vector_update(struct member_vector *vector,
                               const struct qres_node_parts *parts,
                               uint32_t store_size,
                               struct qres_reputation *reputation);
+
+enum {
+    MEMBER_VECTOR_PACKED_MAX =
+        QRES_AVERAGER_SAVED_SIZE(2 * QRES_LENGTH_MAX, QRES_AUTHORS_MAX)
+};
+
+/*
+ * Writes the global model and the local view. Returns their size, or 0 if they
+ * have not changed since the last call.
+ */
+size_t member_vector_pack(struct member_vector *vector,
+                          uint8_t out[MEMBER_VECTOR_PACKED_MAX]);
+
+/* Restores them. Anything else is ignored, like a missing file. */
+void member_vector_unpack(struct member_vector *vector, const uint8_t *in,
+                          size_t size);
 
 #endif
