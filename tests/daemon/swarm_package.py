@@ -27,4 +27,5 @@ def install(directory: Path, addition: str = "") -> None:
     for module in "swarm_client", "weights", "errors":
         shutil.copy(ROOT / "bindings" / "python" / "qres" / f"{module}.py", package)
     (package / "__init__.py").write_text(
-        f"from .errors import *\nfrom .swarm_client import Swarm, SwarmModel\n{addition}")
+        "from .errors import *\n"
+        f"from .swarm_client import Swarm, SwarmModel\n{addition}")
