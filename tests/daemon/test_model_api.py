@@ -317,7 +317,7 @@ def outliers_lose_reputation(swarm):
     local = swarm.get(1, f"{MODEL}?view=local")
     assert 1 < shared["weights"][1] < 1.02, shared
     assert abs(local["weights"][1] - 1) < (shared["weights"][1] - 1) / 2, local
-    assert swarm.post(6, [1, 1, 1])[0] == 200  # it keeps its links
+    assert swarm.post(6, [1, 900, 1])[0] == 200  # it keeps its links
     assert "distrusted" not in swarm.log(1)
     swarm.stop(1)
     path = next(swarm.directory.glob("state1/**/reputation.json"))

@@ -95,40 +95,46 @@ struct action {
     command_run *run;    /* NULL: not in this build */
 };
 
-/* Rejects an option that the action would ignore. */
+/* Reports an option that the action would ignore. */
 static enum exit_code check_options(const struct options *options,
                                     const struct action *action) {
     const struct {
         const char *name;
         bool is_given;
         unsigned actions;
+        bool is_released; /* 0.3 ignored it, so scripts may still pass it */
     } uses[] = {
-        {"nodes", options->nodes != 0, INIT},
-        {"contacts", options->contacts != NULL, INIT},
-        {"network", options->network != 0, INIT},
-        {"round", options->round != 0, INIT | ROSTER},
-        {"kinds", options->kinds != NULL, INIT},
-        {"neighbours", options->neighbours != NULL, INIT},
-        {"vector", options->vector != 0, INIT},
-        {"forecast", options->forecast, INIT},
-        {"norm", options->norm != NULL, INIT},
-        {"aggregation", options->aggregation != 0, INIT},
-        {"no-freshness", options->no_freshness, INIT},
-        {"short-storms", options->short_storms, INIT},
-        {"audit", options->audit != 0, ROSTER},
-        {"url", options->url != NULL, AVERAGE | MODEL},
-        {"token-file", options->token_file != NULL, AVERAGE | MODEL},
-        {"json", options->json, AVERAGE | MODEL},
-        {"timeout", options->timeout != NULL, AVERAGE},
-        {"error", options->error != NULL, AVERAGE},
-        {"local", options->local, MODEL},
+        {"nodes", options->nodes != 0, INIT, true},
+        {"contacts", options->contacts != NULL, INIT, true},
+        {"network", options->network != 0, INIT, true},
+        {"round", options->round != 0, INIT | ROSTER, true},
+        {"kinds", options->kinds != NULL, INIT, true},
+        {"neighbours", options->neighbours != NULL, INIT, true},
+        {"vector", options->vector != 0, INIT, false},
+        {"forecast", options->forecast, INIT, false},
+        {"norm", options->norm != NULL, INIT, false},
+        {"aggregation", options->aggregation != 0, INIT, false},
+        {"no-freshness", options->no_freshness, INIT, false},
+        {"short-storms", options->short_storms, INIT, false},
+        {"audit", options->audit != 0, ROSTER, true},
+        {"url", options->url != NULL, AVERAGE | MODEL, false},
+        {"token-file", options->token_file != NULL, AVERAGE | MODEL, false},
+        {"json", options->json, AVERAGE | MODEL, false},
+        {"timeout", options->timeout != NULL, AVERAGE, false},
+        {"error", options->error != NULL, AVERAGE, false},
+        {"local", options->local, MODEL, false},
     };
 
     for (size_t i = 0; i < sizeof uses / sizeof uses[0]; i++) {
-        if (uses[i].is_given && (uses[i].actions & action->bit) == 0) {
+        if (!uses[i].is_given || (uses[i].actions & action->bit) != 0) {
+            continue;
+        }
+        if (!uses[i].is_released || (action->bit & (AVERAGE | MODEL)) != 0) {
             return say_usage("swarm", "--%s does not apply to %s; omit it",
                              uses[i].name, action->name);
         }
+        say("warning: --%s does not apply to %s and is ignored", uses[i].name,
+            action->name);
     }
     return EXIT_CODE_DONE;
 }

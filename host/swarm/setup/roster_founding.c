@@ -94,6 +94,11 @@ static int take_join(struct census *census, const char *path,
             "this swarm was created with --neighbours and exchanges readings, "
             "not models, so it cannot use secure aggregation; run it without a "
             "roster and without --masked");
+    } else if (qres_policy_length(&policy) != 0) {
+        result = fault_set(fault, QRES_E_DATA,
+                           "this is a vector swarm, which cannot use secure "
+                           "aggregation; run it without a roster and without "
+                           "--masked");
     } else {
         party.serial = join.certificate.serial;
         memcpy(party.key, join.certificate.key, QRES_KEY_SIZE);
