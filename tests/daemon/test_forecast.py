@@ -55,7 +55,7 @@ def stored(swarm, number):
 
 
 def specified(past, vector, hours):
-    """The forecast and its radius by spec/forecasting.md, from 48 values, newest first."""
+    """Forecast and radius by spec/forecasting.md, from 48 values, newest first."""
     scale = sum(abs(a - b) for a, b in zip(past, past[1:])) / 47
     past = [*past, past[-1]]
     levels = [*(past[k] for k in (1, 2, 6, 23, 24)),
@@ -147,6 +147,7 @@ def traffic_stays_small(swarm):
     print(f"# {sent / days:.0f} bytes per member and day over {days:.2f} days, "
           "with UDP and IP headers", flush=True)
     assert sent / days <= BYTES_PER_DAY_MAX
+    assert swarm.get(1, MODEL)["step"] >= 16, "two cycles were not completed"
     start(swarm, JOINER, 2)
     begin = time.monotonic()
     wait_until(lambda: swarm.request(JOINER, MODEL)[0] == 200, "the joiner's model")

@@ -11,6 +11,7 @@
 #include <string.h>
 
 #include "fleet_weights.h"
+#include "input.h"
 
 #define DAY   ((size_t)24)
 #define HOURS (60 * DAY)
@@ -240,6 +241,36 @@ static void inputs_are_those_of_the_specification(void **state) {
     }
 }
 
+/* A damaged file is refused, or still holds weights that an update can have. */
+static void damage_stored_weights(const char *directory, const char *path) {
+    static struct fleet_weights loaded;
+    struct fault fault = {0};
+    uint64_t seed = 5;
+    uint8_t *bytes;
+    size_t size;
+
+    assert_int_equal(input_read_all(path, &bytes, &size, &fault), 0);
+    for (unsigned i = 0; i < 700 / THINNED; i++) {
+        bool is_truncated = i % 2 == 0;
+        size_t at = (size_t)(random_u64(&seed) % (size - 4));
+        uint8_t before = bytes[at];
+        FILE *file = fopen(path, "wb");
+        int result;
+
+        assert_non_null(file);
+        bytes[at] = (uint8_t) "\"\\,:[]{}e9-n\0"[random_u64(&seed) % 13];
+        (void)fwrite(bytes, 1, is_truncated ? at : size, file);
+        bytes[at] = before;
+        assert_int_equal(fclose(file), 0);
+        result = fleet_weights_read(&loaded, directory, &fault);
+        assert_true(result == QRES_E_DATA || (result == 0 && !is_truncated));
+        for (size_t k = 0; k < FORECAST_VECTOR_LENGTH && result == 0; k++) {
+            assert_true(fabs(loaded.vector[k]) <= 32768);
+        }
+    }
+    free(bytes);
+}
+
 static void stored_weights_are_restored_exactly(void **state) {
     static struct fleet_weights stored = {
         "hill", "oven", "T \"in\" \\ °C", "00ff", 1800000000, 5, {0}};
@@ -261,6 +292,7 @@ static void stored_weights_are_restored_exactly(void **state) {
     assert_int_equal(fleet_weights_read(&loaded, directory, &fault), 0);
     assert_memory_equal(&loaded, &stored, sizeof stored);
     (void)snprintf(path, sizeof path, "%s/%s", directory, FLEET_WEIGHTS_FILE);
+    damage_stored_weights(directory, path);
     assert_int_equal(remove(path), 0);
     assert_int_equal(remove(directory), 0);
 }

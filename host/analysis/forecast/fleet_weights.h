@@ -1,8 +1,8 @@
 /*
  * fleet_weights.h: the global model of a forecast swarm in a state directory.
  *
- * Module: analysis/forecast. Spec: spec/forecasting.md 7. The recorder writes the
- * file, and forecasts read it whether or not the recorder is running.
+ * Module: analysis/forecast. Spec: spec/forecasting.md 7. The recorder writes
+ * the file, and forecasts read it whether or not the recorder is running.
  */
 #ifndef QRES_FLEET_WEIGHTS_H
 #define QRES_FLEET_WEIGHTS_H

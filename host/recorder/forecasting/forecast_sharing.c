@@ -18,6 +18,7 @@
 
 #define FIT_RETRY_S   3600
 #define STORE_RETRY_S 60
+#define CYCLE_STEPS   8 /* between submissions: two days by default */
 #define SLACK_STEPS   2 /* for a slow fit or a missed step */
 
 struct forecast_sharing {
@@ -159,8 +160,8 @@ static void start_fit(struct forecast_sharing *sharing) {
 }
 
 /*
- * All members publish in the same step, shortly before their previous vectors
- * stop counting. A joining node therefore always finds a global model.
+ * All members publish in the same step, and before their previous vectors stop
+ * counting. A joining node therefore always finds a global model.
  */
 static void fit_if_due(struct forecast_sharing *sharing,
                        const struct swarm_info *info) {
@@ -169,7 +170,8 @@ static void fit_if_due(struct forecast_sharing *sharing,
         now_us < info->start_us ? 0 : (now_us - info->start_us) / info->step_us;
     uint64_t steps =
         info->valid_steps > SLACK_STEPS ? info->valid_steps - SLACK_STEPS : 1;
-    uint64_t period = (step + 1) / steps + 1;
+    uint64_t period =
+        (step + 1) / (steps < CYCLE_STEPS ? steps : CYCLE_STEPS) + 1;
     bool is_due = period != sharing->period ||
                   (sharing->retry_s != 0 ? wall_clock_s() >= sharing->retry_s
                                          : info->submissions == 0);

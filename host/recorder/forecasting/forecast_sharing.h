@@ -1,9 +1,9 @@
 /*
  * forecast_sharing.h: the recorder's part in a forecast swarm.
  *
- * Module: recorder/forecasting. Spec: spec/forecasting.md 6 and 7. A child process
- * fits the weights and a worker thread stores the global model, so neither
- * delays recording.
+ * Module: recorder/forecasting. Spec: spec/forecasting.md 6 and 7. A child
+ * process fits the weights and a worker thread stores the global model, so
+ * neither delays recording.
  */
 #ifndef QRESD_FORECAST_SHARING_H
 #define QRESD_FORECAST_SHARING_H
