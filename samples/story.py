@@ -279,8 +279,8 @@ class Story:
             digests = [each["node"]["model"] or "none"
                        for each in self.ask_all().values()]
             return (f"{len(digests)} nodes share a global model, with the digest "
-                    f"{' and '.join({d[:8] for d in digests})}. This built-in model does not affect "
-                    "their compression or fault detection.")
+                    f"{' and '.join({d[:8] for d in digests})}. This built-in "
+                    "model does not affect their compression or fault detection.")
         if kind == "wrong":
             text = (f"{others}: {name} reads {float(words['off']):.1f} degrees too "
                     f"{words['way']}.")
