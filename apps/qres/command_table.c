@@ -277,7 +277,8 @@ const struct cli_command command_table[COMMAND_COUNT] = {
          "qres swarm init hill --nodes 5 --neighbours temp\n"
          "qres swarm replace hill/node-02.join\n"
          "# Create a vector swarm, and use it on each node\n"
-         "qres swarm init pumps --nodes 8 --vector 52\n"
+         "qres swarm init pumps --nodes 8 --vector 52 --contacts "
+         "192.0.2.7:7300\n"
          "qres swarm average weights.npy --error 0.2 > global.txt\n"
          "qres swarm model --json\n"},
     [COMMAND_CERT] =

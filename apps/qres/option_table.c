@@ -268,12 +268,13 @@ static const struct cli_option option_table[] = {
      KNOWN_BY(FORECAST) | KNOWN_BY(QUERY) | KNOWN_BY(NODE) | KNOWN_BY(CERT), 0,
      OPTION_TEXT},
     {"nodes", "N", NULL,
-     "for init: number of nodes, from 1 to 999, at most 64 with --vector, or "
-     "from 3 to 16 with "
-     "--neighbours (required)",
+     "for init: number of nodes, from 1 to 999, or from 3 to 16 with "
+     "--neighbours (required). With --vector or --forecast, at most 64 "
+     "(default: 16)",
      FIELD(nodes), KNOWN_BY(SWARM), 0, OPTION_COUNT},
     {"contacts", "LIST", NULL,
-     "for init: up to 4 bootstrap addresses, as ADDRESS:PORT,...",
+     "for init: up to 4 bootstrap addresses, as ADDRESS:PORT,... (default with "
+     "--vector or --forecast: 127.0.0.1:7300, for a trial on one machine)",
      FIELD(contacts), KNOWN_BY(SWARM), 0, OPTION_TEXT},
     {"network", "KIND", "wifi=1 radio=2 bad=3",
      "for init: packet loss to tolerate: wifi (up to 50 %, default), radio (70 "

@@ -21,6 +21,10 @@
 
 #define STEP_USUAL 100000 /* millionths */
 
+/* The defaults of --nodes and --contacts in a vector swarm. */
+#define VECTOR_NODES   16
+#define VECTOR_CONTACT "127.0.0.1:7300"
+
 /*
  * By enum swarm_network. What a node sends is that of 8 to 100 nodes in
  * `qres-sim run agree`, with the headers of IP and UDP, in rounds of 5 s.
@@ -298,7 +302,8 @@ static void report_model(const struct swarm_founding *founding,
 }
 
 static void report(const struct swarm_founding *founding,
-                   const struct qres_swarm_policy *policy) {
+                   const struct qres_swarm_policy *policy,
+                   bool has_default_contact) {
     int digits = swarm_founding_digits(founding->nodes);
 
     if (founding->column_count != 0) {
@@ -326,6 +331,11 @@ static void report(const struct swarm_founding *founding,
         printf("warning: a global model requires at least 5 nodes; create the "
                "swarm with --nodes 5 or more to get one\n");
     }
+    if (has_default_contact) {
+        printf("warning: without --contacts, nodes look for each other at %s, "
+               "so they must all run on one machine\n",
+               VECTOR_CONTACT);
+    }
     printf("%s/authority.key: certificate authority key; do not copy it to the "
            "nodes\n",
            founding->name);
@@ -340,8 +350,11 @@ static void report(const struct swarm_founding *founding,
 }
 
 enum exit_code run_swarm_init(const struct options *options) {
+    bool is_vector = options->forecast || options->vector != 0;
+    bool has_default_contact = is_vector && options->contacts == NULL;
     struct swarm_founding founding = {
-        .nodes = options->nodes,
+        .nodes =
+            options->nodes == 0 && is_vector ? VECTOR_NODES : options->nodes,
         .network = options->network != 0 ? options->network - 1 : SWARM_WIFI,
         .period_s = options->round != 0 ? options->round
                     : options->forecast || options->neighbours != NULL
@@ -387,7 +400,9 @@ enum exit_code run_swarm_init(const struct options *options) {
         code = read_kinds(&founding, options->kinds);
     }
     if (code == EXIT_CODE_DONE) {
-        code = read_contacts(&founding, options->contacts);
+        code =
+            read_contacts(&founding, has_default_contact ? VECTOR_CONTACT
+                                                         : options->contacts);
     }
     if (code != EXIT_CODE_DONE) {
         return code;
@@ -397,7 +412,7 @@ enum exit_code run_swarm_init(const struct options *options) {
     }
     if (!options->quiet &&
         swarm_founding_policy(&founding, &policy) == QRES_OK) {
-        report(&founding, &policy);
+        report(&founding, &policy, has_default_contact);
     }
     return EXIT_CODE_DONE;
 }
