@@ -114,6 +114,9 @@ def python_rejects_bad_arguments(_: Swarm) -> None:
     raises(ValueError, "invalid error", average, [1], error=-1)
     raises(ValueError, "invalid timeout", average, [1], timeout=float("nan"))
     raises(ValueError, "invalid token", qres.Swarm, SCRIPTED, token="a\nb")
+    for token in WORK / "token", TOKEN.encode():
+        raises(ValueError, "token has type", qres.Swarm, SCRIPTED, token=token)
+    raises(ValueError, "invalid url 7380", qres.Swarm, 7380)
     for url in SCRIPTED.replace("http", "ftp"), SCRIPTED + "x", SCRIPTED + "?a", "":
         raises(ValueError, "invalid url", qres.Swarm, url)
     assert server.requests == []

@@ -111,13 +111,16 @@ class Swarm:
             port = parts.port
             is_valid = (parts.scheme in ("http", "https") and parts.hostname
                         and not re.search(r"[^!-~]|[@?#]", url))
-        except ValueError:
+        except (ValueError, TypeError):
             is_valid = False
         if not is_valid:
             raise UsageError(f"invalid url {url!r}: expected http://HOST:PORT, as in "
                              "http://localhost:7380")
         self._headers = {"Content-Type": "application/json", "Connection": "close"}
         if token is not None:
+            if not isinstance(token, str):
+                raise UsageError(f"token has type {type(token).__name__}: expected the "
+                                 "content of the token file as a str")
             if not re.fullmatch(r"[!-~]+", token.strip()):
                 raise UsageError("invalid token: expected the content of the token "
                                  "file, printable ASCII characters without spaces")
