@@ -160,6 +160,25 @@ static int is_confirmed(const struct qres_node *node, const uint8_t *digest) {
     return same >= CONFIRMATIONS_MIN || (same != 0 && same == open);
 }
 
+/*
+ * Finds the round whose window digest is confirmed. Peers whose clocks are a
+ * round behind only ever show the previous one. Returns 0 if there is none.
+ */
+static int find_confirmed(const struct qres_averager *averager,
+                          const struct qres_node *node, uint64_t *round) {
+    *round = node->round;
+    if (node->authors != 0 &&
+        is_confirmed(node, node->digests[*round % QRES_DIGESTS])) {
+        return 1;
+    }
+    /* A model that became final in this round must not give way to an older. */
+    if ((node->computed & 2) == 0 || averager->model.round >= node->round) {
+        return 0;
+    }
+    *round = node->round - 1;
+    return is_confirmed(node, node->digests[*round % QRES_DIGESTS]);
+}
+
 static int includes_submission(const struct qres_averager *averager,
                                uint64_t own) {
     const struct qres_contributor *all = qres_averager_contributors(averager);
@@ -176,19 +195,20 @@ unsigned qres_averager_update(struct qres_averager *averager,
                               const struct qres_node *node,
                               const struct qres_node_parts *parts,
                               uint32_t store_size) {
-    const uint8_t *digest = node->digests[node->round % QRES_DIGESTS];
     int was_converged = averager->model.is_converged;
     unsigned events = QRES_AVERAGER_MODEL;
+    uint64_t round;
 
     if (store_size != 0) {
         count_signed(averager, node);
     }
-    if (node->authors == 0 || !is_confirmed(node, digest) ||
-        memcmp(digest, averager->state_digest, 8) == 0) {
+    if (!find_confirmed(averager, node, &round) ||
+        memcmp(node->digests[round % QRES_DIGESTS], averager->state_digest,
+               8) == 0) {
         return 0;
     }
-    memcpy(averager->state_digest, digest, 8);
-    if (!qres_averager_compute(averager, node, parts)) {
+    memcpy(averager->state_digest, node->digests[round % QRES_DIGESTS], 8);
+    if (!qres_averager_compute(averager, parts, round)) {
         return 0;
     }
     if (averager->submission == QRES_SUBMISSION_PUBLISHED &&

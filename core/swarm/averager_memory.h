@@ -51,11 +51,11 @@ static inline void averager_describe_model(struct qres_averager *averager) {
 }
 
 /*
- * Computes the global model from the node's window. Returns 1 if it is a new
- * one; otherwise the previous model stays.
+ * Computes the global model of the window's round or the one before, provided
+ * that its window digest is still `state_digest`. Returns 1 if it is a new
+ * model; otherwise the previous one stays.
  */
 int qres_averager_compute(struct qres_averager *averager,
-                          const struct qres_node *node,
-                          const struct qres_node_parts *parts);
+                          const struct qres_node_parts *parts, uint64_t round);
 
 #endif

@@ -223,13 +223,14 @@ static struct vectors open_vectors(struct qres_averager *averager,
 }
 
 int qres_averager_compute(struct qres_averager *averager,
-                          const struct qres_node *node,
-                          const struct qres_node_parts *parts) {
+                          const struct qres_node_parts *parts, uint64_t round) {
     struct vectors vectors = open_vectors(averager, parts->window);
     struct qres_state *state = &parts->work->state;
     struct qres_global_model *model = &averager->model;
 
-    if (!qres_node_state(node, parts, state) ||
+    if (!qres_window_state(parts->window, round, state) ||
+        memcmp(state->digest, averager->state_digest,
+               sizeof averager->state_digest) != 0 ||
         !select_vectors(state, &vectors) ||
         vectors.count < QRES_STATE_AUTHORS_MIN ||
         !are_new(averager, &vectors, &state->work.hash)) {
