@@ -100,6 +100,9 @@ void qres_speak_due(struct step *step) {
     if (qres_clocks_are_off(step)) {
         return; /* it would come too late, and split the newest state */
     }
+    if (is_vector_swarm(step) && step->parts->config->relays) {
+        return; /* after a clock step, the shard may be another round's */
+    }
     make_statement(step, &step->parts->work->statement);
     qres_store64(outlet->store, node->round);
     outlet->store_size =
