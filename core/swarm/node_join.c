@@ -153,23 +153,24 @@ static int is_nobody(const struct step *step) {
 /*
  * There is a state, but nobody speaks who could confirm it: in all the rounds
  * that slots take to spread, while this node was here, fewer than 3 came.
+ *
+ * In a vector swarm, a node waits no longer than that to publish: there may be
+ * no honest witnesses, and its averager has each model confirmed anyway.
  */
 static int is_mute(const struct step *step) {
     const struct qres_node *node = step->node;
     uint64_t spread = step->policy->ripening + 2u;
-    const struct qres_window *window = step->window;
-    uint32_t first = node->round < spread
-                         ? 0
-                         : held_before(window, node->round - spread + 1);
     uint32_t recent = 0;
 
-    /* The shards of one author are one witness. */
-    for (uint32_t i = first; i < window->count && recent < WITNESSES_MIN; i++) {
-        recent += !is_vector_swarm(step) ||
-                  held_find(window, first, i,
-                            held_author(window, &held_list(window)[i])) == i;
+    while (recent < step->window->count &&
+           held_round(step->window, qres_window_held(step->window, recent)) +
+                   spread >
+               node->round) {
+        recent++;
     }
-    return node->join.state == QRES_JOIN_VERIFYING && recent < WITNESSES_MIN &&
+    return node->join.state == QRES_JOIN_VERIFYING &&
+           (recent < WITNESSES_MIN ||
+            (is_vector_swarm(step) && !node->join.may_speak)) &&
            node->round > node->begun + spread;
 }
 
