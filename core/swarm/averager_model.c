@@ -141,13 +141,16 @@ static int are_new(struct qres_averager *averager,
 
 /* ---- aggregation -------------------------------------------------------- */
 
-static unsigned median_scale(const struct vectors *vectors, int32_t *column) {
+/* The plain mean must clamp nothing; a robust rule must ignore a minority. */
+static unsigned common_scale(const struct vectors *vectors, int32_t *column) {
+    int is_plain = qres_policy_rule(&vectors->window->policy) == QRES_RULE_MEAN;
+
     for (size_t i = 0; i < vectors->count; i++) {
         column[i] = (int32_t)qres_slot_scale(
             held_bytes(vectors->window, index_of(vectors, i, 0)));
     }
     qres_merge_sort(column, vectors->count);
-    return (unsigned)column[(vectors->count - 1) / 2];
+    return (unsigned)column[is_plain ? 0 : (vectors->count - 1) / 2];
 }
 
 static uint16_t merge_errors(const struct vectors *vectors, int32_t *column) {
@@ -241,7 +244,7 @@ int qres_averager_compute(struct qres_averager *averager,
             .author = held_author(parts->window, first_of(&vectors, i)),
             .step = step_of(parts->window, first_of(&vectors, i))};
     }
-    vectors.scale = median_scale(&vectors, state->work.column);
+    vectors.scale = common_scale(&vectors, state->work.column);
     model->members = (uint16_t)vectors.count;
     model->fraction = (uint8_t)(16 + vectors.scale);
     model->error = merge_errors(&vectors, state->work.column);

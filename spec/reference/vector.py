@@ -200,7 +200,8 @@ class Swarm:
         vectors = self.contributors(r)
         if len(vectors) < 5:
             return "none"
-        scale = sorted(v[0].scale for v in vectors)[(len(vectors) - 1) // 2]
+        scales = sorted(v[0].scale for v in vectors)
+        scale = scales[0 if self.options & MEAN else (len(scales) - 1) // 2]
         most = 2**31 - 1
         rows = [
             [
