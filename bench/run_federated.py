@@ -4,10 +4,11 @@
 Usage: run_federated.py BUILD [--check]
 
 Requires Linux and the Python packages scikit-learn and flwr; exits with code 77
-without them. Runs for about ten minutes and writes bench/results/federated.md.
+without them. Runs for about 15 minutes and writes bench/results/federated.md.
 
---check writes nothing. It trains on one seed over sockets, and fails if the
-swarm misses an accuracy target.
+--check writes nothing. It trains on the first seed over sockets, and fails if
+the swarm misses an accuracy target there. That guards against regressions; the
+report judges the targets on more seeds.
 """
 
 from __future__ import annotations

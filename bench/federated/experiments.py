@@ -34,6 +34,12 @@ def train(fleet: Fleet) -> float:
     return fleet.task.accuracy(model)
 
 
+def train_fedavg(library: Library, task: Task) -> float:
+    examples = np.array([len(labels) for _, labels in task.members], dtype=np.uint16)
+    return train(Fleet(task, functools.partial(library.aggregate, "plain mean",
+                                               weights=examples)))
+
+
 def train_with_stale(library: Library, task: Task, slow: int, dead: int,
                      has_freshness: bool) -> list[float]:
     """The accuracy after each step, if the first members are slow or die."""

@@ -17,6 +17,7 @@ from .outcome import Outcome
 
 SEEDS = 5
 SOCKET_SEEDS = 3
+TARGET_SEEDS = 20
 SPEED = 5  # of the recorders' clock, except in the run that is timed
 UNEVEN = SPLITS[1]
 RULES = (DEFAULT, "trimmed mean", "plain mean", "Krum")
@@ -104,14 +105,36 @@ makes no claim to robustness, and Flower's robust strategies were not run. Seeds
         target = CLEAN_TARGET if attack == "none" else ATTACKED_TARGET
         is_met &= clean - ours <= target
         rows.append([attack, mean(each.accuracy for each in flowers[-len(tasks):]),
-                     ours, clean - ours,
-                     f"{target}, {'met' if clean - ours <= target else 'missed'}"])
-    text += table(["Attack by 3 of 16", "Flower FedAvg", "QRES",
-                   "Points below Flower without attackers", "Target"], rows)
+                     ours])
+    text += table(["Attack by 3 of 16", "Flower FedAvg", "QRES"], rows)
     text += (f"\nOf all models that the recorders returned, "
              f"{100 * mean(each.agreement for each in swarms):.1f} % had the most "
              "common digest of their step.\n")
     return text + ("" if is_check else write_costs(swarms[0], flowers[0])), is_met
+
+
+def write_targets(library: Library) -> str:
+    text = section("Accuracy targets", f"""\
+The loss under attack depends strongly on the split, so the targets are judged on
+{TARGET_SEEDS} seeds, in one process through `libqres`. The baseline is FedAvg without
+attackers: the library's mean, weighted by the number of examples as in Flower. The
+target is a loss of at most {CLEAN_TARGET} points without attackers, and
+{ATTACKED_TARGET} points with 3 of 16.""")
+    tasks = make_tasks(seeds=TARGET_SEEDS)
+    rule = make_rule(library, DEFAULT)
+    clean = np.array([experiments.train_fedavg(library, task) for task in tasks])
+    rows: list[list[str | float]] = []
+    for attack in ATTACKS:
+        ours = np.array([experiments.train(Fleet(task, rule, attack))
+                         for task in tasks])
+        losses = clean - ours
+        target = CLEAN_TARGET if attack == "none" else ATTACKED_TARGET
+        rows.append([attack, ours.mean(), losses.mean(),
+                     losses.std(ddof=1) / np.sqrt(len(tasks)), losses.max(),
+                     "met" if losses.mean() <= target else "**missed**"])
+    return text + f"\nFedAvg reaches {clean.mean():.1f} %.\n" + table(
+        ["Attack", "Clipped mean", "Mean loss", "Standard error", "Largest loss",
+         "Target"], rows)
 
 
 def measure_rules(library: Library, split: str,
@@ -210,10 +233,11 @@ stays in BFP-16.""")
 
 
 def write(build: Path, is_check: bool) -> tuple[str, bool]:
-    """Returns the report, and whether the swarm met the accuracy targets."""
+    """Returns the report, and whether the runs over sockets met the targets."""
     library = Library(build / "core" / "libqres.so")
     text, is_met = write_comparison(build, library, is_check)
     if not is_check:
-        text += (write_rules(library) + write_freshness(library) +
-                 write_view(library) + write_small_parts(library))
+        text = (write_targets(library) + text + write_rules(library) +
+                write_freshness(library) + write_view(library) +
+                write_small_parts(library))
     return INTRODUCTION + text, is_met

@@ -1,5 +1,7 @@
 """with_flower.py: trains with a FedAvg server and 16 gRPC clients on loopback."""
 import contextlib
+import faulthandler
+import gc
 import logging
 import os
 import signal
@@ -101,7 +103,8 @@ def train(flwr: Any, fleet: Fleet) -> Outcome:
     """Call from the main thread. The first step, which connects, is not timed."""
     with socket.create_server(("127.0.0.1", 0)) as probe:
         port = probe.getsockname()[1]
-    relay = Relay(("127.0.0.1", port))
+        # Opened meanwhile, so that no listener of the relay gets that port.
+        relay = Relay(("127.0.0.1", port))
     steps: dict[int, tuple[float, Array, Array]] = {}
 
     def note(step: int, parameters: list[Array], config: Any) -> None:
@@ -117,15 +120,22 @@ def train(flwr: Any, fleet: Fleet) -> Outcome:
                for member in range(MEMBERS)]
     handlers = {number: signal.getsignal(number)
                 for number in (signal.SIGINT, signal.SIGTERM, signal.SIGQUIT)}
+    # numpy.load() uses Python's parser, which in 3.11 fails if a garbage
+    # collection switches to another thread that is parsing.
+    gc.disable()
     for client in clients:
         client.start()
+    # The server would wait a whole day for a client that has failed.
+    faulthandler.dump_traceback_later(PATIENCE_S, exit=True)
     flwr.server.start_server(
         server_address=f"127.0.0.1:{port}", strategy=strategy,
         config=flwr.server.ServerConfig(STEPS, round_timeout=PATIENCE_S))
+    faulthandler.cancel_dump_traceback_later()
     for number, handler in handlers.items():  # Flower has replaced them
         signal.signal(number, handler)
     for client in clients:
         client.join(PATIENCE_S)
+    gc.enable()
     relay.close()
     (begin, before, _), (end, after, weights) = steps[1], steps[STEPS]
     sent, received = (after - before) / (STEPS - 1) / MEMBERS
