@@ -7,6 +7,8 @@
  * from History for Byzantine Robust Optimization, 2021), started at the
  * coordinate-wise median and with the median distance as its radius. Unlike a
  * trimmed mean, it keeps a coordinate that only a few members have learned.
+ * Distant outliers are ignored, because even clipped they would pull the model
+ * the same way in every step.
  *
  * Every constant and rounding here is part of the protocol.
  */
@@ -15,6 +17,7 @@
 #include "merge.h"
 
 #define ITERATION_COUNT 2
+#define OUTLIER_RADII   3 /* an update beyond this distance is ignored */
 #define FACTOR_BITS     24
 #define HALVINGS_MAX    8 /* log2 of QRES_FRESHNESS_MAX */
 
@@ -112,9 +115,13 @@ void qres_aggregate_factors(const struct qres_updates *updates,
     for (size_t i = 0; i < count; i++) {
         uint64_t distance = distance_at(&all, i);
 
-        factors[i] = distance <= radius
-                         ? QRES_UNCLIPPED
-                         : (uint32_t)((radius << FACTOR_BITS) / distance);
+        if (distance <= radius) {
+            factors[i] = QRES_UNCLIPPED;
+        } else if (distance <= OUTLIER_RADII * radius) {
+            factors[i] = (uint32_t)((radius << FACTOR_BITS) / distance);
+        } else {
+            factors[i] = 0;
+        }
     }
 }
 

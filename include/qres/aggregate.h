@@ -53,7 +53,7 @@ QRES_API void qres_aggregate(const struct qres_updates *updates,
 
 /*
  * Computes the factors that shorten each member's offset from a model to the
- * median length of all offsets.
+ * median length of all offsets, or to 0 if it is over three times as long.
  *
  *   model    in   [length]
  *   factors  out  [count]   0 to QRES_UNCLIPPED

@@ -45,7 +45,10 @@ def factors(rows: list[Vector], model: Vector) -> list[int]:
         isqrt(sum((x - m) ** 2 for x, m in zip(row, model))) for row in rows
     ]
     radius = sorted(distances)[len(rows) // 2]
-    return [UNCLIPPED if d <= radius else UNCLIPPED * radius // d for d in distances]
+    return [
+        UNCLIPPED if d <= radius else 0 if d > 3 * radius else UNCLIPPED * radius // d
+        for d in distances
+    ]
 
 
 def move(rows: list[Vector], weights: Vector, clip: Vector, model: Vector) -> Vector:

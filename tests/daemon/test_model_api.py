@@ -306,9 +306,10 @@ def restart_signs_no_second_update(swarm):
 
 def outliers_lose_reputation(swarm):
     honest = {number: [1 + number / 64, 1, 1] for number in range(1, 6)}
+    outlier = [1 + 3 / 64, 1 + 5.5 / 64, 1]  # clipped to less than half, not ignored
 
     def is_distrusted():
-        swarm.average({**honest, 6: [1, 900, 1]})
+        swarm.average({**honest, 6: outlier})
         scores = swarm.get(1, "/api/v1/reputation")["reputation"]
         return [each["author"] for each in scores if not each["trusted"]] == [6]
 
@@ -317,7 +318,7 @@ def outliers_lose_reputation(swarm):
     local = swarm.get(1, f"{MODEL}?view=local")
     assert 1 < shared["weights"][1] < 1.02, shared
     assert abs(local["weights"][1] - 1) < (shared["weights"][1] - 1) / 2, local
-    assert swarm.post(6, [1, 900, 1])[0] == 200  # it keeps its links
+    assert swarm.post(6, outlier)[0] == 200  # it keeps its links
     assert "distrusted" not in swarm.log(1)
     swarm.stop(1)
     path = next(swarm.directory.glob("state1/**/reputation.json"))

@@ -453,8 +453,8 @@ static void outliers_lose_reputation(void **state) {
     net->watch = watch_view;
     for (unsigned step = 1; step <= 4; step++) {
         submit_all(net, 6);
-        submit(net, 6, 100 * ONE);
-        submit(net, 7, 100 * ONE);
+        submit(net, 6, ONE + 12288); /* between two and three radii */
+        submit(net, 7, 100 * ONE);   /* ignored */
         run_steps(net, 3);
         assert_int_equal(qres_reputation_points(&reputation, 107),
                          50 - 8 * step);
@@ -462,8 +462,8 @@ static void outliers_lose_reputation(void **state) {
                          50 + 2 * step);
     }
     /* The honest mean is ONE + 2560; `watch` has compared the digests. */
-    assert_in_range(model[0], ONE + 3072, ONE + 5120);
-    assert_in_range(view[0], ONE + 2048, ONE + 3071);
+    assert_in_range(model[0], ONE + 2700, ONE + 5120);
+    assert_in_range(view[0], ONE + 2048, ONE + 2560); /* it favours its own */
     close_swarm(net);
 }
 
