@@ -81,6 +81,8 @@ export interface Node {
   members?: Member[];
   hours_to_verdicts?: number;
   places?: Place[];
+  /** In a vector swarm; `model` above is then only the digest of the window. */
+  vector?: { length: number; model: { step: number; members: number; digest: string } | null };
 }
 
 export interface Status {

@@ -125,9 +125,9 @@ void model_host_explain_wait(struct node_host *host,
                        count, QRES_STATE_AUTHORS_MIN);
     } else {
         (void)snprintf(reason, MEMBERSHIP_REASON_SIZE,
-                       "the step is not final yet, or too few peers have "
-                       "confirmed its model; wait longer, then check the links "
-                       "with `qres node peers`");
+                       "waiting for the step to end and for two peers to "
+                       "confirm its model; if this lasts several steps, check "
+                       "the links with `qres node peers`");
     }
 }
 

@@ -76,7 +76,8 @@
         ? [`${some(connection.dropped, "malformed message")} dropped`]
         : []),
     ];
-    frame.note = node?.model ? `global model ${node.model.slice(0, 8)}` : "";
+    const digest = node?.vector ? node.vector.model?.digest : node?.model;
+    frame.note = digest ? `global model ${digest.slice(0, 8)}` : "";
   });
 </script>
 

@@ -40,6 +40,16 @@ function ofStream(name: string, said: Said): Facts {
   };
 }
 
+function describeModel(node: Node): string {
+  if (node.vector?.model) {
+    const { length, model } = node.vector;
+    return `${some(length, "weight")} from ${model.members} nodes, step ${count(model.step)}`;
+  }
+  return node.model && !node.vector
+    ? `from ${node.authors} nodes; identical on ${node.same} of ${node.shown} that report one`
+    : "none yet";
+}
+
 function ofSelf(node: Node, said: Said): Facts["rows"] {
   const { load, resident_bytes, uptime_s } = said.status.process;
   return [
@@ -47,12 +57,7 @@ function ofSelf(node: Node, said: Said): Facts["rows"] {
     ["Load", `${percent(load, 2)} of a core`],
     ["Memory", `${decimal(resident_bytes / 1e6, 1)} MB`],
     ["Status", node.trouble ?? `in round ${count(node.round)}, up for ${lasted(uptime_s)}`],
-    [
-      "Global model",
-      node.model
-        ? `from ${node.authors} nodes; identical on ${node.same} of ${node.shown} that report one`
-        : "none yet",
-    ],
+    ["Global model", describeModel(node)],
     ["Sent", some(node.sent_bytes, "byte")],
   ];
 }
