@@ -1,1 +1,0 @@
-import{vt as e}from"./index-lfd__NX7.js";e();
