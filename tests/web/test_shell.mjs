@@ -86,6 +86,7 @@ test("the footer leads to what is claimed, and how it was measured", () =>
   open("weather", async (page) => {
     await page.getByRole("link", { name: verdict }).click();
     await shows(page.locator("h1"), "Evidence");
+    await shows(page.locator(".answer"), verdict); // the page loads after its title
     assert.equal((await answers(page))[0], verdict);
     const commands = await page.locator("td:nth-child(3)").allTextContents();
     assert.deepEqual(commands.sort(), claims.map(({ command }) => command).sort());
