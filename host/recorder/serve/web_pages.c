@@ -312,6 +312,7 @@ static void write_membership(const struct settings *settings,
               : settings->join_count != 0 ? LISTEN_PORT
                                           : NULL);
     json_text(json, "speaks", settings->speaks);
+    json_text(json, "first-estimate", settings->first_estimate);
     json_text(json, "record-events", settings->record_events);
     json_count(json, "events-size",
                settings->events_size != 0 ? settings->events_size
