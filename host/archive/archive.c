@@ -16,6 +16,7 @@
 #include "arrivals.h"
 #include "fold.h"
 #include "group_index.h"
+#include "stream_name.h"
 #include "wall_clock.h"
 
 /* Tables of other columns on one day, and damaged files. */
@@ -47,7 +48,7 @@ bool archive_is_name(const char *stream) {
 int archive_open(struct archive *archive, const char *state, const char *stream,
                  struct fault *fault) {
     memset(archive, 0, sizeof *archive);
-    if (!archive_is_name(stream)) {
+    if (!stream_name_is_stored(stream)) {
         return fault_set(fault, QRES_E_ARG,
                          "invalid stream name \"%.100s\": expected 1 to 100 "
                          "letters, digits, '-', '_' or '.'",

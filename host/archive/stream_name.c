@@ -1,0 +1,110 @@
+/*
+ * stream_name.c: escapes the names that devices choose.
+ *
+ * Module: archive. Spec: spec/series.md 5.
+ */
+#include "stream_name.h"
+
+#include <stdio.h>
+#include <string.h>
+
+#include "utf8.h"
+
+static const char hex_digits[] = "0123456789ABCDEF";
+
+static bool is_plain(uint8_t byte) {
+    return (byte >= 'a' && byte <= 'z') || (byte >= 'A' && byte <= 'Z') ||
+           (byte >= '0' && byte <= '9') || byte == '-' || byte == '_' ||
+           byte == '.';
+}
+
+static bool is_internal_suffix(const uint8_t *text, size_t size) {
+    return (size == 5 && memcmp(text, ".text", size) == 0) ||
+           (size == 6 && memcmp(text, ".hours", size) == 0);
+}
+
+bool stream_name_escape(struct qres_cell name, char out[STREAM_NAME_SIZE]) {
+    size_t size = 0;
+
+    for (size_t i = 0; i < name.size && size <= STREAM_NAME_MAX; i++) {
+        uint8_t byte = name.text[i];
+
+        if (!is_plain(byte) || (byte == '.' && i == 0) ||
+            is_internal_suffix(name.text + i, name.size - i)) {
+            out[size++] = '%';
+            out[size++] = hex_digits[byte >> 4];
+            out[size++] = hex_digits[byte & 15];
+        } else {
+            out[size++] = (char)byte;
+        }
+    }
+    out[size] = '\0';
+    return size != 0 && size <= STREAM_NAME_MAX;
+}
+
+/* The byte that `text` begins with as %XX, or -1. */
+static int read_escape(const char *text) {
+    if (text[0] != '%' || strspn(text + 1, hex_digits) < 2) {
+        return -1;
+    }
+    return (int)(16 * (strchr(hex_digits, text[1]) - hex_digits) +
+                 (strchr(hex_digits, text[2]) - hex_digits));
+}
+
+bool stream_name_is_stored(const char *stored) {
+    size_t size = 0;
+
+    while (is_plain((uint8_t)stored[size]) || read_escape(stored + size) >= 0) {
+        size++;
+    }
+    return size != 0 && size < STREAM_NAME_SIZE && stored[size] == '\0' &&
+           stored[0] != '.';
+}
+
+bool stream_name_resolve(const char *typed, char out[STREAM_NAME_SIZE]) {
+    struct qres_cell name = {(const uint8_t *)typed, strlen(typed)};
+    const char *suffix = strrchr(typed, '.');
+
+    if (stream_name_is_stored(typed)) {
+        memcpy(out, typed, name.size + 1);
+        return true;
+    }
+    if (suffix == NULL || suffix == typed ||
+        !is_internal_suffix((const uint8_t *)suffix, strlen(suffix))) {
+        suffix = "";
+    }
+    name.size -= strlen(suffix);
+    if (!stream_name_escape(name, out)) {
+        return false;
+    }
+    memcpy(out + strlen(out), suffix, strlen(suffix) + 1);
+    return true;
+}
+
+static bool is_printable(const uint8_t *text, size_t size) {
+    for (size_t at = 0, step; at < size; at += step) {
+        step = utf8_sequence_size(text + at, size - at);
+        if (step == 0 || text[at] < ' ' || text[at] == 0x7f ||
+            (text[at] == 0xc2 && text[at + 1] < 0xa0)) {
+            return false;
+        }
+    }
+    return true;
+}
+
+void stream_name_show(const char *stored, char out[STREAM_NAME_SIZE]) {
+    char resolved[STREAM_NAME_SIZE];
+    size_t size = 0;
+
+    for (const char *at = stored; *at != '\0' && size < STREAM_NAME_SIZE - 1;) {
+        int byte = read_escape(at);
+
+        out[size++] = (char)(byte < 0 ? *at : byte);
+        at += byte < 0 ? 1 : 3;
+    }
+    out[size] = '\0';
+    if (!is_printable((const uint8_t *)out, size) ||
+        !stream_name_resolve(out, resolved) || strcmp(resolved, stored) != 0) {
+        (void)snprintf(out, STREAM_NAME_SIZE, "%s", stored);
+    }
+}

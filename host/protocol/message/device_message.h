@@ -1,0 +1,58 @@
+/*
+ * device_message.h: turns a device's message into rows.
+ *
+ * Module: protocol/message. A message is a number, a state such as ON, a JSON
+ * object or an array of objects. Nested members and array elements become
+ * fields such as ENERGY.Power.0.
+ */
+#ifndef QRES_DEVICE_MESSAGE_H
+#define QRES_DEVICE_MESSAGE_H
+
+#include "row_time.h"
+#include "series_builder.h"
+#include "time_zone.h"
+
+/* The settings of a stream. Zeroed are the defaults. */
+struct message_options {
+    const char *key;  /* fields that become tags: "model,id"; or NULL */
+    const char *time; /* the field with the timestamp; NULL: detect it */
+    const struct time_zone *zone; /* of timestamps without one; NULL: UTC */
+    char separator;               /* between the levels of a name; 0: '.' */
+};
+
+struct device_message {
+    struct qres_cell payload;
+    struct qres_cell key;  /* tags from its envelope; they override its own */
+    struct qres_cell name; /* of the field for a bare value; empty: "value" */
+    int64_t now_ns;        /* the time of rows without a timestamp */
+};
+
+/* Zeroed, with `options` filled in. */
+struct message_parser {
+    struct message_options options;
+    struct series_builder builder;
+    struct qres_buffer scratch;
+};
+
+/*
+ * Passes the rows of a message to `put`, and none if it is malformed. Returns 0,
+ * QRES_E_DATA if the payload is malformed or is other text, QRES_E_LIMIT,
+ * QRES_E_MEMORY, or the first error of `put`.
+ */
+int device_message_parse(struct message_parser *parser,
+                         const struct device_message *message,
+                         series_row_put *put, void *context,
+                         struct fault *fault);
+/*
+ * The same for a row of a text table: `header` and `cells` are CSV, and the
+ * options select its tags and timestamp. `message->payload` is ignored.
+ */
+int device_message_from_csv(struct message_parser *parser,
+                            const struct device_message *message,
+                            const struct qres_cell header_and_cells[2],
+                            struct series_row *row, struct fault *fault);
+/* The value of an unquoted word: a number, a Boolean, null or a string. */
+struct series_value device_message_value(struct qres_cell word);
+void message_parser_free(struct message_parser *parser);
+
+#endif

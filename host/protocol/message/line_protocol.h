@@ -1,0 +1,44 @@
+/*
+ * line_protocol.h: parses InfluxDB line protocol.
+ *
+ * Module: protocol/message.
+ */
+#ifndef QRES_LINE_PROTOCOL_H
+#define QRES_LINE_PROTOCOL_H
+
+#include "series_builder.h"
+
+/* Receives a row and its measurement. A result other than 0 is passed back. */
+typedef int measurement_put(void *context, struct qres_cell measurement,
+                            const struct series_row *row, struct fault *fault);
+
+/* Zeroed, with the first three filled in. */
+struct line_protocol {
+    int64_t now_ns;       /* the time of lines without a timestamp */
+    int64_t precision_ns; /* unit of timestamps; 0: chosen by their magnitude */
+    struct qres_cell key; /* tags that every row gets; they override its own */
+    struct series_builder builder;
+    struct qres_buffer scratch;
+};
+
+/*
+ * Removes the first line from `rest` and returns it without its ending. A quoted
+ * string may contain line breaks. Skips empty lines and comments; the result is
+ * empty at the end.
+ */
+struct qres_cell line_protocol_next(struct qres_cell *rest);
+/*
+ * Parses one line. The outputs are valid until the next call. Returns 0,
+ * QRES_E_DATA, QRES_E_LIMIT or QRES_E_MEMORY.
+ */
+int line_protocol_parse(struct line_protocol *parser, struct qres_cell line,
+                        struct qres_cell *measurement, struct series_row *row,
+                        struct fault *fault);
+/*
+ * Whether a line of unknown format is line protocol, rather than CSV, key=value
+ * pairs or prose that would also parse as such.
+ */
+bool line_protocol_detect(struct qres_cell line);
+void line_protocol_free(struct line_protocol *parser);
+
+#endif

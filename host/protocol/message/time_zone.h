@@ -1,0 +1,27 @@
+/*
+ * time_zone.h: converts local time to UTC.
+ *
+ * Module: protocol/message. No process-wide state, such as TZ, is changed.
+ */
+#ifndef QRES_TIME_ZONE_H
+#define QRES_TIME_ZONE_H
+
+#include "fault.h"
+
+struct time_zone;
+
+/*
+ * `name` is "UTC", "local", an offset such as "+02:00", or an IANA name. Returns
+ * 0, QRES_E_FOUND, QRES_E_DATA or QRES_E_MEMORY.
+ */
+int time_zone_open(struct time_zone **zone, const char *name,
+                   struct fault *fault);
+/* Seconds east of UTC at an instant. A NULL zone is UTC. */
+int32_t time_zone_offset(const struct time_zone *zone, int64_t utc_s);
+/* A local time that occurs twice is the instant nearer to `near_s`. */
+int64_t time_zone_to_utc(const struct time_zone *zone, int64_t local_s,
+                         int64_t near_s);
+/* Accepts NULL. */
+void time_zone_close(struct time_zone *zone);
+
+#endif

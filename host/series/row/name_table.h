@@ -1,0 +1,32 @@
+/*
+ * name_table.h: numbers byte strings in the order of their first appearance.
+ *
+ * Module: series/row.
+ */
+#ifndef QRES_NAME_TABLE_H
+#define QRES_NAME_TABLE_H
+
+#include "buffer.h"
+
+#define NAME_NONE UINT32_MAX
+
+/* Zeroed is empty. */
+struct name_table {
+    uint32_t count;
+    struct qres_buffer text; /* the names, each followed by a NUL byte */
+    struct qres_buffer ends; /* uint32_t [count], offsets in `text` */
+    uint32_t *slots;         /* [slot_count] number + 1; 0: free */
+    uint32_t slot_count;     /* a power of two */
+    uint64_t seed;
+};
+
+/* The number of a name, or NAME_NONE. */
+uint32_t name_table_find(const struct name_table *table, struct qres_cell name);
+/* The same, but adds a new name; NAME_NONE only without memory. */
+uint32_t name_table_add(struct name_table *table, struct qres_cell name);
+/* NUL-terminated, and valid until the next name is added. */
+struct qres_cell name_table_at(const struct name_table *table, uint32_t number);
+/* Leaves it empty. */
+void name_table_free(struct name_table *table);
+
+#endif

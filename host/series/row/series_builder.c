@@ -1,0 +1,193 @@
+/*
+ * series_builder.c: assembles a row from tags and fields in any order.
+ *
+ * Module: series/row. Spec: spec/series.md 1.
+ */
+#include "series_builder.h"
+
+#include <math.h>
+#include <stdlib.h>
+#include <string.h>
+
+void series_builder_reset(struct series_builder *builder) {
+    builder->text.size = 0;
+    builder->tags.size = 0;
+    builder->fields.size = 0;
+    builder->key.size = 0;
+    builder->fault.result = QRES_OK;
+}
+
+/* The buffer has its full size from the start, so copies never move. */
+static struct qres_cell copy_text(struct series_builder *builder,
+                                  struct qres_cell text) {
+    struct qres_buffer *all = &builder->text;
+    struct qres_cell copy = {(const uint8_t *)"", 0};
+
+    if (all->data == NULL) {
+        all->data = malloc(SERIES_ROW_SIZE_MAX);
+    }
+    if (all->data == NULL) {
+        (void)fault_code(&builder->fault, QRES_E_MEMORY);
+    } else if (text.size > SERIES_ROW_SIZE_MAX - all->size) {
+        (void)fault_set(&builder->fault, QRES_E_LIMIT,
+                        "the names and strings of a row exceed %d bytes",
+                        SERIES_ROW_SIZE_MAX);
+    } else if (text.size != 0) {
+        copy = (struct qres_cell){all->data + all->size, text.size};
+        memcpy(all->data + all->size, text.text, text.size);
+        all->size += text.size;
+    }
+    return copy;
+}
+
+static bool check_name(struct series_builder *builder, const char *kind,
+                       struct qres_cell name) {
+    if (name.size == 0 || memchr(name.text, 0, name.size) != NULL) {
+        (void)fault_set(&builder->fault, QRES_E_DATA,
+                        "a %s name is empty or contains a NUL byte", kind);
+    } else if (name.size > SERIES_NAME_MAX) {
+        (void)fault_set(&builder->fault, QRES_E_LIMIT,
+                        "a %s name has %zu bytes; the limit is %d", kind,
+                        name.size, SERIES_NAME_MAX);
+    }
+    return builder->fault.result == QRES_OK;
+}
+
+/* Keeps the tags sorted by name. */
+void series_builder_tag(struct series_builder *builder, struct qres_cell name,
+                        struct qres_cell value) {
+    struct series_tag *tags = (void *)builder->tags.data;
+    size_t count = builder->tags.size / sizeof *tags;
+    size_t at = count;
+
+    if (value.size == 0 || !check_name(builder, "tag", name)) {
+        return;
+    }
+    if (memchr(value.text, 0, value.size) != NULL) {
+        (void)fault_set(&builder->fault, QRES_E_DATA,
+                        "a tag value contains a NUL byte");
+        return;
+    }
+    while (at != 0 && series_compare_text(tags[at - 1].name, name) >= 0) {
+        at--;
+    }
+    if (at == count || series_compare_text(tags[at].name, name) != 0) {
+        if (count == SERIES_TAG_COUNT_MAX) {
+            (void)fault_set(&builder->fault, QRES_E_LIMIT,
+                            "a row has more than %d tags",
+                            SERIES_TAG_COUNT_MAX);
+            return;
+        }
+        if (qres_buffer_put(&builder->tags, NULL, sizeof *tags) != QRES_OK) {
+            (void)fault_code(&builder->fault, QRES_E_MEMORY);
+            return;
+        }
+        tags = (void *)builder->tags.data;
+        memmove(tags + at + 1, tags + at, (count - at) * sizeof *tags);
+        tags[at].name = copy_text(builder, name);
+    }
+    tags[at].value = copy_text(builder, value);
+}
+
+void series_builder_key(struct series_builder *builder, struct qres_cell key) {
+    struct series_key_reader reader;
+    struct series_tag tag;
+
+    reader.rest = key;
+    while (series_key_next(&reader, &tag)) {
+        series_builder_tag(builder, tag.name, tag.value);
+    }
+}
+
+void series_builder_field(struct series_builder *builder, struct qres_cell name,
+                          struct series_value value) {
+    struct series_field *fields = (void *)builder->fields.data;
+    size_t count = builder->fields.size / sizeof *fields;
+    struct series_field field = {.value = value};
+
+    if (!check_name(builder, "field", name)) {
+        return;
+    }
+    if (value.type == SERIES_STRING) {
+        field.value.text = copy_text(builder, value.text);
+    } else if (value.type == SERIES_FLOAT && isnan(value.real)) {
+        field.value.type = SERIES_NULL;
+    }
+    for (size_t i = 0; i < count; i++) {
+        if (fields[i].name.size == name.size &&
+            memcmp(fields[i].name.text, name.text, name.size) == 0) {
+            fields[i].value = field.value;
+            return;
+        }
+    }
+    field.name = copy_text(builder, name);
+    if (count == SERIES_FIELD_COUNT_MAX) {
+        (void)fault_set(&builder->fault, QRES_E_LIMIT,
+                        "a row has more than %d fields",
+                        SERIES_FIELD_COUNT_MAX);
+    } else if (qres_buffer_put(&builder->fields, &field, sizeof field) !=
+               QRES_OK) {
+        (void)fault_code(&builder->fault, QRES_E_MEMORY);
+    }
+}
+
+static uint8_t *put_escaped(uint8_t *out, struct qres_cell text, uint8_t end) {
+    for (size_t i = 0; i < text.size; i++) {
+        uint8_t byte = text.text[i];
+
+        if (byte == '\\' || byte == ',' || byte == '=') {
+            *out++ = '\\';
+        }
+        *out++ = byte;
+    }
+    *out = end;
+    return out + 1;
+}
+
+static int join_tags(struct series_builder *builder) {
+    const struct series_tag *tags = (void *)builder->tags.data;
+    size_t count = builder->tags.size / sizeof *tags;
+    struct qres_buffer *key = &builder->key;
+
+    key->size = 0;
+    for (size_t i = 0; i < count; i++) {
+        size_t start = key->size;
+        uint8_t *out;
+
+        if (qres_buffer_put(key, NULL,
+                            2 * (tags[i].name.size + tags[i].value.size + 1)) !=
+            QRES_OK) {
+            return fault_code(&builder->fault, QRES_E_MEMORY);
+        }
+        out = put_escaped(key->data + start, tags[i].name, '=');
+        key->size = (size_t)(put_escaped(out, tags[i].value, ',') - key->data);
+    }
+    key->size -= count != 0; /* the last comma */
+    return key->size <= SERIES_KEY_MAX
+               ? QRES_OK
+               : fault_set(&builder->fault, QRES_E_LIMIT,
+                           "the tags of a row exceed %d bytes", SERIES_KEY_MAX);
+}
+
+int series_builder_finish(struct series_builder *builder,
+                          struct series_row *row, struct fault *fault) {
+    if (builder->fields.size == 0) {
+        (void)fault_set(&builder->fault, QRES_E_DATA, "a row has no field");
+    }
+    if (builder->fault.result != QRES_OK || join_tags(builder) != QRES_OK) {
+        return fault_set(fault, builder->fault.result, "%s",
+                         builder->fault.reason);
+    }
+    row->key = (struct qres_cell){builder->key.data, builder->key.size};
+    row->fields = (void *)builder->fields.data;
+    row->field_count = builder->fields.size / sizeof *row->fields;
+    return QRES_OK;
+}
+
+void series_builder_free(struct series_builder *builder) {
+    free(builder->text.data);
+    qres_buffer_free(&builder->tags);
+    qres_buffer_free(&builder->fields);
+    qres_buffer_free(&builder->key);
+    *builder = (struct series_builder){0};
+}

@@ -1,0 +1,68 @@
+/*
+ * series_row.c: reads and compares keys.
+ *
+ * Module: series/row. Spec: spec/series.md 1.
+ */
+#include "series_row.h"
+
+#include <string.h>
+
+int series_compare_text(struct qres_cell a, struct qres_cell b) {
+    size_t common = a.size < b.size ? a.size : b.size;
+    int order = common == 0 ? 0 : memcmp(a.text, b.text, common);
+
+    return order != 0 ? order : (a.size > b.size) - (a.size < b.size);
+}
+
+/* Consumes `rest` through the first unescaped `end`. */
+static struct qres_cell unescape_until(struct qres_cell *rest, uint8_t end,
+                                       uint8_t *out, size_t out_size) {
+    size_t size = 0;
+    size_t at = 0;
+
+    for (; at < rest->size && rest->text[at] != end; at++) {
+        at += rest->text[at] == '\\' && at + 1 < rest->size;
+        if (size < out_size) {
+            out[size++] = rest->text[at];
+        }
+    }
+    at += at < rest->size;
+    rest->text += at;
+    rest->size -= at;
+    return (struct qres_cell){out, size};
+}
+
+bool series_key_next(struct series_key_reader *reader, struct series_tag *tag) {
+    if (reader->rest.size == 0) {
+        return false;
+    }
+    tag->name =
+        unescape_until(&reader->rest, '=', reader->text, sizeof reader->text);
+    tag->value =
+        unescape_until(&reader->rest, ',', reader->text + tag->name.size,
+                       sizeof reader->text - tag->name.size);
+    return true;
+}
+
+static bool has_tag(struct qres_cell key, const struct series_tag *wanted) {
+    struct series_key_reader reader;
+    struct series_tag tag;
+
+    reader.rest = key;
+    while (series_key_next(&reader, &tag)) {
+        if (series_compare_text(tag.name, wanted->name) == 0) {
+            return series_compare_text(tag.value, wanted->value) == 0;
+        }
+    }
+    return wanted->value.size == 0;
+}
+
+bool series_key_matches(struct qres_cell key, const struct series_tag *tags,
+                        size_t tag_count) {
+    for (size_t i = 0; i < tag_count; i++) {
+        if (!has_tag(key, &tags[i])) {
+            return false;
+        }
+    }
+    return true;
+}

@@ -1,0 +1,351 @@
+/*
+ * segment_list.c: the names of a stream's segments.
+ *
+ * Module: series/store. Spec: spec/series.md 3.1.
+ */
+#include "segment_list.h"
+
+#include <dirent.h>
+#include <errno.h>
+#include <fcntl.h>
+#include <inttypes.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/file.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include "folder.h"
+#include "number.h"
+
+#define DAY_S       86400
+#define MARKER      "sequence-"
+#define LIST_TRIES  100
+#define WRITER_LOCK "write.lock"
+
+static char *join_path(const char *directory, const char *name) {
+    size_t size = strlen(directory) + strlen(name) + 2;
+    char *path = malloc(size);
+
+    if (path != NULL) {
+        (void)snprintf(path, size, "%s/%s", directory, name);
+    }
+    return path;
+}
+
+char *segment_directory(const char *state, const char *stream) {
+    size_t size = strlen(state) + strlen(stream) + sizeof "/archive//series";
+    char *path = malloc(size);
+
+    if (path != NULL) {
+        (void)snprintf(path, size, "%s/archive/%s/series", state, stream);
+    }
+    return path;
+}
+
+static void format_name(const struct segment *segment,
+                        char name[SEGMENT_NAME_SIZE]) {
+    (void)snprintf(name, SEGMENT_NAME_SIZE,
+                   "%08" PRIu32 "-%08" PRIu32 "_%" PRIu64 "-%" PRIu64
+                   "_%08" PRIu32 ".qres",
+                   segment->first_day, segment->last_day,
+                   segment->first_sequence, segment->end_sequence,
+                   segment->arrival_day);
+}
+
+/* Only the name that format_name() gives is that of a segment. */
+static bool parse_name(const char *name, struct segment *segment) {
+    char again[SEGMENT_NAME_SIZE];
+    uint64_t numbers[5] = {0};
+    const char *at = name;
+
+    for (size_t i = 0; i < 5 && *at != '\0'; i++) {
+        char *end;
+
+        numbers[i] = strtoull(at, &end, 10);
+        at = end + (*end != '\0');
+    }
+    *segment = (struct segment){.first_day = (uint32_t)numbers[0],
+                                .last_day = (uint32_t)numbers[1],
+                                .first_sequence = numbers[2],
+                                .end_sequence = numbers[3],
+                                .arrival_day = (uint32_t)numbers[4]};
+    format_name(segment, again);
+    return strcmp(name, again) == 0 &&
+           segment->first_sequence < segment->end_sequence &&
+           segment->first_day <= segment->last_day &&
+           segment_month(segment->first_day) ==
+               segment_month(segment->last_day);
+}
+
+char *segment_path(const struct segment_list *list,
+                   const struct segment *segment) {
+    char name[SEGMENT_NAME_SIZE];
+
+    format_name(segment, name);
+    return join_path(list->directory, name);
+}
+
+uint32_t segment_day(int64_t time_s) {
+    int date[3] = {9999, 12, 31};
+
+    (void)qres_timestamp_date(time_s / DAY_S - (time_s % DAY_S < 0), date);
+    return (uint32_t)(date[0] * 10000 + date[1] * 100 + date[2]);
+}
+
+int64_t segment_day_start(uint32_t day) {
+    return DAY_S * qres_timestamp_days((int)(day / 10000),
+                                       (int)(day / 100 % 100),
+                                       (int)(day % 100));
+}
+
+/* ---- listing ------------------------------------------------------------ */
+
+/* A segment comes before those that it replaces. */
+static int compare_segments(const void *left, const void *right) {
+    const struct segment *a = left;
+    const struct segment *b = right;
+
+    if (segment_month(a->first_day) != segment_month(b->first_day)) {
+        return a->first_day < b->first_day ? -1 : 1;
+    }
+    if (a->first_sequence != b->first_sequence) {
+        return a->first_sequence < b->first_sequence ? -1 : 1;
+    }
+    if (a->end_sequence != b->end_sequence) {
+        return a->end_sequence > b->end_sequence ? -1 : 1;
+    }
+    return (a->arrival_day < b->arrival_day) -
+           (a->arrival_day > b->arrival_day);
+}
+
+static void drop_replaced(struct segment_list *list) {
+    size_t kept = 0;
+
+    if (list->count != 0) {
+        qsort(list->segments, list->count, sizeof *list->segments,
+              compare_segments);
+    }
+    for (size_t i = 0; i < list->count; i++) {
+        const struct segment *segment = &list->segments[i];
+        const struct segment *last = &list->segments[kept - (kept != 0)];
+
+        if (kept != 0 &&
+            segment_month(last->first_day) ==
+                segment_month(segment->first_day) &&
+            segment->end_sequence <= last->end_sequence) {
+            list->has_leftovers = true;
+        } else {
+            list->segments[kept++] = *segment;
+        }
+    }
+    list->count = kept;
+}
+
+static uint64_t read_marker(const char *name) {
+    return strncmp(name, MARKER, strlen(MARKER)) == 0
+               ? strtoull(name + strlen(MARKER), NULL, 10)
+               : 0;
+}
+
+static bool is_temporary(const char *name) {
+    return name[0] == '.' && strstr(name, ".qres") != NULL;
+}
+
+static int read_entries(struct segment_list *list, DIR *entries,
+                        struct qres_buffer *found, struct fault *fault) {
+    const struct dirent *entry;
+
+    found->size = 0;
+    rewinddir(entries);
+    while (errno = 0, (entry = readdir(entries)) != NULL) {
+        uint64_t end = read_marker(entry->d_name);
+        struct segment segment;
+        struct stat facts;
+
+        list->has_leftovers |= is_temporary(entry->d_name);
+        if (parse_name(entry->d_name, &segment)) {
+            end = segment.end_sequence;
+            if (fstatat(dirfd(entries), entry->d_name, &facts, 0) == 0) {
+                segment.size = (uint64_t)facts.st_size;
+            }
+            if (qres_buffer_put(found, &segment, sizeof segment) != QRES_OK) {
+                return fault_code(fault, QRES_E_MEMORY);
+            }
+        }
+        list->end_sequence =
+            end > list->end_sequence ? end : list->end_sequence;
+    }
+    return errno == 0 ? QRES_OK
+                      : fault_system(fault, "cannot list the series files");
+}
+
+static bool have_same_names(const struct qres_buffer *a,
+                            const struct qres_buffer *b) {
+    const struct segment *first = (const void *)a->data;
+    const struct segment *second = (const void *)b->data;
+    bool is_same = a->size == b->size;
+
+    for (size_t i = 0; i < a->size / sizeof *first && is_same; i++) {
+        is_same = compare_segments(&first[i], &second[i]) == 0;
+    }
+    return is_same;
+}
+
+/*
+ * A listing during compaction can miss both the new segment and an old one, so
+ * it is repeated until two agree.
+ */
+static int read_steadily(struct segment_list *list, DIR *entries,
+                         struct fault *fault) {
+    struct qres_buffer found[2] = {{0}, {0}};
+    bool is_steady = false;
+    int result = QRES_OK;
+
+    for (unsigned i = 0; i < LIST_TRIES && result == QRES_OK && !is_steady;
+         i++) {
+        result = read_entries(list, entries, &found[i % 2], fault);
+        is_steady = i != 0 && have_same_names(&found[0], &found[1]);
+    }
+    qres_buffer_free(&found[1]);
+    list->segments = (void *)found[0].data;
+    list->count = found[0].size / sizeof *list->segments;
+    return result == QRES_OK && !is_steady
+               ? fault_set(fault, QRES_E_IO,
+                           "the series files keep changing; try again")
+               : result;
+}
+
+int segment_list_read(struct segment_list *list, const char *state,
+                      const char *stream, struct fault *fault) {
+    DIR *entries;
+    int result;
+
+    *list =
+        (struct segment_list){.directory = segment_directory(state, stream)};
+    if (list->directory == NULL) {
+        return fault_code(fault, QRES_E_MEMORY);
+    }
+    entries = opendir(list->directory);
+    if (entries == NULL) {
+        return errno == ENOENT || errno == ENOTDIR
+                   ? QRES_OK
+                   : fault_system(fault, "cannot list the series files");
+    }
+    result = read_steadily(list, entries, fault);
+    (void)closedir(entries);
+    drop_replaced(list);
+    return result;
+}
+
+uint64_t segment_list_stored(const struct segment_list *list, uint32_t month) {
+    size_t low = 0;
+    size_t high = list->count;
+
+    while (low < high) {
+        size_t middle = low + (high - low) / 2;
+
+        if (segment_month(list->segments[middle].first_day) <= month) {
+            low = middle + 1;
+        } else {
+            high = middle;
+        }
+    }
+    return low != 0 && segment_month(list->segments[low - 1].first_day) == month
+               ? list->segments[low - 1].end_sequence
+               : 0;
+}
+
+void segment_list_free(struct segment_list *list) {
+    free(list->directory);
+    free(list->segments);
+    *list = (struct segment_list){0};
+}
+
+/* ---- changing ----------------------------------------------------------- */
+
+static void remove_leftovers(const struct segment_list *list) {
+    DIR *entries = opendir(list->directory);
+    const struct dirent *entry;
+
+    while (entries != NULL && (entry = readdir(entries)) != NULL) {
+        struct segment segment;
+
+        if (is_temporary(entry->d_name) ||
+            (parse_name(entry->d_name, &segment) &&
+             bsearch(&segment, list->segments, list->count, sizeof segment,
+                     compare_segments) == NULL)) {
+            (void)unlinkat(dirfd(entries), entry->d_name, 0);
+        }
+    }
+    if (entries != NULL) {
+        (void)closedir(entries);
+    }
+}
+
+int segment_list_lock(struct segment_list *list, int *lock, const char *state,
+                      const char *stream, struct fault *fault) {
+    char *directory = segment_directory(state, stream);
+    char *path = directory == NULL ? NULL : join_path(directory, WRITER_LOCK);
+    int result = path == NULL ? fault_code(fault, QRES_E_MEMORY) : QRES_OK;
+
+    *list = (struct segment_list){0};
+    *lock = path == NULL ? -1 : open(path, O_RDWR | O_CREAT | O_CLOEXEC, 0666);
+    if (result == QRES_OK && (*lock < 0 || flock(*lock, LOCK_EX) != 0)) {
+        result = fault_system(fault, "cannot lock the series files");
+    }
+    /* The last writer may have ended before it synced a new name. */
+    if (result == QRES_OK) {
+        result = folder_keep(path, fault);
+    }
+    if (result == QRES_OK) {
+        result = segment_list_read(list, state, stream, fault);
+    }
+    if (result == QRES_OK && list->has_leftovers) {
+        remove_leftovers(list);
+    }
+    free(path);
+    free(directory);
+    return result;
+}
+
+/* Leaves an empty file whose name has the sequence, and removes older ones. */
+static int put_marker(const struct segment_list *list, struct fault *fault) {
+    DIR *entries = opendir(list->directory);
+    char name[SEGMENT_NAME_SIZE];
+    const struct dirent *entry;
+    int result = QRES_OK;
+    int file;
+
+    if (entries == NULL) {
+        return fault_system(fault, "cannot list the series files");
+    }
+    (void)snprintf(name, sizeof name, MARKER "%" PRIu64, list->end_sequence);
+    file = openat(dirfd(entries), name, O_WRONLY | O_CREAT | O_CLOEXEC, 0666);
+    if (file < 0 || close(file) != 0 || folder_sync_file(dirfd(entries)) != 0) {
+        result = fault_system(fault, "cannot save the arrival sequence");
+    }
+    while (result == QRES_OK && (entry = readdir(entries)) != NULL) {
+        if (read_marker(entry->d_name) - 1 < list->end_sequence - 1) {
+            (void)unlinkat(dirfd(entries), entry->d_name, 0);
+        }
+    }
+    (void)closedir(entries);
+    return result;
+}
+
+int segment_list_delete(const struct segment_list *list,
+                        const struct segment *segment, struct fault *fault) {
+    char *path = segment_path(list, segment);
+    int result = path == NULL ? fault_code(fault, QRES_E_MEMORY) : QRES_OK;
+
+    if (result == QRES_OK && segment->end_sequence == list->end_sequence) {
+        result = put_marker(list, fault);
+    }
+    if (result == QRES_OK && unlink(path) != 0) {
+        result = fault_system(fault, "cannot delete a series file");
+    }
+    free(path);
+    return result;
+}

@@ -1,0 +1,53 @@
+/*
+ * series_store.h: keeps the series of a stream in immutable .qres files.
+ *
+ * Module: series/store. Spec: spec/series.md. Rows are durable once they are in
+ * a recorder's write-ahead log (shared_log.h). A checkpoint sorts them into
+ * segments in STATE/archive/STREAM/series, and compaction merges segments.
+ */
+#ifndef QRES_SERIES_STORE_H
+#define QRES_SERIES_STORE_H
+
+#include "series_row.h"
+
+/* The right to number the rows of a stream, which one process has at a time. */
+struct series_claim {
+    int lock;
+    uint64_t next_sequence; /* the holder advances it */
+};
+
+/*
+ * Creates the stream if needed. Returns 0, or QRES_E_IO if another recorder has
+ * the claim or the directory cannot be written.
+ */
+int series_claim_open(struct series_claim *claim, const char *state,
+                      const char *stream, struct fault *fault);
+void series_claim_close(struct series_claim *claim);
+/* How many rows a stream ever received, logged ones included; 0 if none. */
+int series_store_count(const char *state, const char *stream, uint64_t *count,
+                       struct fault *fault);
+/* Whether a stream has ever been claimed. */
+bool series_store_exists(const char *state, const char *stream);
+
+/*
+ * Stores every series row of the write-ahead logs in `state` that no segment
+ * has yet. On success the segments are durable. It may be repeated after a
+ * crash or an error. It needs several times the size of the logs in memory.
+ */
+int series_store_checkpoint(const char *state, struct fault *fault);
+
+/* The limits of retention, which a merged segment must not outlive by much. */
+struct series_compaction {
+    int64_t now_s;
+    unsigned keep_days; /* 0: no limit */
+    uint64_t keep_size; /* 0: no limit */
+    uint64_t before;    /* out: bytes of the segments that were merged */
+    uint64_t after;     /* out: bytes of those that replace them */
+};
+
+/* Merges segments. A crash leaves either the old ones or the new one. */
+int series_store_compact(const char *state, const char *stream,
+                         struct series_compaction *compaction,
+                         struct fault *fault);
+
+#endif
