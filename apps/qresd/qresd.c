@@ -69,7 +69,9 @@ static void is_signalled(uv_signal_t *handle, int number) {
         recorder->is_again = false;
         recorder_stop(recorder);
     }
-    recorder->is_stopped = recorder->is_ending || recorder->sources[0].is_over;
+    recorder->is_stopped =
+        recorder->is_ending ||
+        (recorder->set.count != 0 && recorder->set.sources[0].is_over);
 }
 
 static int begin(struct recorder *recorder) {
@@ -119,9 +121,10 @@ static int record(struct recorder *recorder) {
     (void)uv_run(&recorder->loop, UV_RUN_DEFAULT);
     return bad != 0 ? QRESD_EXIT_IO
            : recorder->is_test
-               ? run_result_of_test(recorder->sources, recorder->settings.count,
+               ? run_result_of_test(recorder->set.sources,
+                                    recorder->settings.count,
                                     recorder->is_stopped)
-               : run_result_say(recorder->sources, recorder->settings.count);
+               : run_result_say(recorder->set.sources, recorder->set.count);
 }
 
 /* Does what the options ask for, other than recording. */

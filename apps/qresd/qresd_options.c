@@ -10,6 +10,7 @@
 #include "cli_parse.h"
 #include "hook.h"
 #include "presets.h"
+#include "setting_keys.h"
 #include "settings_address.h"
 #include "source_table.h"
 
@@ -121,6 +122,25 @@ static const struct cli_option qresd_option_table[] = {
      "reject HTTP requests that post rows, or start or stop the node (default: "
      "no)",
      SETTING},
+    {"key", "STREAM=FIELDS", NULL,
+     "fields that identify a device, such as model,id; they become tags",
+     SETTING},
+    {"time", "STREAM=FIELD", NULL,
+     "field that contains the timestamp (default: detect it)", SETTING},
+    {"time-zone", "STREAM=ZONE", NULL,
+     "time zone of timestamps that lack one: Europe/Berlin, +02:00 or local "
+     "(default: UTC)",
+     SETTING},
+    {"influx", "yes|no", "yes no",
+     "accept InfluxDB line protocol at /write and /api/v2/write; requires "
+     "--http (default: no)",
+     SETTING},
+    {"max-streams", "N", NULL,
+     "limit on the streams that line protocol creates (default: 1000)",
+     SETTING},
+    {"max-series", "N", NULL,
+     "limit on active series, each one field of one device (default: 100000)",
+     SETTING},
     {"config", "FILE", NULL,
      "read options from FILE as KEY = VALUE lines, with one [stream NAME] "
      "section per stream",
@@ -164,6 +184,12 @@ static bool store_source(struct settings *settings,
     return is_valid;
 }
 
+static bool is_stream_text(const char *name) {
+    const struct setting_key *key = setting_key_find(name);
+
+    return key != NULL && key->is_of_stream && key->is_text;
+}
+
 static bool store_setting(void *target, const struct cli_option *option,
                           const char *value, char message[CLI_MESSAGE_SIZE]) {
     struct qresd_options *options = target;
@@ -175,7 +201,7 @@ static bool store_setting(void *target, const struct cli_option *option,
         options->config = value;
         return settings_read(options->settings, value, message);
     }
-    if (type != NULL && type->has_place) {
+    if (type != NULL ? type->has_place : is_stream_text(key)) {
         return store_source(options->settings, option, value, message);
     }
     if (type != NULL || strcmp(key, "by-name") == 0) {
@@ -311,7 +337,8 @@ static bool complete_settings(const struct qresd_options *options,
                               char reason[REASON_SIZE]) {
     struct settings *settings = options->settings;
     /* Presets can be shown before there is anything to record. */
-    bool is_empty = settings->count == 0 && settings->join_count == 0;
+    bool is_empty =
+        settings->count == 0 && settings->join_count == 0 && !settings->influx;
 
     if (!presets_apply(settings, reason)) {
         return false;

@@ -16,8 +16,11 @@
 #include "source_type.h"
 #include "terms.h"
 
-#define STREAMS_MOST 200 /* four open files each, of 1,024 */
-#define JOINS_MOST   2   /* a swarm, and a neighbourhood */
+#define STREAMS_MOST 1000 /* in the configuration */
+#define JOINS_MOST   2    /* a swarm, and a neighbourhood */
+
+#define MAX_STREAMS_DEFAULT 1000 /* that measurements create */
+#define MAX_SERIES_DEFAULT  100000
 
 /* Of members, unless said. */
 #define LISTEN_PORT "7300"
@@ -32,7 +35,10 @@ struct stream_setting {
     char *place;                    /* file, or address and port; or NULL */
     const struct source_type *type; /* NULL: none yet */
     bool by_name;                   /* lines begin with names, see lines.h */
-    bool was_truncated;             /* its name, by release 0.3 */
+    char *key;          /* fields that are tags, as "model,id"; or NULL */
+    char *time;         /* the field with the timestamp; or NULL */
+    char *time_zone;    /* of timestamps without one; or NULL */
+    bool was_truncated; /* its name, by release 0.3 */
     /* "home/north" is named home.north, and is part north of table home. */
     const char *part; /* in `name`; or NULL */
     size_t table;     /* its index, where there is a part */
@@ -45,7 +51,7 @@ struct setting_origin {
     unsigned line;
 };
 
-#define SETTING_KEYS 32 /* bits of `seen` */
+#define SETTING_KEYS 64 /* bits of `seen` */
 
 /* Zeroed but for `source_types`, it has the defaults. */
 struct settings {
@@ -72,10 +78,13 @@ struct settings {
     char *preset;        /* a name that presets_know; or NULL */
     bool token_always;   /* HTTP wants a token from this machine, too */
     bool http_read_only; /* and changes nothing */
+    bool influx;         /* HTTP accepts InfluxDB writes */
     uint64_t keep_size;
     unsigned keep_days;
     unsigned watch_days;          /* see settings_watch_days */
-    unsigned seen;                /* keys outside streams, a bit each */
+    unsigned max_streams;         /* 0: MAX_STREAMS_DEFAULT */
+    unsigned max_series;          /* 0: MAX_SERIES_DEFAULT */
+    uint64_t seen;                /* keys outside streams, a bit each */
     struct setting_origin origin; /* of keys that are put from now on */
     struct setting_origin origins[SETTING_KEYS];
     char warnings[SETTINGS_WARNINGS_MAX][REASON_SIZE]; /* the first ones */

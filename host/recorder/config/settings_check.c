@@ -79,7 +79,8 @@ static bool check_http(const struct settings *settings,
 }
 
 bool settings_check(const struct settings *settings, char reason[REASON_SIZE]) {
-    if (settings->count == 0 && settings->join_count == 0) {
+    if (settings->count == 0 && settings->join_count == 0 &&
+        !settings->influx) {
         return refuse(reason, "nothing to record: add a source with --stdin, "
                               "--follow, --udp or --post");
     }

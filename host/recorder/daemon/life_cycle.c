@@ -7,16 +7,12 @@
 
 #include <stdlib.h>
 
-#include "parts.h"
-
 #define TICK_MS    1000
 #define LAST_TICKS 5 /* for a disk that is full when all is over */
 
 void recorder_stop(struct recorder *recorder) {
     recorder->is_ending = true;
-    for (size_t i = 0; i < recorder->settings.count; i++) {
-        source_close(&recorder->sources[i]);
-    }
+    source_set_close(&recorder->set);
 }
 
 /*
@@ -25,7 +21,7 @@ void recorder_stop(struct recorder *recorder) {
  */
 void recorder_reload(struct recorder *recorder) {
     for (size_t i = 0; i < recorder->settings.count; i++) {
-        const struct source *source = &recorder->sources[i];
+        const struct source *source = &recorder->set.sources[i];
 
         if (source->type->can_restart != NULL &&
             !source->type->can_restart(source)) {
@@ -36,7 +32,7 @@ void recorder_reload(struct recorder *recorder) {
     if (recorder->is_again) {
         news("reloading the configuration");
         for (size_t i = 0; i < recorder->settings.count; i++) {
-            struct source *source = &recorder->sources[i];
+            struct source *source = &recorder->set.sources[i];
 
             if (source->type->hand_over != NULL) {
                 source->type->hand_over(source);
@@ -106,11 +102,22 @@ static void share_forecast(struct recorder *recorder, bool is_behind) {
     forecast_sharing_tick(&recorder->forecast, &config);
 }
 
+/* A node without streams, or an InfluxDB endpoint, runs until it is stopped. */
+static bool has_input_ended(const struct recorder *recorder) {
+    const struct settings *settings = &recorder->settings;
+    bool has_ended =
+        recorder->is_test || (settings->count != 0 && !settings->influx);
+
+    for (size_t i = 0; i < settings->count && has_ended; i++) {
+        has_ended = recorder->set.sources[i].is_over;
+    }
+    return has_ended;
+}
+
 static void is_second(uv_timer_t *timer) {
     struct recorder *recorder = timer->data;
-    /* A node without streams goes on until it is stopped. */
-    bool is_over = recorder->settings.count != 0 || recorder->is_ending;
-    bool is_done = is_over;
+    bool is_over = recorder->is_ending;
+    bool is_done = true;
     bool is_failing = false;
     bool is_behind = false;
     bool was_busy = false; /* a slow attempt is not a failed one */
@@ -120,19 +127,25 @@ static void is_second(uv_timer_t *timer) {
     if (!recorder->is_test) {
         tending_trim(&recorder->tending, &recorder->settings, recorder->state);
     }
-    for (size_t i = 0; i < recorder->settings.count; i++) {
-        was_busy |= recorder->sources[i].stream.is_busy;
-        if (recorder->sources[i].part == NULL) { /* a table ticks its parts */
-            source_tick(&recorder->sources[i]);
+    source_set_tick(&recorder->set);
+    for (size_t i = 0; i < recorder->set.count; i++) {
+        was_busy |= recorder->set.sources[i].stream.is_busy;
+        if (recorder->set.sources[i].part ==
+            NULL) { /* a table ticks its parts */
+            source_tick(&recorder->set.sources[i]);
         }
-        is_over &= recorder->sources[i].is_over;
-        is_done &= source_is_done(&recorder->sources[i]);
-        is_failing |= recorder->sources[i].stream.is_failing;
-        is_behind |= source_is_behind(&recorder->sources[i]);
+        is_done &= source_is_done(&recorder->set.sources[i]);
+        is_failing |= recorder->set.sources[i].stream.is_failing;
+        is_behind |= source_is_behind(&recorder->set.sources[i]);
     }
+    if (!is_over && has_input_ended(recorder)) {
+        source_set_close(&recorder->set);
+        is_over = true;
+    }
+    is_done &= is_over;
     recorder->last_ticks += is_over && is_failing && !was_busy;
     if (!is_over && !recorder->is_test && !is_behind &&
-        recorder->settings.count != 0) {
+        (recorder->settings.count != 0 || recorder->settings.influx)) {
         tending_tick(&recorder->tending);
     }
     share_forecast(recorder, is_behind || is_over);
@@ -161,34 +174,23 @@ int recorder_start_timer(struct recorder *recorder) {
     return bad != 0 ? bad : uv_timer_start(&recorder->timer, is_second, 100, 0);
 }
 
-/* Every source is initialised, so that all can be closed after a failure. */
+static int attach_sinks(void *context, struct stream *stream) {
+    return sink_table_attach(stream, context);
+}
+
 static bool init_sources(struct recorder *recorder) {
-    const struct settings *settings = &recorder->settings;
-    struct source *sources = recorder->sources;
-    bool has_memory = true;
-
-    for (size_t i = 0; i < settings->count; i++) {
-        const struct stream_config config = {.name = settings->streams[i].name,
-                                             .state = recorder->state,
-                                             .hook = &recorder->hook,
-                                             .is_test = recorder->is_test};
-
-        has_memory &= source_init(&sources[i], &settings->streams[i],
-                                  &config) == QRES_OK &&
-                      sink_table_attach(&sources[i].stream,
-                                        &recorder->sink_context) == QRES_OK;
-    }
-    for (size_t i = settings->count; i-- > 0 && has_memory;) {
-        const struct stream_setting *setting = &settings->streams[i];
-
-        has_memory = setting->part == NULL ||
-                     parts_add(&sources[setting->table], &sources[i],
-                               setting->part) == QRES_OK;
-    }
-    if (!has_memory) {
+    recorder->set =
+        (struct source_set){.settings = &recorder->settings,
+                            .config = {.state = recorder->state,
+                                       .hook = &recorder->hook,
+                                       .is_test = recorder->is_test},
+                            .attach = attach_sinks,
+                            .context = &recorder->sink_context};
+    if (source_set_init(&recorder->set) != QRES_OK) {
         news("out of memory");
+        return false;
     }
-    return has_memory;
+    return true;
 }
 
 static bool open_web(struct recorder *recorder) {
@@ -212,7 +214,7 @@ int recorder_open(struct recorder *recorder) {
     recorder->sink_context.settings = &recorder->settings;
     bad = !init_sources(recorder);
     for (size_t i = 0; i < recorder->settings.count && bad == 0; i++) {
-        bad = source_open(&recorder->sources[i]);
+        bad = source_open(&recorder->set.sources[i]);
     }
     if (bad == 0 && recorder->settings.join_count != 0 && !recorder->is_test) {
         bad = !join_swarm(recorder);
@@ -220,8 +222,7 @@ int recorder_open(struct recorder *recorder) {
     if (bad != 0) {
         recorder_stop(recorder);
     } else if (!recorder->is_test) {
-        recorder->status.sources = recorder->sources;
-        recorder->status.count = recorder->settings.count;
+        recorder->status.set = &recorder->set;
         recorder->status.tending = &recorder->tending;
         status_open(&recorder->status, &recorder->loop, recorder->state);
         news("recording to %s", recorder->state);
@@ -234,9 +235,7 @@ int recorder_open(struct recorder *recorder) {
 }
 
 void recorder_close(struct recorder *recorder) {
-    for (size_t i = 0; i < recorder->settings.count; i++) {
-        source_free(&recorder->sources[i], !recorder->is_stopped);
-    }
+    source_set_free(&recorder->set, !recorder->is_stopped);
     membership_free(recorder->membership);
     web_free(recorder->web);
     (void)uv_loop_close(&recorder->loop);

@@ -8,14 +8,14 @@
 
 #include "forecast_sharing.h"
 #include "sink_table.h"
-#include "source.h"
+#include "source_set.h"
 #include "status.h"
 #include "tending.h"
 #include "web.h"
 
 struct recorder {
     struct settings settings;
-    struct source sources[STREAMS_MOST];
+    struct source_set set;
     uv_loop_t loop;
     uv_timer_t timer;
     struct status status;

@@ -85,8 +85,8 @@ static void write_stream(const struct status *status,
 
 void status_write_streams(const struct status *status, struct json *json) {
     json_open(json, "streams", '[');
-    for (size_t i = 0; i < status->count; i++) {
-        write_stream(status, &status->sources[i].stream, json);
+    for (size_t i = 0; i < status->set->count; i++) {
+        write_stream(status, &status->set->sources[i].stream, json);
     }
     json_close(json, ']');
 }
@@ -133,11 +133,11 @@ char *status_text(struct status *status, uint64_t stamp) {
 bool status_writes(const struct status *status, char reason[STATUS_REASON]) {
     struct statvfs disk;
 
-    for (size_t i = 0; i < status->count; i++) {
-        if (status->sources[i].stream.is_failing) {
+    for (size_t i = 0; i < status->set->count; i++) {
+        if (status->set->sources[i].stream.is_failing) {
             (void)snprintf(reason, STATUS_REASON, "%s: %s",
-                           status->sources[i].stream.config.name,
-                           status->sources[i].stream.failure.reason);
+                           status->set->sources[i].stream.config.name,
+                           status->set->sources[i].stream.failure.reason);
             return false;
         }
     }

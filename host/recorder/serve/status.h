@@ -11,7 +11,7 @@
 
 #include "membership.h"
 #include "process_load.h"
-#include "source.h"
+#include "source_set.h"
 #include "tending.h"
 #include "json_writer.h"
 
@@ -19,8 +19,7 @@
 
 struct status {
     const char *state; /* folder */
-    struct source *sources;
-    size_t count;
+    struct source_set *set;
     const struct tending *tending;
     struct membership *membership; /* or NULL */
     struct process_load load;

@@ -105,8 +105,8 @@ static void write_streams(const struct status *status, FILE *out) {
         const struct stream_metric *metric = &stream_metrics[i];
 
         metric_begin(out, metric->name, metric->type, metric->help);
-        for (size_t k = 0; k < status->count; k++) {
-            const struct stream *stream = &status->sources[k].stream;
+        for (size_t k = 0; k < status->set->count; k++) {
+            const struct stream *stream = &status->set->sources[k].stream;
             struct metric_label label = {"stream", stream->config.name,
                                          strlen(stream->config.name)};
             double value;
@@ -132,8 +132,8 @@ static void write_regimes(const struct status *status, FILE *out) {
     metric_begin(out, name, "gauge",
                  "Regime of the column: 0 calm, 1 prestorm, 2 storm (anomaly), "
                  "3 adapting.");
-    for (size_t i = 0; i < status->count; i++) {
-        const struct stream *stream = &status->sources[i].stream;
+    for (size_t i = 0; i < status->set->count; i++) {
+        const struct stream *stream = &status->set->sources[i].stream;
         const struct gauges *gauges = monitor_sink_gauges(stream);
         struct unique_names columns = web_column_names(gauges);
 

@@ -177,8 +177,8 @@ void web_write_stats(struct web *web, struct json *json) {
     unsigned long long safe = 0;
     struct archive_gain gain = {0};
 
-    for (size_t i = 0; i < status->count; i++) {
-        const struct stream *stream = &status->sources[i].stream;
+    for (size_t i = 0; i < status->set->count; i++) {
+        const struct stream *stream = &status->set->sources[i].stream;
 
         if (stream->table == NULL) { /* what parts have is in their table */
             read += stream->stats.read[STREAM_ROWS];
@@ -244,11 +244,11 @@ static void write_models(struct web *web,
     const struct status *status = web->config.status;
 
     json_open(json, "streams", '[');
-    for (size_t i = 0; i < status->count; i++) {
+    for (size_t i = 0; i < status->set->count; i++) {
         json_open(json, NULL, '{');
-        json_text(json, "name", status->sources[i].stream.config.name);
+        json_text(json, "name", status->set->sources[i].stream.config.name);
         json_open(json, "columns", '[');
-        write_columns(&status->sources[i].stream, write, json);
+        write_columns(&status->set->sources[i].stream, write, json);
         json_close(json, ']');
         json_close(json, '}');
     }

@@ -68,8 +68,8 @@ static struct source *find_source(struct web *web, const char *name,
                                   struct http_exchange *exchange) {
     const struct status *status = web->config.status;
 
-    for (size_t i = 0; i < status->count; i++) {
-        struct source *source = &status->sources[i];
+    for (size_t i = 0; i < status->set->count; i++) {
+        struct source *source = &status->set->sources[i];
 
         if (strcmp(source->stream.config.name, name) != 0) {
             continue;

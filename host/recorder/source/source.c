@@ -195,6 +195,8 @@ int source_init(struct source *source, const struct stream_setting *setting,
     source->lines.put = on_parsed;
     source->lines.context = source;
     source->lines.by_name = setting->by_name;
+    source->options.key = setting->key;
+    source->options.time = setting->time;
     source->state = state_size == 0 ? NULL : calloc(1, state_size);
     return source->state == NULL && state_size != 0 ? QRES_E_MEMORY : QRES_OK;
 }
@@ -294,4 +296,5 @@ void source_free(struct source *source, bool has_time) {
     parts_free(source->part);
     lines_free(&source->lines);
     free(source->state);
+    free(source->own_name);
 }

@@ -7,6 +7,7 @@
 #ifndef QRESD_SOURCE_H
 #define QRESD_SOURCE_H
 
+#include "device_message.h"
 #include "lines.h"
 #include "settings.h"
 #include "stream.h"
@@ -14,12 +15,16 @@
 #define SOURCE_READ_SIZE 65536
 
 struct part;
+struct source_set;
 
 struct source {
     const struct source_type *type;
     void *state;       /* [type->state_size] */
     const char *place; /* the argument of its key, for messages too; or NULL */
     uv_loop_t *loop;
+    struct source_set *set; /* that it belongs to; or NULL */
+    char *own_name;         /* of the stream of a measurement; else NULL */
+    struct message_options options; /* the stream's settings for its input */
     struct stream stream;
     struct lines lines; /* the parser of text input */
     struct part *part;  /* if its rows are joined into a table; or NULL */

@@ -8,6 +8,8 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "shared_log.h"
+
 #define SPARE_SIZE_MAX 16384
 
 void row_buffer_free(struct row_buffer *list) {
@@ -27,7 +29,7 @@ static bool matches(const struct row_buffer *buffer,
                     const char *day) {
     struct qres_cell header = row->header;
 
-    return buffer->content == content &&
+    return !buffer->is_series && buffer->content == content &&
            buffer->quotes_strings == row->quotes_strings &&
            buffer->header.size == header.size &&
            memcmp(buffer->header.data, header.text, header.size) == 0 &&
@@ -92,6 +94,36 @@ struct row_buffer *row_buffer_add(struct stream *stream,
     return buffer;
 }
 
+int row_buffer_add_series(struct stream *stream, const struct series_row *row) {
+    struct row_buffer **at = &stream->pending;
+    struct row_buffer *buffer = NULL;
+    size_t before;
+
+    for (; *at != NULL; at = &(*at)->next) {
+        buffer = (*at)->content == STREAM_ROWS ? *at : buffer;
+    }
+    if (buffer == NULL || !buffer->is_series ||
+        buffer->rows.size > SHARED_LOG_PAYLOAD_MAX - SERIES_RECORD_ROW_MAX) {
+        buffer =
+            stream->spare != NULL ? stream->spare : calloc(1, sizeof *buffer);
+        stream->spare = NULL;
+        if (buffer == NULL) {
+            return QRES_E_MEMORY;
+        }
+        buffer->content = STREAM_ROWS;
+        buffer->is_series = true;
+        buffer->record = (struct series_record_writer){0};
+        *at = buffer;
+    }
+    before = buffer->rows.size;
+    if (series_record_put(&buffer->record, &buffer->rows, row) != QRES_OK) {
+        return QRES_E_MEMORY;
+    }
+    buffer->count++;
+    stream->pending_size += buffer->rows.size - before;
+    return QRES_OK;
+}
+
 /* Allocating and freeing the same sizes every second fragments the heap. */
 void row_buffer_recycle(struct stream *stream, struct row_buffer *list) {
     while (list != NULL) {
@@ -106,6 +138,7 @@ void row_buffer_recycle(struct stream *stream, struct row_buffer *list) {
         buffer->header.size = 0;
         buffer->rows.size = 0;
         buffer->count = 0;
+        buffer->is_series = false;
         free(buffer->count_by_part);
         buffer->count_by_part = NULL;
         stream->spare = buffer;

@@ -6,6 +6,7 @@
 #ifndef QRESD_ROW_BUFFER_H
 #define QRESD_ROW_BUFFER_H
 
+#include "series_record.h"
 #include "stream.h"
 
 struct row_buffer {
@@ -17,12 +18,17 @@ struct row_buffer {
     char day[ARCHIVE_DAY_SIZE];
     enum stream_content content;
     bool quotes_strings; /* see struct stream_row */
+    /* `rows` is the payload of one record; there is no header or day. */
+    bool is_series;
+    struct series_record_writer record;
 };
 
 /* Adds a row to stream->pending. Returns its buffer, or NULL without memory. */
 struct row_buffer *row_buffer_add(struct stream *stream,
                                   enum stream_content content,
                                   const struct stream_row *row);
+/* The same for series. Returns 0 or QRES_E_MEMORY. */
+int row_buffer_add_series(struct stream *stream, const struct series_row *row);
 /* Frees a list of written buffers, but may keep one as stream->spare. */
 void row_buffer_recycle(struct stream *stream, struct row_buffer *list);
 void row_buffer_free(struct row_buffer *list);

@@ -19,6 +19,11 @@ struct sink_type {
                     const struct sink_context *context);
     /* Must not block. The row is valid during the call only. */
     void (*put)(struct sink *sink, const struct stream_row *row);
+    /* The same for series; `numbers` has the series of each field. */
+    void (*put_series)(struct sink *sink, const struct series_row *row,
+                       const uint32_t *numbers);
+    /* Numbers have changed: series i is now moved[i], or NAME_NONE if gone. */
+    void (*renumber)(struct sink *sink, const uint32_t *moved, uint32_t count);
     /* No more rows follow. The sink may still put rows into the stream. */
     void (*close)(struct sink *sink);
     /* Frees what the state points to, after the event loop has ended. */

@@ -17,6 +17,8 @@
 
 #define TEXT_LINES_LOGGED 3 /* a banner has fewer */
 
+#define REJECT_LOG_INTERVAL_S 60
+
 #define PAUSE_COUNT_MIN 3 /* before silence is judged */
 #define SILENCE_MIN_S   60
 #define SILENCE_FACTOR  10 /* times the longest pause so far */
@@ -112,6 +114,69 @@ int stream_put_row(struct stream *stream, enum stream_content content,
     }
     return QRES_OK;
 }
+
+/* ---- series ------------------------------------------------------------- */
+
+static void print_first_series(const struct stream *stream,
+                               const struct series_row *row) {
+    char time[40];
+
+    (void)wall_clock_format(series_seconds(row->time_ns), WALL_CLOCK_SECOND,
+                            time, sizeof time);
+    (void)printf("%s\ntime: %s%s\n", stream->config.name, time,
+                 row->has_own_time ? "" : " (arrival)");
+    if (row->key.size != 0) {
+        (void)printf("tags: %.*s\n", (int)row->key.size,
+                     (const char *)row->key.text);
+    }
+    for (size_t i = 0; i < row->field_count; i++) {
+        (void)printf("%s%.*s", i == 0 ? "fields: " : ", ",
+                     (int)row->fields[i].name.size,
+                     (const char *)row->fields[i].name.text);
+    }
+    (void)putchar('\n');
+}
+
+int stream_put_series(struct stream *stream, const struct series_row *row,
+                      struct fault *fault) {
+    const uint32_t *numbers;
+
+    if (stream->config.is_test) {
+        if (stream->stats.read[STREAM_ROWS]++ == 0) {
+            print_first_series(stream, row);
+        }
+        return QRES_OK;
+    }
+    if (series_index_add(&stream->series, stream->config.budget, row, &numbers,
+                         fault) != QRES_OK ||
+        fault_code(fault, row_buffer_add_series(stream, row)) != QRES_OK) {
+        return fault->result;
+    }
+    stream->stats.read[STREAM_ROWS]++;
+    if (row->has_own_time) {
+        count_outliers(stream, series_seconds(row->time_ns));
+    }
+    for (struct sink *sink = stream->sinks; sink != NULL; sink = sink->next) {
+        if (sink->type->put_series != NULL) {
+            sink->type->put_series(sink, row, numbers);
+        }
+    }
+    return QRES_OK;
+}
+
+void stream_reject(struct stream *stream, const char *reason) {
+    int64_t now_s = wall_clock_s();
+
+    stream->stats.rejected++;
+    if (now_s < stream->reject_logged_s ||
+        now_s >= stream->reject_logged_s + REJECT_LOG_INTERVAL_S) {
+        stream->reject_logged_s = now_s;
+        news("%s: rejected a row (%llu so far): %s", stream->config.name,
+             (unsigned long long)stream->stats.rejected, reason);
+    }
+}
+
+/* ---- flow --------------------------------------------------------------- */
 
 bool stream_is_full(const struct stream *stream) {
     const struct stream *table = stream->table;

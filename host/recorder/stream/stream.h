@@ -14,6 +14,8 @@
 #include "hook.h"
 #include "qres-files.h"
 #include "row_time.h"
+#include "series_index.h"
+#include "stream_name.h"
 
 /* A stream has one archive for each of these. */
 enum stream_content {
@@ -24,7 +26,6 @@ enum stream_content {
 };
 
 #define STREAM_INPUT_COUNT 2 /* rows and text, which come from a source */
-#define STREAM_NAME_SIZE   128
 
 /* The name of an archive: "oven", "oven.text" or "oven.hours". */
 void stream_archive_name(const char *stream, enum stream_content content,
@@ -66,12 +67,13 @@ struct stream_checkpoint {
     void (*finish)(void *context);
 };
 
-/* The caller fills in the first four; a source may set the others. */
+/* The caller fills in the first five; a source may set the others. */
 struct stream_config {
     const char *name;
     const char *state; /* directory */
     struct hook *hook;
-    bool is_test;    /* print the first row and store nothing */
+    struct series_budget *budget; /* shared by all streams; NULL: no limit */
+    bool is_test;                 /* print the first row and store nothing */
     bool is_ordered; /* write rows in order of arrival, also across days */
     bool is_lossy;   /* input cannot wait, so buffer more before dropping it */
     const struct stream_checkpoint *checkpoint; /* or NULL */
@@ -88,6 +90,7 @@ struct stream_stats {
     struct archive_gain gain; /* of rows that were compressed in this run */
     uint64_t gain_rows;
     uint64_t dropped;       /* messages that the source had to drop */
+    uint64_t rejected;      /* rows that were malformed or exceeded a limit */
     uint64_t time_outliers; /* rows with an implausible timestamp */
     int64_t last_input_s;   /* 0: never */
     bool is_silent;
@@ -112,6 +115,7 @@ struct stream {
     struct stream_stats stats;
     struct stream_writer writer;
     struct sink *sinks;
+    struct series_index series; /* that it received in this run */
 
     struct row_buffer *pending; /* oldest first */
     struct row_buffer *spare;
@@ -137,6 +141,7 @@ struct stream {
     struct time_outliers times;
     int64_t pause_max_s;  /* between inputs */
     unsigned pause_count; /* of at least a second */
+    int64_t reject_logged_s;
     bool has_logged_columns;
     bool has_logged_text;
 };
@@ -151,7 +156,17 @@ int stream_put_row(struct stream *stream, enum stream_content content,
                    const struct stream_row *row);
 
 /*
- * The same for typed columns. Each row goes to the day of its timestamp. Units
+ * Buffers a row with tags and typed fields, and passes it to the sinks. It
+ * counts as one of STREAM_ROWS. Returns 0, QRES_E_LIMIT if it would exceed
+ * max-series, or QRES_E_MEMORY.
+ */
+int stream_put_series(struct stream *stream, const struct series_row *row,
+                      struct fault *fault);
+/* Counts a row that was refused, and logs the reason at most once a minute. */
+void stream_reject(struct stream *stream, const char *reason);
+
+/*
+ * The same as stream_put_row() for typed columns. Each row goes to the day of its timestamp. Units
  * are not stored. The batch is not used after the call.
  *
  * Returns 0, or an error with its reason in `fault`: QRES_E_ARG for invalid

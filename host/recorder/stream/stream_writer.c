@@ -304,4 +304,5 @@ void stream_close(struct stream *stream, bool has_time) {
     row_buffer_free(stream->spare);
     writer->queue = stream->pending = stream->spare = NULL;
     sink_free_all(stream);
+    series_index_free(&stream->series);
 }

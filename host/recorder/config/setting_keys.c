@@ -1,0 +1,238 @@
+/*
+ * setting_keys.c: the table of keys, and the parsers of their values.
+ *
+ * Module: recorder/config.
+ */
+#include "setting_keys.h"
+
+#include <errno.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "presets.h"
+#include "settings_address.h"
+
+#define DAYS_MOST 100000
+#define COUNT_MAX 100000000
+
+static void *member_of(const struct setting_key *key, void *target) {
+    return (char *)target + key->offset;
+}
+
+bool setting_refuse(char reason[REASON_SIZE], const char *problem,
+                    const char *value, const char *remedy) {
+    (void)snprintf(reason, REASON_SIZE, "%s \"%.200s%s\": %s", problem, value,
+                   strlen(value) > 200 ? "..." : "", remedy);
+    return false;
+}
+
+static bool refuse_value(char reason[REASON_SIZE], const char *key,
+                         const char *value, const char *remedy) {
+    char problem[48];
+
+    (void)snprintf(problem, sizeof problem, "invalid %s value", key);
+    return setting_refuse(reason, problem, value, remedy);
+}
+
+bool setting_put_text(char **text, const char *key, const char *value,
+                      char reason[REASON_SIZE]) {
+    char *copy = value[0] == '\0' ? NULL : strdup(value);
+
+    if (copy == NULL) {
+        return refuse_value(reason, key, value,
+                            value[0] == '\0' ? "it must not be empty"
+                                             : "out of memory");
+    }
+    free(*text);
+    *text = copy;
+    return true;
+}
+
+static bool put_text(const struct setting_key *key, void *target,
+                     const char *value, char reason[REASON_SIZE]) {
+    return (key->check == NULL || key->check(value, reason)) &&
+           setting_put_text(member_of(key, target), key->name, value, reason);
+}
+
+static bool put_choice(const struct setting_key *key, void *target,
+                       const char *value, char reason[REASON_SIZE]) {
+    bool *choice = member_of(key, target);
+
+    *choice = strcmp(value, "yes") == 0;
+    return *choice || strcmp(value, "no") == 0 ||
+           refuse_value(reason, key->name, value, "expected yes or no");
+}
+
+static bool parse_days(unsigned *days, const char *key, const char *value,
+                       bool may_be_none, char reason[REASON_SIZE]) {
+    size_t digits = strspn(value, "0123456789");
+    unsigned long count = strtoul(value, NULL, 10);
+
+    if (digits == 0 || value[digits] != '\0' || (count == 0 && !may_be_none)) {
+        return refuse_value(reason, key, value,
+                            may_be_none
+                                ? "expected a number of days"
+                                : "expected a number of days, at least 1");
+    }
+    *days = count > DAYS_MOST ? DAYS_MOST : (unsigned)count;
+    return true;
+}
+
+static bool put_size(const struct setting_key *key, void *target,
+                     const char *value, char reason[REASON_SIZE]) {
+    uint64_t *number = member_of(key, target);
+    static const char units[] = "KMG";
+    char *end;
+    const char *unit;
+    uint64_t count;
+
+    errno = 0;
+    count = strtoull(value, &end, 10);
+    unit = *end == '\0' || end[1] != '\0' ? NULL : strchr(units, *end);
+    if (errno != 0 || end == value || *value == '-' || count == 0 ||
+        count >> 33 != 0 || (*end != '\0' && unit == NULL)) {
+        return refuse_value(
+            reason, key->name, value,
+            "expected a size in bytes with an optional K, M or G, as in 500M");
+    }
+    *number = count << (unit == NULL ? 0 : 10 * (unit - units + 1));
+    return true;
+}
+
+static bool put_count(const struct setting_key *key, void *target,
+                      const char *value, char reason[REASON_SIZE]) {
+    size_t digits = strspn(value, "0123456789");
+    unsigned long count = strtoul(value, NULL, 10);
+
+    if (value[digits] != '\0' || count == 0 || count > COUNT_MAX) {
+        return refuse_value(reason, key->name, value,
+                            "expected a number from 1 to 100000000");
+    }
+    *(unsigned *)member_of(key, target) = (unsigned)count;
+    return true;
+}
+
+static bool put_days(const struct setting_key *key, void *target,
+                     const char *value, char reason[REASON_SIZE]) {
+    return parse_days(member_of(key, target), key->name, value, false, reason);
+}
+
+static bool put_days_or_zero(const struct setting_key *key, void *target,
+                             const char *value, char reason[REASON_SIZE]) {
+    return parse_days(member_of(key, target), key->name, value, true, reason);
+}
+
+/* ---- single keys -------------------------------------------------------- */
+
+static bool check_listen(const char *value, char reason[REASON_SIZE]) {
+    struct net_address ignored;
+
+    return settings_parse_address(SOCKET_OF_NODE, value, &ignored, reason);
+}
+
+static bool check_http(const char *value, char reason[REASON_SIZE]) {
+    struct net_address ignored;
+
+    return settings_parse_address(SOCKET_OF_HTTP, value, &ignored, reason);
+}
+
+static bool put_join(const struct setting_key *key, void *target,
+                     const char *value, char reason[REASON_SIZE]) {
+    struct settings *settings = target;
+
+    if (settings->join_count == JOINS_MOST) {
+        return setting_refuse(
+            reason, "cannot add join file", value,
+            "a recorder can join at most one swarm and one neighbourhood");
+    }
+    return setting_put_text(&settings->joins[settings->join_count], key->name,
+                            value, reason) &&
+           ++settings->join_count != 0;
+}
+
+/* The offset is an enum terms_key. */
+static bool put_term(const struct setting_key *key, void *target,
+                     const char *value, char reason[REASON_SIZE]) {
+    return terms_put(&((struct settings *)target)->privacy,
+                     (enum terms_key)key->offset, value, reason);
+}
+
+static bool put_by_name(const struct setting_key *key, void *target,
+                        const char *value, char reason[REASON_SIZE]) {
+    const struct stream_setting *stream = target;
+
+    if (stream->part != NULL ||
+        (stream->type != NULL && stream->type->is_joined)) {
+        return setting_refuse(
+            reason, "cannot set by-name for stream", stream->name,
+            "by-name requires a stream with a single source, not one "
+            "joined from NAME/PART sources");
+    }
+    return put_choice(key, target, value, reason);
+}
+
+/* ---- the table ---------------------------------------------------------- */
+
+#define VALUE(parser, member)                                                  \
+    .put = (parser), .offset = offsetof(struct settings, member)
+#define TEXT(member) VALUE(put_text, member), .is_text = true
+#define STREAM_VALUE(parser, member)                                           \
+    .put = (parser), .offset = offsetof(struct stream_setting, member),        \
+    .is_of_stream = true
+#define STREAM_TEXT(member) STREAM_VALUE(put_text, member), .is_text = true
+
+const struct setting_key setting_keys[] = {
+    {"state", TEXT(state)},
+    {"keep-days", VALUE(put_days, keep_days)},
+    {"keep-size", VALUE(put_size, keep_size)},
+    {"watch-days", VALUE(put_days_or_zero, watch_days)},
+    {"max-streams", VALUE(put_count, max_streams)},
+    {"max-series", VALUE(put_count, max_series)},
+    {"exec", TEXT(exec)},
+    {"join", .put = put_join, .can_repeat = true},
+    {"listen", TEXT(listen), .check = check_listen},
+    {"speaks", TEXT(speaks)},
+    {"http", TEXT(http), .check = check_http},
+    {"token-file", TEXT(token_file)},
+    {"record-events", TEXT(record_events)},
+    {"events-size", VALUE(put_size, events_size)},
+    {"privacy", .put = put_term, .offset = TERMS_EPSILON},
+    {"privacy-delta", .put = put_term, .offset = TERMS_DELTA},
+    {"privacy-releases", .put = put_term, .offset = TERMS_RELEASES},
+    {"privacy-bound", .put = put_term, .offset = TERMS_BOUND},
+    {"privacy-days", .put = put_term, .offset = TERMS_DAYS},
+    {"masked", VALUE(put_choice, masked)},
+    {"proofs-always", VALUE(put_choice, proofs_always)},
+    {"preset", TEXT(preset), .check = presets_know},
+    {"token-always", VALUE(put_choice, token_always)},
+    {"http-read-only", VALUE(put_choice, http_read_only)},
+    {"influx", VALUE(put_choice, influx)},
+    {"dashboard", TEXT(dashboard)},
+    {"first-estimate", TEXT(first_estimate)},
+    {"by-name", STREAM_VALUE(put_by_name, by_name)},
+    {"key", STREAM_TEXT(key)},
+    {"time", STREAM_TEXT(time)},
+    {"time-zone", STREAM_TEXT(time_zone)},
+    {.name = NULL}};
+
+_Static_assert(sizeof setting_keys / sizeof setting_keys[0] <= SETTING_KEYS,
+               "each key has a bit");
+
+const struct setting_key *setting_key_find(const char *name) {
+    for (const struct setting_key *key = setting_keys; key->name != NULL;
+         key++) {
+        if (strcmp(key->name, name) == 0) {
+            return key;
+        }
+    }
+    return NULL;
+}
+
+void setting_keys_free(void *target, bool is_stream) {
+    for (const struct setting_key *key = setting_keys; key->name != NULL;
+         key++) {
+        if (key->is_text && key->is_of_stream == is_stream) {
+            free(*(char **)member_of(key, target));
+        }
+    }
+}

@@ -1,0 +1,219 @@
+/*
+ * source_set.c: all sources of a recorder, and the streams of measurements.
+ *
+ * Module: recorder/source.
+ */
+#include "source_set.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+#include "parts.h"
+#include "sink.h"
+#include "wall_clock.h"
+
+#define SWEEP_INTERVAL_S 86400
+#define WAITING_SIZE_MAX ((size_t)32 << 20)
+
+static const struct source_type measurement_source = {.key = "influx"};
+
+static size_t measurement_count_max(const struct settings *settings) {
+    return settings->max_streams != 0 ? settings->max_streams
+                                      : MAX_STREAMS_DEFAULT;
+}
+
+static struct qres_cell cell_of(const char *text) {
+    return (struct qres_cell){(const uint8_t *)text, strlen(text)};
+}
+
+/* The source counts even after an error, so that it is closed and freed. */
+static int add_source(struct source_set *set,
+                      const struct stream_setting *setting) {
+    struct source *source = &set->sources[set->count];
+    struct stream_config config = set->config;
+    int result;
+
+    if (name_table_add(&set->names, cell_of(setting->name)) == NAME_NONE) {
+        return QRES_E_MEMORY;
+    }
+    config.name = setting->name;
+    config.budget = &set->budget;
+    source->set = set;
+    result = source_init(source, setting, &config);
+    set->count++;
+    return result == QRES_OK ? set->attach(set->context, &source->stream)
+                             : result;
+}
+
+int source_set_init(struct source_set *set) {
+    const struct settings *settings = set->settings;
+    int result = QRES_OK;
+
+    set->budget.max =
+        settings->max_series != 0 ? settings->max_series : MAX_SERIES_DEFAULT;
+    set->swept_s = wall_clock_s();
+    /* Pages of sources that are never used take no memory. */
+    set->sources = calloc(settings->count + measurement_count_max(settings),
+                          sizeof *set->sources);
+    if (set->sources == NULL) {
+        return QRES_E_MEMORY;
+    }
+    for (size_t i = 0; i < settings->count && result == QRES_OK; i++) {
+        result = add_source(set, &settings->streams[i]);
+    }
+    for (size_t i = settings->count; i-- > 0 && result == QRES_OK;) {
+        const struct stream_setting *setting = &settings->streams[i];
+
+        if (setting->part != NULL) {
+            result = parts_add(&set->sources[setting->table], &set->sources[i],
+                               setting->part);
+        }
+    }
+    return result;
+}
+
+struct source *source_set_find(const struct source_set *set, const char *name) {
+    uint32_t number = name_table_find(&set->names, cell_of(name));
+
+    return number == NAME_NONE ? NULL : &set->sources[number];
+}
+
+/* ---- measurements ------------------------------------------------------- */
+
+/* Day files come from a configured source, of this recorder or another. */
+static bool has_day_files(const char *state, const char *name) {
+    struct archive_list days;
+    struct fault ignored = {0};
+    bool has_days = false;
+
+    if (archive_list(&days, state, name, "0000-00-00", "9999-99-99",
+                     &ignored) == QRES_OK) {
+        has_days = days.count != 0;
+        archive_list_free(&days);
+    }
+    return has_days;
+}
+
+static int refuse_foreign(const char *name, struct fault *fault) {
+    return fault_set(fault, QRES_E_DATA,
+                     "the stream %.100s belongs to another source; rename the "
+                     "measurement",
+                     name);
+}
+
+static int add_measurement(struct source_set *set, const char *name,
+                           struct fault *fault) {
+    size_t count = set->count;
+    struct stream_setting setting = {.type = &measurement_source};
+    int result;
+
+    if (count - set->settings->count >= measurement_count_max(set->settings)) {
+        return fault_set(fault, QRES_E_LIMIT,
+                         "reached the limit of %zu streams; use tags instead "
+                         "of many measurements, or raise max-streams",
+                         measurement_count_max(set->settings));
+    }
+    if (has_day_files(set->config.state, name)) {
+        return refuse_foreign(name, fault);
+    }
+    setting.name = strdup(name);
+    result = setting.name == NULL ? QRES_E_MEMORY : add_source(set, &setting);
+    if (set->count == count) {
+        free(setting.name);
+    } else {
+        set->sources[count].own_name = setting.name;
+        set->sources[count].is_open = true;
+    }
+    return fault_code(fault, result);
+}
+
+int source_set_put(struct source_set *set, struct source *origin,
+                   struct qres_cell measurement, const struct series_row *row,
+                   struct stream **into, struct fault *fault) {
+    char name[STREAM_NAME_SIZE];
+    struct source *source;
+
+    if (set->is_closed) {
+        return fault_set(fault, QRES_E_STATE,
+                         "the recorder is stopping; retry later");
+    }
+    if (!stream_name_escape(measurement, name)) {
+        return fault_set(fault, QRES_E_LIMIT,
+                         "the measurement name exceeds %d bytes, counting 3 "
+                         "for each byte that is not a letter or digit",
+                         STREAM_NAME_MAX);
+    }
+    source = source_set_find(set, name);
+    if (source == NULL) {
+        if (add_measurement(set, name, fault) != QRES_OK) {
+            return fault->result;
+        }
+        source = &set->sources[set->count - 1];
+    }
+    if (source->type != &measurement_source && source != origin) {
+        return refuse_foreign(name, fault);
+    }
+    if (into != NULL) {
+        *into = &source->stream;
+    }
+    stream_note_input(&source->stream);
+    return stream_put_series(&source->stream, row, fault);
+}
+
+bool source_set_is_full(const struct source_set *set) {
+    size_t size = 0;
+
+    for (size_t i = set->settings->count; i < set->count; i++) {
+        size += set->sources[i].stream.pending_size +
+                set->sources[i].stream.writing_size;
+    }
+    return size > WAITING_SIZE_MAX;
+}
+
+/* ---- life cycle --------------------------------------------------------- */
+
+static void sweep_series(struct stream *stream) {
+    uint32_t count = series_index_count(&stream->series);
+    uint32_t *moved = count == 0 ? NULL : malloc(count * sizeof *moved);
+
+    if (moved != NULL &&
+        series_index_sweep(&stream->series, stream->config.budget, moved) ==
+            QRES_OK) {
+        for (struct sink *sink = stream->sinks; sink != NULL;
+             sink = sink->next) {
+            if (sink->type->renumber != NULL) {
+                sink->type->renumber(sink, moved, count);
+            }
+        }
+    }
+    free(moved);
+}
+
+void source_set_tick(struct source_set *set) {
+    int64_t now_s = wall_clock_s();
+
+    if (now_s < set->swept_s) {
+        set->swept_s = now_s;
+    } else if (now_s - set->swept_s >= SWEEP_INTERVAL_S) {
+        set->swept_s = now_s;
+        for (size_t i = 0; i < set->count; i++) {
+            sweep_series(&set->sources[i].stream);
+        }
+    }
+}
+
+/* A source that is closed may still add measurements, which come after it. */
+void source_set_close(struct source_set *set) {
+    for (size_t i = 0; i < set->count; i++) {
+        source_close(&set->sources[i]);
+    }
+    set->is_closed = true;
+}
+
+void source_set_free(struct source_set *set, bool has_time) {
+    for (size_t i = 0; i < set->count; i++) {
+        source_free(&set->sources[i], has_time);
+    }
+    free(set->sources);
+    name_table_free(&set->names);
+}

@@ -1,0 +1,56 @@
+/*
+ * source_set.h: all sources of a recorder, and the streams of measurements.
+ *
+ * Module: recorder/source. The configured sources come first. Line protocol adds
+ * one for each measurement, which has a stream but reads nothing itself.
+ */
+#ifndef QRESD_SOURCE_SET_H
+#define QRESD_SOURCE_SET_H
+
+#include "source.h"
+
+/* The caller fills in the first five. */
+struct source_set {
+    const struct settings *settings;
+    struct stream_config config; /* of every stream, but for name and budget */
+    /* Attaches the sinks to a new stream. Returns 0 or QRES_E_MEMORY. */
+    int (*attach)(void *context, struct stream *stream);
+    void *context;
+    bool is_closed; /* no more measurements are added */
+
+    struct source *sources; /* [count]; they never move */
+    size_t count;
+    struct series_budget budget;
+    struct name_table names; /* of the streams, numbered like the sources */
+    int64_t swept_s;
+};
+
+/*
+ * Initialises the configured sources. Returns 0 or QRES_E_MEMORY; close and free
+ * the set in either case.
+ */
+int source_set_init(struct source_set *set);
+/* The source of a stream with this stored name, or NULL. */
+struct source *source_set_find(const struct source_set *set, const char *name);
+/*
+ * Puts a row into the stream of its measurement, which is created if needed.
+ * `origin` is the source that read it, or NULL for HTTP. On success, `*into`
+ * receives the stream unless it is NULL.
+ *
+ * Returns 0, QRES_E_DATA if the stream belongs to another source, QRES_E_LIMIT,
+ * QRES_E_STATE if the set is closed, or QRES_E_MEMORY. It does not check whether
+ * the stream is full.
+ */
+int source_set_put(struct source_set *set, struct source *origin,
+                   struct qres_cell measurement, const struct series_row *row,
+                   struct stream **into, struct fault *fault);
+/* Whether too many rows of measurements are waiting for the disk. */
+bool source_set_is_full(const struct source_set *set);
+/* Once a second: forgets series that have been idle for a day. */
+void source_set_tick(struct source_set *set);
+/* Closes all sources, those that feed measurements first. */
+void source_set_close(struct source_set *set);
+/* After the event loop has ended. For `has_time`, see stream_close(). */
+void source_set_free(struct source_set *set, bool has_time);
+
+#endif
