@@ -19,6 +19,7 @@ static const char *name_status(unsigned status) {
         const char *name;
     } known[] = {{200, "OK"},
                  {202, "Accepted"},
+                 {204, "No Content"},
                  {400, "Bad Request"},
                  {401, "Unauthorized"},
                  {403, "Forbidden"},
@@ -63,20 +64,38 @@ static const char not_kept[] = "Cache-Control: no-store\r\n";
 static void put_head(struct http_exchange *exchange, unsigned status,
                      const char *type, const char *length, const char *more) {
     char head[1024];
-    int size =
-        snprintf(head, sizeof head,
-                 "HTTP/1.1 %u %s\r\nContent-Type: %s\r\n%s%s"
-                 "X-Content-Type-Options: nosniff\r\n%s%s%s\r\n",
-                 status, name_status(status), type, length, more,
-                 status == 401 ? "WWW-Authenticate: Bearer\r\n"
-                                 "WWW-Authenticate: Basic realm=\"qresd: any "
-                                 "user name, the token as password\"\r\n"
-                               : "",
-                 status == 426 ? "Upgrade: websocket\r\n" : "",
-                 exchange->is_last ? "Connection: close\r\n" : "");
+    int size = snprintf(
+        head, sizeof head,
+        "HTTP/1.1 %u %s\r\n%s%s%s%s%s"
+        "X-Content-Type-Options: nosniff\r\n%s%s%s%s",
+        status, name_status(status), type != NULL ? "Content-Type: " : "",
+        type != NULL ? type : "", type != NULL ? "\r\n" : "", length, more,
+        status == 429 || status == 503 ? "Retry-After: 1\r\n" : "",
+        status == 401 ? "WWW-Authenticate: Bearer\r\n"
+                        "WWW-Authenticate: Basic realm=\"qresd: any "
+                        "user name, the token as password\"\r\n"
+                      : "",
+        status == 426 ? "Upgrade: websocket\r\n" : "",
+        exchange->is_last ? "Connection: close\r\n" : "");
 
     assert(size > 0 && (size_t)size < sizeof head);
     put(exchange, head, (size_t)size);
+    put(exchange, exchange->headers.data, exchange->headers.size);
+    put(exchange, "\r\n", 2);
+}
+
+void http_add_header(struct http_exchange *exchange, const char *name,
+                     const char *value) {
+    const char *const parts[] = {name, ": ", value, "\r\n"};
+    size_t before = exchange->headers.size;
+
+    for (unsigned i = 0; i < 4; i++) {
+        if (qres_buffer_put(&exchange->headers, parts[i], strlen(parts[i])) !=
+            QRES_OK) {
+            exchange->headers.size = before;
+            return;
+        }
+    }
 }
 
 void http_answer(struct http_exchange *exchange, unsigned status,
@@ -84,7 +103,7 @@ void http_answer(struct http_exchange *exchange, unsigned status,
     char length[48];
 
     (void)snprintf(length, sizeof length, "Content-Length: %zu\r\n", size);
-    put_head(exchange, status, type, length, not_kept);
+    put_head(exchange, status, type, status == 204 ? "" : length, not_kept);
     if (!exchange->is_head) {
         put(exchange, bytes, size);
     }
@@ -94,12 +113,15 @@ void http_answer(struct http_exchange *exchange, unsigned status,
 
 void http_refuse(struct http_exchange *exchange, unsigned status,
                  const char *code, const char *message) {
-    char text[JSON_QUOTE_BOUND(40 + 512) + 32];
+    char text[JSON_QUOTE_BOUND(40 + 2 * 512) + 48];
     struct json json = {.memory = text, .memory_size = sizeof text};
 
     json_open_compact(&json, NULL, '{');
     json_bytes(&json, "code", code, strnlen(code, 40));
     json_bytes(&json, "message", message, strnlen(message, 512));
+    if (exchange->is_ingest) {
+        json_bytes(&json, "error", message, strnlen(message, 512));
+    }
     json_close(&json, '}');
     http_answer(exchange, status, HTTP_JSON, text, json.size);
 }

@@ -12,7 +12,7 @@
 #include "http_server.h"
 #include "table.h"
 
-#define TEXT_SIZE   1024 /* path, words and type of a request */
+#define TEXT_SIZE   4096 /* path, words and type of a request */
 #define PATIENCE_S  60   /* without a byte that is taken */
 #define EVENTS_KEPT 64
 #define DROPS_MOST  200 /* requests at once; see http_requests.c */
@@ -30,9 +30,11 @@ struct http_exchange {
     char text[TEXT_SIZE];
     struct qres_buffer body;
     struct qres_buffer out;
-    size_t written; /* of `out` */
+    struct qres_buffer headers; /* of http_add_header() */
+    size_t written;             /* of `out` */
     struct http_worker worker;
     uint64_t next_event;
+    bool is_ingest;
     bool is_head;     /* the answer has no body */
     bool is_old;      /* HTTP/1.0 knows no chunks */
     bool is_last;     /* the connection ends with the answer */

@@ -116,6 +116,20 @@ static bool brings_token(const char *said, const char *token) {
            is_token(password, token);
 }
 
+/* InfluxDB clients send `Token TOKEN`, `Token USER:TOKEN` or a password. */
+static bool has_influx_token(const char *header, const char *password,
+                             const char *token) {
+    static const char scheme[] = "Token ";
+    const char *colon = strchr(header, ':');
+
+    if (strncasecmp(header, scheme, sizeof scheme - 1) == 0 &&
+        (is_token(header + sizeof scheme - 1, token) ||
+         (colon != NULL && is_token(colon + 1, token)))) {
+        return true;
+    }
+    return password != NULL && is_token(password, token);
+}
+
 enum http_verdict http_guard(const struct http_visitor *visitor,
                              const char *token, const char *machine) {
     const char *host = visitor->host == NULL ? "" : visitor->host;
@@ -129,7 +143,9 @@ enum http_verdict http_guard(const struct http_visitor *visitor,
     if (origin[0] != '\0' && !is_same_site(origin, host)) {
         return HTTP_WRONG_ORIGIN;
     }
-    if (token != NULL && !brings_token(said, token)) {
+    if (token != NULL && !brings_token(said, token) &&
+        !(visitor->is_ingest &&
+          has_influx_token(said, visitor->password, token))) {
         return HTTP_WRONG_TOKEN;
     }
     return HTTP_WELCOME;

@@ -22,6 +22,8 @@ struct http_visitor {
     const char *host;
     const char *origin;
     const char *authorization;
+    const char *password; /* the parameter `p` */
+    bool is_ingest;       /* accepts `password` and the scheme Token */
 };
 
 /*

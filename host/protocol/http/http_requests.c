@@ -33,6 +33,8 @@ void http_end_request(struct http_exchange *exchange) {
     }
     forget_body(exchange);
     qres_buffer_free(&exchange->out);
+    qres_buffer_free(&exchange->headers);
+    exchange->is_ingest = false;
     exchange->written = 0;
     exchange->is_whole = false;
     exchange->is_refused = false;
@@ -111,10 +113,10 @@ static bool read_request(struct http_exchange *exchange) {
         library->http_get_uri_and_method(exchange->socket, &path, &size);
 
     exchange->request = (struct http_request){0};
-    exchange->request.method =
-        method == LWSHUMETH_GET || method == LWSHUMETH_HEAD ? HTTP_GET
-        : method == LWSHUMETH_POST                          ? HTTP_POST
-                                                            : HTTP_OTHER;
+    exchange->request.method = method == LWSHUMETH_GET    ? HTTP_GET
+                               : method == LWSHUMETH_HEAD ? HTTP_HEAD
+                               : method == LWSHUMETH_POST ? HTTP_POST
+                                                          : HTTP_OTHER;
     exchange->is_head = method == LWSHUMETH_HEAD;
     exchange->is_old =
         !read_header(exchange, WSI_TOKEN_HTTP, version, sizeof version) ||
@@ -152,13 +154,30 @@ static bool take_drop(struct http_server *server) {
     return true;
 }
 
+static const char *find_password(const struct http_request *request) {
+    for (unsigned i = 0; i < request->word_count; i++) {
+        if (strncmp(request->words[i], "p=", 2) == 0) {
+            return request->words[i] + 2;
+        }
+    }
+    return NULL;
+}
+
+static bool is_get(const struct http_request *request) {
+    return request->method == HTTP_GET || request->method == HTTP_HEAD;
+}
+
 /* False: the request is refused, and has its answer. */
 static bool is_welcome(struct http_exchange *exchange) {
     struct http_server *server = exchange->server;
     char host[HEADER_SIZE];
     char origin[HEADER_SIZE];
     char token[HEADER_SIZE];
-    struct http_visitor visitor = {host, origin, token};
+    struct http_visitor visitor = {
+        host, origin, token, find_password(&exchange->request),
+        server->config.is_ingest != NULL &&
+            server->config.is_ingest(server->config.context,
+                                     exchange->request.path)};
     bool is_whole =
         read_header(exchange, WSI_TOKEN_HOST, host, sizeof host) &&
         read_header(exchange, WSI_TOKEN_ORIGIN, origin, sizeof origin) &&
@@ -172,10 +191,11 @@ static bool is_welcome(struct http_exchange *exchange) {
         verdict =
             http_guard(&visitor, server->config.token, server->config.name);
     }
+    exchange->is_ingest = visitor.is_ingest;
     server->counts.requests++;
     if (!take_drop(server)) {
         http_refuse(
-            exchange, 429, "too-many",
+            exchange, visitor.is_ingest ? 503 : 429, "too-many",
             "rate limit of 100 requests per second exceeded; retry later");
     } else if (verdict == HTTP_WRONG_HOST) {
         http_refuse(exchange, 403, "host",
@@ -259,9 +279,8 @@ int http_begin_request(struct http_exchange *exchange) {
         http_refuse(exchange, 414, "too-long",
                     "the path or query string is too long; shorten the URL");
     } else if (!is_welcome(exchange)) {
-        exchange->is_last =
-            exchange->request.method != HTTP_GET || has_body(exchange);
-    } else if (exchange->request.method == HTTP_GET) {
+        exchange->is_last = !is_get(&exchange->request) || has_body(exchange);
+    } else if (is_get(&exchange->request)) {
         exchange->is_last = has_body(exchange);
         ask(exchange);
     } else if (!expects_body(exchange)) {

@@ -14,11 +14,12 @@
 #include <stdint.h>
 
 #define HTTP_BODY_MOST  262144 /* bytes that a request may bring */
-#define HTTP_WORDS_MOST 8      /* NAME=VALUE behind the path */
+#define HTTP_WORDS_MOST 32     /* NAME=VALUE behind the path */
 
 #define HTTP_JSON "application/json"
 
-enum http_method { HTTP_GET, HTTP_POST, HTTP_OTHER };
+/* Answer HTTP_HEAD like HTTP_GET: the server omits the body. */
+enum http_method { HTTP_GET, HTTP_HEAD, HTTP_POST, HTTP_OTHER };
 
 struct http_request {
     enum http_method method;
@@ -54,6 +55,13 @@ struct http_config {
      */
     void (*ask)(void *context, const struct http_request *request,
                 struct http_exchange *exchange);
+    /*
+     * Whether a path follows InfluxDB's conventions; or NULL. Such a path also
+     * accepts the token as `Authorization: Token [USER:]TOKEN` and as the
+     * parameter `p`. Its rate limit is 503, not 429, because writers drop a
+     * batch on any 4xx status, and its errors have the member "error".
+     */
+    bool (*is_ingest)(void *context, const char *path);
     void *context;
 };
 
@@ -81,9 +89,16 @@ void http_free(struct http_server *server);
 
 /* ---- answers ------------------------------------------------------------ */
 
+/* Adds a header to the answer that follows. Neither text has line breaks. */
+void http_add_header(struct http_exchange *exchange, const char *name,
+                     const char *value);
+/* Status 204 has no body: pass NULL, NULL and 0. */
 void http_answer(struct http_exchange *exchange, unsigned status,
                  const char *type, const void *bytes, size_t size);
-/* {"code": CODE, "message": MESSAGE} */
+/*
+ * {"code": CODE, "message": MESSAGE}, with "error": MESSAGE on an ingest path.
+ * Statuses 429 and 503 get a Retry-After header.
+ */
 void http_refuse(struct http_exchange *exchange, unsigned status,
                  const char *code, const char *message);
 /* The answer comes later. */

@@ -143,9 +143,19 @@ static void answer_value(struct web *web, const struct route *route,
     web_answer(exchange, HTTP_JSON, json.to, &text, &size);
 }
 
+static bool is_influx_path(void *context, const char *path) {
+    const struct web *web = context;
+
+    return web->config.settings->influx &&
+           (strcmp(path, "/write") == 0 || strcmp(path, "/api/v2/write") == 0 ||
+            strcmp(path, "/ping") == 0 || strcmp(path, "/query") == 0);
+}
+
 static void is_asked(void *context, const struct http_request *request,
                      struct http_exchange *exchange) {
     struct web *web = context;
+    enum http_method method =
+        request->method == HTTP_HEAD ? HTTP_GET : request->method;
     bool is_known = false;
     char name[128] = "";
 
@@ -161,7 +171,7 @@ static void is_asked(void *context, const struct http_request *request,
             continue;
         }
         is_known = true;
-        if (route->method == request->method) {
+        if (route->method == method) {
             if (route->method == HTTP_POST &&
                 web->config.settings->http_read_only) {
                 http_refuse(
@@ -233,8 +243,10 @@ static bool read_token(struct web *web, const char *path) {
 static bool begin(struct web *web) {
     const struct settings *settings = web->config.settings;
     char reason[REASON_SIZE] = "out of memory";
-    struct http_config config = {
-        .loop = web->config.loop, .ask = is_asked, .context = web};
+    struct http_config config = {.loop = web->config.loop,
+                                 .ask = is_asked,
+                                 .is_ingest = is_influx_path,
+                                 .context = web};
     struct net_endpoint endpoint;
     struct net_address bound;
     char text[NET_TEXT_SIZE];

@@ -122,7 +122,8 @@ bool web_give_dashboard(const struct web *web,
     int file = -1;
     bool is_packed;
 
-    if (web->dashboard < 0 || request->method != HTTP_GET ||
+    if (web->dashboard < 0 ||
+        (request->method != HTTP_GET && request->method != HTTP_HEAD) ||
         strlen(path) >= PATH_MOST) {
         return false;
     }
