@@ -8,6 +8,8 @@
 
 #include "series_builder.h"
 
+#define LINE_PROTOCOL_SIZE_MAX 262144 /* bytes of a line */
+
 /* Receives a row and its measurement. A result other than 0 is passed back. */
 typedef int measurement_put(void *context, struct qres_cell measurement,
                             const struct series_row *row, struct fault *fault);
@@ -36,7 +38,9 @@ int line_protocol_parse(struct line_protocol *parser, struct qres_cell line,
                         struct fault *fault);
 /*
  * Whether a line of unknown format is line protocol, rather than CSV, key=value
- * pairs or prose that would also parse as such.
+ * pairs or prose that would also parse as such. It must have a tag, a timestamp
+ * or an integer such as 5i: `word a=1` and `word a=1,b=2` are not detected,
+ * because log lines look the same.
  */
 bool line_protocol_detect(struct qres_cell line);
 void line_protocol_free(struct line_protocol *parser);

@@ -1,0 +1,526 @@
+/*
+ * line_protocol.c: parses InfluxDB line protocol.
+ *
+ * Module: protocol/message. A line is
+ *
+ *   measurement[,tag=value...] field=value[,field=value...] [timestamp]
+ *
+ * Escapes follow InfluxDB 1, which the clients are written for: in a name, a
+ * backslash escapes a comma, space or equals sign and is literal otherwise.
+ */
+#include "line_protocol.h"
+
+#include <float.h>
+#include <math.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "c_locale.h"
+#include "number.h"
+
+#define QUOTED_SIZE_MAX 40 /* bytes of input in an error message */
+/* Bounds how far an unbalanced quote makes the scanner look ahead. */
+#define MULTI_LINE_COUNT_MAX 64
+#define EPOCH_DIGITS_MIN     9 /* seconds since 1973 */
+
+enum scan_mode {
+    SCAN_EXTENT, /* finds the end of the line, whatever the values are */
+    SCAN_SYNTAX, /* also checks the values */
+    SCAN_BUILD   /* also fills the builder */
+};
+
+struct scan {
+    const uint8_t *at;
+    const uint8_t *end;
+    enum scan_mode mode;
+    struct series_builder *builder; /* for SCAN_BUILD */
+    uint8_t *scratch;               /* for SCAN_BUILD; as long as the line */
+    struct fault *fault;            /* or NULL */
+
+    struct qres_cell measurement;
+    struct qres_cell timestamp; /* empty if the line has none */
+    size_t tag_count;
+    unsigned multi_line_count;
+    bool has_integer;
+};
+
+static bool fail(struct scan *scan, const char *problem, struct qres_cell text,
+                 const char *remedy) {
+    if (scan->fault != NULL) {
+        bool is_long = text.size > QUOTED_SIZE_MAX;
+
+        (void)fault_set(scan->fault, QRES_E_DATA, "%s '%.*s%s'; %s", problem,
+                        is_long ? QUOTED_SIZE_MAX : (int)text.size,
+                        (const char *)text.text, is_long ? "..." : "", remedy);
+    }
+    return false;
+}
+
+static bool is_digit(uint8_t byte) {
+    return byte >= '0' && byte <= '9';
+}
+
+static bool is_blank(uint8_t byte) {
+    return byte == ' ' || byte == '\t' || byte == '\r';
+}
+
+static bool is_at_end(const struct scan *scan) {
+    return scan->at == scan->end || *scan->at == '\n';
+}
+
+static bool skip_byte(struct scan *scan, uint8_t byte) {
+    bool is_there = scan->at != scan->end && *scan->at == byte;
+
+    scan->at += is_there;
+    return is_there;
+}
+
+static void skip_blanks(struct scan *scan) {
+    while (scan->at != scan->end && is_blank(*scan->at)) {
+        scan->at++;
+    }
+}
+
+/* ---- numbers ------------------------------------------------------------ */
+
+static bool read_unsigned(struct qres_cell text, uint64_t *value) {
+    uint64_t sum = 0;
+
+    for (size_t i = 0; i < text.size; i++) {
+        unsigned digit = text.text[i] - (unsigned)'0';
+
+        if (digit > 9 || (i >= 19 && sum > (UINT64_MAX - digit) / 10)) {
+            return false;
+        }
+        sum = sum * 10 + digit;
+    }
+    *value = sum;
+    return text.size != 0;
+}
+
+static bool read_signed(struct qres_cell text, int64_t *value) {
+    size_t sign = text.size != 0 && text.text[0] == '-';
+    uint64_t size;
+
+    if (!read_unsigned((struct qres_cell){text.text + sign, text.size - sign},
+                       &size) ||
+        size > (uint64_t)INT64_MAX + sign) {
+        return false;
+    }
+    *value = sign != 0 && size != 0 ? -(int64_t)(size - 1) - 1 : (int64_t)size;
+    return true;
+}
+
+/*
+ * A decimal of up to 15 digits and its power of ten are exact doubles, so one
+ * division rounds correctly (Clinger 1990), unless it has excess precision.
+ */
+static bool read_short_float(struct qres_cell text, double *value) {
+    size_t sign = text.text[0] == '-';
+    size_t point = text.size;
+    int64_t mantissa = 0;
+
+    if (FLT_EVAL_METHOD != 0 || text.size - sign > 15) {
+        return false;
+    }
+    for (size_t i = sign; i < text.size; i++) {
+        if (is_digit(text.text[i])) {
+            mantissa = mantissa * 10 + (text.text[i] - '0');
+        } else if (text.text[i] == '.' && point == text.size) {
+            point = i;
+        } else {
+            return false;
+        }
+    }
+    *value = (double)mantissa;
+    if (point != text.size) {
+        *value /= (double)qres_number_power((unsigned)(text.size - point - 1));
+    }
+    *value = sign != 0 ? -*value : *value;
+    return text.size > sign + (point != text.size);
+}
+
+static bool read_long_float(struct qres_cell text, double *value) {
+    char copy[1100]; /* the longest exact decimal of a double */
+    struct c_locale locale;
+    char *end;
+
+    if (text.size >= sizeof copy || text.text[0] == '+') {
+        return false;
+    }
+    memcpy(copy, text.text, text.size);
+    copy[text.size] = '\0';
+    if (strspn(copy, "0123456789.eE+-") != text.size) {
+        return false;
+    }
+    c_locale_enter(&locale);
+    *value = strtod(copy, &end);
+    c_locale_leave(&locale);
+    return *end == '\0' && isfinite(*value);
+}
+
+static bool read_boolean(struct qres_cell text, int64_t *value) {
+    static const char *const words[] = {
+        "f", "t", "F", "T", "false", "true", "False", "True", "FALSE", "TRUE"};
+
+    for (size_t i = 0; i < sizeof words / sizeof *words; i++) {
+        if (strlen(words[i]) == text.size &&
+            memcmp(words[i], text.text, text.size) == 0) {
+            *value = (int64_t)(i % 2);
+            return true;
+        }
+    }
+    return false;
+}
+
+/* `text` is not empty. */
+static bool read_value(struct qres_cell text, struct series_value *value) {
+    struct qres_cell digits = {text.text, text.size - 1};
+
+    if (text.text[digits.size] == 'i') {
+        value->type = SERIES_INTEGER;
+        return read_signed(digits, &value->integer);
+    }
+    if (text.text[digits.size] == 'u') {
+        value->type = SERIES_UNSIGNED;
+        return read_unsigned(digits, &value->natural);
+    }
+    if (text.text[0] > '9') {
+        value->type = SERIES_BOOLEAN;
+        return read_boolean(text, &value->integer);
+    }
+    value->type = SERIES_FLOAT;
+    return read_short_float(text, &value->real) ||
+           read_long_float(text, &value->real);
+}
+
+/* ---- tokens ------------------------------------------------------------- */
+
+/* Drops the backslash before each of `escaped`, if a row is being built. */
+static struct qres_cell unescape(struct scan *scan, struct qres_cell text,
+                                 const char *escaped) {
+    uint8_t *out = scan->scratch;
+    size_t size = 0;
+
+    if (scan->mode != SCAN_BUILD) {
+        return text;
+    }
+    for (size_t i = 0; i < text.size; i++) {
+        i += text.text[i] == '\\' && i + 1 < text.size &&
+             text.text[i + 1] != 0 && strchr(escaped, text.text[i + 1]) != NULL;
+        out[size++] = text.text[i];
+    }
+    scan->scratch += size;
+    return (struct qres_cell){out, size};
+}
+
+/* Reads up to an unescaped comma, space or `stop`, which is one of ",=". */
+static struct qres_cell read_name(struct scan *scan, uint8_t stop) {
+    static const bool is_special[256] = {
+        [','] = true, [' '] = true, ['='] = true, ['\\'] = true, ['\n'] = true};
+    const uint8_t *at = scan->at;
+    struct qres_cell name = {at, 0};
+    bool has_escape = false;
+
+    for (; at != scan->end; at++) {
+        if (!is_special[*at]) {
+            continue;
+        }
+        if (*at == '\\') {
+            has_escape = true;
+            at += at + 1 != scan->end &&
+                  (at[1] == ',' || at[1] == ' ' || at[1] == '=');
+        } else if (*at != '=' || stop == '=') {
+            break;
+        }
+    }
+    name.size = (size_t)(at - name.text);
+    scan->at = at;
+    return has_escape ? unescape(scan, name, ", =") : name;
+}
+
+/* An unquoted value. It ends at a quote, which nothing accepts there. */
+static struct qres_cell read_word(struct scan *scan) {
+    const uint8_t *at = scan->at;
+    struct qres_cell word = {at, 0};
+
+    while (at != scan->end && (*at > ',' || (*at != ',' && *at != '\n' &&
+                                             *at != '"' && !is_blank(*at)))) {
+        at++;
+    }
+    word.size = (size_t)(at - word.text);
+    scan->at = at;
+    return word;
+}
+
+/* The opening quote has been read. */
+static bool read_string(struct scan *scan, struct qres_cell *text) {
+    const uint8_t *at = scan->at;
+    bool has_escape = false;
+    bool has_break = false;
+
+    for (; at != scan->end && *at != '"'; at++) {
+        has_break = has_break || *at == '\n';
+        if (*at == '\\' && at + 1 != scan->end && at[1] != '\n') {
+            has_escape = true;
+            at++;
+        }
+    }
+    *text = (struct qres_cell){scan->at, (size_t)(at - scan->at)};
+    scan->multi_line_count += has_break;
+    if (at == scan->end || scan->multi_line_count > MULTI_LINE_COUNT_MAX) {
+        return fail(scan, "unterminated string", *text,
+                    "add the closing quote");
+    }
+    scan->at = at + 1;
+    if (has_escape) {
+        *text = unescape(scan, *text, "\"\\");
+    }
+    return true;
+}
+
+/* ---- lines -------------------------------------------------------------- */
+
+static bool scan_tag(struct scan *scan) {
+    struct qres_cell name = read_name(scan, '=');
+    struct qres_cell value = {0};
+    struct series_builder *builder = scan->builder;
+
+    if (skip_byte(scan, '=')) {
+        value = read_name(scan, '=');
+    }
+    if (name.size == 0 || value.size == 0 || skip_byte(scan, '=')) {
+        return fail(scan, "invalid tag", name,
+                    "expected NAME=VALUE, with a backslash before each comma, "
+                    "space or equals sign in either");
+    }
+    scan->tag_count++;
+    if (scan->mode != SCAN_BUILD) {
+        return true;
+    }
+    series_builder_tag(builder, name, value);
+    return builder->tags.size == scan->tag_count * sizeof(struct series_tag) ||
+           builder->fault.result != QRES_OK ||
+           fail(scan, "duplicate tag", name, "send each tag once");
+}
+
+static bool scan_field(struct scan *scan) {
+    struct qres_cell name = read_name(scan, '=');
+    struct series_value value = {.type = SERIES_STRING};
+
+    if (name.size == 0 || !skip_byte(scan, '=')) {
+        return fail(scan, "invalid field", name, "expected NAME=VALUE");
+    }
+    if (skip_byte(scan, '"')) {
+        if (!read_string(scan, &value.text)) {
+            return false;
+        }
+    } else {
+        struct qres_cell word = read_word(scan);
+
+        if (word.size == 0) {
+            return fail(scan, "missing value of field", name,
+                        "omit a field that has no value");
+        }
+        if (scan->mode != SCAN_EXTENT && !read_value(word, &value)) {
+            return fail(scan, "invalid field value", word,
+                        "expected a finite number, a 64-bit integer with i or "
+                        "u, true, false or a quoted string");
+        }
+    }
+    scan->has_integer = scan->has_integer || value.type == SERIES_INTEGER ||
+                        value.type == SERIES_UNSIGNED;
+    if (scan->mode == SCAN_BUILD) {
+        series_builder_field(scan->builder, name, value);
+    }
+    return true;
+}
+
+/* Stops at the line feed that ends the line, or at the end of the text. */
+static bool scan_line(struct scan *scan) {
+    struct qres_cell line = {scan->at, (size_t)(scan->end - scan->at)};
+
+    skip_blanks(scan);
+    scan->measurement = read_name(scan, ',');
+    if (scan->measurement.size == 0) {
+        return fail(scan, "missing measurement in", line,
+                    "begin the line with its name");
+    }
+    while (skip_byte(scan, ',')) {
+        if (!scan_tag(scan)) {
+            return false;
+        }
+    }
+    skip_blanks(scan);
+    if (is_at_end(scan)) {
+        return fail(scan, "missing fields in", line,
+                    "expected MEASUREMENT[,TAG=VALUE] FIELD=VALUE [TIMESTAMP]");
+    }
+    do {
+        if (!scan_field(scan)) {
+            return false;
+        }
+    } while (skip_byte(scan, ','));
+    if (!is_at_end(scan) && is_blank(*scan->at)) {
+        skip_blanks(scan);
+        scan->timestamp = read_word(scan);
+        skip_blanks(scan);
+    }
+    return is_at_end(scan) ||
+           fail(scan, "unexpected text",
+                (struct qres_cell){scan->at, (size_t)(scan->end - scan->at)},
+                "separate fields with commas, and quote strings");
+}
+
+/* The size of the first line, which is not a comment, without its line feed. */
+static size_t measure_line(struct qres_cell text, size_t first_size) {
+    struct scan scan = {.at = text.text, .end = text.text + text.size};
+    int64_t time;
+
+    /* A line with an unbalanced quote fails, and ends at its line feed. */
+    if (first_size == text.size || memchr(text.text, '"', first_size) == NULL ||
+        !scan_line(&scan) ||
+        (scan.timestamp.size != 0 && !read_signed(scan.timestamp, &time))) {
+        return first_size;
+    }
+    return (size_t)(scan.at - text.text);
+}
+
+struct qres_cell line_protocol_next(struct qres_cell *rest) {
+    while (rest->size != 0) {
+        struct qres_cell line = *rest;
+        const uint8_t *feed;
+        size_t size;
+
+        if (line.size >= 3 && memcmp(line.text, "\xef\xbb\xbf", 3) == 0) {
+            line = (struct qres_cell){line.text + 3, line.size - 3};
+        }
+        while (line.size != 0 && (is_blank(*line.text) || *line.text == 0)) {
+            line = (struct qres_cell){line.text + 1, line.size - 1};
+        }
+        feed = memchr(line.text, '\n', line.size);
+        size = feed == NULL ? line.size : (size_t)(feed - line.text);
+        if (size != 0 && *line.text != '#') {
+            size = measure_line(line, size);
+        }
+        rest->text = line.text + size + (size != line.size);
+        rest->size = line.size - size - (size != line.size);
+        if (size != 0 && *line.text != '#') {
+            line.size = size - (line.text[size - 1] == '\r');
+            return line;
+        }
+    }
+    return *rest;
+}
+
+/* Each unit covers the years from 1970 to 2262. */
+static int64_t guess_precision_ns(int64_t time) {
+    int64_t precision_ns = SERIES_SECOND_NS;
+
+    for (time /= INT64_C(10000000000); time != 0; time /= 1000) {
+        precision_ns /= 1000;
+    }
+    return precision_ns;
+}
+
+static bool read_time(struct scan *scan, int64_t precision_ns,
+                      int64_t *time_ns) {
+    int64_t time;
+    int64_t limit;
+
+    if (!read_signed(scan->timestamp, &time)) {
+        return fail(scan, "invalid timestamp", scan->timestamp,
+                    "expected a 64-bit integer, and commas between fields");
+    }
+    if (precision_ns == 0) {
+        precision_ns = guess_precision_ns(time);
+    }
+    limit = (INT64_MAX - 1) / precision_ns;
+    if (time > limit || time < -limit) {
+        return fail(scan, "out-of-range timestamp", scan->timestamp,
+                    "expected the years 1678 to 2261; check the precision");
+    }
+    *time_ns = time * precision_ns;
+    return true;
+}
+
+int line_protocol_parse(struct line_protocol *parser, struct qres_cell line,
+                        struct qres_cell *measurement, struct series_row *row,
+                        struct fault *fault) {
+    struct scan scan = {
+        .mode = SCAN_BUILD, .builder = &parser->builder, .fault = fault};
+
+    if (line.size == 0) {
+        return fault_set(fault, QRES_E_DATA, "the line is empty");
+    }
+    if (line.size > LINE_PROTOCOL_SIZE_MAX) {
+        return fault_set(fault, QRES_E_LIMIT,
+                         "a line has %zu bytes; the limit is %d", line.size,
+                         LINE_PROTOCOL_SIZE_MAX);
+    }
+    parser->scratch.size = 0;
+    if (qres_buffer_put(&parser->scratch, NULL, line.size) != QRES_OK) {
+        return fault_code(fault, QRES_E_MEMORY);
+    }
+    scan.at = line.text;
+    scan.end = line.text + line.size;
+    scan.scratch = parser->scratch.data;
+    series_builder_reset(&parser->builder);
+    *row = (struct series_row){.time_ns = parser->now_ns};
+    if (!scan_line(&scan)) {
+        return QRES_E_DATA;
+    }
+    if (scan.at != scan.end) {
+        return fault_set(fault, QRES_E_DATA, "expected a single line");
+    }
+    row->has_own_time = scan.timestamp.size != 0;
+    if (row->has_own_time &&
+        !read_time(&scan, parser->precision_ns, &row->time_ns)) {
+        return QRES_E_DATA;
+    }
+    if (parser->key.size != 0) {
+        series_builder_key(&parser->builder, parser->key);
+    }
+    *measurement = scan.measurement;
+    return series_builder_finish(&parser->builder, row, fault);
+}
+
+/* Not a key=value pair, a number, a timestamp, JSON or a quoted cell. */
+static bool is_plausible_name(struct qres_cell name) {
+    bool has_letter = false;
+
+    if (strchr("{[\"#", name.text[0]) != NULL) {
+        return false;
+    }
+    for (size_t i = 0; i < name.size; i++) {
+        uint8_t byte = name.text[i];
+
+        if (byte == '=' && (i == 0 || name.text[i - 1] != '\\')) {
+            return false;
+        }
+        has_letter = has_letter || strchr("0123456789+-.:/TZ", byte) == NULL;
+    }
+    return has_letter || name.text[0] > '9';
+}
+
+bool line_protocol_detect(struct qres_cell line) {
+    struct scan scan = {.mode = SCAN_SYNTAX};
+    int64_t time;
+
+    if (line.size == 0 || memchr(line.text, '=', line.size) == NULL) {
+        return false;
+    }
+    scan.at = line.text;
+    scan.end = line.text + line.size;
+    if (!scan_line(&scan) || !is_plausible_name(scan.measurement) ||
+        (scan.timestamp.size != 0 && !read_signed(scan.timestamp, &time))) {
+        return false;
+    }
+    return scan.tag_count != 0 || scan.has_integer ||
+           scan.timestamp.size >= EPOCH_DIGITS_MIN;
+}
+
+void line_protocol_free(struct line_protocol *parser) {
+    series_builder_free(&parser->builder);
+    qres_buffer_free(&parser->scratch);
+}
