@@ -1,8 +1,8 @@
 /*
  * shared_log.h: reads the write-ahead logs in STATE/wal.
  *
- * Module: file/wal. Spec: spec/wal.md. Each recorder process has one log for all
- * of its streams.
+ * Module: file/wal. Spec: spec/wal.md. Each recorder process has one log for
+ * all of its streams.
  */
 #ifndef QRES_SHARED_LOG_H
 #define QRES_SHARED_LOG_H
@@ -34,9 +34,34 @@ typedef int shared_log_visit(void *context,
  * Passes on the records of all logs of a state directory, those of each log
  * oldest first, also while recorders write. Every record that was durable at
  * the call is either passed on or checkpointed before the call returns, and may
- * be both. A directory without logs has no records.
+ * be both. A directory without logs has no records. Damaged records are
+ * skipped; shared_log_select() reports them.
  */
 int shared_log_read(const char *state, shared_log_visit *visit, void *context,
                     struct fault *fault);
+
+/* Zeroed, it selects every record. */
+struct shared_log_selection {
+    uint8_t kind;        /* or 0 */
+    const char *name;    /* or NULL */
+    const char *file;    /* only this log, such as "0.wal"; or NULL */
+    struct fault damage; /* out: QRES_E_DATA if durable records are missing */
+};
+
+/*
+ * The same for some of the records. It needs memory only for those, and does
+ * not verify the payloads of the others.
+ */
+int shared_log_select(const char *state, struct shared_log_selection *selection,
+                      shared_log_visit *visit, void *context,
+                      struct fault *fault);
+
+/* Calls `visit` with the file name of each log, such as "0.wal". */
+int shared_log_list(const char *state,
+                    int (*visit)(void *context, const char *file,
+                                 struct fault *fault),
+                    void *context, struct fault *fault);
+/* STATE/wal/FILE, which the caller frees; NULL without memory. */
+char *shared_log_path(const char *state, const char *file);
 
 #endif

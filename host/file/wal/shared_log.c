@@ -1,0 +1,392 @@
+/*
+ * shared_log.c: reads the write-ahead logs in STATE/wal.
+ *
+ * Module: file/wal. Spec: spec/wal.md 4. A reader searches the whole file for
+ * records and orders them by number, so damage hides only the records it hits.
+ */
+#include "shared_log.h"
+
+#include <dirent.h>
+#include <errno.h>
+#include <fcntl.h>
+#include <inttypes.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <unistd.h>
+
+#include "input.h"
+#include "qres/hash.h"
+#include "shared_log_format.h"
+
+#define WINDOW_SIZE (2 * SHARED_LOG_RECORD_MAX)
+
+/* Records with consecutive numbers that were found one after another. */
+struct run {
+    uint64_t first;
+    uint64_t last;
+    size_t begin; /* its selected records in snapshot.records */
+    size_t end;
+};
+
+struct snapshot {
+    const struct shared_log_selection *selection;
+    struct input file;
+    struct shared_log_header header;
+    bool has_header;
+    bool has_data;              /* the ring has a byte other than zero */
+    uint64_t synced;            /* records with lower numbers were durable */
+    struct qres_buffer records; /* the selected ones, as in the file */
+    struct qres_buffer runs;    /* struct run */
+};
+
+/* ---- finding the records ------------------------------------------------ */
+
+static int read_header(struct snapshot *snapshot, struct fault *fault) {
+    for (size_t copy = 0; copy < 2; copy++) {
+        uint8_t bytes[SHARED_LOG_HEADER_SIZE] = {0};
+        struct shared_log_header header;
+        size_t got;
+        int result = input_read_at(&snapshot->file, copy * SHARED_LOG_PAGE_SIZE,
+                                   bytes, sizeof bytes, &got, fault);
+
+        if (result != QRES_OK) {
+            return result;
+        }
+        result = shared_log_header_read(bytes, &header);
+        if (result == QRES_E_VERSION) {
+            return fault_set(fault, result,
+                             "a write-ahead log in wal/ was written by a newer "
+                             "version of QRES; use that version");
+        }
+        if (result == QRES_OK &&
+            (!snapshot->has_header || header.first > snapshot->header.first)) {
+            snapshot->header = header;
+            snapshot->has_header = true;
+        }
+    }
+    return QRES_OK;
+}
+
+static struct run *runs_of(const struct snapshot *snapshot, size_t *count) {
+    *count = snapshot->runs.size / sizeof(struct run);
+    return (struct run *)(void *)snapshot->runs.data;
+}
+
+static bool is_selected(const struct shared_log_selection *selection,
+                        const struct shared_log_record *record) {
+    return (selection->kind == 0 || selection->kind == record->kind) &&
+           (selection->name == NULL ||
+            strcmp(selection->name, record->name) == 0);
+}
+
+/* `bytes` is empty unless the record is selected. */
+static int keep_record(struct snapshot *snapshot,
+                       const struct shared_log_frame *frame,
+                       struct qres_cell bytes) {
+    const struct run run = {frame->number, frame->number,
+                            snapshot->records.size,
+                            snapshot->records.size + bytes.size};
+    size_t count;
+    struct run *runs = runs_of(snapshot, &count);
+
+    if (bytes.size != 0 && qres_buffer_put(&snapshot->records, bytes.text,
+                                           bytes.size) != QRES_OK) {
+        return QRES_E_MEMORY;
+    }
+    if (frame->number - frame->index > snapshot->synced) {
+        snapshot->synced = frame->number - frame->index;
+    }
+    if (count == 0 || frame->number == 0 ||
+        runs[count - 1].last != frame->number - 1) {
+        return qres_buffer_put(&snapshot->runs, &run, sizeof run);
+    }
+    runs[count - 1].last = run.last;
+    runs[count - 1].end = run.end;
+    return QRES_OK;
+}
+
+/* Takes the records that begin before `limit`, and moves `*at` past them. */
+static int search_window(struct snapshot *snapshot, struct qres_cell window,
+                         size_t limit, size_t *at) {
+    while (*at < limit) {
+        const uint8_t *found = memchr(
+            window.text + *at, (uint8_t)snapshot->header.salt, limit - *at);
+        struct shared_log_frame frame;
+        struct qres_cell bytes;
+
+        if (found == NULL) {
+            *at = limit;
+            break;
+        }
+        *at = (size_t)(found - window.text);
+        bytes = (struct qres_cell){found, window.size - *at};
+        *at += 1;
+        if (!shared_log_frame_read(bytes, &snapshot->header, &frame)) {
+            continue;
+        }
+        bytes.size =
+            is_selected(snapshot->selection, &frame.record) ? frame.size : 0;
+        if (bytes.size != 0 &&
+            frame.payload_sum != qres_crc32c(0, frame.record.payload.text,
+                                             frame.record.payload.size)) {
+            continue;
+        }
+        if (keep_record(snapshot, &frame, bytes) != QRES_OK) {
+            return QRES_E_MEMORY;
+        }
+        /* An unverified payload may have been overwritten by other records. */
+        *at += bytes.size != 0 ? frame.size - 1 : 0;
+    }
+    return QRES_OK;
+}
+
+static int search_ring(struct snapshot *snapshot, struct fault *fault) {
+    uint8_t *window = malloc(WINDOW_SIZE);
+    uint64_t offset = SHARED_LOG_RING_OFFSET;
+    size_t size = 0;
+    bool is_last = false;
+    int result = window != NULL ? QRES_OK : fault_code(fault, QRES_E_MEMORY);
+
+    while (window != NULL && result == QRES_OK && !is_last) {
+        size_t got = 0;
+        size_t at = 0;
+        size_t limit;
+
+        result = input_read_at(&snapshot->file, offset, window + size,
+                               WINDOW_SIZE - size, &got, fault);
+        offset += got;
+        size += got;
+        is_last = size < WINDOW_SIZE || offset >= SHARED_LOG_SIZE_MAX;
+        limit = is_last ? size : size - SHARED_LOG_RECORD_MAX;
+        for (; !snapshot->has_header && at < limit; at++) {
+            snapshot->has_data |= window[at] != 0;
+        }
+        if (result == QRES_OK) {
+            result = fault_code(
+                fault, search_window(snapshot, (struct qres_cell){window, size},
+                                     limit, &at));
+        }
+        size -= at;
+        memmove(window, window + at, size);
+    }
+    free(window);
+    return result;
+}
+
+static int compare_runs(const void *left, const void *right) {
+    const struct run *a = left;
+    const struct run *b = right;
+
+    return (a->first > b->first) - (a->first < b->first);
+}
+
+/* The second header tells which records may have been overwritten meanwhile. */
+static int take_snapshot(struct snapshot *snapshot, struct fault *fault) {
+    int result = read_header(snapshot, fault);
+    size_t count;
+    struct run *runs;
+
+    snapshot->records.size = 0;
+    snapshot->runs.size = 0;
+    snapshot->has_data = false;
+    if (result == QRES_OK) {
+        result = search_ring(snapshot, fault);
+    }
+    if (result == QRES_OK) {
+        result = read_header(snapshot, fault);
+    }
+    runs = runs_of(snapshot, &count);
+    if (count > 1) {
+        qsort(runs, count, sizeof *runs, compare_runs);
+    }
+    return result;
+}
+
+/* ---- passing them on ---------------------------------------------------- */
+
+/*
+ * Returns how many records below `synced` are missing. The first `*run_count`
+ * runs precede any later gap, which is an incomplete commit.
+ */
+static uint64_t count_missing(const struct snapshot *snapshot, uint64_t synced,
+                              size_t *run_count) {
+    size_t count;
+    const struct run *runs = runs_of(snapshot, &count);
+    uint64_t next = snapshot->header.first;
+    uint64_t missing = 0;
+
+    for (*run_count = 0; *run_count < count; ++*run_count) {
+        const struct run *run = &runs[*run_count];
+
+        if (run->first > next && next >= synced) {
+            break;
+        }
+        missing += run->first > next ? run->first - next : 0;
+        next = run->last >= next ? run->last + 1 : next;
+    }
+    return missing;
+}
+
+static int visit_runs(const struct snapshot *snapshot, size_t run_count,
+                      shared_log_visit *visit, void *context,
+                      struct fault *fault) {
+    const struct shared_log_header all = {snapshot->header.salt, 0};
+    size_t count;
+    const struct run *runs = runs_of(snapshot, &count);
+    uint64_t next = snapshot->header.first;
+    int result = QRES_OK;
+
+    for (size_t i = 0; i < run_count; i++) {
+        struct shared_log_frame frame;
+
+        for (size_t at = runs[i].begin; at < runs[i].end && result == QRES_OK;
+             at += frame.size) {
+            const struct qres_cell rest = {snapshot->records.data + at,
+                                           runs[i].end - at};
+
+            if (!shared_log_frame_read(rest, &all, &frame)) {
+                return fault_code(fault, QRES_E_STATE);
+            }
+            if (frame.number >= next) {
+                next = frame.number + 1;
+                result = visit(context, &frame.record, fault);
+            }
+        }
+    }
+    return result;
+}
+
+struct reading {
+    const char *state;
+    struct shared_log_selection *selection;
+    shared_log_visit *visit;
+    void *context;
+};
+
+static int read_snapshot(const struct reading *reading, const char *file,
+                         struct snapshot *snapshot, struct fault *fault) {
+    struct fault *damage = &reading->selection->damage;
+    int result = take_snapshot(snapshot, fault);
+    uint64_t synced = snapshot->synced;
+    size_t run_count;
+    uint64_t missing = count_missing(snapshot, synced, &run_count);
+
+    /* A writer may have filled the gap after the search had passed it. */
+    if (result == QRES_OK && (missing != 0 || snapshot->has_data)) {
+        result = take_snapshot(snapshot, fault);
+        missing = count_missing(snapshot, synced, &run_count);
+    }
+    if (result != QRES_OK) {
+        return result;
+    }
+    if (snapshot->has_data) {
+        (void)fault_set(damage, QRES_E_DATA,
+                        "the write-ahead log wal/%s is unreadable: both copies "
+                        "of its header are damaged",
+                        file);
+    } else if (missing != 0) {
+        (void)fault_set(damage, QRES_E_DATA,
+                        "the write-ahead log wal/%s is damaged: the rows of "
+                        "%" PRIu64 " of its records are lost",
+                        file, missing);
+    }
+    return visit_runs(snapshot, run_count, reading->visit, reading->context,
+                      fault);
+}
+
+static int read_log(void *context, const char *file, struct fault *fault) {
+    const struct reading *reading = context;
+    struct snapshot snapshot = {.selection = reading->selection};
+    char *path = shared_log_path(reading->state, file);
+    int result;
+
+    if (path == NULL) {
+        return fault_code(fault, QRES_E_MEMORY);
+    }
+    snapshot.file.fd = open(path, O_RDONLY | O_CLOEXEC);
+    snapshot.file.can_seek = true;
+    if (snapshot.file.fd < 0) {
+        /* A log is removed only after its checkpoint. */
+        result = errno == ENOENT
+                     ? QRES_OK
+                     : fault_system(fault, "cannot open a log in wal/");
+        free(path);
+        return result;
+    }
+    free(path);
+#ifdef POSIX_FADV_RANDOM
+    /* Read-ahead caches large folios, which a small commit would dirty. */
+    (void)posix_fadvise(snapshot.file.fd, 0, 0, POSIX_FADV_RANDOM);
+#endif
+    result = read_snapshot(reading, file, &snapshot, fault);
+    (void)close(snapshot.file.fd);
+    qres_buffer_free(&snapshot.records);
+    qres_buffer_free(&snapshot.runs);
+    return result;
+}
+
+/* ---- the directory ------------------------------------------------------ */
+
+char *shared_log_path(const char *state, const char *file) {
+    size_t size = strlen(state) + sizeof "/wal/" + strlen(file);
+    char *path = malloc(size);
+
+    if (path != NULL) {
+        (void)snprintf(path, size, "%s/wal%s%s", state,
+                       file[0] != '\0' ? "/" : "", file);
+    }
+    return path;
+}
+
+static int is_log(const struct dirent *entry) {
+    size_t digits = strspn(entry->d_name, "0123456789");
+
+    return digits != 0 && digits < 10 &&
+           strcmp(entry->d_name + digits, ".wal") == 0;
+}
+
+int shared_log_list(const char *state,
+                    int (*visit)(void *context, const char *file,
+                                 struct fault *fault),
+                    void *context, struct fault *fault) {
+    char *path = shared_log_path(state, "");
+    struct dirent **entries = NULL;
+    int result = QRES_OK;
+    int count;
+
+    if (path == NULL) {
+        return fault_code(fault, QRES_E_MEMORY);
+    }
+    count = scandir(path, &entries, is_log, alphasort);
+    if (count < 0 && errno != ENOENT && errno != ENOTDIR) {
+        result = fault_system(fault, "cannot list the directory wal/");
+    }
+    for (int i = 0; i < count; i++) {
+        if (result == QRES_OK) {
+            result = visit(context, entries[i]->d_name, fault);
+        }
+        free(entries[i]);
+    }
+    free(entries);
+    free(path);
+    return result;
+}
+
+int shared_log_select(const char *state, struct shared_log_selection *selection,
+                      shared_log_visit *visit, void *context,
+                      struct fault *fault) {
+    struct reading reading = {state, selection, visit, context};
+
+    QRES_ASSERT(state != NULL && visit != NULL);
+    return selection->file != NULL
+               ? read_log(&reading, selection->file, fault)
+               : shared_log_list(state, read_log, &reading, fault);
+}
+
+int shared_log_read(const char *state, shared_log_visit *visit, void *context,
+                    struct fault *fault) {
+    struct shared_log_selection all = {0};
+
+    return shared_log_select(state, &all, visit, context, fault);
+}

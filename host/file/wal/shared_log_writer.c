@@ -1,0 +1,314 @@
+/*
+ * shared_log_writer.c: writes the write-ahead log of one recorder.
+ *
+ * Module: file/wal. Spec: spec/wal.md 5. Commits overwrite blocks that are
+ * already on the disk, so a sync does not write file system metadata.
+ */
+#include "shared_log_writer.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/file.h>
+#include <sys/random.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include "folder.h"
+#include "shared_log_format.h"
+
+#define PAGE          SHARED_LOG_PAGE_SIZE
+#define RING          SHARED_LOG_RING_OFFSET
+#define LOG_COUNT_MAX 1000
+#define GROWTH_MIN    ((size_t)1 << 16)
+#define GROWTH_MAX    ((size_t)1 << 20)
+#define COMMIT_MAX    ((size_t)1 << 20) /* bounds the memory */
+
+static bool write_at(int fd, const uint8_t *bytes, size_t size, size_t offset) {
+    while (size != 0) {
+        ssize_t count = pwrite(fd, bytes, size, (off_t)offset);
+
+        if (count < 0 && errno != EINTR) {
+            return false;
+        }
+        if (count > 0) {
+            bytes += count;
+            offset += (size_t)count;
+            size -= (size_t)count;
+        }
+    }
+    return true;
+}
+
+static int write_failed(struct fault *fault) {
+    return fault_system(fault, "cannot write the write-ahead log");
+}
+
+static size_t round_to_page(size_t offset) {
+    return (offset + PAGE - 1) / PAGE * PAGE;
+}
+
+/* ---- the file ----------------------------------------------------------- */
+
+/* Page by page: the kernel caches a larger write as one unit of writeback. */
+static bool extend(struct shared_log_writer *log, size_t size) {
+    static const uint8_t zeros[PAGE];
+    bool is_written = true;
+
+    for (size_t at = log->size; at < size && is_written; at += PAGE) {
+        is_written = write_at(log->fd, zeros, PAGE, at);
+    }
+    if (is_written && fdatasync(log->fd) == 0) {
+        log->size = size;
+        return true;
+    }
+    {
+        int error = errno;
+        int ignored = ftruncate(log->fd, (off_t)log->size);
+
+        (void)ignored; /* extra zeros are harmless */
+        errno = error;
+    }
+    return false;
+}
+
+/* A nearly full disk may still have room for less than a whole step. */
+static bool grow(struct shared_log_writer *log, size_t needed) {
+    size_t step = log->size < GROWTH_MIN   ? GROWTH_MIN
+                  : log->size > GROWTH_MAX ? GROWTH_MAX
+                                           : log->size;
+    size_t least = round_to_page(needed);
+    size_t size = least + step < log->size_max ? least + step : log->size_max;
+
+    return extend(log, size) || (errno != EIO && extend(log, least));
+}
+
+static bool write_header(const struct shared_log_writer *log, uint64_t first,
+                         size_t copy) {
+    const struct shared_log_header header = {log->salt, first};
+    uint8_t bytes[SHARED_LOG_HEADER_SIZE];
+
+    shared_log_header_put(&header, bytes);
+    return write_at(log->fd, bytes, sizeof bytes, copy * PAGE);
+}
+
+/* Recovery in another process removes a log that is not locked yet. */
+static bool lock_new_file(int fd) {
+    struct stat status;
+
+    return flock(fd, LOCK_EX | LOCK_NB) == 0 && fstat(fd, &status) == 0 &&
+           status.st_nlink != 0;
+}
+
+static int create_file(struct shared_log_writer *log, const char *state,
+                       struct fault *fault) {
+    for (unsigned number = 0; number < LOG_COUNT_MAX; number++) {
+        int result = QRES_OK;
+        char *path;
+
+        (void)snprintf(log->file, sizeof log->file, "%u.wal", number);
+        path = shared_log_path(state, log->file);
+        if (path == NULL) {
+            return fault_code(fault, QRES_E_MEMORY);
+        }
+        log->fd = open(path, O_RDWR | O_CREAT | O_EXCL | O_CLOEXEC, 0666);
+        if (log->fd >= 0 && lock_new_file(log->fd)) {
+            log->path = path;
+            return QRES_OK;
+        }
+        if (log->fd >= 0) {
+            (void)close(log->fd);
+        } else if (errno != EEXIST) {
+            result = fault_system(fault, "cannot create the write-ahead log");
+        }
+        free(path);
+        if (result != QRES_OK) {
+            return result;
+        }
+    }
+    return fault_set(fault, QRES_E_IO,
+                     "the directory wal/ already has %d logs; run qresd --tend "
+                     "to recover them",
+                     LOG_COUNT_MAX);
+}
+
+/* Devices must not guess the salt, or their rows could pass for records. */
+static int choose_salt(struct shared_log_writer *log, struct fault *fault) {
+    if (getentropy(&log->salt, sizeof log->salt) != 0) {
+        return fault_system(fault, "cannot get random bytes");
+    }
+    log->salt |= 0x80; /* readers search for this byte; text rarely has it */
+    return QRES_OK;
+}
+
+int shared_log_create(struct shared_log_writer *log, const char *state,
+                      struct fault *fault) {
+    char *directory = shared_log_path(state, "");
+    int result;
+
+    *log = (struct shared_log_writer){.size_max = SHARED_LOG_SIZE_MAX};
+    log->begin.offset = log->end.offset = RING;
+    if (directory == NULL) {
+        return fault_code(fault, QRES_E_MEMORY);
+    }
+    result = folder_make(directory, 0777) == 0
+                 ? choose_salt(log, fault)
+                 : fault_system(fault, "cannot create the directory wal/");
+    free(directory);
+    if (result == QRES_OK) {
+        result = create_file(log, state, fault);
+    }
+    if (result != QRES_OK) {
+        return result;
+    }
+    log->size = PAGE + SHARED_LOG_HEADER_SIZE;
+    if (!write_header(log, 0, 0) || !write_header(log, 0, 1) ||
+        fdatasync(log->fd) != 0 || folder_sync(log->path) != 0) {
+        result = write_failed(fault);
+        shared_log_close(log);
+        return result;
+    }
+    log->size = RING;
+    return QRES_OK;
+}
+
+void shared_log_close(struct shared_log_writer *log) {
+    struct stat status;
+
+    if (log->path != NULL) {
+        if (log->begin.number == log->end.number && log->staged_offset == 0 &&
+            fstat(log->fd, &status) == 0 && status.st_nlink != 0) {
+            (void)unlink(log->path);
+        }
+        (void)close(log->fd);
+    }
+    free(log->path);
+    qres_buffer_free(&log->staged);
+    *log = (struct shared_log_writer){0};
+}
+
+/* ---- the ring ----------------------------------------------------------- */
+
+static bool is_wrapped(const struct shared_log_writer *log) {
+    return log->end.offset <= log->begin.offset &&
+           log->end.number != log->begin.number;
+}
+
+/* Where a commit fits into the file as it is, or 0. */
+static size_t find_room(const struct shared_log_writer *log, size_t size,
+                        bool may_wrap) {
+    size_t end = log->end.offset;
+    size_t limit = is_wrapped(log) ? log->begin.offset : log->size;
+    size_t page = round_to_page(end);
+
+    /* A commit that fits into one page writes only one. */
+    if (size <= PAGE && end + size > page) {
+        end = page;
+    }
+    if (end + size <= limit) {
+        return end;
+    }
+    return may_wrap && !is_wrapped(log) && RING + size <= log->begin.offset
+               ? RING
+               : 0;
+}
+
+static int make_room(struct shared_log_writer *log, size_t size,
+                     struct fault *fault) {
+    size_t needed = round_to_page(log->end.offset) + size;
+    bool can_grow = !is_wrapped(log) && needed <= log->size_max;
+
+    if (find_room(log, size, !can_grow) != 0) {
+        return QRES_OK;
+    }
+    if (!can_grow) {
+        return QRES_E_SPACE;
+    }
+    return grow(log, needed) || find_room(log, size, true) != 0
+               ? QRES_OK
+               : write_failed(fault);
+}
+
+int shared_log_add(struct shared_log_writer *log,
+                   const struct shared_log_record *record,
+                   struct fault *fault) {
+    size_t at = log->staged.size;
+    size_t size = shared_log_record_size(record);
+    int result;
+
+    QRES_ASSERT(log->path != NULL);
+    if (log->staged_offset != 0 || at + size > COMMIT_MAX) {
+        return QRES_E_SPACE;
+    }
+    result = make_room(log, at + size, fault);
+    if (result != QRES_OK) {
+        return result;
+    }
+    if (qres_buffer_put(&log->staged, NULL, size) != QRES_OK) {
+        return fault_code(fault, QRES_E_MEMORY);
+    }
+    shared_log_record_put(record, log->salt,
+                          log->end.number + log->staged_count,
+                          log->staged_count, log->staged.data + at);
+    log->staged_count++;
+    return QRES_OK;
+}
+
+int shared_log_commit(struct shared_log_writer *log, struct fault *fault) {
+    size_t size = log->staged.size;
+    size_t offset;
+
+    if (log->staged_count == 0) {
+        return QRES_OK;
+    }
+    if (log->staged_offset == 0) {
+        log->staged_offset = find_room(log, size, true);
+    }
+    offset = log->staged_offset;
+    QRES_ASSERT(offset != 0);
+    /* After a failed sync the kernel considers the pages clean. */
+    if (!write_at(log->fd, log->staged.data, size, offset) ||
+        fdatasync(log->fd) != 0) {
+        return write_failed(fault);
+    }
+    log->end.used +=
+        size + (offset >= log->end.offset ? offset - log->end.offset
+                                          : log->size - log->end.offset);
+    log->end.offset = offset + size;
+    log->end.number += log->staged_count;
+    log->staged_count = 0;
+    log->staged_offset = 0;
+    log->staged.size = 0;
+    if (log->staged.capacity > GROWTH_MIN) {
+        qres_buffer_free(&log->staged);
+    }
+    return QRES_OK;
+}
+
+bool shared_log_is_half_full(const struct shared_log_writer *log) {
+    return log->path != NULL &&
+           log->end.used - log->begin.used >= log->size_max / 2;
+}
+
+int shared_log_release(struct shared_log_writer *log,
+                       const struct shared_log_mark *mark,
+                       struct fault *fault) {
+    QRES_ASSERT(mark->number <= log->end.number);
+    if (mark->number <= log->begin.number) {
+        return QRES_OK;
+    }
+    /* One copy is intact whenever the power fails. */
+    for (size_t copy = 0; copy < 2; copy++) {
+        if (!write_header(log, mark->number, copy) || fdatasync(log->fd) != 0) {
+            return write_failed(fault);
+        }
+    }
+    log->begin = *mark;
+    /* An empty ring starts again, so that a quiet recorder's stays small. */
+    if (log->begin.number == log->end.number && log->staged_count == 0) {
+        log->begin.offset = log->end.offset = RING;
+    }
+    return QRES_OK;
+}

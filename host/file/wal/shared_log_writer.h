@@ -1,0 +1,56 @@
+/*
+ * shared_log_writer.h: writes the write-ahead log of one recorder.
+ *
+ * Module: file/wal. Spec: spec/wal.md 5. One thread at a time may use a writer.
+ */
+#ifndef QRES_SHARED_LOG_WRITER_H
+#define QRES_SHARED_LOG_WRITER_H
+
+#include "shared_log.h"
+
+/* A place between two commits. */
+struct shared_log_mark {
+    uint64_t number; /* of the next record */
+    uint64_t used;   /* bytes of the ring that were passed since it opened */
+    size_t offset;
+};
+
+/* Zeroed, it is closed. */
+struct shared_log_writer {
+    char *path; /* NULL: closed */
+    char file[16];
+    int fd;
+    uint32_t salt;
+    size_t size;                  /* of the file */
+    size_t size_max;              /* the caller may lower it after opening */
+    struct shared_log_mark begin; /* the last checkpoint */
+    struct shared_log_mark end;   /* the last commit */
+    struct qres_buffer staged;    /* records of the next commit */
+    uint32_t staged_count;
+    size_t staged_offset; /* where a failed commit wrote them; otherwise 0 */
+};
+
+/* Creates and locks a new log in STATE/wal. Returns 0 or QRES_E_IO. */
+int shared_log_create(struct shared_log_writer *log, const char *state,
+                      struct fault *fault);
+/*
+ * Adds a record to the next commit. Returns 0, QRES_E_MEMORY, QRES_E_SPACE if
+ * it must wait for a commit or a checkpoint (`fault` is unchanged), or
+ * QRES_E_IO if the file could not grow. On an error nothing is added.
+ */
+int shared_log_add(struct shared_log_writer *log,
+                   const struct shared_log_record *record, struct fault *fault);
+/*
+ * Makes the added records durable. After an error they stay added, readers may
+ * see them, and the next call writes the same bytes again.
+ */
+int shared_log_commit(struct shared_log_writer *log, struct fault *fault);
+/* Whether the committed records fill half of the ring. */
+bool shared_log_is_half_full(const struct shared_log_writer *log);
+/* Frees the records before `mark`, an earlier value of log->end. */
+int shared_log_release(struct shared_log_writer *log,
+                       const struct shared_log_mark *mark, struct fault *fault);
+/* Removes the file if all of its records were released. */
+void shared_log_close(struct shared_log_writer *log);
+
+#endif
