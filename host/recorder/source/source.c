@@ -8,6 +8,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "measurement_input.h"
 #include "parts.h"
 #include "wall_clock.h"
 
@@ -174,6 +175,9 @@ bool source_read_backlog(struct source *source) {
 static void on_flushed(void *context) {
     struct source *source = context;
 
+    if (source->own_name != NULL) {
+        measurement_input_resume(source);
+    }
     if (source_read_backlog(source)) {
         stream_flush(&source->stream);
     }
@@ -262,6 +266,7 @@ void source_tick(struct source *source) {
         stream_check_silence(stream);
     }
     source_throttle(source);
+    measurement_input_tick(source);
     stream_release_files(stream);
     stream_flush(stream);
 }
@@ -293,6 +298,7 @@ void source_free(struct source *source, bool has_time) {
     if (source->is_open && source->type->release != NULL) {
         source->type->release(source);
     }
+    measurement_input_free(source);
     parts_free(source->part);
     lines_free(&source->lines);
     free(source->state);

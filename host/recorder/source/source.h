@@ -14,6 +14,7 @@
 
 #define SOURCE_READ_SIZE 65536
 
+struct measurement_input;
 struct part;
 struct source_set;
 
@@ -22,8 +23,9 @@ struct source {
     void *state;       /* [type->state_size] */
     const char *place; /* the argument of its key, for messages too; or NULL */
     uv_loop_t *loop;
-    struct source_set *set; /* that it belongs to; or NULL */
-    char *own_name;         /* of the stream of a measurement; else NULL */
+    struct source_set *set;                 /* that it belongs to; or NULL */
+    struct measurement_input *measurements; /* once it reads line protocol */
+    char *own_name; /* of the stream of a measurement; else NULL */
     struct message_options options; /* the stream's settings for its input */
     struct stream stream;
     struct lines lines; /* the parser of text input */

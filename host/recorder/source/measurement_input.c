@@ -1,0 +1,277 @@
+/*
+ * measurement_input.c: stores the line protocol that a source has read.
+ *
+ * Module: recorder/source.
+ */
+#include "measurement_input.h"
+
+#include <errno.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "archive_paths.h"
+#include "output.h"
+#include "source_set.h"
+#include "source_table.h"
+
+#define LIST_NAME "measurements"
+
+/* What a source knows about the stream of one measurement. */
+struct target {
+    size_t waiting_size; /* its share of the source's `upstream_size` */
+    bool is_fed;
+};
+
+struct measurement_input {
+    struct series_builder builder;
+    struct qres_buffer targets; /* struct target, numbered like the sources */
+    struct name_table unsaved;  /* streams that the list may lack */
+    uint64_t row_count;
+    bool has_logged_failure;
+};
+
+static struct qres_cell cell_of(const char *text) {
+    return (struct qres_cell){(const uint8_t *)text, strlen(text)};
+}
+
+/* ---- the list of measurements ------------------------------------------- */
+
+static int read_list(const char *path, struct name_table *names,
+                     struct fault *fault) {
+    FILE *file = fopen(path, "re");
+    char line[STREAM_NAME_SIZE];
+
+    if (file == NULL) {
+        return errno == ENOENT ? QRES_OK : fault_system(fault, "cannot open");
+    }
+    while (fgets(line, sizeof line, file) != NULL) {
+        line[strcspn(line, "\n")] = '\0';
+        if (stream_name_is_stored(line) &&
+            name_table_add(names, cell_of(line)) == NAME_NONE) {
+            (void)fault_code(fault, QRES_E_MEMORY);
+        }
+    }
+    if (ferror(file) != 0) {
+        (void)fault_system(fault, "cannot read");
+    }
+    (void)fclose(file);
+    return fault->result;
+}
+
+static int write_list(const char *path, const struct name_table *names,
+                      struct fault *fault) {
+    struct output output;
+    int result = output_open(&output, path, true, fault);
+
+    if (result != QRES_OK) {
+        return result;
+    }
+    for (uint32_t i = 0; i < names->count && result == QRES_OK; i++) {
+        result = output_print(&output, fault, "%s\n",
+                              (const char *)name_table_at(names, i).text);
+    }
+    return output_finish(&output, result, fault);
+}
+
+static int extend_list(const char *path, const struct name_table *added,
+                       struct fault *fault) {
+    struct name_table names = {0};
+    int result = read_list(path, &names, fault);
+    uint32_t old_count = names.count;
+
+    for (uint32_t i = 0; i < added->count && result == QRES_OK; i++) {
+        if (name_table_add(&names, name_table_at(added, i)) == NAME_NONE) {
+            result = fault_code(fault, QRES_E_MEMORY);
+        }
+    }
+    if (result == QRES_OK && names.count != old_count) {
+        result = write_list(path, &names, fault);
+    }
+    name_table_free(&names);
+    return result;
+}
+
+/* This syncs on the event loop, but only after a new measurement appeared. */
+void measurement_input_tick(struct source *source) {
+    struct measurement_input *input = source->measurements;
+    const struct stream_config *config = &source->stream.config;
+    struct fault fault = {0};
+    char *directory;
+    char *path;
+
+    if (input == NULL || input->unsaved.count == 0) {
+        return;
+    }
+    directory = archive_path(config->state, config->name, NULL);
+    path = archive_path(config->state, config->name, LIST_NAME);
+    if (directory == NULL || path == NULL) {
+        (void)fault_code(&fault, QRES_E_MEMORY);
+    } else if (archive_make_folder(directory, &fault) == QRES_OK &&
+               extend_list(path, &input->unsaved, &fault) == QRES_OK) {
+        name_table_free(&input->unsaved);
+    }
+    if (fault.result != QRES_OK && !input->has_logged_failure) {
+        news("%s: cannot update its list of measurements, will retry: %s",
+             config->name, fault.reason);
+    }
+    input->has_logged_failure = fault.result != QRES_OK;
+    free(directory);
+    free(path);
+}
+
+/* ---- backpressure ------------------------------------------------------- */
+
+static size_t count_targets(const struct measurement_input *input) {
+    return input == NULL ? 0 : input->targets.size / sizeof(struct target);
+}
+
+static struct target *target_at(const struct source *source, size_t number) {
+    return (struct target *)(void *)source->measurements->targets.data + number;
+}
+
+static void update_waiting(struct source *source, size_t number) {
+    const struct stream *stream = &source->set->sources[number].stream;
+    struct target *target = target_at(source, number);
+
+    source->stream.upstream_size -= target->waiting_size;
+    target->waiting_size = stream->pending_size + stream->writing_size;
+    source->stream.upstream_size += target->waiting_size;
+}
+
+static void flush_targets(struct source *source) {
+    measurement_input_tick(source);
+    for (size_t i = 0; i < count_targets(source->measurements); i++) {
+        if (target_at(source, i)->waiting_size != 0) {
+            stream_flush(&source->set->sources[i].stream);
+        }
+    }
+}
+
+void measurement_input_resume(struct source *measurement) {
+    struct source_set *set = measurement->set;
+    size_t number = (size_t)(measurement - set->sources);
+
+    for (size_t i = 0; i < set->settings->count; i++) {
+        struct source *source = &set->sources[i];
+        struct stream *stream = &source->stream;
+
+        if (number >= count_targets(source->measurements) ||
+            !target_at(source, number)->is_fed) {
+            continue;
+        }
+        update_waiting(source, number);
+        if (stream_is_full(stream)) {
+            stream_flush(&measurement->stream);
+        }
+        stream->config.on_flushed(stream->config.context);
+    }
+}
+
+/* ---- rows --------------------------------------------------------------- */
+
+static int add_target(struct source *source, size_t number) {
+    static const struct target unused = {0};
+    struct measurement_input *input = source->measurements;
+    const char *name = source->set->sources[number].stream.config.name;
+
+    while (count_targets(input) <= number) {
+        if (qres_buffer_put(&input->targets, &unused, sizeof unused) !=
+            QRES_OK) {
+            return QRES_E_MEMORY;
+        }
+    }
+    if (!target_at(source, number)->is_fed &&
+        name_table_add(&input->unsaved, cell_of(name)) == NAME_NONE) {
+        return QRES_E_MEMORY;
+    }
+    target_at(source, number)->is_fed = true;
+    return QRES_OK;
+}
+
+static int put_in_measurement(struct source *source,
+                              struct qres_cell measurement,
+                              const struct series_row *row,
+                              struct fault *fault) {
+    struct source_set *set = source->set;
+    bool was_full = stream_is_full(&source->stream);
+    struct stream *into;
+    size_t number;
+    int result = source_set_put(set, source, measurement, row, &into, fault);
+
+    if (result != QRES_OK || into == &source->stream) {
+        return result;
+    }
+    number = (size_t)((struct source *)into->config.context - set->sources);
+    if (add_target(source, number) != QRES_OK) {
+        return fault_code(fault, QRES_E_MEMORY);
+    }
+    source->measurements->row_count++;
+    update_waiting(source, number);
+    if (!was_full && stream_is_full(&source->stream)) {
+        flush_targets(source);
+    }
+    return QRES_OK;
+}
+
+static int put_with_tag(struct source *source, struct qres_cell measurement,
+                        const struct series_row *row, struct fault *fault) {
+    struct series_builder *builder = &source->measurements->builder;
+    struct series_row tagged = *row;
+    int result;
+
+    series_builder_reset(builder);
+    series_builder_key(builder, row->key);
+    series_builder_tag(builder, cell_of("measurement"), measurement);
+    for (size_t i = 0; i < row->field_count; i++) {
+        series_builder_field(builder, row->fields[i].name,
+                             row->fields[i].value);
+    }
+    result = series_builder_finish(builder, &tagged, fault);
+    return result == QRES_OK
+               ? stream_put_series(&source->stream, &tagged, fault)
+               : result;
+}
+
+static bool feeds_measurements(const struct source *source) {
+    return (source->type == &stdin_source || source->type == &udp_source) &&
+           source->part == NULL && source->set != NULL &&
+           !source->stream.config.is_test;
+}
+
+int measurement_input_put(struct source *source, struct qres_cell measurement,
+                          const struct series_row *row, struct fault *fault) {
+    int result;
+
+    if (source->measurements == NULL) {
+        source->measurements = calloc(1, sizeof *source->measurements);
+    }
+    if (source->measurements == NULL) {
+        result = fault_code(fault, QRES_E_MEMORY);
+    } else if (feeds_measurements(source)) {
+        result = put_in_measurement(source, measurement, row, fault);
+    } else {
+        result = put_with_tag(source, measurement, row, fault);
+    }
+    if (result != QRES_OK) {
+        stream_reject(&source->stream, fault->reason);
+    }
+    return result;
+}
+
+uint64_t measurement_input_row_count(const struct source *source) {
+    return source->measurements == NULL ? 0 : source->measurements->row_count;
+}
+
+void measurement_input_free(struct source *source) {
+    struct measurement_input *input = source->measurements;
+
+    if (input != NULL) {
+        measurement_input_tick(source);
+        series_builder_free(&input->builder);
+        qres_buffer_free(&input->targets);
+        name_table_free(&input->unsaved);
+        free(input);
+        source->measurements = NULL;
+    }
+}
