@@ -22,16 +22,19 @@ struct message_options {
 
 struct device_message {
     struct qres_cell payload;
-    struct qres_cell key;  /* tags from its envelope; they override its own */
-    struct qres_cell name; /* of the field for a bare value; empty: "value" */
-    int64_t now_ns;        /* the time of rows without a timestamp */
+    struct qres_cell key;    /* tags from its envelope; they override its own */
+    struct qres_cell name;   /* of the field for a bare value; empty: "value" */
+    int64_t now_ns;          /* the time of rows without a timestamp */
+    bool has_quoted_numbers; /* CSV only: quotes do not make a cell a string */
 };
 
 /* Zeroed, with `options` filled in. */
 struct message_parser {
     struct message_options options;
     struct series_builder builder;
-    struct qres_buffer scratch;
+    struct qres_buffer scratch; /* the names and texts of `members` */
+    struct qres_buffer members; /* of the current row; see message_members.h */
+    int64_t last_time_s;        /* the last timestamp, or 0 */
 };
 
 /*

@@ -6,6 +6,7 @@
 #ifndef QRES_TIME_ZONE_H
 #define QRES_TIME_ZONE_H
 
+#include "buffer.h"
 #include "fault.h"
 
 struct time_zone;
@@ -16,9 +17,15 @@ struct time_zone;
  */
 int time_zone_open(struct time_zone **zone, const char *name,
                    struct fault *fault);
+/* The same for the contents of a TZif file. */
+int time_zone_parse(struct time_zone **zone, struct qres_cell file,
+                    struct fault *fault);
 /* Seconds east of UTC at an instant. A NULL zone is UTC. */
 int32_t time_zone_offset(const struct time_zone *zone, int64_t utc_s);
-/* A local time that occurs twice is the instant nearer to `near_s`. */
+/*
+ * A local time that occurs twice is the instant nearer to `near_s`. One that the
+ * clocks skip has the offset from before the change.
+ */
 int64_t time_zone_to_utc(const struct time_zone *zone, int64_t local_s,
                          int64_t near_s);
 /* Accepts NULL. */

@@ -1,0 +1,349 @@
+/*
+ * message_members.c: flattens JSON and CSV into the named values of one row.
+ *
+ * Module: protocol/message.
+ */
+#include "message_members.h"
+
+#include <stdio.h>
+#include <string.h>
+
+#include "row_reader.h"
+
+#define ESCAPE_SIZE_MAX 6 /* bytes of JSON per decoded byte */
+
+static bool is_space(uint8_t byte) {
+    return byte == ' ' || (byte >= '\t' && byte <= '\r');
+}
+
+struct qres_cell message_trim(struct qres_cell text) {
+    while (text.size != 0 && is_space(text.text[0])) {
+        text.text++;
+        text.size--;
+    }
+    while (text.size != 0 && is_space(text.text[text.size - 1])) {
+        text.size--;
+    }
+    return text;
+}
+
+static uint8_t level_separator(const struct message_parser *parser) {
+    return parser->options.separator == 0 ? '.'
+                                          : (uint8_t)parser->options.separator;
+}
+
+bool message_member_is(const struct message_parser *parser,
+                       const struct message_member *member,
+                       struct qres_cell path) {
+    struct qres_cell name = message_member_name(parser, member);
+
+    if (name.size != path.size) {
+        return false;
+    }
+    for (size_t i = 0; i < name.size; i++) {
+        if (name.text[i] != path.text[i] &&
+            (path.text[i] != '.' || name.text[i] != level_separator(parser))) {
+            return false;
+        }
+    }
+    return true;
+}
+
+static void clear_members(struct message_parser *parser) {
+    parser->members.size = 0;
+    parser->scratch.size = 0;
+}
+
+static struct qres_cell strip_quotes(struct qres_cell text) {
+    return (struct qres_cell){text.text + 1, text.size - 2};
+}
+
+/* Appends a member and returns it, or NULL with the reason in `fault`. */
+static struct message_member *add_member(struct message_parser *parser,
+                                         struct qres_cell name,
+                                         struct qres_cell text,
+                                         struct fault *fault) {
+    struct message_member member = {.name_at = parser->scratch.size,
+                                    .name_size = name.size,
+                                    .text_size = text.size};
+    size_t count = parser->members.size / sizeof member;
+
+    if (count > SERIES_FIELD_COUNT_MAX + SERIES_TAG_COUNT_MAX) {
+        (void)fault_set(fault, QRES_E_LIMIT, "a row has more than %d fields",
+                        SERIES_FIELD_COUNT_MAX);
+        return NULL;
+    }
+    if (text.size > (size_t)ESCAPE_SIZE_MAX * SERIES_ROW_SIZE_MAX) {
+        (void)fault_set(fault, QRES_E_LIMIT,
+                        "a value has %zu bytes; the limit for a row is %d",
+                        text.size, SERIES_ROW_SIZE_MAX);
+        return NULL;
+    }
+    /* The last byte ensures that even empty names and texts have an address. */
+    if (qres_buffer_put(&parser->scratch, name.text, name.size) != QRES_OK ||
+        qres_buffer_put(&parser->scratch, text.text, text.size) != QRES_OK ||
+        qres_buffer_put(&parser->scratch, "", 1) != QRES_OK ||
+        qres_buffer_put(&parser->members, &member, sizeof member) != QRES_OK) {
+        (void)fault_code(fault, QRES_E_MEMORY);
+        return NULL;
+    }
+    return (struct message_member *)(void *)parser->members.data + count;
+}
+
+static uint8_t *writable_text(struct message_parser *parser,
+                              const struct message_member *member) {
+    return parser->scratch.data + member->name_at + member->name_size;
+}
+
+int message_members_from_word(struct message_parser *parser,
+                              struct qres_cell name, struct qres_cell word,
+                              struct fault *fault) {
+    clear_members(parser);
+    return add_member(parser, name, word, fault) == NULL ? fault->result
+                                                         : QRES_OK;
+}
+
+/* ---- JSON --------------------------------------------------------------- */
+
+struct walk {
+    struct message_parser *parser;
+    struct json_scanner *scanner;
+    struct fault *fault;
+    unsigned depth;
+    unsigned array_depth;
+    size_t parent_size;
+    size_t path_size;
+    uint8_t path[(ESCAPE_SIZE_MAX + 1) * (SERIES_NAME_MAX + 1)];
+};
+
+static int walk_value(struct walk *walk, struct json_token token);
+
+int message_syntax_error(const struct json_scanner *scanner,
+                         struct json_token found, const char *expected,
+                         struct fault *fault) {
+    if (found.kind == JSON_TOKEN_END && scanner->at >= scanner->input.size) {
+        return fault_set(fault, QRES_E_DATA,
+                         "invalid JSON: expected %s, but the text ends",
+                         expected);
+    }
+    return fault_set(fault, QRES_E_DATA,
+                     "invalid JSON at byte %zu: expected %s",
+                     scanner->at - found.span.size + 1, expected);
+}
+
+static int add_leaf(struct walk *walk, struct json_token token) {
+    bool is_quoted = token.kind == JSON_TOKEN_STRING;
+    struct qres_cell text = is_quoted ? strip_quotes(token.span) : token.span;
+    struct message_member *member = add_member(
+        walk->parser, (struct qres_cell){walk->path, walk->path_size}, text,
+        walk->fault);
+
+    if (member == NULL) {
+        return walk->fault->result;
+    }
+    member->parent_size = walk->parent_size;
+    member->is_string = token.kind != JSON_TOKEN_LITERAL;
+    member->is_in_array = walk->array_depth != 0;
+    if (is_quoted && memchr(text.text, '\\', text.size) != NULL) {
+        member->text_size =
+            json_token_unescape(text, writable_text(walk->parser, member));
+    }
+    return QRES_OK;
+}
+
+/* Adds the container that begins at `start` as one member. */
+static int add_container(struct walk *walk, size_t start) {
+    struct json_token token;
+
+    walk->scanner->at = start;
+    token = json_token_value(walk->scanner);
+    return token.kind == JSON_TOKEN_END
+               ? message_syntax_error(walk->scanner, token, "a closing bracket",
+                                      walk->fault)
+               : add_leaf(walk, token);
+}
+
+/* Walks a member or element, whose name `level` may contain escapes. */
+static int walk_child(struct walk *walk, struct qres_cell level,
+                      struct json_token token) {
+    size_t parent_size = walk->parent_size;
+    size_t path_size = walk->path_size;
+    int result;
+
+    if (path_size != 0) {
+        walk->path[walk->path_size++] = level_separator(walk->parser);
+    }
+    walk->parent_size = walk->path_size;
+    walk->path_size +=
+        level.size > (size_t)ESCAPE_SIZE_MAX * SERIES_NAME_MAX
+            ? level.size
+            : json_token_unescape(level, walk->path + walk->path_size);
+    if (walk->path_size > SERIES_NAME_MAX) {
+        return fault_set(walk->fault, QRES_E_LIMIT,
+                         "a field name has %zu bytes; the limit is %d",
+                         walk->path_size, SERIES_NAME_MAX);
+    }
+    walk->depth++;
+    result = walk_value(walk, token);
+    walk->depth--;
+    walk->parent_size = parent_size;
+    walk->path_size = path_size;
+    return result;
+}
+
+/* Reads the token after a comma, or the end. A trailing comma is accepted. */
+static int next_child(struct walk *walk, enum json_token_kind end,
+                      struct json_token *token) {
+    *token = json_token_next(walk->scanner);
+    if (token->kind == JSON_TOKEN_COMMA) {
+        *token = json_token_next(walk->scanner);
+    } else if (token->kind != end) {
+        return message_syntax_error(walk->scanner, *token,
+                                    end == JSON_TOKEN_ARRAY_END ? "',' or ']'"
+                                                                : "',' or '}'",
+                                    walk->fault);
+    }
+    return QRES_OK;
+}
+
+static int walk_object(struct walk *walk) {
+    struct json_token key = json_token_next(walk->scanner);
+    int result = QRES_OK;
+
+    while (result == QRES_OK && key.kind != JSON_TOKEN_OBJECT_END) {
+        struct json_token colon;
+
+        if (key.kind != JSON_TOKEN_STRING) {
+            return message_syntax_error(walk->scanner, key,
+                                        "a name in double quotes", walk->fault);
+        }
+        colon = json_token_next(walk->scanner);
+        if (colon.kind != JSON_TOKEN_COLON) {
+            return message_syntax_error(walk->scanner, colon, "':'",
+                                        walk->fault);
+        }
+        result = walk_child(walk, strip_quotes(key.span),
+                            json_token_next(walk->scanner));
+        if (result == QRES_OK) {
+            result = next_child(walk, JSON_TOKEN_OBJECT_END, &key);
+        }
+    }
+    return result;
+}
+
+static bool is_long_array(struct json_scanner ahead) {
+    for (int i = 0; i < MESSAGE_ARRAY_MAX; i++) {
+        if (json_token_value(&ahead).kind == JSON_TOKEN_END ||
+            json_token_next(&ahead).kind != JSON_TOKEN_COMMA) {
+            return false;
+        }
+    }
+    return json_token_next(&ahead).kind != JSON_TOKEN_ARRAY_END;
+}
+
+static int walk_array(struct walk *walk) {
+    struct json_token token = json_token_next(walk->scanner);
+    int result = QRES_OK;
+
+    walk->array_depth++;
+    for (unsigned i = 0;
+         result == QRES_OK && token.kind != JSON_TOKEN_ARRAY_END; i++) {
+        char index[12];
+        int size = snprintf(index, sizeof index, "%u", i);
+
+        result = walk_child(
+            walk, (struct qres_cell){(const uint8_t *)index, (size_t)size},
+            token);
+        if (result == QRES_OK) {
+            result = next_child(walk, JSON_TOKEN_ARRAY_END, &token);
+        }
+    }
+    walk->array_depth--;
+    return result;
+}
+
+static int walk_value(struct walk *walk, struct json_token token) {
+    bool is_array = token.kind == JSON_TOKEN_ARRAY;
+
+    if (token.kind == JSON_TOKEN_LITERAL || token.kind == JSON_TOKEN_STRING) {
+        return add_leaf(walk, token);
+    }
+    if (!is_array && token.kind != JSON_TOKEN_OBJECT) {
+        return message_syntax_error(walk->scanner, token, "a value",
+                                    walk->fault);
+    }
+    if (walk->depth == MESSAGE_DEPTH_MAX ||
+        (is_array && is_long_array(*walk->scanner))) {
+        return add_container(walk, walk->scanner->at - 1);
+    }
+    return is_array ? walk_array(walk) : walk_object(walk);
+}
+
+int message_members_from_json(struct message_parser *parser,
+                              struct json_scanner *scanner,
+                              struct qres_cell name, struct fault *fault) {
+    struct walk walk = {.parser = parser, .scanner = scanner, .fault = fault};
+
+    clear_members(parser);
+    if (name.size > SERIES_NAME_MAX) {
+        return fault_set(fault, QRES_E_LIMIT,
+                         "a field name has %zu bytes; the limit is %d",
+                         name.size, SERIES_NAME_MAX);
+    }
+    if (name.size != 0) {
+        memcpy(walk.path, name.text, name.size);
+    }
+    walk.path_size = name.size;
+    return walk_value(&walk, json_token_next(scanner));
+}
+
+/* ---- CSV ---------------------------------------------------------------- */
+
+/* Removes the quotes of a cell; `out` may overlap it. Returns the new size. */
+static size_t unquote_cell(struct qres_cell cell, uint8_t *out) {
+    size_t size = 0;
+
+    if (!qres_row_is_quoted(cell)) {
+        memmove(out, cell.text, cell.size);
+        return cell.size;
+    }
+    for (size_t i = 1; i + 1 < cell.size; i++) {
+        i += cell.text[i] == '"';
+        out[size++] = cell.text[i];
+    }
+    return size;
+}
+
+int message_members_from_csv(struct message_parser *parser,
+                             const struct qres_cell header_and_cells[2],
+                             bool has_quoted_numbers, struct fault *fault) {
+    struct qres_cell header = header_and_cells[0];
+    struct qres_cell cells = header_and_cells[1];
+    struct qres_cell name;
+    struct qres_cell cell;
+
+    clear_members(parser);
+    while (qres_row_next_cell(&cells, ',', &cell)) {
+        struct message_member *member;
+
+        if (!qres_row_next_cell(&header, ',', &name)) {
+            return fault_set(fault, QRES_E_DATA,
+                             "a row has more cells than its header row");
+        }
+        name = message_trim(name);
+        cell = message_trim(cell);
+        if (cell.size == 0 || (has_quoted_numbers && cell.size == 2 &&
+                               qres_row_is_quoted(cell))) {
+            continue;
+        }
+        member = add_member(parser, name, cell, fault);
+        if (member == NULL) {
+            return fault->result;
+        }
+        member->name_size =
+            unquote_cell(name, parser->scratch.data + member->name_at);
+        member->text_size = unquote_cell(cell, writable_text(parser, member));
+        member->is_string = !has_quoted_numbers && qres_row_is_quoted(cell);
+    }
+    return QRES_OK;
+}

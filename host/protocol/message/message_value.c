@@ -1,0 +1,107 @@
+/*
+ * message_value.c: gives an unquoted word of a message its type.
+ *
+ * Module: protocol/message.
+ */
+#include <math.h>
+#include <stdlib.h>
+#include <string.h>
+#include <strings.h>
+
+#include "device_message.h"
+#include "json_text.h"
+#include "meaning.h"
+#include "number.h"
+
+#define EXACT_MAX   (UINT64_C(1) << 53) /* a double holds all integers to here */
+#define DIGITS_SIZE 128
+
+static bool is_word(struct qres_cell text, const char *word) {
+    return text.size == strlen(word) &&
+           strncasecmp((const char *)text.text, word, text.size) == 0;
+}
+
+/* Integers that need more than 64 bits are identifiers, such as an ICCID. */
+static bool read_large_integer(struct qres_cell digits, bool is_negative,
+                               struct series_value *value) {
+    uint64_t sum = 0;
+
+    for (size_t i = 0; i < digits.size; i++) {
+        unsigned digit = (unsigned)digits.text[i] - '0';
+
+        if (sum > (UINT64_MAX - digit) / 10) {
+            return false;
+        }
+        sum = sum * 10 + digit;
+    }
+    if (is_negative && sum - 1 > INT64_MAX) {
+        return false;
+    }
+    if (is_negative || sum <= INT64_MAX) {
+        value->type = SERIES_INTEGER;
+        value->integer = is_negative ? -(int64_t)(sum - 1) - 1 : (int64_t)sum;
+    } else {
+        value->type = SERIES_UNSIGNED;
+        value->natural = sum;
+    }
+    return true;
+}
+
+static bool is_all_digits(struct qres_cell text) {
+    size_t at = 0;
+
+    while (at < text.size && (uint8_t)(text.text[at] - '0') <= 9) {
+        at++;
+    }
+    return at == text.size && at != 0;
+}
+
+static bool read_number(struct qres_cell word, struct series_value *value) {
+    bool is_negative = word.text[0] == '-';
+    size_t sign = is_negative || word.text[0] == '+';
+    struct qres_cell rest = {word.text + sign, word.size - sign};
+    struct qres_number number;
+    bool is_short = qres_number_scan(&number, word.text, word.size, '.');
+    char digits[DIGITS_SIZE];
+
+    if (is_all_digits(rest)) {
+        if (rest.size > 1 && rest.text[0] == '0') {
+            return false;
+        }
+        if (!is_short || number.mantissa > EXACT_MAX) {
+            return read_large_integer(rest, is_negative, value);
+        }
+    }
+    value->type = SERIES_FLOAT;
+    if (is_short) {
+        value->real = qres_real_value(&number, word);
+        return isfinite(value->real);
+    }
+    if (word.size < sizeof digits && json_is_number(word.text, word.size)) {
+        memcpy(digits, word.text, word.size);
+        digits[word.size] = '\0';
+        value->real = strtod(digits, NULL);
+        return isfinite(value->real);
+    }
+    value->real = is_negative ? -HUGE_VAL : HUGE_VAL;
+    return is_word(rest, "inf") || is_word(rest, "infinity");
+}
+
+struct series_value device_message_value(struct qres_cell word) {
+    /* Words such as "error" are states, which `mixed` preserves. */
+    static const struct qres_meaning reading = {.kind = QRES_MEANING_REAL,
+                                                .mixed = true};
+    struct series_value value = {.type = SERIES_NULL};
+
+    if (word.size == 0 || read_number(word, &value)) {
+        return value;
+    }
+    if (is_word(word, "true") || is_word(word, "false")) {
+        return (struct series_value){.type = SERIES_BOOLEAN,
+                                     .integer = word.size == 4};
+    }
+    if (qres_meaning_is_null(&reading, word) || is_word(word, "[N/A]")) {
+        return (struct series_value){.type = SERIES_NULL};
+    }
+    return (struct series_value){.type = SERIES_STRING, .text = word};
+}
