@@ -1,0 +1,43 @@
+/*
+ * series_hours.h: hourly summaries of series, computed from the stored rows.
+ *
+ * Module: series/hours. Stored summaries would be larger than the rows of a
+ * device that reports hourly. Computed ones also count a late row in its own
+ * hour, and a retry once.
+ */
+#ifndef QRES_SERIES_HOURS_H
+#define QRES_SERIES_HOURS_H
+
+#include "hour_summary.h"
+#include "series_index.h"
+#include "series_scan.h"
+
+/*
+ * Passes `put` an untagged row for each series and hour that has a number, in
+ * time order, for the hours that start from `from_ns` to before `to_ns`
+ * (INT64_MIN and INT64_MAX: open). The fields are the columns of STREAM.hours
+ * after the time: the string `column`, and the integers `decimals`, `readings`,
+ * `sum`, `last`, `first_s`, `last_s`, `change_s` and `same_s`.
+ *
+ * Returns 0, an error of series_scan.h, or the result of `put`.
+ */
+int series_hours_read(const char *state, const char *stream, int64_t from_ns,
+                      int64_t to_ns, series_row_put *put, void *context,
+                      struct fault *fault);
+
+struct series_hour {
+    int64_t hour;    /* since 1970 */
+    uint32_t number; /* of the series: from 0, and again from 0 each UTC day */
+    struct qres_cell field;
+    struct qres_cell key;
+    struct hour_summary summary;
+};
+
+typedef int series_hour_put(void *context, const struct series_hour *hour,
+                            struct fault *fault);
+
+/* The same for the rows of an open scan, which should cover whole hours. */
+int series_hours_summarise(struct series_scan *scan, series_hour_put *put,
+                           void *context, struct fault *fault);
+
+#endif
