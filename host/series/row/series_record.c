@@ -193,6 +193,7 @@ int series_record_read(struct qres_cell payload, uint64_t first_sequence,
 
     qres_reader_init(&in, payload.text, payload.size);
     for (; in.position < payload.size && result == QRES_OK; row.sequence++) {
+        row.revision = row.sequence;
         result = take_row(&in, &fields, &row);
         if (result == QRES_E_DATA) {
             (void)fault_set(fault, result,

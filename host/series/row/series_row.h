@@ -50,6 +50,7 @@ struct series_field {
 struct series_row {
     int64_t time_ns;      /* since 1970 UTC; never INT64_MIN */
     uint64_t sequence;    /* of arrival in its stream, from 0; set by storage */
+    uint64_t revision;    /* the sequence of the last row that changed it */
     struct qres_cell key; /* empty if the row has no tags */
     bool has_own_time;    /* otherwise `time_ns` is the time of arrival */
     const struct series_field *fields; /* [field_count], with distinct names */

@@ -19,10 +19,11 @@
 #include "folder.h"
 #include "number.h"
 
-#define DAY_S       86400
-#define MARKER      "sequence-"
-#define LIST_TRIES  100
-#define WRITER_LOCK "write.lock"
+#define DAY_S         86400
+#define MARKER        "sequence-"
+#define LIST_TRIES    100
+#define SYNCED_LEVELS 3 /* archive, STREAM and series */
+#define WRITER_LOCK   "write.lock"
 
 static char *join_path(const char *directory, const char *name) {
     size_t size = strlen(directory) + strlen(name) + 2;
@@ -258,6 +259,9 @@ uint64_t segment_list_stored(const struct segment_list *list, uint32_t month) {
 }
 
 void segment_list_free(struct segment_list *list) {
+    if (list->is_locked) {
+        (void)close(list->lock);
+    }
     free(list->directory);
     free(list->segments);
     *list = (struct segment_list){0};
@@ -284,20 +288,64 @@ static void remove_leftovers(const struct segment_list *list) {
     }
 }
 
-int segment_list_lock(struct segment_list *list, int *lock, const char *state,
-                      const char *stream, struct fault *fault) {
+/*
+ * Every level is synced, because the process that created it, or that renamed a
+ * segment in it, may have ended before its sync.
+ */
+static int make_directories(char *path, struct fault *fault) {
+    size_t levels = 0;
+
+    for (const char *at = path + 1; *at != '\0'; at++) {
+        levels += *at == '/';
+    }
+    for (char *at = strchr(path + 1, '/'); at != NULL;
+         at = strchr(at + 1, '/'), levels--) {
+        bool is_made;
+
+        *at = '\0';
+        is_made = access(path, F_OK) != 0   ? folder_make(path, 0777) == 0
+                  : levels <= SYNCED_LEVELS ? folder_sync(path) == 0
+                                            : true;
+        *at = '/';
+        if (!is_made) {
+            return fault_system(fault, "cannot create the series directory");
+        }
+    }
+    return folder_keep(path, fault);
+}
+
+int segment_lock_open(int *lock, const char *state, const char *stream,
+                      const char *name, struct fault *fault) {
     char *directory = segment_directory(state, stream);
-    char *path = directory == NULL ? NULL : join_path(directory, WRITER_LOCK);
-    int result = path == NULL ? fault_code(fault, QRES_E_MEMORY) : QRES_OK;
+    char *path = directory == NULL ? NULL : join_path(directory, name);
+    int result = path == NULL ? fault_code(fault, QRES_E_MEMORY)
+                              : make_directories(path, fault);
+
+    *lock = -1;
+    if (path != NULL && result == QRES_OK) {
+        *lock = open(path, O_RDWR | O_CREAT | O_CLOEXEC, 0666);
+        result = *lock >= 0
+                     ? QRES_OK
+                     : fault_system(fault, "cannot lock the series files");
+    }
+    free(path);
+    free(directory);
+    return result;
+}
+
+int segment_list_lock(struct segment_list *list, const char *state,
+                      const char *stream, bool waits, struct fault *fault) {
+    int lock;
+    int result = segment_lock_open(&lock, state, stream, WRITER_LOCK, fault);
 
     *list = (struct segment_list){0};
-    *lock = path == NULL ? -1 : open(path, O_RDWR | O_CREAT | O_CLOEXEC, 0666);
-    if (result == QRES_OK && (*lock < 0 || flock(*lock, LOCK_EX) != 0)) {
-        result = fault_system(fault, "cannot lock the series files");
-    }
-    /* The last writer may have ended before it synced a new name. */
-    if (result == QRES_OK) {
-        result = folder_keep(path, fault);
+    while (result == QRES_OK &&
+           flock(lock, LOCK_EX | (waits ? 0 : LOCK_NB)) != 0) {
+        result =
+            errno == EINTR ? QRES_OK
+            : errno == EWOULDBLOCK
+                ? fault_set(fault, QRES_E_STATE, "the series files are in use")
+                : fault_system(fault, "cannot lock the series files");
     }
     if (result == QRES_OK) {
         result = segment_list_read(list, state, stream, fault);
@@ -305,8 +353,8 @@ int segment_list_lock(struct segment_list *list, int *lock, const char *state,
     if (result == QRES_OK && list->has_leftovers) {
         remove_leftovers(list);
     }
-    free(path);
-    free(directory);
+    list->is_locked = lock >= 0;
+    list->lock = lock;
     return result;
 }
 

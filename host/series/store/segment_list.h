@@ -28,6 +28,8 @@ struct segment_list {
     size_t count;
     uint64_t end_sequence; /* of all segments, deleted ones included */
     bool has_leftovers;    /* replaced segments or temporary files */
+    bool is_locked;
+    int lock;
 };
 
 /* STATE/archive/STREAM/series, allocated; NULL without memory. */
@@ -42,15 +44,25 @@ static inline uint32_t segment_month(uint32_t day) {
     return day / 100;
 }
 
+/* The day from which retention counts. */
+static inline uint32_t segment_expiry_day(const struct segment *segment) {
+    return segment->last_day > segment->arrival_day ? segment->last_day
+                                                    : segment->arrival_day;
+}
+
 /* A missing directory is empty. Free the list in any case. */
 int segment_list_read(struct segment_list *list, const char *state,
                       const char *stream, struct fault *fault);
 /*
- * The same for a writer: waits for `*lock`, which the caller closes unless it is
- * negative, and removes what a crash has left.
+ * The same for a writer, who has the lock until the list is freed. Creates the
+ * directory and removes what a crash has left. Unless it `waits`, it returns
+ * QRES_E_STATE if another writer is at work.
  */
-int segment_list_lock(struct segment_list *list, int *lock, const char *state,
-                      const char *stream, struct fault *fault);
+int segment_list_lock(struct segment_list *list, const char *state,
+                      const char *stream, bool waits, struct fault *fault);
+/* Durably creates the directory, and opens a lock file in it without locking. */
+int segment_lock_open(int *lock, const char *state, const char *stream,
+                      const char *name, struct fault *fault);
 /* The lowest sequence of a month that no segment covers. */
 uint64_t segment_list_stored(const struct segment_list *list, uint32_t month);
 /* For retention, under the lock: keeps the sequence from going backwards. */

@@ -21,6 +21,7 @@ struct series_filter {
     /* A segment is unreadable. Returns whether to go on; NULL: no. */
     bool (*on_damage)(void *context, const char *reason);
     void *context;
+    size_t memory_max; /* bytes of rows that are sorted at a time; 0: 24 MB */
 };
 
 /*

@@ -1,0 +1,45 @@
+/*
+ * logged_rows.h: the series rows in the write-ahead logs that no segment has.
+ *
+ * Module: series/store. Spec: spec/series.md 2. Read the logs before listing the
+ * segments: a row then appears in at least one of them, whatever a checkpoint
+ * does in between.
+ */
+#ifndef QRES_LOGGED_ROWS_H
+#define QRES_LOGGED_ROWS_H
+
+#include "segment_reader.h"
+
+/* Copies of series records. Zeroed is empty. */
+struct logged_records {
+    const char *only; /* the one stream of interest; NULL: all */
+    struct name_table streams;
+    struct qres_buffer lists; /* a struct qres_buffer for each stream */
+};
+
+int logged_records_read(struct logged_records *records, const char *state,
+                        struct fault *fault);
+void logged_records_free(struct logged_records *records);
+
+/* Zeroed is empty. */
+struct logged_rows {
+    struct row_set set; /* in the order of the logs, with their months */
+    struct segment_summary summary;
+    uint64_t end_sequence; /* of all records, stored rows included */
+};
+
+/* Decodes the records of one stream, and frees them. */
+int logged_rows_take(struct logged_rows *rows, struct logged_records *records,
+                     const char *stream, const struct segment_list *stored,
+                     struct fault *fault);
+/* Reads the logs and then the list. Free both in any case. */
+int logged_rows_read(struct logged_rows *rows, struct segment_list *stored,
+                     const char *state, const char *stream,
+                     struct fault *fault);
+/* Adds the selected rows to `set`. Returns 0 or QRES_E_MEMORY. */
+int logged_rows_copy(const struct logged_rows *rows,
+                     const struct segment_selection *selection,
+                     struct row_set *set);
+void logged_rows_free(struct logged_rows *rows);
+
+#endif

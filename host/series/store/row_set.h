@@ -1,0 +1,77 @@
+/*
+ * row_set.h: rows in memory, which are sorted and merged.
+ *
+ * Module: series/store. Spec: spec/series.md 4. Fields are numbers in a
+ * segment_summary that the caller keeps.
+ */
+#ifndef QRES_ROW_SET_H
+#define QRES_ROW_SET_H
+
+#include "name_table.h"
+#include "series_row.h"
+
+struct set_value {
+    uint32_t field;
+    uint8_t type;  /* enum series_type, never SERIES_NULL */
+    uint64_t bits; /* of a string: its offset << 32 | its size */
+};
+
+struct set_row {
+    int64_t time_ns;
+    uint64_t sequence;
+    uint64_t revision;
+    uint32_t key;   /* in `keys` */
+    uint32_t rank;  /* of the key, after row_set_merge() */
+    uint32_t month; /* sorts before the key; may be 0 for all rows */
+    uint32_t first_value;
+    uint32_t value_count;
+    bool has_own_time;
+};
+
+/* Zeroed is empty. Functions that return int return 0 or QRES_E_MEMORY. */
+struct row_set {
+    struct qres_buffer rows;   /* struct set_row */
+    struct qres_buffer values; /* struct set_value */
+    struct qres_buffer text;
+    struct name_table keys;
+};
+
+static inline size_t row_set_count(const struct row_set *set) {
+    return set->rows.size / sizeof(struct set_row);
+}
+
+static inline struct set_row *row_set_rows(const struct row_set *set) {
+    return (void *)set->rows.data;
+}
+
+static inline struct set_value *row_set_values(const struct row_set *set) {
+    return (void *)set->values.data;
+}
+
+/* Bytes that its contents take. */
+size_t row_set_size(const struct row_set *set);
+/* Adds a row without values; only its time, numbers and key are used. */
+int row_set_add(struct row_set *set, const struct series_row *row);
+/* Adds a value to the last row, which has none of that field yet. */
+int row_set_add_value(struct row_set *set, uint32_t field,
+                      const struct series_value *value);
+/* A string is valid until the set changes. */
+struct series_value row_set_value(const struct row_set *set,
+                                  const struct set_value *value);
+/* The same for a key; `fields` stays NULL. */
+struct series_row row_set_head(const struct row_set *set,
+                               const struct set_row *row);
+
+/* Removes the rows for which `keeps` is false. Only before a merge. */
+void row_set_filter(struct row_set *set,
+                    bool (*keeps)(void *context, const struct series_row *head),
+                    void *context);
+/* Sorts by month, key, time and arrival, and merges. */
+int row_set_merge(struct row_set *set, uint32_t field_count);
+/* Sorts by time and arrival. */
+void row_set_sort_by_time(struct row_set *set);
+/* Keeps most of its memory. */
+void row_set_clear(struct row_set *set);
+void row_set_free(struct row_set *set);
+
+#endif

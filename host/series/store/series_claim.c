@@ -1,0 +1,109 @@
+/*
+ * series_claim.c: lets one process at a time number the rows of a stream.
+ *
+ * Module: series/store. Spec: spec/series.md 2.
+ */
+#include <errno.h>
+#include <fcntl.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/file.h>
+#include <unistd.h>
+
+#include "segment_list.h"
+#include "series_record.h"
+#include "series_store.h"
+#include "shared_log.h"
+
+struct last_record {
+    const char *stream;
+    uint64_t position;
+    struct qres_buffer payload;
+};
+
+static int keep_last_record(void *context,
+                            const struct shared_log_record *record,
+                            struct fault *fault) {
+    struct last_record *last = context;
+
+    if (record->kind != SHARED_LOG_SERIES ||
+        record->position < last->position ||
+        strcmp(record->name, last->stream) != 0) {
+        return QRES_OK;
+    }
+    last->position = record->position;
+    last->payload.size = 0;
+    return fault_code(fault,
+                      qres_buffer_put(&last->payload, record->payload.text,
+                                      record->payload.size));
+}
+
+static int count_row(void *context, const struct series_row *row,
+                     struct fault *fault) {
+    (void)fault;
+    *(uint64_t *)context = row->sequence + 1;
+    return QRES_OK;
+}
+
+int series_store_count(const char *state, const char *stream, uint64_t *count,
+                       struct fault *fault) {
+    struct last_record last = {.stream = stream};
+    struct segment_list list = {0};
+    int result;
+
+    *count = 0;
+    if (!series_store_exists(state, stream)) {
+        return QRES_OK;
+    }
+    result = shared_log_read(state, keep_last_record, &last, fault);
+    if (result == QRES_OK) {
+        result = series_record_read(
+            (struct qres_cell){last.payload.data, last.payload.size},
+            last.position, count_row, count, fault);
+    }
+    if (result == QRES_OK) {
+        result = segment_list_read(&list, state, stream, fault);
+    }
+    *count = list.end_sequence > *count ? list.end_sequence : *count;
+    segment_list_free(&list);
+    qres_buffer_free(&last.payload);
+    return result;
+}
+
+bool series_store_exists(const char *state, const char *stream) {
+    char *directory = segment_directory(state, stream);
+    bool exists = directory == NULL || access(directory, F_OK) == 0;
+
+    free(directory);
+    return exists;
+}
+
+int series_claim_open(struct series_claim *claim, const char *state,
+                      const char *stream, struct fault *fault) {
+    int result =
+        segment_lock_open(&claim->lock, state, stream, "record.lock", fault);
+
+    if (result == QRES_OK && flock(claim->lock, LOCK_EX | LOCK_NB) != 0) {
+        result = errno == EWOULDBLOCK
+                     ? fault_set(fault, QRES_E_IO,
+                                 "another recorder writes the series of this "
+                                 "stream; stop it or use another state "
+                                 "directory")
+                     : fault_system(fault, "cannot lock the series files");
+    }
+    if (result == QRES_OK) {
+        result =
+            series_store_count(state, stream, &claim->next_sequence, fault);
+    }
+    if (result != QRES_OK) {
+        series_claim_close(claim);
+    }
+    return result;
+}
+
+void series_claim_close(struct series_claim *claim) {
+    if (claim->lock >= 0) {
+        (void)close(claim->lock);
+    }
+    claim->lock = -1;
+}
