@@ -50,10 +50,33 @@ static void run(struct hook *hook, const char *kind, const char *stream,
     free(words);
 }
 
+void hook_add_listener(struct hook *hook, hook_event_callback *on_event,
+                       void *context) {
+    size_t i = 0;
+
+    while (i + 1 < HOOK_LISTENER_MAX && hook->listeners[i].on_event != NULL) {
+        i++;
+    }
+    QRES_ASSERT(hook->listeners[i].on_event == NULL);
+    hook->listeners[i] = (struct hook_listener){on_event, context};
+}
+
+void hook_remove_listener(struct hook *hook, const void *context) {
+    for (size_t i = 0; i < HOOK_LISTENER_MAX; i++) {
+        if (hook->listeners[i].context == context) {
+            hook->listeners[i] = (struct hook_listener){0};
+        }
+    }
+}
+
 void hook_pass(struct hook *hook, const char *kind, const char *stream,
                const char *text) {
-    if (hook->hear != NULL) {
-        hook->hear(hook->context, kind, stream, text);
+    for (size_t i = 0; i < HOOK_LISTENER_MAX; i++) {
+        const struct hook_listener *listener = &hook->listeners[i];
+
+        if (listener->on_event != NULL) {
+            listener->on_event(listener->context, kind, stream, text);
+        }
     }
     if (hook->exec != NULL && hook->running == RUNNING_MOST) {
         news("%s: not run for the %s event of %s: %u instances are still "

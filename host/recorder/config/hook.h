@@ -12,18 +12,32 @@
 
 #define HOOK_TEXT_SIZE 400 /* of an event; more is cut */
 
+#define HOOK_LISTENER_MAX 4
+
+typedef void hook_event_callback(void *context, const char *kind,
+                                 const char *stream, const char *text);
+
+struct hook_listener {
+    hook_event_callback *on_event; /* NULL: unused */
+    void *context;
+};
+
 struct hook {
     uv_loop_t *loop;
     const char *exec; /* a program and its first words; NULL: none */
     unsigned running;
     struct hook_process *processes; /* a list of those */
     uv_timer_t timer;               /* of hook_end() */
-    /* Who else is told of events, and when rows were written; or NULL. */
-    void (*hear)(void *context, const char *kind, const char *stream,
-                 const char *text);
+    struct hook_listener listeners[HOOK_LISTENER_MAX];
+    /* Called by hook_tell_written(); or NULL. */
     void (*has_written)(void *context);
     void *context;
 };
+
+/* Passes every event to `on_event`, until its context is removed. */
+void hook_add_listener(struct hook *hook, hook_event_callback *on_event,
+                       void *context);
+void hook_remove_listener(struct hook *hook, const void *context);
 
 /* "qresd: ..." on standard error. */
 void news(const char *format, ...) PRINTF_LIKE(1, 2);

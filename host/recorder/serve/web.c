@@ -286,7 +286,7 @@ static bool begin(struct web *web) {
         return false;
     }
     web->socket = config.socket;
-    web->config.hook->hear = is_told;
+    hook_add_listener(web->config.hook, is_told, web);
     web->config.hook->has_written = has_written;
     web->config.hook->context = web;
     net_endpoint_address(&endpoint, &bound);
@@ -316,7 +316,7 @@ void web_hand_on(struct web *web) {
 
 void web_close(struct web *web) {
     if (web != NULL && web->server != NULL) {
-        web->config.hook->hear = NULL;
+        hook_remove_listener(web->config.hook, web);
         web->config.hook->has_written = NULL;
         http_close(web->server);
     }
