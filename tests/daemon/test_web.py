@@ -164,6 +164,7 @@ def check_answer(method: str, path: str, answer: Answer) -> None:
 
 
 OF_MEMBERS = [f"/api/v1/{what}" for what in ("peers", "rounds", "reputation", "genes")]
+OF_INFLUX = ["/ping", "/ready", "/query"]
 
 
 def has_all_routes() -> None:
@@ -188,7 +189,8 @@ def says_what_is_documented() -> None:
                 answer = it.ask(path)
                 check_answer("GET", path, answer)
                 assert answer.status == {"/api/v1/events": 426, "/api/v1/model": 409,
-                                         **dict.fromkeys(OF_MEMBERS, 404)
+                                         **dict.fromkeys(OF_MEMBERS, 404),
+                                         **dict.fromkeys(OF_INFLUX, 404)
                                          }.get(path, 200)
                 head = it.ask(path, "HEAD")
                 assert head.status == answer.status and not head.body, path

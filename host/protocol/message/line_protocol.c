@@ -46,13 +46,17 @@ struct scan {
 
 static bool fail(struct scan *scan, const char *problem, struct qres_cell text,
                  const char *remedy) {
-    if (scan->fault != NULL) {
-        bool is_long = text.size > QUOTED_SIZE_MAX;
+    char quoted[QUOTED_SIZE_MAX + 1] = "";
 
-        (void)fault_set(scan->fault, QRES_E_DATA, "%s '%.*s%s'; %s", problem,
-                        is_long ? QUOTED_SIZE_MAX : (int)text.size,
-                        (const char *)text.text, is_long ? "..." : "", remedy);
+    if (scan->fault == NULL) {
+        return false;
     }
+    /* The reason is logged, so it must not contain control characters. */
+    for (size_t i = 0; i < text.size && i < QUOTED_SIZE_MAX; i++) {
+        quoted[i] = (char)(text.text[i] < ' ' ? '?' : text.text[i]);
+    }
+    (void)fault_set(scan->fault, QRES_E_DATA, "%s '%s%s'; %s", problem, quoted,
+                    text.size > QUOTED_SIZE_MAX ? "..." : "", remedy);
     return false;
 }
 

@@ -126,4 +126,14 @@ bool settings_check(const struct settings *settings, char reason[REASON_SIZE]);
 void settings_warn(const struct settings *settings, const char *state);
 void settings_free(struct settings *settings);
 
+static inline unsigned settings_max_streams(const struct settings *settings) {
+    return settings->max_streams != 0 ? settings->max_streams
+                                      : MAX_STREAMS_DEFAULT;
+}
+
+static inline unsigned settings_max_series(const struct settings *settings) {
+    return settings->max_series != 0 ? settings->max_series
+                                     : MAX_SERIES_DEFAULT;
+}
+
 #endif

@@ -65,6 +65,10 @@ static bool check_streams(const struct settings *settings,
 
 static bool check_http(const struct settings *settings,
                        char reason[REASON_SIZE]) {
+    if (settings->influx && settings->http == NULL) {
+        return refuse(reason, "influx requires the HTTP server: add --http "
+                              "PORT, such as 8086");
+    }
     for (size_t i = 0; i < settings->count; i++) {
         if (settings->http_read_only &&
             settings->streams[i].type->post != NULL) {

@@ -134,6 +134,10 @@ void settings_show(const struct settings *settings, const char *state,
     }
     show_number(&shown, "watch-days", "watch-days",
                 settings_watch_days(settings));
+    show_number(&shown, "max-streams", "max-streams",
+                settings_max_streams(settings));
+    show_number(&shown, "max-series", "max-series",
+                settings_max_series(settings));
     show_text(&shown, "exec", "exec", settings->exec);
     show_members(&shown);
     if (settings->join_count != 0) {
@@ -145,6 +149,7 @@ void settings_show(const struct settings *settings, const char *state,
     show_text(&shown, "dashboard", "dashboard", settings->dashboard);
     show_choice(&shown, "token-always", settings->token_always);
     show_choice(&shown, "http-read-only", settings->http_read_only);
+    show_choice(&shown, "influx", settings->influx);
     for (size_t i = 0; i < settings->count; i++) {
         show_stream(&settings->streams[i], settings->streams, out);
     }

@@ -51,6 +51,12 @@ static const struct route {
     {HTTP_GET, "/api/v1/model", .page = web_get_model},
     {HTTP_POST, "/api/v1/model", .page = web_post_model},
     {HTTP_GET, "/api/v1/events", .page = listen_to_events},
+    {HTTP_POST, "/write", .page = web_ingest_write},
+    {HTTP_POST, "/api/v2/write", .page = web_ingest_write},
+    {HTTP_GET, "/ping", .page = web_influx_ping},
+    {HTTP_GET, "/ready", .page = web_influx_ready},
+    {HTTP_GET, "/query", .page = web_influx_query},
+    {HTTP_POST, "/query", .page = web_influx_query},
 };
 
 static void write_routes(struct web *web, struct json *json) {
@@ -102,6 +108,7 @@ static void is_told(void *context, const char *kind, const char *stream,
 
 static void has_written(void *context) {
     web_look_at_posts(context);
+    web_ingest_advance(context);
 }
 
 /* ---- routes ------------------------------------------------------------- */
@@ -148,7 +155,8 @@ static bool is_influx_path(void *context, const char *path) {
 
     return web->config.settings->influx &&
            (strcmp(path, "/write") == 0 || strcmp(path, "/api/v2/write") == 0 ||
-            strcmp(path, "/ping") == 0 || strcmp(path, "/query") == 0);
+            strcmp(path, "/ping") == 0 || strcmp(path, "/query") == 0 ||
+            strcmp(path, "/ready") == 0 || strcmp(path, "/health") == 0);
 }
 
 static void is_asked(void *context, const struct http_request *request,
@@ -318,6 +326,7 @@ void web_close(struct web *web) {
     if (web != NULL && web->server != NULL) {
         hook_remove_listener(web->config.hook, web);
         web->config.hook->has_written = NULL;
+        web_ingest_close(web);
         http_close(web->server);
     }
 }
@@ -326,6 +335,7 @@ void web_free(struct web *web) {
     if (web != NULL) {
         http_free(web->server);
         web_forget_posts(web);
+        line_protocol_free(&web->ingest.parser);
         web_free_submission(web);
         if (web->dashboard >= 0) {
             (void)close(web->dashboard);

@@ -493,6 +493,10 @@ static void write_process(struct web *web, FILE *out) {
               (double)load->anonymous);
     write_one(out, "qres_http_requests_total", "counter",
               "HTTP requests received.", (double)counts.requests);
+    write_one(out, "qres_influx_rejected_total", "counter",
+              "Lines of InfluxDB writes that were rejected before they reached "
+              "a stream.",
+              (double)web->ingest.rejected_count);
     write_one(out, "qres_http_refused_total", "counter",
               "HTTP requests rejected by the rate limit or the Host, Origin or "
               "token check.",

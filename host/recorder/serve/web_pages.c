@@ -13,7 +13,7 @@
 
 void web_health(struct web *web, const struct http_request *request,
                 const char *name, struct http_exchange *exchange) {
-    char text[32];
+    char text[64];
     struct json json = {.memory = text, .memory_size = sizeof text};
     char reason[STATUS_REASON];
 
@@ -22,6 +22,9 @@ void web_health(struct web *web, const struct http_request *request,
     if (status_writes(web->config.status, reason)) {
         json_open_compact(&json, NULL, '{');
         json_text(&json, "status", "ok");
+        if (web->config.settings->influx) { /* its clients require a name */
+            json_text(&json, "name", "qres");
+        }
         json_close(&json, '}');
         http_answer(exchange, 200, HTTP_JSON, text, json.size);
     } else {
@@ -356,6 +359,9 @@ void web_write_settings(struct web *web, struct json *json) {
     json_count(json, "keep-days", settings->keep_days);
     json_count(json, "keep-size", settings->keep_size);
     json_count(json, "watch-days", settings_watch_days(settings));
+    json_bool(json, "influx", settings->influx);
+    json_count(json, "max-streams", settings_max_streams(settings));
+    json_count(json, "max-series", settings_max_series(settings));
     json_open(json, "streams", '[');
     for (size_t i = 0; i < settings->count; i++) {
         const struct stream_setting *stream = &settings->streams[i];

@@ -7,11 +7,21 @@
 #define QRESD_WEB_PARTS_H
 
 #include "http_server.h"
+#include "line_protocol.h"
 #include "net_address.h"
 #include "unique_names.h"
 #include "web.h"
 
 #define TOKEN_MOST 256
+
+/* The state of web_ingest.c. Zeroed is ready. */
+struct web_ingest {
+    struct influx_write *writes; /* that have not been answered */
+    struct line_protocol parser;
+    size_t held_size;        /* bytes of their bodies that they keep */
+    uint64_t rejected_count; /* lines that reached no stream */
+    int64_t logged_s;
+};
 
 struct web {
     struct web_config config;
@@ -22,6 +32,7 @@ struct web {
     char token[TOKEN_MOST + 1];
     struct post *posts;                /* web_posts.c */
     struct web_submission *submission; /* web_model.c; or NULL */
+    struct web_ingest ingest;
     unsigned readers;
 };
 
@@ -58,6 +69,23 @@ web_page web_post;
 /* Rows were written, or cannot be. */
 void web_look_at_posts(struct web *web);
 void web_forget_posts(struct web *web);
+
+/* web_influx.c */
+web_page web_influx_ping;
+web_page web_influx_ready;
+web_page web_influx_query;
+/* Adds InfluxDB's headers; false, after answering 404, if `influx` is off. */
+bool web_influx_begin(const struct web *web, struct http_exchange *exchange);
+/* The value of a parameter in the URL, or "". */
+const char *web_influx_parameter(const struct http_request *request,
+                                 const char *name);
+
+/* web_ingest.c */
+web_page web_ingest_write;
+/* Rows were written, or cannot be. */
+void web_ingest_advance(struct web *web);
+/* Answers the remaining writes with 503. */
+void web_ingest_close(struct web *web);
 
 /* web_model.c */
 web_page web_get_model;

@@ -1,0 +1,375 @@
+/*
+ * web_ingest.c: stores the line protocol of /write and /api/v2/write.
+ *
+ * Module: recorder/serve. A body is parsed in slices, and each slice is durable
+ * before the next one begins. This bounds both the rows in memory and the time
+ * for which other requests wait. Writers drop a batch after a 4xx status, so
+ * whatever a retry can fix is 503.
+ */
+#include <stdlib.h>
+#include <string.h>
+
+#include "line_protocol.h"
+#include "wall_clock.h"
+#include "web_parts.h"
+
+#define SLICE_SIZE       ((size_t)512 << 10)
+#define SLICE_LINE_COUNT 10000
+#define SYNC_TIMEOUT_MS  4000 /* Telegraf gives up after 5 s */
+#define LOG_INTERVAL_S   60
+/* Unparsed bytes, of all requests, above which large bodies are refused. */
+#define HELD_SIZE_MAX ((size_t)32 << 20)
+
+/* A slice is durable in this stream once `row_count` of its rows are. */
+struct mark {
+    struct stream *stream;
+    uint64_t row_count;
+};
+
+/* A request that has not been answered. */
+struct influx_write {
+    struct influx_write *next;
+    struct web *web;
+    struct http_exchange *exchange;
+    uv_timer_t timer; /* starts the next slice, or ends the wait for the disk */
+    struct qres_buffer marks; /* struct mark; those not reached yet */
+    struct qres_buffer held;  /* the body after its first slice */
+    struct qres_cell rest;    /* of the body */
+    int64_t now_ns;
+    int64_t precision_ns;
+    uint64_t line_count; /* without comments and empty lines */
+    uint64_t rejected_count;
+    uint64_t first_rejected; /* counted from 1 */
+    struct fault rejection;  /* of that line */
+};
+
+/* ---- responses ---------------------------------------------------------- */
+
+static void on_closed(uv_handle_t *timer) {
+    free(timer->data);
+}
+
+static void discard(void *context) {
+    struct influx_write *write = context;
+    struct web_ingest *ingest = &write->web->ingest;
+    struct influx_write **at = &ingest->writes;
+
+    while (*at != write) {
+        at = &(*at)->next;
+    }
+    *at = write->next;
+    ingest->held_size -= write->held.size;
+    qres_buffer_free(&write->held);
+    qres_buffer_free(&write->marks);
+    uv_close((uv_handle_t *)&write->timer, on_closed);
+}
+
+static void refuse(struct influx_write *write, const char *code,
+                   const char *reason) {
+    http_wait(write->exchange, &(struct http_worker){0});
+    http_refuse(write->exchange, 503, code, reason);
+    discard(write);
+}
+
+static void acknowledge(struct influx_write *write) {
+    char text[sizeof write->rejection.reason + 100];
+
+    http_wait(write->exchange, &(struct http_worker){0});
+    if (write->rejected_count == 0) {
+        http_answer(write->exchange, 204, NULL, NULL, 0);
+    } else {
+        (void)snprintf(
+            text, sizeof text, "partial write: point %llu: %s dropped=%llu",
+            (unsigned long long)write->first_rejected, write->rejection.reason,
+            (unsigned long long)write->rejected_count);
+        http_refuse(write->exchange, 400, "invalid", text);
+    }
+    discard(write);
+}
+
+static void on_hurry(void *context) {
+    refuse(context, "busy", "the rows are not durable yet; retry later");
+}
+
+static void on_timeout(uv_timer_t *timer) {
+    refuse(timer->data, "busy",
+           "the disk did not sync the rows within 4 s; retry later");
+}
+
+/* ---- rows --------------------------------------------------------------- */
+
+/* `stream` is NULL if the line has none. */
+static void reject(struct influx_write *write, struct stream *stream,
+                   const struct fault *fault) {
+    struct web_ingest *ingest = &write->web->ingest;
+    int64_t now_s = series_seconds(write->now_ns);
+
+    if (write->rejected_count++ == 0) {
+        write->first_rejected = write->line_count;
+        write->rejection = *fault;
+    }
+    if (stream != NULL) {
+        stream_reject(stream, fault->reason);
+        return;
+    }
+    ingest->rejected_count++;
+    if (llabs(now_s - ingest->logged_s) >= LOG_INTERVAL_S) {
+        ingest->logged_s = now_s;
+        news("rejected line protocol from HTTP (%llu so far): %s",
+             (unsigned long long)ingest->rejected_count, fault->reason);
+    }
+}
+
+/* Such a stream would buffer the same rows again with every retry. */
+static int check_writable(const struct source_set *set,
+                          struct qres_cell measurement, struct fault *fault) {
+    char name[STREAM_NAME_SIZE];
+    const struct source *source = stream_name_escape(measurement, name)
+                                      ? source_set_find(set, name)
+                                      : NULL;
+
+    return source != NULL && source->own_name != NULL &&
+                   source->stream.is_failing
+               ? fault_set(fault, QRES_E_IO, "%s",
+                           source->stream.failure.reason)
+               : QRES_OK;
+}
+
+static bool has_failing_stream(const struct source_set *set) {
+    for (size_t i = set->settings->count; i < set->count; i++) {
+        if (set->sources[i].stream.is_failing) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* `touched` has a byte for each source, which becomes 1 if it gets a row. */
+static int touch(struct qres_buffer *touched, size_t number) {
+    size_t size = touched->size;
+
+    if (number >= size) {
+        if (qres_buffer_put(touched, NULL, number + 1 - size) != QRES_OK) {
+            return QRES_E_MEMORY;
+        }
+        memset(touched->data + size, 0, touched->size - size);
+    }
+    touched->data[number] = 1;
+    return QRES_OK;
+}
+
+/* Counts invalid lines. Returns an error only if a retry may succeed. */
+static int put_lines(struct influx_write *write, struct qres_buffer *touched,
+                     struct fault *fault) {
+    struct source_set *set = write->web->config.status->set;
+    struct line_protocol *parser = &write->web->ingest.parser;
+    bool must_check = has_failing_stream(set);
+    size_t start = write->rest.size;
+
+    parser->now_ns = write->now_ns;
+    parser->precision_ns = write->precision_ns;
+    for (unsigned i = 0;
+         i < SLICE_LINE_COUNT && start - write->rest.size < SLICE_SIZE; i++) {
+        struct qres_cell line = line_protocol_next(&write->rest);
+        struct qres_cell name;
+        struct series_row row;
+        struct stream *stream = NULL;
+
+        if (line.size == 0) {
+            break;
+        }
+        write->line_count++;
+        if (line_protocol_parse(parser, line, &name, &row, fault) == QRES_OK &&
+            (!must_check || check_writable(set, name, fault) == QRES_OK) &&
+            source_set_put(set, NULL, name, &row, &stream, fault) == QRES_OK) {
+            const struct source *source = stream->config.context;
+
+            (void)fault_code(fault,
+                             touch(touched, (size_t)(source - set->sources)));
+        }
+        if (fault->result == QRES_E_DATA || fault->result == QRES_E_LIMIT) {
+            reject(write, stream, fault);
+            fault->result = QRES_OK;
+        } else if (fault->result != QRES_OK) {
+            break;
+        }
+    }
+    return fault->result;
+}
+
+static int hold_rest(struct influx_write *write) {
+    if (write->rest.size == 0 || write->held.size != 0) {
+        return QRES_OK;
+    }
+    if (qres_buffer_put(&write->held, write->rest.text, write->rest.size) !=
+        QRES_OK) {
+        return QRES_E_MEMORY;
+    }
+    write->rest.text = write->held.data;
+    write->web->ingest.held_size += write->held.size;
+    return QRES_OK;
+}
+
+/* ---- slices ------------------------------------------------------------- */
+
+static void on_slice(uv_timer_t *timer);
+
+/* Answers the request, or schedules its next slice, if the last is durable. */
+static void advance(struct influx_write *write) {
+    struct mark *marks = (void *)write->marks.data;
+    size_t count = 0;
+
+    for (size_t i = 0; i < write->marks.size / sizeof *marks; i++) {
+        struct stream *stream = marks[i].stream;
+
+        if (stream->stats.durable[STREAM_ROWS] >= marks[i].row_count) {
+            continue;
+        }
+        if (stream->is_failing) {
+            refuse(write, "unwritten", stream->failure.reason);
+            return;
+        }
+        stream_flush(stream); /* it may have been busy the last time */
+        marks[count++] = marks[i];
+    }
+    write->marks.size = count * sizeof *marks;
+    if (count != 0) {
+        return;
+    }
+    if (write->rest.size == 0) {
+        acknowledge(write);
+    } else {
+        http_extend_timeout(write->exchange, 2 * SYNC_TIMEOUT_MS / 1000);
+        /* With 0 ms, libuv would not poll between slices without rows. */
+        (void)uv_timer_start(&write->timer, on_slice, 1, 0);
+    }
+}
+
+static void on_slice(uv_timer_t *timer) {
+    struct influx_write *write = timer->data;
+    struct source_set *set = write->web->config.status->set;
+    struct qres_buffer touched = {0};
+    struct fault fault = {0};
+
+    if (put_lines(write, &touched, &fault) == QRES_OK) {
+        (void)fault_code(&fault, hold_rest(write));
+    }
+    for (size_t i = 0; i < touched.size; i++) {
+        struct stream *stream = &set->sources[i].stream;
+        struct mark mark = {stream, stream->stats.read[STREAM_ROWS]};
+
+        if (touched.data[i] != 0) {
+            (void)fault_code(
+                &fault, qres_buffer_put(&write->marks, &mark, sizeof mark));
+        }
+    }
+    qres_buffer_free(&touched);
+    if (fault.result != QRES_OK) {
+        refuse(write, fault.result == QRES_E_IO ? "unwritten" : "busy",
+               fault.reason);
+        return;
+    }
+    uv_update_time(timer->loop);
+    (void)uv_timer_start(timer, on_timeout, SYNC_TIMEOUT_MS, 0);
+    advance(write);
+}
+
+void web_ingest_advance(struct web *web) {
+    struct influx_write *next;
+
+    for (struct influx_write *write = web->ingest.writes; write != NULL;
+         write = next) {
+        next = write->next;
+        if (write->marks.size != 0) {
+            advance(write);
+        }
+    }
+}
+
+/* ---- requests ----------------------------------------------------------- */
+
+/* 0 if the name is unknown. Versions 1 and 2 spell some units differently. */
+static int64_t find_precision_ns(const char *name) {
+    static const struct {
+        const char *name;
+        int64_t ns;
+    } units[] = {{"", 1},
+                 {"n", 1},
+                 {"ns", 1},
+                 {"u", 1000},
+                 {"us", 1000},
+                 {"\xc2\xb5", 1000},
+                 {"ms", 1000000},
+                 {"s", SERIES_SECOND_NS},
+                 {"m", 60 * SERIES_SECOND_NS},
+                 {"h", 3600 * SERIES_SECOND_NS}};
+
+    for (size_t i = 0; i < sizeof units / sizeof *units; i++) {
+        if (strcmp(units[i].name, name) == 0) {
+            return units[i].ns;
+        }
+    }
+    return 0;
+}
+
+/* Why the recorder cannot accept this body now, or NULL. */
+static const char *find_overload(const struct web *web, size_t body_size) {
+    const struct source_set *set = web->config.status->set;
+
+    if (set->is_closed) {
+        return "the recorder is stopping or reloading; retry later";
+    }
+    if (source_set_is_full(set) ||
+        (body_size > SLICE_SIZE && web->ingest.held_size > HELD_SIZE_MAX)) {
+        return "too many rows are waiting for the disk; retry later";
+    }
+    return NULL;
+}
+
+void web_ingest_write(struct web *web, const struct http_request *request,
+                      const char *name, struct http_exchange *exchange) {
+    const char *precision = web_influx_parameter(request, "precision");
+    int64_t precision_ns = find_precision_ns(precision);
+    const char *overload = find_overload(web, request->body_size);
+    struct influx_write *write;
+
+    (void)name;
+    if (!web_influx_begin(web, exchange)) {
+        return;
+    }
+    if (precision_ns == 0) {
+        char text[128];
+
+        (void)snprintf(text, sizeof text,
+                       "invalid precision '%.20s': expected ns, us, ms, s, m "
+                       "or h",
+                       precision);
+        http_refuse(exchange, 400, "invalid", text);
+        return;
+    }
+    write = overload != NULL ? NULL : malloc(sizeof *write);
+    if (write == NULL) {
+        http_refuse(exchange, 503, "busy",
+                    overload != NULL ? overload : "out of memory");
+        return;
+    }
+    *write = (struct influx_write){.next = web->ingest.writes,
+                                   .web = web,
+                                   .exchange = exchange,
+                                   .rest = {request->body, request->body_size},
+                                   .now_ns = (int64_t)wall_clock_us() * 1000,
+                                   .precision_ns = precision_ns};
+    web->ingest.writes = write;
+    (void)uv_timer_init(web->config.loop, &write->timer);
+    write->timer.data = write;
+    http_wait(exchange, &(struct http_worker){.stop = discard,
+                                              .hurry = on_hurry,
+                                              .context = write});
+    on_slice(&write->timer);
+}
+
+void web_ingest_close(struct web *web) {
+    while (web->ingest.writes != NULL) {
+        on_hurry(web->ingest.writes);
+    }
+}
