@@ -67,6 +67,16 @@ SECTIONS = {
             "Days over which columns are compared to detect "
             "faulty sensors. Detection needs at least 14; 0 disables it.",
         ),
+        "max-streams": Key(
+            "integer",
+            "Limit on the streams that measurements of "
+            "[line protocol](../guides/line-protocol.md) create in one run.",
+        ),
+        "max-series": Key(
+            "integer",
+            "Limit on the active series of all streams. A series is one field "
+            "of one set of tags. Rows that would exceed it are rejected.",
+        ),
         "exec": Key(
             "command",
             "Program to run for each [event](metrics-and-events.md), "
@@ -91,6 +101,11 @@ SECTIONS = {
         ),
         "http-read-only": Key(
             "boolean", "Reject POST requests. Cannot be combined with `post`."
+        ),
+        "influx": Key(
+            "boolean",
+            "Accept [InfluxDB writes](../guides/line-protocol.md) at `/write` "
+            "and `/api/v2/write`. Requires `http`, but no other source.",
         ),
         "dashboard": Key(
             "path",
@@ -225,7 +240,8 @@ apply only if `join` is set."""
 def source_keys(root: Path) -> list[str]:
     """Returns the global keys and the keys that select a source."""
     recorder = root / "host/recorder"
-    keys = literals(initialiser(read_code(recorder / "config/settings.c"), "keys"))
+    code = read_code(recorder / "config/setting_keys.c")
+    keys = literals(initialiser(code, "setting_keys"))
     for path in sorted(recorder.rglob("*.c")):
         for fields in re.findall(
             r"struct source_type \w+ = \{(.*?)\};", read_code(path)
