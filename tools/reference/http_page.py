@@ -122,14 +122,15 @@ def route_section(route: str, operation: Json) -> Iterator[str]:
         (
             [
                 status,
-                body_name(response["content"]),
+                body_name(response.get("content", {})) or "none",
                 describe(response, f"response {status} of {route}"),
             ]
             for status, response in responses.items()
         ),
     )
     for response in responses.values():
-        schema = response["content"].get("application/json", {}).get("schema", {})
+        content = response.get("content", {})
+        schema = content.get("application/json", {}).get("schema", {})
         if "properties" in schema:
             yield field_table(schema, route)
 
