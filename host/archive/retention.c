@@ -14,6 +14,7 @@
 #include "archive_paths.h"
 #include "arrivals.h"
 #include "row_tail.h"
+#include "segment_list.h"
 
 #define DAY_LENGTH   (ARCHIVE_DAY_SIZE - 1)
 #define DAY_S        INT64_C(86400)
@@ -25,14 +26,17 @@
 
 struct day_file {
     char *path;
-    char *arrivals; /* the directory of its stream */
-    size_t order;   /* of listing, which is by day within a stream */
+    char *arrivals; /* the directory of its stream; NULL for a segment */
+    char *stream;   /* of a segment */
+    struct segment segment;
+    size_t order; /* of listing, which is by day within a stream */
     uint64_t size;
     char arrived[ARCHIVE_DAY_SIZE];
 };
 
 struct pass {
     const char *state;
+    int64_t now_s;
     struct day_file *files; /* [count] */
     size_t count;
     char today[ARCHIVE_DAY_SIZE];
@@ -57,23 +61,30 @@ static bool is_misdated(const struct pass *pass, const char *arrived) {
             strcmp(arrived, pass->stepped_last) <= 0);
 }
 
-static int add_file(struct pass *pass, const char *path, const char *directory,
-                    const struct arrivals *arrivals, struct fault *fault) {
+/* NULL without memory. */
+static struct day_file *new_file(struct pass *pass) {
     struct day_file *files =
         realloc(pass->files, (pass->count + 1) * sizeof *files);
-    struct day_file *file;
-    struct stat facts;
 
     if (files == NULL) {
-        return fault_set(fault, QRES_E_MEMORY, "out of memory");
+        return NULL;
     }
     pass->files = files;
-    file = &files[pass->count];
-    *file = (struct day_file){
-        strdup(path), strdup(directory), pass->count,
-        stat(path, &facts) == 0 ? (uint64_t)facts.st_size : 0, ""};
-    pass->count++;
-    if (file->path == NULL || file->arrivals == NULL) {
+    files[pass->count] = (struct day_file){.order = pass->count};
+    return &files[pass->count++];
+}
+
+static int add_file(struct pass *pass, const char *path, const char *directory,
+                    const struct arrivals *arrivals, struct fault *fault) {
+    struct day_file *file = new_file(pass);
+    struct stat facts;
+
+    if (file != NULL) {
+        file->path = strdup(path);
+        file->arrivals = strdup(directory);
+        file->size = stat(path, &facts) == 0 ? (uint64_t)facts.st_size : 0;
+    }
+    if (file == NULL || file->path == NULL || file->arrivals == NULL) {
         return fault_set(fault, QRES_E_MEMORY, "out of memory");
     }
     memcpy(file->arrived, arrivals_last(arrivals, name_of(path)), DAY_LENGTH);
@@ -138,11 +149,79 @@ static int add_stream(struct pass *pass, const char *stream,
     return result;
 }
 
+/* ---- segments of series ------------------------------------------------- */
+
+/*
+ * Sets the arrival day of a segment or, if that is 0, deletes it. While its
+ * stream is being merged, this fails and is left to the next pass.
+ */
+static bool change_segment(const struct pass *pass, const struct day_file *file,
+                           uint32_t arrival_day) {
+    struct segment_list list;
+    struct fault ignored = {0};
+    int result =
+        segment_list_lock(&list, pass->state, file->stream, false, &ignored);
+
+    if (result == QRES_OK) {
+        result = arrival_day != 0
+                     ? segment_list_redate(&list, &file->segment, arrival_day,
+                                           &ignored)
+                     : segment_list_delete(&list, &file->segment, &ignored);
+    }
+    segment_list_free(&list);
+    return result == QRES_OK;
+}
+
+static int add_segment(struct pass *pass, const char *stream,
+                       const struct segment_list *list,
+                       const struct segment *segment, struct fault *fault) {
+    struct day_file *file = new_file(pass);
+
+    if (file != NULL) {
+        file->path = segment_path(list, segment);
+        file->stream = strdup(stream);
+    }
+    if (file == NULL || file->path == NULL || file->stream == NULL) {
+        return fault_code(fault, QRES_E_MEMORY);
+    }
+    file->segment = *segment;
+    file->size = segment->size;
+    archive_day_of(segment_day_start(segment->arrival_day), file->arrived);
+    if (is_misdated(pass, file->arrived)) {
+        if (!change_segment(pass, file, segment_day(pass->now_s))) {
+            return fault_set(fault, QRES_E_IO,
+                             "cannot correct the arrival date of %s",
+                             file->path);
+        }
+        file->segment.arrival_day = segment_day(pass->now_s);
+    }
+    archive_day_of(segment_day_start(segment_expiry_day(&file->segment)),
+                   file->arrived);
+    return QRES_OK;
+}
+
+static int add_segments(struct pass *pass, const char *stream,
+                        struct fault *fault) {
+    struct segment_list list;
+    int result = segment_list_read(&list, pass->state, stream, fault);
+
+    for (size_t i = 0; i < list.count && result == QRES_OK; i++) {
+        result = add_segment(pass, stream, &list, &list.segments[i], fault);
+    }
+    segment_list_free(&list);
+    return result;
+}
+
+/* ---- all files ---------------------------------------------------------- */
+
 static int compare_files(const void *a, const void *b) {
     const struct day_file *first = a;
     const struct day_file *second = b;
     int order = strcmp(first->arrived, second->arrived);
 
+    if (order == 0) {
+        order = (first->stream != NULL) - (second->stream != NULL);
+    }
     if (order == 0) {
         order = memcmp(name_of(first->path), name_of(second->path), DAY_LENGTH);
     }
@@ -163,6 +242,9 @@ static int list_files(struct pass *pass, struct fault *fault) {
     while (result == QRES_OK && (entry = readdir(streams)) != NULL) {
         if (entry->d_name[0] != '.') {
             result = add_stream(pass, entry->d_name, fault);
+        }
+        if (entry->d_name[0] != '.' && result == QRES_OK) {
+            result = add_segments(pass, entry->d_name, fault);
         }
     }
     (void)closedir(streams);
@@ -211,7 +293,7 @@ static void begin_pass(struct pass *pass, const struct retention *limits) {
 
 int retention_apply(const char *state, const struct retention *limits,
                     struct retention_result *result, struct fault *fault) {
-    struct pass pass = {.state = state};
+    struct pass pass = {.state = state, .now_s = limits->now_s};
     int error;
 
     begin_pass(&pass, limits);
@@ -227,12 +309,14 @@ int retention_apply(const char *state, const struct retention *limits,
 
         if (error == QRES_OK && is_due &&
             strcmp(file->arrived, pass.recent) < 0 &&
-            delete_file(&pass, file)) {
+            (file->stream != NULL ? change_segment(&pass, file, 0)
+                                  : delete_file(&pass, file))) {
             result->bytes -= file->size;
             result->deleted++;
         }
         free(file->path);
         free(file->arrivals);
+        free(file->stream);
     }
     free(pass.files);
     return error;

@@ -1,224 +1,518 @@
 /*
- * test_host_store.c: a store in files, and what kill -9 does to it.
+ * test_host_store.c: series against a model, through checkpoints and merges.
  *
- * Tests: host room store. Spec: spec/store.md 3.
+ * Tests: host/series/store.
  */
-#include "rows.h"
-
-#include "store_folder.h"
-
-#include <errno.h>
-#include <signal.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/stat.h>
-#include <sys/wait.h>
 #include <unistd.h>
 
-static char path[512];
+#include "rows.h"
+#include "segment_list.h"
+#include "series_builder.h"
+#include "series_record.h"
+#include "series_scan.h"
+#include "series_store.h"
+#include "shared_log_writer.h"
+#include "wall_clock.h"
 
-static void make_path(const char *name) {
-    const char *top = getenv("TMPDIR");
+#define STREAM      "s"
+#define START_S     INT64_C(1767139200) /* 2025-12-31 */
+#define FIELD_COUNT 40
+#define DAY_S       INT64_C(86400)
 
-    (void)snprintf(path, sizeof path, "%s/store_%ld_%s",
-                   top != NULL ? top : "/tmp", (long)getpid(), name);
+/* Device 0 has no tags. A value is derived from its stamp; 0 is none. */
+struct model_row {
+    int64_t time_s;
+    uint64_t sequence;
+    uint64_t revision;
+    unsigned device;
+    bool has_own_time;
+    uint16_t stamps[FIELD_COUNT];
+};
+
+struct bench {
+    char state[64];
+    struct shared_log_writer log;
+    struct series_claim claim;
+    struct series_builder builder;
+    struct series_record_writer writer;
+    struct qres_buffer payload;
+    uint64_t payload_sequence;
+    struct qres_buffer model;
+    unsigned damage_count;
+};
+
+static struct qres_cell cell_of(const char *text) {
+    return (struct qres_cell){(const uint8_t *)text, strlen(text)};
 }
 
-static void remove_all(void) {
-    char file[600];
-
-    for (unsigned i = 0; i < QRES_STORE_SLOTS; i++) {
-        (void)snprintf(file, sizeof file, "%s/node.%u", path, i);
-        (void)unlink(file);
-    }
-    assert_int_equal(rmdir(path), 0);
+static void expect_success(int result, const struct fault *fault) {
+    assert_string_equal(fault->reason, "");
+    assert_int_equal(result, QRES_OK);
 }
 
-static int open_store(struct store_folder *folder, struct qres_store *store) {
-    const struct qres_store_config config = {QRES_STORE_UNLIMITED, 1};
-    struct qres_storage storage;
-    int error = store_folder_open(folder, path, "node", &storage);
+static void open_bench(struct bench *bench) {
+    struct fault fault = {0};
 
-    return error != QRES_OK ? error
-                            : qres_store_open(store, &storage, &config, 0);
+    *bench = (struct bench){.state = "series-XXXXXX"};
+    assert_non_null(mkdtemp(bench->state));
+    expect_success(shared_log_create(&bench->log, bench->state, &fault),
+                   &fault);
+    expect_success(
+        series_claim_open(&bench->claim, bench->state, STREAM, &fault), &fault);
 }
 
-static void save_number(struct qres_store *store, uint32_t number) {
-    uint8_t bytes[4096];
-    enum qres_save outcome;
+static void close_bench(struct bench *bench) {
+    char command[80];
 
-    for (uint32_t i = 0; i < sizeof bytes / 4; i++) {
-        qres_store32(bytes + 4 * i, number);
-    }
-    if (qres_store_save(store, 10 + number, bytes, sizeof bytes, &outcome) !=
-            QRES_OK ||
-        outcome != QRES_SAVE_WRITTEN) {
-        _exit(1);
-    }
+    series_claim_close(&bench->claim);
+    shared_log_close(&bench->log);
+    series_builder_free(&bench->builder);
+    qres_buffer_free(&bench->payload);
+    qres_buffer_free(&bench->model);
+    (void)snprintf(command, sizeof command, "rm -r %s", bench->state);
+    /* NOLINTNEXTLINE(cert-env33-c): the name is the test's own */
+    assert_int_equal(system(command), 0);
 }
 
-static uint32_t load_number(struct qres_store *store) {
-    uint8_t bytes[4096];
-    uint32_t size;
-    int error = qres_store_load(store, bytes, sizeof bytes, &size);
+/* ---- writing ------------------------------------------------------------ */
 
-    if (error == QRES_E_FOUND) {
-        return 0;
+/* Field 1 changes its type, and the types have their extreme values. */
+static struct series_value value_of(unsigned field, unsigned stamp) {
+    static const char *const words[] = {"", "on", "a\nb,\"c\"", "\xff", "12"};
+    unsigned type = 1 + (field == 1 ? stamp : field) % 5;
+    struct series_value value = {.type = (enum series_type)type};
+
+    if (type == SERIES_FLOAT) {
+        value.real = stamp == 1 ? -0.0 : stamp / 7.0;
+    } else if (type == SERIES_INTEGER) {
+        value.integer = stamp == 1 ? INT64_MIN : stamp;
+    } else if (type == SERIES_UNSIGNED) {
+        value.natural = stamp == 1 ? UINT64_MAX : stamp;
+    } else if (type == SERIES_BOOLEAN) {
+        value.integer = stamp % 2;
+    } else {
+        value.text = cell_of(words[stamp / 5 % 5]);
     }
-    assert_int_equal(error, QRES_OK);
-    assert_int_equal(size, sizeof bytes);
-    for (uint32_t i = 4; i < size; i++) {
-        assert_int_equal(bytes[i], bytes[i % 4]);
-    }
-    return qres_load32(bytes);
+    return value;
 }
 
-static void files_keep_a_save(void **state) {
-    struct store_folder folder;
-    struct qres_store store;
-    struct stat what;
-    char file[600];
-
-    (void)state;
-    make_path("keep");
-    for (uint32_t i = 1; i < 5; i++) {
-        assert_int_equal(open_store(&folder, &store), QRES_OK);
-        assert_int_equal(load_number(&store), i - 1);
-        save_number(&store, i);
-        store_folder_close(&folder);
-    }
-    (void)snprintf(file, sizeof file, "%s/node.0", path);
-    assert_int_equal(stat(file, &what), 0);
-    assert_int_equal(what.st_mode & 0777, 0600);
-    assert_int_equal(stat(path, &what), 0);
-    assert_int_equal(what.st_mode & 0777, 0700);
-    remove_all();
+static bool are_equal(struct series_value a, struct series_value b) {
+    return a.type == b.type &&
+           (a.type == SERIES_STRING ? series_compare_text(a.text, b.text) == 0
+                                    : a.natural == b.natural);
 }
 
-static void strange_names_are_refused(void **state) {
-    static const char *const names[] = {"", ".hidden", "a/b", "..", "a b"};
-    struct store_folder folder;
-    struct qres_storage storage;
+static struct qres_cell name_field(unsigned field, char name[16]) {
+    static const char *const odd[] = {"time", "_key", "a b%", "\xfe", "x::4"};
 
-    (void)state;
-    make_path("names");
-    for (size_t i = 0; i < sizeof names / sizeof names[0]; i++) {
-        assert_int_equal(store_folder_open(&folder, path, names[i], &storage),
-                         QRES_E_ARG);
-    }
-    errno = 0;
-    make_path("missing/deeper");
-    assert_int_equal(store_folder_open(&folder, path, "node", &storage),
-                     QRES_E_IO);
-    assert_int_equal(errno, ENOENT);
+    (void)snprintf(name, 16, "f%u", field);
+    return cell_of(field >= 2 && field < 7 ? odd[field - 2] : name);
 }
 
-static void links_are_not_followed(void **state) {
-    struct store_folder folder;
-    struct qres_store store;
-    char file[600];
+static struct series_row build_row(struct series_builder *builder,
+                                   const struct model_row *model) {
+    struct series_row row = {.time_ns = model->time_s * SERIES_SECOND_NS,
+                             .has_own_time = model->has_own_time};
+    struct fault fault = {0};
+    char name[16];
 
-    (void)state;
-    make_path("links");
-    assert_int_equal(mkdir(path, 0700), 0);
-    (void)snprintf(file, sizeof file, "%s/node.0", path);
-    assert_int_equal(symlink("/dev/null", file), 0);
-    assert_int_equal(open_store(&folder, &store), QRES_E_IO);
-    remove_all();
-}
-
-static void one_process_at_a_time(void **state) {
-    struct store_folder folder;
-    struct qres_store store;
-    int status = 0;
-    pid_t child;
-
-    (void)state;
-    make_path("lock");
-    assert_int_equal(open_store(&folder, &store), QRES_OK);
-    child = fork();
-    if (child == 0) {
-        struct store_folder other;
-
-        _exit(open_store(&other, &store) == QRES_E_STATE ? 42 : 1);
+    series_builder_reset(builder);
+    if (model->device != 0) {
+        (void)snprintf(name, sizeof name, "r%u", model->device % 3);
+        series_builder_tag(builder, cell_of("room"), cell_of(name));
+        (void)snprintf(name, sizeof name, "d,=\\ %u", model->device);
+        series_builder_tag(builder, cell_of("device"), cell_of(name));
     }
-    assert_int_equal(waitpid(child, &status, 0), child);
-    assert_true(WIFEXITED(status) && WEXITSTATUS(status) == 42);
-    store_folder_close(&folder);
-    remove_all();
-}
-
-/* Saves for ever, and says the number of a save when it is made. */
-static void save_and_say(uint32_t number, int out) {
-    struct store_folder folder;
-    struct qres_store store;
-
-    if (open_store(&folder, &store) != QRES_OK) {
-        _exit(1);
-    }
-    for (;; number++) {
-        save_number(&store, number);
-        if (write(out, &number, sizeof number) < 0) {
-            _exit(1);
+    for (unsigned i = 0; i < FIELD_COUNT; i++) {
+        if (model->stamps[i] != 0) {
+            series_builder_field(builder, name_field(i, name),
+                                 value_of(i, model->stamps[i]));
         }
     }
+    expect_success(series_builder_finish(builder, &row, &fault), &fault);
+    return row;
 }
 
-/* The last number that was said by a process killed after `patience`. */
-static uint32_t kill_a_saver(uint32_t known, unsigned patience) {
-    uint32_t said = known;
-    int pipes[2];
-    int status;
-    pid_t child;
+static void commit(struct bench *bench) {
+    const struct shared_log_record record = {
+        .kind = SHARED_LOG_SERIES,
+        .name = STREAM,
+        .position = bench->payload_sequence,
+        .payload = {bench->payload.data, bench->payload.size}};
+    struct fault fault = {0};
 
-    assert_int_equal(pipe(pipes), 0);
-    child = fork();
-    if (child == 0) {
-        save_and_say(known + 1, pipes[1]);
+    if (bench->payload.size != 0) {
+        expect_success(shared_log_add(&bench->log, &record, &fault), &fault);
+        expect_success(shared_log_commit(&bench->log, &fault), &fault);
     }
-    (void)close(pipes[1]);
-    for (unsigned i = 0; i <= patience % 4; i++) {
-        assert_int_equal(read(pipes[0], &said, sizeof said), sizeof said);
-    }
-    for (volatile unsigned i = 0; i < patience * 20000; i++) {
-    }
-    (void)kill(child, SIGKILL);
-    assert_int_equal(waitpid(child, &status, 0), child);
-    assert_true(WIFSIGNALED(status));
-    while (read(pipes[0], &known, sizeof known) == sizeof known) {
-        said = known;
-    }
-    (void)close(pipes[0]);
-    return said;
+    bench->payload.size = 0;
+    bench->payload_sequence = bench->claim.next_sequence;
+    bench->writer = (struct series_record_writer){0};
 }
 
-static void saves_survive_kill(void **state) {
-    uint32_t known = 0;
+static void put_row(struct bench *bench, struct model_row model) {
+    const struct series_row row = build_row(&bench->builder, &model);
+
+    model.revision = model.sequence = bench->claim.next_sequence++;
+    assert_int_equal(series_record_put(&bench->writer, &bench->payload, &row),
+                     0);
+    assert_int_equal(qres_buffer_put(&bench->model, &model, sizeof model), 0);
+    if (bench->payload.size > SHARED_LOG_PAYLOAD_MAX / 2) {
+        commit(bench);
+    }
+}
+
+/* Without `releases`, it is a checkpoint that a crash has interrupted. */
+static void checkpoint(struct bench *bench, bool releases) {
+    struct fault fault = {0};
+    struct shared_log_mark mark;
+
+    commit(bench);
+    mark = bench->log.end;
+    expect_success(series_store_checkpoint(bench->state, &fault), &fault);
+    if (releases) {
+        expect_success(shared_log_release(&bench->log, &mark, &fault), &fault);
+    }
+}
+
+static void compact(const struct bench *bench, unsigned keep_days) {
+    struct series_compaction compaction = {.now_s = wall_clock_s() + DAY_S,
+                                           .keep_days = keep_days};
+    struct fault fault = {0};
+
+    expect_success(
+        series_store_compact(bench->state, STREAM, &compaction, &fault),
+        &fault);
+}
+
+/* Times collide often and span two months; fields from 8 on are rare. */
+static void put_random_rows(struct bench *bench, uint64_t *seed, unsigned count,
+                            unsigned time_count) {
+    for (unsigned i = 0; i < count; i++) {
+        struct model_row row = {
+            .time_s = START_S + (int64_t)(random_u64(seed) % time_count) *
+                                    (2 * DAY_S / time_count),
+            .device = (unsigned)(random_u64(seed) % 12),
+            .has_own_time = random_u64(seed) % 8 != 0};
+
+        for (unsigned k = 0; k < 3; k++) {
+            uint64_t bits = random_u64(seed);
+
+            row.stamps[(bits >> 8) % (bits % 16 == 0 ? FIELD_COUNT : 8)] =
+                (uint16_t)(1 + (bits >> 32) % 25);
+        }
+        put_row(bench, row);
+    }
+    commit(bench);
+}
+
+/* ---- the model ---------------------------------------------------------- */
+
+static int compare_model_rows(const void *left, const void *right) {
+    const struct model_row *a = left;
+    const struct model_row *b = right;
+
+    return a->time_s != b->time_s ? (a->time_s < b->time_s ? -1 : 1)
+                                  : (a->sequence < b->sequence ? -1 : 1);
+}
+
+static bool merge_into(struct model_row *into, const struct model_row *row) {
+    if (into->device != row->device || row->device == 0 ||
+        !into->has_own_time || !row->has_own_time) {
+        return false;
+    }
+    for (unsigned i = 0; i < FIELD_COUNT; i++) {
+        if (row->stamps[i] != 0 &&
+            (into->stamps[i] == 0 || !are_equal(value_of(i, into->stamps[i]),
+                                                value_of(i, row->stamps[i])))) {
+            into->stamps[i] = row->stamps[i];
+            into->revision = row->revision;
+        }
+    }
+    return true;
+}
+
+static size_t settle_model(struct bench *bench) {
+    struct model_row *rows = (void *)bench->model.data;
+    size_t kept = 0;
+
+    qsort(rows, bench->model.size / sizeof *rows, sizeof *rows,
+          compare_model_rows);
+    for (size_t i = 0; i < bench->model.size / sizeof *rows; i++) {
+        bool is_merged = false;
+
+        for (size_t k = kept;
+             k-- > 0 && rows[k].time_s == rows[i].time_s && !is_merged;) {
+            is_merged = merge_into(&rows[k], &rows[i]);
+        }
+        if (!is_merged) {
+            rows[kept++] = rows[i];
+        }
+    }
+    bench->model.size = kept * sizeof *rows;
+    return kept;
+}
+
+static void expect_row(const struct series_row *row,
+                       const struct series_row *expected,
+                       const struct model_row *model) {
+    assert_non_null(row);
+    assert_int_equal(row->sequence, model->sequence);
+    assert_true(row->revision >= model->revision);
+    assert_int_equal(row->time_ns, expected->time_ns);
+    assert_int_equal(row->has_own_time, expected->has_own_time);
+    assert_int_equal(series_compare_text(row->key, expected->key), 0);
+    assert_int_equal(row->field_count, expected->field_count);
+    for (size_t i = 0; i < expected->field_count; i++) {
+        size_t k = 0;
+
+        while (series_compare_text(row->fields[k].name,
+                                   expected->fields[i].name) != 0) {
+            assert_true(++k < row->field_count);
+        }
+        assert_true(are_equal(row->fields[k].value, expected->fields[i].value));
+    }
+}
+
+/* Calls `disturb`, unless it is NULL, after the first row. */
+static void expect_scan(struct bench *bench, struct series_filter filter,
+                        void (*disturb)(struct bench *bench)) {
+    size_t count = settle_model(bench);
+    const struct model_row *rows = (const void *)bench->model.data;
+    const struct series_row *row;
+    struct series_scan *scan;
+    struct fault fault = {0};
+
+    expect_success(
+        series_scan_open(&scan, bench->state, STREAM, &filter, &fault), &fault);
+    for (size_t i = 0; i < count; i++) {
+        const struct series_row expected = build_row(&bench->builder, &rows[i]);
+
+        if (expected.time_ns >= filter.from_ns &&
+            expected.time_ns < filter.to_ns &&
+            series_key_matches(expected.key, filter.tags, filter.tag_count)) {
+            expect_success(series_scan_next(scan, &row, &fault), &fault);
+            expect_row(row, &expected, &rows[i]);
+        }
+        if (i == 0 && disturb != NULL) {
+            disturb(bench);
+        }
+    }
+    expect_success(series_scan_next(scan, &row, &fault), &fault);
+    assert_null(row);
+    series_scan_close(scan);
+}
+
+static const struct series_filter everything = {.from_ns = INT64_MIN,
+                                                .to_ns = INT64_MAX};
+
+static void expect_all_scans(struct bench *bench, size_t memory_max) {
+    const struct series_tag tags[] = {{cell_of("device"), cell_of("d,=\\ 1")},
+                                      {cell_of("room"), cell_of("r2")},
+                                      {cell_of("room"), cell_of("")},
+                                      {cell_of("floor"), cell_of("1")}};
+    struct series_filter filter = everything;
+
+    filter.memory_max = memory_max;
+    expect_scan(bench, filter, NULL);
+    filter.tag_count = 1;
+    for (size_t i = 0; i < sizeof tags / sizeof tags[0]; i++) {
+        filter.tags = &tags[i];
+        expect_scan(bench, filter, NULL);
+    }
+    filter.tag_count = 0;
+    filter.from_ns = (START_S + DAY_S) * SERIES_SECOND_NS;
+    filter.to_ns = filter.from_ns + DAY_S / 2 * SERIES_SECOND_NS;
+    expect_scan(bench, filter, NULL);
+}
+
+static size_t count_segments(const struct bench *bench) {
+    struct segment_list list;
+    struct fault fault = {0};
+    size_t count;
+
+    expect_success(segment_list_read(&list, bench->state, STREAM, &fault),
+                   &fault);
+    count = list.count;
+    segment_list_free(&list);
+    return count;
+}
+
+/* ---- cases -------------------------------------------------------------- */
+
+static void scans_match_the_model_at_every_stage(void **state) {
+    uint64_t seed = 38;
+    struct bench bench;
 
     (void)state;
-    make_path("kill");
-    for (unsigned i = 0; i < 25; i++) {
-        uint32_t said = kill_a_saver(known, i);
-        struct store_folder folder;
-        struct qres_store store;
-
-        assert_int_equal(open_store(&folder, &store), QRES_OK);
-        known = load_number(&store);
-        /* What was said is there, or the one save behind it. */
-        assert_in_range(known, said, said + 1);
-        store_folder_close(&folder);
+    open_bench(&bench);
+    for (unsigned round = 0; round < 12; round++) {
+        put_random_rows(&bench, &seed, 150, 48);
+        if (round % 3 != 1) {
+            checkpoint(&bench, round % 3 == 0);
+        }
+        if (round == 4) {
+            compact(&bench, 0);
+        }
+        expect_all_scans(&bench, round % 4 == 0 ? 20000 : 0);
     }
-    remove_all();
+    checkpoint(&bench, true);
+    compact(&bench, 0);
+    assert_int_equal(count_segments(&bench), 2);
+    expect_all_scans(&bench, 1); /* no window can hold one timestamp */
+    close_bench(&bench);
+}
+
+static void rows_cross_row_groups_and_windows(void **state) {
+    uint64_t seed = 39;
+    struct bench bench;
+
+    (void)state;
+    open_bench(&bench);
+    for (unsigned round = 0; round < 10; round++) {
+        put_random_rows(&bench, &seed, 28000 / THINNED, 86400);
+        checkpoint(&bench, true);
+    }
+    assert_true(count_segments(&bench) < 20); /* checkpoints merge piles */
+    compact(&bench, 0);
+    assert_int_equal(count_segments(&bench), 2);
+    expect_all_scans(&bench, (4u << 20) / THINNED);
+    close_bench(&bench);
+}
+
+static void reorganise(struct bench *bench) {
+    checkpoint(bench, true);
+    compact(bench, 0);
+}
+
+static void scan_survives_checkpoint_and_compaction(void **state) {
+    struct series_filter filter = everything;
+    uint64_t seed = 40;
+    struct bench bench;
+
+    (void)state;
+    open_bench(&bench);
+    for (unsigned round = 0; round < 3; round++) {
+        checkpoint(&bench, true);
+        put_random_rows(&bench, &seed, 500, 480);
+    }
+    filter.memory_max = 10000;
+    expect_scan(&bench, filter, reorganise);
+    close_bench(&bench);
+}
+
+static void retry_does_not_change_the_revision(void **state) {
+    struct model_row model = {
+        .time_s = START_S, .device = 1, .has_own_time = true, .stamps = {3}};
+    const struct series_row *row;
+    struct series_scan *scan;
+    struct fault fault = {0};
+    struct bench bench;
+
+    (void)state;
+    open_bench(&bench);
+    for (unsigned i = 0; i < 4; i++) {
+        model.stamps[0] = i == 0 ? 3 : 4;
+        put_row(&bench, model);
+        checkpoint(&bench, true);
+    }
+    compact(&bench, 0);
+    expect_success(
+        series_scan_open(&scan, bench.state, STREAM, &everything, &fault),
+        &fault);
+    expect_success(series_scan_next(scan, &row, &fault), &fault);
+    assert_int_equal(row->sequence, 0);
+    assert_int_equal(row->revision, 1);
+    series_scan_close(scan);
+    close_bench(&bench);
+}
+
+static void sequence_outlives_its_segments(void **state) {
+    struct series_claim second;
+    struct segment_list list;
+    struct fault fault = {0};
+    uint64_t seed = 41;
+    uint64_t count;
+    struct bench bench;
+
+    (void)state;
+    open_bench(&bench);
+    put_random_rows(&bench, &seed, 70, 48);
+    expect_success(series_store_count(bench.state, STREAM, &count, &fault),
+                   &fault);
+    assert_int_equal(count, 70);
+    checkpoint(&bench, true);
+    expect_success(segment_list_lock(&list, bench.state, STREAM, true, &fault),
+                   &fault);
+    for (size_t i = 0; i < list.count; i++) {
+        expect_success(segment_list_delete(&list, &list.segments[i], &fault),
+                       &fault);
+    }
+    segment_list_free(&list);
+    assert_int_equal(count_segments(&bench), 0);
+    series_claim_close(&bench.claim);
+    expect_success(series_claim_open(&bench.claim, bench.state, STREAM, &fault),
+                   &fault);
+    assert_int_equal(bench.claim.next_sequence, 70);
+    assert_int_equal(series_claim_open(&second, bench.state, STREAM, &fault),
+                     QRES_E_IO);
+    assert_non_null(strstr(fault.reason, "another recorder"));
+    close_bench(&bench);
+}
+
+static bool count_damage(void *context, const char *reason) {
+    assert_non_null(strstr(reason, STREAM "/series/2025"));
+    ((struct bench *)context)->damage_count++;
+    return true;
+}
+
+static void damage_is_reported_and_never_merged(void **state) {
+    struct series_filter filter = everything;
+    struct series_compaction compaction = {.now_s = wall_clock_s() + DAY_S};
+    const struct model_row *rows;
+    struct segment_list list;
+    struct fault fault = {0};
+    struct bench bench;
+    char *path;
+
+    (void)state;
+    open_bench(&bench);
+    for (unsigned i = 0; i < 3; i++) {
+        put_row(&bench,
+                (struct model_row){.time_s = START_S + i, .stamps = {3}});
+        checkpoint(&bench, true);
+    }
+    expect_success(segment_list_read(&list, bench.state, STREAM, &fault),
+                   &fault);
+    path = segment_path(&list, &list.segments[0]);
+    assert_int_equal(truncate(path, (off_t)list.segments[0].size / 2), 0);
+    assert_int_not_equal(
+        series_store_compact(bench.state, STREAM, &compaction, &fault), 0);
+    assert_int_equal(access(path, F_OK), 0);
+    assert_int_equal(count_segments(&bench), 2);
+    rows = (const void *)bench.model.data;
+    bench.model.size -= sizeof *rows;
+    memmove(bench.model.data, rows + 1, bench.model.size);
+    filter.on_damage = count_damage;
+    filter.context = &bench;
+    expect_scan(&bench, filter, NULL);
+    assert_int_equal(bench.damage_count, 1);
+    free(path);
+    segment_list_free(&list);
+    close_bench(&bench);
 }
 
 int main(void) {
-    struct rows rows = {.count = 0};
+    static struct rows rows;
 
-    ROWS_TEST(&rows, files_keep_a_save);
-    ROWS_TEST(&rows, strange_names_are_refused);
-    ROWS_TEST(&rows, links_are_not_followed);
-    ROWS_TEST(&rows, one_process_at_a_time);
-    ROWS_TEST(&rows, saves_survive_kill);
-    return rows_run("host_store", &rows);
+    ROWS_TEST(&rows, scans_match_the_model_at_every_stage);
+    ROWS_TEST(&rows, rows_cross_row_groups_and_windows);
+    ROWS_TEST(&rows, scan_survives_checkpoint_and_compaction);
+    ROWS_TEST(&rows, retry_does_not_change_the_revision);
+    ROWS_TEST(&rows, sequence_outlives_its_segments);
+    ROWS_TEST(&rows, damage_is_reported_and_never_merged);
+    return rows_run("store", &rows);
 }

@@ -5,6 +5,7 @@
  */
 #include "tending.h"
 
+#include <dirent.h>
 #include <signal.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -12,9 +13,11 @@
 #include <unistd.h>
 
 #include "archive.h"
+#include "archive_paths.h"
 #include "own_program.h"
 #include "retention.h"
 #include "review.h"
+#include "series_store.h"
 #include "stream.h"
 #include "wall_clock.h"
 
@@ -245,6 +248,43 @@ static void pack_stream(const char *state, const char *stream,
     archive_list_free(&list);
 }
 
+static void compact_series(const struct settings *settings, const char *state,
+                           const char *stream) {
+    struct series_compaction compaction = {.now_s = wall_clock_s(),
+                                           .keep_days = settings->keep_days,
+                                           .keep_size = settings->keep_size};
+    struct fault fault = {0};
+
+    if (series_store_compact(state, stream, &compaction, &fault) != QRES_OK) {
+        news("%s: some series were not compacted: %s; their rows are kept, and "
+             "compaction will be retried",
+             stream, fault.reason);
+    }
+    if (compaction.after != 0) {
+        (void)printf("%s: compacted series from %llu to %llu bytes\n", stream,
+                     (unsigned long long)compaction.before,
+                     (unsigned long long)compaction.after);
+    }
+}
+
+/* The streams of measurements are not in the settings. */
+static void compact_all_series(const struct settings *settings,
+                               const char *state) {
+    char *root = archive_path(state, NULL, NULL);
+    DIR *streams = root == NULL ? NULL : opendir(root);
+    const struct dirent *entry;
+
+    while (streams != NULL && (entry = readdir(streams)) != NULL) {
+        if (stream_name_is_stored(entry->d_name)) {
+            compact_series(settings, state, entry->d_name);
+        }
+    }
+    if (streams != NULL) {
+        (void)closedir(streams);
+    }
+    free(root);
+}
+
 int tend(const struct settings *settings, const char *state) {
     /* Rows may come an hour late. */
     int64_t yesterday = wall_clock_s() - HOUR_S - 24 * HOUR_S;
@@ -272,6 +312,7 @@ int tend(const struct settings *settings, const char *state) {
             }
         }
     }
+    compact_all_series(settings, state);
     return fflush(stdout) == 0 ? result : QRES_E_IO;
 }
 

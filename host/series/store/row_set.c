@@ -207,6 +207,9 @@ static int merge_rows(struct row_set *set, struct set_row *rows, size_t count,
     size_t first = count_values(set);
 
     for (size_t i = 0; i < count; i++) {
+        /* A merged row may have had other values in between. */
+        bool is_change = rows[i].revision != rows[i].sequence;
+
         for (uint32_t k = 0; k < rows[i].value_count; k++) {
             struct set_value *values = row_set_values(set);
             struct set_value value = values[rows[i].first_value + k];
@@ -223,9 +226,10 @@ static int merge_rows(struct row_set *set, struct set_row *rows, size_t count,
             } else {
                 continue;
             }
-            if (rows[i].revision > rows[0].revision) {
-                rows[0].revision = rows[i].revision;
-            }
+            is_change = true;
+        }
+        if (is_change && rows[i].revision > rows[0].revision) {
+            rows[0].revision = rows[i].revision;
         }
     }
     rows[0].first_value = (uint32_t)first;

@@ -397,3 +397,22 @@ int segment_list_delete(const struct segment_list *list,
     free(path);
     return result;
 }
+
+int segment_list_redate(const struct segment_list *list,
+                        const struct segment *segment, uint32_t arrival_day,
+                        struct fault *fault) {
+    struct segment redated = *segment;
+    char *from = segment_path(list, segment);
+    char *to;
+    int result;
+
+    redated.arrival_day = arrival_day;
+    to = segment_path(list, &redated);
+    result = from == NULL || to == NULL ? fault_code(fault, QRES_E_MEMORY)
+             : rename(from, to) != 0
+                 ? fault_system(fault, "cannot rename a series file")
+                 : folder_keep(to, fault);
+    free(from);
+    free(to);
+    return result;
+}

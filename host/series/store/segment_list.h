@@ -68,6 +68,10 @@ uint64_t segment_list_stored(const struct segment_list *list, uint32_t month);
 /* For retention, under the lock: keeps the sequence from going backwards. */
 int segment_list_delete(const struct segment_list *list,
                         const struct segment *segment, struct fault *fault);
+/* Under the lock: renames a segment that was stored while the clock was wrong. */
+int segment_list_redate(const struct segment_list *list,
+                        const struct segment *segment, uint32_t arrival_day,
+                        struct fault *fault);
 void segment_list_free(struct segment_list *list);
 
 #endif
