@@ -58,7 +58,7 @@ Includes qres-sim, a simulator for federated learning in sensor swarms.")
 
 set(CPACK_DEBIAN_QRESD_PACKAGE_NAME qresd)
 set(CPACK_DEBIAN_QRESD_PACKAGE_SECTION utils)
-set(CPACK_DEBIAN_QRESD_PACKAGE_RECOMMENDS qres)
+set(CPACK_DEBIAN_QRESD_PACKAGE_RECOMMENDS "qres, tzdata")
 set(CPACK_DEBIAN_QRESD_PACKAGE_CONTROL_EXTRA
     ${PROJECT_SOURCE_DIR}/packaging/debian/conffiles
     ${PROJECT_SOURCE_DIR}/packaging/debian/postinst

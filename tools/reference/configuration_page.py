@@ -43,6 +43,23 @@ SECTIONS = {
             "available for parts.",
             "`no`",
         ),
+        "key": Key(
+            "field names, separated by commas",
+            "Fields that identify a device, such as `model,id`. They become "
+            "[tags](device-messages.md#tags). Not available for parts.",
+        ),
+        "time": Key(
+            "field name",
+            "Field that contains the [timestamp](device-messages.md#timestamps), "
+            "such as `params.ts`. Not available for parts.",
+            "detected",
+        ),
+        "time-zone": Key(
+            "`UTC`, `local`, offset or IANA name",
+            "[Time zone](device-messages.md#time-zones) of timestamps that lack "
+            "one. Not available for parts.",
+            "`UTC`",
+        ),
     },
     "General keys": {
         "state": Key(

@@ -15,15 +15,25 @@
 
 /* ---- members to a row --------------------------------------------------- */
 
+bool message_key_next(const char **rest, struct qres_cell *name) {
+    size_t size;
+
+    if (*rest == NULL) {
+        return false;
+    }
+    size = strcspn(*rest, ",");
+    *name = message_trim((struct qres_cell){(const uint8_t *)*rest, size});
+    *rest = (*rest)[size] == '\0' ? NULL : *rest + size + 1;
+    return true;
+}
+
 static void add_tags(struct message_parser *parser) {
     struct message_member *members = (void *)parser->members.data;
     size_t count = parser->members.size / sizeof *members;
+    struct qres_cell path;
 
-    for (const char *rest = parser->options.key; rest != NULL;) {
-        size_t size = strcspn(rest, ",");
-        struct qres_cell path =
-            message_trim((struct qres_cell){(const uint8_t *)rest, size});
-
+    for (const char *rest = parser->options.key;
+         message_key_next(&rest, &path);) {
         for (size_t i = 0; i < count; i++) {
             struct qres_cell text = message_member_text(parser, &members[i]);
 
@@ -38,7 +48,6 @@ static void add_tags(struct message_parser *parser) {
                                    text);
             }
         }
-        rest = rest[size] == '\0' ? NULL : rest + size + 1;
     }
 }
 

@@ -54,6 +54,8 @@ int device_message_from_csv(struct message_parser *parser,
                             const struct device_message *message,
                             const struct qres_cell header_and_cells[2],
                             struct series_row *row, struct fault *fault);
+/* Removes the first name from a `key` setting, or NULL; false at its end. */
+bool message_key_next(const char **rest, struct qres_cell *name);
 /* The value of an unquoted word: a number, a Boolean, null or a string. */
 struct series_value device_message_value(struct qres_cell word);
 void message_parser_free(struct message_parser *parser);

@@ -9,6 +9,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "input_settings.h"
 #include "presets.h"
 #include "settings_address.h"
 
@@ -210,9 +211,9 @@ const struct setting_key setting_keys[] = {
     {"dashboard", TEXT(dashboard)},
     {"first-estimate", TEXT(first_estimate)},
     {"by-name", STREAM_VALUE(put_by_name, by_name)},
-    {"key", STREAM_TEXT(key)},
-    {"time", STREAM_TEXT(time)},
-    {"time-zone", STREAM_TEXT(time_zone)},
+    {"key", STREAM_TEXT(key), .check = input_settings_check_key},
+    {"time", STREAM_TEXT(time), .check = input_settings_check_time},
+    {"time-zone", STREAM_TEXT(time_zone), .check = input_settings_check_zone},
     {.name = NULL}};
 
 _Static_assert(sizeof setting_keys / sizeof setting_keys[0] <= SETTING_KEYS,

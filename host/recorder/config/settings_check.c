@@ -5,6 +5,7 @@
  */
 #include <stdio.h>
 
+#include "input_settings.h"
 #include "settings.h"
 
 static bool refuse(char reason[REASON_SIZE], const char *text) {
@@ -60,7 +61,7 @@ static bool check_streams(const struct settings *settings,
             settings->speaks);
         return false;
     }
-    return true;
+    return input_settings_check(settings, reason);
 }
 
 static bool check_http(const struct settings *settings,

@@ -99,6 +99,13 @@ static void show_members(const struct shown *shown) {
     }
 }
 
+static void show_stream_text(const char *key, const char *value, FILE *out) {
+    if (value != NULL) {
+        (void)fprintf(out, "%s = %s%s%s\n", key, choose_quote(value), value,
+                      choose_quote(value));
+    }
+}
+
 static void show_stream(const struct stream_setting *stream,
                         const struct stream_setting *streams, FILE *out) {
     const char *place = stream->place == NULL ? "yes" : stream->place;
@@ -117,6 +124,9 @@ static void show_stream(const struct stream_setting *stream,
     if (stream->by_name) {
         (void)fputs("by-name = yes\n", out);
     }
+    show_stream_text("key", stream->key, out);
+    show_stream_text("time", stream->time, out);
+    show_stream_text("time-zone", stream->time_zone, out);
 }
 
 void settings_show(const struct settings *settings, const char *state,

@@ -371,6 +371,9 @@ void web_write_settings(struct web *web, struct json *json) {
         json_text(json, "place", stream->place);
         json_text(json, "source", stream->type->key);
         json_bool(json, "by-name", stream->by_name);
+        json_text(json, "key", stream->key);
+        json_text(json, "time", stream->time);
+        json_text(json, "time-zone", stream->time_zone);
         json_close(json, '}');
     }
     json_close(json, ']');

@@ -202,7 +202,9 @@ int source_init(struct source *source, const struct stream_setting *setting,
     source->options.key = setting->key;
     source->options.time = setting->time;
     source->state = state_size == 0 ? NULL : calloc(1, state_size);
-    return source->state == NULL && state_size != 0 ? QRES_E_MEMORY : QRES_OK;
+    return source->state == NULL && state_size != 0
+               ? QRES_E_MEMORY
+               : source_time_init(source, setting->time_zone);
 }
 
 int source_open(struct source *source) {
@@ -215,6 +217,7 @@ int source_open(struct source *source) {
         recall_header(source);
     }
     source->is_open = true;
+    source_time_update(source);
     result = source->type->open == NULL ? 0 : source->type->open(source);
     if (result != 0) {
         news("%s: cannot open the source %s: %s", source->stream.config.name,
@@ -259,6 +262,7 @@ void source_tick(struct source *source) {
         end_replay(source);
     }
     stream_log_format(stream);
+    source_time_update(source);
     if (stream->config.is_test) {
         continue_test(source);
     }
@@ -286,6 +290,7 @@ void source_close(struct source *source) {
     source->is_over = true;
     /* A file that grows may end its last line later: the next run reads it. */
     settle_lines(source, !source->is_replayable);
+    source_time_update(source);
     stream_end(&source->stream);
 }
 
@@ -301,6 +306,7 @@ void source_free(struct source *source, bool has_time) {
     measurement_input_free(source);
     parts_free(source->part);
     lines_free(&source->lines);
+    source_time_free(source);
     free(source->state);
     free(source->own_name);
 }

@@ -10,6 +10,7 @@
 #include "device_message.h"
 #include "lines.h"
 #include "settings.h"
+#include "source_time.h"
 #include "stream.h"
 
 #define SOURCE_READ_SIZE 65536
@@ -27,6 +28,7 @@ struct source {
     struct measurement_input *measurements; /* once it reads line protocol */
     char *own_name; /* of the stream of a measurement; else NULL */
     struct message_options options; /* the stream's settings for its input */
+    struct source_time time;
     struct stream stream;
     struct lines lines; /* the parser of text input */
     struct part *part;  /* if its rows are joined into a table; or NULL */
@@ -42,8 +44,9 @@ struct source {
 /* ---- for the recorder --------------------------------------------------- */
 
 /*
- * Prepares a zeroed source; `config` is that of its stream. Returns 0 or
- * QRES_E_MEMORY. The other functions accept a source that was never opened.
+ * Prepares a zeroed source; `config` is that of its stream. Returns 0,
+ * QRES_E_MEMORY, or a logged error of its time zone. The other functions accept
+ * a source that was never opened.
  */
 int source_init(struct source *source, const struct stream_setting *setting,
                 const struct stream_config *config);

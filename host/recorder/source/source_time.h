@@ -1,0 +1,32 @@
+/*
+ * source_time.h: applies the settings time and time-zone of a source.
+ *
+ * Module: recorder/source. Table rows are stored as text, so queries need the
+ * zone too. They find it in STATE/archive/STREAM/time-zone, which has one line.
+ */
+#ifndef QRESD_SOURCE_TIME_H
+#define QRESD_SOURCE_TIME_H
+
+#include "time_zone.h"
+
+struct source;
+
+struct source_time {
+    const char *zone_name;  /* the setting; or NULL */
+    struct time_zone *zone; /* or NULL */
+    bool is_saved;          /* the file matches the setting */
+    bool has_logged_save;
+    bool has_checked_field;
+};
+
+/* Sets `source->options.zone`. Returns 0, or an error after logging it. */
+int source_time_init(struct source *source, const char *zone_name);
+/*
+ * Writes or removes the file unless that is done, and logs once if the first
+ * rows all lack the field that `time` names. Call it when the source opens and
+ * closes, and once a second.
+ */
+void source_time_update(struct source *source);
+void source_time_free(struct source *source);
+
+#endif
