@@ -72,6 +72,7 @@ nav:
           - reference/qresd.md
           - reference/qres-sim.md
       - reference/configuration.md
+      - reference/device-messages.md
       - reference/http-api.md
       - reference/metrics-and-events.md
       - reference/c-api.md
