@@ -93,6 +93,7 @@ nav:
   - Concepts:
       - concepts/architecture.md
       - concepts/compression.md
+      - concepts/series.md
       - concepts/durability.md
       - concepts/federated-learning.md
       - concepts/security-and-privacy.md

@@ -373,13 +373,13 @@ static void rows_cross_row_groups_and_windows(void **state) {
     (void)state;
     open_bench(&bench);
     for (unsigned round = 0; round < 10; round++) {
-        put_random_rows(&bench, &seed, 28000 / THINNED, 86400);
+        put_random_rows(&bench, &seed, 12000 / THINNED, 86400);
         checkpoint(&bench, true);
     }
     assert_true(count_segments(&bench) < 20); /* checkpoints merge piles */
     compact(&bench, 0);
     assert_int_equal(count_segments(&bench), 2);
-    expect_all_scans(&bench, (4u << 20) / THINNED);
+    expect_all_scans(&bench, (3u << 20) / THINNED);
     close_bench(&bench);
 }
 

@@ -1,0 +1,96 @@
+/*
+ * fuzz_series.c: any bytes as logged rows, a segment's summary and a name.
+ *
+ * Tests: fuzz of host/series. Whatever is accepted survives a round trip.
+ */
+#include <stdlib.h>
+#include <string.h>
+
+#include "fuzz.h"
+#include "segment_summary.h"
+#include "series_record.h"
+#include "stream_name.h"
+
+struct copy {
+    struct series_record_writer writer;
+    struct qres_buffer payload;
+};
+
+static int copy_row(void *context, const struct series_row *row,
+                    struct fault *fault) {
+    struct copy *copy = context;
+    struct segment_summary summary = {0};
+
+    (void)summary_add_tags(&summary, row->key);
+    summary_free(&summary);
+    return fault_code(fault,
+                      series_record_put(&copy->writer, &copy->payload, row));
+}
+
+static bool are_equal(const struct qres_buffer *a,
+                      const struct qres_buffer *b) {
+    return series_compare_text((struct qres_cell){a->data, a->size},
+                               (struct qres_cell){b->data, b->size}) == 0;
+}
+
+static void try_rows(struct qres_cell input) {
+    struct copy first = {0};
+    struct copy second = {0};
+    struct fault fault = {0};
+
+    (void)series_record_read(input, 0, copy_row, &first, &fault);
+    fault = (struct fault){0};
+    FUZZ_REQUIRE(series_record_read(
+                     (struct qres_cell){first.payload.data, first.payload.size},
+                     0, copy_row, &second, &fault) == QRES_OK);
+    FUZZ_REQUIRE(are_equal(&first.payload, &second.payload));
+    qres_buffer_free(&first.payload);
+    qres_buffer_free(&second.payload);
+}
+
+static void try_summary(const char *text) {
+    struct segment_summary summaries[2] = {{0}, {0}};
+    struct qres_buffer notes[2] = {{0}, {0}};
+
+    if (summary_parse(&summaries[0], text) == QRES_OK) {
+        FUZZ_REQUIRE(summary_format(&summaries[0], &notes[0]) == QRES_OK);
+        FUZZ_REQUIRE(summary_parse(&summaries[1],
+                                   (const char *)notes[0].data) == QRES_OK);
+        FUZZ_REQUIRE(summary_format(&summaries[1], &notes[1]) == QRES_OK);
+        FUZZ_REQUIRE(are_equal(&notes[0], &notes[1]));
+    }
+    for (unsigned i = 0; i < 2; i++) {
+        summary_free(&summaries[i]);
+        qres_buffer_free(&notes[i]);
+    }
+}
+
+static void try_name(struct qres_cell name) {
+    char stored[STREAM_NAME_SIZE];
+    char shown[STREAM_NAME_SIZE];
+    char resolved[STREAM_NAME_SIZE];
+    const char *suffix;
+
+    if (!stream_name_escape(name, stored)) {
+        return;
+    }
+    suffix = strrchr(stored, '.');
+    FUZZ_REQUIRE(stream_name_is_stored(stored) && strchr(stored, '/') == NULL);
+    FUZZ_REQUIRE(suffix == NULL || (strcmp(suffix, ".hours") != 0 &&
+                                    strcmp(suffix, ".text") != 0));
+    stream_name_show(stored, shown);
+    FUZZ_REQUIRE(stream_name_resolve(shown, resolved));
+    FUZZ_REQUIRE(strcmp(resolved, stored) == 0);
+}
+
+int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size) {
+    char *text = size == 0 ? NULL : strndup((const char *)data, size);
+
+    if (text != NULL) {
+        try_rows((struct qres_cell){data, size});
+        try_summary(text);
+        try_name((struct qres_cell){data, size});
+    }
+    free(text);
+    return 0;
+}
