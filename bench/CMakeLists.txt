@@ -158,3 +158,11 @@ if(Python3_FOUND AND TARGET qresd AND TARGET libqres_shared
     COMMAND ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/run_federated.py
             ${PROJECT_BINARY_DIR} --check)
 endif()
+
+# The recorder beside VictoriaMetrics and InfluxDB; skipped without them.
+if(Python3_FOUND AND TARGET qresd AND CMAKE_SYSTEM_NAME STREQUAL Linux
+   AND NOT CMAKE_CROSSCOMPILING AND NOT QRES_SANITIZE)
+  qres_test(bench.ingest LABELS long:ingest TIMEOUT 1800
+    COMMAND ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/run_ingest.py
+            ${PROJECT_BINARY_DIR} --check)
+endif()
