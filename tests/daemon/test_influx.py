@@ -1,0 +1,439 @@
+#!/usr/bin/env python3
+"""test_influx.py: InfluxDB line protocol over HTTP, UDP and standard input.
+
+Usage: test_influx.py BUILD [KILLS] [CASE...]. Prints TAP.
+"""
+
+import csv
+import errno
+import gzip
+import http.client
+import itertools
+import json
+import random
+import re
+import shutil
+import signal
+import subprocess
+import sys
+import time
+from concurrent.futures import ThreadPoolExecutor
+from datetime import datetime
+from urllib.parse import quote
+
+from test_recorder import BUILD, KILLS, PATIENCE_S, free_ports, main
+
+T0 = 1700000000
+TOKEN = "a-token-for-this-test"
+KILLS_PER_STATE = 50
+
+
+class Influx:
+    """A recorder with the InfluxDB routes."""
+
+    def __init__(self, node, *options, **start):
+        self.node = node
+        self.process = node.start("--http", "0", "--influx", "yes", *options, **start)
+        node.heard = ""
+        node.hear(self.process, "listening on")
+        self.port = int(re.search(r"listening on \S*:(\d+)", node.heard)[1])
+
+    def ask(self, method, path, body=None, headers=None):
+        connection = http.client.HTTPConnection("127.0.0.1", self.port, PATIENCE_S)
+        try:
+            connection.request(method, path, body, headers or {})
+            response = connection.getresponse()
+            response.text = response.read().decode()
+            return response
+        finally:
+            connection.close()
+
+    def write(self, text, path="/write?precision=s", headers=None):
+        """Retries after 503, which a busy machine can cause."""
+        end = time.monotonic() + PATIENCE_S
+        while True:
+            response = self.ask("POST", path, text.encode(), headers)
+            if response.status != 503 or time.monotonic() > end:
+                return response
+            time.sleep(0.1)
+
+    def metric(self, name):
+        text = self.ask("GET", "/metrics").text
+        return int(re.search(rf"^{re.escape(name)} (\d+)$", text, re.MULTILINE)[1])
+
+    def stop(self):
+        self.process.terminate()
+        assert self.node.end(self.process) == 0, self.node.said
+
+
+def table(node, stream, *options):
+    done = subprocess.run(
+        [BUILD / "qres", "query", "--state", node.state, *options, "--", stream],
+        capture_output=True, text=True, check=False)
+    if "no such stream" in done.stderr:
+        return []
+    assert done.returncode == 0, done.stderr
+    return list(csv.DictReader(done.stdout.splitlines(keepends=True)))
+
+
+def column(node, stream, name):
+    return [row[name] for row in table(node, stream)]
+
+
+def partial_write(response):
+    error = json.loads(response.text)
+    assert response.status == 400 and error["code"] == "invalid", error
+    assert error["error"] == error["message"], error
+    assert error["error"].startswith("partial write: "), error
+    return error["error"]
+
+
+def acknowledged_rows_survive_a_power_cut(node):
+    server = Influx(node, preload=node.note_synced())
+    assert server.write(
+        f'm,room=hall,id=a t=0.30000000000000004,n=-7i,u=7u,on=t,s="a,\n\\"b" {T0}\r\n'
+        f"# comment\nm,id=a,room=hall t=0.30000000000000004 {T0}\n"
+        f"other v=1 {T0}").status == 204
+    server.process.kill()
+    node.end(server.process)
+    node.disk.cut_power()
+    (row,) = table(node, "m")
+    assert datetime.fromisoformat(row.pop("time")).timestamp() == T0
+    assert row == {"id": "a", "room": "hall", "t": "0.30000000000000004", "n": "-7",
+                   "u": "7", "on": "true", "s": 'a,\n"b'}, row
+    assert column(node, "other", "v") == ["1"]
+
+
+def every_precision(node):
+    server = Influx(node)
+    hour = T0 // 3600
+    units = {"": 10**9, "n": 10**9, "ns": 10**9, "u": 10**6, "us": 10**6, "ms": 1000,
+             "s": 1, "m": 1 / 60, "h": 1 / 3600}
+    for route in ("/write", "/api/v2/write"):
+        for unit, per_second in units.items():
+            stamp = round(hour * 3600 * per_second)
+            assert server.write(f"m,unit=_{unit},route={route} v=1 {stamp}",
+                                f"{route}?precision={unit}").status == 204
+        response = server.write("m v=1 1", f"{route}?precision=d")
+        assert response.status == 400 and "precision 'd'" in response.text
+    assert "timestamp" in partial_write(server.write(f"m v=1 {T0}000"))
+    times = [datetime.fromisoformat(cell).timestamp() for cell in column(node, "m", "time")]
+    assert times == [hour * 3600] * 2 * len(units), times
+    server.stop()
+
+
+def requests_of_telegraf(node):
+    """As plugins/outputs/influxdb/http.go makes them, on one connection."""
+    server = Influx(node)
+    connection = http.client.HTTPConnection("127.0.0.1", server.port, PATIENCE_S)
+    connection.request("POST", "/query", "q=CREATE+DATABASE+%22telegraf%22",
+                       {"Content-Type": "application/x-www-form-urlencoded"})
+    response = connection.getresponse()
+    assert (response.status, json.load(response)) == (200, {"results": [{"statement_id": 0}]})
+    for number, (path, encoding) in enumerate(itertools.product(
+            ("/write?db=telegraf", "/api/v2/write?bucket=b&org=o"),
+            ({}, {"Content-Encoding": "gzip"}))):
+        body = "".join(f"cpu,cpu=cpu{i},host=h{number} usage_idle={i}.5 {T0}000000000\n"
+                       for i in range(1000)).encode()
+        body = gzip.compress(body) if encoding else body
+        status = 503
+        while status == 503:
+            connection.request(
+                "POST", path, (body[at:at + 999] for at in range(0, len(body), 999)),
+                {"Content-Type": "text/plain; charset=utf-8", **encoding})
+            response = connection.getresponse()
+            status, text = response.status, response.read()
+        assert (status, text) == (204, b""), (status, text)
+    connection.close()
+    assert sorted(column(node, "cpu", "usage_idle")) == sorted(
+        [f"{i}.5" for i in range(1000)] * 4)
+    server.stop()
+
+
+def connection_tests_and_statements(node):
+    server = Influx(node)
+    for method in ("GET", "HEAD"):
+        response = server.ask(method, "/ping")
+        assert response.status == 204 and response.headers["X-Influxdb-Version"]
+    assert server.write("").status == server.write("\n# none\n").status == 204
+    text = quote('create database "a;b" WITH DURATION 1d; SHOW DATABASES;')
+    for method in ("GET", "POST"):
+        assert json.loads(server.ask(method, f"/query?db=d&q={text}").text) == {"results": [
+            {"statement_id": 0},
+            {"statement_id": 1, "series": [
+                {"name": "databases", "columns": ["name"], "values": [["d"]]}]}]}
+    for text in ("SELECT * FROM m", "CREATE DATABASE a; DROP DATABASE a", "CREATE DATABASE"):
+        response = server.ask("GET", f"/query?q={quote(text)}")
+        assert response.status == 400 and "unsupported statement" in response.text
+    assert server.ask("GET", "/query").status == 400
+    settings = json.loads(server.ask("GET", "/api/config").text)["settings"]
+    assert (settings["influx"], settings["max-streams"]) == (True, 1000)
+    server.stop()
+    assert node.end(node.start("--influx", "yes")) == 2
+    assert "influx requires the HTTP server" in node.said, node.said
+
+
+def partial_write_stores_the_valid_lines(node):
+    server = Influx(node)
+    error = partial_write(server.write(
+        f'm,d=a v=1 {T0}\nm,d=b v=oops\nm,d=c s="open\nm,d=d v=4,s="x" {T0}\n\0\xff\n'))
+    assert "point 2: invalid field value 'oops'" in error and "dropped=3" in error, error
+    assert column(node, "m", "v") == ["1", "4"]
+    assert server.metric("qres_influx_rejected_total") == 3
+    server.stop()
+    assert node.said.count("rejected line protocol") == 1, node.said
+
+
+def large_body_is_stored_in_slices(node):
+    server = Influx(node)
+    lines = [f"m{i % 30},d=d{i % 7} v={i}i {T0 + i}\n" for i in range(24000)]
+    lines[23000] = "m0 v=\n"
+    assert "point 23001:" in partial_write(server.write("".join(lines)))
+    assert column(node, "m29", "v") == [str(i) for i in range(29, 24000, 30)]
+    assert "dropped=25000" in partial_write(server.write("x\n" * 25000))
+    server.stop()
+    assert re.search(r"30 measurements: \d+ rows synced", node.said), node.said
+
+
+def names_cannot_address_other_streams(node):
+    server = Influx(node, "--post", "oven")
+    names = ["Küche", "K%C3%BCche", "../x", "..", "/etc/x", "oven.hours", "oven.text", "a b"]
+    for number, name in enumerate(names):
+        escaped = name.replace(" ", "\\ ")
+        assert server.write(f"{escaped},d=a v={number}i {T0}").status == 204
+    assert "belongs to another source" in partial_write(server.write("oven v=1"))
+    assert "exceeds 240 bytes" in partial_write(server.write("ü" * 41 + " v=1"))
+    server.stop()
+    stored = ["K%C3%BCche", "K%25C3%25BCche", "%2E.%2Fx", "%2E.", "%2Fetc%2Fx",
+              "oven%2Ehours", "oven%2Etext", "a%20b"]
+    for number, name in enumerate(stored):
+        assert column(node, name, "v") == [str(number)], name
+    assert column(node, "Küche", "v") == ["0"] and column(node, "../x", "v") == ["2"]
+    assert table(node, "oven") == table(node, "oven.hours") == table(node, "oven.text") == []
+    assert [path.name for path in node.folder.iterdir()] == ["state"]
+    assert not (node.state / "x").exists()
+
+
+def limits_refuse_only_what_is_new(node):
+    server = Influx(node, "--max-streams", "2", "--max-series", "3")
+    assert server.write(f"a,d=1 v=1,w=1 {T0}\nb,d=1 v=1 {T0}").status == 204
+    assert "max-streams" in partial_write(server.write(f"c v=1\na,d=1 v=2 {T0 + 1}"))
+    assert "max-series" in partial_write(server.write(f"a,d=2 v=9\na,d=1 v=3 {T0 + 2}"))
+    tags = ",".join(f"t{i}=x" for i in range(65))
+    assert "more than 64 tags" in partial_write(server.write(f"a,{tags} v=1"))
+    assert column(node, "a", "v") == ["1", "2", "3"] and table(node, "c") == []
+    server.stop()
+
+
+def access_rules_apply(node):
+    path = node.folder / "token"
+    path.touch(0o600)
+    path.write_text(TOKEN)
+    server = Influx(node, "--token-file", str(path), "--token-always", "yes")
+    token = {"Authorization": f"Token {TOKEN}"}
+    for route in ("/write", "/api/v2/write", "/query"):
+        assert server.write("m v=0", route).status == 401
+        assert server.write("m v=0", f"{route}?p=wrong").status == 401
+        assert server.write("m v=0", route,
+                            {**token, "Origin": "http://other.example"}).status == 403
+    assert server.write(f"m,d=a v=1 {T0}", "/api/v2/write", token).status == 204
+    assert server.write(f"m,d=b v=2 {T0}", f"/write?u=any&p={TOKEN}").status == 204
+    server.stop()
+    assert TOKEN not in node.said
+    server = Influx(node, "--http-read-only", "yes")
+    assert server.write("m v=0").status == 403
+    assert server.write("m v=0", "/api/v2/write").status == 403
+    assert server.ask("GET", "/ping").status == 204
+    server.stop()
+    assert column(node, "m", "v") == ["1", "2"]
+
+
+def full_disk_is_503_until_it_has_room(node):
+    server = Influx(node, preload=node.note_synced())
+    assert server.write(f"m,d=a v=1 {T0}").status == 204
+    node.disk.plan(fail=1, count=10**9, error=errno.ENOSPC)
+    for _ in range(2):
+        response = server.ask("POST", "/write?precision=s", f"m,d=a v=2 {T0 + 1}\nbad")
+        assert response.status == 503 and response.headers["Retry-After"], response.text
+    node.disk.plan()
+    assert server.write(f"m,d=a v=2 {T0 + 1}").status == 204
+    assert column(node, "m", "v") == ["1", "2"]
+    server.stop()
+
+
+def stalled_disk_is_503(node):
+    stall = node.folder / "stall"
+    source = node.folder / "stall.c"
+    source.write_text("#include <unistd.h>\n#include <sys/syscall.h>\n" + "".join(
+        f'int {name}(int fd) {{ while (access("stall", F_OK) == 0) usleep(10000); '
+        f"return (int)syscall(SYS_{name}, fd); }}\n" for name in ("fsync", "fdatasync")))
+    server = Influx(node, preload=node.load(source))
+    stall.touch()
+    response = server.ask("POST", "/write?precision=s", f"m,d=a v=1 {T0}")
+    assert response.status == 503 and "did not sync" in response.text, response.text
+    server.process.terminate()
+    node.wait_for(lambda: "stopping" in server.ask("POST", "/write", "").text)
+    stall.unlink()
+    assert node.end(server.process) == 0, node.said
+    assert column(node, "m", "v") == ["1"]
+
+
+def standard_input_feeds_measurements(node):
+    """There is more input than the recorder buffers, from a pipe and from a file."""
+    text = "".join(f'm{i % 3},d=a v={i}i,s="{"x" * 300}" {T0 + i}\n' for i in range(9000))
+    assert node.record(text) == 0, node.said
+    assert "x: 9000 rows passed" in node.said and "m2: 3000 rows synced" in node.said
+    (node.folder / "input").write_text(text.replace("m0,", "Küche,"))
+    with (node.folder / "input").open() as file:
+        subprocess.run([BUILD / "qresd", "--state", node.state, "--stdin", "x"], stdin=file,
+                       check=True, capture_output=True, timeout=PATIENCE_S)
+    assert (node.state / "archive/x/measurements").read_text().split() == [
+        "m0", "m1", "m2", "K%C3%BCche"]
+    assert column(node, "m1", "v") == [str(i) for i in range(1, 9000, 3)]
+    assert len(table(node, "Küche")) == 3000
+
+
+def test_option_prints_the_first_row(node):
+    assert node.record(f"m,d=a v=1 {T0}\n", "--test") == 0, node.said
+    assert "tags: d=a,measurement=m\nfields: v\n" in node.printed, node.printed
+    assert not (node.state / "archive").exists()
+
+
+def collectd_sends_datagrams(node):
+    (port,) = free_ports(1)
+    process = node.start("--udp", f"collectd={port}")
+    node.hear(process, "recording to")
+    config = node.folder / "collectd.conf"
+    config.write_text(
+        f'Hostname "box"\nBaseDir "{node.folder}"\nPIDFile "{node.folder}/pid"\n'
+        "Interval 0.1\nLoadPlugin load\nLoadPlugin memory\nLoadPlugin write_influxdb_udp\n"
+        f'<Plugin write_influxdb_udp>\nServer "127.0.0.1" "{port}"\n</Plugin>\n')
+    start_s = time.time()
+    collectd = subprocess.Popen(
+        [shutil.which("collectd") or "/usr/sbin/collectd", "-f", "-C", config],
+        stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL)
+    node.started.append(collectd)
+    node.wait_for(lambda: len(table(node, "load")) >= 2)
+    collectd.terminate()
+    collectd.wait()
+    process.terminate()
+    assert node.end(process) == 0, node.said
+    for row in table(node, "load"):
+        assert row["host"] == "box" and float(row["shortterm"]) >= 0, row
+        assert start_s - 1 <= datetime.fromisoformat(row["time"]).timestamp() <= time.time()
+    assert {"used", "free"} <= set(column(node, "memory", "type_instance"))
+    assert set(column(node, "collectd", "measurement")) == {"load", "memory"}
+    assert table(node, "collectd.text") == []
+
+
+# ---- crashes ----------------------------------------------------------------
+
+BATCH_ROWS = 100
+
+
+def batch(number):
+    """Padded, so that a few batches fill the write-ahead log. Rows arrive out of order."""
+    first = number * BATCH_ROWS
+    return "".join(
+        f'm{i % 2},d=d{i % 7} n={i}i,pad="{"x" * 2000}" {T0 + (i ^ 0x155) * 60}\n'
+        for i in range(first, first + BATCH_ROWS)) + f"untagged n={number}i\n"
+
+
+class Client:
+    """Sends each batch until it is acknowledged."""
+
+    def __init__(self, port, numbers):
+        self.port = port
+        self.numbers = numbers
+        self.acknowledged = []
+        self.is_done = False
+
+    def post(self, body):
+        connection = http.client.HTTPConnection("127.0.0.1", self.port, PATIENCE_S)
+        try:
+            connection.request("POST", "/write?precision=s", body)
+            status = connection.getresponse().status
+        except (OSError, http.client.HTTPException):
+            return False
+        finally:
+            connection.close()
+        assert status in (204, 503), status
+        return status == 204
+
+    def run(self):
+        while not self.is_done:
+            number = next(self.numbers)
+            end = time.monotonic() + PATIENCE_S
+            while not self.post(batch(number)):
+                assert time.monotonic() < end
+                time.sleep(0.02)
+            self.acknowledged.append(number)
+
+
+def crash_repeatedly(node, draws, kills):
+    (port,) = free_ports(1)
+    options = ("--http", str(port), "--influx", "yes")
+    numbers = itertools.count()
+    clients = [Client(port, numbers) for _ in range(2)]
+
+    def progress():
+        return sum(len(client.acknowledged) for client in clients)
+
+    with ThreadPoolExecutor() as pool:
+        runs = [pool.submit(client.run) for client in clients]
+        try:
+            for _ in range(kills):
+                goal = progress() + draws.choice((0, 1, 4, 12))  # 0: during recovery
+                process = node.start(*options)
+                while progress() < goal and process.poll() is None:
+                    assert not any(run.done() and run.result() for run in runs)
+                    time.sleep(0.002)
+                time.sleep(draws.uniform(0, 0.03))
+                process.kill()
+                assert node.end(process) == -signal.SIGKILL, node.said
+            assert list(node.state.glob("archive/m0/series/*.qres")), "no checkpoint"
+        finally:
+            for client in clients:
+                client.is_done = True
+            process = node.start(*options)
+        for run in runs:
+            run.result()
+    process.kill()
+    node.end(process)
+    return progress()
+
+
+def kills_lose_and_duplicate_nothing(node):
+    for seed, done in enumerate(range(0, KILLS, KILLS_PER_STATE)):
+        shutil.rmtree(node.state, ignore_errors=True)
+        batches = crash_repeatedly(node, random.Random(seed),
+                                   min(KILLS_PER_STATE, KILLS - done))
+        for is_compacted in (False, True):
+            if is_compacted:
+                assert node.end(node.start("--tend", "--http", "0", "--influx", "yes")) == 0
+            found = sorted(int(row["n"]) for name in ("m0", "m1")
+                           for row in table(node, name, "--columns", "n"))
+            assert found == list(range(batches * BATCH_ROWS)), (seed, batches, len(found))
+            assert set(map(int, column(node, "untagged", "n"))) == set(range(batches)), seed
+
+
+CASES = (
+    kills_lose_and_duplicate_nothing,
+    stalled_disk_is_503,
+    acknowledged_rows_survive_a_power_cut,
+    every_precision,
+    requests_of_telegraf,
+    connection_tests_and_statements,
+    partial_write_stores_the_valid_lines,
+    large_body_is_stored_in_slices,
+    names_cannot_address_other_streams,
+    limits_refuse_only_what_is_new,
+    access_rules_apply,
+    full_disk_is_503_until_it_has_room,
+    standard_input_feeds_measurements,
+    test_option_prints_the_first_row,
+    collectd_sends_datagrams,
+)
+
+if __name__ == "__main__":
+    sys.exit(main(CASES))
