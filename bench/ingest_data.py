@@ -56,8 +56,9 @@ def stations(data: Path) -> Iterator[Point]:
     """The stations that have all four quantities."""
     tables = [read(data / f"fleet/beijing_{name}.csv") for name in FLEET]
     for station in tables[0][0][1:]:
-        columns = [[row[table[0].index(station)] for row in table[1:]]
-                   for table in tables]
+        columns = [
+            [row[table[0].index(station)] for row in table[1:]] for table in tables
+        ]
         rows = [list(FLEET), *map(list, zip(*columns))]
         yield from windows(rows, "air", f"station={station}", 3600)
 
@@ -84,10 +85,13 @@ def make_workload(points: list[Point], start_s: int) -> Workload:
     for time_s, name, tags, fields in sorted(points, key=lambda point: point.time_s):
         samples[name] = samples.get(name, 0) + len(fields)
         series.setdefault(name, set()).update((tags, field) for field, _ in fields)
-        lines.append(f"{name},{tags} {','.join(map('='.join, fields))} "
-                     f"{start_s + time_s}\n")
-    batches = ["".join(lines[at:at + BATCH_LINES]).encode()
-               for at in range(0, len(lines), BATCH_LINES)]
+        lines.append(
+            f"{name},{tags} {','.join(map('='.join, fields))} {start_s + time_s}\n"
+        )
+    batches = [
+        "".join(lines[at : at + BATCH_LINES]).encode()
+        for at in range(0, len(lines), BATCH_LINES)
+    ]
     return Workload(batches, samples, {name: len(s) for name, s in series.items()})
 
 
@@ -100,7 +104,14 @@ def month(data: Path, corpus: Path, now_s: int) -> Workload:
 def fleet(data: Path, now_s: int) -> Workload:
     """The last half hour of 1,000 devices with ten fields, which report every 10 s."""
     header, *rows = read(data / "jena_2016h1.csv")
-    points = [Point(10 * step, "fleet", f"device=d{device}",
-                    list(zip(header[:10], rows[25 * device + step])))
-              for step in range(180) for device in range(1000)]
+    points = [
+        Point(
+            10 * step,
+            "fleet",
+            f"device=d{device}",
+            list(zip(header[:10], rows[25 * device + step])),
+        )
+        for step in range(180)
+        for device in range(1000)
+    ]
     return make_workload(points, now_s - 1800)

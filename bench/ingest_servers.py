@@ -72,8 +72,9 @@ def sample_memory(pid: int, usage: Usage, is_child: bool = False) -> None:
 
 
 @contextmanager
-def measured(command: Sequence[str | Path], log: Path, usage: Usage,
-             is_child: bool = False) -> Iterator["subprocess.Popen[bytes]"]:
+def measured(
+    command: Sequence[str | Path], log: Path, usage: Usage, is_child: bool = False
+) -> Iterator["subprocess.Popen[bytes]"]:
     """Runs a command, and waits for its end after the block."""
     has_ended = threading.Event()
     with log.open("ab") as output:
@@ -98,8 +99,10 @@ def measured(command: Sequence[str | Path], log: Path, usage: Usage,
         watcher.join()
     usage.cpu_s += resources.ru_utime + resources.ru_stime
     if process.returncode != 0:
-        raise RuntimeError(f"{command[0]} exited with {process.returncode}: "
-                           + log.read_text(errors="replace")[-2000:])
+        raise RuntimeError(
+            f"{command[0]} exited with {process.returncode}: "
+            + log.read_text(errors="replace")[-2000:]
+        )
 
 
 class Server:
@@ -162,8 +165,15 @@ class Qres(Server):
     name = "qresd"
 
     def command(self) -> list[str | Path]:
-        return [self.build / "qresd", "--state", self.state,
-                "--http", f"127.0.0.1:{self.port}", "--influx", "yes"]
+        return [
+            self.build / "qresd",
+            "--state",
+            self.state,
+            "--http",
+            f"127.0.0.1:{self.port}",
+            "--influx",
+            "yes",
+        ]
 
     def compact_offline(self, usage: Usage) -> None:
         with measured([*self.command(), "--tend"], self.log, usage, is_child=True):
@@ -174,10 +184,15 @@ class Qres(Server):
         for name in measurements:
             text = subprocess.run(
                 [self.build / "qres", "query", "--state", self.state, name],
-                capture_output=True, text=True, check=True).stdout
+                capture_output=True,
+                text=True,
+                check=True,
+            ).stdout
             # Each row also has its time and one tag.
-            count += sum(len(row) - row.count("") - 2
-                         for row in csv.reader(text.splitlines()[1:]))
+            count += sum(
+                len(row) - row.count("") - 2
+                for row in csv.reader(text.splitlines()[1:])
+            )
         return count
 
 
@@ -185,13 +200,20 @@ class VictoriaMetrics(Server):
     name = "VictoriaMetrics"
 
     def command(self) -> list[str | Path]:
-        return ["victoria-metrics", f"-storageDataPath={self.state}",
-                f"-httpListenAddr=127.0.0.1:{self.port}", "-retentionPeriod=3"]
+        return [
+            "victoria-metrics",
+            f"-storageDataPath={self.state}",
+            f"-httpListenAddr=127.0.0.1:{self.port}",
+            "-retentionPeriod=3",
+        ]
 
     def is_merged(self) -> bool:
         lines = self.request("GET", "/metrics").decode().splitlines()
-        return all(line.endswith(" 0") for line in lines
-                   if line.startswith(("vm_active_force_merges", "vm_active_merges")))
+        return all(
+            line.endswith(" 0")
+            for line in lines
+            if line.startswith(("vm_active_force_merges", "vm_active_merges"))
+        )
 
     def compact_online(self) -> None:
         self.request("GET", "/internal/force_flush")
@@ -201,7 +223,9 @@ class VictoriaMetrics(Server):
 
     def count_samples(self, measurements: list[str]) -> int:
         with self.running(Usage()):
-            text = self.request("GET", "/api/v1/export?match[]=" + quote('{db="bench"}'))
+            text = self.request(
+                "GET", "/api/v1/export?match[]=" + quote('{db="bench"}')
+            )
         return sum(len(json.loads(line)["values"]) for line in text.splitlines())
 
 
@@ -210,16 +234,22 @@ class InfluxDB(Server):
 
     def command(self) -> list[str | Path]:
         config = self.log.with_name("influxdb.conf")
-        config.write_text(INFLUXDB_CONFIG.format(state=self.state, port=self.port,
-                                                 rpc_port=free_port()))
+        config.write_text(
+            INFLUXDB_CONFIG.format(
+                state=self.state, port=self.port, rpc_port=free_port()
+            )
+        )
         return ["influxd", "run", "-config", config]
 
     def is_compacted(self) -> bool:
         """The logs are empty, and each shard is one file."""
         with suppress(FileNotFoundError):
-            return (not any(path.stat().st_size for path in self.state.rglob("*.wal"))
-                    and all(len(list(shard.glob("*.tsm*"))) == 1
-                            for shard in self.state.glob("data/bench/autogen/*")))
+            return not any(
+                path.stat().st_size for path in self.state.rglob("*.wal")
+            ) and all(
+                len(list(shard.glob("*.tsm*"))) == 1
+                for shard in self.state.glob("data/bench/autogen/*")
+            )
         return False
 
     def compact_online(self) -> None:
@@ -228,6 +258,10 @@ class InfluxDB(Server):
     def count_samples(self, measurements: list[str]) -> int:
         with self.running(Usage()):
             text = self.request(
-                "GET", "/query?db=bench&q=" + quote("SELECT count(*) FROM /.*/"))
-        return sum(count or 0 for series in json.loads(text)["results"][0]["series"]
-                   for count in series["values"][0][1:])
+                "GET", "/query?db=bench&q=" + quote("SELECT count(*) FROM /.*/")
+            )
+        return sum(
+            count or 0
+            for series in json.loads(text)["results"][0]["series"]
+            for count in series["values"][0][1:]
+        )

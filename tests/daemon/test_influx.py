@@ -69,7 +69,10 @@ class Influx:
 def table(node, stream, *options):
     done = subprocess.run(
         [BUILD / "qres", "query", "--state", node.state, *options, "--", stream],
-        capture_output=True, text=True, check=False)
+        capture_output=True,
+        text=True,
+        check=False,
+    )
     if "no such stream" in done.stderr:
         return []
     assert done.returncode == 0, done.stderr
@@ -90,34 +93,62 @@ def partial_write(response):
 
 def acknowledged_rows_survive_a_power_cut(node):
     server = Influx(node, preload=node.note_synced())
-    assert server.write(
-        f'm,room=hall,id=a t=0.30000000000000004,n=-7i,u=7u,on=t,s="a,\n\\"b" {T0}\r\n'
-        f"# comment\nm,id=a,room=hall t=0.30000000000000004 {T0}\n"
-        f"other v=1 {T0}").status == 204
+    assert (
+        server.write(
+            f'm,room=hall,id=a t=0.30000000000000004,'
+            f'n=-7i,u=7u,on=t,s="a,\n\\"b" {T0}\r\n'
+            f"# comment\nm,id=a,room=hall t=0.30000000000000004 {T0}\n"
+            f"other v=1 {T0}"
+        ).status
+        == 204
+    )
     server.process.kill()
     node.end(server.process)
     node.disk.cut_power()
     (row,) = table(node, "m")
     assert datetime.fromisoformat(row.pop("time")).timestamp() == T0
-    assert row == {"id": "a", "room": "hall", "t": "0.30000000000000004", "n": "-7",
-                   "u": "7", "on": "true", "s": 'a,\n"b'}, row
+    assert row == {
+        "id": "a",
+        "room": "hall",
+        "t": "0.30000000000000004",
+        "n": "-7",
+        "u": "7",
+        "on": "true",
+        "s": 'a,\n"b',
+    }, row
     assert column(node, "other", "v") == ["1"]
 
 
 def every_precision(node):
     server = Influx(node)
     hour = T0 // 3600
-    units = {"": 10**9, "n": 10**9, "ns": 10**9, "u": 10**6, "us": 10**6, "ms": 1000,
-             "s": 1, "m": 1 / 60, "h": 1 / 3600}
+    units = {
+        "": 10**9,
+        "n": 10**9,
+        "ns": 10**9,
+        "u": 10**6,
+        "us": 10**6,
+        "ms": 1000,
+        "s": 1,
+        "m": 1 / 60,
+        "h": 1 / 3600,
+    }
     for route in ("/write", "/api/v2/write"):
         for unit, per_second in units.items():
             stamp = round(hour * 3600 * per_second)
-            assert server.write(f"m,unit=_{unit},route={route} v=1 {stamp}",
-                                f"{route}?precision={unit}").status == 204
+            assert (
+                server.write(
+                    f"m,unit=_{unit},route={route} v=1 {stamp}",
+                    f"{route}?precision={unit}",
+                ).status
+                == 204
+            )
         response = server.write("m v=1 1", f"{route}?precision=d")
         assert response.status == 400 and "precision 'd'" in response.text
     assert "timestamp" in partial_write(server.write(f"m v=1 {T0}000"))
-    times = [datetime.fromisoformat(cell).timestamp() for cell in column(node, "m", "time")]
+    times = [
+        datetime.fromisoformat(cell).timestamp() for cell in column(node, "m", "time")
+    ]
     assert times == [hour * 3600] * 2 * len(units), times
     server.stop()
 
@@ -126,27 +157,43 @@ def requests_of_telegraf(node):
     """As plugins/outputs/influxdb/http.go makes them, on one connection."""
     server = Influx(node)
     connection = http.client.HTTPConnection("127.0.0.1", server.port, PATIENCE_S)
-    connection.request("POST", "/query", "q=CREATE+DATABASE+%22telegraf%22",
-                       {"Content-Type": "application/x-www-form-urlencoded"})
+    connection.request(
+        "POST",
+        "/query",
+        "q=CREATE+DATABASE+%22telegraf%22",
+        {"Content-Type": "application/x-www-form-urlencoded"},
+    )
     response = connection.getresponse()
-    assert (response.status, json.load(response)) == (200, {"results": [{"statement_id": 0}]})
-    for number, (path, encoding) in enumerate(itertools.product(
+    assert (response.status, json.load(response)) == (
+        200,
+        {"results": [{"statement_id": 0}]},
+    )
+    for number, (path, encoding) in enumerate(
+        itertools.product(
             ("/write?db=telegraf", "/api/v2/write?bucket=b&org=o"),
-            ({}, {"Content-Encoding": "gzip"}))):
-        body = "".join(f"cpu,cpu=cpu{i},host=h{number} usage_idle={i}.5 {T0}000000000\n"
-                       for i in range(1000)).encode()
+            ({}, {"Content-Encoding": "gzip"}),
+        )
+    ):
+        body = "".join(
+            f"cpu,cpu=cpu{i},host=h{number} usage_idle={i}.5 {T0}000000000\n"
+            for i in range(1000)
+        ).encode()
         body = gzip.compress(body) if encoding else body
         status = 503
         while status == 503:
             connection.request(
-                "POST", path, (body[at:at + 999] for at in range(0, len(body), 999)),
-                {"Content-Type": "text/plain; charset=utf-8", **encoding})
+                "POST",
+                path,
+                (body[at : at + 999] for at in range(0, len(body), 999)),
+                {"Content-Type": "text/plain; charset=utf-8", **encoding},
+            )
             response = connection.getresponse()
             status, text = response.status, response.read()
         assert (status, text) == (204, b""), (status, text)
     connection.close()
     assert sorted(column(node, "cpu", "usage_idle")) == sorted(
-        [f"{i}.5" for i in range(1000)] * 4)
+        [f"{i}.5" for i in range(1000)] * 4
+    )
     server.stop()
 
 
@@ -158,11 +205,22 @@ def connection_tests_and_statements(node):
     assert server.write("").status == server.write("\n# none\n").status == 204
     text = quote('create database "a;b" WITH DURATION 1d; SHOW DATABASES;')
     for method in ("GET", "POST"):
-        assert json.loads(server.ask(method, f"/query?db=d&q={text}").text) == {"results": [
-            {"statement_id": 0},
-            {"statement_id": 1, "series": [
-                {"name": "databases", "columns": ["name"], "values": [["d"]]}]}]}
-    for text in ("SELECT * FROM m", "CREATE DATABASE a; DROP DATABASE a", "CREATE DATABASE"):
+        assert json.loads(server.ask(method, f"/query?db=d&q={text}").text) == {
+            "results": [
+                {"statement_id": 0},
+                {
+                    "statement_id": 1,
+                    "series": [
+                        {"name": "databases", "columns": ["name"], "values": [["d"]]}
+                    ],
+                },
+            ]
+        }
+    for text in (
+        "SELECT * FROM m",
+        "CREATE DATABASE a; DROP DATABASE a",
+        "CREATE DATABASE",
+    ):
         response = server.ask("GET", f"/query?q={quote(text)}")
         assert response.status == 400 and "unsupported statement" in response.text
     assert server.ask("GET", "/query").status == 400
@@ -175,9 +233,15 @@ def connection_tests_and_statements(node):
 
 def partial_write_stores_the_valid_lines(node):
     server = Influx(node)
-    error = partial_write(server.write(
-        f'm,d=a v=1 {T0}\nm,d=b v=oops\nm,d=c s="open\nm,d=d v=4,s="x" {T0}\n\0\xff\n'))
-    assert "point 2: invalid field value 'oops'" in error and "dropped=3" in error, error
+    error = partial_write(
+        server.write(
+            f'm,d=a v=1 {T0}\nm,d=b v=oops\nm,d=c s="open\n'
+            f'm,d=d v=4,s="x" {T0}\n\0\xff\n'
+        )
+    )
+    assert "point 2: invalid field value 'oops'" in error and "dropped=3" in error, (
+        error
+    )
     assert column(node, "m", "v") == ["1", "4"]
     assert server.metric("qres_influx_rejected_total") == 3
     server.stop()
@@ -197,19 +261,41 @@ def large_body_is_stored_in_slices(node):
 
 def names_cannot_address_other_streams(node):
     server = Influx(node, "--post", "oven")
-    names = ["Küche", "K%C3%BCche", "../x", "..", "/etc/x", "oven.hours", "oven.text", "a b"]
+    names = [
+        "Küche",
+        "K%C3%BCche",
+        "../x",
+        "..",
+        "/etc/x",
+        "oven.hours",
+        "oven.text",
+        "a b",
+    ]
     for number, name in enumerate(names):
         escaped = name.replace(" ", "\\ ")
         assert server.write(f"{escaped},d=a v={number}i {T0}").status == 204
     assert "belongs to another source" in partial_write(server.write("oven v=1"))
     assert "exceeds 240 bytes" in partial_write(server.write("ü" * 41 + " v=1"))
     server.stop()
-    stored = ["K%C3%BCche", "K%25C3%25BCche", "%2E.%2Fx", "%2E.", "%2Fetc%2Fx",
-              "oven%2Ehours", "oven%2Etext", "a%20b"]
+    stored = [
+        "K%C3%BCche",
+        "K%25C3%25BCche",
+        "%2E.%2Fx",
+        "%2E.",
+        "%2Fetc%2Fx",
+        "oven%2Ehours",
+        "oven%2Etext",
+        "a%20b",
+    ]
     for number, name in enumerate(stored):
         assert column(node, name, "v") == [str(number)], name
     assert column(node, "Küche", "v") == ["0"] and column(node, "../x", "v") == ["2"]
-    assert table(node, "oven") == table(node, "oven.hours") == table(node, "oven.text") == []
+    assert (
+        table(node, "oven")
+        == table(node, "oven.hours")
+        == table(node, "oven.text")
+        == []
+    )
     assert [path.name for path in node.folder.iterdir()] == ["state"]
     assert not (node.state / "x").exists()
 
@@ -234,8 +320,12 @@ def access_rules_apply(node):
     for route in ("/write", "/api/v2/write", "/query"):
         assert server.write("m v=0", route).status == 401
         assert server.write("m v=0", f"{route}?p=wrong").status == 401
-        assert server.write("m v=0", route,
-                            {**token, "Origin": "http://other.example"}).status == 403
+        assert (
+            server.write(
+                "m v=0", route, {**token, "Origin": "http://other.example"}
+            ).status
+            == 403
+        )
     assert server.write(f"m,d=a v=1 {T0}", "/api/v2/write", token).status == 204
     assert server.write(f"m,d=b v=2 {T0}", f"/write?u=any&p={TOKEN}").status == 204
     server.stop()
@@ -264,9 +354,14 @@ def full_disk_is_503_until_it_has_room(node):
 def stalled_disk_is_503(node):
     stall = node.folder / "stall"
     source = node.folder / "stall.c"
-    source.write_text("#include <unistd.h>\n#include <sys/syscall.h>\n" + "".join(
-        f'int {name}(int fd) {{ while (access("stall", F_OK) == 0) usleep(10000); '
-        f"return (int)syscall(SYS_{name}, fd); }}\n" for name in ("fsync", "fdatasync")))
+    source.write_text(
+        "#include <unistd.h>\n#include <sys/syscall.h>\n"
+        + "".join(
+            f'int {name}(int fd) {{ while (access("stall", F_OK) == 0) usleep(10000); '
+            f"return (int)syscall(SYS_{name}, fd); }}\n"
+            for name in ("fsync", "fdatasync")
+        )
+    )
     server = Influx(node, preload=node.load(source))
     stall.touch()
     response = server.ask("POST", "/write?precision=s", f"m,d=a v=1 {T0}")
@@ -280,15 +375,26 @@ def stalled_disk_is_503(node):
 
 def standard_input_feeds_measurements(node):
     """There is more input than the recorder buffers, from a pipe and from a file."""
-    text = "".join(f'm{i % 3},d=a v={i}i,s="{"x" * 300}" {T0 + i}\n' for i in range(9000))
+    text = "".join(
+        f'm{i % 3},d=a v={i}i,s="{"x" * 300}" {T0 + i}\n' for i in range(9000)
+    )
     assert node.record(text) == 0, node.said
     assert "x: 9000 rows passed" in node.said and "m2: 3000 rows synced" in node.said
     (node.folder / "input").write_text(text.replace("m0,", "Küche,"))
     with (node.folder / "input").open() as file:
-        subprocess.run([BUILD / "qresd", "--state", node.state, "--stdin", "x"], stdin=file,
-                       check=True, capture_output=True, timeout=PATIENCE_S)
+        subprocess.run(
+            [BUILD / "qresd", "--state", node.state, "--stdin", "x"],
+            stdin=file,
+            check=True,
+            capture_output=True,
+            timeout=PATIENCE_S,
+        )
     assert (node.state / "archive/x/measurements").read_text().split() == [
-        "m0", "m1", "m2", "K%C3%BCche"]
+        "m0",
+        "m1",
+        "m2",
+        "K%C3%BCche",
+    ]
     assert column(node, "m1", "v") == [str(i) for i in range(1, 9000, 3)]
     assert len(table(node, "Küche")) == 3000
 
@@ -306,12 +412,16 @@ def collectd_sends_datagrams(node):
     config = node.folder / "collectd.conf"
     config.write_text(
         f'Hostname "box"\nBaseDir "{node.folder}"\nPIDFile "{node.folder}/pid"\n'
-        "Interval 0.1\nLoadPlugin load\nLoadPlugin memory\nLoadPlugin write_influxdb_udp\n"
-        f'<Plugin write_influxdb_udp>\nServer "127.0.0.1" "{port}"\n</Plugin>\n')
+        "Interval 0.1\nLoadPlugin load\nLoadPlugin memory\n"
+        "LoadPlugin write_influxdb_udp\n"
+        f'<Plugin write_influxdb_udp>\nServer "127.0.0.1" "{port}"\n</Plugin>\n'
+    )
     start_s = time.time()
     collectd = subprocess.Popen(
         [shutil.which("collectd") or "/usr/sbin/collectd", "-f", "-C", config],
-        stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL)
+        stdout=subprocess.DEVNULL,
+        stderr=subprocess.DEVNULL,
+    )
     node.started.append(collectd)
     node.wait_for(lambda: len(table(node, "load")) >= 2)
     collectd.terminate()
@@ -320,7 +430,11 @@ def collectd_sends_datagrams(node):
     assert node.end(process) == 0, node.said
     for row in table(node, "load"):
         assert row["host"] == "box" and float(row["shortterm"]) >= 0, row
-        assert start_s - 1 <= datetime.fromisoformat(row["time"]).timestamp() <= time.time()
+        assert (
+            start_s - 1
+            <= datetime.fromisoformat(row["time"]).timestamp()
+            <= time.time()
+        )
     assert {"used", "free"} <= set(column(node, "memory", "type_instance"))
     assert set(column(node, "collectd", "measurement")) == {"load", "memory"}
     assert table(node, "collectd.text") == []
@@ -332,11 +446,15 @@ BATCH_ROWS = 100
 
 
 def batch(number):
-    """Padded, so that a few batches fill the write-ahead log. Rows arrive out of order."""
+    """Padded to fill the write-ahead log soon. Rows arrive out of order."""
     first = number * BATCH_ROWS
-    return "".join(
-        f'm{i % 2},d=d{i % 7} n={i}i,pad="{"x" * 2000}" {T0 + (i ^ 0x155) * 60}\n'
-        for i in range(first, first + BATCH_ROWS)) + f"untagged n={number}i\n"
+    return (
+        "".join(
+            f'm{i % 2},d=d{i % 7} n={i}i,pad="{"x" * 2000}" {T0 + (i ^ 0x155) * 60}\n'
+            for i in range(first, first + BATCH_ROWS)
+        )
+        + f"untagged n={number}i\n"
+    )
 
 
 class Client:
@@ -406,15 +524,28 @@ def crash_repeatedly(node, draws, kills):
 def kills_lose_and_duplicate_nothing(node):
     for seed, done in enumerate(range(0, KILLS, KILLS_PER_STATE)):
         shutil.rmtree(node.state, ignore_errors=True)
-        batches = crash_repeatedly(node, random.Random(seed),
-                                   min(KILLS_PER_STATE, KILLS - done))
+        batches = crash_repeatedly(
+            node, random.Random(seed), min(KILLS_PER_STATE, KILLS - done)
+        )
         for is_compacted in (False, True):
             if is_compacted:
-                assert node.end(node.start("--tend", "--http", "0", "--influx", "yes")) == 0
-            found = sorted(int(row["n"]) for name in ("m0", "m1")
-                           for row in table(node, name, "--columns", "n"))
-            assert found == list(range(batches * BATCH_ROWS)), (seed, batches, len(found))
-            assert set(map(int, column(node, "untagged", "n"))) == set(range(batches)), seed
+                assert (
+                    node.end(node.start("--tend", "--http", "0", "--influx", "yes"))
+                    == 0
+                )
+            found = sorted(
+                int(row["n"])
+                for name in ("m0", "m1")
+                for row in table(node, name, "--columns", "n")
+            )
+            assert found == list(range(batches * BATCH_ROWS)), (
+                seed,
+                batches,
+                len(found),
+            )
+            assert set(map(int, column(node, "untagged", "n"))) == set(
+                range(batches)
+            ), seed
 
 
 CASES = (

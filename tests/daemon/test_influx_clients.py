@@ -21,7 +21,13 @@ from test_recorder import PATIENCE_S, free_ports, main
 
 TAGS = {"room name": "Küche, 1=a"}
 FIELDS = {"t": 21.37, "count": 2**62 + 1, "open": False, "note": 'a "b" \\ c'}
-ROW = {**TAGS, "t": "21.37", "count": str(2**62 + 1), "open": "false", "note": FIELDS["note"]}
+ROW = {
+    **TAGS,
+    "t": "21.37",
+    "count": str(2**62 + 1),
+    "open": "false",
+    "note": FIELDS["note"],
+}
 
 
 def start(node, *options):
@@ -46,47 +52,76 @@ def error_of(kind, call):
 
 
 def points(name, count):
-    return [{"measurement": name, "tags": {"d": f"d{i % 5}"}, "time": T0 + i,
-             "fields": {"n": i}} for i in range(count)]
+    return [
+        {
+            "measurement": name,
+            "tags": {"d": f"d{i % 5}"},
+            "time": T0 + i,
+            "fields": {"n": i},
+        }
+        for i in range(count)
+    ]
 
 
 def version_1_client(node):
     server = start(node)
     for name, is_gzipped in (("plain", False), ("gzip", True)):
-        client = influxdb.InfluxDBClient("127.0.0.1", server.port, "any", TOKEN, "home",
-                                         gzip=is_gzipped)
+        client = influxdb.InfluxDBClient(
+            "127.0.0.1", server.port, "any", TOKEN, "home", gzip=is_gzipped
+        )
         assert client.ping().startswith("1.8")
         client.create_database("home")
         assert client.get_list_database() == [{"name": "home"}]
-        assert client.write_points([{"measurement": f"{name} room", "tags": TAGS,
-                                     "time": "2023-11-14T22:13:20Z", "fields": FIELDS}])
+        assert client.write_points(
+            [
+                {
+                    "measurement": f"{name} room",
+                    "tags": TAGS,
+                    "time": "2023-11-14T22:13:20Z",
+                    "fields": FIELDS,
+                }
+            ]
+        )
         expect_row(node, f"{name} room")
         assert client.write_points(points(name, 1200), "s", batch_size=500)
         assert column(node, name, "n") == [str(i) for i in range(1200)]
-    error = error_of(InfluxDBClientError, lambda: client.write_points(
-        ["good v=1", "bad v="], protocol="line"))
+    error = error_of(
+        InfluxDBClientError,
+        lambda: client.write_points(["good v=1", "bad v="], protocol="line"),
+    )
     assert error.code == 400 and "partial write" in error.content, error
     assert column(node, "good", "v") == ["1"]
     client.switch_user("any", "wrong")
-    assert error_of(InfluxDBClientError,
-                    lambda: client.write_points(points("m", 1))).code == 401
+    assert (
+        error_of(InfluxDBClientError, lambda: client.write_points(points("m", 1))).code
+        == 401
+    )
     server.stop()
 
 
 def version_1_client_over_udp(node):
     (port,) = free_ports(1)
     server = start(node, "--udp", f"devices={port}")
-    client = influxdb.InfluxDBClient("127.0.0.1", server.port, use_udp=True, udp_port=port)
-    client.write_points([{"measurement": "room", "tags": TAGS, "time": T0,
-                          "fields": FIELDS}], time_precision="s")
+    client = influxdb.InfluxDBClient(
+        "127.0.0.1", server.port, use_udp=True, udp_port=port
+    )
+    client.write_points(
+        [{"measurement": "room", "tags": TAGS, "time": T0, "fields": FIELDS}],
+        time_precision="s",
+    )
     node.wait_for(lambda: table(node, "room"))
     expect_row(node, "room")
     server.stop()
 
 
 def connect(server, token=TOKEN, **options):
-    return influxdb_client.InfluxDBClient(f"http://127.0.0.1:{server.port}", token, org="o",
-                                          timeout=PATIENCE_S * 1000, **options)
+    return influxdb_client.InfluxDBClient(
+        f"http://127.0.0.1:{server.port}",
+        token,
+        org="o",
+        timeout=PATIENCE_S * 1000,
+        **options,
+    )
 
 
 def version_2_client(node):
@@ -97,33 +132,57 @@ def version_2_client(node):
         assert client.health().status == "ok"
         writer = client.write_api(SYNCHRONOUS)
         for unit, per_second in (("s", 1), ("ms", 10**3), ("us", 10**6), ("ns", 10**9)):
-            writer.write("b", record=Point.from_dict(
-                {"measurement": unit, "tags": TAGS, "fields": FIELDS,
-                 "time": T0 * per_second}, unit))
+            writer.write(
+                "b",
+                record=Point.from_dict(
+                    {
+                        "measurement": unit,
+                        "tags": TAGS,
+                        "fields": FIELDS,
+                        "time": T0 * per_second,
+                    },
+                    unit,
+                ),
+            )
             expect_row(node, unit)
-        error = error_of(ApiException, lambda: writer.write("b", record="good v=1\nbad v="))
+        error = error_of(
+            ApiException, lambda: writer.write("b", record="good v=1\nbad v=")
+        )
         assert error.status == 400 and error.message.startswith("partial write"), error
         assert column(node, "good", "v") == ["1"]
     with connect(server, "wrong") as client:
-        assert error_of(ApiException, lambda: client.write_api(SYNCHRONOUS).write(
-            "b", record="m v=1")).status == 401
+        assert (
+            error_of(
+                ApiException,
+                lambda: client.write_api(SYNCHRONOUS).write("b", record="m v=1"),
+            ).status
+            == 401
+        )
     server.stop()
 
 
 def version_2_client_in_batches(node):
     server = start(node)
     errors = []
-    with connect(server, enable_gzip=True) as client, client.write_api(
+    with (
+        connect(server, enable_gzip=True) as client,
+        client.write_api(
             WriteOptions(batch_size=500),
-            error_callback=lambda *words: errors.append(words[-1])) as writer:
+            error_callback=lambda *words: errors.append(words[-1]),
+        ) as writer,
+    ):
         writer.write("b", record=points("m", 1200), write_precision="s")
     assert not errors, errors
     assert column(node, "m", "n") == [str(i) for i in range(1200)]
     server.stop()
 
 
-CASES = (version_1_client, version_1_client_over_udp, version_2_client,
-         version_2_client_in_batches)
+CASES = (
+    version_1_client,
+    version_1_client_over_udp,
+    version_2_client,
+    version_2_client_in_batches,
+)
 
 if __name__ == "__main__":
     os.environ["no_proxy"] = "127.0.0.1"

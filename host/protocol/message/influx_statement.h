@@ -18,8 +18,8 @@ enum influx_statement {
 /* Removes the first statement from `rest`, skipping empty ones. */
 enum influx_statement influx_statement_next(struct qres_cell *rest);
 /*
- * Decodes the parameter `q` of a URL-encoded form into `out`, which has room for
- * `form.size` bytes. The result is empty if there is none.
+ * Decodes the parameter `q` of a URL-encoded form into `out`, which has room
+ * for `form.size` bytes. The result is empty if there is none.
  */
 struct qres_cell influx_form_query(struct qres_cell form, uint8_t *out);
 

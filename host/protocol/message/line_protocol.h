@@ -24,9 +24,9 @@ struct line_protocol {
 };
 
 /*
- * Removes the first line from `rest` and returns it without its ending. A quoted
- * string may contain line breaks. Skips empty lines and comments; the result is
- * empty at the end.
+ * Removes the first line from `rest` and returns it without its ending. A
+ * quoted string may contain line breaks. Skips empty lines and comments; the
+ * result is empty at the end.
  */
 struct qres_cell line_protocol_next(struct qres_cell *rest);
 /*

@@ -1,8 +1,8 @@
 /*
  * web_influx.c: the InfluxDB routes that clients call before they write.
  *
- * Module: recorder/serve. The recorder has one namespace, so creating a database
- * has no effect. The writes themselves are in web_ingest.c.
+ * Module: recorder/serve. The recorder has one namespace, so creating a
+ * database has no effect. The writes themselves are in web_ingest.c.
  */
 #include <stdlib.h>
 #include <string.h>

@@ -2,7 +2,7 @@
  * measurement_input.h: stores the line protocol that a source has read.
  *
  * Module: recorder/source. Standard input and UDP feed the streams of the
- * measurements, and list their stored names in STATE/archive/STREAM/measurements,
+ * measurements, and list their stored names in STATE/archive/NAME/measurements,
  * one per line. Other sources keep the rows, with the tag `measurement`.
  */
 #ifndef QRESD_MEASUREMENT_INPUT_H
