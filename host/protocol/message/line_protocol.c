@@ -6,7 +6,8 @@
  *   measurement[,tag=value...] field=value[,field=value...] [timestamp]
  *
  * Escapes follow InfluxDB 1, which the clients are written for: in a name, a
- * backslash escapes a comma, space or equals sign and is literal otherwise.
+ * backslash escapes a comma, space or equals sign, outside tags also a
+ * quote, and is literal otherwise.
  */
 #include "line_protocol.h"
 
@@ -29,6 +30,8 @@ enum scan_mode {
     SCAN_BUILD   /* also fills the builder */
 };
 
+enum name_kind { NAME_OF_MEASUREMENT, NAME_IN_TAG, NAME_OF_FIELD };
+
 struct scan {
     const uint8_t *at;
     const uint8_t *end;
@@ -38,8 +41,10 @@ struct scan {
     struct fault *fault;            /* or NULL */
 
     struct qres_cell measurement;
-    struct qres_cell timestamp; /* empty if the line has none */
+    struct qres_cell timestamp;  /* empty if the line has none */
+    struct qres_cell last_field; /* its name */
     size_t tag_count;
+    size_t field_count;
     unsigned multi_line_count;
     bool has_integer;
 };
@@ -218,8 +223,8 @@ static struct qres_cell unescape(struct scan *scan, struct qres_cell text,
     return (struct qres_cell){out, size};
 }
 
-/* Reads up to an unescaped comma, space or `stop`, which is one of ",=". */
-static struct qres_cell read_name(struct scan *scan, uint8_t stop) {
+/* Reads up to an unescaped comma, space or, after the measurement, `=`. */
+static struct qres_cell read_name(struct scan *scan, enum name_kind kind) {
     static const bool is_special[256] = {
         [','] = true, [' '] = true, ['='] = true, ['\\'] = true, ['\n'] = true};
     const uint8_t *at = scan->at;
@@ -234,13 +239,15 @@ static struct qres_cell read_name(struct scan *scan, uint8_t stop) {
             has_escape = true;
             at += at + 1 != scan->end &&
                   (at[1] == ',' || at[1] == ' ' || at[1] == '=');
-        } else if (*at != '=' || stop == '=') {
+        } else if (*at != '=' || kind != NAME_OF_MEASUREMENT) {
             break;
         }
     }
     name.size = (size_t)(at - name.text);
     scan->at = at;
-    return has_escape ? unescape(scan, name, ", =") : name;
+    return has_escape
+               ? unescape(scan, name, kind == NAME_IN_TAG ? ", =" : ", =\"")
+               : name;
 }
 
 /* An unquoted value. It ends at a quote, which nothing accepts there. */
@@ -286,12 +293,12 @@ static bool read_string(struct scan *scan, struct qres_cell *text) {
 /* ---- lines -------------------------------------------------------------- */
 
 static bool scan_tag(struct scan *scan) {
-    struct qres_cell name = read_name(scan, '=');
+    struct qres_cell name = read_name(scan, NAME_IN_TAG);
     struct qres_cell value = {0};
     struct series_builder *builder = scan->builder;
 
     if (skip_byte(scan, '=')) {
-        value = read_name(scan, '=');
+        value = read_name(scan, NAME_IN_TAG);
     }
     if (name.size == 0 || value.size == 0 || skip_byte(scan, '=')) {
         return fail(scan, "invalid tag", name,
@@ -309,7 +316,7 @@ static bool scan_tag(struct scan *scan) {
 }
 
 static bool scan_field(struct scan *scan) {
-    struct qres_cell name = read_name(scan, '=');
+    struct qres_cell name = read_name(scan, NAME_OF_FIELD);
     struct series_value value = {.type = SERIES_STRING};
 
     if (name.size == 0 || !skip_byte(scan, '=')) {
@@ -332,6 +339,8 @@ static bool scan_field(struct scan *scan) {
                         "u, true, false or a quoted string");
         }
     }
+    scan->last_field = name;
+    scan->field_count++;
     scan->has_integer = scan->has_integer || value.type == SERIES_INTEGER ||
                         value.type == SERIES_UNSIGNED;
     if (scan->mode == SCAN_BUILD) {
@@ -345,7 +354,7 @@ static bool scan_line(struct scan *scan) {
     struct qres_cell line = {scan->at, (size_t)(scan->end - scan->at)};
 
     skip_blanks(scan);
-    scan->measurement = read_name(scan, ',');
+    scan->measurement = read_name(scan, NAME_OF_MEASUREMENT);
     if (scan->measurement.size == 0) {
         return fail(scan, "missing measurement in", line,
                     "begin the line with its name");
@@ -520,7 +529,9 @@ bool line_protocol_detect(struct qres_cell line) {
         (scan.timestamp.size != 0 && !read_signed(scan.timestamp, &time))) {
         return false;
     }
-    return scan.tag_count != 0 || scan.has_integer ||
+    return scan.tag_count != 0 || scan.field_count > 1 || scan.has_integer ||
+           (scan.last_field.size == 5 &&
+            memcmp(scan.last_field.text, "value", 5) == 0) ||
            scan.timestamp.size >= EPOCH_DIGITS_MIN;
 }
 
