@@ -214,13 +214,15 @@ const struct cli_command command_table[COMMAND_COUNT] = {
          "qres watch stations.csv --fill filled.csv --svg stations.svg\n"},
     [COMMAND_QUERY] =
         {"query", "[STREAM]", "print rows recorded by qresd",
-         "Prints the rows of STREAM, or lists the streams if none is given. "
-         "Rows can be queried as soon as they are synced to disk, while the "
-         "recorder is running. Lines that the recorder could not parse are in "
-         "the stream STREAM.text.",
+         "Prints the rows of STREAM as one table in time order, or lists the "
+         "streams if none is given. Tags are columns. Rows can be queried as "
+         "soon as they are synced to disk, while the recorder is running. "
+         "Lines that the recorder could not parse are in the stream "
+         "STREAM.text, and hourly summaries are in STREAM.hours.",
          0, 1,
          "qres query\n"
          "qres query oven --last 2h\n"
+         "qres query plugs --where device=plug1 --columns time,power\n"
          "qres query oven --from 2016-02-01 --to 2016-02-02 -o oven.csv\n"},
     [COMMAND_FORECAST] =
         {"forecast", "STREAM|FILE", "forecast the next hours of a column",

@@ -3,6 +3,8 @@
  *
  * Program: qres.
  */
+#include <stdio.h>
+
 #include "options.h"
 
 #include "qres/file.h"
@@ -182,6 +184,10 @@ static const struct cli_option option_table[] = {
      "select the most recent period, such as 90s, 5m, 2h or 7d; cannot be "
      "combined with --from",
      FIELD(last), KNOWN_BY(QUERY), 0, OPTION_TEXT},
+    {"where", "TAG=VALUE", NULL,
+     "select rows in which a tag, or a column of plain input, has this value; "
+     "if repeated, all must match",
+     FIELD(where), KNOWN_BY(QUERY), 0, OPTION_CUSTOM},
     {"time", "A,B", NULL,
      "timestamp column, or a date column and a time column (default: detected)",
      FIELD(time),
@@ -453,12 +459,27 @@ static const struct cli_option option_table[] = {
     {"help", NULL, NULL, "show this help", FIELD(help), ALL, 'h', OPTION_FLAG},
 };
 
+static bool store_where(void *target, const struct cli_option *option,
+                        const char *value, char message[CLI_MESSAGE_SIZE]) {
+    struct options *options = target;
+
+    if (options->where_count == OPTIONS_WHERE_MAX) {
+        (void)snprintf(message, CLI_MESSAGE_SIZE,
+                       "too many --%s options; use at most %d", option->name,
+                       OPTIONS_WHERE_MAX);
+        return false;
+    }
+    options->where[options->where_count++] = value;
+    return true;
+}
+
 const struct cli_program qres_program = {
     .name = "qres",
     .commands = command_table,
     .command_count = COMMAND_COUNT,
     .options = option_table,
     .option_count = sizeof option_table / sizeof option_table[0],
+    .store = store_where,
     .help_head = "Usage: qres COMMAND [OPTION...] [ARGUMENT...]\n"
                  "\n"
                  "Lossless compression and analysis of sensor time series.\n",

@@ -11,6 +11,8 @@
 #include "cli_table.h"
 #include "say.h"
 
+#define OPTIONS_WHERE_MAX 16
+
 /* What the command line said; zeroed or as the defaults below. */
 struct options {
     const char *const *operands; /* files */
@@ -36,10 +38,12 @@ struct options {
     const char *period;
     const char *udp;
     const char *link;
-    const char *header;     /* a line, or none; NULL: to be found */
-    const char *source;     /* name of a column; NULL: none */
-    const char *state;      /* folder of a recorder; NULL: the default */
-    const char *last;       /* span of time */
+    const char *header; /* a line, or none; NULL: to be found */
+    const char *source; /* name of a column; NULL: none */
+    const char *state;  /* folder of a recorder; NULL: the default */
+    const char *last;   /* span of time */
+    const char *where[OPTIONS_WHERE_MAX]; /* TAG=VALUE */
+    size_t where_count;
     const char *contacts;   /* addresses of members; NULL: none */
     const char *neighbours; /* columns that they check; NULL: none */
     const char *kinds;      /* machines of one kind; NULL: each has its own */

@@ -199,7 +199,7 @@ int main(int argc, char **argv) {
     if (argc == 5 && strcmp(argv[1], CODING_OPTION) == 0) {
         return code_here(argv[2], argv[3], argv[4]);
     }
-    if (argc == 7 && strcmp(argv[1], ROWS_OPTION) == 0) {
+    if (argc >= 4 && strcmp(argv[1], ROWS_OPTION) == 0) {
         return rows_print(argv + 2);
     }
     if (argc == 6 && strcmp(argv[1], FORECAST_OPTION) == 0) {

@@ -41,9 +41,7 @@ static bool is_null_text(struct qres_cell cell) {
 
 /* ---- writing ------------------------------------------------------------ */
 
-/* Quotes whatever would otherwise be split, trimmed or read as null. */
-static int put_csv_string(struct qres_buffer *out, const uint8_t *text,
-                          size_t size) {
+int csv_put_string(struct qres_buffer *out, const uint8_t *text, size_t size) {
     bool is_plain = size != 0 && text[0] != ' ' && text[size - 1] != ' ' &&
                     (size < 3 || memcmp(text, "\xef\xbb\xbf", 3) != 0) &&
                     !is_null_text((struct qres_cell){text, size});
@@ -75,7 +73,7 @@ static int put_header_row(const struct format_writer *writer, bool is_units,
             is_units ? writer->fields[i].unit : writer->fields[i].name;
 
         if (cell != NULL) {
-            result = put_csv_string(out, (const uint8_t *)cell, strlen(cell));
+            result = csv_put_string(out, (const uint8_t *)cell, strlen(cell));
         }
         if (result == QRES_OK) {
             result =
@@ -109,7 +107,7 @@ int csv_put_cell(const struct format_writer *writer, uint32_t column,
         return qres_buffer_put(out, missing, strlen(missing));
     }
     return value_printer_is_string(printed)
-               ? put_csv_string(out, value->text.text, value->text.size)
+               ? csv_put_string(out, value->text.text, value->text.size)
                : value_printer_put(printed, value, out);
 }
 

@@ -13,6 +13,8 @@
 #define CSV_SECONDS_MIN INT64_C(-62135596800)
 #define CSV_SECONDS_END INT64_C(253402300800)
 
+/* Quotes whatever would otherwise be split, trimmed or read as null. */
+int csv_put_string(struct qres_buffer *out, const uint8_t *text, size_t size);
 /* Appends the header row, and the units row if there is one; counts both. */
 int csv_put_header(const struct format_writer *writer, struct qres_buffer *out,
                    uint32_t *lines);

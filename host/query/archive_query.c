@@ -1,310 +1,296 @@
 /*
- * archive_query.c: reads the rows of a stream from its day files.
+ * archive_query.c: merges the rows of a query in time order.
  *
- * Module: query.
+ * Module: query. The series of the last part drive the merge, because they come
+ * in time order. All other rows pass through a priority queue: series rows at
+ * once, and table rows when the merge reaches their row group.
  */
 #include "archive_query.h"
 
-#include <errno.h>
 #include <stdio.h>
 #include <stdlib.h>
-#include <string.h>
-#include <unistd.h>
 
-#include "moment.h"
-#include "row_time.h"
+#include "files_door.h"
+#include "query_state.h"
+#include "series_record.h"
 
-/* ---- output ------------------------------------------------------------- */
+/* The context for the series rows of one part. */
+struct part_rows {
+    struct archive_query *query;
+    uint32_t part;
+};
 
-static int write_output(void *context, const void *bytes, size_t size) {
-    struct archive_query *query = context;
-
-    if (query->write_result == QRES_OK) {
-        query->write_result =
-            query->request.write(query->request.context, bytes, size);
+bool query_report_damage(struct archive_query *query,
+                         const struct qres_error *error) {
+    if (query->damage_result == QRES_OK) {
+        query->damage_result = error->code;
     }
-    return query->write_result;
+    /* The caller may react differently once it has received rows. */
+    return query_writer_flush(&query->writer) == QRES_OK &&
+           query->request.on_damage(query->request.context, error);
 }
 
-/* Writes the header row of the current file, unless it is the previous one. */
-static int write_header(struct archive_query *query) {
-    struct qres_buffer before = query->header;
+/* ---- one row ------------------------------------------------------------ */
 
-    if (before.size == query->file_header.size &&
-        (before.size == 0 ||
-         memcmp(before.data, query->file_header.data, before.size) == 0)) {
-        return QRES_OK;
-    }
-    query->header = query->file_header;
-    query->file_header = before;
-    return write_output(query, query->header.data, query->header.size);
+static int begin_cells(struct archive_query *query,
+                       const struct query_part *part) {
+    const struct query_cell cell = {
+        .column = query->measurement_column,
+        .value = {.type = SERIES_STRING,
+                  .text = query_text(part->measurement)}};
+
+    query->cells.size = 0;
+    return part->measurement[0] != '\0'
+               ? qres_buffer_put(&query->cells, &cell, sizeof cell)
+               : QRES_OK;
 }
 
-/* Holds the header row of a file back until its first row comes. */
-static int write_csv(void *context, const void *bytes, size_t size) {
-    struct archive_query *query = context;
-
-    if (!query->is_past_header) {
-        const char *end = memchr(bytes, '\n', size);
-        size_t header =
-            end == NULL ? size : (size_t)(end - (const char *)bytes) + 1;
-
-        if (qres_buffer_put(&query->file_header, bytes, header) != QRES_OK) {
-            return QRES_E_MEMORY;
-        }
-        bytes = (const char *)bytes + header;
-        size -= header;
-        query->is_past_header = end != NULL;
-    }
-    if (size == 0) {
-        return QRES_OK;
-    }
-    if (!query->has_rows) {
-        query->has_rows = true;
-        (void)write_header(query); /* the next write returns its error */
-    }
-    return write_output(query, bytes, size);
-}
-
-/* ---- one file ----------------------------------------------------------- */
-
-static void on_failure(void *context, const struct qres_failure *what) {
-    struct archive_query *query = context;
-
-    (void)snprintf(query->option_error, sizeof query->option_error, "%s",
-                   what->reason);
-}
-
-/* The path is left out: an HTTP client knows no files. */
-static void note_misfit(struct archive_query *query, const char *path,
-                        const struct qres_error *error) {
-    size_t size = strlen(path);
-    bool has_path = strncmp(error->text, path, size) == 0 &&
-                    strncmp(error->text + size, ": ", 2) == 0;
-
-    (void)snprintf(query->parameter_error, sizeof query->parameter_error, "%s",
-                   error->text + (has_path ? size + 2 : 0));
-}
-
-static int discard(void *context, const void *bytes, size_t size) {
-    (void)context;
-    (void)bytes;
-    (void)size;
-    return QRES_OK;
-}
-
-/* Whether the reader would select rows by numbers that only look like times. */
-static bool selects_by_counter(const struct qres_selection *selection,
-                               struct qres_file *file) {
-    struct qres_counts counts = {0};
-    const struct qres_selection probe = {.start = selection->start,
-                                         .stop = selection->stop,
-                                         .columns = "0",
-                                         .end_row = 1,
-                                         .counts = &counts};
-
-    if (probe.start == NULL && probe.stop == NULL) {
-        return false;
-    }
-    (void)qres_file_export(file, &probe, QRES_CSV, discard, NULL, NULL);
-    return counts.time_format[0] != '\0' &&
-           (qres_moment_parts(counts.time_format) & QRES_MOMENT_EPOCH) != 0 &&
-           !row_time_is_named(
-               (struct qres_cell){(const uint8_t *)counts.time_name,
-                                  strlen(counts.time_name)},
-               counts.time_format);
-}
-
-/* No file and no error if it has no rows yet, or retention has deleted it. */
-static int open_file(struct archive_query *query, const char *path,
-                     struct qres_file **file, struct qres_error *error) {
-    struct qres_options options = {
-        .only_qres = 1, .failure = on_failure, .context = query};
-    int result = qres_open(file, path, &options, error);
-
-    if (result == QRES_OK && selects_by_counter(&query->selection, *file)) {
-        qres_file_close(*file);
-        *file = NULL;
-        options.time = "0"; /* where the recorder puts the timestamp */
-        result = qres_open(file, path, &options, error);
-    }
-    return result == QRES_E_FOUND ? QRES_OK : result;
-}
-
-static int export_file(struct archive_query *query, const char *path,
-                       struct qres_error *error) {
-    enum qres_form form = query->request.form;
-    struct qres_selection selection = query->selection;
-    struct qres_counts counts = {0};
-    struct qres_file *file = NULL;
-    int result = open_file(query, path, &file, error);
-
-    if (file == NULL) {
-        return result;
-    }
-    query->file_header.size = 0;
-    query->is_past_header = false;
-    query->has_rows = false;
-    selection.counts = &counts;
-    result = qres_file_export(file, &selection, form,
-                              form == QRES_CSV ? write_csv : write_output,
-                              query, error);
-    query->row_count += counts.rows;
-    qres_file_close(file);
-    return result;
-}
-
-/* ---- all files ---------------------------------------------------------- */
-
-/* Columns may exist on some days only, so one fitting day is enough. */
-static int export_days(struct archive_query *query) {
-    const struct archive_list *files = &query->files;
-    size_t misfits = 0;
+static int write_cells(struct archive_query *query, int64_t time_ns) {
+    const struct query_cell *cells = (const void *)query->cells.data;
+    size_t count = query->cells.size / sizeof *cells;
+    bool is_wanted = !query_columns_need_value(&query->columns);
     int result = QRES_OK;
 
-    for (size_t i = 0; i < files->count; i++) {
-        struct qres_error error = {0};
-        int of_file = export_file(query, files->paths[i], &error);
-
-        if (query->write_result != QRES_OK) {
-            return query->write_result;
-        }
-        if (of_file == QRES_E_ARG) {
-            note_misfit(query, files->paths[i], &error);
-            misfits++;
-        } else if (of_file != QRES_OK) {
-            result = result == QRES_OK ? of_file : result;
-            if (!query->request.on_damage(query->request.context, &error)) {
-                break;
-            }
-        }
+    for (size_t i = 0; i < count && !is_wanted; i++) {
+        is_wanted = query_columns_is_value(&query->columns, cells[i].column);
     }
-    return misfits != 0 && misfits == files->count ? QRES_E_ARG : result;
+    if (is_wanted) {
+        result = query_conditions_match(query, &is_wanted);
+    }
+    return result == QRES_OK && is_wanted
+               ? query_writer_row(&query->writer, time_ns, cells, count)
+               : result;
 }
 
-static int join_days(struct archive_query *query, const char *path,
-                     struct qres_error *error) {
-    const struct archive_list *files = &query->files;
-    const struct qres_plan plan = {.mode = QRES_REPLACE};
-    struct qres_appender *joined = NULL;
-    size_t misfits = 0;
-    int result = qres_appender_open(&joined, path, &plan, NULL, error);
-
-    for (size_t i = 0; i < files->count && result == QRES_OK; i++) {
-        struct qres_file *file = NULL;
-
-        result = open_file(query, files->paths[i], &file, error);
-        if (file != NULL) {
-            result = qres_appender_file(joined, file, &query->selection, error);
-        }
-        qres_file_close(file);
-        if (result == QRES_E_ARG) {
-            note_misfit(query, files->paths[i], error);
-            result = ++misfits < files->count ? QRES_OK : result;
-        }
-    }
-    if (result == QRES_OK) {
-        result = qres_appender_finish(joined, error);
-    }
-    qres_appender_close(joined);
-    return result;
-}
-
-/* An array has one header, so the days become one temporary table first. */
-static int export_joined(struct archive_query *query) {
-    const char *directory = getenv("TMPDIR");
-    struct qres_error error = {0};
-    char path[4096];
-    int result = QRES_E_IO;
-    int fd;
-
-    directory = directory != NULL && directory[0] != '\0' ? directory : "/tmp";
-    (void)snprintf(path, sizeof path, "%s/qres-query-XXXXXX", directory);
-    fd = mkstemp(path);
-    if (fd < 0) {
-        error.code = result;
-        (void)snprintf(error.text, sizeof error.text,
-                       "%.300s: cannot create a temporary file: %s; set TMPDIR "
-                       "to a writable directory",
-                       directory, strerror(errno));
-    } else {
-        (void)close(fd);
-        result = join_days(query, path, &error);
-        if (result == QRES_OK) {
-            query->selection = (struct qres_selection){0}; /* it was applied */
-            result = export_file(query, path, &error);
-        }
-        (void)unlink(path);
-    }
-    if (query->write_result != QRES_OK) {
-        return query->write_result;
-    }
-    if (result != QRES_OK && result != QRES_E_ARG) {
-        (void)query->request.on_damage(query->request.context, &error);
-    }
-    return result;
-}
-
-/* Without a day in the range, the latest one provides the header row. */
-static int list_files(struct archive_query *query, struct fault *fault) {
-    const struct query_request *request = &query->request;
-    const char *start = query->selection.start;
-    struct archive_list *files = &query->files;
-    char first[ARCHIVE_DAY_SIZE];
-    char last[ARCHIVE_DAY_SIZE];
+static int write_table_row(struct archive_query *query,
+                           const struct queued_row *row,
+                           struct qres_cell line) {
+    const struct day_file *file =
+        day_rows_file(&query->days, row->origin & ~DAY_ROW_TIMELESS);
     int result;
 
-    /* A time zone can put a row into the file of the next or previous day. */
-    if (start == NULL || !archive_day(start, -1, first)) {
-        memcpy(first, "0000-00-00", sizeof first);
+    if (file->is_prefix && query->request.form == QRES_CSV &&
+        !query->columns.is_selection && query->request.where_count == 0 &&
+        file->part == 0) {
+        return query_writer_line(&query->writer, line, file->column_count);
     }
-    if (request->to == NULL || !archive_day(request->to, 1, last)) {
-        memcpy(last, "9999-99-99", sizeof last);
+    result = begin_cells(query, &query->parts[file->part]);
+    if (result == QRES_OK) {
+        result = day_rows_cells(file, &query->columns, line, &query->cells);
     }
-    result = archive_list(files, request->state, request->stream, first, last,
-                          fault);
-    if (result == QRES_OK && files->count == 0) {
-        result = archive_list(files, request->state, request->stream,
-                              "0000-00-00", "9999-99-99", fault);
-        while (files->count > 1) {
-            free(files->paths[--files->count - 1]);
-            files->paths[files->count - 1] = files->paths[files->count];
+    return result == QRES_OK
+               ? write_cells(query, (row->origin & DAY_ROW_TIMELESS) != 0
+                                        ? INT64_MIN
+                                        : row->time_ns)
+               : result;
+}
+
+static int write_series_row(void *context, const struct series_row *row,
+                            struct fault *fault) {
+    const struct part_rows *rows = context;
+    struct archive_query *query = rows->query;
+    const struct query_part *part = &query->parts[rows->part];
+    int result = begin_cells(query, part);
+
+    if (result == QRES_OK) {
+        result = query_series_cells(query, part, row);
+    }
+    if (result == QRES_OK) {
+        result = write_cells(query, row->time_ns);
+    }
+    return fault_code(fault, result);
+}
+
+/* ---- the merge ---------------------------------------------------------- */
+
+static int load_table_rows(struct archive_query *query) {
+    const struct day_file *damaged;
+    struct qres_error error = {0};
+    int result = day_rows_load(&query->days, &query->columns, &query->queue,
+                               &damaged, query->fault);
+
+    if (result != QRES_OK || damaged == NULL) {
+        return result;
+    }
+    result = files_fail(damaged->path, &damaged->damage, &error);
+    return query_report_damage(query, &error) ? QRES_OK : result;
+}
+
+static int write_queued(struct archive_query *query,
+                        const struct queued_row *row, const uint8_t *bytes) {
+    const struct qres_cell text = {bytes, row->size};
+    struct part_rows rows = {query, row->origin};
+    int result = row->rank == 0 ? write_table_row(query, row, text)
+                                : series_record_read(text, 0, write_series_row,
+                                                     &rows, query->fault);
+
+    return result == QRES_OK ? row_queue_pop(&query->queue, query->fault)
+                             : fault_code(query->fault, result);
+}
+
+/* Writes all table rows and queued rows up to and including a time. */
+static int write_until(struct archive_query *query, int64_t time_ns) {
+    const struct day_rows *days = &query->days;
+    int result = QRES_OK;
+
+    while (result == QRES_OK) {
+        const uint8_t *bytes = NULL;
+        const struct queued_row *row = row_queue_peek(&query->queue, &bytes);
+        bool is_due = row != NULL && row->time_ns <= time_ns;
+
+        if (day_rows_has_more(days) && days->floor_ns <= time_ns &&
+            (!is_due || days->floor_ns < row->time_ns ||
+             (days->floor_ns == row->time_ns && row->rank != 0))) {
+            result = load_table_rows(query);
+        } else if (is_due) {
+            result = write_queued(query, row, bytes);
+        } else {
+            break;
         }
     }
     return result;
 }
 
-int archive_query_open(struct archive_query *query,
-                       const struct query_request *request,
-                       struct fault *fault) {
-    QRES_ASSERT(request->write != NULL && request->on_damage != NULL);
-    QRES_ASSERT(request->from == NULL || request->last_s == 0);
-    *query = (struct archive_query){.request = *request,
-                                    .selection = {.start = request->from,
-                                                  .stop = request->to,
-                                                  .columns = request->columns}};
-    if (!archive_is_name(request->stream)) {
-        return fault_set(fault, QRES_E_FOUND, "no such stream");
-    }
-    if (request->last_s != 0) {
-        query_time_since(request->state, request->stream, request->last_s,
-                         query->since);
-        query->selection.start = query->since;
-    }
-    return list_files(query, fault);
+static int merge_series_row(void *context, const struct series_row *row,
+                            struct fault *fault) {
+    const struct part_rows *rows = context;
+    int result = write_until(rows->query, row->time_ns);
+
+    return result == QRES_OK ? write_series_row(context, row, fault) : result;
 }
 
-int archive_query_run(struct archive_query *query) {
-    int result = query->request.form == QRES_NPY && query->files.count > 1
-                     ? export_joined(query)
-                     : export_days(query);
+static int queue_series_row(void *context, const struct series_row *row,
+                            struct fault *fault) {
+    const struct part_rows *rows = context;
+    struct qres_buffer *record = &rows->query->room;
+    struct series_record_writer writer = {0};
 
-    return result == QRES_OK && query->row_count == 0 ? write_header(query)
-                                                      : result;
+    record->size = 0;
+    if (series_record_put(&writer, record, row) != QRES_OK) {
+        return fault_code(fault, QRES_E_MEMORY);
+    }
+    return row_queue_add(&rows->query->queue,
+                         (struct queued_row){.time_ns = row->time_ns,
+                                             .rank = 1,
+                                             .origin = rows->part,
+                                             .size = (uint32_t)record->size},
+                         record->data, fault);
+}
+
+static int merge(struct archive_query *query) {
+    size_t end = query->part_count;
+    int result = QRES_OK;
+
+    while (end != 0 && !query->parts[end - 1].is_in_range) {
+        end--;
+    }
+    for (size_t i = 0; i < end && result == QRES_OK; i++) {
+        struct part_rows rows = {query, (uint32_t)i};
+
+        if (query->parts[i].is_in_range) {
+            result = query_series_read(
+                query, &query->parts[i],
+                i + 1 < end ? queue_series_row : merge_series_row, &rows);
+        }
+    }
+    return result == QRES_OK ? write_until(query, INT64_MAX) : result;
+}
+
+/* ---- the query ---------------------------------------------------------- */
+
+int archive_query_open(struct archive_query **query,
+                       const struct query_request *request,
+                       const char **parameter, struct fault *fault) {
+    QRES_ASSERT(request->write != NULL && request->on_damage != NULL);
+    QRES_ASSERT(request->from == NULL || request->last_s == 0);
+    *query = malloc(sizeof **query);
+    if (*query == NULL) {
+        return fault_code(fault, QRES_E_MEMORY);
+    }
+    **query = (struct archive_query){.request = *request,
+                                     .measurement_column = QUERY_NO_COLUMN,
+                                     .last_series_ns = INT64_MIN,
+                                     .fault = fault};
+    return query_plan(*query, parameter);
+}
+
+int archive_query_run(struct archive_query *query, struct query_counts *counts,
+                      struct fault *fault) {
+    struct query_writer *writer = &query->writer;
+    int result;
+
+    query->fault = fault;
+    query->is_running = true;
+    *writer = (struct query_writer){.columns = &query->columns,
+                                    .form = query->request.form,
+                                    .time_digits = query->time_digits,
+                                    .write = query->request.write,
+                                    .context = query->request.context,
+                                    .fault = fault};
+    result = query_writer_open(writer);
+    if (result == QRES_OK) {
+        result = merge(query);
+    }
+    if (result == QRES_OK &&
+        (query->damage_result == QRES_OK || writer->row_count != 0)) {
+        result = query_writer_finish(writer);
+    }
+    *counts =
+        (struct query_counts){writer->row_count, query->days.timeless_rows};
+    return result != QRES_OK ? result : query->damage_result;
+}
+
+bool archive_query_latest(const struct archive_query *query, char *out,
+                          size_t size) {
+    const struct query_cell cell = {
+        .is_time = true,
+        .value = {.type = SERIES_INTEGER, .integer = query->last_series_ns}};
+    char printed[BATCH_TEXT_SIZE];
+    struct query_latest latest;
+    struct qres_cell text;
+
+    query_time_latest(&latest, query->request.state, query->parts[0].stream);
+    text = (struct qres_cell){latest.text.data, latest.text.size};
+    if (query->last_series_ns != INT64_MIN &&
+        (latest.format[0] == '\0' ||
+         qres_moment_utc(&latest.moment) < query->last_series_ns)) {
+        text = (struct qres_cell){(const uint8_t *)printed,
+                                  query_cell_print(&cell, 0, printed)};
+    }
+    if (text.size != 0) {
+        (void)snprintf(out, size, "%.*s", (int)text.size,
+                       (const char *)text.text);
+    }
+    qres_buffer_free(&latest.text);
+    return text.size != 0;
+}
+
+static void free_part(struct query_part *part) {
+    time_zone_close(part->zone);
+    archive_list_free(&part->files);
+    name_table_free(&part->tags);
+    name_table_free(&part->fields);
+    qres_buffer_free(&part->types);
+    free(part->tag_columns);
+    free(part->field_columns);
 }
 
 void archive_query_close(struct archive_query *query) {
-    archive_list_free(&query->files);
-    qres_buffer_free(&query->header);
-    qres_buffer_free(&query->file_header);
+    if (query == NULL) {
+        return;
+    }
+    series_scan_close(query->scan);
+    name_table_free(&query->scan_fields);
+    query_writer_close(&query->writer);
+    row_queue_free(&query->queue);
+    day_rows_free(&query->days);
+    query_columns_free(&query->columns);
+    for (size_t i = 0; i < query->part_count; i++) {
+        free_part(&query->parts[i]);
+    }
+    qres_buffer_free(&query->cells);
+    qres_buffer_free(&query->texts);
+    qres_buffer_free(&query->room);
+    free(query->parts);
+    free(query);
 }

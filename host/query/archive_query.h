@@ -1,8 +1,10 @@
 /*
- * archive_query.h: reads the rows of a stream from its day files.
+ * archive_query.h: reads the rows of a stream as one table in time order.
  *
- * Module: query. `qres query` and the HTTP API both use it. It reads through
- * qres-files.h, so it includes the write-ahead log of a running recorder.
+ * Module: query. `qres query` and the HTTP API both use it. It merges the day
+ * files and the series of a stream, and of the measurements that its source
+ * fed, with the rows in the write-ahead log. Memory does not grow with the
+ * number of rows: those that must be sorted may go to a temporary file.
  */
 #ifndef QRES_ARCHIVE_QUERY_H
 #define QRES_ARCHIVE_QUERY_H
@@ -11,56 +13,59 @@
 #include "qres-files.h"
 #include "query_time.h"
 
+#define QUERY_WHERE_MAX 16
+
 /* Its strings must outlive the query. */
 struct query_request {
-    const char *state; /* directory */
-    const char *stream;
-    const char *from; /* from <= time < to; NULL: open */
+    const char *state;  /* directory */
+    const char *stream; /* see stream_name_resolve() */
+    const char *from;   /* from <= time < to; NULL: open */
     const char *to;
     int64_t last_s;      /* instead of `from`; see query_time_since(); or 0 */
     const char *columns; /* "temp,3"; NULL: all */
+    const char *const *where; /* [where_count] TAG=VALUE, all must match */
+    size_t where_count;
     enum qres_form form; /* QRES_CSV, QRES_JSONL or QRES_NPY */
+    const char *prefix;  /* of the parameters in messages: "--" or "" */
     /* Receives the output. Anything but 0 ends the query. */
     int (*write)(void *context, const void *bytes, size_t size);
-    /* A day file cannot be read. Returns whether to read the others. */
+    /* A file cannot be read. Returns whether to read the others. */
     bool (*on_damage)(void *context, const struct qres_error *error);
     void *context;
 };
 
-struct archive_query {
-    uint64_t row_count; /* that were written */
-    /* Why no file fits the request, naming options and naming parameters. */
-    char option_error[200];
-    char parameter_error[sizeof((struct qres_error *)0)->text];
-
-    /* The rest is private. */
-    struct query_request request;
-    struct qres_selection selection;
-    struct archive_list files;
-    char since[QUERY_TIME_SIZE];
-    struct qres_buffer header;      /* the header row that was written last */
-    struct qres_buffer file_header; /* that of the current file */
-    bool is_past_header;
-    bool has_rows;    /* of the current file */
-    int write_result; /* the first error */
+struct query_counts {
+    uint64_t rows; /* that were written */
+    /*
+     * A row without a readable timestamp has the time of the row before it in
+     * its file. The range left out so many of them.
+     */
+    uint64_t timeless_rows;
 };
 
+struct archive_query;
+
 /*
- * Finds the files to read. Returns 0, QRES_E_FOUND if there is no such stream,
+ * Finds the rows and the columns. Returns 0, QRES_E_FOUND if there is no such
+ * stream, QRES_E_ARG with the name of the invalid `parameter`, such as "from",
  * or another error. Close the query in any case.
  */
-int archive_query_open(struct archive_query *query,
+int archive_query_open(struct archive_query **query,
                        const struct query_request *request,
-                       struct fault *fault);
+                       const char **parameter, struct fault *fault);
 /*
- * Writes the rows, once. CSV has a header row at the start, even without rows,
- * and wherever the columns change. Days without the requested columns or times
- * are skipped.
+ * Writes the table, once. Rows of equal time are in the order of their day
+ * files, followed by series rows in the order of arrival.
  *
- * Returns 0, the error of `write`, QRES_E_ARG if every day was skipped, or the
+ * Returns 0, an error in `fault`, which may be that of `write`, or else the
  * first error that `on_damage` received.
  */
-int archive_query_run(struct archive_query *query);
+int archive_query_run(struct archive_query *query, struct query_counts *counts,
+                      struct fault *fault);
+/* The timestamp of the stream's latest row; false if it has none. */
+bool archive_query_latest(const struct archive_query *query, char *out,
+                          size_t size);
+/* Accepts NULL. */
 void archive_query_close(struct archive_query *query);
 
 #endif

@@ -1,5 +1,5 @@
 /*
- * query_time.c: time ranges that are relative to the present.
+ * query_time.c: the time range of a query.
  *
  * Module: query.
  */
@@ -10,15 +10,14 @@
 #include <string.h>
 
 #include "archive.h"
-#include "moment.h"
+#include "series_row.h"
 #include "wall_clock.h"
 
-#define DAY_S           86400
-#define LOCAL_TIME_SIZE 19 /* characters before the zone */
+#define EPOCH_DIGITS_MIN 9 /* shorter numbers are more likely years or dates */
 
 int64_t query_time_duration(const char *text) {
     static const char units[] = "smhd";
-    static const int seconds[] = {1, 60, 3600, DAY_S};
+    static const int64_t seconds[] = {1, 60, 3600, QUERY_DAY_S};
     char *end;
     long long count;
     const char *unit;
@@ -32,46 +31,99 @@ int64_t query_time_duration(const char *text) {
                : count * seconds[unit - units];
 }
 
-bool query_time_latest(const char *state, const char *stream,
-                       struct qres_buffer *text) {
+int64_t query_time_day(const char *path) {
+    const struct qres_cell day = {(const uint8_t *)strrchr(path, '/') + 1,
+                                  ARCHIVE_DAY_SIZE - 1};
+    int64_t time_us = 0;
+
+    (void)qres_moment_read_us("%Y-%m-%d", day, &time_us);
+    return time_us / 1000000;
+}
+
+void query_time_latest(struct query_latest *latest, const char *state,
+                       const char *stream) {
+    struct qres_buffer *text = &latest->text;
     struct archive_list list;
     struct fault fault = {0};
     char tomorrow[ARCHIVE_DAY_SIZE];
-    bool is_found = false;
 
-    archive_day_of(wall_clock_s() + DAY_S, tomorrow);
+    *latest = (struct query_latest){0};
+    archive_day_of(wall_clock_s() + QUERY_DAY_S, tomorrow);
     if (archive_list(&list, state, stream, "0000-00-00", tomorrow, &fault) !=
         QRES_OK) {
-        return false;
+        return;
     }
-    for (size_t i = list.count; i > 0 && !is_found; i--) {
-        is_found =
-            archive_last_time(list.paths[i - 1], text) && text->size != 0;
-    }
-    archive_list_free(&list);
-    return is_found;
-}
+    for (size_t i = list.count; i > 0 && text->size == 0; i--) {
+        struct query_clock clock;
 
-void query_time_since(const char *state, const char *stream, int64_t duration_s,
-                      char out[QUERY_TIME_SIZE]) {
-    struct qres_buffer latest = {0};
-    char formats[1][QRES_MOMENT_FORMAT_SIZE];
-    struct qres_moment moment = {.has_zone = true};
-    int64_t end_s;
-
-    if (query_time_latest(state, stream, &latest)) {
-        struct qres_cell cell = {latest.data, latest.size};
-
-        if (qres_moment_guess(cell, formats, 1) != 0 &&
-            (qres_moment_parts(formats[0]) & QRES_MOMENT_EPOCH) == 0) {
-            (void)qres_moment_read(formats[0], cell, &moment);
+        query_clock_start(&clock, NULL, query_time_day(list.paths[i - 1]));
+        if (archive_last_time(list.paths[i - 1], text) &&
+            query_clock_parse(&clock,
+                              (struct qres_cell){text->data, text->size},
+                              &latest->moment)) {
+            memcpy(latest->format, clock.format, sizeof latest->format);
         }
     }
-    end_s = moment.has_zone ? wall_clock_s() : moment.clock_ns / 1000000000;
-    (void)wall_clock_format(end_s - duration_s, WALL_CLOCK_SECOND, out,
-                            QUERY_TIME_SIZE);
-    if (!moment.has_zone) {
-        out[LOCAL_TIME_SIZE] = '\0';
+    archive_list_free(&list);
+}
+
+/* The unit follows from the magnitude, which is unambiguous from 1973 on. */
+static bool read_epoch(const char *text, struct qres_moment *moment) {
+    const struct qres_cell cell = {(const uint8_t *)text, strlen(text)};
+    size_t digits = strspn(text, "0123456789");
+    const char *format = digits <= 11   ? "%s"
+                         : digits <= 14 ? "%3s"
+                         : digits <= 17 ? "%6s"
+                                        : "%9s";
+
+    return (digits >= EPOCH_DIGITS_MIN || strcmp(text, "0") == 0) &&
+           qres_moment_read(format, cell, moment);
+}
+
+static bool read_like_stream(const char *text, const char *state,
+                             const char *stream, struct qres_moment *moment) {
+    const struct qres_cell cell = {(const uint8_t *)text, strlen(text)};
+    struct query_latest latest;
+    bool is_epoch;
+
+    query_time_latest(&latest, state, stream);
+    qres_buffer_free(&latest.text);
+    is_epoch = (qres_moment_parts(latest.format) & QRES_MOMENT_EPOCH) != 0;
+    return (is_epoch && read_epoch(text, moment)) ||
+           (latest.format[0] != '\0' &&
+            qres_moment_read(latest.format, cell, moment));
+}
+
+bool query_time_bound(struct query_bound *bound, const char *text,
+                      const char *state, const char *stream) {
+    const struct qres_cell cell = {(const uint8_t *)text, strlen(text)};
+    struct qres_moment moment;
+
+    if (!qres_moment_read_iso(cell, &moment) &&
+        !read_like_stream(text, state, stream, &moment) &&
+        !read_epoch(text, &moment)) {
+        return false;
     }
-    qres_buffer_free(&latest);
+    *bound = (struct query_bound){qres_moment_utc(&moment), moment.has_zone};
+    return true;
+}
+
+struct query_bound query_time_since(const char *state, const char *stream,
+                                    int64_t duration_s) {
+    struct query_latest latest = {0};
+    bool has_zone;
+    int64_t start_s;
+
+    if (stream != NULL) {
+        query_time_latest(&latest, state, stream);
+        qres_buffer_free(&latest.text);
+    }
+    has_zone = latest.format[0] == '\0' || latest.moment.has_zone;
+    start_s =
+        (has_zone ? wall_clock_s() : series_seconds(latest.moment.clock_ns)) -
+        duration_s;
+    return (struct query_bound){start_s < INT64_MIN / SERIES_SECOND_NS
+                                    ? INT64_MIN
+                                    : start_s * SERIES_SECOND_NS,
+                                has_zone};
 }

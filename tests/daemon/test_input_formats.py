@@ -149,7 +149,7 @@ def numeric_columns_accept_json_strings(node):
     for day in (3, 4):
         row = {"time": f"2026-01-0{day}T00:00:00Z", "temp": "22.5", "id": "7"}
         assert node.record(json_lines([row])) == 0
-        assert recorded(node, "x")[-1] == row | {"temp": 22.5}
+        assert recorded(node, "x")[-1] == row | {"temp": 22.5, "battery": None}
 
 
 def rows_go_to_a_file_that_keeps_their_types(node):

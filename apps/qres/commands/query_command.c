@@ -13,6 +13,7 @@
 #include "interrupt.h"
 #include "options.h"
 #include "state_folder.h"
+#include "stream_name.h"
 
 struct query_output {
     struct output to;
@@ -32,20 +33,32 @@ static bool on_damage(void *context, const struct qres_error *error) {
     return true;
 }
 
-static void say_none(const char *state, const char *stream) {
-    struct qres_buffer latest = {0};
+static void say_counts(const struct archive_query *query,
+                       const struct query_counts *counts,
+                       const struct options *options) {
+    const char *stream = options->operands[0];
+    const char *none = options->where_count != 0
+                           ? "no rows in this time range match --where"
+                           : "no rows in this time range";
+    char latest[80];
 
-    if (query_time_latest(state, stream, &latest)) {
-        say("%s: no rows in this time range; the latest row is from %.*s",
-            stream, (int)latest.size, (const char *)latest.data);
-    } else {
-        say("%s: no rows in this time range", stream);
+    if (counts->timeless_rows != 0) {
+        say("%s: left out %llu row(s) without a readable timestamp; a query "
+            "without a time range prints them",
+            stream, (unsigned long long)counts->timeless_rows);
     }
-    qres_buffer_free(&latest);
+    if (counts->rows != 0) {
+        return;
+    }
+    if (archive_query_latest(query, latest, sizeof latest)) {
+        say("%s: %s; the latest row is from %s", stream, none, latest);
+    } else {
+        say("%s: %s", stream, none);
+    }
 }
 
 static int is_stream(const struct dirent *entry) {
-    return archive_is_name(entry->d_name);
+    return stream_name_is_stored(entry->d_name);
 }
 
 static enum exit_code list_streams(const char *state) {
@@ -60,7 +73,10 @@ static enum exit_code list_streams(const char *state) {
             state);
     }
     for (int i = 0; i < count; i++) {
-        (void)puts(streams[i]->d_name);
+        char name[STREAM_NAME_SIZE];
+
+        stream_name_show(streams[i]->d_name, name);
+        (void)puts(name);
         free(streams[i]);
     }
     free(streams);
@@ -102,21 +118,21 @@ static int open_output(struct query_output *output,
 }
 
 /* An output file gets its name only if it is complete. */
-static enum exit_code print_rows(struct archive_query *query,
-                                 struct query_output *output,
-                                 const struct options *options,
-                                 const char *state) {
-    const char *stream = options->operands[0];
+static enum exit_code print_table(struct archive_query *query,
+                                  struct query_output *output,
+                                  const struct options *options) {
+    struct query_counts counts = {0};
+    struct fault fault = {0};
     int result = open_output(output, options);
 
     if (result == QRES_OK) {
-        result = archive_query_run(query);
+        result = archive_query_run(query, &counts, &fault);
     }
-    if (result == QRES_E_ARG && output->fault.result == QRES_OK) {
-        say("%s: %s (QRES_E_ARG)", stream, query->option_error);
+    if (fault.result != QRES_OK && output->fault.result == QRES_OK) {
+        (void)fault_say(&fault, options->operands[0]);
     }
-    if (result == QRES_OK && query->row_count == 0 && !options->quiet) {
-        say_none(state, stream);
+    if (result == QRES_OK && !options->quiet) {
+        say_counts(query, &counts, options);
     }
     if (output->fault.result == QRES_OK &&
         (result == QRES_OK || options->output == NULL)) {
@@ -139,13 +155,17 @@ static enum exit_code query_stream(const struct options *options,
         .last_s =
             options->last == NULL ? 0 : query_time_duration(options->last),
         .columns = options->columns,
+        .where = options->where,
+        .where_count = options->where_count,
+        .prefix = "--",
         .form = choice_of_form(options),
         .write = write_rows,
         .on_damage = on_damage,
         .context = &output};
-    struct archive_query query;
+    struct archive_query *query = NULL;
+    const char *parameter = NULL;
     struct fault fault = {0};
-    int result = archive_query_open(&query, &request, &fault);
+    int result = archive_query_open(&query, &request, &parameter, &fault);
     enum exit_code code;
 
     if (result == QRES_E_FOUND) {
@@ -153,9 +173,9 @@ static enum exit_code query_stream(const struct options *options,
         (void)fault_set(&fault, result,
                         "no such stream; `qres query` lists the streams");
     }
-    code = result == QRES_OK ? print_rows(&query, &output, options, state)
+    code = result == QRES_OK ? print_table(query, &output, options)
                              : fault_say(&fault, request.stream);
-    archive_query_close(&query);
+    archive_query_close(query);
     return code;
 }
 

@@ -495,6 +495,11 @@ int printer_open(struct printer *printer, const struct print_job *job,
                            qres_result_text(result));
 }
 
+int printer_begin_typed(struct printer *printer) {
+    QRES_ASSERT(printer->source.kind != SOURCE_CSV);
+    return begin_export(printer);
+}
+
 int print_rows(const struct print_job *job, struct qres_counts *counts,
                struct fault *fault) {
     struct printer printer;

@@ -78,6 +78,8 @@ int print_rows(const struct print_job *job, struct qres_counts *counts,
  */
 int printer_open(struct printer *printer, const struct print_job *job,
                  struct qres_counts *counts, struct fault *fault);
+/* With a format, a typed table needs this before its first row group. */
+int printer_begin_typed(struct printer *printer);
 /* *more becomes false when there was no group left. */
 int printer_next(struct printer *printer, bool *more, struct fault *fault);
 void printer_close(struct printer *printer);

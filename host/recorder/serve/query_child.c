@@ -16,12 +16,18 @@
 
 #define PIECE_SIZE 65536
 
-static int print_rows(void *context, const void *bytes, size_t size) {
-    bool *is_begun = context;
+/* The client gets either rows or one refusal. */
+struct answer {
+    bool is_begun;
+    bool is_refused;
+};
 
-    if (!*is_begun) {
+static int send_rows(void *context, const void *bytes, size_t size) {
+    struct answer *answer = context;
+
+    if (!answer->is_begun) {
         (void)putchar('y');
-        *is_begun = true;
+        answer->is_begun = true;
     }
     return fwrite(bytes, 1, size, stdout) == size ? QRES_OK : QRES_E_IO;
 }
@@ -35,44 +41,84 @@ static void refuse(const char *code, const char *reason) {
  * other days are sent and the response ends without its last chunk.
  */
 static bool on_damage(void *context, const struct qres_error *error) {
-    const bool *is_begun = context;
+    struct answer *answer = context;
 
-    if (!*is_begun) {
+    if (!answer->is_begun && !answer->is_refused) {
         refuse("damaged", error->text);
+        answer->is_refused = true;
     }
-    return *is_begun;
+    return answer->is_begun;
+}
+
+static const char *value_of(const char *word, const char *name) {
+    return strncmp(word, name, strlen(name)) == 0 ? word + strlen(name) : NULL;
+}
+
+bool rows_parameter(struct query_request *request, const char *word,
+                    const char *where[QUERY_WHERE_MAX]) {
+    const char *value;
+
+    if ((value = value_of(word, "from=")) != NULL) {
+        request->from = value[0] != '\0' ? value : NULL;
+    } else if ((value = value_of(word, "to=")) != NULL) {
+        request->to = value[0] != '\0' ? value : NULL;
+    } else if ((value = value_of(word, "columns=")) != NULL) {
+        request->columns = value[0] != '\0' ? value : NULL;
+    } else if ((value = value_of(word, "where=")) != NULL &&
+               request->where_count < QUERY_WHERE_MAX) {
+        where[request->where_count++] = value;
+        request->where = where;
+    } else if (strcmp(word, "form=csv") == 0) {
+        request->form = QRES_CSV;
+    } else if (strcmp(word, "form=jsonl") == 0) {
+        request->form = QRES_JSONL;
+    } else {
+        return false;
+    }
+    return true;
+}
+
+static const char *error_code(int result, const char *parameter) {
+    if (result != QRES_E_ARG) {
+        return result == QRES_E_FOUND ? "stream" : "damaged";
+    }
+    return strcmp(parameter, "columns") == 0 ? "column"
+           : strcmp(parameter, "where") == 0 ? "query"
+                                             : "time";
 }
 
 int rows_print(char **words) {
     static char piece[PIECE_SIZE];
-    bool is_begun = false;
-    const struct query_request request = {
-        .state = words[0],
-        .stream = words[1],
-        .from = words[2][0] == '\0' ? NULL : words[2],
-        .to = words[3][0] == '\0' ? NULL : words[3],
-        .form = strcmp(words[4], "jsonl") == 0 ? QRES_JSONL : QRES_CSV,
-        .write = print_rows,
-        .on_damage = on_damage,
-        .context = &is_begun};
-    struct archive_query query;
+    struct answer answer = {0};
+    struct query_request request = {.state = words[0],
+                                    .stream = words[1],
+                                    .form = QRES_CSV,
+                                    .prefix = "",
+                                    .write = send_rows,
+                                    .on_damage = on_damage,
+                                    .context = &answer};
+    const char *where[QUERY_WHERE_MAX];
+    struct archive_query *query = NULL;
+    const char *parameter = "";
+    struct query_counts counts;
     struct fault fault = {0};
     int result;
 
     (void)signal(SIGPIPE, SIG_DFL); /* the client may be gone */
     (void)setvbuf(stdout, piece, _IOFBF, sizeof piece);
-    result = archive_query_open(&query, &request, &fault);
-    if (result != QRES_OK) {
-        refuse(result == QRES_E_FOUND ? "stream" : "damaged", fault.reason);
-    } else {
-        result = archive_query_run(&query);
-        if (result == QRES_E_ARG) {
-            refuse("time", query.parameter_error);
-        } else if (result == QRES_OK) {
-            result = print_rows(&is_begun, "", 0);
-        }
+    for (size_t i = 2; words[i] != NULL; i++) {
+        (void)rows_parameter(&request, words[i], where); /* checked before */
     }
-    archive_query_close(&query);
+    result = archive_query_open(&query, &request, &parameter, &fault);
+    if (result == QRES_OK) {
+        result = archive_query_run(query, &counts, &fault);
+    }
+    if (result == QRES_OK) {
+        result = send_rows(&answer, "", 0);
+    } else if (!answer.is_begun && !answer.is_refused) {
+        refuse(error_code(result, parameter), fault.reason);
+    }
+    archive_query_close(query);
     return fflush(stdout) != 0 || result != QRES_OK;
 }
 

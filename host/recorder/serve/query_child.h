@@ -7,7 +7,16 @@
 #ifndef QRESD_QUERY_CHILD_H
 #define QRESD_QUERY_CHILD_H
 
-#define ROWS_OPTION "--rows" /* STATE STREAM FROM TO FORM; "": an open end */
+#include "archive_query.h"
+
+#define ROWS_OPTION "--rows" /* STATE STREAM [NAME=VALUE...] */
+
+/*
+ * Applies a query parameter, and returns false if it is invalid. `where` keeps
+ * the conditions of the request.
+ */
+bool rows_parameter(struct query_request *request, const char *word,
+                    const char *where[QUERY_WHERE_MAX]);
 
 /*
  * Prints 'y' and the rows, or 'n', the API's error code, a space and the

@@ -9,6 +9,7 @@
 
 #include "own_program.h"
 #include "query_child.h"
+#include "stream_name.h"
 #include "web_parts.h"
 
 #define READERS_MOST 4 /* processes at a time */
@@ -186,56 +187,21 @@ static int start(struct reader *reader, char **words) {
     return result;
 }
 
-/* Words of a command line may be changed by who gets them. */
-static char *copy(char **at, const char *text) {
-    char *made = *at;
-    size_t size = strlen(text) + 1;
-
-    memcpy(made, text, size);
-    *at += size;
-    return made;
-}
-
-/* from=, to= and form= behind the path; false: there is another word. */
-static bool take_words(const struct http_request *request, const char **from,
-                       const char **to, const char **form) {
-    static const char *const names[] = {"from=", "to=", "form="};
-    const char **const values[] = {from, to, form};
-
-    for (unsigned i = 0; i < request->word_count; i++) {
-        unsigned known = 0;
-
-        while (known < 3 && strncmp(request->words[i], names[known],
-                                    strlen(names[known])) != 0) {
-            known++;
-        }
-        if (known == 3) {
-            return false;
-        }
-        *values[known] = request->words[i] + strlen(names[known]);
-    }
-    return strcmp(*form, "csv") == 0 || strcmp(*form, "jsonl") == 0;
-}
-
-/* Runs `option` STATE NAME and up to three `arguments`, which NULL ends. */
+/* Runs `option` STATE STREAM and the `arguments`, which NULL ends. */
 static void run_query(struct web *web, char *option, const char *name,
                       const char *const *arguments, const char *type,
                       struct http_exchange *exchange) {
     char program[OWN_PROGRAM_SIZE];
-    char text[4096 + 2048]; /* a path, and the words of a request */
-    char *at = text;
-    char *words[] = {program, option, NULL, NULL, NULL, NULL, NULL, NULL};
+    char stream[STREAM_NAME_SIZE];
+    const char *words[HTTP_WORDS_MOST + 5] = {
+        program, option, web->config.status->state, stream};
+    /* libuv does not change the words, although its type allows it. */
+    char *command[sizeof words / sizeof words[0]];
     struct reader *reader;
 
-    if (!archive_is_name(name)) {
+    if (!stream_name_resolve(name, stream)) {
         http_refuse(exchange, 404, "stream",
                     "no such stream; GET /api/v1/streams lists them");
-        return;
-    }
-    if (strlen(web->config.status->state) >= 4096) {
-        http_refuse(exchange, 500, "damaged",
-                    "the path of the state directory exceeds 4095 bytes; start "
-                    "qresd with a shorter --state");
         return;
     }
     reader = web->readers == READERS_MOST || own_program(program) != 0
@@ -251,12 +217,11 @@ static void run_query(struct web *web, char *option, const char *name,
     reader->exchange = exchange;
     reader->type = type;
     web->readers++;
-    words[2] = copy(&at, web->config.status->state);
-    words[3] = copy(&at, name);
     for (size_t i = 0; arguments[i] != NULL; i++) {
-        words[4 + i] = copy(&at, arguments[i]);
+        words[4 + i] = arguments[i];
     }
-    if (start(reader, words) != 0) {
+    memcpy((void *)command, (const void *)words, sizeof command);
+    if (start(reader, command) != 0) {
         http_refuse(exchange, 503, "busy",
                     "cannot start the query process; retry later");
         return;
@@ -269,16 +234,22 @@ static void run_query(struct web *web, char *option, const char *name,
 void web_rows(struct web *web, const struct http_request *request,
               const char *name, struct http_exchange *exchange) {
     static char option[] = ROWS_OPTION;
-    const char *arguments[] = {"", "", "csv", NULL};
+    const char *arguments[HTTP_WORDS_MOST + 1] = {NULL};
+    const char *where[QUERY_WHERE_MAX];
+    struct query_request query = {.form = QRES_CSV};
 
-    if (!take_words(request, &arguments[0], &arguments[1], &arguments[2])) {
-        http_refuse(exchange, 400, "word",
-                    "invalid query parameter: expected from=TIME, to=TIME, "
-                    "form=csv or form=jsonl");
-        return;
+    for (unsigned i = 0; i < request->word_count; i++) {
+        arguments[i] = request->words[i];
+        if (!rows_parameter(&query, arguments[i], where)) {
+            http_refuse(exchange, 400, "word",
+                        "invalid query parameter: expected from=TIME, to=TIME, "
+                        "columns=A,B, form=csv, form=jsonl, or at most 16 "
+                        "times where=TAG=VALUE");
+            return;
+        }
     }
     run_query(web, option, name, arguments,
-              arguments[2][0] == 'c' ? "text/csv" : "application/x-ndjson",
+              query.form == QRES_CSV ? "text/csv" : "application/x-ndjson",
               exchange);
 }
 

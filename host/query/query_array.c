@@ -1,0 +1,310 @@
+/*
+ * query_array.c: writes the rows of a query as a NumPy array.
+ *
+ * Module: query.
+ */
+#include "query_array.h"
+
+#include <errno.h>
+#include <stdlib.h>
+
+#include "format_table.h"
+#include "number_text.h"
+#include "query_clock.h"
+#include "row_queue.h"
+
+#define BATCH_CELL_COUNT ((size_t)1 << 17)
+
+/* A value in the temporary file. */
+struct array_cell {
+    uint32_t row; /* in its batch */
+    uint32_t position;
+    int64_t bits; /* of a value of the column's kind */
+};
+
+struct query_array {
+    const struct query_columns *columns;
+    struct fault *fault;
+    struct qres_field *fields;  /* [output_count] */
+    struct qres_logical *types; /* [output_count] */
+    struct output file;         /* each batch: its size, then its cells */
+    struct qres_buffer cells;   /* struct array_cell, of the current batch */
+    uint32_t batch_rows;        /* of each but the last */
+    uint64_t row_count;
+    struct query_clock clock; /* for timestamps in other columns than 0 */
+    struct batch_columns batch;
+};
+
+/* Strings are omitted, or become NaN where a column also has numbers. */
+static void choose_type(unsigned types, struct qres_field *field,
+                        struct qres_logical *logical) {
+    const unsigned no_number = 1u << SERIES_NULL | 1u << SERIES_STRING;
+
+    switch (types & ~no_number) {
+    case 0:
+        field->kind = (types & 1u << SERIES_STRING) != 0 ? QRES_TEXT : QRES_F64;
+        break;
+    case QUERY_TIME_TYPE:
+        field->kind = QRES_TIME;
+        break;
+    case 1u << SERIES_BOOLEAN:
+        field->kind = QRES_U8;
+        logical->type = QRES_LOGICAL_BOOLEAN;
+        break;
+    case 1u << SERIES_INTEGER:
+    case 1u << SERIES_INTEGER | 1u << SERIES_BOOLEAN:
+        field->kind = QRES_I64;
+        break;
+    case 1u << SERIES_UNSIGNED:
+        field->kind = QRES_U64;
+        break;
+    default:
+        field->kind = QRES_F64;
+        break;
+    }
+}
+
+int query_array_open(struct query_array **array,
+                     const struct query_columns *columns, struct fault *fault) {
+    struct query_array *made = calloc(1, sizeof *made);
+    uint32_t count = columns->output_count;
+
+    *array = made;
+    if (made == NULL) {
+        return fault_code(fault, QRES_E_MEMORY);
+    }
+    made->columns = columns;
+    made->fault = fault;
+    made->file.fd = -1;
+    made->batch_rows = (uint32_t)(BATCH_CELL_COUNT / count + 1);
+    made->fields = calloc(count, sizeof *made->fields);
+    made->types = calloc(count, sizeof *made->types);
+    if (made->fields == NULL || made->types == NULL) {
+        return fault_code(fault, QRES_E_MEMORY);
+    }
+    for (uint32_t i = 0; i < count; i++) {
+        const struct query_column *column = &columns->of[columns->output[i]];
+
+        made->fields[i].name = (const char *)column->title.data;
+        choose_type(column->types, &made->fields[i], &made->types[i]);
+    }
+    return row_queue_scratch(&made->file, fault);
+}
+
+/* ---- collecting the values ---------------------------------------------- */
+
+static int64_t bits_of(double real) {
+    int64_t bits;
+
+    memcpy(&bits, &real, sizeof bits);
+    return bits;
+}
+
+static bool convert_stored(struct query_array *array,
+                           const struct query_cell *cell, uint64_t kind,
+                           int64_t *bits) {
+    struct qres_number_text figure;
+    struct qres_moment moment;
+    char number[QRES_SHAPE_CELL_MAX];
+    char *end;
+
+    if (kind == QRES_TIME) {
+        if (!query_clock_parse(&array->clock, cell->value.text, &moment)) {
+            return false;
+        }
+        *bits = qres_moment_utc(&moment);
+        return true;
+    }
+    if (!qres_number_text_read(&figure, cell->value.text,
+                               cell->format->meaning.comma, number)) {
+        return false;
+    }
+    if (kind == QRES_F64) {
+        *bits = bits_of(strtod(number, NULL));
+        return true;
+    }
+    errno = 0;
+    *bits = strtoll(number, &end, 10);
+    return errno == 0 && *end == '\0' &&
+           (kind == QRES_I64 || (kind == QRES_U64 && *bits >= 0));
+}
+
+static bool convert_typed(const struct series_value *value, uint64_t kind,
+                          int64_t *bits) {
+    if (value->type == SERIES_STRING || kind == QRES_TIME) {
+        return false;
+    }
+    if (kind != QRES_F64) {
+        *bits = value->integer;
+        return value->type != SERIES_FLOAT;
+    }
+    *bits = bits_of(value->type == SERIES_FLOAT      ? value->real
+                    : value->type == SERIES_UNSIGNED ? (double)value->natural
+                                                     : (double)value->integer);
+    return true;
+}
+
+static int save_batch(struct query_array *array) {
+    size_t size = array->cells.size;
+    int result = output_write(&array->file, &size, sizeof size, array->fault);
+
+    array->cells.size = 0;
+    return result == QRES_OK ? output_write(&array->file, array->cells.data,
+                                            size, array->fault)
+                             : result;
+}
+
+int query_array_add(struct query_array *array, int64_t time_ns,
+                    const struct query_cell *cells, size_t count) {
+    struct array_cell saved = {
+        .row = (uint32_t)(array->row_count % array->batch_rows)};
+
+    array->clock.day_s = series_seconds(time_ns);
+    for (size_t i = 0; i < count; i++) {
+        const struct query_cell *cell = &cells[i];
+        uint64_t kind;
+        bool is_present;
+
+        saved.position = array->columns->of[cell->column].position;
+        if (saved.position == QUERY_NO_COLUMN ||
+            array->fields[saved.position].kind == QRES_TEXT) {
+            continue;
+        }
+        kind = array->fields[saved.position].kind;
+        saved.bits = time_ns;
+        is_present = cell->column == 0 ||
+                     (cell->format != NULL
+                          ? convert_stored(array, cell, kind, &saved.bits)
+                          : convert_typed(&cell->value, kind, &saved.bits));
+        /* Nanoseconds cannot represent the years before 1678 or after 2261. */
+        if (is_present &&
+            (kind != QRES_TIME || qres_abs64(saved.bits) < INT64_MAX - 1) &&
+            qres_buffer_put(&array->cells, &saved, sizeof saved) != QRES_OK) {
+            return fault_code(array->fault, QRES_E_MEMORY);
+        }
+    }
+    array->row_count++;
+    return saved.row + 1 == array->batch_rows ? save_batch(array) : QRES_OK;
+}
+
+/* ---- writing the array -------------------------------------------------- */
+
+static int pad_column(struct batch_column *column, size_t row_count) {
+    static const struct batch_value null = {.form = BATCH_NULL};
+    int result = QRES_OK;
+
+    while (result == QRES_OK && batch_column_rows(column) < row_count) {
+        result = batch_column_put(column, &null);
+    }
+    return result;
+}
+
+static int fill_batch(struct query_array *array, size_t row_count) {
+    const struct array_cell *cells = (const void *)array->cells.data;
+    struct batch_columns *batch = &array->batch;
+    int result =
+        batch_columns_reset(batch, array->fields, array->columns->output_count);
+
+    for (size_t i = 0;
+         result == QRES_OK && i < array->cells.size / sizeof *cells; i++) {
+        struct batch_column *column = &batch->of[cells[i].position];
+        struct batch_value value = {.form = BATCH_INTEGER,
+                                    .integer = cells[i].bits};
+
+        if (column->kind == QRES_F64) {
+            value.form = BATCH_REAL;
+            memcpy(&value.real, &cells[i].bits, sizeof value.real);
+        } else if (column->kind == QRES_U64 && value.integer < 0) {
+            value.form = BATCH_LARGE;
+        }
+        result = pad_column(column, cells[i].row);
+        result = result == QRES_OK ? batch_column_put(column, &value) : result;
+    }
+    for (uint32_t i = 0; result == QRES_OK && i < batch->count; i++) {
+        result = pad_column(&batch->of[i], row_count);
+    }
+    return result == QRES_OK ? batch_columns_lend(batch, row_count) : result;
+}
+
+static int read_saved(struct query_array *array, uint64_t *offset, void *out,
+                      size_t size) {
+    struct input file;
+    size_t got = 0;
+    int result = output_reread(&array->file, &file, array->fault);
+
+    if (result == QRES_OK && size != 0) {
+        result = input_read_at(&file, *offset, out, size, &got, array->fault);
+    }
+    *offset += got;
+    return result == QRES_OK && got != size ? QRES_E_IO : result;
+}
+
+static int pass_batches(struct query_array *array, struct format_writer *writer,
+                        int (*take)(struct format_writer *writer,
+                                    const struct qres_batch *batch)) {
+    uint64_t offset = 0;
+    int result = QRES_OK;
+
+    for (uint64_t left = array->row_count; left != 0 && result == QRES_OK;) {
+        struct qres_batch batch = {
+            .row_count = left < array->batch_rows ? left : array->batch_rows};
+        size_t size = 0;
+
+        array->cells.size = 0;
+        result = read_saved(array, &offset, &size, sizeof size);
+        if (result == QRES_OK) {
+            result = qres_buffer_put(&array->cells, NULL, size);
+        }
+        if (result == QRES_OK) {
+            result = read_saved(array, &offset, array->cells.data, size);
+        }
+        if (result == QRES_OK) {
+            result = fill_batch(array, (size_t)batch.row_count);
+        }
+        batch.cells = array->batch.cells;
+        result = result == QRES_OK ? take(writer, &batch) : result;
+        left -= batch.row_count;
+    }
+    return result;
+}
+
+int query_array_write(struct query_array *array, output_sink *write,
+                      void *context) {
+    struct qres_counts counts = {0};
+    struct output out;
+    struct format_writer writer = {.format = &npy_format,
+                                   .fields = array->fields,
+                                   .types = array->types,
+                                   .count = array->columns->output_count,
+                                   .out = &out,
+                                   .counts = &counts,
+                                   .fault = array->fault};
+    int result = output_call(&out, write, context, array->fault);
+
+    if (result == QRES_OK) {
+        result = save_batch(array);
+    }
+    if (result == QRES_OK) {
+        result = pass_batches(array, &writer, npy_format.survey);
+    }
+    if (result == QRES_OK) {
+        result = npy_format.begin(&writer);
+    }
+    if (result == QRES_OK) {
+        result = pass_batches(array, &writer, npy_format.write);
+    }
+    format_close(&writer);
+    return output_finish(&out, fault_code(array->fault, result), array->fault);
+}
+
+void query_array_close(struct query_array *array) {
+    if (array == NULL) {
+        return;
+    }
+    output_close(&array->file);
+    batch_columns_free(&array->batch);
+    qres_buffer_free(&array->cells);
+    free(array->fields);
+    free(array->types);
+    free(array);
+}

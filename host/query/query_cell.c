@@ -1,0 +1,136 @@
+/*
+ * query_cell.c: formats typed cells, and interprets stored ones.
+ *
+ * Module: query.
+ */
+#include "query_cell.h"
+
+#include <math.h>
+#include <stdio.h>
+
+#include "number_text.h"
+#include "query_columns.h"
+
+size_t query_cell_print(const struct query_cell *cell, unsigned time_digits,
+                        char out[BATCH_TEXT_SIZE]) {
+    const struct series_value *value = &cell->value;
+    struct batch_type type = {.kind = QRES_I64};
+    struct batch_value typed = {.form = BATCH_INTEGER,
+                                .integer = value->integer};
+
+    QRES_ASSERT(value->type != SERIES_NULL && value->type != SERIES_STRING);
+    if (cell->is_time) {
+        type = (struct batch_type){.kind = QRES_TIME, .has_zone = true};
+    } else if (value->type == SERIES_BOOLEAN) {
+        return (size_t)snprintf(out, BATCH_TEXT_SIZE, "%s",
+                                value->integer != 0 ? "true" : "false");
+    } else if (value->type == SERIES_UNSIGNED) {
+        typed.form = BATCH_LARGE;
+    } else if (value->type == SERIES_FLOAT) {
+        /* Counters and Unix times that arrive as floats get no exponent. */
+        if (fabs(value->real) >= 1e15 && fabs(value->real) < 1e19 &&
+            value->real == floor(value->real)) {
+            return (size_t)snprintf(out, BATCH_TEXT_SIZE, "%.0f", value->real);
+        }
+        type.kind = QRES_F64;
+        typed = (struct batch_value){.form = BATCH_REAL, .real = value->real};
+    }
+    return batch_text_write(&type, &typed, time_digits, out);
+}
+
+static bool is_quoted(struct qres_cell text) {
+    return text.size >= 2 && text.text[0] == '"' &&
+           text.text[text.size - 1] == '"';
+}
+
+int query_cell_unquote(struct qres_cell *text, struct qres_buffer *room) {
+    size_t size = 0;
+
+    if (!is_quoted(*text)) {
+        return QRES_OK;
+    }
+    room->size = 0;
+    if (qres_buffer_put(room, NULL, text->size) != QRES_OK) {
+        return QRES_E_MEMORY;
+    }
+    for (size_t i = 1; i + 1 < text->size; i++) {
+        room->data[size++] = text->text[i];
+        i += text->text[i] == '"' && i + 2 < text->size &&
+             text->text[i + 1] == '"';
+    }
+    *text = (struct qres_cell){room->data, size};
+    return QRES_OK;
+}
+
+struct qres_cell query_cell_trim(struct qres_cell text) {
+    while (text.size != 0 && text.text[0] == ' ') {
+        text = (struct qres_cell){text.text + 1, text.size - 1};
+    }
+    while (text.size != 0 && text.text[text.size - 1] == ' ') {
+        text.size--;
+    }
+    return text;
+}
+
+static bool is_word(struct qres_cell text, const char *word) {
+    return series_compare_text(text, query_text(word)) == 0;
+}
+
+/* Tools such as nvidia-smi write [N/A] and [Not Supported]. */
+static bool is_bracketed_null(const struct qres_meaning *meaning,
+                              struct qres_cell text) {
+    struct qres_cell inner;
+
+    if (text.size < 3 || text.text[0] != '[' ||
+        text.text[text.size - 1] != ']') {
+        return false;
+    }
+    inner = (struct qres_cell){text.text + 1, text.size - 2};
+    return is_word(inner, "Not Supported") ||
+           qres_meaning_is_null(meaning, inner);
+}
+
+enum stored_kind query_cell_classify(const struct query_cell *cell,
+                                     char literal[QRES_SHAPE_CELL_MAX]) {
+    const struct qres_meaning *meaning = &cell->format->meaning;
+    struct qres_cell text = cell->value.text;
+    bool is_string = is_quoted(text);
+    struct qres_cell bare;
+
+    if (text.size == 0 || qres_meaning_is_null(meaning, text)) {
+        return STORED_NULL;
+    }
+    if (is_string && meaning->kind == QRES_MEANING_TEXT &&
+        (cell->format->quotes_strings || !meaning->mixed)) {
+        return STORED_STRING;
+    }
+    if (qres_meaning_number(meaning, text, literal)) {
+        return STORED_LITERAL;
+    }
+    bare = qres_number_text_bare(text);
+    if (!is_string && (is_word(bare, "true") || is_word(bare, "false"))) {
+        memcpy(literal, bare.text, bare.size);
+        literal[bare.size] = '\0';
+        return STORED_LITERAL;
+    }
+    return !is_string && is_bracketed_null(meaning, bare) ? STORED_NULL
+                                                          : STORED_STRING;
+}
+
+unsigned query_cell_types(const struct stored_format *format) {
+    const struct qres_meaning *meaning = &format->meaning;
+
+    switch (meaning->spelled_kind != 0 ? meaning->spelled_kind
+                                       : meaning->kind) {
+    case QRES_MEANING_EMPTY:
+        return 1u << SERIES_NULL;
+    case QRES_MEANING_INTEGER:
+        return 1u << SERIES_INTEGER;
+    case QRES_MEANING_REAL:
+        return 1u << SERIES_FLOAT;
+    case QRES_MEANING_TIME:
+        return QUERY_TIME_TYPE;
+    default:
+        return 1u << (meaning->mixed ? SERIES_FLOAT : SERIES_STRING);
+    }
+}

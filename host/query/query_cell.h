@@ -1,0 +1,43 @@
+/*
+ * query_cell.h: one cell of a query's result, from a day file or a series.
+ *
+ * Module: query.
+ */
+#ifndef QRES_QUERY_CELL_H
+#define QRES_QUERY_CELL_H
+
+#include "batch_text.h"
+#include "meaning.h"
+#include "series_row.h"
+
+/* How a column of one day file is written. */
+struct stored_format {
+    struct qres_meaning meaning;
+    bool quotes_strings; /* see struct qres_dialect */
+};
+
+struct query_cell {
+    uint32_t column;
+    bool is_time; /* `value.integer` is in nanoseconds since 1970 */
+    /* If set, `value.text` is a cell of CSV, with any quotes. */
+    const struct stored_format *format;
+    struct series_value value;
+};
+
+/* Formats a number, Boolean or time as in CSV. Returns the size. */
+size_t query_cell_print(const struct query_cell *cell, unsigned time_digits,
+                        char out[BATCH_TEXT_SIZE]);
+/* A cell of CSV without its quotes. The result may point into `room`. */
+int query_cell_unquote(struct qres_cell *text, struct qres_buffer *room);
+/* Without the spaces around it. */
+struct qres_cell query_cell_trim(struct qres_cell text);
+
+enum stored_kind { STORED_NULL, STORED_LITERAL, STORED_STRING };
+
+/* What a stored cell is in JSON. `literal` receives a number or Boolean. */
+enum stored_kind query_cell_classify(const struct query_cell *cell,
+                                     char literal[QRES_SHAPE_CELL_MAX]);
+/* The types of a stored column in an array, as in struct query_column. */
+unsigned query_cell_types(const struct stored_format *format);
+
+#endif

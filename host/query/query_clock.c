@@ -1,0 +1,203 @@
+/*
+ * query_clock.c: parses the timestamps of table rows, each on its own.
+ *
+ * Module: query.
+ */
+#include "query_clock.h"
+
+#include <string.h>
+
+#include "series_row.h"
+
+#define GUESS_COUNT 4
+#define MINUTE_AT   14 /* in 2026-12-20T10:00:00 */
+#define FRACTION_AT 19
+
+void query_clock_start(struct query_clock *clock, const struct time_zone *zone,
+                       int64_t day_s) {
+    const int64_t limit_s = INT64_MAX / SERIES_SECOND_NS - 2 * QUERY_DAY_S;
+    int64_t start_s = day_s > limit_s    ? limit_s
+                      : day_s < -limit_s ? -limit_s
+                                         : day_s;
+
+    *clock = (struct query_clock){
+        .zone = zone,
+        .day_s = day_s,
+        .previous = {start_s * SERIES_SECOND_NS, start_s * SERIES_SECOND_NS}};
+}
+
+/* ---- within the hour of the last timestamp ------------------------------ */
+
+static bool is_digit(uint8_t byte) {
+    return (uint8_t)(byte - '0') <= 9;
+}
+
+/* Reads MM:SS.fff, and returns where the zone begins; 0 if it is not there. */
+static size_t read_minutes(struct qres_cell cell, int64_t *time_ns) {
+    const uint8_t *text;
+    int64_t unit = SERIES_SECOND_NS;
+    size_t at = FRACTION_AT;
+
+    if (cell.size < FRACTION_AT) {
+        return 0;
+    }
+    text = cell.text + MINUTE_AT;
+    if (text[0] < '0' || text[0] > '5' || !is_digit(text[1]) ||
+        text[2] != ':' || text[3] < '0' || text[3] > '5' ||
+        !is_digit(text[4])) {
+        return 0;
+    }
+    *time_ns = unit * (600 * (text[0] - '0') + 60 * (text[1] - '0') +
+                       10 * (text[3] - '0') + (text[4] - '0'));
+    if (at + 1 < cell.size && cell.text[at] == '.' &&
+        is_digit(cell.text[at + 1])) {
+        for (at++; at < cell.size && is_digit(cell.text[at]); at++) {
+            unit /= 10;
+            *time_ns += unit * (cell.text[at] - '0');
+        }
+    }
+    return at;
+}
+
+static bool read_same_hour(const struct query_clock *clock,
+                           struct qres_cell cell, struct qres_moment *moment) {
+    int64_t time_ns;
+    size_t at = clock->text_size != 0 ? read_minutes(cell, &time_ns) : 0;
+
+    if (at == 0 || cell.size - at != clock->text_size - clock->zone_at ||
+        memcmp(cell.text, clock->text, MINUTE_AT) != 0 ||
+        memcmp(cell.text + at, clock->text + clock->zone_at, cell.size - at) !=
+            0) {
+        return false;
+    }
+    *moment = clock->hour;
+    moment->clock_ns += time_ns;
+    return true;
+}
+
+static bool is_far(const struct qres_moment *moment) {
+    return moment->clock_ns == QRES_MOMENT_FAR ||
+           moment->clock_ns == -QRES_MOMENT_FAR;
+}
+
+static void remember_hour(struct query_clock *clock, struct qres_cell cell,
+                          const struct qres_moment *moment) {
+    int64_t time_ns;
+    size_t at = read_minutes(cell, &time_ns);
+
+    if (at != 0 && cell.size <= sizeof clock->text && !is_far(moment) &&
+        cell.text[MINUTE_AT - 1] == ':' &&
+        memcmp(cell.text + MINUTE_AT - 3, "24", 2) != 0 &&
+        (cell.text[10] == 'T' || cell.text[10] == ' ') && cell.text[4] == '-') {
+        memcpy(clock->text, cell.text, cell.size);
+        clock->text_size = cell.size;
+        clock->zone_at = at;
+        clock->hour = *moment;
+        clock->hour.clock_ns -= time_ns;
+    }
+}
+
+/* ---- any format --------------------------------------------------------- */
+
+/* In seconds, from noon of the file's day. */
+static uint64_t distance(const struct query_clock *clock,
+                         const struct qres_moment *moment) {
+    return qres_abs64(series_seconds(moment->clock_ns) - clock->day_s -
+                      QUERY_DAY_S / 2);
+}
+
+static bool is_near(const struct query_clock *clock,
+                    const struct qres_moment *moment) {
+    return distance(clock, moment) <= (uint64_t)(2 * QUERY_DAY_S);
+}
+
+/* Numbers that the guess rejects, such as those of a clock that is not set. */
+static bool read_epoch(struct query_clock *clock, struct qres_cell cell,
+                       struct qres_moment *moment) {
+    static const char *const formats[] = {"%s", "%3s", "%6s", "%9s"};
+
+    for (size_t i = 0; i < sizeof formats / sizeof formats[0]; i++) {
+        if (qres_moment_read(formats[i], cell, moment) &&
+            is_near(clock, moment)) {
+            memcpy(clock->format, formats[i], strlen(formats[i]) + 1);
+            return true;
+        }
+    }
+    return false;
+}
+
+static bool guess(struct query_clock *clock, struct qres_cell cell,
+                  struct qres_moment *moment) {
+    char formats[GUESS_COUNT][QRES_MOMENT_FORMAT_SIZE];
+    size_t count = qres_moment_guess(cell, formats, GUESS_COUNT);
+    uint64_t nearest = UINT64_MAX;
+
+    for (size_t i = 0; i < count; i++) {
+        struct qres_moment found;
+
+        if (qres_moment_parts(formats[i]) != QRES_MOMENT_CLOCK &&
+            qres_moment_read(formats[i], cell, &found) &&
+            distance(clock, &found) < nearest) {
+            nearest = distance(clock, &found);
+            *moment = found;
+            memcpy(clock->format, formats[i], sizeof clock->format);
+        }
+    }
+    return nearest != UINT64_MAX || qres_moment_read_iso(cell, moment) ||
+           read_epoch(clock, cell, moment);
+}
+
+bool query_clock_parse(struct query_clock *clock, struct qres_cell cell,
+                       struct qres_moment *moment) {
+    if (read_same_hour(clock, cell, moment)) {
+        return true;
+    }
+    /* Release 0.3 stored the zero bytes before a line as question marks. */
+    while (cell.size != 0 && cell.text[0] == '?') {
+        cell = (struct qres_cell){cell.text + 1, cell.size - 1};
+    }
+    if (cell.size == 0) {
+        return false;
+    }
+    /* A format that begins with the year and month has only one reading. */
+    if ((clock->format[0] == '\0' ||
+         !qres_moment_read(clock->format, cell, moment) ||
+         (!is_near(clock, moment) &&
+          strncmp(clock->format, "%Y-%m", 5) != 0)) &&
+        !guess(clock, cell, moment)) {
+        return false;
+    }
+    remember_hour(clock, cell, moment);
+    return true;
+}
+
+struct query_instant query_clock_place(const struct query_clock *clock,
+                                       const struct qres_moment *moment,
+                                       int64_t near_s) {
+    const int64_t limit_ns = INT64_MAX - 2 * QUERY_DAY_S * SERIES_SECOND_NS;
+    int64_t clock_ns = moment->clock_ns;
+    int64_t offset_s = moment->offset_s;
+
+    if (clock_ns > limit_ns || clock_ns < -limit_ns) {
+        clock_ns = clock_ns > 0 ? INT64_MAX - 1 : 1 - INT64_MAX;
+        return (struct query_instant){clock_ns, clock_ns};
+    }
+    if (!moment->has_zone && clock->zone != NULL) {
+        int64_t local_s = series_seconds(clock_ns);
+
+        offset_s = local_s - time_zone_to_utc(clock->zone, local_s, near_s);
+    }
+    return (struct query_instant){clock_ns - offset_s * SERIES_SECOND_NS,
+                                  clock_ns};
+}
+
+bool query_clock_advance(struct query_clock *clock, struct qres_cell cell) {
+    struct qres_moment moment;
+
+    if (!query_clock_parse(clock, cell, &moment)) {
+        return false;
+    }
+    clock->previous = query_clock_place(clock, &moment,
+                                        series_seconds(clock->previous.utc_ns));
+    return true;
+}

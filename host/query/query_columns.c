@@ -1,0 +1,286 @@
+/*
+ * query_columns.c: matches columns by name, and selects those of the output.
+ *
+ * Module: query.
+ */
+#include "query_columns.h"
+
+#include <stdio.h>
+#include <stdlib.h>
+
+#include "near_word.h"
+#include "utf8.h"
+
+static uint32_t *firsts_of(const struct query_columns *columns) {
+    return (uint32_t *)(void *)columns->firsts.data;
+}
+
+static uint32_t number_name(struct query_columns *columns,
+                            struct qres_cell name) {
+    const uint32_t none = QUERY_NO_COLUMN;
+    uint32_t number = name_table_add(&columns->names, name);
+
+    if (number == NAME_NONE ||
+        (number >= columns->firsts.size / sizeof none &&
+         qres_buffer_put(&columns->firsts, &none, sizeof none) != QRES_OK)) {
+        columns->lacks_memory = true;
+    }
+    return number;
+}
+
+static bool append(struct query_columns *columns, uint32_t name,
+                   struct qres_cell heading) {
+    struct query_column column = {.name = name,
+                                  .next_same = QUERY_NO_COLUMN,
+                                  .position = QUERY_NO_COLUMN};
+
+    if (qres_buffer_put(&column.heading, heading.text, heading.size) !=
+            QRES_OK ||
+        qres_buffer_put(&columns->memory, &column, sizeof column) != QRES_OK) {
+        qres_buffer_free(&column.heading);
+        columns->lacks_memory = true;
+        return false;
+    }
+    columns->of = (struct query_column *)(void *)columns->memory.data;
+    columns->count++;
+    return true;
+}
+
+int query_columns_open(struct query_columns *columns) {
+    *columns = (struct query_columns){0};
+    if (!append(columns, NAME_NONE, (struct qres_cell){0})) {
+        return QRES_E_MEMORY;
+    }
+    columns->of[0].types = QUERY_TIME_TYPE;
+    return QRES_OK;
+}
+
+uint32_t query_columns_add(struct query_columns *columns, struct qres_cell name,
+                           struct qres_cell heading, enum query_role role,
+                           unsigned types) {
+    uint32_t number = number_name(columns, name);
+    uint32_t last = QUERY_NO_COLUMN;
+    uint32_t at;
+
+    if (columns->lacks_memory) {
+        return 0;
+    }
+    at = firsts_of(columns)[number];
+    while (
+        at != QUERY_NO_COLUMN &&
+        (columns->of[at].source == columns->source ||
+         (role == QUERY_FIELD && (columns->of[at].roles & QUERY_TAG) != 0))) {
+        last = at;
+        at = columns->of[at].next_same;
+    }
+    if (at == QUERY_NO_COLUMN) {
+        at = columns->count;
+        if (!append(columns, number, heading)) {
+            return 0;
+        }
+        *(last == QUERY_NO_COLUMN ? &firsts_of(columns)[number]
+                                  : &columns->of[last].next_same) = at;
+    }
+    columns->of[at].source = columns->source;
+    columns->of[at].roles |= (uint8_t)role;
+    columns->of[at].types |= (uint8_t)types;
+    return at;
+}
+
+void query_columns_name_time(struct query_columns *columns,
+                             struct qres_cell name, struct qres_cell heading) {
+    struct query_column *column = &columns->of[0];
+    uint32_t number = number_name(columns, name);
+
+    if (column->name == NAME_NONE) {
+        column->name = number;
+        columns->lacks_memory |= qres_buffer_put(&column->heading, heading.text,
+                                                 heading.size) != QRES_OK;
+    } else if (column->name != number) {
+        column->name = number_name(columns, query_text("time"));
+        column->heading.size = 0;
+    }
+}
+
+uint32_t query_columns_find(const struct query_columns *columns,
+                            struct qres_cell name) {
+    uint32_t number = name_table_find(&columns->names, name);
+
+    return number == NAME_NONE ? QUERY_NO_COLUMN : firsts_of(columns)[number];
+}
+
+/* ---- titles ------------------------------------------------------------- */
+
+/* A byte that is not UTF-8 becomes U+FFFD, and an empty name cINDEX. */
+static int put_valid(struct qres_buffer *out, struct qres_cell name,
+                     uint32_t index) {
+    char unnamed[16];
+    int result = QRES_OK;
+
+    if (name.size == 0) {
+        (void)snprintf(unnamed, sizeof unnamed, "c%u", (unsigned)index);
+        name = query_text(unnamed);
+    }
+    for (size_t at = 0; at < name.size && result == QRES_OK;) {
+        size_t size = utf8_sequence_size(name.text + at, name.size - at);
+
+        result = size == 0 ? qres_buffer_put(out, "\xef\xbf\xbd", 3)
+                           : qres_buffer_put(out, name.text + at, size);
+        at += size == 0 ? 1 : size;
+    }
+    return result;
+}
+
+/* Gives a column its name with that number, unless another column has it. */
+static int claim_title(struct query_columns *columns, uint32_t index,
+                       unsigned number) {
+    struct qres_buffer *title = &columns->of[index].title;
+    size_t size = title->size;
+    uint32_t count = columns->titles.count;
+    char suffix[16] = "";
+    uint32_t found;
+
+    if (number != 1) {
+        (void)snprintf(suffix, sizeof suffix, "_%u", number);
+    }
+    if (qres_buffer_put(title, suffix, strlen(suffix) + 1) != QRES_OK) {
+        return QRES_E_MEMORY;
+    }
+    title->size--;
+    found = name_table_add(&columns->titles,
+                           (struct qres_cell){title->data, title->size});
+    if (found == count) {
+        columns->titled[found] = index;
+        columns->of[index].has_title = true;
+    } else {
+        title->size = size;
+    }
+    return found == NAME_NONE ? QRES_E_MEMORY : QRES_OK;
+}
+
+/* A name that repeats becomes NAME_2, or the next number that is free. */
+static int make_titles(struct query_columns *columns) {
+    int result = QRES_OK;
+
+    for (uint32_t i = 0; i < columns->count && result == QRES_OK; i++) {
+        result =
+            put_valid(&columns->of[i].title,
+                      name_table_at(&columns->names, columns->of[i].name), i);
+        result = result == QRES_OK ? claim_title(columns, i, 1) : result;
+    }
+    for (uint32_t i = 0; i < columns->count; i++) {
+        for (unsigned number = 2;
+             result == QRES_OK && !columns->of[i].has_title; number++) {
+            columns->of[i].heading.size = 0;
+            result = claim_title(columns, i, number);
+        }
+    }
+    return result;
+}
+
+/* ---- the output --------------------------------------------------------- */
+
+static uint32_t find_title(const struct query_columns *columns,
+                           const char *text, size_t size) {
+    uint32_t column;
+
+    for (; size != 0 && text[0] == ' '; size--) {
+        text++;
+    }
+    while (size != 0 && text[size - 1] == ' ') {
+        size--;
+    }
+    column = name_table_find(&columns->titles,
+                             (struct qres_cell){(const uint8_t *)text, size});
+    if (column != NAME_NONE) {
+        return columns->titled[column];
+    }
+    return size != 0 && size < 8 && strspn(text, "0123456789") == size &&
+                   strtoul(text, NULL, 10) < columns->count
+               ? (uint32_t)strtoul(text, NULL, 10)
+               : QUERY_NO_COLUMN;
+}
+
+static int refuse_title(const struct query_columns *columns, const char *text,
+                        const char *option, struct fault *fault) {
+    struct near_word meant = {.typed = text, .size = strcspn(text, ",")};
+
+    for (uint32_t i = 0; i < columns->count; i++) {
+        near_word_try(&meant, (const char *)columns->of[i].title.data);
+    }
+    return fault_set(fault, QRES_E_ARG, "%s: unknown column \"%.*s\"%s", option,
+                     (int)meant.size, text, meant.hint);
+}
+
+static void select_column(struct query_columns *columns, uint32_t column) {
+    columns->of[column].position = columns->output_count;
+    columns->of[column].is_needed = true;
+    columns->has_values |=
+        column != 0 && (columns->of[column].roles & QUERY_TAG) == 0;
+    columns->output[columns->output_count++] = column;
+}
+
+/* A title may contain commas, so the longest match is taken. */
+static int select_list(struct query_columns *columns, const char *list,
+                       const char *option, struct fault *fault) {
+    for (;;) {
+        size_t size = strlen(list);
+        uint32_t column = find_title(columns, list, size);
+
+        while (column == QUERY_NO_COLUMN && size != 0) {
+            do {
+                size--;
+            } while (size != 0 && list[size] != ',');
+            column = find_title(columns, list, size);
+        }
+        if (column == QUERY_NO_COLUMN) {
+            return refuse_title(columns, list, option, fault);
+        }
+        if (columns->of[column].position != QUERY_NO_COLUMN) {
+            return fault_set(
+                fault, QRES_E_ARG,
+                "%s: column \"%.*s\" is listed twice; list each column once",
+                option, (int)size, list);
+        }
+        select_column(columns, column);
+        if (list[size] == '\0') {
+            return QRES_OK;
+        }
+        list += size + 1;
+    }
+}
+
+int query_columns_finish(struct query_columns *columns, const char *list,
+                         const char *option, struct fault *fault) {
+    if (columns->of[0].name == NAME_NONE) {
+        query_columns_name_time(columns, query_text("time"), query_text(""));
+    }
+    columns->output = calloc(columns->count, sizeof *columns->output);
+    columns->titled = calloc(columns->count, sizeof *columns->titled);
+    if (columns->lacks_memory || columns->output == NULL ||
+        columns->titled == NULL || make_titles(columns) != QRES_OK) {
+        return fault_code(fault, QRES_E_MEMORY);
+    }
+    columns->is_selection = list != NULL;
+    if (list != NULL) {
+        return select_list(columns, list, option, fault);
+    }
+    for (uint32_t i = 0; i < columns->count; i++) {
+        select_column(columns, i);
+    }
+    return QRES_OK;
+}
+
+void query_columns_free(struct query_columns *columns) {
+    for (uint32_t i = 0; i < columns->count; i++) {
+        qres_buffer_free(&columns->of[i].heading);
+        qres_buffer_free(&columns->of[i].title);
+    }
+    qres_buffer_free(&columns->memory);
+    qres_buffer_free(&columns->firsts);
+    name_table_free(&columns->names);
+    name_table_free(&columns->titles);
+    free(columns->titled);
+    free(columns->output);
+    *columns = (struct query_columns){0};
+}

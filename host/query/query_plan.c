@@ -1,0 +1,354 @@
+/*
+ * query_plan.c: finds the streams, files and columns of a query.
+ *
+ * Module: query.
+ */
+#include <stdio.h>
+#include <stdlib.h>
+
+#include "archive_paths.h"
+#include "query_state.h"
+#include "series_store.h"
+
+#define FIRST_DAY "0000-00-00"
+#define LAST_DAY  "9999-99-99"
+
+/* ---- parts -------------------------------------------------------------- */
+
+/* The text of a file in a stream's directory, with NUL bytes for line ends. */
+static int read_lines(const struct archive_query *query, const char *stream,
+                      const char *name, struct qres_buffer *text) {
+    char *path = archive_path(query->request.state, stream, name);
+    struct fault fault = {0};
+    uint8_t *bytes = NULL;
+    size_t size = 0;
+    int result = path == NULL ? QRES_E_MEMORY
+                              : input_read_all(path, &bytes, &size, &fault);
+
+    if (result == QRES_OK) {
+        result = qres_buffer_put(text, bytes, size);
+    }
+    if (result == QRES_OK) {
+        result = qres_buffer_put(text, "", 1);
+    }
+    for (size_t i = 0; i < text->size; i++) {
+        text->data[i] = text->data[i] == '\n' ? 0 : text->data[i];
+    }
+    free(bytes);
+    free(path);
+    (void)fault_code(&fault, result);
+    return result == QRES_OK || result == QRES_E_FOUND
+               ? QRES_OK
+               : fault_set(query->fault, result, "%s: %s", name, fault.reason);
+}
+
+static int read_zone(const struct archive_query *query,
+                     struct query_part *part) {
+    struct qres_buffer text = {0};
+    struct fault fault = {0};
+    int result = read_lines(query, part->stream, "time-zone", &text);
+
+    if (result == QRES_OK && text.size != 0 && text.data[0] != '\0' &&
+        time_zone_open(&part->zone, (const char *)text.data, &fault) !=
+            QRES_OK) {
+        result = fault_set(query->fault, QRES_E_DATA,
+                           "cannot use the stream's time-zone file: %s",
+                           fault.reason);
+    }
+    qres_buffer_free(&text);
+    return result;
+}
+
+/* The name that the device sent, which a stream's name may only escape. */
+static void name_measurement(struct query_part *part) {
+    size_t size = 0;
+
+    for (const char *at = part->stream; *at != '\0'; at++) {
+        char byte = *at;
+
+        if (byte == '%') {
+            byte = (char)strtol((char[]){at[1], at[2], '\0'}, NULL, 16);
+            at += 2;
+        }
+        part->measurement[size++] = byte;
+    }
+    part->measurement[size] = '\0';
+}
+
+static bool has_part(const struct archive_query *query, const char *stream) {
+    for (size_t i = 0; i < query->part_count; i++) {
+        if (strcmp(query->parts[i].stream, stream) == 0) {
+            return true;
+        }
+    }
+    return false;
+}
+
+static int add_part(struct archive_query *query, const char *stream) {
+    struct query_part *parts =
+        realloc(query->parts, (query->part_count + 1) * sizeof *parts);
+    struct query_part *part;
+
+    if (parts == NULL) {
+        return fault_code(query->fault, QRES_E_MEMORY);
+    }
+    query->parts = parts;
+    part = &parts[query->part_count++];
+    *part = (struct query_part){0};
+    memcpy(part->stream, stream, strlen(stream) + 1);
+    if (query->part_count > 1) {
+        name_measurement(part);
+    }
+    return read_zone(query, part);
+}
+
+static int add_measurements(struct archive_query *query, const char *stream) {
+    struct qres_buffer text = {0};
+    int result = read_lines(query, stream, "measurements", &text);
+
+    for (size_t at = 0; at < text.size && result == QRES_OK;) {
+        const char *name = (const char *)text.data + at;
+
+        if (stream_name_is_stored(name) && !has_part(query, name)) {
+            result = add_part(query, name);
+        }
+        at += strlen(name) + 1;
+    }
+    qres_buffer_free(&text);
+    return result;
+}
+
+static int find_parts(struct archive_query *query) {
+    char stream[STREAM_NAME_SIZE];
+    const char *suffix;
+    int result;
+
+    if (!stream_name_resolve(query->request.stream, stream)) {
+        return fault_set(query->fault, QRES_E_FOUND, "no such stream");
+    }
+    suffix = strrchr(stream, '.');
+    if (suffix != NULL && strcmp(suffix, ".hours") == 0) {
+        memcpy(query->summarised, stream, (size_t)(suffix - stream));
+        if (!series_store_exists(query->request.state, query->summarised)) {
+            query->summarised[0] = '\0';
+        }
+    }
+    result = add_part(query, stream);
+    return result == QRES_OK ? add_measurements(query, stream) : result;
+}
+
+/* ---- the range ---------------------------------------------------------- */
+
+static int read_bound(struct archive_query *query, const char *name,
+                      const char *text, struct query_bound *bound) {
+    const struct query_request *request = &query->request;
+
+    return text == NULL || query_time_bound(bound, text, request->state,
+                                            query->parts[0].stream)
+               ? QRES_OK
+               : fault_set(query->fault, QRES_E_ARG,
+                           "invalid %s%s value '%.60s': expected a time such "
+                           "as 2025-06-01T12:00:00Z, or seconds or "
+                           "milliseconds since 1970",
+                           request->prefix, name, text);
+}
+
+static int find_range(struct archive_query *query, const char **parameter) {
+    const struct query_request *request = &query->request;
+    const struct query_part *own = &query->parts[0];
+    int result;
+
+    query->range = (struct query_range){{INT64_MIN, true}, {INT64_MAX, true}};
+    if (request->last_s != 0) {
+        bool knows_zone = own->zone != NULL || query->part_count > 1 ||
+                          query->summarised[0] != '\0' ||
+                          series_store_exists(request->state, own->stream);
+
+        query->range.from = query_time_since(
+            request->state, knows_zone ? NULL : own->stream, request->last_s);
+    }
+    *parameter = "from";
+    result = read_bound(query, *parameter, request->from, &query->range.from);
+    if (result == QRES_OK) {
+        *parameter = "to";
+        result = read_bound(query, *parameter, request->to, &query->range.to);
+    }
+    return result;
+}
+
+/* ---- files -------------------------------------------------------------- */
+
+static const char *day_of_path(const char *path) {
+    return strrchr(path, '/') + 1;
+}
+
+static int add_file(struct archive_query *query, size_t part, size_t index) {
+    const struct day_file file = {.path = query->parts[part].files.paths[index],
+                                  .part = (uint32_t)part,
+                                  .zone = query->parts[part].zone};
+
+    return fault_code(query->fault, day_rows_add(&query->days, file));
+}
+
+/* Without a day in the range, the latest one may have to name the columns. */
+static int survey_files(struct archive_query *query, size_t index) {
+    const struct query_range *range = &query->range;
+    struct archive_list *files = &query->parts[index].files;
+    size_t before = day_rows_count(&query->days);
+    char first[ARCHIVE_DAY_SIZE];
+    char last[ARCHIVE_DAY_SIZE];
+    struct fault fault = {0};
+    int result =
+        archive_list(files, query->request.state, query->parts[index].stream,
+                     FIRST_DAY, LAST_DAY, &fault);
+
+    if (result != QRES_OK) {
+        return result == QRES_E_FOUND &&
+                       (index != 0 || query->summarised[0] != '\0')
+                   ? QRES_OK
+                   : fault_set(query->fault, result, "%s", fault.reason);
+    }
+    /* A time zone can put a row into the file of the next or previous day. */
+    archive_day_of(series_seconds(range->from.time_ns) - QUERY_DAY_S, first);
+    archive_day_of(series_seconds(range->to.time_ns) + QUERY_DAY_S, last);
+    for (size_t i = 0; i < files->count && result == QRES_OK; i++) {
+        const char *day = day_of_path(files->paths[i]);
+
+        if ((range->from.time_ns <= 1 - INT64_MAX ||
+             strncmp(day, first, ARCHIVE_DAY_SIZE - 1) >= 0) &&
+            (range->to.time_ns == INT64_MAX ||
+             strncmp(day, last, ARCHIVE_DAY_SIZE - 1) <= 0)) {
+            result = add_file(query, index, i);
+        }
+    }
+    return result == QRES_OK && files->count != 0 &&
+                   day_rows_count(&query->days) == before
+               ? add_file(query, index, files->count - 1)
+               : result;
+}
+
+static int survey_parts(struct archive_query *query) {
+    int result = QRES_OK;
+
+    query->days.range = &query->range;
+    query->days.with_types = query->request.form != QRES_CSV;
+    for (size_t i = 0; i < query->part_count && result == QRES_OK; i++) {
+        struct query_part *part = &query->parts[i];
+
+        if (i == 0 || query_conditions_allow(query, part->measurement)) {
+            result = survey_files(query, i);
+            if (result == QRES_OK) {
+                result = query_series_survey(query, part);
+            }
+        }
+    }
+    return result;
+}
+
+/* ---- columns ------------------------------------------------------------ */
+
+static bool has_rows_in_range(const struct archive_query *query) {
+    bool has_rows = false;
+
+    for (size_t i = 0; i < query->part_count; i++) {
+        has_rows = has_rows || query->parts[i].is_in_range;
+    }
+    for (size_t i = 0; i < day_rows_count(&query->days); i++) {
+        has_rows = has_rows || day_rows_file(&query->days, i)->spans.size != 0;
+    }
+    return has_rows;
+}
+
+/* The name of a measurement comes before its own tags and columns. */
+static void begin_source(struct archive_query *query,
+                         const struct query_part *part) {
+    query_columns_next_source(&query->columns);
+    if (part->measurement[0] != '\0') {
+        query->columns.of[query->measurement_column].source =
+            query->columns.source;
+    }
+}
+
+/*
+ * Sources without rows in the range add columns only if no other has any, or
+ * if the request may name them.
+ */
+static int add_columns(struct archive_query *query) {
+    struct query_columns *columns = &query->columns;
+    bool takes_all = query->request.columns != NULL ||
+                     query->request.where_count != 0 ||
+                     !has_rows_in_range(query);
+    int result = query_columns_open(columns);
+
+    if (result == QRES_OK && query->part_count > 1) {
+        query->measurement_column =
+            query_columns_add(columns, query_text("measurement"),
+                              query_text(""), QUERY_TAG, 1u << SERIES_STRING);
+    }
+    for (size_t i = 0; i < query->part_count && result == QRES_OK; i++) {
+        struct query_part *part = &query->parts[i];
+
+        if (part->has_series && (takes_all || part->is_in_range)) {
+            begin_source(query, part);
+            result = query_series_add_tags(query, part);
+        }
+    }
+    for (size_t i = 0; i < day_rows_count(&query->days) && result == QRES_OK;
+         i++) {
+        struct day_file *file = day_rows_file(&query->days, i);
+
+        if (takes_all || file->spans.size != 0) {
+            begin_source(query, &query->parts[file->part]);
+            result = day_rows_add_columns(file, columns);
+        }
+    }
+    for (size_t i = 0; i < query->part_count && result == QRES_OK; i++) {
+        if (query->parts[i].tag_columns != NULL) {
+            begin_source(query, &query->parts[i]);
+            result = query_series_add_fields(query, &query->parts[i]);
+        }
+    }
+    return fault_code(query->fault, result);
+}
+
+static void skip_files_without_values(struct archive_query *query) {
+    for (size_t i = 0; i < day_rows_count(&query->days); i++) {
+        struct day_file *file = day_rows_file(&query->days, i);
+        bool has_value = false;
+
+        for (uint32_t k = 0; k < file->column_count; k++) {
+            has_value =
+                has_value || query_columns_is_value(&query->columns,
+                                                    file->columns[k].column);
+        }
+        if (!has_value) {
+            day_rows_skip(file);
+        }
+    }
+}
+
+int query_plan(struct archive_query *query, const char **parameter) {
+    char option[16];
+    int result;
+
+    *parameter = "where";
+    if (query_conditions_parse(query) != QRES_OK ||
+        find_parts(query) != QRES_OK ||
+        find_range(query, parameter) != QRES_OK ||
+        survey_parts(query) != QRES_OK || add_columns(query) != QRES_OK) {
+        return query->fault->result;
+    }
+    *parameter = "columns";
+    (void)snprintf(option, sizeof option, "%scolumns", query->request.prefix);
+    result = query_columns_finish(&query->columns, query->request.columns,
+                                  option, query->fault);
+    if (result != QRES_OK) {
+        return result;
+    }
+    if (query_columns_need_value(&query->columns)) {
+        skip_files_without_values(query);
+    }
+    day_rows_begin(&query->days);
+    *parameter = "where";
+    return query_conditions_resolve(query);
+}

@@ -1,0 +1,101 @@
+/*
+ * query_state.h: what the planning and the execution of a query share.
+ *
+ * Module: query.
+ */
+#ifndef QRES_QUERY_STATE_H
+#define QRES_QUERY_STATE_H
+
+#include "archive_query.h"
+#include "day_rows.h"
+#include "query_writer.h"
+#include "series_scan.h"
+#include "stream_name.h"
+
+/* The queried stream, or the stream of a measurement that its source fed. */
+struct query_part {
+    char stream[STREAM_NAME_SIZE];
+    char measurement[STREAM_NAME_SIZE]; /* "" for the queried stream */
+    struct time_zone *zone;
+    struct archive_list files;
+
+    bool has_series;        /* which may be outside the range */
+    bool is_in_range;       /* some of them may be inside */
+    struct name_table tags; /* as in struct series_schema */
+    struct name_table fields;
+    struct qres_buffer types;
+    uint32_t *tag_columns;   /* [tags.count]; NULL: it contributes no series */
+    uint32_t *field_columns; /* [fields.count] */
+};
+
+/* TAG=VALUE; an empty value selects the rows that lack the tag. */
+struct query_condition {
+    struct series_tag tag;
+    uint32_t column;
+    bool is_in_name; /* the column has names of series, such as t{TAG=VALUE} */
+};
+
+struct archive_query {
+    struct query_request request;
+    struct query_range range;
+    struct query_condition conditions[QUERY_WHERE_MAX];
+    struct query_part *parts; /* [part_count], the queried stream first */
+    size_t part_count;
+    /* The stream whose series STREAM.hours summarises, or "". */
+    char summarised[STREAM_NAME_SIZE];
+    struct query_columns columns;
+    uint32_t measurement_column; /* or QUERY_NO_COLUMN */
+    unsigned time_digits;
+    int64_t last_series_ns; /* INT64_MIN: there are none */
+    struct day_rows days;
+
+    /* The scan that planning left open, if execution can use it as it is. */
+    struct series_scan *scan;
+    struct series_tag scan_tags[QUERY_WHERE_MAX];
+    struct name_table scan_fields;
+    bool has_unreported_damage; /* of the scan that was opened last */
+    bool is_running;
+    int damage_result; /* the first that was reported */
+
+    struct row_queue queue;
+    struct query_writer writer;
+    struct qres_buffer cells; /* struct query_cell, of one row */
+    struct qres_buffer texts; /* its tag values */
+    struct qres_buffer room;
+    struct fault *fault;
+};
+
+/* query_plan.c: finds the parts, their rows in the range, and the columns. */
+int query_plan(struct archive_query *query, const char **parameter);
+
+/* query_series.c */
+/* Reads the schema of a part's series. */
+int query_series_survey(struct archive_query *query, struct query_part *part);
+/* Adds the columns for the tags or the fields of a part. */
+int query_series_add_tags(struct archive_query *query, struct query_part *part);
+int query_series_add_fields(struct archive_query *query,
+                            struct query_part *part);
+/* Passes the series rows of a part to `put`, in time order. */
+int query_series_read(struct archive_query *query,
+                      const struct query_part *part, series_row_put *put,
+                      void *context);
+/* Appends the cells of a row to query->cells. */
+int query_series_cells(struct archive_query *query,
+                       const struct query_part *part,
+                       const struct series_row *row);
+
+/* query_condition.c */
+int query_conditions_parse(struct archive_query *query);
+/* Finds their columns, once all are known. */
+int query_conditions_resolve(struct archive_query *query);
+/* Whether they allow the rows of a measurement. */
+bool query_conditions_allow(const struct archive_query *query,
+                            const char *measurement);
+/* Sets `is_match` for the row in query->cells. */
+int query_conditions_match(struct archive_query *query, bool *is_match);
+
+/* archive_query.c: tells the caller, and returns whether to go on. */
+bool query_report_damage(struct archive_query *query,
+                         const struct qres_error *error);
+
+#endif

@@ -1,0 +1,252 @@
+/*
+ * query_writer.c: writes the rows of a query as CSV or JSON Lines.
+ *
+ * Module: query.
+ */
+#include "query_writer.h"
+
+#include <math.h>
+#include <stdlib.h>
+
+#include "csv_format.h"
+#include "json_text.h"
+#include "query_array.h"
+
+static void check(struct query_writer *writer, int result) {
+    if (result != QRES_OK && writer->result == QRES_OK) {
+        writer->result = result;
+        (void)fault_code(writer->fault, result);
+    }
+}
+
+static void put(struct query_writer *writer, const void *bytes, size_t size) {
+    check(writer, qres_buffer_put(&writer->text, bytes, size));
+}
+
+static void put_typed(struct query_writer *writer,
+                      const struct query_cell *cell) {
+    char text[BATCH_TEXT_SIZE];
+
+    put(writer, text, query_cell_print(cell, writer->time_digits, text));
+}
+
+/* ---- CSV ---------------------------------------------------------------- */
+
+static void put_header(struct query_writer *writer) {
+    const struct query_columns *columns = writer->columns;
+
+    for (uint32_t i = 0; i < columns->output_count; i++) {
+        const struct query_column *column = &columns->of[columns->output[i]];
+
+        if (column->heading.size != 0) {
+            put(writer, column->heading.data, column->heading.size);
+        } else {
+            check(writer, csv_put_string(&writer->text, column->title.data,
+                                         column->title.size));
+        }
+        put(writer, i + 1 < columns->output_count ? "," : "\n", 1);
+    }
+}
+
+static void put_csv_cell(struct query_writer *writer,
+                         const struct query_cell *cell) {
+    const struct series_value *value = &cell->value;
+
+    if (cell->format != NULL) {
+        put(writer, value->text.text, value->text.size);
+    } else if (value->type == SERIES_STRING) {
+        check(writer, csv_put_string(&writer->text, value->text.text,
+                                     value->text.size));
+    } else {
+        put_typed(writer, cell);
+    }
+}
+
+static void put_csv_row(struct query_writer *writer) {
+    uint32_t count = writer->columns->output_count;
+
+    if (writer->row_count == 0) {
+        put_header(writer);
+    }
+    for (uint32_t i = 0; i < count; i++) {
+        if (writer->slots[i] != NULL) {
+            put_csv_cell(writer, writer->slots[i]);
+        }
+        put(writer, i + 1 < count ? "," : "\n", 1);
+    }
+}
+
+/* ---- JSON Lines --------------------------------------------------------- */
+
+static void put_json_string(struct query_writer *writer,
+                            struct qres_cell text) {
+    size_t before = writer->text.size;
+
+    put(writer, NULL, JSON_QUOTE_BOUND(text.size));
+    if (writer->result == QRES_OK) {
+        writer->text.size =
+            before + json_quote(text.text, text.size,
+                                (char *)writer->text.data + before);
+    }
+}
+
+static void make_keys(struct query_writer *writer) {
+    const struct query_columns *columns = writer->columns;
+
+    for (uint32_t i = 0; i < columns->output_count; i++) {
+        const struct qres_buffer *title =
+            &columns->of[columns->output[i]].title;
+
+        put(writer, i == 0 ? "{" : ", ", i == 0 ? 1 : 2);
+        put_json_string(writer, (struct qres_cell){title->data, title->size});
+        put(writer, ": ", 2);
+        writer->key_ends[i + 1] = writer->text.size;
+    }
+    writer->keys = writer->text;
+    writer->text = (struct qres_buffer){0};
+}
+
+static void put_stored_json(struct query_writer *writer,
+                            const struct query_cell *cell) {
+    char literal[QRES_SHAPE_CELL_MAX];
+    struct qres_cell text = cell->value.text;
+
+    switch (query_cell_classify(cell, literal)) {
+    case STORED_NULL:
+        put(writer, "null", 4);
+        break;
+    case STORED_LITERAL:
+        put(writer, literal, strlen(literal));
+        break;
+    case STORED_STRING:
+        check(writer, query_cell_unquote(&text, &writer->unquoted));
+        put_json_string(writer, text);
+        break;
+    }
+}
+
+static void put_json_cell(struct query_writer *writer,
+                          const struct query_cell *cell) {
+    if (cell == NULL) {
+        put(writer, "null", 4);
+    } else if (cell->format != NULL) {
+        put_stored_json(writer, cell);
+    } else if (cell->value.type == SERIES_STRING) {
+        put_json_string(writer, cell->value.text);
+    } else {
+        /* JSON has neither times nor infinities. */
+        size_t quotes = cell->is_time || (cell->value.type == SERIES_FLOAT &&
+                                          !isfinite(cell->value.real));
+
+        put(writer, "\"", quotes);
+        put_typed(writer, cell);
+        put(writer, "\"", quotes);
+    }
+}
+
+static void put_json_row(struct query_writer *writer) {
+    for (uint32_t i = 0; i < writer->columns->output_count; i++) {
+        put(writer, writer->keys.data + writer->key_ends[i],
+            writer->key_ends[i + 1] - writer->key_ends[i]);
+        put_json_cell(writer, writer->slots[i]);
+    }
+    put(writer, "}\n", 2);
+}
+
+/* ---- rows --------------------------------------------------------------- */
+
+int query_writer_open(struct query_writer *writer) {
+    size_t count = writer->columns->output_count;
+
+    writer->slots = calloc(count, sizeof(const struct query_cell *));
+    writer->key_ends = calloc(count + 1, sizeof *writer->key_ends);
+    if (writer->slots == NULL || writer->key_ends == NULL) {
+        check(writer, QRES_E_MEMORY);
+    } else if (writer->form == QRES_JSONL) {
+        make_keys(writer);
+    } else if (writer->form == QRES_NPY) {
+        check(writer,
+              query_array_open(&writer->array, writer->columns, writer->fault));
+    }
+    return writer->result;
+}
+
+static int end_row(struct query_writer *writer) {
+    writer->row_count++;
+    return writer->text.size >= FORMAT_FLUSH_SIZE ? query_writer_flush(writer)
+                                                  : writer->result;
+}
+
+int query_writer_row(struct query_writer *writer, int64_t time_ns,
+                     const struct query_cell *cells, size_t count) {
+    const struct query_columns *columns = writer->columns;
+
+    if (writer->form == QRES_NPY) {
+        check(writer, query_array_add(writer->array, time_ns, cells, count));
+        return end_row(writer);
+    }
+    for (size_t i = 0; i < count; i++) {
+        uint32_t position = columns->of[cells[i].column].position;
+
+        if (position != QUERY_NO_COLUMN) {
+            writer->slots[position] = &cells[i];
+        }
+    }
+    if (writer->form == QRES_CSV) {
+        put_csv_row(writer);
+    } else {
+        put_json_row(writer);
+    }
+    for (uint32_t i = 0; i < columns->output_count; i++) {
+        writer->slots[i] = NULL;
+    }
+    return end_row(writer);
+}
+
+int query_writer_line(struct query_writer *writer, struct qres_cell line,
+                      uint32_t count) {
+    size_t commas = writer->columns->output_count - count;
+    size_t size = line.size + commas + 1;
+
+    QRES_ASSERT(writer->form == QRES_CSV && !writer->columns->is_selection);
+    if (writer->row_count == 0) {
+        put_header(writer);
+    }
+    put(writer, NULL, size);
+    if (writer->result == QRES_OK) {
+        uint8_t *out = writer->text.data + writer->text.size - size;
+
+        memcpy(out, line.text, line.size);
+        memset(out + line.size, ',', commas);
+        out[size - 1] = '\n';
+    }
+    return end_row(writer);
+}
+
+int query_writer_flush(struct query_writer *writer) {
+    if (writer->result == QRES_OK && writer->text.size != 0) {
+        check(writer, writer->write(writer->context, writer->text.data,
+                                    writer->text.size));
+    }
+    writer->text.size = 0;
+    return writer->result;
+}
+
+int query_writer_finish(struct query_writer *writer) {
+    if (writer->form == QRES_CSV && writer->row_count == 0) {
+        put_header(writer);
+    } else if (writer->form == QRES_NPY && writer->result == QRES_OK) {
+        check(writer,
+              query_array_write(writer->array, writer->write, writer->context));
+    }
+    return query_writer_flush(writer);
+}
+
+void query_writer_close(struct query_writer *writer) {
+    query_array_close(writer->array);
+    qres_buffer_free(&writer->text);
+    qres_buffer_free(&writer->keys);
+    qres_buffer_free(&writer->unquoted);
+    free(writer->key_ends);
+    free((void *)writer->slots);
+}

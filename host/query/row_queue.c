@@ -1,0 +1,306 @@
+/*
+ * row_queue.c: a priority queue of rows by time, in bounded memory.
+ *
+ * Module: query.
+ */
+#include "row_queue.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+#define RUN_BUFFER_SIZE 16384
+
+/* Sorted rows in the temporary file, each followed by its bytes. */
+struct queue_run {
+    uint64_t offset; /* of what is not in `buffer` yet */
+    uint64_t end;
+    struct qres_buffer buffer;
+    size_t at; /* of the bytes of its first row */
+};
+
+static struct queued_row *rows_of(const struct qres_buffer *buffer) {
+    return (struct queued_row *)(void *)buffer->data;
+}
+
+static size_t count_of(const struct qres_buffer *buffer) {
+    return buffer->size / sizeof(struct queued_row);
+}
+
+static struct queue_run *run_at(const struct row_queue *queue, size_t index) {
+    return (struct queue_run *)(void *)queue->runs.data + index;
+}
+
+static bool is_before(const struct queued_row *a, const struct queued_row *b) {
+    if (a->time_ns != b->time_ns) {
+        return a->time_ns < b->time_ns;
+    }
+    return a->rank != b->rank ? a->rank < b->rank : a->arrival < b->arrival;
+}
+
+/* ---- binary heaps ------------------------------------------------------- */
+
+static int heap_add(struct qres_buffer *heap, struct queued_row row) {
+    size_t at = count_of(heap);
+    struct queued_row *rows;
+
+    if (qres_buffer_put(heap, NULL, sizeof row) != QRES_OK) {
+        return QRES_E_MEMORY;
+    }
+    rows = rows_of(heap);
+    for (; at != 0 && is_before(&row, &rows[(at - 1) / 2]); at = (at - 1) / 2) {
+        rows[at] = rows[(at - 1) / 2];
+    }
+    rows[at] = row;
+    return QRES_OK;
+}
+
+static void heap_pop(struct qres_buffer *heap) {
+    struct queued_row *rows = rows_of(heap);
+    size_t count = count_of(heap) - 1;
+    const struct queued_row row = rows[count];
+    size_t at = 0;
+
+    heap->size -= sizeof row;
+    for (size_t child = 1; child < count; child = 2 * at + 1) {
+        child += child + 1 < count && is_before(&rows[child + 1], &rows[child]);
+        if (!is_before(&rows[child], &row)) {
+            break;
+        }
+        rows[at] = rows[child];
+        at = child;
+    }
+    rows[at] = row;
+}
+
+/* ---- rows in memory ----------------------------------------------------- */
+
+static const struct queued_row *first_in_memory(const struct row_queue *queue) {
+    return queue->rows.size != 0 ? &rows_of(&queue->rows)[queue->first] : NULL;
+}
+
+static void pop_from_memory(struct row_queue *queue) {
+    queue->live_size -=
+        sizeof(struct queued_row) + rows_of(&queue->rows)[queue->first].size;
+    if (queue->is_heap) {
+        heap_pop(&queue->rows);
+    } else {
+        queue->first++;
+    }
+    if (queue->live_size == 0) {
+        queue->rows.size = 0;
+        queue->bytes.size = 0;
+        queue->first = 0;
+        queue->is_heap = false;
+    }
+}
+
+/* What remains is sorted, and therefore also a heap. */
+static void drop_departed(struct row_queue *queue) {
+    size_t size = queue->first * sizeof(struct queued_row);
+
+    queue->rows.size -= size;
+    memmove(queue->rows.data, queue->rows.data + size, queue->rows.size);
+    queue->first = 0;
+}
+
+static int compact(struct row_queue *queue) {
+    struct queued_row *rows = rows_of(&queue->rows);
+    struct qres_buffer bytes = {0};
+
+    if (qres_buffer_put(&bytes, NULL, queue->live_size) != QRES_OK) {
+        return QRES_E_MEMORY;
+    }
+    drop_departed(queue);
+    bytes.size = 0;
+    for (size_t i = 0; i < count_of(&queue->rows); i++) {
+        memcpy(bytes.data + bytes.size, queue->bytes.data + rows[i].place,
+               rows[i].size);
+        rows[i].place = (uint32_t)bytes.size;
+        bytes.size += rows[i].size;
+    }
+    qres_buffer_free(&queue->bytes);
+    queue->bytes = bytes;
+    return QRES_OK;
+}
+
+/* ---- rows in the temporary file ----------------------------------------- */
+
+int row_queue_scratch(struct output *file, struct fault *fault) {
+    struct fault cause = {0};
+    int result = output_scratch(file, &cause);
+
+    return result == QRES_OK
+               ? QRES_OK
+               : fault_set(fault, result == QRES_E_MEMORY ? result : QRES_E_IO,
+                           "%.140s; set TMPDIR to a writable directory",
+                           cause.reason);
+}
+
+/* Makes `size` bytes available at run->at. */
+static int fill_run(struct row_queue *queue, struct queue_run *run, size_t size,
+                    struct fault *fault) {
+    struct qres_buffer *buffer = &run->buffer;
+    size_t kept = buffer->size - run->at;
+    size_t wanted = size > RUN_BUFFER_SIZE ? size : RUN_BUFFER_SIZE;
+    struct input file;
+    size_t got = 0;
+
+    if (kept >= size) {
+        return QRES_OK;
+    }
+    if (kept != 0) {
+        memmove(buffer->data, buffer->data + run->at, kept);
+    }
+    buffer->size = kept;
+    run->at = 0;
+    wanted = wanted - kept < run->end - run->offset
+                 ? wanted - kept
+                 : (size_t)(run->end - run->offset);
+    if (fault_code(fault, qres_buffer_put(buffer, NULL, wanted)) != QRES_OK ||
+        output_reread(&queue->file, &file, fault) != QRES_OK ||
+        input_read_at(&file, run->offset, buffer->data + kept, wanted, &got,
+                      fault) != QRES_OK) {
+        return fault->result;
+    }
+    run->offset += got;
+    return kept + got >= size
+               ? QRES_OK
+               : fault_set(fault, QRES_E_IO,
+                           "the temporary file is truncated; check TMPDIR");
+}
+
+static int advance_run(struct row_queue *queue, uint32_t index,
+                       struct fault *fault) {
+    struct queue_run *run = run_at(queue, index);
+    struct queued_row row;
+    int result;
+
+    if (run->at == run->buffer.size && run->offset == run->end) {
+        qres_buffer_free(&run->buffer);
+        return QRES_OK;
+    }
+    result = fill_run(queue, run, sizeof row, fault);
+    if (result != QRES_OK) {
+        return result;
+    }
+    memcpy(&row, run->buffer.data + run->at, sizeof row);
+    run->at += sizeof row;
+    row.place = index;
+    result = fill_run(queue, run, row.size, fault);
+    return result == QRES_OK ? fault_code(fault, heap_add(&queue->heads, row))
+                             : result;
+}
+
+static int spill(struct row_queue *queue, struct fault *fault) {
+    size_t index = queue->runs.size / sizeof(struct queue_run);
+    struct queue_run run = {.offset = queue->file.size};
+    int result =
+        queue->has_file ? QRES_OK : row_queue_scratch(&queue->file, fault);
+
+    queue->has_file = true;
+    while (result == QRES_OK && queue->live_size != 0) {
+        const struct queued_row *row = first_in_memory(queue);
+
+        result = output_write(&queue->file, row, sizeof *row, fault);
+        if (result == QRES_OK) {
+            result = output_write(&queue->file, queue->bytes.data + row->place,
+                                  row->size, fault);
+        }
+        pop_from_memory(queue);
+    }
+    run.end = queue->file.size;
+    if (result == QRES_OK) {
+        result =
+            fault_code(fault, qres_buffer_put(&queue->runs, &run, sizeof run));
+    }
+    return result == QRES_OK ? advance_run(queue, (uint32_t)index, fault)
+                             : result;
+}
+
+/* ---- the queue ---------------------------------------------------------- */
+
+int row_queue_add(struct row_queue *queue, struct queued_row row,
+                  const uint8_t *bytes, struct fault *fault) {
+    size_t budget = queue->budget != 0 ? queue->budget : ROW_QUEUE_BUDGET;
+    int result = QRES_OK;
+
+    if (queue->live_size != 0 &&
+        queue->rows.size + queue->bytes.size + sizeof row + row.size > budget) {
+        result = queue->live_size < budget / 2 ? compact(queue)
+                                               : spill(queue, fault);
+    }
+    if (result != QRES_OK) {
+        return fault_code(fault, result);
+    }
+    row.arrival = queue->arrivals++;
+    row.place = (uint32_t)queue->bytes.size;
+    if (!queue->is_heap && queue->rows.size != 0 &&
+        is_before(&row, &rows_of(&queue->rows)[count_of(&queue->rows) - 1])) {
+        drop_departed(queue);
+        queue->is_heap = true;
+    }
+    /* The spare byte gives even an empty row an address. */
+    result = qres_buffer_put(&queue->bytes, NULL, (size_t)row.size + 1);
+    if (result == QRES_OK) {
+        memcpy(queue->bytes.data + row.place, bytes, row.size);
+        queue->bytes.size--;
+        result = queue->is_heap
+                     ? heap_add(&queue->rows, row)
+                     : qres_buffer_put(&queue->rows, &row, sizeof row);
+    }
+    if (result != QRES_OK) {
+        return fault_code(fault, result);
+    }
+    queue->live_size += sizeof row + row.size;
+    return QRES_OK;
+}
+
+static bool is_first_in_file(const struct row_queue *queue) {
+    return queue->heads.size != 0 &&
+           (queue->rows.size == 0 ||
+            is_before(rows_of(&queue->heads), first_in_memory(queue)));
+}
+
+const struct queued_row *row_queue_peek(const struct row_queue *queue,
+                                        const uint8_t **bytes) {
+    const struct queued_row *row = first_in_memory(queue);
+
+    if (is_first_in_file(queue)) {
+        const struct queue_run *run;
+
+        row = rows_of(&queue->heads);
+        run = run_at(queue, row->place);
+        *bytes = run->buffer.data + run->at;
+    } else if (row != NULL) {
+        *bytes = queue->bytes.data + row->place;
+    }
+    return row;
+}
+
+int row_queue_pop(struct row_queue *queue, struct fault *fault) {
+    struct queued_row row;
+
+    if (!is_first_in_file(queue)) {
+        QRES_ASSERT(queue->live_size != 0);
+        pop_from_memory(queue);
+        return QRES_OK;
+    }
+    row = *rows_of(&queue->heads);
+    heap_pop(&queue->heads);
+    run_at(queue, row.place)->at += row.size;
+    return advance_run(queue, row.place, fault);
+}
+
+void row_queue_free(struct row_queue *queue) {
+    for (size_t i = 0; i < queue->runs.size / sizeof(struct queue_run); i++) {
+        qres_buffer_free(&run_at(queue, i)->buffer);
+    }
+    if (queue->has_file) {
+        output_close(&queue->file);
+    }
+    qres_buffer_free(&queue->rows);
+    qres_buffer_free(&queue->bytes);
+    qres_buffer_free(&queue->runs);
+    qres_buffer_free(&queue->heads);
+    *queue = (struct row_queue){0};
+}
