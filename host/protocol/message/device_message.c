@@ -97,9 +97,8 @@ int device_message_from_csv(struct message_parser *parser,
                             struct series_row *row, struct fault *fault) {
     struct fault cause = {0};
 
-    if (message_members_from_csv(parser, header_and_cells,
-                                 message->has_quoted_numbers,
-                                 &cause) != QRES_OK) {
+    if (message_members_from_csv(parser, message, header_and_cells, &cause) !=
+        QRES_OK) {
         return fault_set(fault, cause.result, "%s", cause.reason);
     }
     return build_row(parser, message, row, fault);

@@ -26,6 +26,7 @@ struct device_message {
     struct qres_cell name;   /* of the field for a bare value; empty: "value" */
     int64_t now_ns;          /* the time of rows without a timestamp */
     bool has_quoted_numbers; /* CSV only: quotes do not make a cell a string */
+    bool is_time_first; /* CSV only: whatever the name of the first column */
 };
 
 /* Zeroed, with `options` filled in. */

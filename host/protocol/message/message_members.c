@@ -315,15 +315,17 @@ static size_t unquote_cell(struct qres_cell cell, uint8_t *out) {
 }
 
 int message_members_from_csv(struct message_parser *parser,
+                             const struct device_message *message,
                              const struct qres_cell header_and_cells[2],
-                             bool has_quoted_numbers, struct fault *fault) {
+                             struct fault *fault) {
     struct qres_cell header = header_and_cells[0];
     struct qres_cell cells = header_and_cells[1];
+    bool has_quoted_numbers = message->has_quoted_numbers;
     struct qres_cell name;
     struct qres_cell cell;
 
     clear_members(parser);
-    while (qres_row_next_cell(&cells, ',', &cell)) {
+    for (size_t i = 0; qres_row_next_cell(&cells, ',', &cell); i++) {
         struct message_member *member;
 
         if (!qres_row_next_cell(&header, ',', &name)) {
@@ -343,6 +345,7 @@ int message_members_from_csv(struct message_parser *parser,
         member->name_size =
             unquote_cell(name, parser->scratch.data + member->name_at);
         member->text_size = unquote_cell(cell, writable_text(parser, member));
+        member->is_time = i == 0 && message->is_time_first;
         member->is_string = !has_quoted_numbers && qres_row_is_quoted(cell);
     }
     return QRES_OK;

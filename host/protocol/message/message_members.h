@@ -22,6 +22,7 @@ struct message_member {
     bool is_string;
     bool is_in_array;
     bool is_tag;
+    bool is_time; /* the caller has detected that it is the timestamp */
 };
 
 static inline struct qres_cell
@@ -51,8 +52,9 @@ int message_members_from_word(struct message_parser *parser,
                               struct qres_cell name, struct qres_cell word,
                               struct fault *fault);
 int message_members_from_csv(struct message_parser *parser,
+                             const struct device_message *message,
                              const struct qres_cell header_and_cells[2],
-                             bool has_quoted_numbers, struct fault *fault);
+                             struct fault *fault);
 
 /* Whether a name from the settings, in which dots join levels, is a member's. */
 bool message_member_is(const struct message_parser *parser,

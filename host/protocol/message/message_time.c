@@ -232,6 +232,9 @@ static unsigned score_member(const struct message_parser *parser,
             parser, member,
             (struct qres_cell){(const uint8_t *)setting, strlen(setting)});
     }
+    if (member->is_time && !member->is_tag) {
+        return 2 * RANK_STRONG;
+    }
     if (rank == RANK_NONE || member->is_tag) {
         return 0;
     }

@@ -11,10 +11,18 @@
 #include <stddef.h>
 #include <stdint.h>
 
+#include "buffer.h"
 #include "terms.h"
 
 struct fault;
 struct source;
+
+/* What the Content-Type of a request announces. */
+enum post_format {
+    POST_TABLE, /* CSV or JSON Lines */
+    POST_JSON,
+    POST_LINE_PROTOCOL
+};
 
 /* Any function may be NULL. All run on the thread of the event loop. */
 struct source_type {
@@ -47,10 +55,12 @@ struct source_type {
     bool (*is_exhausted)(struct source *source);
     /*
      * Accepts the body of an HTTP request, entirely or not at all. Returns 0,
-     * QRES_E_DATA if it is invalid, or QRES_E_SPACE if the stream is full.
+     * QRES_E_DATA if it is invalid, QRES_E_LIMIT, QRES_E_MEMORY, or QRES_E_SPACE
+     * if the stream is full.
      */
-    int (*post)(struct source *source, const char *body, size_t size,
-                uint64_t *row_count, struct fault *fault);
+    int (*post)(struct source *source, enum post_format format,
+                struct qres_cell body, uint64_t *row_count,
+                struct fault *fault);
     /* False, with a log line, if a restart of the program would lose input. */
     bool (*can_restart)(const struct source *source);
     /* Keeps its sockets open for the restarted program. */

@@ -5,6 +5,7 @@
  */
 #include <stdlib.h>
 #include <string.h>
+#include <strings.h>
 
 #include "web_parts.h"
 
@@ -95,21 +96,63 @@ static struct source *find_source(struct web *web, const char *name,
     return NULL;
 }
 
+static bool is_media_type(const char *type, size_t size, const char *name) {
+    return size == strlen(name) && strncasecmp(type, name, size) == 0;
+}
+
+/*
+ * A page of another site can send text/plain without a preflight request, but
+ * not without the Origin header for which http_guard() refuses it.
+ */
+static bool find_format(const char *type, enum post_format *format) {
+    static const struct {
+        const char *name;
+        enum post_format format;
+    } types[] = {{"text/csv", POST_TABLE},
+                 {"application/x-ndjson", POST_TABLE},
+                 {"application/json", POST_JSON},
+                 {"text/plain", POST_LINE_PROTOCOL}};
+    size_t size = strcspn(type, "; \t,");
+
+    for (size_t i = 0; i < sizeof types / sizeof types[0]; i++) {
+        if (is_media_type(type, size, types[i].name)) {
+            *format = types[i].format;
+            return true;
+        }
+    }
+    *format = POST_JSON;
+    return size > 5 && is_media_type(type + size - 5, 5, "+json");
+}
+
+static void refuse_rows(struct http_exchange *exchange,
+                        const struct fault *fault) {
+    if (fault->result == QRES_E_DATA) {
+        http_refuse(exchange, 400, "rows", fault->reason);
+    } else if (fault->result == QRES_E_LIMIT) {
+        http_refuse(exchange, 400, "limit", fault->reason);
+    } else {
+        http_refuse(exchange, 503, "busy", fault->reason);
+    }
+}
+
 void web_post(struct web *web, const struct http_request *request,
               const char *name, struct http_exchange *exchange) {
     struct source *source = find_source(web, name, exchange);
     struct post *post;
+    const struct qres_cell body = {(const uint8_t *)request->body,
+                                   request->body_size};
     struct fault fault = {0};
+    enum post_format format;
     uint64_t rows;
 
     if (source == NULL) {
         return;
     }
-    if (strncmp(request->type, "text/csv", 8) != 0 &&
-        strncmp(request->type, "application/x-ndjson", 20) != 0) {
+    if (!find_format(request->type, &format)) {
         http_refuse(exchange, 415, "type",
-                    "unsupported Content-Type: expected text/csv or "
-                    "application/x-ndjson");
+                    "unsupported Content-Type: expected application/json, "
+                    "application/x-ndjson, text/csv, or text/plain for line "
+                    "protocol");
         return;
     }
     post = calloc(1, sizeof *post);
@@ -117,13 +160,9 @@ void web_post(struct web *web, const struct http_request *request,
         http_refuse(exchange, 503, "busy", "out of memory");
         return;
     }
-    if (source->type->post(source, request->body, request->body_size, &rows,
-                           &fault) != QRES_OK) {
-        bool is_invalid = fault.result == QRES_E_DATA;
-
+    if (source->type->post(source, format, body, &rows, &fault) != QRES_OK) {
         free(post);
-        http_refuse(exchange, is_invalid ? 400 : 503,
-                    is_invalid ? "rows" : "busy", fault.reason);
+        refuse_rows(exchange, &fault);
         return;
     }
     *post = (struct post){.next = web->posts,

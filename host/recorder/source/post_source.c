@@ -1,91 +1,277 @@
 /*
  * post_source.c: accepts the bodies of HTTP requests as rows.
  *
- * Module: recorder/source. The server calls it and answers the request.
+ * Module: recorder/source. The server calls it and answers the request. A body
+ * is parsed completely before any of its rows is stored. CSV or JSON Lines with
+ * one set of columns and no `key` become table rows; all else, series rows.
  */
 #include <string.h>
 
+#include "json_token.h"
+#include "line_protocol.h"
+#include "post_batch.h"
+#include "row_reader.h"
 #include "source.h"
 #include "source_table.h"
 #include "wall_clock.h"
 
-/* A body is tried first, so that it is taken whole or not at all. */
-struct trial {
-    const struct lines *lines;
-    struct qres_buffer head;
-    uint64_t rows;
-    const char *fault;
+#define MEASUREMENT_TAG "measurement"
+
+struct request {
+    struct source *source;
+    struct qres_cell body;
+    int64_t now_ns;
+    struct message_parser parser;
+    struct post_batch batch;
+    struct fault *fault;
 };
 
-static int try_row(void *context, bool is_text, struct qres_cell head,
-                   struct qres_cell row) {
-    struct trial *trial = context;
+/* ---- JSON and line protocol --------------------------------------------- */
 
-    (void)row;
-    if (is_text && trial->lines->is_below_names) {
-        return QRES_OK;
+/* Also true for an array that starts with one. */
+static bool starts_with_object(struct qres_cell body) {
+    struct json_scanner scanner = {.input = body};
+    enum json_token_kind kind = json_token_next(&scanner).kind;
+
+    if (kind == JSON_TOKEN_ARRAY) {
+        kind = json_token_next(&scanner).kind;
     }
-    if (is_text) {
-        trial->fault = "a line cannot be parsed as a row; expected CSV with a "
-                       "header row, or JSON Lines";
-    } else if (trial->rows == 0) {
-        trial->head.size = 0;
-        if (qres_buffer_put(&trial->head, head.text, head.size) != QRES_OK) {
-            trial->fault = "out of memory";
-        }
-    } else if (trial->head.size != head.size ||
-               memcmp(trial->head.data, head.text, head.size) != 0) {
-        trial->fault = "the rows have different columns; send each set of "
-                       "columns in its own request";
-    }
-    trial->rows++;
-    return trial->fault != NULL;
+    return kind == JSON_TOKEN_OBJECT;
 }
 
-/* NULL, or what is wrong. */
-static const char *try_rows(const char *body, size_t size, uint64_t *rows) {
+static int collect_json(struct request *request) {
+    const struct device_message message = {.payload = request->body,
+                                           .now_ns = request->now_ns};
+
+    if (!starts_with_object(request->body)) {
+        return fault_set(request->fault, QRES_E_DATA,
+                         "the body contains no rows; send a JSON object or an "
+                         "array of objects");
+    }
+    return device_message_parse(&request->parser, &message, post_batch_add,
+                                &request->batch, request->fault);
+}
+
+static bool is_line_protocol(struct qres_cell body) {
+    struct qres_cell line = line_protocol_next(&body);
+
+    return line.size != 0 && line_protocol_detect(line);
+}
+
+static int collect_line_protocol(struct request *request) {
+    const struct qres_cell tag = {(const uint8_t *)MEASUREMENT_TAG,
+                                  sizeof MEASUREMENT_TAG - 1};
+    struct line_protocol parser = {.now_ns = request->now_ns};
+    struct qres_cell rest = request->body;
+    struct qres_cell line = line_protocol_next(&rest);
+    int result = QRES_OK;
+
+    if (line.size == 0) {
+        return fault_set(request->fault, QRES_E_DATA,
+                         "the body contains no rows; send line protocol");
+    }
+    for (; line.size != 0 && result == QRES_OK;
+         line = line_protocol_next(&rest)) {
+        struct qres_cell measurement;
+        struct series_row row;
+
+        result = line_protocol_parse(&parser, line, &measurement, &row,
+                                     request->fault);
+        if (result == QRES_OK) {
+            series_builder_tag(&parser.builder, tag, measurement);
+            result =
+                series_builder_finish(&parser.builder, &row, request->fault);
+        }
+        if (result == QRES_OK) {
+            result = post_batch_add(&request->batch, &row, request->fault);
+        }
+    }
+    line_protocol_free(&parser);
+    return result;
+}
+
+/* ---- tables ------------------------------------------------------------- */
+
+struct table_reading {
+    struct request *request;
+    struct lines lines;
+    struct fault *fault;
+    bool is_collecting;        /* otherwise the rows are only checked */
+    struct qres_buffer header; /* of the first row */
+    bool has_other_header;
+    uint64_t row_count;
+};
+
+static int collect_table_row(struct table_reading *reading,
+                             struct qres_cell header, struct qres_cell cells) {
+    struct request *request = reading->request;
+    const struct device_message message = {
+        .now_ns = request->now_ns,
+        .has_quoted_numbers = !reading->lines.is_json,
+        .is_time_first = reading->lines.has_time};
+    struct qres_cell table[2] = {header, cells};
+    struct qres_cell arrival;
+    struct series_row row;
+
+    if (!reading->lines.has_time) { /* the line parser added the first cell */
+        (void)qres_row_next_cell(&table[0], ',', &arrival);
+        (void)qres_row_next_cell(&table[1], ',', &arrival);
+    }
+    return device_message_from_csv(&request->parser, &message, table, &row,
+                                   reading->fault) != QRES_OK
+               ? reading->fault->result
+               : post_batch_add(&request->batch, &row, reading->fault);
+}
+
+static int on_table_row(void *context, bool is_text, struct qres_cell header,
+                        struct qres_cell cells) {
+    struct table_reading *reading = context;
+    struct qres_buffer *first = &reading->header;
+
+    if (is_text) {
+        return reading->lines.is_below_names
+                   ? QRES_OK
+                   : fault_set(reading->fault, QRES_E_DATA,
+                               "a line cannot be parsed as a row; expected CSV "
+                               "with a header row, or JSON Lines");
+    }
+    if (reading->row_count++ == 0 &&
+        qres_buffer_put(first, header.text, header.size) != QRES_OK) {
+        return QRES_E_MEMORY;
+    }
+    reading->has_other_header |=
+        first->size != header.size ||
+        memcmp(first->data, header.text, header.size) != 0;
+    return reading->is_collecting ? collect_table_row(reading, header, cells)
+                                  : QRES_OK;
+}
+
+/* NULL, or what is wrong with a body whose lines all became rows. */
+static const char *check_table(const struct table_reading *reading) {
+    const struct lines *lines = &reading->lines;
+
+    if (reading->row_count == 0) {
+        return "the body contains no rows; send CSV with a header row and at "
+               "least one data row, or JSON Lines";
+    }
+    if (lines->has_pairs) {
+        return NULL;
+    }
+    if (lines->named.size == 0) {
+        return "no header row; the first line must name the columns";
+    }
+    if (lines->separator != ',' &&
+        memchr(lines->named.data, ',', lines->named.size) != NULL) {
+        return "the rows must have as many cells as the header row";
+    }
+    return NULL;
+}
+
+/* Uses a parser of its own, so that an invalid body leaves no trace. */
+static int read_table(struct table_reading *reading) {
     static const char now[] = "2000-01-01T00:00:00.000Z"; /* not kept */
-    struct trial trial = {0};
-    struct lines lines = {
-        .put = try_row, .context = &trial, .clock = {.now_s = wall_clock_s()}};
+    struct qres_cell body = reading->request->body;
+    const char *problem;
     int result;
 
-    trial.lines = &lines;
-    result = lines_take(&lines, body, size, now);
+    reading->lines = (struct lines){.put = on_table_row,
+                                    .context = reading,
+                                    .clock = {.now_s = wall_clock_s()}};
+    result =
+        lines_take(&reading->lines, (const char *)body.text, body.size, now);
     if (result == QRES_OK) {
-        result = lines_settle(&lines, true, now);
+        result = lines_settle(&reading->lines, true, now);
     }
-    if (trial.fault == NULL && result != QRES_OK) {
-        trial.fault = "out of memory";
-    } else if (trial.fault == NULL && trial.rows == 0) {
-        trial.fault = "the body contains no rows; send CSV with a header row "
-                      "and at least one data row, or JSON Lines";
-    } else if (trial.fault == NULL && lines.named.size == 0 &&
-               !lines.has_pairs) {
-        trial.fault = "no header row; the first line must name the columns";
-    } else if (trial.fault == NULL && lines.separator != ',' &&
-               !lines.has_pairs &&
-               memchr(lines.named.data, ',', lines.named.size) != NULL) {
-        trial.fault = "the rows must have as many cells as the header row";
-    }
-    *rows = trial.rows;
-    lines_free(&lines);
-    qres_buffer_free(&trial.head);
-    return trial.fault;
+    problem = result == QRES_OK ? check_table(reading) : NULL;
+    lines_free(&reading->lines);
+    qres_buffer_free(&reading->header);
+    return problem != NULL
+               ? fault_set(reading->fault, QRES_E_DATA, "%s", problem)
+               : fault_code(reading->fault, result);
 }
 
-static int post_body(struct source *source, const char *body, size_t size,
-                     uint64_t *row_count, struct fault *fault) {
-    const char *reason = try_rows(body, size, row_count);
+/* The number of rows if the body can be stored as one table; otherwise 0. */
+static uint64_t count_table_rows(struct request *request) {
+    struct fault ignored = {0};
+    struct table_reading reading = {.request = request, .fault = &ignored};
 
-    if (reason != NULL) {
-        return fault_set(fault, QRES_E_DATA, "%s", reason);
-    }
-    return source_put_message(source, body, size)
+    return request->source->options.key == NULL &&
+                   !is_line_protocol(request->body) &&
+                   read_table(&reading) == QRES_OK && !reading.has_other_header
+               ? reading.row_count
+               : 0;
+}
+
+/* ---- requests ----------------------------------------------------------- */
+
+/* The source's parser turns a table into series if its columns keep changing. */
+static int put_table(struct source *source, struct qres_cell body,
+                     struct fault *fault) {
+    uint64_t rejected = source->stream.stats.rejected;
+
+    (void)source_put_message(source, (const char *)body.text, body.size);
+    rejected = source->stream.stats.rejected - rejected;
+    return rejected == 0
                ? QRES_OK
-               : fault_set(
-                     fault, QRES_E_SPACE,
-                     "too many rows are waiting for the disk; retry later");
+               : fault_set(fault, QRES_E_LIMIT,
+                           "%llu rows exceeded a limit such as max-series, and "
+                           "the others were stored; see the recorder's log",
+                           (unsigned long long)rejected);
+}
+
+static int put_series(struct request *request, enum post_format format) {
+    struct table_reading reading = {
+        .request = request, .fault = request->fault, .is_collecting = true};
+    int result;
+
+    if (format == POST_JSON ||
+        (format == POST_TABLE && starts_with_object(request->body))) {
+        result = collect_json(request);
+    } else if (format == POST_LINE_PROTOCOL ||
+               is_line_protocol(request->body)) {
+        result = collect_line_protocol(request);
+    } else {
+        result = read_table(&reading);
+    }
+    return result != QRES_OK
+               ? result
+               : post_batch_commit(&request->batch, &request->source->stream,
+                                   request->fault);
+}
+
+static int post_body(struct source *source, enum post_format format,
+                     struct qres_cell body, uint64_t *row_count,
+                     struct fault *fault) {
+    struct request request = {.source = source,
+                              .body = body,
+                              .now_ns =
+                                  (int64_t)wall_clock_us() / 1000 * 1000000,
+                              .parser = {.options = source->options},
+                              .fault = fault};
+    int result;
+
+    if (source->is_over || stream_is_full(&source->stream)) {
+        return fault_set(fault, QRES_E_SPACE,
+                         source->is_over
+                             ? "the recorder is stopping; retry later"
+                             : "too many rows are waiting for the disk; retry "
+                               "later");
+    }
+    if (body.size >= 3 && memcmp(body.text, "\xef\xbb\xbf", 3) == 0) {
+        request.body = (struct qres_cell){body.text + 3, body.size - 3};
+    }
+    *row_count = format == POST_TABLE ? count_table_rows(&request) : 0;
+    if (*row_count != 0) {
+        return put_table(source, body, fault);
+    }
+    result = put_series(&request, format);
+    *row_count = request.batch.row_count;
+    if (result != QRES_OK) {
+        stream_reject(&source->stream, fault->reason);
+    }
+    message_parser_free(&request.parser);
+    post_batch_free(&request.batch);
+    return result;
 }
 
 const struct source_type post_source = {.key = "post", .post = post_body};
