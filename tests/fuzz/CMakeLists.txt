@@ -12,6 +12,7 @@ set(of_host census csv estimate events http lines link masking model_request
             npy proof response restore rewrite settings shape table typed)
 list(APPEND of_host series)
 list(APPEND of_host line_protocol)
+list(APPEND of_host device_message time_zone)
 
 # link_target(program library)
 function(link_target program library)

@@ -322,3 +322,10 @@ target_include_directories(privacy_audit PRIVATE
 qres_test(property.privacy_audit LABELS property COMMAND privacy_audit 4000)
 qres_test(long.privacy_audit LABELS long:privacy_audit TIMEOUT 3600
   COMMAND privacy_audit 100000)
+
+add_executable(zone_offsets zone_offsets.c)
+target_link_libraries(zone_offsets PRIVATE qres_host_message qres_flags)
+qres_test(property.time_zones LABELS property COMMAND ${Python3_EXECUTABLE}
+  ${CMAKE_CURRENT_SOURCE_DIR}/time_zones.py $<TARGET_FILE:zone_offsets>)
+qres_test(long.time_zones LABELS long:time_zones COMMAND ${Python3_EXECUTABLE}
+  ${CMAKE_CURRENT_SOURCE_DIR}/time_zones.py $<TARGET_FILE:zone_offsets> all)
