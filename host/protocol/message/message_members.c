@@ -105,10 +105,18 @@ int message_members_from_word(struct message_parser *parser,
 
 /* ---- JSON --------------------------------------------------------------- */
 
+/* An object or array that has not ended yet. */
+struct level {
+    size_t path_size;
+    unsigned count; /* of its members or elements so far */
+    bool is_array;
+};
+
 struct walk {
     struct message_parser *parser;
     struct json_scanner *scanner;
     struct fault *fault;
+    struct level levels[MESSAGE_DEPTH_MAX];
     unsigned depth;
     unsigned array_depth;
     size_t parent_size;
@@ -116,7 +124,13 @@ struct walk {
     uint8_t path[(ESCAPE_SIZE_MAX + 1) * (SERIES_NAME_MAX + 1)];
 };
 
-static int walk_value(struct walk *walk, struct json_token token);
+static int check_name_size(size_t size, struct fault *fault) {
+    return size <= SERIES_NAME_MAX
+               ? QRES_OK
+               : fault_set(fault, QRES_E_LIMIT,
+                           "a field name has %zu bytes; the limit is %d", size,
+                           SERIES_NAME_MAX);
+}
 
 int message_syntax_error(const struct json_scanner *scanner,
                          struct json_token found, const char *expected,
@@ -163,74 +177,6 @@ static int add_container(struct walk *walk, size_t start) {
                : add_leaf(walk, token);
 }
 
-/* Walks a member or element, whose name `level` may contain escapes. */
-static int walk_child(struct walk *walk, struct qres_cell level,
-                      struct json_token token) {
-    size_t parent_size = walk->parent_size;
-    size_t path_size = walk->path_size;
-    int result;
-
-    if (path_size != 0) {
-        walk->path[walk->path_size++] = level_separator(walk->parser);
-    }
-    walk->parent_size = walk->path_size;
-    walk->path_size +=
-        level.size > (size_t)ESCAPE_SIZE_MAX * SERIES_NAME_MAX
-            ? level.size
-            : json_token_unescape(level, walk->path + walk->path_size);
-    if (walk->path_size > SERIES_NAME_MAX) {
-        return fault_set(walk->fault, QRES_E_LIMIT,
-                         "a field name has %zu bytes; the limit is %d",
-                         walk->path_size, SERIES_NAME_MAX);
-    }
-    walk->depth++;
-    result = walk_value(walk, token);
-    walk->depth--;
-    walk->parent_size = parent_size;
-    walk->path_size = path_size;
-    return result;
-}
-
-/* Reads the token after a comma, or the end. A trailing comma is accepted. */
-static int next_child(struct walk *walk, enum json_token_kind end,
-                      struct json_token *token) {
-    *token = json_token_next(walk->scanner);
-    if (token->kind == JSON_TOKEN_COMMA) {
-        *token = json_token_next(walk->scanner);
-    } else if (token->kind != end) {
-        return message_syntax_error(walk->scanner, *token,
-                                    end == JSON_TOKEN_ARRAY_END ? "',' or ']'"
-                                                                : "',' or '}'",
-                                    walk->fault);
-    }
-    return QRES_OK;
-}
-
-static int walk_object(struct walk *walk) {
-    struct json_token key = json_token_next(walk->scanner);
-    int result = QRES_OK;
-
-    while (result == QRES_OK && key.kind != JSON_TOKEN_OBJECT_END) {
-        struct json_token colon;
-
-        if (key.kind != JSON_TOKEN_STRING) {
-            return message_syntax_error(walk->scanner, key,
-                                        "a name in double quotes", walk->fault);
-        }
-        colon = json_token_next(walk->scanner);
-        if (colon.kind != JSON_TOKEN_COLON) {
-            return message_syntax_error(walk->scanner, colon, "':'",
-                                        walk->fault);
-        }
-        result = walk_child(walk, strip_quotes(key.span),
-                            json_token_next(walk->scanner));
-        if (result == QRES_OK) {
-            result = next_child(walk, JSON_TOKEN_OBJECT_END, &key);
-        }
-    }
-    return result;
-}
-
 static bool is_long_array(struct json_scanner ahead) {
     for (int i = 0; i < MESSAGE_ARRAY_MAX; i++) {
         if (json_token_value(&ahead).kind == JSON_TOKEN_END ||
@@ -241,28 +187,8 @@ static bool is_long_array(struct json_scanner ahead) {
     return json_token_next(&ahead).kind != JSON_TOKEN_ARRAY_END;
 }
 
-static int walk_array(struct walk *walk) {
-    struct json_token token = json_token_next(walk->scanner);
-    int result = QRES_OK;
-
-    walk->array_depth++;
-    for (unsigned i = 0;
-         result == QRES_OK && token.kind != JSON_TOKEN_ARRAY_END; i++) {
-        char index[12];
-        int size = snprintf(index, sizeof index, "%u", i);
-
-        result = walk_child(
-            walk, (struct qres_cell){(const uint8_t *)index, (size_t)size},
-            token);
-        if (result == QRES_OK) {
-            result = next_child(walk, JSON_TOKEN_ARRAY_END, &token);
-        }
-    }
-    walk->array_depth--;
-    return result;
-}
-
-static int walk_value(struct walk *walk, struct json_token token) {
+/* Adds the value that begins with `token`, or enters it. */
+static int visit_value(struct walk *walk, struct json_token token) {
     bool is_array = token.kind == JSON_TOKEN_ARRAY;
 
     if (token.kind == JSON_TOKEN_LITERAL || token.kind == JSON_TOKEN_STRING) {
@@ -276,25 +202,97 @@ static int walk_value(struct walk *walk, struct json_token token) {
         (is_array && is_long_array(*walk->scanner))) {
         return add_container(walk, walk->scanner->at - 1);
     }
-    return is_array ? walk_array(walk) : walk_object(walk);
+    walk->levels[walk->depth++] =
+        (struct level){.path_size = walk->path_size, .is_array = is_array};
+    walk->array_depth += is_array;
+    return QRES_OK;
+}
+
+/* Names a member or element of the innermost container. Decodes escapes. */
+static int set_path(struct walk *walk, struct qres_cell name) {
+    walk->path_size = walk->levels[walk->depth - 1].path_size;
+    if (walk->path_size != 0) {
+        walk->path[walk->path_size++] = level_separator(walk->parser);
+    }
+    walk->parent_size = walk->path_size;
+    walk->path_size +=
+        name.size > (size_t)ESCAPE_SIZE_MAX * SERIES_NAME_MAX
+            ? name.size
+            : json_token_unescape(name, walk->path + walk->path_size);
+    return check_name_size(walk->path_size, walk->fault);
+}
+
+static int visit_element(struct walk *walk, unsigned index,
+                         struct json_token token) {
+    char digits[12];
+    int size = snprintf(digits, sizeof digits, "%u", index);
+    int result = set_path(
+        walk, (struct qres_cell){(const uint8_t *)digits, (size_t)size});
+
+    return result != QRES_OK ? result : visit_value(walk, token);
+}
+
+static int visit_member(struct walk *walk, struct json_token key) {
+    struct json_token colon;
+    int result;
+
+    if (key.kind != JSON_TOKEN_STRING) {
+        return message_syntax_error(walk->scanner, key,
+                                    "a name in double quotes", walk->fault);
+    }
+    colon = json_token_next(walk->scanner);
+    if (colon.kind != JSON_TOKEN_COLON) {
+        return message_syntax_error(walk->scanner, colon, "':'", walk->fault);
+    }
+    result = set_path(walk, strip_quotes(key.span));
+    return result != QRES_OK
+               ? result
+               : visit_value(walk, json_token_next(walk->scanner));
+}
+
+/* Continues or leaves the innermost container, which may end with a comma. */
+static int visit_next(struct walk *walk) {
+    struct level *level = &walk->levels[walk->depth - 1];
+    enum json_token_kind end =
+        level->is_array ? JSON_TOKEN_ARRAY_END : JSON_TOKEN_OBJECT_END;
+    struct json_token token = json_token_next(walk->scanner);
+    unsigned index = level->count++;
+
+    if (index != 0 && token.kind == JSON_TOKEN_COMMA) {
+        token = json_token_next(walk->scanner);
+    } else if (index != 0 && token.kind != end) {
+        return message_syntax_error(
+            walk->scanner, token, level->is_array ? "',' or ']'" : "',' or '}'",
+            walk->fault);
+    }
+    if (token.kind == end) {
+        walk->array_depth -= level->is_array;
+        walk->depth--;
+        return QRES_OK;
+    }
+    return level->is_array ? visit_element(walk, index, token)
+                           : visit_member(walk, token);
 }
 
 int message_members_from_json(struct message_parser *parser,
                               struct json_scanner *scanner,
                               struct qres_cell name, struct fault *fault) {
     struct walk walk = {.parser = parser, .scanner = scanner, .fault = fault};
+    int result = check_name_size(name.size, fault);
 
     clear_members(parser);
-    if (name.size > SERIES_NAME_MAX) {
-        return fault_set(fault, QRES_E_LIMIT,
-                         "a field name has %zu bytes; the limit is %d",
-                         name.size, SERIES_NAME_MAX);
+    if (result != QRES_OK) {
+        return result;
     }
     if (name.size != 0) {
         memcpy(walk.path, name.text, name.size);
     }
     walk.path_size = name.size;
-    return walk_value(&walk, json_token_next(scanner));
+    result = visit_value(&walk, json_token_next(scanner));
+    while (result == QRES_OK && walk.depth != 0) {
+        result = visit_next(&walk);
+    }
+    return result;
 }
 
 /* ---- CSV ---------------------------------------------------------------- */
