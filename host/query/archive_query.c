@@ -69,10 +69,9 @@ static int write_table_row(struct archive_query *query,
         day_rows_file(&query->days, row->origin & ~DAY_ROW_TIMELESS);
     int result;
 
-    if (file->is_prefix && query->request.form == QRES_CSV &&
-        !query->columns.is_selection && query->request.where_count == 0 &&
-        file->part == 0) {
-        return query_writer_line(&query->writer, line, file->column_count);
+    if (file->prefix_count != 0 && query->request.form == QRES_CSV &&
+        query->request.where_count == 0 && file->part == 0) {
+        return query_writer_line(&query->writer, line, file->prefix_count);
     }
     result = begin_cells(query, &query->parts[file->part]);
     if (result == QRES_OK) {

@@ -40,7 +40,6 @@ int day_rows_add_columns(struct day_file *file, struct query_columns *columns) {
     struct qres_buffer room = {0};
     int result = QRES_OK;
 
-    file->is_prefix = true;
     for (uint32_t i = 0; i < file->column_count && result == QRES_OK; i++) {
         struct day_column *column = &file->columns[i];
         struct qres_cell heading = query_text("");
@@ -56,7 +55,6 @@ int day_rows_add_columns(struct day_file *file, struct query_columns *columns) {
                 columns, query_cell_trim(name), heading, QUERY_STORED,
                 query_cell_types(&column->format));
         }
-        file->is_prefix = file->is_prefix && column->column == i;
     }
     qres_buffer_free(&room);
     qres_buffer_free(&file->header);
@@ -106,16 +104,23 @@ static int open_reader(struct day_rows *days, struct day_file *file,
                             .first_row = file->first_row,
                             .end_row =
                                 spans_of(file)[count_spans(file) - 1].end_row};
+    bool is_prefix = true;
 
     days->chosen.size = 0;
     for (uint32_t i = 0; i < file->column_count; i++) {
-        if (is_decoded(file, columns, i) &&
-            qres_buffer_put(&days->chosen, &i, sizeof i) != QRES_OK) {
+        if (!is_decoded(file, columns, i)) {
+            continue;
+        }
+        if (qres_buffer_put(&days->chosen, &i, sizeof i) != QRES_OK) {
             return fault_code(&file->damage, QRES_E_MEMORY);
         }
+        is_prefix =
+            is_prefix &&
+            columns->of[file->columns[i].column].position == job.chosen_count;
+        job.chosen_count++;
     }
+    file->prefix_count = is_prefix ? job.chosen_count : 0;
     job.chosen = (uint32_t *)(void *)days->chosen.data;
-    job.chosen_count = (uint32_t)(days->chosen.size / sizeof *job.chosen);
     query_clock_start(&days->clock, file->zone, query_time_day(file->path));
     days->clock.previous = file->before;
     days->is_reading = true;

@@ -205,8 +205,7 @@ static bool read_numbers(struct survey *survey, size_t index,
         clock, &span.first, series_seconds(span.first.clock_ns) - QUERY_DAY_S);
     times->last = query_clock_place(
         clock, &span.last, series_seconds(span.last.clock_ns) + QUERY_DAY_S);
-    survey->clock.previous = query_clock_place(
-        clock, &span.last, series_seconds(clock->previous.utc_ns));
+    query_clock_follow(&survey->clock, &span.last);
     return true;
 }
 

@@ -38,7 +38,8 @@ struct day_file {
     struct query_instant before; /* the time of the row before that */
     uint64_t timeless_rows;      /* outside the spans */
     struct fault damage;         /* after the spans */
-    bool is_prefix;   /* its columns are the first ones of the result */
+    /* How many cells are read, if they are the first of the output; or 0. */
+    uint32_t prefix_count;
     int64_t later_ns; /* the floor of the files after it */
 };
 

@@ -9,6 +9,7 @@
 #include <stdlib.h>
 
 #include "format_table.h"
+#include "number.h"
 #include "number_text.h"
 #include "query_clock.h"
 #include "row_queue.h"
@@ -100,6 +101,40 @@ static int64_t bits_of(double real) {
     return bits;
 }
 
+/*
+ * Most cells are plain decimals. With up to 15 digits, one division rounds as
+ * strtod() does.
+ */
+static bool convert_decimal(struct qres_cell text, uint64_t kind,
+                            int64_t *bits) {
+    size_t first = text.size != 0 && text.text[0] == '-';
+    size_t point = 0;
+    int64_t digits = 0;
+    double real;
+
+    if (text.size == first || text.size > 15) {
+        return false;
+    }
+    for (size_t at = first; at < text.size; at++) {
+        if (text.text[at] == '.' && point == 0 && at != first) {
+            point = at;
+        } else if (text.text[at] >= '0' && text.text[at] <= '9') {
+            digits = 10 * digits + (text.text[at] - '0');
+        } else {
+            return false;
+        }
+    }
+    if (kind != QRES_F64) {
+        *bits = first != 0 ? -digits : digits;
+        return kind == QRES_I64 && point == 0;
+    }
+    real = (double)digits /
+           (double)qres_number_power(
+               point != 0 ? (unsigned)(text.size - point - 1) : 0);
+    *bits = bits_of(first != 0 ? -real : real);
+    return true;
+}
+
 static bool convert_stored(struct query_array *array,
                            const struct query_cell *cell, uint64_t kind,
                            int64_t *bits) {
@@ -113,6 +148,10 @@ static bool convert_stored(struct query_array *array,
             return false;
         }
         *bits = qres_moment_utc(&moment);
+        return true;
+    }
+    if (!cell->format->meaning.comma &&
+        convert_decimal(cell->value.text, kind, bits)) {
         return true;
     }
     if (!qres_number_text_read(&figure, cell->value.text,

@@ -12,6 +12,8 @@
 #define GUESS_COUNT 4
 #define MINUTE_AT   14 /* in 2026-12-20T10:00:00 */
 #define FRACTION_AT 19
+/* In an hour that repeats, rows may be 10 minutes late or 50 minutes apart. */
+#define AHEAD_S 1200
 
 void query_clock_start(struct query_clock *clock, const struct time_zone *zone,
                        int64_t day_s) {
@@ -191,13 +193,18 @@ struct query_instant query_clock_place(const struct query_clock *clock,
                                   clock_ns};
 }
 
+void query_clock_follow(struct query_clock *clock,
+                        const struct qres_moment *moment) {
+    clock->previous = query_clock_place(
+        clock, moment, series_seconds(clock->previous.utc_ns) + AHEAD_S);
+}
+
 bool query_clock_advance(struct query_clock *clock, struct qres_cell cell) {
     struct qres_moment moment;
 
     if (!query_clock_parse(clock, cell, &moment)) {
         return false;
     }
-    clock->previous = query_clock_place(clock, &moment,
-                                        series_seconds(clock->previous.utc_ns));
+    query_clock_follow(clock, &moment);
     return true;
 }

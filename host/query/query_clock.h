@@ -38,6 +38,9 @@ bool query_clock_parse(struct query_clock *clock, struct qres_cell cell,
 struct query_instant query_clock_place(const struct query_clock *clock,
                                        const struct qres_moment *moment,
                                        int64_t near_s);
+/* Sets `previous` to a time that follows it in the file. */
+void query_clock_follow(struct query_clock *clock,
+                        const struct qres_moment *moment);
 /*
  * Sets `previous` to the time of the next row. A row without a timestamp keeps
  * the time of the row before it, and the result is false.

@@ -208,7 +208,7 @@ int query_writer_line(struct query_writer *writer, struct qres_cell line,
     size_t commas = writer->columns->output_count - count;
     size_t size = line.size + commas + 1;
 
-    QRES_ASSERT(writer->form == QRES_CSV && !writer->columns->is_selection);
+    QRES_ASSERT(writer->form == QRES_CSV);
     if (writer->row_count == 0) {
         put_header(writer);
     }

@@ -13,6 +13,7 @@ set(of_host census csv estimate events http lines link masking model_request
 list(APPEND of_host series)
 list(APPEND of_host line_protocol)
 list(APPEND of_host device_message time_zone)
+list(APPEND of_host query_clock)
 
 # link_target(program library)
 function(link_target program library)
