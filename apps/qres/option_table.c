@@ -166,9 +166,9 @@ static const struct cli_option option_table[] = {
     {"column", "A", NULL, "analyse one column, by name or by index from 0",
      FIELD(column), KNOWN_BY(NEURON), 0, OPTION_TEXT},
     {"column", "A", NULL,
-     "the column to forecast, by name or by index from 0 (default: the one "
-     "that "
-     "the recorder shares with its swarm, otherwise the first with numbers)",
+     "the column to forecast, by name or by index from 0, or a series such as "
+     "temp{device=a} (default: the one that the recorder shares with its "
+     "swarm, otherwise the first with numbers)",
      FIELD(column), KNOWN_BY(FORECAST), 0, OPTION_TEXT},
     {"hours", "N", "24", "hours to forecast, from 1 to 24 (default: 24)",
      FIELD(hours), KNOWN_BY(FORECAST), 0, OPTION_COUNT},

@@ -13,6 +13,7 @@
 #include "forecast_report.h"
 #include "options.h"
 #include "state_folder.h"
+#include "stream_name.h"
 #include "wall_clock.h"
 
 /* Enough for two significant digits of the narrowest interval. */
@@ -79,17 +80,19 @@ static void print_report(const struct forecast_report *report) {
 
 /* A stream has precedence over a file of the same name. */
 static bool is_file(const char *state, const char *name) {
+    char stored[STREAM_NAME_SIZE];
     struct stat status;
     char *stream;
     bool is_stream;
 
-    if (!archive_is_name(name) || strcmp(name, "-") == 0) {
+    if (!stream_name_resolve(name, stored) || strcmp(name, "-") == 0) {
         return true;
     }
-    stream = archive_path(state, name, NULL);
+    stream = archive_path(state, stored, NULL);
     is_stream = stream != NULL && stat(stream, &status) == 0;
     free(stream);
-    return !is_stream && stat(name, &status) == 0 && !S_ISDIR(status.st_mode);
+    return !is_stream && (!archive_is_name(name) || (stat(name, &status) == 0 &&
+                                                     !S_ISDIR(status.st_mode)));
 }
 
 static enum exit_code forecast(const struct options *options, const char *state,

@@ -12,6 +12,8 @@
 
 #include "archive.h"
 #include "qres-files.h"
+#include "series_values.h"
+#include "stream_name.h"
 
 #define HOUR_S    3600
 #define DAY_S     86400
@@ -243,19 +245,18 @@ static int add_file(struct hourly_reader *reader, const char *path) {
 /* ---- a stream ----------------------------------------------------------- */
 
 /* Newest first. A time zone can put a row into the file of an adjacent day. */
-static int add_stream(struct hourly_reader *reader, struct fault *fault) {
+static int add_days(struct hourly_reader *reader, const char *stream,
+                    struct fault *fault) {
     const struct hourly_request *request = reader->request;
     char first[ARCHIVE_DAY_SIZE] = "0000-00-00";
     char tomorrow[ARCHIVE_DAY_SIZE];
     struct archive_list files = {0};
     struct fault damage = {0};
-    int result = QRES_E_FOUND;
+    int result;
 
     archive_day_of(request->now_s + DAY_S, tomorrow);
-    if (archive_is_name(request->source)) {
-        result = archive_list(&files, request->state, request->source, first,
-                              tomorrow, &damage);
-    }
+    result =
+        archive_list(&files, request->state, stream, first, tomorrow, &damage);
     if (result != QRES_OK) {
         return fault_set(fault, result, "%s",
                          result == QRES_E_FOUND ? "no such stream"
@@ -282,6 +283,53 @@ static int add_stream(struct hourly_reader *reader, struct fault *fault) {
         return damage.result;
     }
     return QRES_OK;
+}
+
+static void put_series_value(void *context, double time_s, double value) {
+    add_value(context, time_s, value);
+}
+
+/* A column of the day files continues in the untagged series of its name. */
+static int add_series(struct hourly_reader *reader, const char *stream,
+                      struct fault *fault) {
+    const struct hourly_request *request = reader->request;
+    struct hourly_series *series = reader->series;
+    bool is_chosen = series->column[0] != '\0';
+    const char *name = is_chosen ? series->column : request->column;
+    struct series_values values = {.state = request->state,
+                                   .stream = stream,
+                                   .end_s = request->now_s + DAY_S,
+                                   .span_s = (int64_t)(BIN_COUNT + 25) * HOUR_S,
+                                   .put = put_series_value,
+                                   .context = reader};
+    int result;
+
+    (void)snprintf(values.name, sizeof values.name, "%s",
+                   name != NULL ? name : "");
+    result = series_values_read(&values, fault);
+    series->damaged_files += values.damaged_files;
+    if (result != QRES_OK || is_chosen || values.example[0] == '\0') {
+        return result;
+    }
+    if (series->rows == 0) {
+        return fault_set(fault, QRES_E_ARG,
+                         "no series '%.60s' with recent numbers; specify a "
+                         "field with all of its tags, such as '%.60s'",
+                         values.name, values.example);
+    }
+    memcpy(series->column, values.name, sizeof series->column);
+    series->is_first_column = strcmp(values.name, values.example) == 0;
+    series->has_zone = true;
+    return QRES_OK;
+}
+
+static int add_stream(struct hourly_reader *reader, struct fault *fault) {
+    char stream[STREAM_NAME_SIZE];
+    int result = stream_name_resolve(reader->request->source, stream)
+                     ? add_days(reader, stream, fault)
+                     : fault_set(fault, QRES_E_FOUND, "no such stream");
+
+    return result == QRES_OK ? add_series(reader, stream, fault) : result;
 }
 
 static int check_column(const struct hourly_reader *reader,

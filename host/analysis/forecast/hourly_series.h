@@ -13,8 +13,9 @@
 struct hourly_request {
     const char *state;  /* directory of a recorder; NULL: `source` is a file */
     const char *source; /* name of a stream, or path */
-    const char *column; /* name or index; NULL: the first one with numbers */
-    const char *time;   /* for a file, as in struct qres_options; or NULL */
+    /* A name, an index or FIELD{KEY}; NULL: the first one with numbers. */
+    const char *column;
+    const char *time; /* for a file, as in struct qres_options; or NULL */
     const char *time_format;
     int64_t now_s; /* timestamps more than a day after it are ignored */
 };
