@@ -32,6 +32,17 @@ else()
   message(STATUS "libwebsockets not found: qresd answers no HTTP")
 endif()
 
+# The MQTT client loads its library at run time and needs only the headers.
+find_path(MOSQUITTO_INCLUDE_DIR mosquitto.h)
+mark_as_advanced(MOSQUITTO_INCLUDE_DIR)
+if(MOSQUITTO_INCLUDE_DIR AND EXISTS ${MOSQUITTO_INCLUDE_DIR}/mqtt_protocol.h
+   AND UV_INCLUDE_DIR AND UV_LIBRARY)
+  set(mosquitto ON)
+else()
+  set(mosquitto OFF)
+  message(STATUS "libmosquitto 2 not found: qresd has no MQTT support")
+endif()
+
 # Each line of tools/host_layers.txt is a module: its directory below host/ and
 # the modules that it uses, by the last part of their paths. host/file/scan/*.c
 # becomes the static library qres_host_scan. host_closure_scan lists that module
@@ -47,6 +58,9 @@ set(omitted "^$")
 if(NOT sodium)
   string(APPEND omitted "|^(node_keys|ristretto|public_sum|blurring|fleet_host"
                         "|masked_[a-z]+)$")
+endif()
+if(NOT mosquitto)
+  string(APPEND omitted "|^mqtt_(library|dial|outbox|packets)$")
 endif()
 if(NOT (UV_INCLUDE_DIR AND UV_LIBRARY))
   string(APPEND omitted "|^link_udp$")
@@ -130,6 +144,13 @@ if(websockets)
   target_include_directories(qres_host_http SYSTEM PRIVATE
     ${WEBSOCKETS_INCLUDE_DIR} ${UV_INCLUDE_DIR})
   target_link_libraries(qres_host_http PUBLIC ${CMAKE_DL_LIBS} ${UV_LIBRARY})
+endif()
+
+if(mosquitto)
+  target_compile_definitions(qres_host_mqtt PRIVATE QRES_HAVE_MOSQUITTO=1)
+  target_include_directories(qres_host_mqtt SYSTEM PRIVATE
+    ${MOSQUITTO_INCLUDE_DIR} ${UV_INCLUDE_DIR})
+  target_link_libraries(qres_host_mqtt PUBLIC ${CMAKE_DL_LIBS} ${UV_LIBRARY})
 endif()
 
 # Input that gzip packed.

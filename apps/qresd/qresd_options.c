@@ -12,6 +12,7 @@
 #include "presets.h"
 #include "setting_keys.h"
 #include "settings_address.h"
+#include "settings_mqtt.h"
 #include "source_table.h"
 
 #define FIELD_OF(name) offsetof(struct qresd_options, name)
@@ -140,6 +141,33 @@ static const struct cli_option qresd_option_table[] = {
      SETTING},
     {"max-series", "N", NULL,
      "limit on active series, each one field of one device (default: 100000)",
+     SETTING},
+    {"mqtt", "URL", NULL,
+     "connect to the MQTT broker at mqtt://HOST[:PORT], or with TLS at "
+     "mqtts://HOST[:PORT]",
+     SETTING},
+    {"topic", "STREAM=PATTERN", NULL,
+     "record the MQTT messages that match PATTERN, as in tele/+device/SENSOR; "
+     "+NAME becomes a tag and +field the field name; may be repeated",
+     SETTING},
+    {"mqtt-client-id", "ID", NULL,
+     "name of the session at the broker (default: generated once and kept in "
+     "the state directory)",
+     SETTING},
+    {"mqtt-credentials-file", "FILE", NULL,
+     "log in to the broker with the line USER:PASSWORD in FILE", SETTING},
+    {"mqtt-ca-file", "FILE", NULL,
+     "trust the PEM certificates in FILE (default: those of the system)",
+     SETTING},
+    {"mqtt-cert-file", "FILE", NULL,
+     "present the PEM client certificate in FILE to the broker", SETTING},
+    {"mqtt-key-file", "FILE", NULL,
+     "unencrypted PEM key of the client certificate", SETTING},
+    {"mqtt-events", "TOPIC", NULL, "publish each event as JSON to TOPIC",
+     SETTING},
+    {"mqtt-naming", "NAME", "qres telegraf",
+     "telegraf joins nested field names with _ and always adds the tag topic "
+     "(default: qres)",
      SETTING},
     {"config", "FILE", NULL,
      "read options from FILE as KEY = VALUE lines, with one [stream NAME] "
@@ -348,7 +376,9 @@ static bool complete_settings(const struct qresd_options *options,
     }
     /* Maintenance opens no socket, and must work without a name server. */
     return settings_check(settings, reason) &&
-           (options->tend || settings_check_addresses(settings, reason));
+           (options->tend || settings_check_addresses(settings, reason)) &&
+           (options->tend || options->show ||
+            settings_mqtt_check_files(settings, reason));
 }
 
 bool qresd_options_parse(struct qresd_options *options, int count,

@@ -12,6 +12,7 @@
 #include "input_settings.h"
 #include "presets.h"
 #include "settings_address.h"
+#include "settings_mqtt.h"
 
 #define DAYS_MOST 100000
 #define COUNT_MAX 100000000
@@ -210,6 +211,14 @@ const struct setting_key setting_keys[] = {
     {"influx", VALUE(put_choice, influx)},
     {"dashboard", TEXT(dashboard)},
     {"first-estimate", TEXT(first_estimate)},
+    {"mqtt", TEXT(mqtt.url), .check = settings_mqtt_check_url},
+    {"mqtt-client-id", TEXT(mqtt.client_id), .check = settings_mqtt_check_id},
+    {"mqtt-credentials-file", TEXT(mqtt.credentials_file)},
+    {"mqtt-ca-file", TEXT(mqtt.ca_file)},
+    {"mqtt-cert-file", TEXT(mqtt.cert_file)},
+    {"mqtt-key-file", TEXT(mqtt.key_file)},
+    {"mqtt-events", TEXT(mqtt.events), .check = settings_mqtt_check_events},
+    {"mqtt-naming", TEXT(mqtt.naming), .check = settings_mqtt_check_naming},
     {"by-name", STREAM_VALUE(put_by_name, by_name)},
     {"key", STREAM_TEXT(key), .check = input_settings_check_key},
     {"time", STREAM_TEXT(time), .check = input_settings_check_time},

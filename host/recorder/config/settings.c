@@ -173,6 +173,20 @@ static struct stream_setting *find_stream(struct settings *settings,
     return part != NULL && is_apart(settings, part, reason) ? part : NULL;
 }
 
+static bool add_place(struct stream_setting *stream, const char *place,
+                      char reason[REASON_SIZE]) {
+    size_t size = strlen(stream->place);
+    char *places = realloc(stream->place, size + strlen(place) + 2);
+
+    if (places == NULL) {
+        return setting_refuse(reason, "cannot add", place, "out of memory");
+    }
+    places[size] = '\n';
+    memcpy(places + size + 1, place, strlen(place) + 1);
+    stream->place = places;
+    return true;
+}
+
 static bool put_source(struct settings *settings, const char *name,
                        const struct source_type *type, const char *place,
                        char reason[REASON_SIZE]) {
@@ -181,6 +195,9 @@ static bool put_source(struct settings *settings, const char *name,
     if (stream == NULL ||
         (type->check != NULL && !type->check(place, reason))) {
         return false;
+    }
+    if (stream->type == type && type->can_repeat) {
+        return add_place(stream, place, reason);
     }
     if (stream->type != NULL) {
         return setting_refuse(

@@ -44,6 +44,18 @@ struct stream_setting {
     size_t table;     /* its index, where there is a part */
 };
 
+/* Each is NULL unless it was set. */
+struct mqtt_settings {
+    char *url;
+    char *client_id;
+    char *credentials_file;
+    char *ca_file;
+    char *cert_file;
+    char *key_file;
+    char *events; /* topic */
+    char *naming;
+};
+
 /* Who said a key: a preset, a line of a file, or else the command line. */
 struct setting_origin {
     const char *preset;
@@ -79,6 +91,7 @@ struct settings {
     bool token_always;   /* HTTP wants a token from this machine, too */
     bool http_read_only; /* and changes nothing */
     bool influx;         /* HTTP accepts InfluxDB writes */
+    struct mqtt_settings mqtt;
     uint64_t keep_size;
     unsigned keep_days;
     unsigned watch_days;          /* see settings_watch_days */

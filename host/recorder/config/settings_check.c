@@ -7,6 +7,7 @@
 
 #include "input_settings.h"
 #include "settings.h"
+#include "settings_mqtt.h"
 
 static bool refuse(char reason[REASON_SIZE], const char *text) {
     (void)snprintf(reason, REASON_SIZE, "%s", text);
@@ -90,5 +91,6 @@ bool settings_check(const struct settings *settings, char reason[REASON_SIZE]) {
                               "--follow, --udp or --post");
     }
     return check_members(settings, reason) && check_streams(settings, reason) &&
-           check_http(settings, reason);
+           check_http(settings, reason) &&
+           settings_mqtt_check(settings, reason);
 }

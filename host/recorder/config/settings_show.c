@@ -8,6 +8,9 @@
 #include <inttypes.h>
 #include <string.h>
 
+#include "mqtt_topic.h"
+#include "settings_mqtt.h"
+
 struct shown {
     const struct settings *settings;
     FILE *out;
@@ -106,6 +109,41 @@ static void show_stream_text(const char *key, const char *value, FILE *out) {
     }
 }
 
+static void show_mqtt(const struct shown *shown) {
+    const struct mqtt_settings *mqtt = &shown->settings->mqtt;
+    const char *const values[][2] = {
+        {"mqtt", mqtt->url},
+        {"mqtt-client-id", mqtt->client_id},
+        {"mqtt-credentials-file", mqtt->credentials_file},
+        {"mqtt-ca-file", mqtt->ca_file},
+        {"mqtt-cert-file", mqtt->cert_file},
+        {"mqtt-key-file", mqtt->key_file},
+        {"mqtt-events", mqtt->events},
+        {"mqtt-naming", settings_mqtt_naming(shown->settings)}};
+
+    for (size_t i = 0; mqtt->url != NULL && i < sizeof values / sizeof *values;
+         i++) {
+        show_text(shown, values[i][0], values[i][0], values[i][1]);
+    }
+}
+
+/* A key that can repeat has each of its arguments on a line of `places`. */
+static void show_source(const struct source_type *type, const char *places,
+                        FILE *out) {
+    char place[MQTT_PATTERN_SIZE_MAX + 1];
+
+    while (type->can_repeat && strchr(places, '\n') != NULL) {
+        int size = (int)strcspn(places, "\n");
+
+        (void)snprintf(place, sizeof place, "%.*s", size, places);
+        (void)fprintf(out, "%s = %s%s%s\n", type->key, choose_quote(place),
+                      place, choose_quote(place));
+        places += size + 1;
+    }
+    (void)fprintf(out, "%s = %s%s%s\n", type->key, choose_quote(places), places,
+                  choose_quote(places));
+}
+
 static void show_stream(const struct stream_setting *stream,
                         const struct stream_setting *streams, FILE *out) {
     const char *place = stream->place == NULL ? "yes" : stream->place;
@@ -119,8 +157,7 @@ static void show_stream(const struct stream_setting *stream,
         (void)fprintf(out, "\n[stream %s/%s]\n", streams[stream->table].name,
                       stream->part);
     }
-    (void)fprintf(out, "%s = %s%s%s\n", stream->type->key, choose_quote(place),
-                  place, choose_quote(place));
+    show_source(stream->type, place, out);
     if (stream->by_name) {
         (void)fputs("by-name = yes\n", out);
     }
@@ -149,6 +186,7 @@ void settings_show(const struct settings *settings, const char *state,
     show_number(&shown, "max-series", "max-series",
                 settings_max_series(settings));
     show_text(&shown, "exec", "exec", settings->exec);
+    show_mqtt(&shown);
     show_members(&shown);
     if (settings->join_count != 0) {
         show_privacy(&shown);

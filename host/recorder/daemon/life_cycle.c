@@ -157,6 +157,7 @@ static void is_second(uv_timer_t *timer) {
     }
     uv_close((uv_handle_t *)timer, NULL);
     recorder->on_finish(recorder);
+    mqtt_link_close(recorder->mqtt);
     membership_end(recorder->membership);
     status_close(&recorder->status, recorder->is_again);
     web_close(recorder->web);
@@ -216,6 +217,9 @@ int recorder_open(struct recorder *recorder) {
     for (size_t i = 0; i < recorder->settings.count && bad == 0; i++) {
         bad = source_open(&recorder->set.sources[i]);
     }
+    if (bad == 0) {
+        bad = !mqtt_link_open(&recorder->mqtt, &recorder->set);
+    }
     if (bad == 0 && recorder->settings.join_count != 0 && !recorder->is_test) {
         bad = !join_swarm(recorder);
     }
@@ -223,6 +227,7 @@ int recorder_open(struct recorder *recorder) {
         recorder_stop(recorder);
     } else if (!recorder->is_test) {
         recorder->status.set = &recorder->set;
+        recorder->status.mqtt = recorder->mqtt;
         recorder->status.tending = &recorder->tending;
         status_open(&recorder->status, &recorder->loop, recorder->state);
         news("recording to %s", recorder->state);
@@ -236,6 +241,7 @@ int recorder_open(struct recorder *recorder) {
 
 void recorder_close(struct recorder *recorder) {
     source_set_free(&recorder->set, !recorder->is_stopped);
+    mqtt_link_free(recorder->mqtt);
     membership_free(recorder->membership);
     web_free(recorder->web);
     (void)uv_loop_close(&recorder->loop);

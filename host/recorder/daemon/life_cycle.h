@@ -30,6 +30,7 @@ struct recorder {
     bool is_ending;
     bool is_joining; /* again, once nothing is left of the last time */
     struct membership *membership;     /* or NULL */
+    struct mqtt_link *mqtt;            /* or NULL */
     struct web *web;                   /* or NULL */
     struct forecast_sharing *forecast; /* or NULL */
     int word_count;

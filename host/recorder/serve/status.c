@@ -117,6 +117,7 @@ char *status_text(struct status *status, uint64_t stamp) {
     if (status->membership != NULL) {
         membership_write(status->membership, stamp, &json);
     }
+    mqtt_link_write_status(status->mqtt, &json);
     status_write_streams(status, &json);
     json_close(&json, '}');
     if (fclose(json.to) != 0) {

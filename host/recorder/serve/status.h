@@ -10,6 +10,7 @@
 #include <uv.h>
 
 #include "membership.h"
+#include "mqtt_link.h"
 #include "process_load.h"
 #include "source_set.h"
 #include "tending.h"
@@ -22,6 +23,7 @@ struct status {
     struct source_set *set;
     const struct tending *tending;
     struct membership *membership; /* or NULL */
+    const struct mqtt_link *mqtt;  /* or NULL */
     struct process_load load;
     uv_pipe_t socket;
     char *path;

@@ -503,6 +503,40 @@ static void write_process(struct web *web, FILE *out) {
               (double)counts.refused);
 }
 
+static void write_mqtt(const struct mqtt_link *link, FILE *out) {
+    const struct mqtt_client_stats *stats = mqtt_link_stats(link);
+
+    write_one(out, "qres_mqtt_connected", "gauge",
+              "1 while the recorder is connected to the MQTT broker.",
+              stats->protocol != NULL);
+    write_one(out, "qres_mqtt_connections_total", "counter",
+              "Connections that the MQTT broker accepted.",
+              (double)stats->connections);
+    write_one(out, "qres_mqtt_subscriptions_refused", "gauge",
+              "Topic filters that the MQTT broker refused.",
+              (double)stats->refused_subscriptions);
+    write_one(out, "qres_mqtt_received_total", "counter",
+              "MQTT messages received.", (double)stats->received);
+    write_one(out, "qres_mqtt_unacknowledged", "gauge",
+              "MQTT messages whose acknowledgement waits for a sync.",
+              (double)stats->unacknowledged);
+    write_one(out, "qres_mqtt_events_published_total", "counter",
+              "Events that the MQTT broker confirmed.",
+              (double)stats->published);
+    write_one(out, "qres_mqtt_events_dropped_total", "counter",
+              "Events that could not be published.",
+              (double)stats->unpublished);
+    metric_begin(out, "qres_mqtt_skipped_total", "counter",
+                 "MQTT messages that were not stored, by reason.");
+    for (unsigned i = 0; i < MQTT_SKIP_COUNT; i++) {
+        struct metric_label labels[] = {
+            {"reason", mqtt_skip_names[i], strlen(mqtt_skip_names[i])}};
+
+        metric_put(out, "qres_mqtt_skipped_total", labels, 1,
+                   (double)mqtt_link_skipped(link, i));
+    }
+}
+
 void web_metrics(struct web *web, const struct http_request *request,
                  const char *name, struct http_exchange *exchange) {
     char *text = NULL;
@@ -518,6 +552,9 @@ void web_metrics(struct web *web, const struct http_request *request,
         write_process(web, out);
         write_streams(web->config.status, out);
         write_regimes(web->config.status, out);
+        if (web->config.status->mqtt != NULL) {
+            write_mqtt(web->config.status->mqtt, out);
+        }
         if (web->config.status->membership != NULL) {
             write_membership(web->config.status->membership, asks, out);
         }

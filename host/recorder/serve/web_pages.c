@@ -9,6 +9,7 @@
 #include <unistd.h>
 
 #include "monitor_sink.h"
+#include "settings_mqtt.h"
 #include "web_parts.h"
 
 void web_health(struct web *web, const struct http_request *request,
@@ -339,6 +340,19 @@ static void write_privacy(const struct settings *settings, struct json *json) {
     json_close(json, '}');
 }
 
+static void write_mqtt(const struct settings *settings, struct json *json) {
+    const struct mqtt_settings *mqtt = &settings->mqtt;
+
+    json_text(json, "mqtt", mqtt->url);
+    json_text(json, "mqtt-client-id", mqtt->client_id);
+    json_text(json, "mqtt-credentials-file", mqtt->credentials_file);
+    json_text(json, "mqtt-ca-file", mqtt->ca_file);
+    json_text(json, "mqtt-cert-file", mqtt->cert_file);
+    json_text(json, "mqtt-key-file", mqtt->key_file);
+    json_text(json, "mqtt-events", mqtt->events);
+    json_text(json, "mqtt-naming", settings_mqtt_naming(settings));
+}
+
 /* As they hold, defaults too. Files of secrets are named, not read. */
 void web_write_settings(struct web *web, struct json *json) {
     const struct settings *settings = web->config.settings;
@@ -351,6 +365,7 @@ void web_write_settings(struct web *web, struct json *json) {
     json_text(json, "dashboard", settings->dashboard);
     write_membership(settings, json);
     write_privacy(settings, json);
+    write_mqtt(settings, json);
     json_text(json, "preset", settings->preset);
     json_bool(json, "masked", settings->masked);
     json_bool(json, "proofs-always", settings->proofs_always);

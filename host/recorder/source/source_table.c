@@ -10,5 +10,6 @@ const struct source_type *const source_table[] = {
     &follow_source, /* a growing file, a FIFO or a serial port */
     &udp_source,    /* datagrams of lines */
     &post_source,   /* bodies of HTTP requests */
+    &topic_source,  /* messages from an MQTT broker */
     &parts_source,  /* the rows of other sources, joined by time */
     NULL};

@@ -12,6 +12,7 @@ extern const struct source_type stdin_source;
 extern const struct source_type follow_source;
 extern const struct source_type udp_source;
 extern const struct source_type post_source;
+extern const struct source_type topic_source;
 extern const struct source_type parts_source;
 
 /* For settings.source_types; ends with NULL. */

@@ -1,0 +1,52 @@
+/*
+ * mqtt_library.c: libmosquitto, loaded on demand.
+ *
+ * Module: protocol/mqtt.
+ */
+#include "mqtt_library.h"
+
+#include <dlfcn.h>
+#include <string.h>
+
+#define LIBRARY_NAME "libmosquitto.so.1"
+
+static struct mqtt_library functions;
+static bool is_loaded;
+
+const struct mqtt_library *mqtt_library(void) {
+    return &functions;
+}
+
+/* POSIX, unlike ISO C, lets an object pointer hold a function's address. */
+static bool find(void *handle, const char *name, void *out) {
+    void *found = dlsym(handle, name);
+
+    memcpy(out, &found, sizeof found);
+    return found != NULL;
+}
+
+#define FIND(name) has_all &= find(handle, "mosquitto_" #name, &functions.name);
+
+int mqtt_library_load(struct fault *fault) {
+    bool has_all = true;
+    void *handle;
+
+    if (is_loaded) {
+        return QRES_OK;
+    }
+    /* OpenSSL registers exit handlers, so it must never be unloaded. */
+    handle = dlopen(LIBRARY_NAME, RTLD_NOW | RTLD_NODELETE);
+    if (handle == NULL) {
+        return fault_set(fault, QRES_E_FOUND,
+                         "%.140s; install the package libmosquitto1",
+                         dlerror());
+    }
+    MQTT_LIBRARY_CALLS(FIND)
+    if (!has_all || functions.lib_init() != MOSQ_ERR_SUCCESS) {
+        return fault_set(fault, QRES_E_FOUND,
+                         LIBRARY_NAME
+                         " is incompatible; install version 2.0 or later");
+    }
+    is_loaded = true;
+    return QRES_OK;
+}

@@ -1,0 +1,303 @@
+/*
+ * mqtt_link.c: the recorder's one connection to an MQTT broker.
+ *
+ * Module: recorder/source.
+ */
+#include "mqtt_link.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+#include "mqtt_session.h"
+#include "source_table.h"
+#include "topic_source.h"
+#include "wall_clock.h"
+
+#define KEEP_ALIVE_S 60
+
+/* JSON needs up to 6 bytes for one. */
+#define SIGNATURE_SIZE (6 * MQTT_CLIENT_ID_MAX + 32)
+
+const char *const mqtt_skip_names[MQTT_SKIP_COUNT] = {"retained", "empty",
+                                                      "unmatched", "own_event"};
+
+struct mqtt_link {
+    struct source_set *set;
+    struct source **sources; /* [source_count] that have topics */
+    size_t source_count;
+    struct mqtt_filters filters;
+    struct mqtt_session session;
+    struct mqtt_client *client;
+    uint64_t skipped[MQTT_SKIP_COUNT];
+    char signature[SIGNATURE_SIZE]; /* the start of each of its events */
+    size_t signature_size;
+};
+
+/* ---- events ------------------------------------------------------------- */
+
+static void begin_event(const struct mqtt_link *link, struct json *json) {
+    json_open_compact(json, NULL, '{');
+    json_text(json, "recorder", link->session.client_id);
+}
+
+static void on_event(void *context, const char *kind, const char *stream,
+                     const char *text) {
+    struct mqtt_link *link = context;
+    char *payload = NULL;
+    size_t size = 0;
+    struct json json = {.to = open_memstream(&payload, &size)};
+    char now[40];
+
+    if (json.to == NULL) {
+        return;
+    }
+    wall_clock_text(now);
+    begin_event(link, &json);
+    json_text(&json, "time", now);
+    json_text(&json, "kind", kind);
+    json_text(&json, "stream", stream);
+    json_text(&json, "text", text);
+    json_close(&json, '}');
+    if (fclose(json.to) == 0 && size != 0) { /* without the line break */
+        (void)mqtt_client_publish(
+            link->client, link->set->settings->mqtt.events,
+            (struct qres_cell){(const uint8_t *)payload, size - 1});
+    }
+    free(payload);
+}
+
+/* The signature also finds those of an earlier run that used another topic. */
+static bool is_own_event(const struct mqtt_link *link,
+                         const struct mqtt_message *message) {
+    const char *topic = link->set->settings->mqtt.events;
+
+    return (topic != NULL && strcmp(topic, message->topic) == 0) ||
+           (message->payload.size >= link->signature_size &&
+            memcmp(message->payload.text, link->signature,
+                   link->signature_size) == 0);
+}
+
+/* ---- callbacks of the client -------------------------------------------- */
+
+static bool on_message(void *context, const struct mqtt_message *message) {
+    struct mqtt_link *link = context;
+    enum topic_outcome outcome = TOPIC_NO_MATCH;
+
+    if (is_own_event(link, message)) {
+        link->skipped[MQTT_SKIP_OWN_EVENT]++;
+        return true;
+    }
+    for (size_t i = 0; i < link->source_count; i++) {
+        struct source *source = link->sources[i];
+        /* A test closes each stream after its first row. */
+        enum topic_outcome own =
+            source->is_over ? TOPIC_LOST : topic_source_put(source, message);
+
+        outcome = own > outcome ? own : outcome;
+        if (own == TOPIC_KEPT && stream_is_full(&source->stream)) {
+            stream_flush(&source->stream);
+        }
+    }
+    link->skipped[MQTT_SKIP_UNMATCHED] += outcome == TOPIC_NO_MATCH;
+    link->skipped[MQTT_SKIP_EMPTY] += outcome == TOPIC_EMPTY;
+    link->skipped[MQTT_SKIP_RETAINED] += outcome == TOPIC_OLD;
+    return outcome != TOPIC_LOST || link->set->config.is_test;
+}
+
+static bool is_durable(void *context) {
+    const struct mqtt_link *link = context;
+
+    for (size_t i = 0; i < link->source_count; i++) {
+        if (!topic_source_is_durable(link->sources[i])) {
+            return false;
+        }
+    }
+    return true;
+}
+
+/* A failing stream retries by itself. */
+static void sync_streams(void *context) {
+    const struct mqtt_link *link = context;
+
+    for (size_t i = 0; i < link->source_count; i++) {
+        struct source *source = link->sources[i];
+
+        if (!topic_source_is_durable(source) && !source->stream.is_failing) {
+            stream_flush(&source->stream);
+        }
+    }
+}
+
+/*
+ * Reading pauses during a sync. Otherwise steady traffic would always leave a
+ * newer message that holds up the acknowledgements. QoS 0 messages would be
+ * dropped by the broker, so they are buffered for as long as there is room.
+ */
+static enum mqtt_flow find_flow(void *context) {
+    const struct mqtt_link *link = context;
+    enum mqtt_flow flow = MQTT_FLOW_OPEN;
+
+    for (size_t i = 0; i < link->source_count; i++) {
+        const struct source *source = link->sources[i];
+        bool is_awaited = !topic_source_is_durable(source);
+
+        if (is_awaited && source->stream.is_failing) {
+            return MQTT_FLOW_STALLED;
+        }
+        if ((is_awaited && source->stream.is_busy) ||
+            stream_is_full(&source->stream) ||
+            (source->is_over && !link->set->config.is_test)) {
+            flow = MQTT_FLOW_PAUSED;
+        }
+    }
+    return flow;
+}
+
+static void on_unsubscribed(void *context) {
+    mqtt_session_forget_obsolete(&((struct mqtt_link *)context)->session);
+}
+
+static void on_notice(void *context, const char *text) {
+    (void)context;
+    news("mqtt: %s", text);
+}
+
+/* ---- life cycle --------------------------------------------------------- */
+
+static int attach_sources(struct mqtt_link *link) {
+    struct source_set *set = link->set;
+    int result = QRES_OK;
+
+    link->sources = calloc(set->settings->count + 1, sizeof(struct source *));
+    if (link->sources == NULL) {
+        return QRES_E_MEMORY;
+    }
+    for (size_t i = 0; i < set->settings->count && result == QRES_OK; i++) {
+        if (set->sources[i].type == &topic_source) {
+            link->sources[link->source_count++] = &set->sources[i];
+            result = topic_source_attach(&set->sources[i], &link->filters,
+                                         &link->client);
+        }
+    }
+    return result;
+}
+
+/* A test must not receive the messages that are queued for the recorder. */
+static bool open_session(struct mqtt_link *link) {
+    const struct stream_config *config = &link->set->config;
+    struct json json = {.memory = link->signature,
+                        .memory_size = sizeof link->signature};
+    struct fault fault = {0};
+
+    if ((config->is_test
+             ? mqtt_session_open_temporary(&link->session, &fault)
+             : mqtt_session_open(&link->session, config->state,
+                                 link->set->settings->mqtt.client_id,
+                                 &link->filters, &fault)) != QRES_OK) {
+        news("%s/mqtt: %s", config->state, fault.reason);
+        return false;
+    }
+    begin_event(link, &json);
+    link->signature_size = json.size;
+    return true;
+}
+
+static bool open_client(struct mqtt_link *link) {
+    static const struct mqtt_callbacks callbacks = {on_message,      is_durable,
+                                                    sync_streams,    find_flow,
+                                                    on_unsubscribed, on_notice};
+    const struct source_set *set = link->set;
+    const struct mqtt_client_config config = {
+        .loop = set->config.hook->loop,
+        .broker = settings_mqtt_broker(set->settings),
+        .client_id = link->session.client_id,
+        .is_persistent = !set->config.is_test,
+        .keep_alive_s = KEEP_ALIVE_S,
+        .filters = &link->filters,
+        .obsolete = (const char *const *)link->session.obsolete,
+        .obsolete_count = link->session.obsolete_count,
+        .callbacks = &callbacks,
+        .context = link};
+    struct fault fault = {0};
+
+    if (mqtt_client_open(&link->client, &config, &fault) != QRES_OK) {
+        news("mqtt: %s", fault.reason);
+        return false;
+    }
+    if (set->settings->mqtt.events != NULL && !set->config.is_test) {
+        hook_add_listener(set->config.hook, on_event, link);
+    }
+    return true;
+}
+
+bool mqtt_link_open(struct mqtt_link **link, struct source_set *set) {
+    *link = NULL;
+    if (set->settings->mqtt.url == NULL) {
+        return true;
+    }
+    *link = calloc(1, sizeof **link);
+    if (*link != NULL) {
+        (*link)->set = set;
+    }
+    if (*link == NULL || attach_sources(*link) != QRES_OK) {
+        news("out of memory");
+        return false;
+    }
+    return open_session(*link) && open_client(*link);
+}
+
+void mqtt_link_close(struct mqtt_link *link) {
+    if (link != NULL && link->client != NULL) {
+        hook_remove_listener(link->set->config.hook, link);
+        mqtt_client_close(link->client);
+    }
+}
+
+void mqtt_link_free(struct mqtt_link *link) {
+    if (link != NULL) {
+        mqtt_client_free(link->client);
+        mqtt_session_free(&link->session);
+        mqtt_filters_free(&link->filters);
+        free(link->sources);
+        free(link);
+    }
+}
+
+/* ---- status ------------------------------------------------------------- */
+
+const struct mqtt_client_stats *mqtt_link_stats(const struct mqtt_link *link) {
+    return mqtt_client_stats(link->client);
+}
+
+uint64_t mqtt_link_skipped(const struct mqtt_link *link, enum mqtt_skip why) {
+    return link->skipped[why];
+}
+
+void mqtt_link_write_status(const struct mqtt_link *link, struct json *json) {
+    const struct mqtt_client_stats *stats;
+
+    if (link == NULL) {
+        return;
+    }
+    stats = mqtt_link_stats(link);
+    json_open(json, "mqtt", '{');
+    json_text(json, "broker", link->set->settings->mqtt.url);
+    json_text(json, "client_id", link->session.client_id);
+    json_bool(json, "is_connected", stats->protocol != NULL);
+    json_text(json, "protocol", stats->protocol);
+    json_text(json, "problem",
+              stats->problem[0] != '\0' ? stats->problem : NULL);
+    json_count(json, "connections", stats->connections);
+    json_count(json, "subscriptions", stats->subscriptions);
+    json_count(json, "subscriptions_refused", stats->refused_subscriptions);
+    json_count(json, "received", stats->received);
+    json_count(json, "unacknowledged", stats->unacknowledged);
+    json_open(json, "skipped", '{');
+    for (unsigned i = 0; i < MQTT_SKIP_COUNT; i++) {
+        json_count(json, mqtt_skip_names[i], link->skipped[i]);
+    }
+    json_close(json, '}');
+    json_count(json, "events_published", stats->published);
+    json_count(json, "events_dropped", stats->unpublished);
+    json_close(json, '}');
+}

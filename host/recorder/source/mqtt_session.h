@@ -1,0 +1,39 @@
+/*
+ * mqtt_session.h: what the recorder remembers of its session at the broker.
+ *
+ * Module: recorder/source. STATE/mqtt/client-id holds the generated client ID.
+ * STATE/mqtt/ID.topics lists the filters that the session may be subscribed to,
+ * one per line, because MQTT has no request to list them.
+ */
+#ifndef QRESD_MQTT_SESSION_H
+#define QRESD_MQTT_SESSION_H
+
+#include "mqtt_topic.h"
+#include "settings_mqtt.h"
+
+struct mqtt_session {
+    char client_id[MQTT_CLIENT_ID_MAX + 1];
+    const struct mqtt_filters *filters;
+    char **obsolete; /* [obsolete_count] filters of earlier configurations */
+    size_t obsolete_count;
+    char *topics_path;
+    int lock;
+    bool has_lock;
+};
+
+/*
+ * Opens a zeroed session. `client_id` may be NULL. Returns 0, QRES_E_STATE if
+ * another recorder uses it, QRES_E_DATA, QRES_E_IO or QRES_E_MEMORY.
+ */
+int mqtt_session_open(struct mqtt_session *session, const char *state,
+                      const char *client_id, const struct mqtt_filters *filters,
+                      struct fault *fault);
+/* The same with a random client ID and no files. */
+int mqtt_session_open_temporary(struct mqtt_session *session,
+                                struct fault *fault);
+/* The broker has removed the obsolete subscriptions. */
+void mqtt_session_forget_obsolete(const struct mqtt_session *session);
+/* Also after an error. */
+void mqtt_session_free(struct mqtt_session *session);
+
+#endif
