@@ -42,6 +42,7 @@ nav:
           - guides/run-the-recorder.md
           - guides/recorder-service.md
           - guides/recorder-input.md
+          - guides/mqtt.md
           - guides/line-protocol.md
           - guides/connect-other-systems.md
           - guides/monitor-the-recorder.md

@@ -22,6 +22,18 @@ qres_test(daemon.durability LABELS cli COMMAND ${Python3_EXECUTABLE}
 qres_test(long.durability LABELS long:durability TIMEOUT 7200
   COMMAND ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/test_durability.py
           ${PROJECT_BINARY_DIR} 1)
+if(mosquitto)
+  foreach(name mqtt mqtt_delivery)
+    qres_test(daemon.${name} LABELS cli COMMAND ${Python3_EXECUTABLE}
+      ${CMAKE_CURRENT_SOURCE_DIR}/test_${name}.py ${PROJECT_BINARY_DIR})
+  endforeach()
+  qres_test(long.mqtt LABELS long:mqtt TIMEOUT 7200
+    COMMAND ${Python3_EXECUTABLE}
+            ${CMAKE_CURRENT_SOURCE_DIR}/test_mqtt_delivery.py
+            ${PROJECT_BINARY_DIR} 1000 kills_lose_and_duplicate_nothing
+            keeps_alive_between_rare_syncs
+            small_mqtt_5_window_does_not_limit_the_rate)
+endif()
 if(sodium)
   # qres-sim with a merge that errs, beside qres-sim: what a replay finds.
   add_executable(qres-sim_faulty faulty_state.c $<TARGET_OBJECTS:qres-sim>)

@@ -14,6 +14,7 @@ list(APPEND of_host series)
 list(APPEND of_host line_protocol)
 list(APPEND of_host device_message time_zone)
 list(APPEND of_host query_clock)
+list(APPEND of_host mqtt)
 
 # link_target(program library)
 function(link_target program library)

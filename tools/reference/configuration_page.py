@@ -36,6 +36,12 @@ SECTIONS = {
         ),
         "udp": Key("address", "Receive datagrams that contain one or more lines."),
         "post": Key("`yes`", "Accept rows through the HTTP API. Requires `http`."),
+        "topic": Key(
+            "pattern",
+            "Record the MQTT messages that match a "
+            "[topic pattern](../guides/mqtt.md#topic-patterns). May be repeated. "
+            "Requires `mqtt`, and is not available for parts.",
+        ),
         "by-name": Key(
             "boolean",
             "Each line starts with a sensor name, as in "
@@ -131,6 +137,31 @@ SECTIONS = {
             "the installed one",
         ),
     },
+    "MQTT keys": {
+        "mqtt": Key(
+            "URL",
+            "The broker: `mqtt://HOST[:PORT]` (port 1883), or `mqtts://HOST[:PORT]` "
+            "(port 8883) for TLS. Requires `topic` or `mqtt-events`.",
+        ),
+        "mqtt-client-id": Key(
+            "text", "Name of the session at the broker.", "`STATE/mqtt/client-id`"
+        ),
+        "mqtt-credentials-file": Key(
+            "path", "File with the line `USER:PASSWORD`, or the two on separate lines."
+        ),
+        "mqtt-ca-file": Key(
+            "path", "Trusted certificates in PEM format.", "those of the system"
+        ),
+        "mqtt-cert-file": Key("path", "Client certificate in PEM format."),
+        "mqtt-key-file": Key("path", "Unencrypted key of the client certificate."),
+        "mqtt-events": Key("topic", "Publish each event as JSON to this topic."),
+        "mqtt-naming": Key(
+            "`qres` or `telegraf`",
+            "`telegraf` joins nested field names with `_` instead of `.`, and adds "
+            "the tag `topic` to every row.",
+            "`qres`",
+        ),
+    },
     "Swarm keys": {
         "join": Key(
             "path",
@@ -199,8 +230,9 @@ SECTIONS = {
 INTRODUCTIONS = {
     "Stream keys": """\
 These keys belong in a `[stream NAME]` section. Each stream has exactly one source:
-`stdin`, `follow`, `udp` or `post`. On the command line, the stream name is part of the
-argument, as in `--stdin cpu` or `--udp hut=5140`.""",
+`stdin`, `follow`, `udp`, `post` or `topic`. On the command line, the stream name is
+part of the argument, as in `--stdin cpu` or `--udp hut=5140`.""",
+    "MQTT keys": "See [Record MQTT topics](../guides/mqtt.md).",
     "Swarm keys": "See [Run a swarm](../guides/run-a-swarm.md).",
     "Privacy keys": """\
 The `privacy-*` keys require `privacy`. See
@@ -232,7 +264,7 @@ value. An invalid line prevents startup and is reported with its line number.
 | Line | `KEY = VALUE` or `[SECTION]`, up to 1 MiB. Surrounding spaces are ignored. |
 | Comment | A line that starts with `;` or `#`, or the rest of a line after a space and `;`. |
 | Quotes | Needed only if a value contains a space and `;`. Otherwise they are part of the value, except in `exec`. |
-| Repeated key | An error, even if one use is on the command line. The exception is `join`. |
+| Repeated key | An error, even if one use is on the command line. The exceptions are `join` and `topic`. |
 | `[stream NAME]` | Holds the stream keys. `NAME` has 1 to 100 letters, digits, `-`, `_` or `.`, and does not start with `.`. Put all other keys before the first section, or in one of the two below. |
 | `[stream NAME/PART]` | One of several sources whose rows are joined into the stream `NAME`. |
 | `[privacy]` | Optional. Here `epsilon` means `privacy`, and the `privacy-` prefix can be omitted. |

@@ -105,6 +105,11 @@ def label(name: str, values: list[str]) -> str:
     return f"`{name}` (" + ", ".join(f"`{value}`" for value in values) + ")"
 
 
+def mqtt_skip_reasons(root: Path) -> list[str]:
+    code = read_code(root / "host/recorder/source/mqtt_link.c")
+    return literals(initialiser(code, "mqtt_skip_names"))
+
+
 def metric_rows(root: Path) -> Iterator[list[str]]:
     code = NAMED_METRIC.sub(
         r"\1\2", read_code(root / "host/recorder/serve/web_metrics.c")
@@ -116,6 +121,7 @@ def metric_rows(root: Path) -> Iterator[list[str]]:
             label("state", literals(initialiser(code, "states"))),
         ],
         "qres_slot_delivery_seconds": ["`swarm`"],
+        "qres_mqtt_skipped_total": [label("reason", mqtt_skip_reasons(root))],
     }
     for array, name in ("stream_metrics", "`stream`"), ("swarm_metrics", "`swarm`"):
         labels |= {

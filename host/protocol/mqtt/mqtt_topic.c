@@ -144,6 +144,9 @@ static bool is_hidden_from(const char *topic, const char *filter) {
 
 static void capture(struct mqtt_match *match, const char *wildcard,
                     const char *value, size_t size) {
+    if (match == NULL) {
+        return;
+    }
     QRES_ASSERT(match->count < MQTT_WILDCARD_COUNT_MAX);
     match->wildcards[match->count].name = (struct qres_cell){
         (const uint8_t *)wildcard + 1, level_size(wildcard) - 1};
@@ -153,7 +156,9 @@ static void capture(struct mqtt_match *match, const char *wildcard,
 
 bool mqtt_pattern_match(const char *pattern, const char *topic,
                         struct mqtt_match *match) {
-    match->count = 0;
+    if (match != NULL) {
+        match->count = 0;
+    }
     if (is_hidden_from(topic, pattern)) {
         return false;
     }

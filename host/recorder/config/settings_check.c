@@ -88,7 +88,7 @@ bool settings_check(const struct settings *settings, char reason[REASON_SIZE]) {
     if (settings->count == 0 && settings->join_count == 0 &&
         !settings->influx) {
         return refuse(reason, "nothing to record: add a source with --stdin, "
-                              "--follow, --udp or --post");
+                              "--follow, --udp, --post or --topic");
     }
     return check_members(settings, reason) && check_streams(settings, reason) &&
            check_http(settings, reason) &&

@@ -101,10 +101,10 @@ static bool end_section(struct settings_reader *reader) {
     if (!reader->is_indented) {
         return fail(
             reader,
-            "the section has no source: add follow, udp, stdin or post");
+            "the section has no source: add follow, udp, stdin, post or topic");
     }
     warn(reader, "no source in the section", reader->section,
-         "add follow, udp, stdin or post");
+         "add follow, udp, stdin, post or topic");
     reader->line = line;
     return true;
 }
