@@ -12,7 +12,7 @@ import threading
 import time
 from collections.abc import Iterable
 from pathlib import Path
-from typing import BinaryIO
+from typing import BinaryIO, Self
 
 from test_recorder import PATIENCE_S, free_ports
 
@@ -79,7 +79,7 @@ class Broker:
             self.process.terminate()
             self.process.wait(PATIENCE_S)
 
-    def __enter__(self) -> Broker:
+    def __enter__(self) -> Self:
         self.start()
         return self
 
@@ -104,7 +104,7 @@ class Client:
         self.socket.sendall(pack(16, string("MQTT") + b"\4\2\0\0" + string("")))
         assert read_packet(self.file) == (CONNACK << 4, b"\0\0")
 
-    def __enter__(self) -> Client:
+    def __enter__(self) -> Self:
         return self
 
     def __exit__(self, *_: object) -> None:

@@ -82,7 +82,9 @@ def run_qresd(node, *words):
 
 
 def local_time(seconds, offset_s=0, separator="T"):
-    return time.strftime(f"%Y-%m-%d{separator}%H:%M:%S", time.gmtime(seconds + offset_s))
+    return time.strftime(
+        f"%Y-%m-%d{separator}%H:%M:%S", time.gmtime(seconds + offset_s)
+    )
 
 
 # ---- devices ----------------------------------------------------------------
@@ -262,7 +264,10 @@ def invalid_settings_are_explained(node):
     secure = ("--mqtt", f"mqtts://127.0.0.1:{port}", *topic)
     (node.folder / "login").write_text(f"a\nb\n{SECRET}\n")
     for words, message in [
-        (("--mqtt", f"mqtt://me:{SECRET}@127.0.0.1:{port}", *topic), "credentials-file"),
+        (
+            ("--mqtt", f"mqtt://me:{SECRET}@127.0.0.1:{port}", *topic),
+            "credentials-file",
+        ),
         (("--mqtt", f"{url}/?password={SECRET}", *topic), "expected mqtt://HOST"),
         (topic, "topic requires a broker"),
         (("--stdin", "x", "--mqtt-events", "e"), "mqtt-events requires a broker"),
@@ -301,7 +306,9 @@ def shown_settings_can_be_read_again(node):
 
 def credentials_stay_secret(node):
     passwords, login = node.folder / "passwords", node.folder / "login"
-    subprocess.run(["mosquitto_passwd", "-c", "-b", passwords, "me", SECRET], check=True)
+    subprocess.run(
+        ["mosquitto_passwd", "-c", "-b", passwords, "me", SECRET], check=True
+    )
     login.write_text(f"me:wrong-{SECRET}\n")
     with Broker(node.folder, f"SECOND\npassword_file {passwords}\n") as broker:
         words = ["--mqtt", f"mqtt://127.0.0.1:{broker.second}", "--topic", "x=a"]
@@ -322,7 +329,9 @@ def credentials_stay_secret(node):
         assert str(login) in config and "\nqres_mqtt_connected 1\n" in metrics
         visible = config + metrics + json.dumps(node.report())
         stop(node, process)
-    assert "hunter2" not in visible + node.said + run_qresd(node, *words, "--show").stdout
+    assert (
+        "hunter2" not in visible + node.said + run_qresd(node, *words, "--show").stdout
+    )
     expect(node.said.count("refused the login"), 1)
 
 

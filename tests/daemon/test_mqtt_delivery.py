@@ -26,7 +26,7 @@ from test_mqtt import (
 )
 from test_recorder import KILLS
 
-RARE_SYNC = ("--sync", "3600")
+RARE_SYNC = ("--sync", "60m")
 
 # Syncs wait while the file "slow" exists, and fail while "broken" exists.
 CONTROLLED_DISK = """
@@ -191,7 +191,7 @@ def small_mqtt_5_window_does_not_limit_the_rate(node):
         stop(node, start(node, broker.url, "x=a"))
         broker.publish(numbers(0, 3000))
         url = Proxy(broker, window=20).url
-        process = node.start("--mqtt", url, "--topic", "x=a", "--sync", "2")
+        process = node.start("--mqtt", url, "--topic", "x=a", "--sync", "2s")
         await_received(node, 3000)
         stop(node, process)
     expect(values(node), [*range(3000)])
@@ -304,7 +304,9 @@ def ignores_its_own_events(node):
         listener.subscribe("events")
         url = Proxy(broker, old="refuse").url
         options = ("--stdin", "y", "--mqtt-events", "events")
-        process = start(node, url, "x=#", options=options, preload=controlled_disk(node))
+        process = start(
+            node, url, "x=#", options=options, preload=controlled_disk(node)
+        )
         event = cause_events(node, listener)
         node.wait_for(lambda: status(node)["skipped"]["own_event"] >= 2)
         stop(node, process)

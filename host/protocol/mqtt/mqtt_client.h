@@ -33,7 +33,7 @@ enum mqtt_flow {
 
 /* All are required. They may call only mqtt_client_publish() and _update(). */
 struct mqtt_callbacks {
-    /* False: the message was lost; the client reconnects to receive it again. */
+    /* False: it was not kept, so the client reconnects to receive it again. */
     bool (*on_message)(void *context, const struct mqtt_message *message);
     /* Whether all messages so far that need an acknowledgement are durable. */
     bool (*is_durable)(void *context);

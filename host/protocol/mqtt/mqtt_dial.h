@@ -18,7 +18,7 @@
 
 struct mqtt_dial;
 
-/* Signals `done` when it has finished. NULL, with a reason, if it cannot start. */
+/* Signals `done` at its end. NULL, with a reason, if it cannot start. */
 struct mqtt_dial *mqtt_dial_start(const struct mqtt_client_config *config,
                                   int protocol, uv_async_t *done,
                                   char reason[MQTT_REASON_SIZE]);

@@ -38,7 +38,7 @@ bool mqtt_text_is_valid(const char *text);
 int mqtt_topic_check(const char *topic, struct fault *fault);
 int mqtt_pattern_check(const char *pattern, struct fault *fault);
 
-/* The topic may be any text. The pattern must be valid unless `match` is NULL. */
+/* Accepts any topic. The pattern must be valid unless `match` is NULL. */
 bool mqtt_pattern_match(const char *pattern, const char *topic,
                         struct mqtt_match *match);
 

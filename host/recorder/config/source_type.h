@@ -34,7 +34,7 @@ struct source_type {
     bool (*resolve)(const char *place, char reason[REASON_SIZE]);
     bool is_unique;  /* at most one stream can have such a source */
     bool is_joined;  /* its rows come from the stream's parts */
-    bool can_repeat; /* the stream's `place` has each argument on a line */
+    bool can_repeat; /* `place` has each argument on its own line */
 
     size_t state_size; /* of source->state, which starts zeroed */
     /* Starts reading. Returns 0 or a libuv error; `close` follows either. */

@@ -172,7 +172,7 @@ static char *session_path(const struct mqtt_session *session,
     return archive_join(directory, name);
 }
 
-/* Two recorders with one client ID would take turns at each other's messages. */
+/* Two recorders with one client ID would consume each other's messages. */
 static int lock_session(struct mqtt_session *session, const char *directory,
                         struct fault *fault) {
     char *path = session_path(session, directory, "lock");
