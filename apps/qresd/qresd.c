@@ -9,6 +9,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/resource.h>
 #include <unistd.h>
 
 #include "coding.h"
@@ -26,7 +27,7 @@
 #include "qresd_options.h"
 
 enum { QRESD_EXIT_USAGE = 2, QRESD_EXIT_IO = 3 };
-enum { SIGNALS = 4 };
+enum { SIGNALS = 4, OPEN_FILES_WANTED = 32768 };
 
 static uv_signal_t signals[SIGNALS];
 
@@ -106,10 +107,23 @@ static void open_standard_files(void) {
     (void)close(file);
 }
 
+/* Each stream keeps several files open, and the usual limit is 1,024. */
+static void raise_file_limit(void) {
+    struct rlimit limit;
+
+    if (getrlimit(RLIMIT_NOFILE, &limit) == 0 &&
+        limit.rlim_cur < OPEN_FILES_WANTED) {
+        limit.rlim_cur = limit.rlim_max < OPEN_FILES_WANTED ? limit.rlim_max
+                                                            : OPEN_FILES_WANTED;
+        (void)setrlimit(RLIMIT_NOFILE, &limit);
+    }
+}
+
 /* Records until the end; returns the exit code. */
 static int record(struct recorder *recorder) {
     int bad;
 
+    raise_file_limit();
     tending_warn(&recorder->settings);
     if (getenv(WALL_CLOCK_NAME) != NULL) { /* maybe by mistake */
         news(WALL_CLOCK_NAME
@@ -196,6 +210,10 @@ int main(int argc, char **argv) {
     struct qresd_options options = {.settings = &recorder.settings};
     int code = QRESD_EXIT_USAGE;
 
+    if (argc == 3 && strcmp(argv[1], CHECKPOINT_OPTION) == 0) {
+        (void)wall_clock_set(getenv(WALL_CLOCK_NAME));
+        return checkpoint_here(argv[2]);
+    }
     if (argc == 5 && strcmp(argv[1], CODING_OPTION) == 0) {
         return code_here(argv[2], argv[3], argv[4]);
     }

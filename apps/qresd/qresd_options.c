@@ -169,6 +169,10 @@ static const struct cli_option qresd_option_table[] = {
      "telegraf joins nested field names with _ and always adds the tag topic "
      "(default: qres)",
      SETTING},
+    {"sync", "INTERVAL", NULL,
+     "sync rows to the disk this often, such as 200ms, 30s or 5m, unless a "
+     "client waits for them (default: 1s)",
+     SETTING},
     {"config", "FILE", NULL,
      "read options from FILE as KEY = VALUE lines, with one [stream NAME] "
      "section per stream",

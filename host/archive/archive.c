@@ -17,6 +17,7 @@
 #include "fold.h"
 #include "group_index.h"
 #include "stream_name.h"
+#include "tail_link.h"
 #include "wall_clock.h"
 
 /* Tables of other columns on one day, and damaged files. */
@@ -33,6 +34,9 @@
 
 /* Bytes of rows that a group of history has: it takes as much memory. */
 #define BEHIND_SIZE ((uint64_t)4 << 20)
+
+/* More bytes are worth a sync of their own, and are then written only once. */
+#define LOGGED_SIZE_MAX ((size_t)1 << 16)
 
 #define OLD_FILES_CODED 8 /* at once; see coded_since */
 
@@ -74,9 +78,14 @@ static const struct pack_job by_day = {.level = QRES_LEVEL_DEFAULT,
                                        .record_min = PACK_NO_RECORD};
 
 static void leave_file(struct archive *archive) {
+    if (archive->link != 0 && archive->logged.size == 0) {
+        row_tail_unlink_log(archive->tail);
+    }
     if (archive->tail != NULL) {
         row_tail_close(archive->tail);
     }
+    archive->link = 0;
+    qres_buffer_free(&archive->logged);
     free(archive->tail);
     archive->tail = NULL;
     free(archive->path);
@@ -118,14 +127,30 @@ static uint64_t size_of(const char *path) {
     return stat(path, &facts) == 0 ? (uint64_t)facts.st_size : 0;
 }
 
+int archive_checkpoint(struct archive *archive, struct fault *fault) {
+    const struct row_text rows = {archive->logged.data, archive->logged.size,
+                                  ROWS_ONLY, 0, 0};
+    int result =
+        rows.size == 0 ? QRES_OK : row_tail_add(archive->tail, &rows, 1, fault);
+
+    if (result == QRES_OK) {
+        qres_buffer_free(&archive->logged);
+    }
+    return result;
+}
+
 int archive_fold(struct archive *archive, struct fault *fault) {
     struct row_tail *tail = archive->tail;
     uint64_t size = size_of(archive->path);
     archive_coder *code =
         archive->coder != NULL ? archive->coder : archive_code;
-    int result = row_tail_repair(tail, fault);
+    int result = archive_checkpoint(archive, fault);
 
     if (result == QRES_OK) {
+        result = row_tail_repair(tail, fault);
+    }
+    if (result == QRES_OK) {
+        archive->link = 0; /* the coder replaces the header */
         result = code(archive->path, tail->fd, tail->saved,
                       (const char *)archive->head.data, fault);
     }
@@ -150,18 +175,23 @@ bool archive_has_left(const struct archive *archive) {
 }
 
 /* The day is over, or the table: its last rows are coded as well. */
-static void end_file(struct archive *archive) {
-    struct fault fault = {0};
+int archive_end(struct archive *archive, struct fault *fault) {
+    struct fault ignored = {0};
+    int result = archive_checkpoint(archive, fault);
 
+    if (result != QRES_OK) {
+        return result;
+    }
     /* Where that fails they stay in the tail, which readers know. */
     if (archive->tail != NULL && archive->tail->saved != 0) {
         archive->old_files += strcmp(archive->day, archive->coded_since) < 0;
         if (strcmp(archive->day, archive->coded_since) >= 0 ||
             !archive_has_left(archive)) {
-            (void)archive_fold(archive, &fault);
+            (void)archive_fold(archive, &ignored);
         }
     }
     leave_file(archive);
+    return QRES_OK;
 }
 
 /* Whether the next file may do, where this one did not. */
@@ -303,14 +333,47 @@ static bool is_open(const struct archive *archive) {
 static int add_rows(struct archive *archive, struct qres_cell rows,
                     struct fault *fault) {
     uint8_t kind = archive->is_begun ? ROWS_ONLY : head_kind(archive);
-    const struct row_text pieces[] = {
-        {archive->head.data, archive->head.size, kind, 0, 0},
-        {rows.text, rows.size, kind, 0, 0}};
-    size_t first = archive->is_begun || archive->tail->saved != 0;
-    int result = row_tail_add(archive->tail, pieces + first, 2 - first, fault);
+    bool is_first = archive->tail->saved == 0;
+    /* Rows are logged only after the first ones. */
+    const struct qres_buffer *before =
+        is_first && !archive->is_begun ? &archive->head : &archive->logged;
+    const struct row_text pieces[] = {{before->data, before->size, kind, 0, 0},
+                                      {rows.text, rows.size, kind, 0, 0}};
+    int result;
+
+    if (is_first && archive->uses_log) {
+        archive->tail->new_link = tail_link_make();
+    }
+    result = row_tail_add(archive->tail, pieces, 2, fault);
+    if (result != QRES_OK) {
+        return result;
+    }
+    archive->link = is_first ? archive->tail->new_link : archive->link;
+    archive->waiting += rows_count(rows.text, rows.size);
+    qres_buffer_free(&archive->logged);
+    return QRES_OK;
+}
+
+bool archive_can_log(const struct archive *archive, size_t size,
+                     const char *today) {
+    return archive->link != 0 && size != 0 && size <= LOGGED_SIZE_MAX &&
+           strcmp(archive->put_day, today) == 0;
+}
+
+int archive_log(struct archive *archive, struct qres_cell rows, uint64_t count,
+                struct shared_log_writer *log, struct fault *fault) {
+    size_t before = archive->logged.size;
+    int result = fault_code(
+        fault, qres_buffer_put(&archive->logged, rows.text, rows.size));
 
     if (result == QRES_OK) {
-        archive->waiting += rows_count(rows.text, rows.size);
+        result = tail_link_log(log, archive->tail->path, archive->link,
+                               archive->tail->saved + before, rows, fault);
+    }
+    if (result == QRES_OK) {
+        archive->waiting += count;
+    } else {
+        archive->logged.size = before;
     }
     return result;
 }
@@ -331,12 +394,23 @@ static int note_arrival(struct archive *archive, struct fault *fault) {
     return result;
 }
 
+bool archive_is_at(const struct archive *archive, const char *day,
+                   struct qres_cell head) {
+    return is_open(archive) && strcmp(day, archive->day) == 0 &&
+           archive->quotes_strings == archive->file_quotes_strings &&
+           archive->head.size == head.size + 1 &&
+           memcmp(archive->head.data, head.text, head.size) == 0;
+}
+
 int archive_turn(struct archive *archive, const char *day,
                  struct qres_cell head, struct fault *fault) {
     int result = QRES_OK;
 
     QRES_ASSERT(archive->folder != NULL && strlen(day) < ARCHIVE_DAY_SIZE);
     if (is_open(archive) && !row_tail_has_name(archive->tail)) {
+        struct fault ignored = {0};
+
+        (void)archive_checkpoint(archive, &ignored); /* if it was moved */
         (void)fault_set(&archive->passed, QRES_E_FOUND,
                         "its write-ahead log was deleted or moved");
         leave_file(archive);
@@ -345,14 +419,11 @@ int archive_turn(struct archive *archive, const char *day,
             return result;
         }
     }
-    if (is_open(archive) &&
-        (strcmp(day, archive->day) != 0 ||
-         archive->quotes_strings != archive->file_quotes_strings ||
-         archive->head.size != head.size + 1 ||
-         memcmp(archive->head.data, head.text, head.size) != 0)) {
-        end_file(archive);
+    if (archive_is_at(archive, day, head)) {
+        return QRES_OK;
     }
-    return is_open(archive) ? QRES_OK : begin_file(archive, day, head, fault);
+    result = archive_end(archive, fault);
+    return result == QRES_OK ? begin_file(archive, day, head, fault) : result;
 }
 
 int archive_put(struct archive *archive, const char *day, struct qres_cell head,
@@ -367,7 +438,7 @@ int archive_put(struct archive *archive, const char *day, struct qres_cell head,
 
 void archive_release(struct archive *archive, const char *day) {
     if (is_open(archive) && !archive->tail->has_excess &&
-        strcmp(archive->put_day, day) < 0) {
+        archive->logged.size == 0 && strcmp(archive->put_day, day) < 0) {
         leave_file(archive);
     }
 }
@@ -379,7 +450,8 @@ bool archive_is_due(const struct archive *archive) {
              : enough > GROUP_MOST ? GROUP_MOST
                                    : enough;
     if (archive->is_behind) {
-        return archive->waiting != 0 && archive->tail->saved >= BEHIND_SIZE;
+        return archive->waiting != 0 &&
+               archive->tail->saved + archive->logged.size >= BEHIND_SIZE;
     }
     /* The sooner there is a file, the sooner others find it. */
     return archive->waiting >= (archive->coded == 0 ? TELLING_ROWS : enough);

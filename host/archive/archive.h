@@ -13,6 +13,7 @@
 #include "table.h"
 
 struct row_tail;
+struct shared_log_writer;
 
 #define ARCHIVE_DAY_SIZE 11 /* "2026-12-20" */
 
@@ -55,6 +56,9 @@ struct archive {
     bool is_behind;           /* more rows come at once: larger groups */
     struct archive_gain gain; /* of the rows that were coded since it opened */
     uint64_t gain_rows;
+    bool uses_log;             /* the caller sets it; see archive_log() */
+    uint64_t link;             /* of the tail, see tail_link.h; or 0 */
+    struct qres_buffer logged; /* rows that follow those in the tail */
 };
 
 /* Makes the folder. Names have letters, digits, '-', '_' and '.'. */
@@ -74,6 +78,27 @@ int archive_put(struct archive *archive, const char *day, struct qres_cell head,
  */
 int archive_turn(struct archive *archive, const char *day,
                  struct qres_cell head, struct fault *fault);
+/* Whether the open file is the one for such rows. */
+bool archive_is_at(const struct archive *archive, const char *day,
+                   struct qres_cell head);
+/*
+ * Whether the open file can take so many bytes of rows through a recorder's
+ * log. Its first rows, the first of each day and large amounts need
+ * archive_put().
+ */
+bool archive_can_log(const struct archive *archive, size_t size,
+                     const char *today);
+/*
+ * Adds `count` rows to the next commit of the log, and keeps a copy. The caller
+ * commits them before any call that writes to the archive. Returns as
+ * shared_log_add().
+ */
+int archive_log(struct archive *archive, struct qres_cell rows, uint64_t count,
+                struct shared_log_writer *log, struct fault *fault);
+/* Makes the logged rows durable in the tail, so that the log may drop them. */
+int archive_checkpoint(struct archive *archive, struct fault *fault);
+/* Checkpoints, compresses and closes the open file, if there is one. */
+int archive_end(struct archive *archive, struct fault *fault);
 /* Rows in a file and its tail; 0 if it is not there. */
 int archive_count(const char *path, uint64_t *rows, struct fault *fault);
 /*
@@ -89,6 +114,7 @@ bool archive_is_due(const struct archive *archive);
 int archive_fold(struct archive *archive, struct fault *fault);
 /* Whether files ended as plain rows. */
 bool archive_has_left(const struct archive *archive);
+/* Logged rows that were not checkpointed remain only in the log. */
 void archive_close(struct archive *archive);
 
 /*

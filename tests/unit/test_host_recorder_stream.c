@@ -10,6 +10,7 @@
 #include <string.h>
 
 #include "coding.h"
+#include "group_commit.h"
 #include "rows.h"
 #include "sink.h"
 #include "source.h"
@@ -75,6 +76,7 @@ struct recording {
     char state[256];
     uv_loop_t loop;
     struct hook hook;
+    struct group_commit group;
     struct settings settings;
     struct source source;
 };
@@ -91,12 +93,16 @@ static struct recording *start_recording(void) {
     assert_non_null(mkdtemp(own->state));
     assert_int_equal(uv_loop_init(&own->loop), 0);
     own->hook.loop = &own->loop;
+    own->group = (struct group_commit){
+        .state = own->state, .hook = &own->hook, .interval_ms = 1000};
+    group_commit_open(&own->group);
     own->settings.source_types = types;
     assert_true(settings_put(&own->settings, "x", "sample", "one", reason));
     assert_int_equal(source_init(&own->source, &own->settings.streams[0],
                                  &(struct stream_config){.name = "x",
                                                          .state = own->state,
-                                                         .hook = &own->hook}),
+                                                         .hook = &own->hook,
+                                                         .group = &own->group}),
                      0);
     assert_int_equal(sink_attach(&own->source.stream, &collecting_sink, NULL),
                      0);
@@ -105,7 +111,10 @@ static struct recording *start_recording(void) {
 }
 
 static void end_recording(struct recording *own) {
+    group_commit_stop(&own->group);
+    assert_int_equal(uv_run(&own->loop, UV_RUN_DEFAULT), 0);
     source_free(&own->source, false);
+    group_commit_close(&own->group);
     settings_free(&own->settings);
     assert_int_equal(uv_loop_close(&own->loop), 0);
     free(own);

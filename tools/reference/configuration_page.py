@@ -95,6 +95,11 @@ SECTIONS = {
             "Limit on the streams that measurements of "
             "[line protocol](../guides/line-protocol.md) create in one run.",
         ),
+        "sync": Key(
+            "interval",
+            "Longest time that a row waits for the disk: `1ms` to `60m`, in `ms`, "
+            "`s` or `m`. Rows that a client waits for are synced at once.",
+        ),
         "max-series": Key(
             "integer",
             "Limit on the active series of all streams. A series is one field "

@@ -296,8 +296,11 @@ int fold_secure(const char *path, struct fault *fault) {
     int result = QRES_OK;
 
     /* A program that holds the lock has recovered the tail already. */
-    if (row_tail_claim(&tail, path, true, &of_claim) == QRES_OK &&
-        tail.rows.size != 0) {
+    if (row_tail_claim(&tail, path, true, &of_claim) == QRES_E_IO &&
+        tail.is_own) {
+        *fault = of_claim;
+        result = QRES_E_IO;
+    } else if (of_claim.result == QRES_OK && tail.rows.size != 0) {
         result = confirm(path, &tail.fold, &is_done, fault);
         if (result == QRES_OK) {
             result = write_again(tail.path, 0, UINT64_MAX, fault);

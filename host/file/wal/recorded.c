@@ -46,11 +46,13 @@ static int read_both(void *context, uint64_t offset, void *out, size_t size,
 
 /* Whether there are still the same rows, and maybe more. */
 static bool is_same(const struct row_tail *tail, const struct row_tail *later) {
+    size_t size = tail->rows.size == 0 ? 0 : (size_t)tail->saved;
+
     return tail->fold.size == later->fold.size &&
            tail->fold.offset == later->fold.offset &&
-           tail->rows.size <= later->rows.size &&
-           (tail->rows.size == 0 ||
-            memcmp(tail->rows.bytes, later->rows.bytes, tail->rows.size) == 0);
+           size <= later->rows.size &&
+           (size == 0 ||
+            memcmp(tail->rows.bytes, later->rows.bytes, size) == 0);
 }
 
 static int open_file(struct input *file, const char *path,
@@ -79,7 +81,7 @@ static int open_both(struct input *file, struct row_tail *tail,
             result = open_file(file, path, tail, fault);
         }
         if (result == QRES_OK) {
-            result = row_tail_look(&later, path, fault);
+            result = row_tail_peek(&later, path, fault);
             is_steady = is_same(tail, &later);
             row_tail_close(&later);
         }

@@ -93,7 +93,7 @@ bool recorded_is_absent(const char *path) {
     struct row_tail log;
     struct stat status;
     bool is_empty =
-        row_tail_look(&log, path, &ignored) == QRES_OK && log.rows.size == 0;
+        row_tail_peek(&log, path, &ignored) == QRES_OK && log.rows.size == 0;
 
     row_tail_close(&log);
     return is_empty && lstat(path, &status) != 0 && errno == ENOENT;

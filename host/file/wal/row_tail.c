@@ -20,8 +20,11 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#define LINE_SIZE  64
-#define PIECE_SIZE ((size_t)1 << 16)
+#include "tail_link.h"
+
+#define LINE_SIZE      64
+#define PIECE_SIZE     ((size_t)1 << 16)
+#define LOOK_COUNT_MAX 100
 
 /* ---- the line ----------------------------------------------------------- */
 
@@ -127,6 +130,50 @@ bool row_tail_has_name(const struct row_tail *tail) {
            own.st_ino == named.st_ino && own.st_dev == named.st_dev;
 }
 
+uint64_t row_tail_link(const struct row_tail *tail) {
+    return tail->fold.size == 0 ? tail->fold.offset : 0;
+}
+
+static int apply_records(struct row_tail *tail,
+                         const struct qres_buffer *records,
+                         struct fault *fault) {
+    int result = fault_code(fault, tail_link_apply(records, &tail->text));
+
+    tail->rows.bytes = tail->text.data;
+    tail->rows.size = tail->text.size;
+    return result;
+}
+
+static int write_at(const struct row_tail *tail, const void *bytes, size_t size,
+                    uint64_t offset, struct fault *fault);
+
+/* All rows are written again: those that can be read need not be durable. */
+static int restore_logged_rows(struct row_tail *tail, struct fault *fault) {
+    static const struct tail_fold none;
+    struct qres_buffer records = {0};
+    int result =
+        tail_link_collect(tail->path, row_tail_link(tail), &records, fault);
+    bool has_records = records.size != 0;
+
+    if (result == QRES_OK) {
+        result = apply_records(tail, &records, fault);
+    }
+    qres_buffer_free(&records);
+    if (result != QRES_OK || !has_records) {
+        return result;
+    }
+    result = write_at(tail, tail->text.data, tail->text.size, LINE_SIZE, fault);
+    if (result == QRES_OK) {
+        result = row_tail_sync(tail, fault);
+    }
+    if (result != QRES_OK) {
+        return result;
+    }
+    tail->saved = tail->text.size;
+    tail->fold = none;
+    return row_tail_mark(tail, &none, fault);
+}
+
 int row_tail_open(struct row_tail *tail, const char *path,
                   struct fault *fault) {
     int result = prepare(tail, path, fault);
@@ -149,13 +196,20 @@ int row_tail_open(struct row_tail *tail, const char *path,
         }
     }
     tail->is_own = result == QRES_OK;
-    return result == QRES_OK ? row_tail_read(tail, fault) : result;
+    if (result == QRES_OK) {
+        result = row_tail_read(tail, fault);
+    }
+    return result == QRES_OK && row_tail_link(tail) != 0
+               ? restore_logged_rows(tail, fault)
+               : result;
 }
 
 int row_tail_read(struct row_tail *tail, struct fault *fault) {
     int result;
 
     tail->text.size = 0;
+    tail->rows.size = 0;
+    tail->fold = (struct tail_fold){0};
     result = read_text(tail, fault);
     return result == QRES_OK ? take_rows(tail, fault) : result;
 }
@@ -185,7 +239,7 @@ void row_tail_give_back(struct row_tail *tail) {
     row_tail_close(tail);
 }
 
-int row_tail_look(struct row_tail *tail, const char *path,
+int row_tail_peek(struct row_tail *tail, const char *path,
                   struct fault *fault) {
     int result = prepare(tail, path, fault);
 
@@ -200,6 +254,36 @@ int row_tail_look(struct row_tail *tail, const char *path,
                                   "cannot open the write-ahead log (-tail)");
     }
     return row_tail_read(tail, fault);
+}
+
+/* The tail is read after the log, because a checkpoint moves rows that way. */
+int row_tail_look(struct row_tail *tail, const char *path,
+                  struct fault *fault) {
+    int result = row_tail_peek(tail, path, fault);
+    uint64_t link = 0;
+
+    for (unsigned i = 0; result == QRES_OK && row_tail_link(tail) != link;
+         i++) {
+        struct qres_buffer records = {0};
+
+        link = row_tail_link(tail);
+        if (link == 0) {
+            break;
+        }
+        result = i < LOOK_COUNT_MAX
+                     ? tail_link_collect(tail->path, link, &records, fault)
+                     : fault_set(fault, QRES_E_IO,
+                                 "cannot get a consistent snapshot because the "
+                                 "file keeps changing; try again");
+        if (result == QRES_OK) {
+            result = row_tail_read(tail, fault);
+        }
+        if (result == QRES_OK && row_tail_link(tail) == link) {
+            result = apply_records(tail, &records, fault);
+        }
+        qres_buffer_free(&records);
+    }
+    return result;
 }
 
 int row_tail_claim(struct row_tail *tail, const char *path, bool replaces,
@@ -264,7 +348,7 @@ int row_tail_repair(struct row_tail *tail, struct fault *fault) {
 /* The header comes last: without it the file has no rows. */
 static int write_pieces(struct row_tail *tail, const struct row_text *pieces,
                         size_t count, uint64_t *size, struct fault *fault) {
-    static const struct tail_fold none;
+    const struct tail_fold link = {.offset = tail->new_link};
     int result = QRES_OK;
 
     *size = tail->saved;
@@ -278,7 +362,7 @@ static int write_pieces(struct row_tail *tail, const struct row_text *pieces,
     }
     tail->rows.kind = pieces[0].kind;
     tail->rows.head_lines = pieces[0].head_lines;
-    return write_head(tail, pieces, &none, fault);
+    return write_head(tail, pieces, &link, fault);
 }
 
 int row_tail_add(struct row_tail *tail, const struct row_text *pieces,
@@ -335,6 +419,14 @@ int row_tail_mark(struct row_tail *tail, const struct tail_fold *fold,
     int result = write_head(tail, &tail->rows, fold, fault);
 
     return result == QRES_OK ? row_tail_sync(tail, fault) : result;
+}
+
+/* Not synced: a link without records only costs readers time. */
+void row_tail_unlink_log(struct row_tail *tail) {
+    static const struct tail_fold none;
+    struct fault ignored = {0};
+
+    (void)write_head(tail, &tail->rows, &none, &ignored);
 }
 
 /* Synced, so that the rows cannot return beside a file that has changed. */

@@ -29,14 +29,24 @@ struct row_tail {
     struct row_text rows; /* `bytes` are those of `text` */
     struct qres_buffer text;
     struct tail_fold fold;
+    uint64_t new_link; /* for the header of the next first rows; or 0 */
 };
 
-/* Makes it if need be; QRES_E_IO if another recorder has it. */
+/*
+ * Makes it if need be; QRES_E_IO if another recorder has it. Rows that a
+ * crashed recorder left in its log (tail_link.h) are copied into it.
+ */
 int row_tail_open(struct row_tail *tail, const char *path, struct fault *fault);
 /* Whether its name still leads to it: somebody may have taken it away. */
 bool row_tail_has_name(const struct row_tail *tail);
 /* For reading only; without rows if there is none. */
 int row_tail_look(struct row_tail *tail, const char *path, struct fault *fault);
+/* The same without the rows in a recorder's log, which follow the others. */
+int row_tail_peek(struct row_tail *tail, const char *path, struct fault *fault);
+/* The link in the header that was read, or 0. */
+uint64_t row_tail_link(const struct row_tail *tail);
+/* Removes the link, so that readers skip the log. No row may depend on it. */
+void row_tail_unlink_log(struct row_tail *tail);
 /*
  * For whoever makes a new file of that path: what was recorded for an old one
  * must not come to it. Without a tail nothing is opened. QRES_E_EXISTS if it

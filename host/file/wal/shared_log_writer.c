@@ -56,6 +56,7 @@ static size_t round_to_page(size_t offset) {
 static bool extend(struct shared_log_writer *log, size_t size) {
     static const uint8_t zeros[PAGE];
     bool is_written = true;
+    int error;
 
     for (size_t at = log->size; at < size && is_written; at += PAGE) {
         is_written = write_at(log->fd, zeros, PAGE, at);
@@ -64,11 +65,9 @@ static bool extend(struct shared_log_writer *log, size_t size) {
         log->size = size;
         return true;
     }
-    {
-        int error = errno;
-        int ignored = ftruncate(log->fd, (off_t)log->size);
-
-        (void)ignored; /* extra zeros are harmless */
+    error = errno;
+    /* Returns the space to a full disk. If that fails, zeros are harmless. */
+    if (ftruncate(log->fd, (off_t)log->size) == 0) {
         errno = error;
     }
     return false;
@@ -94,12 +93,31 @@ static bool write_header(const struct shared_log_writer *log, uint64_t first,
     return write_at(log->fd, bytes, sizeof bytes, copy * PAGE);
 }
 
-/* Recovery in another process removes a log that is not locked yet. */
-static bool lock_new_file(int fd) {
-    struct stat status;
+static bool has_name(int fd, const char *path) {
+    struct stat own;
+    struct stat named;
 
-    return flock(fd, LOCK_EX | LOCK_NB) == 0 && fstat(fd, &status) == 0 &&
-           status.st_nlink != 0;
+    return fstat(fd, &own) == 0 && stat(path, &named) == 0 &&
+           own.st_ino == named.st_ino && own.st_dev == named.st_dev;
+}
+
+bool shared_log_has_name(const struct shared_log_writer *log) {
+    return has_name(log->fd, log->path);
+}
+
+/* Recovery in another process may have removed the file before the lock. */
+static bool lock_file(int fd, const char *path) {
+    return flock(fd, LOCK_EX | LOCK_NB) == 0 && has_name(fd, path);
+}
+
+int shared_log_lock(const char *path) {
+    int fd = open(path, O_RDWR | O_CLOEXEC);
+
+    if (fd >= 0 && !lock_file(fd, path)) {
+        (void)close(fd);
+        return -1;
+    }
+    return fd;
 }
 
 static int create_file(struct shared_log_writer *log, const char *state,
@@ -114,7 +132,7 @@ static int create_file(struct shared_log_writer *log, const char *state,
             return fault_code(fault, QRES_E_MEMORY);
         }
         log->fd = open(path, O_RDWR | O_CREAT | O_EXCL | O_CLOEXEC, 0666);
-        if (log->fd >= 0 && lock_new_file(log->fd)) {
+        if (log->fd >= 0 && lock_file(log->fd, path)) {
             log->path = path;
             return QRES_OK;
         }
@@ -153,7 +171,8 @@ int shared_log_create(struct shared_log_writer *log, const char *state,
     if (directory == NULL) {
         return fault_code(fault, QRES_E_MEMORY);
     }
-    result = folder_make(directory, 0777) == 0
+    result = (access(state, F_OK) == 0 || folder_make(state, 0777) == 0) &&
+                     folder_make(directory, 0777) == 0
                  ? choose_salt(log, fault)
                  : fault_system(fault, "cannot create the directory wal/");
     free(directory);
@@ -167,19 +186,16 @@ int shared_log_create(struct shared_log_writer *log, const char *state,
     if (!write_header(log, 0, 0) || !write_header(log, 0, 1) ||
         fdatasync(log->fd) != 0 || folder_sync(log->path) != 0) {
         result = write_failed(fault);
-        shared_log_close(log);
+        shared_log_close(log, true);
         return result;
     }
     log->size = RING;
     return QRES_OK;
 }
 
-void shared_log_close(struct shared_log_writer *log) {
-    struct stat status;
-
+void shared_log_close(struct shared_log_writer *log, bool is_checkpointed) {
     if (log->path != NULL) {
-        if (log->begin.number == log->end.number && log->staged_offset == 0 &&
-            fstat(log->fd, &status) == 0 && status.st_nlink != 0) {
+        if (is_checkpointed && shared_log_has_name(log)) {
             (void)unlink(log->path);
         }
         (void)close(log->fd);

@@ -50,7 +50,12 @@ bool shared_log_is_half_full(const struct shared_log_writer *log);
 /* Frees the records before `mark`, an earlier value of log->end. */
 int shared_log_release(struct shared_log_writer *log,
                        const struct shared_log_mark *mark, struct fault *fault);
-/* Removes the file if all of its records were released. */
-void shared_log_close(struct shared_log_writer *log);
+/* Whether the file is still in its place: somebody may have deleted it. */
+bool shared_log_has_name(const struct shared_log_writer *log);
+/* Removes the file if the caller has checkpointed all of its records. */
+void shared_log_close(struct shared_log_writer *log, bool is_checkpointed);
+
+/* Locks a log that no process has locked. Returns its descriptor, or -1. */
+int shared_log_lock(const char *path);
 
 #endif

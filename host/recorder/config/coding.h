@@ -16,4 +16,10 @@ archive_coder code_apart;
 /* The other process. Returns its exit code. */
 int code_here(const char *path, const char *size, const char *names);
 
+#define CHECKPOINT_OPTION "--checkpoint-logs" /* STATE */
+
+/* The same two sides for log_recovery_run(). */
+int checkpoint_apart(const char *state, struct fault *fault);
+int checkpoint_here(const char *state);
+
 #endif

@@ -14,8 +14,9 @@
 #include "settings_address.h"
 #include "settings_mqtt.h"
 
-#define DAYS_MOST 100000
-#define COUNT_MAX 100000000
+#define DAYS_MOST   100000
+#define SYNC_MAX_MS 3600000
+#define COUNT_MAX   100000000
 
 static void *member_of(const struct setting_key *key, void *target) {
     return (char *)target + key->offset;
@@ -138,6 +139,31 @@ static bool check_http(const char *value, char reason[REASON_SIZE]) {
     return settings_parse_address(SOCKET_OF_HTTP, value, &ignored, reason);
 }
 
+/* 0 if the text is not a valid interval. */
+static uint64_t parse_interval_ms(const char *text) {
+    size_t digits = strspn(text, "0123456789");
+    const char *unit = text + digits;
+    uint64_t count = digits < 10 ? strtoul(text, NULL, 10) : 0;
+    uint64_t ms = strcmp(unit, "ms") == 0  ? count
+                  : strcmp(unit, "s") == 0 ? count * 1000
+                  : strcmp(unit, "m") == 0 ? count * 60000
+                                           : 0;
+
+    return ms <= SYNC_MAX_MS ? ms : 0;
+}
+
+static bool check_sync(const char *value, char reason[REASON_SIZE]) {
+    return parse_interval_ms(value) != 0 ||
+           refuse_value(reason, "sync", value,
+                        "expected an interval from 1ms to 60m, such as 200ms, "
+                        "30s or 5m");
+}
+
+uint64_t settings_sync_ms(const struct settings *settings) {
+    return parse_interval_ms(settings->sync != NULL ? settings->sync
+                                                    : SYNC_DEFAULT);
+}
+
 static bool put_join(const struct setting_key *key, void *target,
                      const char *value, char reason[REASON_SIZE]) {
     struct settings *settings = target;
@@ -190,6 +216,7 @@ const struct setting_key setting_keys[] = {
     {"watch-days", VALUE(put_days_or_zero, watch_days)},
     {"max-streams", VALUE(put_count, max_streams)},
     {"max-series", VALUE(put_count, max_series)},
+    {"sync", TEXT(sync), .check = check_sync},
     {"exec", TEXT(exec)},
     {"join", .put = put_join, .can_repeat = true},
     {"listen", TEXT(listen), .check = check_listen},

@@ -19,6 +19,7 @@
 #define STREAMS_MOST 1000 /* in the configuration */
 #define JOINS_MOST   2    /* a swarm, and a neighbourhood */
 
+#define SYNC_DEFAULT        "1s"
 #define MAX_STREAMS_DEFAULT 1000 /* that measurements create */
 #define MAX_SERIES_DEFAULT  100000
 
@@ -79,6 +80,7 @@ struct settings {
     char *speaks; /* "STREAM:COLUMN" that the node learns from; or NULL */
     char *http;   /* where requests are answered; NULL: nowhere */
     char *token_file;     /* what each of them must bring; or NULL */
+    char *sync;           /* an interval; NULL: SYNC_DEFAULT */
     char *dashboard;      /* folder of its pages; NULL: as installed */
     char *first_estimate; /* file of a bottleneck gene; or NULL */
     char *record_events;  /* file for what happens to the node; or NULL */
@@ -123,6 +125,8 @@ bool settings_take(struct settings *settings, FILE *file, const char *name,
                    char reason[REASON_SIZE]);
 /* A stream without a source; NULL: there is none. */
 const char *settings_idle(const struct settings *settings);
+/* The longest time for which rows wait for the disk. */
+uint64_t settings_sync_ms(const struct settings *settings);
 /* Over how many days columns are compared; 0: never. */
 unsigned settings_watch_days(const struct settings *settings);
 /* Too few to tell who lies: verdicts take ten, and a few to judge. */

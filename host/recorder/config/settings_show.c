@@ -185,6 +185,8 @@ void settings_show(const struct settings *settings, const char *state,
                 settings_max_streams(settings));
     show_number(&shown, "max-series", "max-series",
                 settings_max_series(settings));
+    show_text(&shown, "sync", "sync",
+              settings->sync != NULL ? settings->sync : SYNC_DEFAULT);
     show_text(&shown, "exec", "exec", settings->exec);
     show_mqtt(&shown);
     show_members(&shown);

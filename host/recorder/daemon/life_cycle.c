@@ -128,6 +128,7 @@ static void is_second(uv_timer_t *timer) {
         tending_trim(&recorder->tending, &recorder->settings, recorder->state);
     }
     source_set_tick(&recorder->set);
+    group_commit_tick(&recorder->group);
     for (size_t i = 0; i < recorder->set.count; i++) {
         was_busy |= recorder->set.sources[i].stream.is_busy;
         if (recorder->set.sources[i].part ==
@@ -156,6 +157,7 @@ static void is_second(uv_timer_t *timer) {
         return;
     }
     uv_close((uv_handle_t *)timer, NULL);
+    group_commit_stop(&recorder->group);
     recorder->on_finish(recorder);
     mqtt_link_close(recorder->mqtt);
     membership_end(recorder->membership);
@@ -184,6 +186,7 @@ static bool init_sources(struct recorder *recorder) {
         (struct source_set){.settings = &recorder->settings,
                             .config = {.state = recorder->state,
                                        .hook = &recorder->hook,
+                                       .group = &recorder->group,
                                        .is_test = recorder->is_test},
                             .attach = attach_sinks,
                             .context = &recorder->sink_context};
@@ -213,6 +216,13 @@ int recorder_open(struct recorder *recorder) {
     recorder->tending.hook = &recorder->hook;
     recorder->tending.words = recorder->words;
     recorder->sink_context.settings = &recorder->settings;
+    recorder->group = (struct group_commit){
+        .state = recorder->state,
+        .hook = &recorder->hook,
+        .interval_ms = settings_sync_ms(&recorder->settings)};
+    if (!recorder->is_test) {
+        group_commit_open(&recorder->group);
+    }
     bad = !init_sources(recorder);
     for (size_t i = 0; i < recorder->settings.count && bad == 0; i++) {
         bad = source_open(&recorder->set.sources[i]);
@@ -242,6 +252,7 @@ int recorder_open(struct recorder *recorder) {
 void recorder_close(struct recorder *recorder) {
     source_set_free(&recorder->set, !recorder->is_stopped);
     mqtt_link_free(recorder->mqtt);
+    group_commit_close(&recorder->group);
     membership_free(recorder->membership);
     web_free(recorder->web);
     (void)uv_loop_close(&recorder->loop);

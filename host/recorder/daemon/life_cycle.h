@@ -7,6 +7,7 @@
 #define QRESD_LIFE_CYCLE_H
 
 #include "forecast_sharing.h"
+#include "group_commit.h"
 #include "sink_table.h"
 #include "source_set.h"
 #include "status.h"
@@ -16,6 +17,7 @@
 struct recorder {
     struct settings settings;
     struct source_set set;
+    struct group_commit group;
     uv_loop_t loop;
     uv_timer_t timer;
     struct status status;

@@ -14,6 +14,7 @@
 
 #include "archive.h"
 #include "archive_paths.h"
+#include "log_recovery.h"
 #include "own_program.h"
 #include "retention.h"
 #include "review.h"
@@ -285,6 +286,17 @@ static void compact_all_series(const struct settings *settings,
     free(root);
 }
 
+static void recover_logs(const char *state) {
+    struct fault fault = {0};
+
+    if (log_recovery_is_needed(state) &&
+        log_recovery_run(state, &fault) != QRES_OK) {
+        news("cannot recover the write-ahead log of an earlier run: %s; its "
+             "rows stay readable, and recovery will be retried",
+             fault.reason);
+    }
+}
+
 int tend(const struct settings *settings, const char *state) {
     /* Rows may come an hour late. */
     int64_t yesterday = wall_clock_s() - HOUR_S - 24 * HOUR_S;
@@ -293,6 +305,7 @@ int tend(const struct settings *settings, const char *state) {
 
     (void)uv_os_setpriority(0, UV_PRIORITY_LOW);
     (void)wall_clock_format(yesterday, WALL_CLOCK_DAY, day, sizeof day);
+    recover_logs(state);
     if (settings_watch_days(settings) != 0) {
         result = review(settings, state);
     }

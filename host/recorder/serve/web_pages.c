@@ -377,6 +377,8 @@ void web_write_settings(struct web *web, struct json *json) {
     json_bool(json, "influx", settings->influx);
     json_count(json, "max-streams", settings_max_streams(settings));
     json_count(json, "max-series", settings_max_series(settings));
+    json_text(json, "sync",
+              settings->sync != NULL ? settings->sync : SYNC_DEFAULT);
     json_open(json, "streams", '[');
     for (size_t i = 0; i < settings->count; i++) {
         const struct stream_setting *stream = &settings->streams[i];

@@ -9,51 +9,92 @@
 #include <string.h>
 
 #include "archive_paths.h"
+#include "coding.h"
 #include "fold.h"
 #include "follow.h"
+#include "log_recovery.h"
 #include "parts.h"
 #include "wall_clock.h"
 
-#define SAVE_INTERVAL_S 60
+/* An old position costs only the time to parse the lines after it again. */
+#define SAVE_INTERVAL_S     3600
+#define SAVE_INTERVAL_MIN_S 60
+#define SAVE_SIZE           ((uint64_t)1 << 20) /* of input, for the shorter interval */
 
 _Static_assert(POSITION_KINDS == STREAM_INPUT_COUNT, "rows and text");
+_Static_assert(POSITION_FILE_COUNT_MAX >= STREAM_FILE_COUNT_MAX,
+               "all open files");
 
 /* ---- restoring ---------------------------------------------------------- */
 
 /*
- * Rows that came to the archive since the position was saved. They are skipped,
- * so they must be durable: the last run may have ended before it synced them.
+ * The rows of a file, or for a part its own after the first `file->rows`. They
+ * are skipped, so they must be durable: the last run may have ended before it
+ * synced them. An error in counting alone is left in `of_count`.
  */
-static int count_rows(struct follow *follow, enum stream_content content,
-                      struct fault *fault) {
-    const struct source *source = follow->source;
+static uint64_t count_file(const struct source *source,
+                           enum stream_content content,
+                           const struct position_file *file,
+                           struct fault *of_count, struct fault *fault) {
     const struct stream_config *config = &source->stream.config;
-    struct follow_checkpoint *own = &follow->checkpoint;
-    const char *file = own->saved.kept[content].file;
-    uint64_t before = own->saved.kept[content].rows;
     bool is_of_table = content == STREAM_ROWS && source->part != NULL;
-    uint64_t rows = is_of_table ? before : 0;
-    struct fault of_count = {0};
     char archive[STREAM_NAME_SIZE];
+    uint64_t rows = 0;
     char *path;
 
+    if (strcmp(file->name, STREAM_SERIES_FILE) == 0) {
+        if (!log_recovery_is_needed(config->state) ||
+            checkpoint_apart(config->state, fault) == QRES_OK) {
+            (void)series_store_count(config->state, config->name, &rows,
+                                     of_count);
+        }
+        return rows;
+    }
     stream_archive_name(is_of_table ? source->stream.table->config.name
                                     : config->name,
                         content, archive);
-    path = file[0] == '\0' ? NULL : archive_path(config->state, archive, file);
-    if (path == NULL || fold_secure(path, fault) != QRES_OK) {
+    path = archive_path(config->state, archive, file->name);
+    if (path == NULL) {
+        (void)fault_code(fault, QRES_E_MEMORY);
+    } else if (fold_secure(path, fault) != QRES_OK) {
     } else if (is_of_table) {
-        rows += parts_count(source->part, path, before, &of_count);
+        rows =
+            file->rows + parts_count(source->part, path, file->rows, of_count);
     } else {
-        (void)archive_count(path, &rows, &of_count);
+        (void)archive_count(path, &rows, of_count);
     }
     free(path);
+    return rows;
+}
+
+/* Rows that came to the archive since the position was saved. */
+static int count_rows(struct follow *follow, enum stream_content content,
+                      struct fault *fault) {
+    const struct source *source = follow->source;
+    struct follow_checkpoint *own = &follow->checkpoint;
+    const struct position_kept *kept = &own->saved.kept[content];
+    struct fault of_count = {0};
+    uint64_t rows = kept->done;
+    uint64_t before = 0;
+
+    for (size_t i = 0; i < kept->count && fault->result == QRES_OK; i++) {
+        const struct position_file *file = &kept->files[i];
+        uint64_t count =
+            file->name[0] == '\0'
+                ? 0
+                : count_file(source, content, file, &of_count, fault);
+
+        /* Release 0.3 raised ROWS of its one file instead of lowering DONE. */
+        if (kept->count == 1 || count > file->rows) {
+            rows += count;
+            before += file->rows;
+        }
+    }
     if (of_count.result != QRES_OK) {
         news("%s: cannot count the rows already stored, so the last lines may "
              "be recorded twice: %s",
-             config->name, of_count.reason);
+             source->stream.config.name, of_count.reason);
     }
-    rows += own->saved.kept[content].done;
     own->since[content] = rows > before ? rows - before : 0;
     return fault->result;
 }
@@ -130,6 +171,19 @@ static bool save(const struct follow *follow, const struct position *position) {
     return position_save(position, config->state, config->name);
 }
 
+/* After a failure the disk has either position, so the next rows save again. */
+static int save_kept(struct follow *follow, struct fault *fault) {
+    struct follow_checkpoint *own = &follow->checkpoint;
+
+    if (save(follow, &own->saved)) {
+        return QRES_OK;
+    }
+    for (unsigned i = 0; i < STREAM_INPUT_COUNT; i++) {
+        own->saved.kept[i].count = 0;
+    }
+    return fault_system(fault, "cannot save the read position");
+}
+
 /* Notes the end of the complete lines, and the header row in use there. */
 static void prepare(void *context) {
     struct follow *follow = context;
@@ -159,38 +213,59 @@ static void prepare(void *context) {
     }
 }
 
-/*
- * Saves the position first if the next rows go to another file than the one
- * that it names, or if that file was deleted.
- */
+/* Notes the open files and their rows, all of which must be durable. */
+static void note_files(struct follow *follow, enum stream_content content) {
+    const struct stream *stream = &follow->source->stream;
+    struct position_kept *kept = &follow->checkpoint.saved.kept[content];
+    struct stream_file files[STREAM_FILE_COUNT_MAX];
+
+    kept->count = stream_open_files(stream, content, files);
+    kept->done = follow->checkpoint.since[content];
+    for (size_t i = 0; i < kept->count; i++) {
+        (void)snprintf(kept->files[i].name, POSITION_FILE_SIZE, "%s",
+                       files[i].name);
+        kept->files[i].rows = files[i].row_count;
+    }
+}
+
+/* An empty file may have been deleted since the position named it. */
+static bool is_counted(const struct follow_checkpoint *own,
+                       enum stream_content content,
+                       const struct stream_file *file) {
+    const struct position_kept *kept = &own->saved.kept[content];
+
+    for (size_t i = 0; i < kept->count; i++) {
+        if (strcmp(file->name, kept->files[i].name) == 0) {
+            return file->row_count != 0 || (kept->files[i].rows == 0 &&
+                                            kept->done == own->since[content]);
+        }
+    }
+    return false;
+}
+
+/* Saves the position first unless it counts the rows that the file gains. */
 static int before_append(void *context, enum stream_content content,
-                         const struct archive *archive, struct fault *fault) {
+                         const struct stream_file *file, struct fault *fault) {
     struct follow *follow = context;
     struct follow_checkpoint *own = &follow->checkpoint;
-    const char *file = strrchr(archive->path, '/') + 1;
     const struct place *now = &own->next.place;
     struct position *saved = &own->saved;
 
-    if (saved->place.inode == 0 ||
-        (strcmp(file, saved->kept[content].file) == 0 &&
-         (archive->coded + archive->waiting != 0 ||
-          (saved->kept[content].rows == 0 &&
-           saved->kept[content].done == own->since[content])))) {
+    if (saved->place.inode == 0 || is_counted(own, content, file)) {
         return QRES_OK;
     }
-    (void)snprintf(saved->kept[content].file, POSITION_FILE_SIZE, "%s", file);
+    if (stream_sync(&follow->source->stream, fault) != QRES_OK) {
+        return fault->result;
+    }
     if (now->inode == saved->place.inode && now->begun == saved->place.begun) {
         /* Nothing had been read when the place was noted. */
         saved->place.head_size = now->head_size;
         saved->place.head = now->head;
     }
-    saved->kept[content].rows = archive->coded + archive->waiting;
-    saved->kept[content].done = own->since[content];
-    if (save(follow, saved)) {
-        return QRES_OK;
+    for (unsigned i = 0; i < STREAM_INPUT_COUNT; i++) {
+        note_files(follow, i);
     }
-    saved->kept[content].file[0] = '\0'; /* not yet */
-    return fault_system(fault, "cannot save the read position");
+    return save_kept(follow, fault);
 }
 
 static void after_append(void *context, enum stream_content content,
@@ -200,14 +275,16 @@ static void after_append(void *context, enum stream_content content,
     follow->checkpoint.since[content] += row_count;
 }
 
-/* Once a minute is enough, unless the followed file has been replaced. */
+/* A followed file that has been replaced needs a new position at once. */
 static bool is_due(const struct follow_checkpoint *own, int64_t now_s) {
     const struct place *next = &own->next.place;
     const struct place *saved = &own->saved.place;
 
     return now_s < own->saved_s || now_s >= own->saved_s + SAVE_INTERVAL_S ||
            next->inode != saved->inode || next->begun != saved->begun ||
-           next->offset < saved->offset;
+           next->offset < saved->offset ||
+           (now_s >= own->saved_s + SAVE_INTERVAL_MIN_S &&
+            next->offset - saved->offset >= SAVE_SIZE);
 }
 
 /* All input before `next` is durable, so the next run may start there. */
@@ -217,13 +294,9 @@ static int commit(void *context, struct fault *fault) {
     struct position *saved = &own->saved;
     const struct position *next = &own->next;
     const struct qres_buffer *title = &next->title;
-    const struct stream *table = follow->source->stream.table;
-    const struct archive *rows =
-        table == NULL ? NULL : &table->writer.archives[STREAM_ROWS];
     int64_t now = wall_clock_s();
 
-    if (next->place.inode == 0 || (rows != NULL && rows->path == NULL) ||
-        !is_due(own, now)) {
+    if (next->place.inode == 0 || !is_due(own, now)) {
         return QRES_OK;
     }
     saved->title.size = 0;
@@ -234,16 +307,11 @@ static int commit(void *context, struct fault *fault) {
     line_marks_copy(&saved->marks, &next->marks, next->place.offset);
     own->saved_s = 0; /* due until it is saved */
     for (unsigned i = 0; i < STREAM_INPUT_COUNT; i++) {
-        if (rows != NULL && i == STREAM_ROWS) { /* shared with other parts */
-            saved->kept[i].rows = rows->coded + rows->waiting;
-            saved->kept[i].done = own->next_skip[i];
-        } else {
-            saved->kept[i].rows += own->since[i] - own->next_skip[i];
-        }
         own->since[i] = own->next_skip[i];
+        note_files(follow, i);
     }
-    if (!save(follow, saved)) {
-        return fault_system(fault, "cannot save the read position");
+    if (save_kept(follow, fault) != QRES_OK) {
+        return fault->result;
     }
     own->saved_s = now;
     return QRES_OK;

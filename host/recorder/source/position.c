@@ -7,6 +7,8 @@
  *     FILE ROWS DONE          of text
  *     END SIZE SUM ...        line marks; release 0.3 has none
  *
+ * A further "FILE ROWS" follows DONE for each other file that was open.
+ *
  * Program: qresd.
  */
 #include "position.h"
@@ -120,20 +122,33 @@ int position_lock(const char *state, const char *stream) {
     return lock;
 }
 
+/* Reads "FILE ROWS" and moves past it. False at the end of the line. */
+static bool read_file(struct position_kept *kept, char **at) {
+    char *name = *at + strspn(*at, " ");
+    size_t size = strcspn(name, " ");
+    struct position_file *file;
+
+    if (name[size] != ' ' || size >= POSITION_FILE_SIZE ||
+        kept->count == POSITION_FILE_COUNT_MAX) {
+        return false;
+    }
+    file = &kept->files[kept->count++];
+    *file = (struct position_file){.rows = strtoull(name + size, at, 10)};
+    memcpy(file->name, name, *name == '-' ? 0 : size);
+    return true;
+}
+
 /* Files of earlier versions end behind the second line. */
 static void read_kept(struct position *position, FILE *file, char **line,
                       size_t *room) {
     for (unsigned i = 0; i < POSITION_KINDS; i++) {
-        char *rows = getline(line, room, file) > 0 ? strchr(*line, ' ') : NULL;
-        char *done = NULL;
+        char *at = getline(line, room, file) > 0 ? *line : NULL;
 
-        if (rows == NULL || rows - *line >= POSITION_FILE_SIZE) {
+        if (at == NULL || !read_file(&position->kept[i], &at)) {
             return;
         }
-        position->kept[i].rows = strtoull(rows, &done, 10);
-        position->kept[i].done = strtoull(done, NULL, 10);
-        if (**line != '-') {
-            memcpy(position->kept[i].file, *line, (size_t)(rows - *line));
+        position->kept[i].done = strtoull(at, &at, 10);
+        while (read_file(&position->kept[i], &at)) {
         }
     }
 }
@@ -201,6 +216,19 @@ int position_load(struct position *position, const char *state,
     return error != 0 ? -1 : is_read;
 }
 
+static bool print_kept(const struct position_kept *kept, FILE *file) {
+    static const struct position_file none = {"-", 0};
+    const struct position_file *first = kept->count != 0 ? kept->files : &none;
+    bool is_written = fprintf(file, "%s %" PRIu64 " %" PRIu64, first->name,
+                              first->rows, kept->done) > 0;
+
+    for (size_t i = 1; i < kept->count; i++) {
+        is_written &= fprintf(file, " %s %" PRIu64, kept->files[i].name,
+                              kept->files[i].rows) > 0;
+    }
+    return is_written && fputc('\n', file) != EOF;
+}
+
 static bool print_position(const struct position *position, FILE *file) {
     const struct qres_buffer *title = &position->title;
     bool is_written = fprintf(file,
@@ -212,12 +240,7 @@ static bool print_position(const struct position *position, FILE *file) {
                               title->size == 0 ? "" : (char *)title->data) > 0;
 
     for (unsigned i = 0; i < POSITION_KINDS; i++) {
-        const char *name = position->kept[i].file;
-
-        is_written &=
-            fprintf(file, "%s %" PRIu64 " %" PRIu64 "\n",
-                    name[0] == '\0' ? "-" : name, position->kept[i].rows,
-                    position->kept[i].done) > 0;
+        is_written &= print_kept(&position->kept[i], file);
     }
     for (size_t i = 0; i < position->marks.count; i++) {
         const struct line_mark *mark = &position->marks.list[i];

@@ -39,18 +39,25 @@ uint32_t place_sum(int fd, uint64_t offset);
 /* Notes the bytes before the place, once it has its offset. */
 void place_note(struct place *place, int fd);
 
-#define POSITION_KINDS     2 /* rows, and lines that fit no table */
-#define POSITION_FILE_SIZE 40
+#define POSITION_KINDS          2 /* rows, and lines that fit no table */
+#define POSITION_FILE_SIZE      40
+#define POSITION_FILE_COUNT_MAX 9
+
+/* Rows after the place: `done`, and those that the files have gained. */
+struct position_kept {
+    struct position_file {
+        char name[POSITION_FILE_SIZE]; /* in the archive, or "series" */
+        uint64_t rows;                 /* when the position was saved */
+    } files[POSITION_FILE_COUNT_MAX];
+    size_t count;
+    uint64_t done;
+};
 
 struct position {
     struct place place;
     struct line_marks marks;  /* up to the place */
     struct qres_buffer title; /* the names in use there; read only once */
-    struct {
-        char file[POSITION_FILE_SIZE]; /* of the archive, the latest; or "" */
-        uint64_t rows;                 /* in it, when it was begun or kept */
-        uint64_t done;                 /* since the place, in files before it */
-    } kept[POSITION_KINDS];
+    struct position_kept kept[POSITION_KINDS];
 };
 
 /*

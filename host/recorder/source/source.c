@@ -272,7 +272,11 @@ void source_tick(struct source *source) {
     source_throttle(source);
     measurement_input_tick(source);
     stream_release_files(stream);
-    stream_flush(stream);
+    if (source->is_over) {
+        stream_flush(stream);
+    } else {
+        stream_flush_if_due(stream);
+    }
 }
 
 bool source_is_behind(const struct source *source) {

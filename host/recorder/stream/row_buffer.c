@@ -8,7 +8,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "shared_log.h"
+#include "group_commit.h"
 
 #define SPARE_SIZE_MAX 16384
 
@@ -36,38 +36,73 @@ static bool matches(const struct row_buffer *buffer,
            memcmp(buffer->day, day, ARCHIVE_DAY_SIZE - 1) == 0;
 }
 
+/* The last pending buffer of a content, or NULL. */
+static struct row_buffer *find_latest(const struct stream *stream,
+                                      enum stream_content content) {
+    struct row_buffer *latest = NULL;
+
+    if (stream->pending != NULL && stream->pending_last->content == content) {
+        return stream->pending_last;
+    }
+    for (struct row_buffer *each = stream->pending; each != NULL;
+         each = each->next) {
+        latest = each->content == content ? each : latest;
+    }
+    return latest;
+}
+
+static void count_bytes(struct stream *stream, size_t size) {
+    stream->pending_size += size;
+    group_commit_note(stream, size);
+}
+
+static struct row_buffer *add_buffer(struct stream *stream,
+                                     enum stream_content content,
+                                     struct qres_cell header) {
+    struct row_buffer *buffer =
+        stream->spare != NULL ? stream->spare : calloc(1, sizeof *buffer);
+
+    stream->spare = NULL;
+    if (buffer == NULL ||
+        (header.size != 0 && qres_buffer_put(&buffer->header, header.text,
+                                             header.size) != QRES_OK)) {
+        row_buffer_free(buffer);
+        return NULL;
+    }
+    buffer->content = content;
+    if (stream->pending == NULL) {
+        stream->pending = buffer;
+    } else {
+        stream->pending_last->next = buffer;
+        /* Ordered rows of alternating days have a buffer each. */
+        count_bytes(stream, stream->config.is_ordered
+                                ? sizeof *buffer + header.size
+                                : 0);
+    }
+    stream->pending_last = buffer;
+    return buffer;
+}
+
 /* Rows with the same header and day always keep their order. */
 static struct row_buffer *find_buffer(struct stream *stream,
                                       enum stream_content content,
                                       const struct stream_row *row,
                                       const char day[ARCHIVE_DAY_SIZE]) {
-    struct qres_cell header = row->header;
-    struct row_buffer **at = &stream->pending;
-    struct row_buffer *latest = NULL;
+    bool is_ordered = stream->config.is_ordered;
+    struct row_buffer *buffer =
+        is_ordered ? find_latest(stream, content) : stream->pending;
 
-    for (; *at != NULL; at = &(*at)->next) {
-        if (!stream->config.is_ordered && matches(*at, content, row, day)) {
-            return *at;
+    for (; buffer != NULL; buffer = is_ordered ? NULL : buffer->next) {
+        if (matches(buffer, content, row, day)) {
+            return buffer;
         }
-        latest = (*at)->content == content ? *at : latest;
     }
-    if (latest != NULL && matches(latest, content, row, day)) {
-        return latest;
+    buffer = add_buffer(stream, content, row->header);
+    if (buffer != NULL) {
+        buffer->quotes_strings = row->quotes_strings;
+        memcpy(buffer->day, day, ARCHIVE_DAY_SIZE);
     }
-    *at = stream->spare != NULL ? stream->spare : calloc(1, sizeof **at);
-    stream->spare = NULL;
-    if (*at != NULL &&
-        qres_buffer_put(&(*at)->header, header.text, header.size) != QRES_OK) {
-        row_buffer_free(*at);
-        *at = NULL;
-    }
-    if (*at == NULL) {
-        return NULL;
-    }
-    (*at)->content = content;
-    (*at)->quotes_strings = row->quotes_strings;
-    memcpy((*at)->day, day, ARCHIVE_DAY_SIZE);
-    return *at;
+    return buffer;
 }
 
 struct row_buffer *row_buffer_add(struct stream *stream,
@@ -90,37 +125,29 @@ struct row_buffer *row_buffer_add(struct stream *stream,
         return NULL;
     }
     buffer->count++;
-    stream->pending_size += cells.size + 1;
+    count_bytes(stream, cells.size + 1);
     return buffer;
 }
 
 int row_buffer_add_series(struct stream *stream, const struct series_row *row) {
-    struct row_buffer **at = &stream->pending;
-    struct row_buffer *buffer = NULL;
+    struct row_buffer *buffer = find_latest(stream, STREAM_ROWS);
     size_t before;
 
-    for (; *at != NULL; at = &(*at)->next) {
-        buffer = (*at)->content == STREAM_ROWS ? *at : buffer;
-    }
     if (buffer == NULL || !buffer->is_series ||
         buffer->rows.size > SHARED_LOG_PAYLOAD_MAX - SERIES_RECORD_ROW_MAX) {
-        buffer =
-            stream->spare != NULL ? stream->spare : calloc(1, sizeof *buffer);
-        stream->spare = NULL;
+        buffer = add_buffer(stream, STREAM_ROWS, (struct qres_cell){NULL, 0});
         if (buffer == NULL) {
             return QRES_E_MEMORY;
         }
-        buffer->content = STREAM_ROWS;
         buffer->is_series = true;
         buffer->record = (struct series_record_writer){0};
-        *at = buffer;
     }
     before = buffer->rows.size;
     if (series_record_put(&buffer->record, &buffer->rows, row) != QRES_OK) {
         return QRES_E_MEMORY;
     }
     buffer->count++;
-    stream->pending_size += buffer->rows.size - before;
+    count_bytes(stream, buffer->rows.size - before);
     return QRES_OK;
 }
 

@@ -2,7 +2,7 @@
  * stream.h: buffers the rows of one stream and makes them durable.
  *
  * Module: recorder/stream. All functions run on the thread of the event loop.
- * stream_flush() hands the buffered rows to a worker thread, because a disk can
+ * A group commit hands the buffered rows to a worker thread, because a disk can
  * be slow. A stream does not know where its rows come from.
  */
 #ifndef QRESD_STREAM_H
@@ -15,6 +15,7 @@
 #include "qres-files.h"
 #include "row_time.h"
 #include "series_index.h"
+#include "series_store.h"
 #include "stream_name.h"
 
 /* A stream has one archive for each of these. */
@@ -48,6 +49,17 @@ struct stream_batch {
     uint64_t row_count;
 };
 
+/* Rows of several days may alternate, so that many day files can be open. */
+#define STREAM_DAY_COUNT_MAX  8
+#define STREAM_FILE_COUNT_MAX (STREAM_DAY_COUNT_MAX + 1)
+#define STREAM_SERIES_FILE    "series" /* stands for all series rows */
+
+/* A day file of a stream, or its series. */
+struct stream_file {
+    const char *name;
+    uint64_t row_count;
+};
+
 /*
  * Lets a source that can replay its input store its position in step with the
  * archive. Errors are QRES_E_* codes; the stream then retries the flush.
@@ -55,9 +67,9 @@ struct stream_batch {
 struct stream_checkpoint {
     /* Loop: every row that was put so far is about to be written. */
     void (*prepare)(void *context);
-    /* Worker: the next rows go to the open file of this archive. */
+    /* Worker: the next rows go to this file. It may call stream_sync(). */
     int (*before_append)(void *context, enum stream_content content,
-                         const struct archive *archive, struct fault *fault);
+                         const struct stream_file *file, struct fault *fault);
     /* Worker: so many rows of the source are durable. */
     void (*after_append)(void *context, enum stream_content content,
                          uint64_t row_count);
@@ -67,11 +79,14 @@ struct stream_checkpoint {
     void (*finish)(void *context);
 };
 
-/* The caller fills in the first five; a source may set the others. */
+struct group_commit;
+
+/* The caller fills in the first six; a source may set the others. */
 struct stream_config {
     const char *name;
     const char *state; /* directory */
     struct hook *hook;
+    struct group_commit *group;   /* shared by all streams */
     struct series_budget *budget; /* shared by all streams; NULL: no limit */
     bool is_test;                 /* print the first row and store nothing */
     bool is_ordered; /* write rows in order of arrival, also across days */
@@ -99,14 +114,38 @@ struct stream_stats {
 struct row_buffer;
 struct sink;
 
+/* An archive, and when the worker last used it. */
+struct stream_archive {
+    struct archive archive;
+    uint64_t commit_number;
+    uint64_t used_ms;
+};
+
 /* The worker owns this while the stream, or its table, is busy. */
 struct stream_writer {
-    uv_work_t work;
-    struct archive archives[STREAM_CONTENT_COUNT];
-    struct row_buffer *queue; /* oldest first */
+    struct stream_archive archives[STREAM_CONTENT_COUNT];
+    struct stream_archive *more_days; /* [STREAM_DAY_COUNT_MAX - 1]; or NULL */
+    struct stream_archive *latest;    /* of STREAM_ROWS; or NULL */
+    struct series_claim claim;
+    bool has_claim;
+    struct row_buffer *queue;  /* oldest first */
+    struct row_buffer *staged; /* in the log, but not committed yet */
     struct row_buffer *spent;
     uint64_t appended[STREAM_INPUT_COUNT]; /* earlier rows may be missing */
     struct fault fault;                    /* of the last flush */
+    bool is_stalled; /* the log was full, so rows are left in the queue */
+    bool is_behind;  /* has_backlog when the commit started */
+};
+
+/* The place of a stream that is not a part in its group commit. */
+struct stream_turn {
+    struct stream *next;          /* of all that ever had rows */
+    struct stream *next_in_batch; /* of the running commit */
+    bool is_listed;
+    bool is_urgent;    /* it does not wait for the sync interval */
+    bool needs_upkeep; /* see stream_upkeep() */
+    bool has_failed_upkeep;
+    bool needs_checkpoint; /* the running checkpoint waits for that */
 };
 
 /* Zeroed, with its config filled in, is ready for rows. */
@@ -114,10 +153,12 @@ struct stream {
     struct stream_config config;
     struct stream_stats stats;
     struct stream_writer writer;
+    struct stream_turn turn;
     struct sink *sinks;
     struct series_index series; /* that it received in this run */
 
-    struct row_buffer *pending; /* oldest first */
+    struct row_buffer *pending;      /* oldest first */
+    struct row_buffer *pending_last; /* of that list, if it is not empty */
     struct row_buffer *spare;
     size_t pending_size; /* bytes */
     size_t writing_size;
@@ -196,8 +237,19 @@ void stream_release_files(struct stream *stream);
 
 /* ---- durability --------------------------------------------------------- */
 
-/* Starts the worker if it is idle and has work. Does nothing for a part. */
+/*
+ * Syncs the buffered rows without waiting for the sync interval. All calls of
+ * one iteration of the loop, or during a running sync, share one commit.
+ */
 void stream_flush(struct stream *stream);
+/* Once a second: the same if the interval has passed or a write has failed. */
+void stream_flush_if_due(struct stream *stream);
+/* Worker: makes the rows that were appended so far durable. */
+int stream_sync(const struct stream *stream, struct fault *fault);
+/* Worker: lists the open files of the stream. Returns their number. */
+size_t stream_open_files(const struct stream *stream,
+                         enum stream_content content,
+                         struct stream_file files[STREAM_FILE_COUNT_MAX]);
 /* Reports that rows cannot be written, until a flush succeeds. */
 void stream_fail(struct stream *stream, const struct fault *fault);
 /* Whether no row is buffered and the worker is idle. */

@@ -1,29 +1,29 @@
 /*
- * stream_writer.c: writes the buffered rows of a stream on a worker thread.
+ * stream_writer.c: writes the buffered rows of streams on a worker thread.
  *
- * Module: recorder/stream. One flush covers a stream and, if it is a table, all
- * of its parts.
+ * Module: recorder/stream. Rows are added to the log in the order of their
+ * queue, and the log is committed before any rows are written elsewhere. So a
+ * crash always leaves the first rows of a queue, which read positions rely on.
  */
-#include <pthread.h>
+#include "stream_writer.h"
+
 #include <string.h>
 
 #include "coding.h"
-#include "retention.h"
 #include "row_buffer.h"
-#include "sink.h"
 #include "wall_clock.h"
 
-/* ---- on the worker thread ----------------------------------------------- */
+/* ---- the source's checkpoint -------------------------------------------- */
 
 static int before_append(const struct stream *stream,
                          enum stream_content content,
-                         const struct archive *archive, struct fault *fault) {
+                         const struct stream_file *file, struct fault *fault) {
     const struct stream_config *config = &stream->config;
 
     return config->checkpoint == NULL || content >= STREAM_INPUT_COUNT
                ? QRES_OK
                : config->checkpoint->before_append(config->checkpoint_context,
-                                                   content, archive, fault);
+                                                   content, file, fault);
 }
 
 static void after_append(struct stream *stream, enum stream_content content,
@@ -40,44 +40,10 @@ static void after_append(struct stream *stream, enum stream_content content,
     }
 }
 
-/* Opens the day file that the rows go to. */
-static int open_day(struct stream *stream, const struct row_buffer *buffer,
-                    struct fault *fault) {
-    struct archive *archive = &stream->writer.archives[buffer->content];
-    struct qres_cell header = {buffer->header.data, buffer->header.size};
-    int result = QRES_OK;
+/* The first buffer of the list is durable. */
+static void spend(struct stream *stream, struct row_buffer **list) {
+    struct row_buffer *buffer = *list;
 
-    if (archive->folder == NULL) {
-        char name[STREAM_NAME_SIZE];
-
-        stream_archive_name(stream->config.name, buffer->content, name);
-        result = archive_open(archive, stream->config.state, name, fault);
-        archive->coder = code_apart;
-    }
-    archive->quotes_strings = buffer->quotes_strings;
-    /* Hourly maintenance compresses the days that ended before this. */
-    archive_day_of(wall_clock_s() - 3600, archive->coded_since);
-    return result == QRES_OK ? archive_turn(archive, buffer->day, header, fault)
-                             : result;
-}
-
-static int append_buffer(struct stream *stream, const struct row_buffer *buffer,
-                         struct fault *fault) {
-    struct archive *archive = &stream->writer.archives[buffer->content];
-    struct qres_cell header = {buffer->header.data, buffer->header.size};
-    struct qres_cell rows = {buffer->rows.data, buffer->rows.size};
-    int result = open_day(stream, buffer, fault);
-
-    for (struct stream *each = stream; each != NULL && result == QRES_OK;
-         each = stream->table == NULL ? each->next_part : NULL) {
-        result = before_append(each, buffer->content, archive, fault);
-    }
-    if (result == QRES_OK) {
-        result = archive_put(archive, buffer->day, header, rows, fault);
-    }
-    if (result != QRES_OK) {
-        return result;
-    }
     after_append(stream, buffer->content, buffer->count);
     for (struct stream *part = stream->next_part;
          part != NULL && buffer->count_by_part != NULL;
@@ -85,224 +51,280 @@ static int append_buffer(struct stream *stream, const struct row_buffer *buffer,
         after_append(part, STREAM_ROWS,
                      buffer->count_by_part[part->part_number]);
     }
-    return QRES_OK;
+    *list = buffer->next;
+    buffer->next = stream->writer.spent;
+    stream->writer.spent = buffer;
 }
 
-static int append_queue(struct stream *stream, struct fault *fault) {
-    struct stream_writer *writer = &stream->writer;
+/* ---- the log ------------------------------------------------------------ */
 
-    while (writer->queue != NULL) {
-        struct row_buffer *buffer = writer->queue;
-        int result = append_buffer(stream, buffer, fault);
-
-        if (result != QRES_OK) {
-            return result;
+static int commit_log(struct commit_batch *batch, struct fault *fault) {
+    if (batch->log.staged_count == 0) {
+        return QRES_OK;
+    }
+    if (batch->failure.result != QRES_OK ||
+        shared_log_commit(&batch->log, &batch->failure) != QRES_OK) {
+        *fault = batch->failure;
+        return fault->result;
+    }
+    for (struct stream *stream = batch->streams; stream != NULL;
+         stream = stream->turn.next_in_batch) {
+        for (struct stream *each = stream; each != NULL;
+             each = each->next_part) {
+            while (each->writer.staged != NULL) {
+                spend(each, &each->writer.staged);
+            }
         }
-        writer->queue = buffer->next;
-        buffer->next = writer->spent;
-        writer->spent = buffer;
     }
     return QRES_OK;
 }
 
-/*
- * One worker compresses at a time, to bound memory. The others leave their rows
- * in the write-ahead log until their next flush.
- */
-static pthread_mutex_t compression_lock = PTHREAD_MUTEX_INITIALIZER;
+int stream_sync(const struct stream *stream, struct fault *fault) {
+    return commit_log(&stream->config.group->batch, fault);
+}
 
-static int compress_if_due(struct archive *archive, struct fault *fault) {
-    int result = QRES_OK;
+/* `archive` is NULL for series rows. */
+static int add_record(struct stream *stream, struct archive *archive,
+                      struct fault *fault) {
+    struct commit_batch *batch = &stream->config.group->batch;
+    const struct row_buffer *buffer = stream->writer.queue;
+    const struct shared_log_record record = {
+        SHARED_LOG_SERIES,
+        stream->config.name,
+        stream->writer.claim.next_sequence,
+        {buffer->rows.data, buffer->rows.size}};
+    int result;
 
-    if (archive_is_due(archive) &&
-        pthread_mutex_trylock(&compression_lock) == 0) {
-        result = archive_fold(archive, fault);
-        (void)pthread_mutex_unlock(&compression_lock);
+    if (archive != NULL) {
+        return archive_log(archive, record.payload, buffer->count, &batch->log,
+                           fault);
+    }
+    result = shared_log_add(&batch->log, &record, fault);
+    if (result == QRES_OK) {
+        stream->writer.claim.next_sequence += buffer->count;
+        batch->has_series = true;
     }
     return result;
 }
 
 /*
- * Checkpoints come before compression, which takes longest. Otherwise each run
- * that crashed during it would leave more input to replay.
+ * Moves the first buffer of the queue into the log. QRES_E_SPACE without a fault
+ * means that it must wait for the checkpoint.
  */
-static void on_work(uv_work_t *work) {
-    struct stream *stream = work->data;
-    struct fault fault = {0};
+static int stage(struct stream *stream, struct archive *archive,
+                 struct fault *fault) {
+    struct commit_batch *batch = &stream->config.group->batch;
+    struct stream_writer *writer = &stream->writer;
+    struct row_buffer *buffer = writer->queue;
+    int result;
 
-    QRES_ASSERT(stream != NULL && stream->table == NULL);
-    for (struct stream *each = stream; each != NULL; each = each->next_part) {
-        struct fault other = {0};
-
-        (void)append_queue(each, &other);
-        fault = other.result != QRES_OK ? other : fault;
+    if (batch->failure.result != QRES_OK ||
+        (batch->log.path == NULL &&
+         shared_log_create(&batch->log, stream->config.state,
+                           &batch->failure) != QRES_OK)) {
+        *fault = batch->failure;
+        return fault->result;
     }
-    for (struct stream *each = stream; each != NULL && fault.result == QRES_OK;
+    result = add_record(stream, archive, fault);
+    if (result == QRES_E_SPACE && commit_log(batch, fault) == QRES_OK) {
+        result = add_record(stream, archive, fault);
+    }
+    if (result == QRES_OK) {
+        writer->queue = buffer->next;
+        buffer->next = writer->staged;
+        writer->staged = buffer;
+        return QRES_OK;
+    }
+    batch->needs_room = true;
+    if (fault->result == QRES_OK && batch->blocked.result != QRES_OK) {
+        (void)fault_set(fault, QRES_E_IO, "the write-ahead log is full: %s",
+                        batch->blocked.reason);
+    }
+    return fault->result != QRES_OK ? fault->result : result;
+}
+
+/* ---- one buffer --------------------------------------------------------- */
+
+static int append_series(struct stream *stream, struct fault *fault) {
+    const struct stream_config *config = &stream->config;
+    struct stream_writer *writer = &stream->writer;
+    struct stream_file file = {STREAM_SERIES_FILE, 0};
+
+    if (!writer->has_claim &&
+        series_claim_open(&writer->claim, config->state, config->name, fault) !=
+            QRES_OK) {
+        return fault->result;
+    }
+    writer->has_claim = true;
+    file.row_count = writer->claim.next_sequence;
+    return before_append(stream, STREAM_ROWS, &file, fault) == QRES_OK
+               ? stage(stream, NULL, fault)
+               : fault->result;
+}
+
+/* Opens the day file that the rows go to, or checks it once in each commit. */
+static int open_day(struct stream *stream, struct stream_archive *slot,
+                    struct fault *fault) {
+    struct commit_batch *batch = &stream->config.group->batch;
+    const struct row_buffer *buffer = stream->writer.queue;
+    struct archive *archive = &slot->archive;
+    struct qres_cell header = {buffer->header.data, buffer->header.size};
+    bool is_at;
+
+    if (archive->folder == NULL) {
+        char name[STREAM_NAME_SIZE];
+
+        stream_archive_name(stream->config.name, buffer->content, name);
+        if (archive_open(archive, stream->config.state, name, fault) !=
+            QRES_OK) {
+            return fault->result;
+        }
+        archive->coder = code_apart;
+        archive->uses_log = true;
+    }
+    archive->quotes_strings = buffer->quotes_strings;
+    is_at = archive_is_at(archive, buffer->day, header);
+    if (is_at && slot->commit_number == batch->number) {
+        return QRES_OK;
+    }
+    if (!is_at && archive->logged.size != 0 &&
+        commit_log(batch, fault) != QRES_OK) {
+        return fault->result;
+    }
+    slot->commit_number = batch->number;
+    slot->used_ms = batch->now_ms;
+    archive->is_behind =
+        buffer->content == STREAM_ROWS && stream->writer.is_behind;
+    /* Hourly maintenance compresses the days that ended before this. */
+    archive_day_of(wall_clock_s() - 3600, archive->coded_since);
+    return archive_turn(archive, buffer->day, header, fault);
+}
+
+static int append_table(struct stream *stream, struct fault *fault) {
+    struct commit_batch *batch = &stream->config.group->batch;
+    const struct row_buffer *buffer = stream->writer.queue;
+    struct stream_archive *slot =
+        stream_archive_for(stream, buffer->content, buffer->day);
+    struct archive *archive = &slot->archive;
+    struct qres_cell header = {buffer->header.data, buffer->header.size};
+    struct qres_cell rows = {buffer->rows.data, buffer->rows.size};
+    int result = open_day(stream, slot, fault);
+
+    for (struct stream *each = stream; each != NULL && result == QRES_OK;
+         each = stream->table == NULL ? each->next_part : NULL) {
+        const struct stream_file file = {strrchr(archive->path, '/') + 1,
+                                         archive->coded + archive->waiting};
+
+        result = before_append(each, buffer->content, &file, fault);
+    }
+    if (result == QRES_OK &&
+        archive_can_log(archive, rows.size, batch->today)) {
+        struct fault of_log = {0};
+
+        result = stage(stream, archive, &of_log);
+        if (of_log.result == QRES_OK) {
+            return result;
+        }
+        result = QRES_OK; /* the day file may work although the log does not */
+    }
+    if (result == QRES_OK && stream_writer_has_staged(stream_owner(stream))) {
+        result = commit_log(batch, fault);
+    }
+    if (result == QRES_OK) {
+        result = archive_put(archive, buffer->day, header, rows, fault);
+    }
+    if (result == QRES_OK) {
+        spend(stream, &stream->writer.queue);
+    }
+    return result;
+}
+
+/* ---- the batch ---------------------------------------------------------- */
+
+bool stream_writer_has_staged(const struct stream *stream) {
+    for (const struct stream *each = stream; each != NULL;
+         each = each->next_part) {
+        if (each->writer.staged != NULL) {
+            return true;
+        }
+    }
+    return false;
+}
+
+static void append_queues(struct stream *stream) {
+    stream->writer.is_stalled = false;
+    for (struct stream *each = stream; each != NULL; each = each->next_part) {
+        struct fault fault = {0};
+        int result = QRES_OK;
+
+        while (each->writer.queue != NULL && result == QRES_OK) {
+            if (each->writer.queue->count == 0) { /* memory ran out */
+                spend(each, &each->writer.queue);
+            } else {
+                result = each->writer.queue->is_series
+                             ? append_series(each, &fault)
+                             : append_table(each, &fault);
+            }
+        }
+        if (fault.result != QRES_OK) {
+            stream->writer.fault = fault;
+        } else if (result != QRES_OK) {
+            stream->writer.is_stalled = true;
+        }
+    }
+}
+
+static void save_positions(struct stream *stream) {
+    struct stream_writer *writer = &stream->writer;
+
+    for (struct stream *each = stream;
+         each != NULL && writer->fault.result == QRES_OK && !writer->is_stalled;
          each = each->next_part) {
         const struct stream_config *config = &each->config;
 
         if (config->checkpoint != NULL) {
             (void)config->checkpoint->commit(config->checkpoint_context,
-                                             &fault);
+                                             &writer->fault);
         }
     }
-    /* Also after a failure: compression makes room on a full disk. */
-    for (struct stream *each = stream; each != NULL; each = each->next_part) {
-        for (unsigned i = 0; i < STREAM_CONTENT_COUNT; i++) {
-            struct fault other = {0};
-
-            if (compress_if_due(&each->writer.archives[i], &other) != QRES_OK) {
-                fault = other;
-            }
-        }
-    }
-    stream->writer.fault = fault;
 }
 
-/* ---- on the event loop -------------------------------------------------- */
+static void prepare_log(struct commit_batch *batch) {
+    struct fault ignored = {0}; /* batch->failure has it */
 
-void stream_fail(struct stream *stream, const struct fault *fault) {
-    if (!stream->is_failing) {
-        hook_tell(stream->config.hook, "unwritten", stream->config.name,
-                  "writing failed, will retry: %s", fault->reason);
-    }
-    stream->failure = *fault;
-    stream->is_failing = true;
-    hook_tell_written(stream->config.hook);
-}
-
-/* Takes over what the worker has left, whether it succeeded or not. */
-static void collect(struct stream *stream) {
-    struct stream_writer *writer = &stream->writer;
-
-    row_buffer_recycle(stream, writer->spent);
-    writer->spent = NULL;
-    for (unsigned i = 0; i < STREAM_CONTENT_COUNT; i++) {
-        struct fault *passed = &writer->archives[i].passed;
-
-        if (passed->result != QRES_OK) {
-            hook_tell(stream->config.hook, "new-file", stream->config.name,
-                      "cannot append to this day's archive file, so recording "
-                      "continues in a new one: %s",
-                      passed->reason);
-            *passed = (struct fault){0};
-        }
-    }
-    stream->stats.gain = writer->archives[STREAM_ROWS].gain;
-    stream->stats.gain_rows = writer->archives[STREAM_ROWS].gain_rows;
-}
-
-static void on_work_done(uv_work_t *work, int status) {
-    struct stream *stream = work->data;
-    const struct stream_config *config = &stream->config;
-
-    (void)status;
-    stream->is_busy = false;
-    for (struct stream *each = stream; each != NULL; each = each->next_part) {
-        collect(each);
-    }
-    if (stream->writer.fault.result != QRES_OK) {
-        stream_fail(stream, &stream->writer.fault);
+    batch->number++;
+    batch->failure = (struct fault){0};
+    archive_day_of(wall_clock_s(), batch->today);
+    if (commit_log(batch, &ignored) != QRES_OK || batch->log.path == NULL) {
         return;
     }
-    for (struct stream *each = stream; each != NULL; each = each->next_part) {
-        for (unsigned i = 0; i < STREAM_INPUT_COUNT; i++) {
-            each->stats.durable[i] += each->writer.appended[i];
-            each->writer.appended[i] = 0;
+    if (!shared_log_has_name(&batch->log)) {
+        news("the write-ahead log %s was deleted or moved, so its series rows "
+             "may be lost; recording continues in a new log",
+             batch->log.path);
+        shared_log_close(&batch->log, false);
+        batch->needs_room = true; /* a checkpoint saves the table rows */
+    } else if (batch->must_release) {
+        (void)shared_log_release(&batch->log, &batch->release, &batch->failure);
+    }
+    batch->must_release &= batch->failure.result != QRES_OK;
+}
+
+void stream_writer_commit(struct commit_batch *batch) {
+    struct fault ignored = {0}; /* batch->failure has it */
+
+    prepare_log(batch);
+    for (struct stream *stream = batch->streams; stream != NULL;
+         stream = stream->turn.next_in_batch) {
+        stream->writer.fault = (struct fault){0};
+        append_queues(stream);
+    }
+    (void)commit_log(batch, &ignored);
+    for (struct stream *stream = batch->streams; stream != NULL;
+         stream = stream->turn.next_in_batch) {
+        if (stream_writer_has_staged(stream)) {
+            stream->writer.fault = batch->failure;
         }
-        each->writing_size = 0;
+        save_positions(stream);
     }
-    if (stream->is_failing) {
-        hook_tell(config->hook, "written", config->name,
-                  "writing resumed; all buffered rows were saved");
-        stream->is_failing = false;
-    }
-    hook_tell_written(config->hook);
-    if (config->on_flushed != NULL) {
-        config->on_flushed(config->context);
-    }
-}
-
-static void enqueue_pending(struct stream *stream) {
-    struct row_buffer **last = &stream->writer.queue;
-
-    while (*last != NULL) {
-        last = &(*last)->next;
-    }
-    *last = stream->pending;
-    stream->pending = NULL;
-    stream->writing_size += stream->pending_size;
-    stream->pending_size = 0;
-    stream->writer.archives[STREAM_ROWS].is_behind = stream->has_backlog;
-    if (stream->config.checkpoint != NULL) {
-        stream->config.checkpoint->prepare(stream->config.checkpoint_context);
-    }
-}
-
-void stream_flush(struct stream *stream) {
-    bool has_work = stream->is_failing && !stream->is_recovering;
-
-    for (struct stream *each = stream; each != NULL; each = each->next_part) {
-        has_work |= each->pending != NULL;
-    }
-    if (stream->table != NULL || stream->is_busy || !has_work) {
-        return;
-    }
-    for (struct stream *each = stream; each != NULL; each = each->next_part) {
-        enqueue_pending(each);
-    }
-    stream->writer.work.data = stream;
-    stream->is_busy =
-        uv_queue_work(stream->config.hook->loop, &stream->writer.work, on_work,
-                      on_work_done) == 0;
-}
-
-void stream_release_files(struct stream *stream) {
-    char day[ARCHIVE_DAY_SIZE];
-
-    if (stream_owner(stream)->is_busy || stream->writer.queue != NULL) {
-        return;
-    }
-    archive_day_of(wall_clock_s() - RETENTION_GRACE_S, day);
-    for (unsigned i = 0; i < STREAM_CONTENT_COUNT; i++) {
-        archive_release(&stream->writer.archives[i], day);
-    }
-}
-
-bool stream_is_flushed(const struct stream *stream) {
-    return !stream_owner(stream)->is_busy && stream->pending == NULL &&
-           stream->writer.queue == NULL;
-}
-
-bool stream_is_durable(const struct stream *stream) {
-    return stream_is_flushed(stream) && !stream->is_failing;
-}
-
-void stream_close(struct stream *stream, bool has_time) {
-    const struct stream_config *config = &stream->config;
-    struct stream_writer *writer = &stream->writer;
-
-    QRES_ASSERT(!stream_owner(stream)->is_busy);
-    /* Parts may be closed after their table has freed its unwritten rows. */
-    stream->is_failing = !stream_is_durable(stream);
-    if (config->checkpoint != NULL && !stream->is_failing &&
-        stream_is_durable(stream_owner(stream))) {
-        config->checkpoint->finish(config->checkpoint_context);
-    }
-    for (unsigned i = 0; i < STREAM_CONTENT_COUNT; i++) {
-        bool has_left = archive_has_left(&writer->archives[i]);
-        char name[STREAM_NAME_SIZE];
-
-        archive_close(&writer->archives[i]);
-        if (has_left && has_time) {
-            stream_archive_name(config->name, i, name);
-            archive_code_left(config->state, name);
-        }
-    }
-    row_buffer_free(writer->queue);
-    row_buffer_free(stream->pending);
-    row_buffer_free(stream->spare);
-    writer->queue = stream->pending = stream->spare = NULL;
-    sink_free_all(stream);
-    series_index_free(&stream->series);
 }

@@ -1,0 +1,83 @@
+/*
+ * group_commit.h: syncs the rows of all streams of a recorder together.
+ *
+ * Module: recorder/stream. Three kinds of work run on worker threads, each at
+ * most once at a time: a commit of the write-ahead log, the upkeep of one
+ * stream's day files, and the checkpoint of the series rows.
+ */
+#ifndef QRESD_GROUP_COMMIT_H
+#define QRESD_GROUP_COMMIT_H
+
+#include "shared_log_writer.h"
+#include "stream.h"
+
+/* The worker of the commit owns this while it runs. */
+struct commit_batch {
+    struct stream *streams; /* linked by turn.next_in_batch */
+    struct shared_log_writer log;
+    uint64_t number;
+    uint64_t now_ms;
+    char today[ARCHIVE_DAY_SIZE];
+    struct fault blocked; /* why a full log does not get room; or 0 */
+    struct fault failure; /* of the log; it is not retried in this batch */
+    bool has_series;      /* were logged since the last checkpoint began */
+    bool needs_room;
+    bool must_release; /* the records before `release` */
+    struct shared_log_mark release;
+};
+
+struct log_checkpoint {
+    uv_work_t work;
+    bool is_running;
+    bool has_series;
+    bool is_storing_series;
+    size_t stream_count; /* whose upkeep it waits for */
+    struct shared_log_mark mark;
+    uint32_t salt;          /* of the log that the mark belongs to */
+    struct fault of_series; /* the worker's */
+    struct fault failure;   /* of the running one */
+    struct fault reported;  /* of the last one */
+    uint64_t ended_ms;
+};
+
+/* The caller zeroes it and fills in the first three. */
+struct group_commit {
+    const char *state;
+    struct hook *hook;
+    uint64_t interval_ms;
+
+    struct stream *streams; /* linked by turn.next */
+    uv_timer_t timer;
+    uint64_t due_ms;     /* of the oldest row that waits; 0: none does */
+    uint64_t started_ms; /* of the last commit */
+    size_t pending_size; /* bytes since then */
+    bool is_stopped;
+    bool has_unsaved_rows; /* a closed stream left rows in the log only */
+
+    uv_work_t commit_work;
+    struct commit_batch batch;
+    bool is_committing;
+
+    uv_work_t upkeep_work;
+    struct stream *upkeep_stream; /* or NULL */
+    uint64_t upkeep_ms;
+    bool upkeep_checkpoints;
+    struct fault upkeep_fault;
+
+    struct log_checkpoint checkpoint;
+    bool has_checkpoint_ended; /* since the last commit started */
+};
+
+/* Recovers the logs of recorders that crashed. The log is created on demand. */
+void group_commit_open(struct group_commit *group);
+/* Once a second: starts a checkpoint if one is due. */
+void group_commit_tick(struct group_commit *group);
+/* Starts no more work, so that the event loop can end. */
+void group_commit_stop(struct group_commit *group);
+/* After all streams are closed: checkpoints and removes the log. */
+void group_commit_close(struct group_commit *group);
+
+/* For the module: so many bytes were added to stream->pending. */
+void group_commit_note(struct stream *stream, size_t size);
+
+#endif
