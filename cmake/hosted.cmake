@@ -19,18 +19,38 @@ find_path(UV_INCLUDE_DIR uv.h)
 find_library(UV_LIBRARY uv)
 mark_as_advanced(UV_INCLUDE_DIR UV_LIBRARY)
 
-# The server of the recorder, loaded by the name that it has on this machine.
-find_path(WEBSOCKETS_INCLUDE_DIR libwebsockets.h)
-find_library(WEBSOCKETS_LIBRARY websockets)
-mark_as_advanced(WEBSOCKETS_INCLUDE_DIR WEBSOCKETS_LIBRARY)
-if(WEBSOCKETS_INCLUDE_DIR AND WEBSOCKETS_LIBRARY AND UV_INCLUDE_DIR)
-  set(websockets ON)
-  file(REAL_PATH ${WEBSOCKETS_LIBRARY} websockets_name)
-  get_filename_component(websockets_name ${websockets_name} NAME)
+# Gzip files and request bodies.
+find_path(ZLIB_INCLUDE_DIR zlib.h)
+find_library(ZLIB_LIBRARY z)
+mark_as_advanced(ZLIB_INCLUDE_DIR ZLIB_LIBRARY)
+
+# The recorder's HTTP server. It prefers llhttp to its predecessor http-parser.
+find_path(LLHTTP_INCLUDE_DIR llhttp.h)
+find_library(LLHTTP_LIBRARY llhttp)
+mark_as_advanced(LLHTTP_INCLUDE_DIR LLHTTP_LIBRARY)
+if(LLHTTP_INCLUDE_DIR AND LLHTTP_LIBRARY)
+  set(http_parser LLHTTP)
 else()
-  set(websockets OFF)
-  message(STATUS "libwebsockets not found: qresd answers no HTTP")
+  set(http_parser HTTP_PARSER)
+  find_path(HTTP_PARSER_INCLUDE_DIR http_parser.h)
+  find_library(HTTP_PARSER_LIBRARY http_parser)
 endif()
+find_path(WSLAY_INCLUDE_DIR wslay/wslay.h)
+find_library(WSLAY_LIBRARY wslay)
+find_path(LIBMD_INCLUDE_DIR sha1.h)
+find_library(LIBMD_LIBRARY md)
+set(websockets ON)
+set(http_includes)
+set(http_libraries)
+foreach(name ${http_parser} WSLAY LIBMD ZLIB UV)
+  mark_as_advanced(${name}_INCLUDE_DIR ${name}_LIBRARY)
+  list(APPEND http_includes ${${name}_INCLUDE_DIR})
+  list(APPEND http_libraries ${${name}_LIBRARY})
+  if(NOT (${name}_INCLUDE_DIR AND ${name}_LIBRARY))
+    set(websockets OFF)
+    message(STATUS "${name} not found: qresd has no HTTP server")
+  endif()
+endforeach()
 
 # The MQTT client loads its library at run time and needs only the headers.
 find_path(MOSQUITTO_INCLUDE_DIR mosquitto.h)
@@ -66,7 +86,8 @@ if(NOT (UV_INCLUDE_DIR AND UV_LIBRARY))
   string(APPEND omitted "|^link_udp$")
 endif()
 if(NOT websockets)
-  string(APPEND omitted "|^http_(library|server|requests|answers|events|files)$"
+  string(APPEND omitted "|^http_(admission|answers|body|connection|events)$"
+                        "|^http_(files|requests|server|syntax)$"
                         "|^web_[a-z]+$")
 endif()
 
@@ -139,11 +160,10 @@ if(sodium)
 endif()
 
 if(websockets)
-  target_compile_definitions(qres_host_http PUBLIC QRES_HAVE_WEBSOCKETS=1
-    PRIVATE QRES_WEBSOCKETS_NAME="${websockets_name}")
-  target_include_directories(qres_host_http SYSTEM PRIVATE
-    ${WEBSOCKETS_INCLUDE_DIR} ${UV_INCLUDE_DIR})
-  target_link_libraries(qres_host_http PUBLIC ${CMAKE_DL_LIBS} ${UV_LIBRARY})
+  target_compile_definitions(qres_host_http PUBLIC QRES_HAVE_HTTP=1
+    PRIVATE QRES_HAVE_${http_parser}=1)
+  target_include_directories(qres_host_http SYSTEM PRIVATE ${http_includes})
+  target_link_libraries(qres_host_http PUBLIC ${http_libraries})
 endif()
 
 if(mosquitto)
@@ -154,9 +174,6 @@ if(mosquitto)
 endif()
 
 # Input that gzip packed.
-find_path(ZLIB_INCLUDE_DIR zlib.h)
-find_library(ZLIB_LIBRARY z)
-mark_as_advanced(ZLIB_INCLUDE_DIR ZLIB_LIBRARY)
 if(ZLIB_INCLUDE_DIR AND ZLIB_LIBRARY)
   target_compile_definitions(qres_host_io PRIVATE QRES_HAVE_ZLIB=1)
   target_include_directories(qres_host_io SYSTEM PRIVATE ${ZLIB_INCLUDE_DIR})

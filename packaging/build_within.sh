@@ -7,17 +7,15 @@ source=$(cd "$(dirname "$0")/.." && pwd)
 build=/tmp/build-$architecture
 export DEBIAN_FRONTEND=noninteractive
 native=$(dpkg --print-architecture)
-others=
 if [ "$native" != "$architecture" ]; then
     dpkg --add-architecture "$architecture"
-    others=libwebsockets-dev:$native- # its headers differ, in one place
 fi
 apt-get update -q
 rm -f /var/lib/man-db/auto-update # no index of all manual pages each time
 libraries=$(sed -n "s/^demo \([^ ]*-dev\).*/\1:$architecture/p" \
     "$source/tools/packages.txt")
 # shellcheck disable=SC2086 # one word a package
-apt-get install -q -y --no-install-recommends $others $libraries
+apt-get install -q -y --no-install-recommends $libraries
 eval "$(dpkg-architecture -a"$architecture" -s 2>/dev/null)"
 
 emulator=

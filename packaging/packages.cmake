@@ -69,15 +69,8 @@ set(CPACK_COMPONENT_QRESD_DESCRIPTION
 Records rows from standard input, files, serial ports, UDP, HTTP and MQTT into
 compressed files that survive crashes and power loss. Detects drifting, stuck
 and offline sensors, and serves an HTTP API and Prometheus metrics.")
-if(websockets) # loaded by name, as its loop is: dpkg-shlibdeps sees neither
-  string(REGEX REPLACE "^.*\\.so\\." "" number ${websockets_name})
-  set(CPACK_DEBIAN_QRESD_PACKAGE_DEPENDS
-      "libwebsockets${number}, libwebsockets-evlib-uv")
-endif()
-if(mosquitto) # also loaded by name
-  list(APPEND CPACK_DEBIAN_QRESD_PACKAGE_DEPENDS "libmosquitto1 (>= 2.0)")
-  list(JOIN CPACK_DEBIAN_QRESD_PACKAGE_DEPENDS ", "
-       CPACK_DEBIAN_QRESD_PACKAGE_DEPENDS)
+if(mosquitto) # loaded by name, so dpkg-shlibdeps does not see it
+  set(CPACK_DEBIAN_QRESD_PACKAGE_DEPENDS "libmosquitto1 (>= 2.0)")
 endif()
 
 include(CPack)

@@ -173,6 +173,15 @@ static const struct cli_option qresd_option_table[] = {
      "sync rows to the disk this often, such as 200ms, 30s or 5m, unless a "
      "client waits for them (default: 1s)",
      SETTING},
+    {"max-body", "SIZE", NULL,
+     "limit on an HTTP request body after decompression (default: 16M)",
+     SETTING},
+    {"max-rate", "N", NULL,
+     "limit on HTTP requests per second (default: 10000)", SETTING},
+    {"http-hosts", "NAMES", NULL,
+     "further host names by which HTTP clients reach the recorder, separated "
+     "by commas",
+     SETTING},
     {"config", "FILE", NULL,
      "read options from FILE as KEY = VALUE lines, with one [stream NAME] "
      "section per stream",

@@ -82,7 +82,7 @@ def shell(script: str, build: Path, work: Path) -> str:
     done = subprocess.run(["sh", "-ec", script], cwd=work, env=environment,
                           stdin=subprocess.DEVNULL, capture_output=True, text=True,
                           errors="replace", timeout=TIMEOUT_S, check=False)
-    missing = re.search(r"libsodium|libwebsockets|no qresd", done.stderr)
+    missing = re.search(r"libsodium|libhttp-parser|no qresd", done.stderr)
     if done.returncode != 0 and missing:
         raise SkipTest(f"not in this build: {missing[0]}")
     assert done.returncode == 0, f"{script}: status {done.returncode}\n{done.stderr}"

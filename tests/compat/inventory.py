@@ -209,7 +209,7 @@ def has_all_programs(build):
     """Whether it has qres-sim, and qresd with swarms and HTTP."""
     cache = (build / "CMakeCache.txt").read_text()
     return (all((build / name).exists() for name in ("qresd", "qres-sim"))
-            and not re.search(r"(SODIUM|WEBSOCKETS)\w*-NOTFOUND", cache))
+            and not re.search(r"(SODIUM|HTTP_PARSER|WSLAY|LIBMD)\w*-NOTFOUND", cache))
 
 
 def of_build(build, work):

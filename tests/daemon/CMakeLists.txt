@@ -110,6 +110,8 @@ if(websockets)
     qres_test(daemon.first_estimate LABELS cli COMMAND ${Python3_EXECUTABLE}
       ${CMAKE_CURRENT_SOURCE_DIR}/test_first_estimate.py ${PROJECT_BINARY_DIR})
   endif()
+  qres_test(daemon.http_clients LABELS cli COMMAND ${Python3_EXECUTABLE}
+    ${CMAKE_CURRENT_SOURCE_DIR}/test_http_clients.py ${PROJECT_BINARY_DIR})
   qres_test(daemon.web LABELS cli
     COMMAND ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/test_web.py
             ${PROJECT_BINARY_DIR})

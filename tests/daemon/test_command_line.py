@@ -125,8 +125,8 @@ def recorder(work, *words):
         def find():
             has_ended = process.poll() is not None
             text = (work / "log").read_text()
-            if "libwebsockets" in text:
-                raise SkipTest("no libwebsockets")
+            if "libhttp-parser" in text:
+                raise SkipTest("no HTTP server")
             found = re.search(pattern, text, re.S)
             assert found or not has_ended, text
             return found

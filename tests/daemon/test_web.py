@@ -204,7 +204,7 @@ def says_each_documented_status() -> None:
     csv = {"Content-Type": "text/csv"}
     row = b"time,a\n2026-12-20T10:00:00Z,1\n"
     seen = set()
-    with recorder("--post", "box", "--follow", "file=none") as it:
+    with recorder("--post", "box", "--follow", "file=none", "--max-body", "256K") as it:
         it.ask(SAMPLES.replace("{name}", "box"), "POST", row, csv)
         for method, path, name, words, body, headers, status in (
                 ("GET", SAMPLES, "box", "", None, {}, 200),
@@ -224,7 +224,7 @@ def says_each_documented_status() -> None:
                 ("POST", SAMPLES, "box", "", row * 10000, csv, 413),
                 ("POST", SAMPLES, "box", "", row, {}, 415),
                 ("POST", SAMPLES, "box", "", None,
-                 {**csv, "Transfer-Encoding": "chunked"}, 411),
+                 {**csv, "Content-Length": "many"}, 411),
                 ("POST", "/api/swarm/start", "", "", None, {}, 409),
                 ("POST", "/api/swarm/stop", "", "", None, {}, 409)):
             answer = it.ask(path.replace("{name}", name) + words, method, body,
@@ -306,11 +306,8 @@ def tells_events() -> None:
         listeners.pop().close()  # whoever goes disturbs nobody
         for path, headers in (("/health", {}), ("/api/v1/events", {
                 "Origin": "http://site.example"}), ("/api/v1/events", {
-                    "Host": "site.example"}), ("/api/v1/events", {"Upgrade": "h2c"})):
-            try:
-                other = Listener(it, path, **headers)
-            except (IndexError, OSError):
-                continue  # it hung up
+                    "Host": "site.example"})):
+            other = Listener(it, path, **headers)
             assert other.status in (403, 404), (path, headers, other.status)
             other.close()
         it.say(still + "".join(f"2026-12-21T{i // 60:02}:{i % 60:02}:00Z,5\n"
@@ -682,22 +679,23 @@ def answers_each_request_once() -> None:
     post = (b"POST " + SAMPLES.replace("{name}", "x").encode() + host +
             b"Content-Type: text/csv\r\nContent-Length: 4\r\n\r\na\n1\n")
     bad = post.replace(b"x/samples", b"y/samples")
-    long = b"Content-Length: 9\r\n\r\n"
+    long = b"Content-Length: %d\r\n\r\n" % len(health + b"\r\n") + health + b"\r\n"
     end = b"Connection: close\r\n\r\n"
     with recorder("--post", "x") as it:
         for said, wanted in (
                 (health + b"\r\n" + health + end, [b"status", b"status"]),
                 (post + b"\r\n", [b"rows"]),  # as small devices print it
-                (post + post + health + end, [b"rows"]),
-                (bad + b"\r\n", [b"code"]), (bad + post, [b"code"]),
-                (health + long + health + end, [b"status"]),
-                (b"GET /none" + host + long + health + end, [b"code"])):
+                (post + post + health + end, [b"rows", b"rows", b"status"]),
+                (bad + b"\r\n", [b"code"]), (bad + post, [b"code", b"rows"]),
+                (health + long + health + end, [b"status", b"status"]),
+                (b"GET /none" + host + long + health + end, [b"code", b"status"])):
             with socket.create_connection(("127.0.0.1", it.port),
                                           PATIENCE_S) as each:
                 each.sendall(said)
+                each.shutdown(socket.SHUT_WR)
                 heard = b"".join(iter(partial(each.recv, 65536), b""))
                 assert re.findall(rb'\n{"(\w+)"', heard) == wanted, (said, heard)
-        it.wait_for("/api/stats", lambda told: told["stats"]["rows_safe"] == 2)
+        it.wait_for("/api/stats", lambda told: told["stats"]["rows_safe"] == 4)
 
 
 def holds_few_bodies_at_a_time() -> None:
@@ -706,7 +704,7 @@ def holds_few_bodies_at_a_time() -> None:
     head = (b"POST " + SAMPLES.replace("{name}", "x").encode() +
             b" HTTP/1.1\r\nHost: localhost\r\nContent-Type: text/csv\r\n"
             b"Content-Length: %d\r\n\r\n" % size)
-    with recorder("--post", "x") as it, ExitStack() as stack:
+    with recorder("--post", "x", "--max-body", "256K") as it, ExitStack() as stack:
         each = [stack.enter_context(socket.create_connection(
             ("127.0.0.1", it.port), PATIENCE_S)) for _ in range(6)]
         for one in each:
@@ -727,7 +725,7 @@ def refuses_a_crowd_for_now() -> None:
     head = (f"POST {path} HTTP/1.1\r\nHost: localhost\r\nContent-Type: text/csv\r\n"
             f"Content-Length: {size}\r\n\r\n").encode()
     end = time.monotonic() + PATIENCE_S
-    with recorder("--post", "x") as it, ExitStack() as stack:
+    with recorder("--post", "x", "--max-body", "256K") as it, ExitStack() as stack:
         for _ in range(4):  # all but the last byte of each
             one = stack.enter_context(socket.create_connection(
                 ("127.0.0.1", it.port), PATIENCE_S))
@@ -982,10 +980,10 @@ def run(case: Callable[[], None]) -> str:
     return ""
 
 
-def main() -> int:
+def main(all_cases: tuple[Callable[[], None], ...] = CASES) -> int:
     """Cases mostly wait, so several do it at a time."""
     bad = 0
-    cases = [case for case in CASES
+    cases = [case for case in all_cases
              if not sys.argv[2:] or case.__name__ in sys.argv[2:]]
     print(f"1..{len(cases)}")
     with ThreadPoolExecutor(AT_A_TIME) as pool:

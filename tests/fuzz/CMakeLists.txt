@@ -23,9 +23,8 @@ function(link_target program library)
   target_compile_definitions(${program} PRIVATE _POSIX_C_SOURCE=200809L
     QRES_CHECKED)
   target_link_libraries(${program} PRIVATE ${library} qres_flags)
-  if(program MATCHES "^fuzz_http") # which has a library of its own
-    target_include_directories(${program} SYSTEM PRIVATE
-      ${WEBSOCKETS_INCLUDE_DIR} ${UV_INCLUDE_DIR})
+  if(program MATCHES "^fuzz_http")
+    target_include_directories(${program} SYSTEM PRIVATE ${UV_INCLUDE_DIR})
   endif()
 endfunction()
 

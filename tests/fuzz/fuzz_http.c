@@ -1,295 +1,177 @@
 /*
- * fuzz_http.c: requests as libwebsockets tells of them, in any order.
+ * fuzz_http.c: arbitrary bytes to the HTTP server, on several connections.
  *
- * Tests: fuzz of host room api. The input is a list of acts of a byte and its
- * arguments; a request has lines for its path and headers. Nobody is asked
- * without the token, bodies together stay small, and each answer is one.
+ * Tests: fuzz of host/protocol/http. The input is a list of actions, each a
+ * connection, a kind and its arguments. No request reaches the handler without
+ * credentials, paths are normalised, and all limits and counts hold.
  */
-#include <strings.h>
+#include <sys/socket.h>
+#include <unistd.h>
 
 #include "fuzz.h"
 #include "http_exchange.h"
 
-#define TOKEN  "0123456789abcdef"
-#define BEARER "Bearer " TOKEN
+#define TOKEN "0123456789abcdef"
 
-enum { SOCKETS = 6, LINE = 1200, BODY = 70000, BODIES = 4 * HTTP_BODY_MOST };
+enum { CLIENTS = 6, BODY_MAX = 300000, ACTIONS_MAX = 200, PASSES = 4 };
+enum action { SEND, REPEAT, READ, HALF_CLOSE, CLOSE, EVENTS, ACTION_COUNT };
 
-enum line {
-    HOST,
-    ACCESS,
-    ORIGIN,
-    LENGTH,
-    TRANSFER,
-    TYPE,
-    VERSION,
-    WORDS,
-    PATH
-};
-enum { LINES = PATH + 1 };
-
-static const char *const usual[LINES] = {
-    "localhost", BEARER, "", "", "", "", "HTTP/1.1", "", "/health"};
-
-/* A connection, as the library has it. */
-struct lws {
-    struct http_exchange exchange;
-    char lines[LINES][LINE];
-    int method;
-    bool is_busy;     /* with a request */
-    bool is_answered; /* its answer has begun */
-    bool is_over;     /* the library may tell of the next one */
-};
-
-static struct lws sockets[SOCKETS];
-static struct http_server server;
+static struct http_server *server;
+static int clients[CLIENTS];
 static struct dice dice;
 
-/* ---- the library -------------------------------------------------------- */
-
-static const char *line_of(const struct lws *socket,
-                           enum lws_token_indexes header) {
-    switch ((int)header) {
-    case WSI_TOKEN_HOST:
-        return socket->lines[HOST];
-    case WSI_TOKEN_HTTP_AUTHORIZATION:
-        return socket->lines[ACCESS];
-    case WSI_TOKEN_ORIGIN:
-        return socket->lines[ORIGIN];
-    case WSI_TOKEN_HTTP_CONTENT_LENGTH:
-        return socket->lines[LENGTH];
-    case WSI_TOKEN_HTTP_TRANSFER_ENCODING:
-        return socket->lines[TRANSFER];
-    case WSI_TOKEN_HTTP_CONTENT_TYPE:
-        return socket->lines[TYPE];
-    case WSI_TOKEN_HTTP:
-        return socket->lines[VERSION];
-    case WSI_TOKEN_HTTP_URI_ARGS:
-        return socket->lines[WORDS];
-    case WSI_TOKEN_HTTP_ACCEPT_ENCODING:
-        return "br, gzip";
-    default:
-        FUZZ_REQUIRE(0);
-        return "";
-    }
-}
-
-static int total_length(struct lws *socket, enum lws_token_indexes header) {
-    return (int)strlen(line_of(socket, header));
-}
-
-static int copy_text(const char *text, size_t size, char *out, int room) {
-    if (room <= 0 || size >= (size_t)room) {
-        return -1;
-    }
-    memcpy(out, text, size);
-    out[size] = '\0';
-    return (int)size;
-}
-
-static int copy_line(struct lws *socket, char *out, int room,
-                     enum lws_token_indexes header) {
-    const char *text = line_of(socket, header);
-
-    return copy_text(text, strlen(text), out, room);
-}
-
-static int copy_word(struct lws *socket, char *out, int room,
-                     enum lws_token_indexes header, int number) {
-    const char *at = line_of(socket, header);
-
-    for (; number > 0 && at != NULL; number--) {
-        at = strchr(at, '&');
-        at = at == NULL ? NULL : at + 1;
-    }
-    return at == NULL ? -1 : copy_text(at, strcspn(at, "&"), out, room);
-}
-
-static int get_path(struct lws *socket, char **path, int *size) {
-    *path = socket->lines[PATH];
-    *size = (int)strlen(*path);
-    return socket->method;
-}
-
-static int want_to_write(struct lws *socket) {
-    (void)socket;
-    return 0;
-}
-
-static void set_patience(struct lws *socket, enum pending_timeout reason,
-                         int seconds) {
-    (void)socket;
-    (void)reason;
-    FUZZ_REQUIRE(seconds > 0);
-}
-
-static int complete(struct lws *socket) {
-    socket->is_over = true;
-    return 0;
-}
-
-static int write_answer(struct lws *socket, unsigned char *bytes, size_t size,
-                        enum lws_write_protocol protocol) {
-    if (protocol == LWS_WRITE_HTTP && !socket->is_answered) {
-        FUZZ_REQUIRE(size > 12 && memcmp(bytes, "HTTP/1.1 ", 9) == 0);
-        socket->is_answered = true;
-    }
-    return (int)size;
-}
-
-static const struct http_library library = {
-    .callback_on_writable = want_to_write,
-    .hdr_copy = copy_line,
-    .hdr_copy_fragment = copy_word,
-    .hdr_total_length = total_length,
-    .http_get_uri_and_method = get_path,
-    .http_transaction_completed = complete,
-    .set_timeout = set_patience,
-    .write = write_answer};
-
-/* ---- the host ----------------------------------------------------------- */
+/* ---- the handler -------------------------------------------------------- */
 
 static void go_on(void *context) {
-    struct http_exchange *exchange = context;
+    static const char piece[255];
 
     if (dice_u8(&dice) % 2 == 0) {
-        http_end(exchange, dice_u8(&dice) % 2 == 0);
+        http_end(context, dice_u8(&dice) % 2 == 0);
     } else {
-        http_send(exchange, exchange->text, dice_u8(&dice));
+        http_send(context, piece, dice_u8(&dice));
     }
 }
 
-static void ignore(void *context) {
+static bool is_ingest(void *context, const char *path) {
     (void)context;
+    return strcmp(path, "/write") == 0;
+}
+
+static void check_request(const struct http_request *request,
+                          struct http_exchange *exchange) {
+    bool has_password = false;
+
+    FUZZ_REQUIRE(request->body_size <= BODY_MAX);
+    FUZZ_REQUIRE(request->word_count <= HTTP_WORDS_MOST);
+    FUZZ_REQUIRE(request->path[0] == '/' && !strstr(request->path, "//") &&
+                 !strstr(request->path, "/./") &&
+                 !strstr(request->path, "/../"));
+    for (unsigned i = 0; i < request->word_count; i++) {
+        if (strncmp(request->words[i], "p=", 2) == 0) {
+            FUZZ_REQUIRE(request->words[i][2] == '\0');
+            has_password = true;
+        }
+    }
+    FUZZ_REQUIRE(http_syntax_header(exchange->syntax, "Authorization") ||
+                 (has_password && is_ingest(NULL, request->path)));
 }
 
 static void answer(void *context, const struct http_request *request,
                    struct http_exchange *exchange) {
-    const struct http_worker worker = {go_on, ignore, NULL, exchange};
-    const char *access = exchange->socket->lines[ACCESS];
-    uint8_t sum = (uint8_t)strlen(request->path);
-
     (void)context;
-    FUZZ_REQUIRE(strncasecmp(access, "Bearer ", 7) == 0 &&
-                 strcmp(access + 7, TOKEN) == 0);
-    FUZZ_REQUIRE(request->body_size <= HTTP_BODY_MOST &&
-                 request->word_count <= HTTP_WORDS_MOST);
-    for (size_t i = 0; i < request->body_size; i++) {
-        sum ^= ((const uint8_t *)request->body)[i];
-    }
-    for (unsigned i = 0; i < request->word_count; i++) {
-        sum ^= (uint8_t)strlen(request->words[i]);
-    }
-    if (request->is_upgrade && sum % 2 == 0) {
+    check_request(request, exchange);
+    if (request->is_upgrade) {
         http_listen(exchange);
-    } else if (request->is_upgrade || sum % 3 != 0) {
-        http_refuse(exchange, 400 + sum % 30, "code", request->type);
-    } else {
-        http_wait(exchange, &worker);
+    } else if (strcmp(request->path, "/stream") == 0) {
+        http_wait(exchange,
+                  &(struct http_worker){.go_on = go_on, .context = exchange});
         http_begin(exchange, HTTP_JSON);
+    } else if (strcmp(request->path, "/wait") == 0) {
+        http_extend_timeout(exchange, 1);
+    } else if (request->body_size != 0) {
+        http_answer(exchange, 200, HTTP_JSON, request->body,
+                    request->body_size);
+    } else {
+        http_refuse(exchange, 404, request->path, request->type);
     }
 }
 
-/* ---- what comes --------------------------------------------------------- */
+/* ---- the clients -------------------------------------------------------- */
 
-/* Lines that are not there, or empty, are the usual ones; "-" is none. */
-static void read_lines(struct lws *socket) {
-    static const int methods[] = {LWSHUMETH_GET, LWSHUMETH_POST, LWSHUMETH_HEAD,
-                                  LWSHUMETH_OPTIONS, -1};
-    struct dice part;
+static int connect_client(void) {
+    int pair[2];
 
-    socket->method = methods[dice_u8(&dice) % 5];
-    part = dice_part(&dice, LINE);
-    for (unsigned i = LINES; i-- > 0;) {
-        char *line = socket->lines[i];
-        size_t size = 0;
+    FUZZ_REQUIRE(socketpair(AF_UNIX, SOCK_STREAM, 0, pair) == 0);
+    http_adopt(server, pair[0]);
+    return pair[1];
+}
 
-        while (part.size != 0) {
-            char next = (char)dice_u8(&part);
+static void run_and_check(uv_loop_t *loop) {
+    size_t memory = 0;
+    unsigned active = 0;
+    unsigned connected = 0;
 
-            if (next == '\n' || next == '\0') {
-                break;
-            }
-            line[size++] = next;
-        }
-        line[size] = '\0';
-        if (size == 0) {
-            (void)strcpy(line, usual[i]);
-        } else if (strcmp(line, "-") == 0) {
-            line[0] = '\0';
-        }
+    for (unsigned i = 0; i < PASSES; i++) {
+        (void)uv_run(loop, UV_RUN_NOWAIT);
     }
-}
-
-static void connect_again(struct lws *socket) {
-    memset(socket, 0, sizeof *socket);
-    socket->exchange.server = &server;
-    socket->exchange.socket = socket;
-}
-
-static void hang_up(struct lws *socket) {
-    http_end_request(&socket->exchange);
-    connect_again(socket);
-}
-
-static int begin(struct lws *socket, bool is_upgrade) {
-    read_lines(socket);
-    socket->is_busy = true;
-    socket->is_answered = false;
-    socket->is_over = false;
-    return is_upgrade
-               ? http_begin_upgrade(&socket->exchange, dice_u8(&dice) % 4 == 0
-                                                           ? "h2c"
-                                                           : "websocket")
-               : http_begin_request(&socket->exchange);
+    for (const struct http_exchange *each = server->exchanges; each != NULL;
+         each = each->next) {
+        FUZZ_REQUIRE(each->body.bytes.size <= each->body.charged);
+        FUZZ_REQUIRE(each->body.charged == 0 || each->flags.is_admitted);
+        memory += each->body.charged;
+        active += each->flags.is_admitted;
+        connected++;
+    }
+    FUZZ_REQUIRE(memory == server->body_memory && memory <= 1 << 20);
+    FUZZ_REQUIRE(active == server->active && active <= server->active_max);
+    FUZZ_REQUIRE(connected == server->counts.connected &&
+                 connected <= server->connections_max);
 }
 
 static void act(void) {
-    static const uint8_t body[BODY];
-    struct lws *socket = &sockets[dice_u8(&dice) % SOCKETS];
-    unsigned kind = dice_u8(&dice) % 6;
-    int result = 0;
+    static char bytes[65536];
+    int *client = &clients[dice_u8(&dice) % CLIENTS];
+    unsigned kind = dice_u8(&dice) % ACTION_COUNT;
 
-    if (socket->exchange.is_listening) {
-        result = kind == 0 ? -1 : http_write_event(&socket->exchange);
-    } else if (!socket->is_busy) {
-        result = begin(socket, kind == 0);
-    } else if (kind < 2) {
-        result = http_take_body(&socket->exchange, body, dice_u16(&dice));
-    } else if (kind == 2) {
-        result = http_end_body(&socket->exchange);
-    } else if (kind == 3) {
-        result = -1;
-    } else {
-        result = http_write_more(&socket->exchange);
-        socket->is_busy = !socket->is_over;
+    if (*client < 0) {
+        *client = connect_client();
     }
-    if (result != 0) {
-        hang_up(socket);
+    if (kind == SEND) {
+        struct dice part = dice_part(&dice, sizeof bytes);
+
+        (void)send(*client, part.data, part.size, MSG_DONTWAIT | MSG_NOSIGNAL);
+    } else if (kind == REPEAT) {
+        size_t size = dice_u16(&dice);
+
+        memset(bytes, 'a', size);
+        (void)send(*client, bytes, size, MSG_DONTWAIT | MSG_NOSIGNAL);
+    } else if (kind == READ) {
+        (void)recv(*client, bytes, sizeof bytes, MSG_DONTWAIT);
+    } else if (kind == HALF_CLOSE) {
+        (void)shutdown(*client, SHUT_WR);
+    } else if (kind == CLOSE) {
+        (void)close(*client);
+        *client = -1;
+    } else {
+        for (unsigned count = dice_u8(&dice); count > 0; count--) {
+            http_tell(server, "{}", 2);
+        }
     }
 }
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size) {
-    const struct http_config config = {.token = TOKEN, .ask = answer};
+    static uv_loop_t loop;
+    struct http_config config = {.loop = &loop,
+                                 .token = TOKEN,
+                                 .body_max = BODY_MAX,
+                                 .rate_max = 1000,
+                                 .ask = answer,
+                                 .is_ingest = is_ingest};
+    char reason[100];
+    int silent[2]; /* stands in for the listening socket */
 
     dice = (struct dice){data, size};
-    server = (struct http_server){
-        .config = config, .library = &library, .drops = DROPS_MOST};
-    for (unsigned i = 0; i < SOCKETS; i++) {
-        connect_again(&sockets[i]);
-    }
-    for (unsigned i = 0; i < DROPS_MOST && dice.size != 0; i++) {
-        size_t held = 0;
-
+    FUZZ_REQUIRE(uv_loop_init(&loop) == 0);
+    FUZZ_REQUIRE(socketpair(AF_UNIX, SOCK_STREAM, 0, silent) == 0);
+    config.socket = silent[0];
+    server = http_open(&config, reason, sizeof reason);
+    FUZZ_REQUIRE(server != NULL);
+    server->connections_max = CLIENTS - 1;
+    server->active_max = CLIENTS - 2;
+    memset(clients, -1, sizeof clients);
+    for (unsigned i = 0; i < ACTIONS_MAX && dice.size != 0; i++) {
         act();
-        for (unsigned k = 0; k < SOCKETS; k++) {
-            held += sockets[k].exchange.body.size;
+        run_and_check(&loop);
+    }
+    http_close(server);
+    run_and_check(&loop);
+    FUZZ_REQUIRE(uv_loop_close(&loop) == 0);
+    http_free(server);
+    for (unsigned i = 0; i < CLIENTS; i++) {
+        if (clients[i] >= 0) {
+            (void)close(clients[i]);
         }
-        FUZZ_REQUIRE(held == server.body_size && held <= BODIES);
     }
-    for (unsigned i = 0; i < SOCKETS; i++) {
-        hang_up(&sockets[i]);
-    }
-    FUZZ_REQUIRE(server.body_size == 0);
+    (void)close(silent[1]);
     return 0;
 }

@@ -5,6 +5,7 @@ Usage: make_seeds.py QRES. Takes the golden vectors of this tree and what the
 command QRES makes of a few small tables. Files that a fuzzer found stay.
 """
 
+import gzip
 import statistics
 import struct
 import subprocess
@@ -412,34 +413,47 @@ def seed_recorder():
 
 
 def seed_http():
-    """Requests of several connections: their bodies, their answers, and what is
-    wrong with them. Each act names its connection."""
-    def ask(socket, *lines, method=0, upgrade=False):
-        return bytes([socket, 0 if upgrade else 4, method]) + part(
-            "\n".join(lines).encode()) + (b"\1" if upgrade else b"")
+    """Actions of fuzz_http.c: a connection, a kind and its arguments."""
+    def send(data, client=0):
+        return bytes([client, 0]) + part(data)
 
-    def write(socket):
-        return bytes([socket, 4])
+    def fill(size, client=0):
+        return bytes([client, 1]) + size.to_bytes(2, "little")
 
-    def bring(socket, size):
-        return bytes([socket, 1]) + size.to_bytes(2, "little")
+    def request(line, *headers, body=b""):
+        return "\r\n".join((f"{line} HTTP/1.1", "Host: localhost", *headers, "", "")
+                           ).encode() + body
 
-    end = bytes([0, 2])
-    rows = ("/api/v1/streams/x/samples", "", "", "text/csv", "", "60000")
-    put("http", "get", (ask(0, "/health") + write(0)) * 3)
-    put("http", "words", ask(0, "/x", "from=1&to=2&&=") + write(0)
-        + ask(0, "/x", "&" * 20) + write(0) + ask(0, "/" * 1100) + write(0))
-    put("http", "strangers", b"".join(ask(0, "/", "", "", "", "", "", *lines) + write(0)
-        for lines in (("http://site.example",), ("", "-"), ("", "Bearer x"),
-                      ("", "", "site.example"), ("", "", "-"))))
-    put("http", "post", (ask(0, *rows, method=1) + bring(0, 60000) + end
-                         + write(0) * 3) * 2 + end)
-    put("http", "crowd", b"".join(ask(i, *rows, method=1) for i in range(6))
-        + b"".join(bring(i, 60000) for i in range(6)) * 5 + end)
-    put("http", "length", b"".join(ask(i, "/", "", "", "", "", size, method=1)
-        + bring(i, 9) for i, size in enumerate(("-1", "9" * 20, "262145", "0", "-"))))
-    put("http", "events", ask(0, "/api/v1/events", upgrade=True) + write(0) * 2
-        + ask(1, "/api/v1/event", upgrade=True) + write(1))
+    def chunked(body):
+        return request("POST /x", token, "Transfer-Encoding: chunked",
+                       "Content-Encoding: gzip", "Expect: 100-continue",
+                       body=b"%x;a=b\r\n%s\r\n0\r\nA: b\r\n\r\n" % (len(body), body))
+
+    token = "Authorization: Bearer 0123456789abcdef"
+    read = bytes([0, 2])
+    put("http", "get", send(request("GET /health", token, "Accept-Encoding: br, gzip")
+                            + request("HEAD /stream", token)
+                            + request("GET /stream", token)) + b"\1" * 9)
+    put("http", "words", send(request("GET //a/./%2e%2e/write?a=+%2&&p=0123456789abcdef"))
+        + send(request("GET http://a/b?" + "a&" * 33, token)) + send(b"GET /") + fill(9000))
+    put("http", "strangers", b"".join(send(request("GET /write", line)) + read for line in (
+        "Origin: http://site.example", "Authorization: Basic OmFiY2Q=",
+        "Authorization: Token a:0123456789abcdef", "Host: a.local", "Empty:")))
+    put("http", "post", send(request("POST /x", token, "Content-Type: Text/CSV; a",
+                                     "Upgrade: h2c", "Content-Length: 60000"))
+        + fill(60000) + read + send(b"\r\n" + request("POST /wait", token)) + bytes([0, 3]))
+    put("http", "gzip", send(chunked(gzip.compress(b"a\n1\n", mtime=0) * 2))
+        + send(chunked(gzip.compress(bytes(400000), mtime=0))))
+    put("http", "crowd", b"".join(
+        send(request("POST /x", token, "Content-Length: 290000"), i) for i in range(6))
+        + b"".join(fill(60000, i) for i in range(4)) * 5)
+    put("http", "length", b"".join(
+        send(request("POST /x", token, f"Content-Length: {size}"), i) + fill(9, i)
+        for i, size in enumerate(("-1", "9" * 20, "300001", "0"))))
+    put("http", "events", send(request(
+        "GET /events", token, "Upgrade: websocket", "Sec-WebSocket-Version: 13",
+        "Sec-WebSocket-Key: " + "A" * 22 + "==")) + bytes([0, 5, 100]) + read * 20
+        + send(b"\x89\x81\0\0\0\0a\x81\x81\0\0\0\0a") + send(b"\x88\x80\0\0\0\0"))
 
 
 def seed_model_requests():

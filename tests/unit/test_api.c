@@ -131,12 +131,29 @@ static const struct {
      {.host = "hut", .password = "abcd"},
      "abcd",
      HTTP_WRONG_TOKEN},
+    {"multicast DNS", {.host = "Hut.local:80"}, NULL, HTTP_WELCOME},
+    {"trailing dot", {.host = "hut.local."}, NULL, HTTP_WELCOME},
+    {"another machine in .local",
+     {.host = "hutch.local"},
+     NULL,
+     HTTP_WRONG_HOST},
+    {"name that continues after .local",
+     {.host = "hut.local.example"},
+     NULL,
+     HTTP_WRONG_HOST},
+    {"listening name", {.host = "bound.example"}, NULL, HTTP_WELCOME},
+    {"first alias", {.host = "proxy.example:443"}, NULL, HTTP_WELCOME},
+    {"last alias", {.host = "QRESD"}, NULL, HTTP_WELCOME},
+    {"prefix of an alias", {.host = "proxy"}, NULL, HTTP_WRONG_HOST},
+    {"two aliases", {.host = "proxy.example, qresd"}, NULL, HTTP_WRONG_HOST},
 };
 
 static void knows_visitor(void **state) {
     size_t i = (size_t)*state;
+    const struct http_site site = {visitors[i].token, "hut", "bound.example",
+                                   "proxy.example, qresd"};
 
-    assert_int_equal(http_guard(&visitors[i].visitor, visitors[i].token, "hut"),
+    assert_int_equal(http_guard(&visitors[i].visitor, &site),
                      visitors[i].verdict);
 }
 

@@ -135,6 +135,15 @@ SECTIONS = {
             "Accept [InfluxDB writes](../guides/line-protocol.md) at `/write` "
             "and `/api/v2/write`. Requires `http`, but no other source.",
         ),
+        "http-hosts": Key(
+            "names",
+            "Further names that clients may send as `Host`, such as "
+            "those of a proxy, a container or a DNS alias.",
+        ),
+        "max-body": Key(
+            "size", "Limit on a request body after decompression, up to `1G`.", "`16M`"
+        ),
+        "max-rate": Key("integer", "Limit on requests per second.", "`10000`"),
         "dashboard": Key(
             "path",
             "Directory from which the dashboard is served. Clients "
@@ -281,6 +290,7 @@ value. An invalid line prevents startup and is reported with its line number.
 | --- | --- |
 | boolean | `yes` or `no`. |
 | size | Bytes, with an optional suffix `K`, `M` or `G` (powers of 1024). |
+| names | Host names without a scheme or port, separated by commas. |
 | path | Absolute, or relative to the working directory of `qresd`. |
 | address | `PORT`, `IPV4:PORT`, `[IPV6]:PORT` or `NAME:PORT`. A bare port means 127.0.0.1; for `listen` it means all addresses. |"""  # noqa: E501
 

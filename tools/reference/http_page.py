@@ -34,15 +34,32 @@ brackets. These errors apply to all routes:
 
 | Status | Cause |
 | --- | --- |
+| 400 | The request is not valid HTTP/1.1 (`syntax`), or its gzip data is damaged or truncated (`gzip`). |
 | 401 | The token is missing or wrong (`token`). |
-| 403 | `Host` is not an IP address, `localhost`, the machine's name or the name given to `http` (`host`). |
+| 403 | `Host` is not an IP address, `localhost`, the machine's name, `NAME.local`, the name given to `http` or one in `http-hosts` (`host`). |
 | 403 | The request comes from a page of another origin (`origin`). |
 | 403 | The method is POST and `http-read-only` is set (`read-only`). |
 | 404 | The path is neither a route nor a dashboard file (`path`). |
-| 405 | The route does not accept this method (`method`). |
-| 414 | The path or query string is too long (`too-long`). |
-| 429 | The limit of 100 requests per second is exceeded (`too-many`). |
-| 503 | The recorder is out of memory (`memory`). |"""  # noqa: E501
+| 405 | The route does not accept this method (`method`); `Allow` lists those that it accepts. |
+| 411 | `Content-Length` is invalid, or `Transfer-Encoding` is not `chunked` (`length`). |
+| 413 | The body exceeds `max-body` after decompression (`too-large`). |
+| 414 | The URL is too long or has too many parameters (`too-long`). |
+| 415 | `Content-Encoding` is neither `gzip` nor `identity` (`encoding`). |
+| 429 | `max-rate` or the separate limit on rejected requests is exceeded (`too-many`). |
+| 431 | The headers are too large (`headers`). |
+| 503 | Too many requests or bodies are in progress (`busy`), or the recorder is out of memory (`memory`). |
+
+Errors with status 429 or 503 have a `Retry-After` header. The InfluxDB routes return 503
+instead of 429, and also accept the token as `Authorization: Token TOKEN` and as the
+parameter `p`.
+
+## Transport
+
+The server implements HTTP/1.1 and ignores offers to upgrade to HTTP/2. A request body
+may be chunked, compressed with gzip, or both. With `Expect: 100-continue`, a wrong token
+or an excessive `Content-Length` is refused before the client sends the body. Pipelined
+requests are answered in order, and every GET route also accepts HEAD.
+[Limits](limits.md#http-server) lists the sizes, rates and timeouts."""  # noqa: E501
 
 
 def describe(item: Json, where: str, key: str = "description") -> str:

@@ -11,8 +11,6 @@
 
 #include "json_writer.h"
 
-#define PIECE_SIZE 16384 /* bytes that are written at a time */
-
 static const char *name_status(unsigned status) {
     static const struct {
         unsigned status;
@@ -32,6 +30,7 @@ static const char *name_status(unsigned status) {
                  {415, "Unsupported Media Type"},
                  {426, "Upgrade Required"},
                  {429, "Too Many Requests"},
+                 {431, "Request Header Fields Too Large"},
                  {500, "Internal Server Error"},
                  {503, "Service Unavailable"},
                  {504, "Gateway Timeout"}};
@@ -44,18 +43,13 @@ static const char *name_status(unsigned status) {
     return "";
 }
 
-static void put(struct http_exchange *exchange, const void *bytes,
-                size_t size) {
-    if (size != 0 && qres_buffer_put(&exchange->out, bytes, size) != QRES_OK) {
-        exchange->is_answered = true; /* out of memory */
-        exchange->is_cut = true;
+void http_put(struct http_exchange *exchange, const void *bytes, size_t size) {
+    if (size != 0 && !exchange->flags.is_cut &&
+        qres_buffer_put(&exchange->out, bytes, size) != QRES_OK) {
+        exchange->flags.is_answered = true;
+        exchange->flags.is_cut = true;
     }
-}
-
-void http_want_to_write(struct http_exchange *exchange) {
-    if (!exchange->is_gone) {
-        (void)exchange->server->library->callback_on_writable(exchange->socket);
-    }
+    http_schedule(exchange);
 }
 
 static const char not_kept[] = "Cache-Control: no-store\r\n";
@@ -64,7 +58,12 @@ static const char not_kept[] = "Cache-Control: no-store\r\n";
 static void put_head(struct http_exchange *exchange, unsigned status,
                      const char *type, const char *length, const char *more) {
     char head[1024];
-    int size = snprintf(
+    int size;
+
+    exchange->flags.is_last |= exchange->flags.has_unread_body;
+    exchange->flags.has_begun = true;
+    exchange->flags.has_piece = true;
+    size = snprintf(
         head, sizeof head,
         "HTTP/1.1 %u %s\r\n%s%s%s%s%s"
         "X-Content-Type-Options: nosniff\r\n%s%s%s%s",
@@ -76,12 +75,12 @@ static void put_head(struct http_exchange *exchange, unsigned status,
                         "user name, the token as password\"\r\n"
                       : "",
         status == 426 ? "Upgrade: websocket\r\n" : "",
-        exchange->is_last ? "Connection: close\r\n" : "");
+        exchange->flags.is_last ? "Connection: close\r\n" : "");
 
     assert(size > 0 && (size_t)size < sizeof head);
-    put(exchange, head, (size_t)size);
-    put(exchange, exchange->headers.data, exchange->headers.size);
-    put(exchange, "\r\n", 2);
+    http_put(exchange, head, (size_t)size);
+    http_put(exchange, exchange->headers.data, exchange->headers.size);
+    http_put(exchange, "\r\n", 2);
 }
 
 void http_add_header(struct http_exchange *exchange, const char *name,
@@ -104,11 +103,10 @@ void http_answer(struct http_exchange *exchange, unsigned status,
 
     (void)snprintf(length, sizeof length, "Content-Length: %zu\r\n", size);
     put_head(exchange, status, type, status == 204 ? "" : length, not_kept);
-    if (!exchange->is_head) {
-        put(exchange, bytes, size);
+    if (!exchange->flags.is_head) {
+        http_put(exchange, bytes, size);
     }
-    exchange->is_answered = true;
-    http_want_to_write(exchange);
+    exchange->flags.is_answered = true;
 }
 
 void http_refuse(struct http_exchange *exchange, unsigned status,
@@ -119,7 +117,7 @@ void http_refuse(struct http_exchange *exchange, unsigned status,
     json_open_compact(&json, NULL, '{');
     json_bytes(&json, "code", code, strnlen(code, 40));
     json_bytes(&json, "message", message, strnlen(message, 512));
-    if (exchange->is_ingest) {
+    if (exchange->flags.is_ingest) {
         json_bytes(&json, "error", message, strnlen(message, 512));
     }
     json_close(&json, '}');
@@ -132,18 +130,15 @@ void http_wait(struct http_exchange *exchange,
 }
 
 void http_extend_timeout(struct http_exchange *exchange, unsigned seconds) {
-    exchange->server->library->set_timeout(exchange->socket,
-                                           PENDING_TIMEOUT_HTTP_CONTENT,
-                                           (int)(seconds + PATIENCE_S));
+    exchange->flags.is_long_poll = true;
+    exchange->seconds_left = seconds + PATIENCE_S;
 }
 
 void http_begin(struct http_exchange *exchange, const char *type) {
-    exchange->in_chunks = !exchange->is_old;
-    exchange->is_last |= exchange->is_old;
+    exchange->flags.in_chunks = !exchange->flags.is_old;
     put_head(exchange, 200, type,
-             exchange->is_old ? "" : "Transfer-Encoding: chunked\r\n",
+             exchange->flags.is_old ? "" : "Transfer-Encoding: chunked\r\n",
              not_kept);
-    http_want_to_write(exchange);
 }
 
 void http_begin_sized(struct http_exchange *exchange, const char *type,
@@ -152,67 +147,31 @@ void http_begin_sized(struct http_exchange *exchange, const char *type,
 
     (void)snprintf(length, sizeof length, "Content-Length: %zu\r\n", size);
     put_head(exchange, 200, type, length, headers);
-    http_want_to_write(exchange);
 }
 
 void http_send(struct http_exchange *exchange, const void *bytes, size_t size) {
     char head[24];
 
-    if (size != 0 && !exchange->is_head) {
-        if (exchange->in_chunks) {
-            put(exchange, head,
-                (size_t)snprintf(head, sizeof head, "%zx\r\n", size));
+    exchange->flags.has_piece = true;
+    if (size != 0 && !exchange->flags.is_head) {
+        if (exchange->flags.in_chunks) {
+            http_put(exchange, head,
+                     (size_t)snprintf(head, sizeof head, "%zx\r\n", size));
         }
-        put(exchange, bytes, size);
-        if (exchange->in_chunks) {
-            put(exchange, "\r\n", 2);
+        http_put(exchange, bytes, size);
+        if (exchange->flags.in_chunks) {
+            http_put(exchange, "\r\n", 2);
         }
     }
-    http_want_to_write(exchange);
+    http_schedule(exchange);
 }
 
 void http_end(struct http_exchange *exchange, bool is_whole) {
-    if (exchange->in_chunks && is_whole && !exchange->is_head) {
-        put(exchange, "0\r\n\r\n", 5);
+    if (exchange->flags.in_chunks && is_whole && !exchange->flags.is_head) {
+        http_put(exchange, "0\r\n\r\n", 5);
     }
     exchange->worker = (struct http_worker){0};
-    exchange->is_cut |= !is_whole;
-    exchange->is_answered = true;
-    http_want_to_write(exchange);
-}
-
-/* Returns -1 where the connection ends. */
-int http_write_more(struct http_exchange *exchange) {
-    const struct http_library *library = exchange->server->library;
-    size_t size = exchange->out.size - exchange->written;
-
-    size = size < PIECE_SIZE ? size : PIECE_SIZE;
-    if (size != 0) {
-        if (library->write(exchange->socket,
-                           exchange->out.data + exchange->written, size,
-                           LWS_WRITE_HTTP) < 0) {
-            return -1;
-        }
-        library->set_timeout(exchange->socket, PENDING_TIMEOUT_HTTP_CONTENT,
-                             PATIENCE_S);
-        exchange->written += size;
-        if (exchange->written < exchange->out.size) {
-            http_want_to_write(exchange);
-            return 0;
-        }
-        exchange->out.size = 0;
-        exchange->written = 0;
-    }
-    if (exchange->is_answered) {
-        bool is_over = exchange->is_last || exchange->is_cut;
-
-        http_end_request(exchange);
-        return is_over || library->http_transaction_completed(exchange->socket)
-                   ? -1
-                   : 0;
-    }
-    if (exchange->worker.go_on != NULL) {
-        exchange->worker.go_on(exchange->worker.context);
-    }
-    return 0;
+    exchange->flags.is_cut |= !is_whole;
+    exchange->flags.is_answered = true;
+    http_schedule(exchange);
 }

@@ -1,91 +1,165 @@
 /*
- * http_exchange.h: a connection, with the request in hand and its answer.
+ * http_exchange.h: a connection with its current request and response.
  *
- * Host room: api. What the files of the server share.
+ * Module: protocol/http. Internal to the server. A connection handles one
+ * request at a time; pipelined bytes wait until the response has been sent.
  */
 #ifndef HTTP_EXCHANGE_H
 #define HTTP_EXCHANGE_H
 
 #include <uv.h>
 
-#include "http_library.h"
+#include "buffer.h"
 #include "http_server.h"
-#include "table.h"
+#include "http_syntax.h"
 
-#define TEXT_SIZE   4096 /* path, words and type of a request */
-#define PATIENCE_S  60   /* without a byte that is taken */
+/* Timeouts. */
+#define IDLE_S     30  /* between requests */
+#define RECEIVE_S  10  /* for all headers, and between two pieces of a body */
+#define PATIENCE_S 60  /* without progress of a response */
+#define DRAIN_S    30  /* for the rest of a refused body */
+#define PING_S     300 /* before a silent WebSocket is probed */
+
 #define EVENTS_KEPT 64
-#define DROPS_MOST  200 /* requests at once; see http_requests.c */
+
+enum http_phase {
+    PHASE_IDLE,
+    PHASE_HEAD,
+    PHASE_BODY,
+    PHASE_ANSWER,
+    PHASE_EVENTS, /* a WebSocket */
+    PHASE_DRAIN   /* discards input, so that no reset destroys the response */
+};
 
 struct event {
     char *text;
     size_t size;
 };
 
+struct http_body {
+    struct qres_buffer bytes; /* decompressed */
+    struct z_stream_s *gzip;  /* NULL: not compressed */
+    size_t received;          /* before decompression */
+    size_t charged;           /* to the server's body_memory */
+    bool is_member_complete;
+};
+
+/* Zeroed for each request. */
+struct http_flags {
+    bool is_ingest;
+    bool is_head;         /* the response has no body */
+    bool is_old;          /* HTTP/1.0 has no chunks */
+    bool is_last;         /* the connection ends with the response */
+    bool has_unread_body; /* a response now must be the last */
+    bool is_admitted;     /* counted in the server's `active` */
+    bool is_long_poll;    /* see http_extend_timeout() */
+    bool has_begun;       /* the status line is in `out` or sent */
+    bool has_piece;       /* the worker waits for go_on() */
+    bool in_chunks;
+    bool is_answered; /* all of the response is in `out` or sent */
+    bool is_cut;      /* the response is incomplete */
+};
+
 struct http_exchange {
     struct http_server *server;
     struct http_exchange *next;
-    struct lws *socket;
-    struct http_request request;
-    char text[TEXT_SIZE];
-    struct qres_buffer body;
+
+    /* The connection. */
+    uv_poll_t poll;
+    int socket;
+    int poll_events;
+    enum http_phase phase;
+    unsigned seconds_left;
+    uint64_t idle_since;   /* the server's `sequence` at that time */
+    struct qres_buffer in; /* received, but not yet parsed */
     struct qres_buffer out;
+    size_t written;  /* of `out` */
+    bool is_due;     /* for the server's next pass */
+    bool is_blocked; /* the socket accepts no more */
+    bool has_eof;
+
+    /* The request. */
+    struct http_syntax *syntax; /* NULL once it has been handled */
+    struct http_request request;
+    struct http_body body;
+    struct http_flags flags;
     struct qres_buffer headers; /* of http_add_header() */
-    size_t written;             /* of `out` */
     struct http_worker worker;
-    uint64_t next_event;
-    bool is_ingest;
-    bool is_head;     /* the answer has no body */
-    bool is_old;      /* HTTP/1.0 knows no chunks */
-    bool is_last;     /* the connection ends with the answer */
-    bool is_refused;  /* while its body comes */
-    bool is_whole;    /* its body came */
-    bool in_chunks;   /* the answer is */
-    bool is_answered; /* all of it is in `out` */
-    bool is_cut;      /* it ends before its end */
-    bool is_listening;
-    bool is_gone;
+
+    struct http_listener *listener; /* in PHASE_EVENTS */
+};
+
+/* A token bucket that holds two seconds' worth of requests. */
+struct http_bucket {
+    uint64_t used; /* thousandths of a request */
+    uint64_t updated_ms;
 };
 
 struct http_server {
     struct http_config config;
-    uv_poll_t knocks; /* at its socket */
-    uv_timer_t pause; /* until it looks there again */
-    const struct http_library *library;
-    struct lws_context *context; /* NULL once it is gone */
-    struct lws_protocols protocols[2];
+    uv_poll_t accepts;
+    uv_timer_t tick; /* each second, for timeouts */
+    uv_idle_t pass;  /* serves the connections that are due */
+    bool is_paused;  /* does not accept until the next tick */
     struct http_exchange *exchanges;
     struct http_counts counts;
+    unsigned connections_max;
+    unsigned active; /* requests and WebSockets */
+    unsigned active_max;
+    uint64_t sequence;
     char machine[256];
-    size_t body_size; /* of all */
-    uint64_t drops_ms;
-    unsigned drops;
+    size_t body_memory; /* of all requests */
+    struct http_bucket admitted;
+    struct http_bucket rejected;
     struct event events[EVENTS_KEPT];
     uint64_t event_count; /* so far */
 };
 
-/* http_requests.c: each returns -1 where the connection ends. */
-int http_begin_request(struct http_exchange *exchange);
-int http_take_body(struct http_exchange *exchange, const void *bytes,
+/* http_server.c */
+/* Serves a connected socket, or closes it. */
+void http_adopt(struct http_server *server, int socket);
+/* Has http_connection_serve() called soon, from the event loop. */
+void http_schedule(struct http_exchange *exchange);
+
+/* http_connection.c */
+bool http_connection_open(struct http_server *server, int socket);
+/* Sends pending output and continues with pending input. */
+void http_connection_serve(struct http_exchange *exchange);
+/* Sends as much pending output as possible. Returns false on an error. */
+bool http_connection_flush(struct http_exchange *exchange);
+/* The exchange is freed later, by the event loop. */
+void http_connection_close(struct http_exchange *exchange);
+
+/* http_requests.c */
+/* Parses up to the end of a request. Returns the number of bytes used. */
+size_t http_request_feed(struct http_exchange *exchange, const char *bytes,
+                         size_t size);
+/* Stops the worker and releases all that belongs to the request. */
+void http_request_end(struct http_exchange *exchange);
+
+/* http_admission.c: returns false after refusing the request. */
+bool http_admit(struct http_exchange *exchange);
+
+/* http_body.c: each returns false after refusing the request. */
+bool http_body_begin(struct http_exchange *exchange);
+bool http_body_add(struct http_exchange *exchange, const char *bytes,
                    size_t size);
-int http_end_body(struct http_exchange *exchange);
-/* 0: the connection is one of events from now on. */
-int http_begin_upgrade(struct http_exchange *exchange, const char *what);
-/* Writes the rest of a short answer before the connection is closed. */
-int http_end_at_once(struct http_exchange *exchange);
-/* Nobody waits for the answer, or it is on its way. */
-void http_end_request(struct http_exchange *exchange);
-/* Milliseconds of the machine's monotonic clock. */
-uint64_t http_now_ms(void);
+bool http_body_end(struct http_exchange *exchange);
+void http_body_free(struct http_exchange *exchange);
 
 /* http_answers.c */
-void http_want_to_write(struct http_exchange *exchange);
+/* Appends to `out`. Without memory, the connection ends after what it has. */
+void http_put(struct http_exchange *exchange, const void *bytes, size_t size);
 /* As http_begin, where the size is known; headers as of http_give_file. */
 void http_begin_sized(struct http_exchange *exchange, const char *type,
                       size_t size, const char *headers);
-int http_write_more(struct http_exchange *exchange);
 
-/* http_events.c */
-int http_write_event(struct http_exchange *exchange);
+/* http_events.c: each returns false if the connection must end. */
+bool http_events_receive(struct http_exchange *exchange, const char *bytes,
+                         size_t size);
+/* Appends the next frames to `out`, which must be empty. */
+bool http_events_send(struct http_exchange *exchange);
+bool http_events_ping(struct http_exchange *exchange);
+void http_events_free(struct http_exchange *exchange);
 
 #endif

@@ -51,7 +51,8 @@ void http_give_file(struct http_exchange *exchange, int file, size_t size,
         http_refuse(exchange, 503, "memory", "out of memory");
         return;
     }
-    *giving = (struct giving){exchange, exchange->is_head ? 0 : size, file};
+    *giving =
+        (struct giving){exchange, exchange->flags.is_head ? 0 : size, file};
     http_begin_sized(exchange, type, size, headers);
     http_wait(exchange, &(struct http_worker){
                             .go_on = go_on, .stop = forget, .context = giving});

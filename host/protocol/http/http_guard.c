@@ -26,6 +26,9 @@ static bool cut_port(const char *host, char name[HOST_SIZE]) {
         host++;
     }
     size = end == NULL ? size : (size_t)(end - host);
+    if (size != 0 && host[size - 1] == '.') { /* a fully qualified name */
+        size--;
+    }
     if (size == 0 || size >= HOST_SIZE) {
         return false;
     }
@@ -34,15 +37,39 @@ static bool cut_port(const char *host, char name[HOST_SIZE]) {
     return true;
 }
 
+/* Whether `name` is the machine's name for multicast DNS. */
+static bool is_local_name(const char *name, const char *machine) {
+    size_t size = strcspn(machine, ".");
+
+    return size != 0 && strncasecmp(name, machine, size) == 0 &&
+           strcasecmp(name + size, ".local") == 0;
+}
+
+static bool is_listed(const char *name, const char *list) {
+    while (list != NULL && *list != '\0') {
+        size_t size = strcspn(list, ", ");
+
+        if (size == strlen(name) && strncasecmp(name, list, size) == 0) {
+            return true;
+        }
+        list += size;
+        list += strspn(list, ", ");
+    }
+    return false;
+}
+
 /* No other site can have such a name: an address, or that of this machine. */
-static bool is_own(const char *host, const char *machine) {
+static bool is_own(const char *host, const struct http_site *site) {
     char name[HOST_SIZE];
     struct in6_addr address;
 
-    return cut_port(host, name) && (strcasecmp(name, "localhost") == 0 ||
-                                    strcasecmp(name, machine) == 0 ||
-                                    inet_pton(AF_INET, name, &address) == 1 ||
-                                    inet_pton(AF_INET6, name, &address) == 1);
+    return cut_port(host, name) &&
+           (strcasecmp(name, "localhost") == 0 ||
+            strcasecmp(name, site->machine) == 0 ||
+            is_local_name(name, site->machine) || is_listed(name, site->name) ||
+            is_listed(name, site->aliases) ||
+            inet_pton(AF_INET, name, &address) == 1 ||
+            inet_pton(AF_INET6, name, &address) == 1);
 }
 
 static bool is_same_site(const char *origin, const char *host) {
@@ -131,13 +158,14 @@ static bool has_influx_token(const char *header, const char *password,
 }
 
 enum http_verdict http_guard(const struct http_visitor *visitor,
-                             const char *token, const char *machine) {
+                             const struct http_site *site) {
+    const char *token = site->token;
     const char *host = visitor->host == NULL ? "" : visitor->host;
     const char *origin = visitor->origin == NULL ? "" : visitor->origin;
     const char *said =
         visitor->authorization == NULL ? "" : visitor->authorization;
 
-    if (!is_own(host, machine)) {
+    if (!is_own(host, site)) {
         return HTTP_WRONG_HOST;
     }
     if (origin[0] != '\0' && !is_same_site(origin, host)) {

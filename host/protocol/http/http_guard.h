@@ -26,11 +26,15 @@ struct http_visitor {
     bool is_ingest;       /* accepts `password` and the scheme Token */
 };
 
-/*
- *   token    in  that each request must bring; NULL: none
- *   machine  in  its name
- */
+/* What the server accepts. All but `machine` may be NULL. */
+struct http_site {
+    const char *token;   /* that each request must carry */
+    const char *machine; /* its host name; NAME.local is accepted too */
+    const char *name;    /* another host name */
+    const char *aliases; /* further host names, comma-separated */
+};
+
 enum http_verdict http_guard(const struct http_visitor *visitor,
-                             const char *token, const char *machine);
+                             const struct http_site *site);
 
 #endif

@@ -3,8 +3,8 @@
  *
  * Host room: api. It runs in a loop of libuv, which another program owns, and
  * has no thread. What a request may bring and how many come at a time is
- * limited, and an answer is made only as fast as it is taken. Needs
- * libwebsockets; not there without it.
+ * limited, and an answer is made only as fast as it is taken. It
+ * exists only if QRES_HAVE_HTTP is defined.
  */
 #ifndef HTTP_SERVER_H
 #define HTTP_SERVER_H
@@ -13,8 +13,7 @@
 #include <stddef.h>
 #include <stdint.h>
 
-#define HTTP_BODY_MOST  262144 /* bytes that a request may bring */
-#define HTTP_WORDS_MOST 32     /* NAME=VALUE behind the path */
+#define HTTP_WORDS_MOST 32 /* NAME=VALUE behind the path */
 
 #define HTTP_JSON "application/json"
 
@@ -26,8 +25,8 @@ struct http_request {
     const char *path;                   /* without escapes */
     const char *words[HTTP_WORDS_MOST]; /* the same */
     unsigned word_count;
-    const char *type; /* of the body, as it was said; or "" */
-    const void *body;
+    const char *type; /* Content-Type, in lower case up to ";"; or "" */
+    const void *body; /* decompressed; NULL if empty */
     size_t body_size;
     bool is_upgrade; /* asks for the events */
     bool takes_gzip; /* as the coding of an answer */
@@ -45,10 +44,13 @@ struct http_worker {
 };
 
 struct http_config {
-    void *loop;        /* uv_loop_t */
-    int socket;        /* of TCP, listens; the server closes it */
-    const char *token; /* that each request must bring; or NULL */
-    const char *name;  /* accepted in Host besides the machine's; or NULL */
+    void *loop;          /* uv_loop_t */
+    int socket;          /* of TCP, listens; the server closes it */
+    const char *token;   /* that each request must bring; or NULL */
+    const char *name;    /* accepted in Host besides the machine's; or NULL */
+    const char *aliases; /* further such names, comma-separated; or NULL */
+    size_t body_max;     /* bytes after decompression, 1 to 2^30 */
+    unsigned rate_max;   /* admitted requests per second, at least 1 */
     /*
      * Answers a request, at once or later; the request is there only as long
      * as this runs. An upgrade is done with http_listen() or refused.

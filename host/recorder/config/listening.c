@@ -21,7 +21,7 @@
 #include "status_socket.h"
 
 #define WAITING_SIZE (1 << 20)       /* bytes; the system may allow less */
-#define WAITING_MOST 32              /* connections */
+#define WAITING_MOST 512             /* connections */
 #define VARIABLE     "QRESD_SOCKETS" /* their numbers, for the next start */
 #define KEPT_MOST    (STREAMS_MOST + 2)
 

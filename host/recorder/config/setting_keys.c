@@ -164,6 +164,23 @@ uint64_t settings_sync_ms(const struct settings *settings) {
                                                     : SYNC_DEFAULT);
 }
 
+static bool check_hosts(const char *value, char reason[REASON_SIZE]) {
+    static const char allowed[] = "abcdefghijklmnopqrstuvwxyz"
+                                  "ABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789.-_, ";
+
+    return value[strspn(value, allowed)] == '\0' ||
+           refuse_value(reason, "http-hosts", value,
+                        "expected host names without a scheme, port or "
+                        "wildcard, as in qres.example.org,recorder");
+}
+
+static bool put_body_size(const struct setting_key *key, void *target,
+                          const char *value, char reason[REASON_SIZE]) {
+    return put_size(key, target, value, reason) &&
+           (*(uint64_t *)member_of(key, target) <= (uint64_t)1 << 30 ||
+            refuse_value(reason, key->name, value, "expected at most 1G"));
+}
+
 static bool put_join(const struct setting_key *key, void *target,
                      const char *value, char reason[REASON_SIZE]) {
     struct settings *settings = target;
@@ -246,6 +263,11 @@ const struct setting_key setting_keys[] = {
     {"mqtt-key-file", TEXT(mqtt.key_file)},
     {"mqtt-events", TEXT(mqtt.events), .check = settings_mqtt_check_events},
     {"mqtt-naming", TEXT(mqtt.naming), .check = settings_mqtt_check_naming},
+}
+
+    {"max-body", VALUE(put_body_size, max_body)},
+    {"max-rate", VALUE(put_count, max_rate)},
+    {"http-hosts", TEXT(http_hosts), .check = check_hosts},
     {"by-name", STREAM_VALUE(put_by_name, by_name)},
     {"key", STREAM_TEXT(key), .check = input_settings_check_key},
     {"time", STREAM_TEXT(time), .check = input_settings_check_time},

@@ -319,6 +319,15 @@ bool settings_watch_in_vain(const struct settings *settings) {
     return days != 0 && days < SETTINGS_WATCH_LEAST;
 }
 
+size_t settings_max_body(const struct settings *settings) {
+    return settings->max_body != 0 ? (size_t)settings->max_body
+                                   : MAX_BODY_DEFAULT;
+}
+
+unsigned settings_max_rate(const struct settings *settings) {
+    return settings->max_rate != 0 ? settings->max_rate : MAX_RATE_DEFAULT;
+}
+
 unsigned settings_watch_days(const struct settings *settings) {
     return settings_origin(settings, "watch-days") != NULL
                ? settings->watch_days

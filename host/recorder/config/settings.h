@@ -23,6 +23,9 @@
 #define MAX_STREAMS_DEFAULT 1000 /* that measurements create */
 #define MAX_SERIES_DEFAULT  100000
 
+#define MAX_BODY_DEFAULT ((size_t)16 << 20) /* bytes */
+#define MAX_RATE_DEFAULT 10000              /* requests per second */
+
 /* Of members, unless said. */
 #define LISTEN_PORT "7300"
 #define EVENTS_SIZE ((uint64_t)64 << 20) /* bytes */
@@ -81,6 +84,9 @@ struct settings {
     char *http;   /* where requests are answered; NULL: nowhere */
     char *token_file;     /* what each of them must bring; or NULL */
     char *sync;           /* an interval; NULL: SYNC_DEFAULT */
+    char *http_hosts;     /* comma-separated; or NULL */
+    uint64_t max_body;    /* see settings_max_body */
+    unsigned max_rate;    /* see settings_max_rate */
     char *dashboard;      /* folder of its pages; NULL: as installed */
     char *first_estimate; /* file of a bottleneck gene; or NULL */
     char *record_events;  /* file for what happens to the node; or NULL */
@@ -129,6 +135,9 @@ const char *settings_idle(const struct settings *settings);
 uint64_t settings_sync_ms(const struct settings *settings);
 /* Over how many days columns are compared; 0: never. */
 unsigned settings_watch_days(const struct settings *settings);
+/* The limits of the HTTP server, or their defaults. */
+size_t settings_max_body(const struct settings *settings);
+unsigned settings_max_rate(const struct settings *settings);
 /* Too few to tell who lies: verdicts take ten, and a few to judge. */
 #define SETTINGS_WATCH_LEAST 14
 bool settings_watch_in_vain(const struct settings *settings);

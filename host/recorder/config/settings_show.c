@@ -200,6 +200,14 @@ void settings_show(const struct settings *settings, const char *state,
     show_choice(&shown, "token-always", settings->token_always);
     show_choice(&shown, "http-read-only", settings->http_read_only);
     show_choice(&shown, "influx", settings->influx);
+    show_text(&shown, "http-hosts", "http-hosts", settings->http_hosts);
+    if (settings->http != NULL || settings->max_body != 0 ||
+        settings->max_rate != 0) {
+        show_number(&shown, "max-body", "max-body",
+                    (double)settings_max_body(settings));
+        show_number(&shown, "max-rate", "max-rate",
+                    settings_max_rate(settings));
+    }
     for (size_t i = 0; i < settings->count; i++) {
         show_stream(&settings->streams[i], settings->streams, out);
     }

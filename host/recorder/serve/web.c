@@ -5,7 +5,7 @@
  */
 #include "web.h"
 
-#ifdef QRES_HAVE_WEBSOCKETS
+#ifdef QRES_HAVE_HTTP
 
 #include <errno.h>
 #include <stdlib.h>
@@ -159,12 +159,21 @@ static bool is_influx_path(void *context, const char *path) {
             strcmp(path, "/ready") == 0 || strcmp(path, "/health") == 0);
 }
 
+static void refuse_method(struct http_exchange *exchange, unsigned methods) {
+    http_add_header(exchange, "Allow",
+                    methods == 1U << HTTP_GET    ? "GET, HEAD"
+                    : methods == 1U << HTTP_POST ? "POST"
+                                                 : "GET, HEAD, POST");
+    http_refuse(exchange, 405, "method",
+                "method not allowed for this path; GET /api lists the routes");
+}
+
 static void is_asked(void *context, const struct http_request *request,
                      struct http_exchange *exchange) {
     struct web *web = context;
     enum http_method method =
         request->method == HTTP_HEAD ? HTTP_GET : request->method;
-    bool is_known = false;
+    unsigned methods = 0; /* of this path, a bit each */
     char name[128] = "";
 
     if (request->is_upgrade && strcmp(request->path, "/api/v1/events") != 0) {
@@ -178,7 +187,7 @@ static void is_asked(void *context, const struct http_request *request,
         if (!is_path(route->path, request->path, name)) {
             continue;
         }
-        is_known = true;
+        methods |= 1U << route->method;
         if (route->method == method) {
             if (route->method == HTTP_POST &&
                 web->config.settings->http_read_only) {
@@ -195,10 +204,8 @@ static void is_asked(void *context, const struct http_request *request,
             return;
         }
     }
-    if (is_known) {
-        http_refuse(
-            exchange, 405, "method",
-            "method not allowed for this path; GET /api lists the routes");
+    if (methods != 0) {
+        refuse_method(exchange, methods);
     } else if (!web_give_dashboard(web, request, exchange)) {
         http_refuse(exchange, 404, "path",
                     "no such path; GET /api lists the routes");
@@ -252,6 +259,9 @@ static bool begin(struct web *web) {
     const struct settings *settings = web->config.settings;
     char reason[REASON_SIZE] = "out of memory";
     struct http_config config = {.loop = web->config.loop,
+                                 .aliases = settings->http_hosts,
+                                 .body_max = settings_max_body(settings),
+                                 .rate_max = settings_max_rate(settings),
                                  .ask = is_asked,
                                  .is_ingest = is_influx_path,
                                  .context = web};
@@ -349,7 +359,8 @@ void web_free(struct web *web) {
 bool web_open(struct web **web, const struct web_config *config) {
     (void)config;
     *web = NULL;
-    news("http requires a build with libwebsockets");
+    news("http requires a build with libhttp-parser or libllhttp, and with "
+         "libwslay, libmd and zlib");
     return false;
 }
 

@@ -371,6 +371,9 @@ void web_write_settings(struct web *web, struct json *json) {
     json_bool(json, "proofs-always", settings->proofs_always);
     json_bool(json, "token-always", settings->token_always);
     json_bool(json, "http-read-only", settings->http_read_only);
+    json_text(json, "http-hosts", settings->http_hosts);
+    json_count(json, "max-body", settings_max_body(settings));
+    json_count(json, "max-rate", settings_max_rate(settings));
     json_count(json, "keep-days", settings->keep_days);
     json_count(json, "keep-size", settings->keep_size);
     json_count(json, "watch-days", settings_watch_days(settings));

@@ -1,0 +1,106 @@
+/*
+ * http_admission.c: applies the guard and the limits on requests.
+ *
+ * Module: protocol/http.
+ */
+#include "http_exchange.h"
+
+#include <stdio.h>
+#include <string.h>
+
+#include "http_guard.h"
+
+#define REJECTED_PER_S 100
+#define BURST_MS       2000
+
+static bool take_token(struct http_bucket *bucket, unsigned per_second) {
+    uint64_t now_ms = uv_hrtime() / 1000000;
+    uint64_t elapsed_ms = now_ms - bucket->updated_ms;
+    uint64_t refill =
+        (elapsed_ms < BURST_MS ? elapsed_ms : BURST_MS) * per_second;
+
+    bucket->updated_ms = now_ms;
+    bucket->used -= refill < bucket->used ? refill : bucket->used;
+    if (bucket->used + 1000 > (uint64_t)BURST_MS * per_second) {
+        return false;
+    }
+    bucket->used += 1000;
+    return true;
+}
+
+static bool is_password(const char *word) {
+    return strncmp(word, "p=", 2) == 0;
+}
+
+/* Also empties the parameter `p`, so that no handler can quote the token. */
+static enum http_verdict judge(struct http_exchange *exchange) {
+    const struct http_server *server = exchange->server;
+    struct http_request *request = &exchange->request;
+    struct http_visitor visitor = {
+        .host = http_syntax_header(exchange->syntax, "Host"),
+        .origin = http_syntax_header(exchange->syntax, "Origin"),
+        .authorization = http_syntax_header(exchange->syntax, "Authorization"),
+        .is_ingest = exchange->flags.is_ingest};
+    const struct http_site site = {.token = server->config.token,
+                                   .machine = server->machine,
+                                   .name = server->config.name,
+                                   .aliases = server->config.aliases};
+
+    for (unsigned i = request->word_count; i-- > 0;) {
+        if (is_password(request->words[i])) {
+            visitor.password = request->words[i] + 2;
+            request->words[i] = "p=";
+        }
+    }
+    return http_guard(&visitor, &site);
+}
+
+static void refuse_visitor(struct http_exchange *exchange,
+                           enum http_verdict verdict) {
+    if (!take_token(&exchange->server->rejected, REJECTED_PER_S)) {
+        http_refuse(exchange, exchange->flags.is_ingest ? 503 : 429, "too-many",
+                    "more than 100 requests per second were rejected; check "
+                    "the token and the Host and Origin headers");
+    } else if (verdict == HTTP_WRONG_HOST) {
+        http_refuse(exchange, 403, "host",
+                    "invalid Host header: expected an IP address, localhost or "
+                    "the name of this machine; add other names to http-hosts");
+    } else if (verdict == HTTP_WRONG_ORIGIN) {
+        http_refuse(
+            exchange, 403, "origin",
+            "cross-origin requests are not allowed: Origin must match Host");
+    } else {
+        http_refuse(exchange, 401, "token",
+                    "missing or wrong token; send Authorization: Bearer TOKEN "
+                    "with the token in token-file");
+    }
+}
+
+bool http_admit(struct http_exchange *exchange) {
+    struct http_server *server = exchange->server;
+    enum http_verdict verdict = judge(exchange);
+    char message[128];
+
+    server->counts.requests++;
+    if (verdict != HTTP_WELCOME) {
+        refuse_visitor(exchange, verdict);
+    } else if (server->active >= server->active_max) {
+        (void)snprintf(message, sizeof message,
+                       "%u requests are already in progress; retry later",
+                       server->active);
+        http_refuse(exchange, 503, "busy", message);
+    } else if (!take_token(&server->admitted, server->config.rate_max)) {
+        (void)snprintf(message, sizeof message,
+                       "rate limit of %u requests per second exceeded; retry "
+                       "later, or raise max-rate",
+                       server->config.rate_max);
+        http_refuse(exchange, exchange->flags.is_ingest ? 503 : 429, "too-many",
+                    message);
+    } else {
+        exchange->flags.is_admitted = true;
+        server->active++;
+        return true;
+    }
+    server->counts.refused++;
+    return false;
+}

@@ -1,0 +1,198 @@
+/*
+ * http_body.c: collects and decompresses request bodies within their limits.
+ *
+ * Module: protocol/http.
+ */
+#define ZLIB_CONST
+
+#include "http_exchange.h"
+
+#include <stdio.h>
+#include <stdlib.h>
+#include <strings.h>
+#include <zlib.h>
+
+#define MEMORY_MIN    ((size_t)1 << 20) /* for all bodies together */
+#define INFLATER_SIZE 40960             /* zlib's window and state */
+#define PIECE_SIZE    16384
+
+static bool refuse_size(struct http_exchange *exchange) {
+    char message[160];
+
+    (void)snprintf(
+        message, sizeof message,
+        "the request body exceeds %zu bytes%s; split it into several "
+        "requests, or raise max-body",
+        exchange->server->config.body_max,
+        exchange->body.gzip != NULL ? " after decompression" : "");
+    http_refuse(exchange, 413, "too-large", message);
+    return false;
+}
+
+static bool refuse_memory(struct http_exchange *exchange) {
+    http_refuse(exchange, 503, "memory", "out of memory");
+    return false;
+}
+
+static bool refuse_gzip(struct http_exchange *exchange, const char *problem) {
+    char message[200];
+
+    (void)snprintf(message, sizeof message,
+                   "invalid gzip body: %s; send complete gzip data, or omit "
+                   "Content-Encoding",
+                   problem != NULL ? problem : "damaged data");
+    http_refuse(exchange, 400, "gzip", message);
+    return false;
+}
+
+/* Refuses the request unless all bodies together may grow by `size`. */
+static bool has_room(struct http_exchange *exchange, size_t size) {
+    const struct http_server *server = exchange->server;
+    size_t limit = 2 * server->config.body_max;
+
+    if (size <=
+        (limit > MEMORY_MIN ? limit : MEMORY_MIN) - server->body_memory) {
+        return true;
+    }
+    http_refuse(exchange, 503, "busy",
+                "too many request bodies are being received; retry later");
+    return false;
+}
+
+static bool charge(struct http_exchange *exchange, size_t size) {
+    if (!has_room(exchange, size)) {
+        return false;
+    }
+    exchange->server->body_memory += size;
+    exchange->body.charged += size;
+    return true;
+}
+
+static bool store(struct http_exchange *exchange, const void *bytes,
+                  size_t size) {
+    struct qres_buffer *stored = &exchange->body.bytes;
+
+    if (size > exchange->server->config.body_max - stored->size) {
+        return refuse_size(exchange);
+    }
+    return charge(exchange, size) &&
+           (qres_buffer_put(stored, bytes, size) == QRES_OK ||
+            refuse_memory(exchange));
+}
+
+/* The limit before decompression: gzip expands random data slightly. */
+static size_t received_max(const struct http_exchange *exchange) {
+    size_t limit = exchange->server->config.body_max;
+
+    return exchange->body.gzip == NULL ? limit : limit + limit / 64 + 1024;
+}
+
+/* ---- gzip --------------------------------------------------------------- */
+
+static bool begin_gzip(struct http_exchange *exchange) {
+    z_stream *stream;
+
+    if (!charge(exchange, INFLATER_SIZE)) {
+        return false;
+    }
+    stream = calloc(1, sizeof *stream);
+    if (stream == NULL || inflateInit2(stream, MAX_WBITS + 16) != Z_OK) {
+        free(stream);
+        return refuse_memory(exchange);
+    }
+    exchange->body.gzip = stream;
+    return true;
+}
+
+static bool add_gzip(struct http_exchange *exchange, const char *bytes,
+                     size_t size) {
+    struct http_body *body = &exchange->body;
+    z_stream *stream = body->gzip;
+    unsigned char piece[PIECE_SIZE];
+
+    stream->next_in = (const unsigned char *)bytes;
+    stream->avail_in = (uInt)size;
+    do {
+        int code;
+
+        if (body->is_member_complete) { /* another member follows */
+            (void)inflateReset(stream);
+        }
+        stream->next_out = piece;
+        stream->avail_out = sizeof piece;
+        code = inflate(stream, Z_NO_FLUSH);
+        if (code == Z_MEM_ERROR) {
+            return refuse_memory(exchange);
+        }
+        if (code != Z_OK && code != Z_STREAM_END && code != Z_BUF_ERROR) {
+            return refuse_gzip(exchange, stream->msg);
+        }
+        body->is_member_complete = code == Z_STREAM_END;
+        if (!store(exchange, piece, sizeof piece - stream->avail_out)) {
+            return false;
+        }
+    } while (stream->avail_in != 0 ||
+             (stream->avail_out == 0 && !body->is_member_complete));
+    return true;
+}
+
+/* ---- any body ----------------------------------------------------------- */
+
+static bool begin_encoding(struct http_exchange *exchange) {
+    const char *name = http_syntax_header(exchange->syntax, "Content-Encoding");
+    char message[128];
+
+    if (name == NULL || name[0] == '\0' || strcasecmp(name, "identity") == 0) {
+        return true;
+    }
+    if (strcasecmp(name, "gzip") == 0 || strcasecmp(name, "x-gzip") == 0) {
+        return begin_gzip(exchange);
+    }
+    (void)snprintf(message, sizeof message,
+                   "unsupported Content-Encoding '%.40s': expected gzip or "
+                   "identity",
+                   name);
+    http_add_header(exchange, "Accept-Encoding", "gzip");
+    http_refuse(exchange, 415, "encoding", message);
+    return false;
+}
+
+bool http_body_begin(struct http_exchange *exchange) {
+    const char *text = http_syntax_header(exchange->syntax, "Content-Length");
+    unsigned long long length = text == NULL ? 0 : strtoull(text, NULL, 10);
+
+    if (!begin_encoding(exchange)) {
+        return false;
+    }
+    return length > received_max(exchange) ? refuse_size(exchange)
+                                           : has_room(exchange, (size_t)length);
+}
+
+bool http_body_add(struct http_exchange *exchange, const char *bytes,
+                   size_t size) {
+    exchange->body.received += size;
+    if (exchange->body.received > received_max(exchange)) {
+        return refuse_size(exchange);
+    }
+    return exchange->body.gzip != NULL ? add_gzip(exchange, bytes, size)
+                                       : store(exchange, bytes, size);
+}
+
+bool http_body_end(struct http_exchange *exchange) {
+    const struct http_body *body = &exchange->body;
+
+    return body->gzip == NULL || body->received == 0 ||
+           body->is_member_complete || refuse_gzip(exchange, "truncated data");
+}
+
+void http_body_free(struct http_exchange *exchange) {
+    struct http_body *body = &exchange->body;
+
+    if (body->gzip != NULL) {
+        (void)inflateEnd(body->gzip);
+        free(body->gzip);
+    }
+    qres_buffer_free(&body->bytes);
+    exchange->server->body_memory -= body->charged;
+    *body = (struct http_body){0};
+}

@@ -1,0 +1,88 @@
+/*
+ * http_target.c: splits a request target into its path and parameters.
+ *
+ * Module: protocol/http. RFC 9112 3.2, RFC 3986 2.1 and 5.2.4.
+ */
+#include "http_target.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+static bool is_hex(char digit) {
+    return digit != '\0' && strchr("0123456789abcdefABCDEF", digit) != NULL;
+}
+
+static void decode(char *text, bool is_query) {
+    char *out = text;
+
+    for (; *text != '\0'; text++, out++) {
+        if (text[0] == '%' && is_hex(text[1]) && is_hex(text[2]) &&
+            strncmp(text, "%00", 3) != 0) {
+            const char digits[] = {text[1], text[2], '\0'};
+
+            *out = (char)strtoul(digits, NULL, 16);
+            text += 2;
+        } else if (*text == '+' && is_query) {
+            *out = ' ';
+        } else {
+            *out = *text;
+        }
+    }
+    *out = '\0';
+}
+
+/* `path` begins with a slash. */
+static void remove_dot_segments(char *path) {
+    size_t end = 1; /* of the result, which ends with a slash until the last */
+    const char *segment = path + 1;
+
+    while (*segment != '\0') {
+        size_t size = strcspn(segment, "/");
+        size_t step = size + (segment[size] == '/');
+
+        if (size > 2 || strspn(segment, ".") != size) {
+            memmove(path + end, segment, step);
+            end += step;
+        } else if (size == 2 && end > 1) {
+            do {
+                end--;
+            } while (path[end - 1] != '/');
+        }
+        segment += step;
+    }
+    path[end] = '\0';
+}
+
+static bool split_query(char *query, struct http_request *request) {
+    char *rest = NULL;
+
+    for (char *word = strtok_r(query, "&", &rest); word != NULL;
+         word = strtok_r(NULL, "&", &rest)) {
+        if (request->word_count == HTTP_WORDS_MOST) {
+            return false;
+        }
+        decode(word, true);
+        request->words[request->word_count++] = word;
+    }
+    return true;
+}
+
+bool http_target_split(char *target, struct http_request *request) {
+    char *query = strchr(target, '?');
+    char *path = target;
+
+    if (query != NULL) {
+        *query++ = '\0';
+    }
+    if (*path != '/') { /* the absolute form, http://HOST/PATH */
+        path = strstr(path, "://");
+        path = path == NULL ? NULL : strchr(path + 3, '/');
+    }
+    if (path != NULL) {
+        decode(path, false);
+        remove_dot_segments(path);
+    }
+    request->path = path == NULL ? "/" : path;
+    request->word_count = 0;
+    return query == NULL || split_query(query, request);
+}
