@@ -263,8 +263,6 @@ const struct setting_key setting_keys[] = {
     {"mqtt-key-file", TEXT(mqtt.key_file)},
     {"mqtt-events", TEXT(mqtt.events), .check = settings_mqtt_check_events},
     {"mqtt-naming", TEXT(mqtt.naming), .check = settings_mqtt_check_naming},
-}
-
     {"max-body", VALUE(put_body_size, max_body)},
     {"max-rate", VALUE(put_count, max_rate)},
     {"http-hosts", TEXT(http_hosts), .check = check_hosts},
