@@ -104,7 +104,8 @@ def same_table_as_compress(node):
         for row in found if "time" not in wanted[0] else []:
             del row["time"]  # of arrival
         for row in wanted if name == "nested" else []:
-            row["l"] = "[1,2]"  # the archive stores an array as text
+            row["l.0"], row["l.1"] = 1, 2  # qres compress keeps an array as one cell
+            del row["l"]
         assert [list(row.items()) for row in found] == [
             list(row.items()) for row in wanted], (name, found, wanted)
 

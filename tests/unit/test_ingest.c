@@ -60,7 +60,7 @@ static const struct {
      "time,temp|2026-12-20 10:15:00,21.5\n"
      "time,temp|2026-12-20 10:15:01.5,21\n"},
     {"a time behind the values", "us UTC\n5 20.12.2026 10:15\n",
-     "time,us,UTC|NOW,5,20.12.2026 10:15\n"},
+     "UTC,us|20.12.2026 10:15,5\n"},
     {"names of the day and of the clock",
      "date clock temp\n2026-12-20 10:15:00 21.5\n",
      "date,temp|2026-12-20 10:15:00,21.5\n"},
@@ -71,7 +71,7 @@ static const struct {
     {"JSON with objects, lists and a time",
      "{\"Time\":\"2026-12-20T10:15:00\",\"AM\":{\"t\":1,\"d\":{}},"
      "\"l\":[1,\"a,]\"],\"s\":\"a \\\"b\\\"\",\"n\":null}\n",
-     "time,AM.t,l,s,n|2026-12-20T10:15:00,1,\"[1,\"\"a,]\"\"]\","
+     "time,AM.t,l.0,l.1,s,n|2026-12-20T10:15:00,1,1,\"a,]\","
      "\"a \"\"b\"\"\",\n"},
     {"a text that reads null", "{\"s\":\"null\",\"v\":1}\n",
      "time,s,v|NOW,\"null\",1\n"},
@@ -81,7 +81,7 @@ static const struct {
      "time,temp,hum|NOW,21.5,40\ntime,temp,hum,wind|NOW,,41,3\n"
      "time,c1,c2|NOW,1,2\n"},
     {"no pairs",
-     "{\"on\":true}\n"
+     "{\"log\":\"a b\"}\n"
      "{\"a\":1,\"a\":2}\n"
      "{\"a\":1\n"
      "a=1 b\n"
@@ -89,7 +89,7 @@ static const struct {
      "{\"a\"1}\n"
      "{{}}\n"
      "{\"a\":1}x\n",
-     "text|NOW,\"{\"\"on\"\":true}\"\n"
+     "text|NOW,\"{\"\"log\"\":\"\"a b\"\"}\"\n"
      "text|NOW,\"{\"\"a\"\":1,\"\"a\"\":2}\"\n"
      "text|NOW,\"{\"\"a\"\":1\"\n"
      "text|NOW,a=1 b\n"
@@ -282,8 +282,7 @@ static const struct {
     {"one that is silent, and one that is new", "a;1\nb;2\na;3\na;4\nc;5\n",
      "time,a,b|NOW,1,2\ntime,a,b|NOW,3,\ntime,a,b,c|NOW,4,,5\n"},
     {"several values, and what is none", "a 1 2\nhm\ndoor open\nb 3\n7\n",
-     "text|NOW,hm\ntext|NOW,door open\ntext|NOW,7\n"
-     "time,a,a.2,b|NOW,1,2,3\n"},
+     "text|NOW,hm\ntext|NOW,7\ntime,a,a.2,door,b|NOW,1,2,open,3\n"},
     {"a name like another one's second value", "a 1 2\na.2 3\na.2 4\na 5 6\n",
      "time,a,a.2|NOW,1,2\ntime,a,a.2|NOW,,3\ntime,a,a.2|NOW,,4\n"
      "time,a,a.2|NOW,5,6\n"},
@@ -292,8 +291,8 @@ static const struct {
     {"times of their own",
      "2026-01-02T03:04:05 a 1\n2026-01-02T03:04:05 b 2\n"
      "2026-01-02T03:04:06 b 3\nb 4\n",
-     "time,a,b|2026-01-02T03:04:05,1,2\ntext|NOW,b 4\n"
-     "time,a,b|2026-01-02T03:04:06,,3\n"},
+     "time,a,b|2026-01-02T03:04:05,1,2\n"
+     "time,a,b|2026-01-02T03:04:06,,3\ntime,a,b|NOW,,4\n"},
     {"decimal commas between blanks", "home/a 1,5\nhome/b 2,25 3\n",
      "time,home/a,home/b,home/b.2|NOW,1.5,2.25,3\n"},
     {"times with commas",
@@ -374,24 +373,22 @@ static int note_row(void *context, bool is_text, struct qres_cell head,
     return is_text ? note(context, is_text, head, row) : QRES_OK;
 }
 
-/* A wild sender fills no memory: what it says is text. */
+/* Without series rows, as in a part, further names are text. */
 static void bounds_the_names(void **state) {
     size_t columns = 0;
-    struct lines lines = {
-        .put = note_row, .context = &columns, .by_name = true};
+    struct lines lines = {.put = note_row, .context = &columns};
     char line[32];
 
     (void)state;
     came[0] = '\0';
     for (unsigned i = 0; i < TICK_COLUMNS_MOST + 2; i++) {
-        int size = snprintf(line, sizeof line, "n%u 1\n", i);
+        int size = snprintf(line, sizeof line, "n%u=1\n", i);
 
         assert_int_equal(lines_take(&lines, line, (size_t)size, "NOW"),
                          QRES_OK);
     }
-    assert_int_equal(lines_take(&lines, "n7 1 2\nn7 3\n", 12, "NOW"), QRES_OK);
-    assert_string_equal(
-        came, "text|NOW,n1000 1\ntext|NOW,n1001 1\ntext|NOW,n7 1 2\n");
+    assert_int_equal(lines_take(&lines, "n7=3\n", 5, "NOW"), QRES_OK);
+    assert_string_equal(came, "text|NOW,n1000=1\ntext|NOW,n1001=1\n");
     assert_int_equal(columns, 1 + TICK_COLUMNS_MOST);
     lines_free(&lines);
 }

@@ -10,20 +10,65 @@
 
 #include "cell_form.h"
 #include "csv_output.h"
+#include "header.h"
 #include "line_parsers.h"
+
+bool delimited_fits(struct qres_cell line, uint8_t separator, size_t columns) {
+    if (qres_row_count_cells(line, separator) != columns) {
+        return false;
+    }
+    /* "21.5,40" has no blanks, but is not one value as "21,5" is. */
+    return columns > 1 || qres_cell_decimal_comma(line) != 0 ||
+           qres_line_numbers(line, qres_line_first_separator(
+                                       line, QRES_SEPARATORS, false)) < 2;
+}
 
 static bool fits_table(const struct lines *lines, struct qres_cell line) {
     return lines->columns != 0 &&
-           qres_row_count_cells(line, lines->separator) == lines->columns;
+           delimited_fits(line, lines->separator, lines->columns);
+}
+
+static bool fits_names(const struct lines *lines, struct qres_cell line) {
+    return lines->named.size != 0 && lines->named_columns != 0 &&
+           delimited_fits(line, lines->named_separator, lines->named_columns);
+}
+
+bool delimited_claims(const struct lines *lines, struct qres_cell line) {
+    uint8_t separator;
+
+    if (lines->named_columns > 1 && fits_names(lines, line)) {
+        return true;
+    }
+    if (lines->above.count == 0) {
+        return false;
+    }
+    /* Any message has words between blanks, and may have as many. */
+    separator = qres_line_separator(header_lines_last(lines, 0), line);
+    return separator != QRES_BLANKS &&
+           header_lines_fit(lines, line, separator) &&
+           qres_line_numbers(line, separator) != 0;
 }
 
 /* The table's own separator, unless header lines may begin another table. */
 static uint8_t choose_separator(const struct lines *lines,
                                 struct qres_cell line) {
+    const struct odd_line *odd = odd_lines_find(lines, line);
     uint8_t separator;
 
-    if (lines->columns != 0 && lines->above.count == 0) {
-        return lines->separator;
+    if (lines->above.count == 0) {
+        if (fits_table(lines, line)) {
+            return lines->separator;
+        }
+        if (fits_names(lines, line)) {
+            return lines->named_separator;
+        }
+        if (odd != NULL) {
+            return odd->separator;
+        }
+        if (lines->columns != 0 && lines->separator != QRES_BLANKS &&
+            qres_row_count_cells(line, lines->separator) > 1) {
+            return lines->separator;
+        }
     }
     separator = qres_line_separator(header_lines_last(lines, 0), line);
     return lines->columns > 1 && fits_table(lines, line) &&
@@ -40,10 +85,11 @@ bool delimited_is_row(const struct lines *lines, struct qres_cell line) {
 
 /* ---- rows ---------------------------------------------------------------- */
 
-static int put_cells(struct lines *lines, struct qres_cell line,
-                     const char *time) {
+/* Writes the row that matches lines->head to lines->row. */
+static int write_cells(struct lines *lines, struct qres_cell line,
+                       const char *time) {
     struct qres_buffer *row = &lines->row;
-    bool is_first = lines->has_time;
+    bool is_first = lines->leads_with_time;
     struct qres_cell cell;
     int result;
 
@@ -60,10 +106,49 @@ static int put_cells(struct lines *lines, struct qres_cell line,
         }
         is_first = false;
     }
-    return result != QRES_OK
-               ? result
-               : lines->put(lines->context, false, lines_view(&lines->head),
-                            lines_view(row));
+    return result;
+}
+
+/* The time of arrival is not passed on as if it were the row's own. */
+static int put_keyed_row(struct lines *lines, struct qres_cell row,
+                         struct qres_cell line, const char *time) {
+    struct named_row named = {.names = lines_view(&lines->order.head),
+                              .values = row,
+                              .text = line,
+                              .arrival = time};
+    struct qres_cell name;
+
+    (void)qres_row_next_cell(&row, ',', &named.time);
+    if (!lines->has_time || qres_cell_same(named.time, lines_cell(time))) {
+        named.names = lines_view(&lines->head);
+        named.values = lines_view(&lines->row);
+        (void)qres_row_next_cell(&named.names, ',', &name);
+        (void)qres_row_next_cell(&named.values, ',', &name);
+    }
+    return series_lines_put_row(lines, &named);
+}
+
+int delimited_put_row(struct lines *lines, struct qres_cell line,
+                      const char *time) {
+    struct qres_cell row;
+    int result = write_cells(lines, line, time);
+
+    row = lines_view(&lines->row);
+    if (result == QRES_OK) {
+        result = column_order_apply(&lines->order, &row, time);
+    }
+    lines->last_row.size = 0;
+    if (result != QRES_OK ||
+        qres_buffer_put(&lines->last_row, line.text, line.size) != QRES_OK) {
+        return QRES_E_MEMORY;
+    }
+    lines->has_time = lines->order.has_time;
+    memcpy(lines->time_format, lines->order.time_format,
+           sizeof lines->time_format);
+    return lines_has_key(lines)
+               ? put_keyed_row(lines, row, line, time)
+               : lines->put(lines->context, false,
+                            lines_view(&lines->order.head), row);
 }
 
 /* The index of the header line that names the row; their count if none does. */
@@ -101,19 +186,47 @@ static bool repeats_names(const struct lines *lines,
                           qres_line_unmarked(lines_view(&lines->named)));
 }
 
+/* sar ends with "Average:" where its rows have the time of day. */
+static bool is_summary(const struct lines *lines, struct qres_cell line) {
+    struct qres_cell first;
+
+    return lines->columns != 0 && lines->named.size != 0 &&
+           header_lines_clock_size(lines_view(&lines->last_row)) != 0 &&
+           qres_row_next_cell(&line, QRES_BLANKS, &first) && first.size != 0 &&
+           first.text[first.size - 1] == ':';
+}
+
+static bool begins_table(const struct lines *lines,
+                         const struct table_start *start, bool is_decided) {
+    if (start->names != lines->above.count) {
+        return lines->columns == 0 || !repeats_names(lines, start);
+    }
+    if (fits_table(lines, start->row)) {
+        return false;
+    }
+    return fits_names(lines, start->row) ||
+           (lines->columns == 0 && lines->odd.count == 0 &&
+            (is_decided ||
+             !odd_lines_is_doubtful(lines, start->row, start->separator)));
+}
+
+/* `is_decided`: the line has been held already, and need not wait again. */
 static int take_row(struct lines *lines, struct qres_cell marked,
-                    uint8_t separator, const char *time) {
+                    uint8_t separator, bool is_decided, const char *time) {
     struct qres_cell line = qres_line_unmarked(marked);
     struct table_start start = {line, separator, 0, line.size != marked.size};
+    bool is_first;
     int result;
 
     if (lines->above.count != 0 && separator == QRES_BLANKS) {
-        header_lines_join_clock(lines, line);
+        header_lines_align(lines, line);
     }
     result = find_names(lines, &start);
-    if (result == QRES_OK &&
-        (lines->columns == 0 || (start.names != lines->above.count &&
-                                 !repeats_names(lines, &start)))) {
+    is_first = result == QRES_OK && begins_table(lines, &start, is_decided);
+    if (is_first) {
+        if (start.names == lines->above.count && fits_names(lines, line)) {
+            start.separator = lines->named_separator;
+        }
         result = table_start_begin(lines, &start);
     }
     if (result == QRES_OK && lines->above.count != 0) {
@@ -122,8 +235,11 @@ static int take_row(struct lines *lines, struct qres_cell marked,
     if (result != QRES_OK) {
         return result;
     }
-    return fits_table(lines, line) ? put_cells(lines, line, time)
-                                   : lines_keep_text(lines, marked, time);
+    if (!is_first && !fits_table(lines, line)) {
+        return odd_lines_add(lines, marked, separator, time);
+    }
+    result = odd_lines_finish(lines);
+    return result == QRES_OK ? delimited_put_row(lines, line, time) : result;
 }
 
 /* ---- the held line ------------------------------------------------------- */
@@ -151,7 +267,7 @@ static int put_held_row(struct lines *lines) {
     lines->line_at = above->line[index].offset;
     result =
         take_row(lines, line, choose_separator(lines, qres_line_unmarked(line)),
-                 above->held_time);
+                 true, above->held_time);
     lines->line_at = next_at;
     return result;
 }
@@ -190,6 +306,10 @@ static int decide_held(struct lines *lines, struct qres_cell next,
     *is_header = false;
     if (!header_lines_fit(lines, next, separator)) {
         /* The next line tells nothing. */
+    } else if (header_lines_has_clock(header_lines_last(lines, 0))) {
+        *is_header = qres_line_numbers(next, QRES_BLANKS) > 1;
+        is_row = !*is_header && header_lines_has_clock(next);
+        result = *is_header ? header_lines_name_clock(lines) : QRES_OK;
     } else if (qres_line_numbers(next, separator) == 0) {
         is_row &= !qres_line_has_units(next, separator);
     } else {
@@ -236,12 +356,13 @@ static int refine_kind(const struct lines *lines, struct qres_cell line,
         qres_cell_same(line, qres_line_unmarked(lines_view(&lines->named)))) {
         *kind = QRES_LINE_WORDS;
     } else if (*kind == QRES_LINE_WORDS) {
-        if (fits && !lines->has_time && lines->above.count == 0 &&
+        if (fits && !lines->order.has_time && lines->above.count == 0 &&
             qres_line_has_nulls(line, sample, lines->separator)) {
             *kind = QRES_LINE_ROW;
         }
     } else if (*kind == QRES_LINE_LIKELY_ROW) {
-        if (fits || header_lines_fit(lines, line, separator)) {
+        if (fits || header_lines_fit(lines, line, separator) ||
+            odd_lines_find(lines, line) != NULL) {
             *kind = QRES_LINE_ROW;
         }
     } else if (fits) {
@@ -250,6 +371,18 @@ static int refine_kind(const struct lines *lines, struct qres_cell line,
         *kind = header.names == 0 ? *kind : QRES_LINE_ROW;
     }
     return result;
+}
+
+/* A time of day and words is a row only in a table of such rows. */
+static bool is_clock_header(const struct lines *lines, struct qres_cell line) {
+    if (!header_lines_has_clock(line) ||
+        (header_lines_fit(lines, line, QRES_BLANKS) &&
+         qres_line_numbers(header_lines_last(lines, 0), QRES_BLANKS) == 0)) {
+        return false;
+    }
+    return !fits_table(lines, line) ||
+           (lines->named.size != 0 &&
+            qres_line_numbers(lines_view(&lines->last_row), QRES_BLANKS) > 1);
 }
 
 int delimited_take(struct lines *lines, struct qres_cell line,
@@ -270,13 +403,20 @@ int delimited_take(struct lines *lines, struct qres_cell line,
     if (lines->above.is_held) {
         result = decide_held(lines, plain, &is_row);
     }
+    if (result == QRES_OK && is_clock_header(lines, plain)) {
+        return hold_line(lines, line, QRES_LINE_LIKELY_NAMES, time);
+    }
+    if (result == QRES_OK && is_summary(lines, plain)) {
+        result = header_lines_finish(lines, time);
+        return result == QRES_OK ? lines_keep_text(lines, line, time) : result;
+    }
     separator = choose_separator(lines, plain);
     kind = is_row ? QRES_LINE_ROW : qres_line_classify(plain, separator);
     if (result == QRES_OK && kind != QRES_LINE_ROW) {
         result = refine_kind(lines, plain, separator, &kind);
     }
     if (result != QRES_OK || kind == QRES_LINE_ROW) {
-        return result == QRES_OK ? take_row(lines, line, separator, time)
+        return result == QRES_OK ? take_row(lines, line, separator, false, time)
                                  : result;
     }
     if (kind == QRES_LINE_WORDS) {
@@ -286,6 +426,6 @@ int delimited_take(struct lines *lines, struct qres_cell line,
     if (result != QRES_OK || !is_row) {
         return result == QRES_OK ? hold_line(lines, line, kind, time) : result;
     }
-    result = header_lines_drop(lines, lines->above.count, time);
-    return result == QRES_OK ? put_cells(lines, plain, time) : result;
+    result = header_lines_finish(lines, time);
+    return result == QRES_OK ? delimited_put_row(lines, plain, time) : result;
 }

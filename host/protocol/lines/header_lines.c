@@ -37,7 +37,7 @@ bool header_lines_fit(const struct lines *lines, struct qres_cell row,
 }
 
 /* "date clock temp" stands above "2026-12-20 10:15:00 21.5": two cells. */
-void header_lines_join_clock(struct lines *lines, struct qres_cell row) {
+static void join_clock(struct lines *lines, struct qres_cell row) {
     struct qres_cell rest = header_lines_last(lines, QRES_BLANKS);
     size_t cells = qres_row_count_cells(row, QRES_BLANKS);
     struct qres_cell first;
@@ -54,6 +54,74 @@ void header_lines_join_clock(struct lines *lines, struct qres_cell row) {
         memmove(text->data + (clock.text - text->data), rest.text, rest.size);
         text->size -= (size_t)(rest.text - clock.text);
     }
+}
+
+/* iostat prints "avg-cpu: %user %idle" above two numbers. */
+static void drop_label(struct lines *lines, struct qres_cell row) {
+    struct qres_buffer *text = &lines->above.line[lines->above.count - 1].text;
+    struct qres_cell rest = header_lines_last(lines, QRES_BLANKS);
+    size_t cells = qres_row_count_cells(row, QRES_BLANKS);
+    struct qres_cell label;
+
+    if (cells > 1 && qres_row_next_cell(&rest, QRES_BLANKS, &label) &&
+        label.size > 1 && label.text[label.size - 1] == ':' &&
+        qres_row_count_cells(rest, QRES_BLANKS) == cells &&
+        qres_line_numbers(rest, QRES_BLANKS) == 0 &&
+        qres_line_numbers(row, QRES_BLANKS) == cells &&
+        (!lines->is_established || lines->columns != cells ||
+         qres_cell_same(rest, lines_view(&lines->named)))) {
+        memmove(text->data, rest.text, rest.size);
+        text->size = rest.size;
+    }
+}
+
+void header_lines_align(struct lines *lines, struct qres_cell row) {
+    drop_label(lines, row);
+    join_clock(lines, row);
+}
+
+size_t header_lines_clock_size(struct qres_cell line) {
+    struct qres_cell rest = line;
+    struct qres_cell clock;
+    struct qres_cell half;
+    struct qres_moment moment;
+
+    if (line.size < sizeof "00:00:00" || line.text[2] != ':' ||
+        !qres_row_next_cell(&rest, QRES_BLANKS, &clock) ||
+        !qres_moment_read("%H:%M:%S", clock, &moment)) {
+        return 0;
+    }
+    return qres_row_next_cell(&rest, QRES_BLANKS, &half) &&
+                   (qres_cell_same(half, lines_cell("AM")) ||
+                    qres_cell_same(half, lines_cell("PM")))
+               ? (size_t)(half.text + half.size - line.text)
+               : clock.size;
+}
+
+bool header_lines_has_clock(struct qres_cell line) {
+    size_t size = header_lines_clock_size(line);
+
+    return size != 0 && size < line.size &&
+           qres_line_numbers(line, QRES_BLANKS) == 1;
+}
+
+int header_lines_name_clock(struct lines *lines) {
+    struct qres_buffer *text = &lines->above.line[lines->above.count - 1].text;
+    struct qres_cell line = header_lines_last(lines, 0);
+    size_t size = header_lines_clock_size(line);
+    struct qres_buffer named = {0};
+
+    if (csv_output_plain(&named, line.text[size - 1] == 'M'
+                                     ? "time_of_day am_pm"
+                                     : "time_of_day") != QRES_OK ||
+        qres_buffer_put(&named, line.text + size, line.size - size) !=
+            QRES_OK) {
+        qres_buffer_free(&named);
+        return QRES_E_MEMORY;
+    }
+    qres_buffer_free(text);
+    *text = named;
+    return QRES_OK;
 }
 
 int header_lines_find(const struct lines *lines, struct qres_cell row,
@@ -123,6 +191,9 @@ int header_lines_drop(struct lines *lines, size_t names, const char *time) {
 int header_lines_finish(struct lines *lines, const char *time) {
     int result = delimited_release(lines, true);
 
+    if (result == QRES_OK) {
+        result = odd_lines_finish(lines);
+    }
     return result == QRES_OK
                ? header_lines_drop(lines, lines->above.count, time)
                : result;
@@ -131,9 +202,9 @@ int header_lines_finish(struct lines *lines, const char *time) {
 int header_lines_add(struct lines *lines, struct qres_cell line,
                      const char *time) {
     struct header_lines *above = &lines->above;
-    int result = QRES_OK;
+    int result = odd_lines_finish(lines);
 
-    if (above->count == HEADER_LINES_MAX) {
+    if (result == QRES_OK && above->count == HEADER_LINES_MAX) {
         struct qres_buffer oldest = above->line[0].text;
 
         result = keep_lines(lines, 1, time);
@@ -143,52 +214,15 @@ int header_lines_add(struct lines *lines, struct qres_cell line,
                 above->count * sizeof *above->line);
         above->line[above->count].text = oldest;
     }
+    if (result != QRES_OK) {
+        return result;
+    }
     above->is_held = false;
     above->is_old = false;
     above->line[above->count].offset = lines->line_at;
     above->line[above->count].text.size = 0;
-    if (result == QRES_OK) {
-        result = qres_buffer_put(&above->line[above->count].text, line.text,
-                                 line.size);
-    }
+    result =
+        qres_buffer_put(&above->line[above->count].text, line.text, line.size);
     above->count += result == QRES_OK;
-    return result;
-}
-
-/* ---- across restarts ----------------------------------------------------- */
-
-static bool is_units_row(struct qres_cell line) {
-    return qres_line_has_units(
-        line, qres_line_first_separator(line, QRES_SEPARATORS, false));
-}
-
-int lines_save_names(const struct lines *lines, struct qres_buffer *out) {
-    const struct header_lines *above = &lines->above;
-    struct qres_cell names = lines_view(&lines->named);
-    size_t from = out->size;
-    int result;
-
-    /* The first names may still wait for their first row. */
-    if (names.size == 0 && above->kept != 0) {
-        size_t last = above->kept - 1;
-
-        while (last != 0 && is_units_row(lines_view(&above->line[last].text))) {
-            last--;
-        }
-        names = lines_view(&above->line[last].text);
-    }
-    result = qres_buffer_put(out, names.text, names.size);
-    csv_output_replace_breaks(out, from);
-    return result;
-}
-
-int lines_resume(struct lines *lines, struct qres_cell names) {
-    int result = QRES_OK;
-
-    lines->is_resumed = true;
-    if (qres_line_unmarked(names).size != 0 && !lines->by_name) {
-        result = header_lines_add(lines, names, "");
-        lines->above.kept = lines->above.count;
-    }
     return result;
 }

@@ -3,7 +3,8 @@
  *
  * Module: protocol/lines. Lines end in LF, CRLF or CR, except inside a quoted
  * cell. A quote that is not closed properly and soon is an ordinary byte, so a
- * stray one delays the following rows only briefly.
+ * stray one delays the following rows only briefly. A JSON object continues
+ * until its closing brace, or until a line cannot be part of it.
  */
 #include <string.h>
 
@@ -12,6 +13,7 @@
 #include "line_parsers.h"
 
 #define BREAKS_MAX 256 /* inside the cells of one row */
+#define GAP_SIZE   4   /* zero bytes that stand for lost data, not for noise */
 #define PIECE_SIZE 256 /* keeps the buffer small when much arrives at once */
 
 enum quoting { QUOTING_BROKEN, QUOTING_OPEN, QUOTING_CLOSED };
@@ -35,7 +37,8 @@ static enum quoting find_quoting(const struct lines *lines,
     enum quoting any = QUOTING_BROKEN;
     size_t quotes = 0;
 
-    if (lines->by_name || lines->is_fragment || line.text[0] == '{' ||
+    if (lines->by_name || lines->is_fragment || lines->sends_line_protocol ||
+        line.text[0] == '{' ||
         (is_delimited && lines->separator == QRES_BLANKS &&
          lines->columns > 1) ||
         memchr(line.text, '"', line.size) == NULL) {
@@ -98,6 +101,58 @@ static bool ends_hidden_row(const struct lines *lines, const uint8_t *text,
                                                end - framing->last_break - 1});
 }
 
+/* ---- JSON ---------------------------------------------------------------- */
+
+/* Whether the first line, which ends at `end`, leaves an object open. */
+static bool opens_object(struct lines *lines, const uint8_t *text, size_t end) {
+    struct qres_cell line = qres_line_unmarked((struct qres_cell){text, end});
+    struct topic_line parts = {.payload = line};
+
+    if (line.size == 0 || lines->is_fragment ||
+        line.text[line.size - 1] == '}' ||
+        (line.text[0] != '{' && (lines->put_series == NULL ||
+                                 memchr(line.text, '{', line.size) == NULL ||
+                                 !series_lines_split_topic(line, &parts)))) {
+        return false;
+    }
+    return json_extent_add(&lines->framing.json, parts.payload) == JSON_OPEN;
+}
+
+/*
+ * The same as find_line() for an open object. A truncated one ends before the
+ * first line that may begin another, or else before the line that cannot follow.
+ */
+static bool find_object_end(struct line_framing *framing, const uint8_t *text,
+                            size_t size, bool gives_up, size_t *end) {
+    enum json_extent_state state = JSON_OPEN;
+
+    while (state == JSON_OPEN) {
+        size_t from = framing->last_break + 1;
+
+        *end = find_break(framing, text, size);
+        if (*end == size) {
+            framing->scanned = size;
+            if (size < LINE_MOST && !gives_up) {
+                return false;
+            }
+            break;
+        }
+        if (framing->restart == 0 && text[from] == '{') {
+            framing->restart = framing->last_break;
+        }
+        state = json_extent_add(&framing->json,
+                                (struct qres_cell){text + from, *end - from});
+        framing->last_break = state == JSON_OPEN ? *end : framing->last_break;
+        framing->scanned = *end + 1;
+    }
+    if (state != JSON_CLOSED) {
+        *end = framing->restart != 0 ? framing->restart : framing->last_break;
+    }
+    return true;
+}
+
+/* ---- lines --------------------------------------------------------------- */
+
 /*
  * Finds the size of the first line, without its ending; false if more bytes are
  * needed. With `gives_up` no quote stays open.
@@ -108,7 +163,8 @@ static bool find_line(struct lines *lines, uint8_t *text, size_t size,
     enum quoting quoting = QUOTING_OPEN;
 
     size = size < LINE_MOST ? size : LINE_MOST;
-    while (quoting == QUOTING_OPEN && framing->breaks < BREAKS_MAX) {
+    while (!framing->is_json && quoting == QUOTING_OPEN &&
+           framing->breaks < BREAKS_MAX) {
         *end = find_break(framing, text, size);
         if (*end == size) {
             framing->scanned = size;
@@ -117,7 +173,10 @@ static bool find_line(struct lines *lines, uint8_t *text, size_t size,
             }
             break;
         }
-        quoting = quoting_before(lines, text, *end);
+        framing->is_json =
+            framing->breaks == 0 && opens_object(lines, text, *end);
+        quoting =
+            framing->is_json ? QUOTING_OPEN : quoting_before(lines, text, *end);
         if (quoting == QUOTING_OPEN && lines->come_again &&
             ends_hidden_row(lines, text, *end)) {
             quoting = QUOTING_BROKEN;
@@ -129,10 +188,51 @@ static bool find_line(struct lines *lines, uint8_t *text, size_t size,
             framing->scanned = *end + 1;
         }
     }
+    if (framing->is_json) {
+        return find_object_end(framing, text, size, gives_up, end);
+    }
     if (quoting != QUOTING_CLOSED && framing->breaks != 0) {
         *end = framing->first_break;
     }
     return true;
+}
+
+/* Power loss and copytruncate leave zero bytes in front of a line. */
+static bool skip_zeros(const struct lines *lines, size_t *from) {
+    const struct qres_buffer *begun = &lines->begun;
+
+    while (*from < begun->size && begun->data[*from] == '\0') {
+        ++*from;
+    }
+    return *from < begun->size;
+}
+
+/* What precedes a run of zero bytes within a line has lost its end. */
+static int parse_line(struct lines *lines, uint8_t *text, size_t size,
+                      const char *time) {
+    struct qres_buffer line = {text, size, size};
+    size_t gap = 0;
+    int result = QRES_OK;
+
+    for (size_t at = memchr(text, '\0', size) != NULL ? 0 : size;
+         at < size && result == QRES_OK; at++) {
+        if (text[at] != '\0' && gap >= GAP_SIZE) {
+            line.size = (size_t)(text + at - gap - line.data);
+            csv_output_replace_nul(&line, 0);
+            lines->is_fragment = true;
+            result = lines_parse(lines, lines_view(&line), time);
+            lines->line_at += line.size + gap;
+            line = (struct qres_buffer){text + at, size - at, size - at};
+        }
+        gap = text[at] == '\0' ? gap + 1 : 0;
+    }
+    if (gap >= GAP_SIZE) {
+        line.size -= gap;
+        lines->is_fragment = true;
+    }
+    csv_output_replace_nul(&line, 0);
+    return result == QRES_OK ? lines_parse(lines, lines_view(&line), time)
+                             : result;
 }
 
 /* Parses the complete lines in lines->begun and removes them. */
@@ -142,17 +242,17 @@ static int parse_lines(struct lines *lines, bool gives_up, const char *time) {
     size_t size = 0;
     int result = QRES_OK;
 
-    while (result == QRES_OK && from < begun->size &&
+    while (result == QRES_OK && skip_zeros(lines, &from) &&
            find_line(lines, begun->data + from, begun->size - from, gives_up,
                      &size)) {
-        struct qres_cell line = {begun->data + from, size};
+        uint8_t *line = begun->data + from;
 
         lines->framing = (struct line_framing){
-            .ends_in_lf = size < LINE_MOST ? line.text[size] == '\n'
+            .ends_in_lf = size < LINE_MOST ? line[size] == '\n'
                                            : lines->framing.ends_in_lf};
         lines->line_at = lines->read - (begun->size - from);
         from += size + (size < LINE_MOST);
-        result = lines_parse(lines, line, time);
+        result = parse_line(lines, line, size, time);
     }
     begun->size = result == QRES_OK ? begun->size - from : 0;
     if (from != 0) {
@@ -179,7 +279,6 @@ int lines_take(struct lines *lines, const char *bytes, size_t size,
 
         result = qres_buffer_put(&lines->begun, bytes + at, piece);
         if (result == QRES_OK) {
-            csv_output_replace_nul(&lines->begun, lines->begun.size - piece);
             lines->read += piece;
             result = parse_lines(lines, false, time);
         }
@@ -216,8 +315,8 @@ int line_framing_tick(struct lines *lines, const char *time) {
         return QRES_OK;
     }
     last = lines->begun.data[lines->begun.size - 1];
-    return !lines->come_again &&
-                   (hides_row(lines) || last == '\n' || last == '\r')
+    return !lines->come_again && ((!framing->is_json && hides_row(lines)) ||
+                                  last == '\n' || last == '\r')
                ? parse_lines(lines, true, time)
                : QRES_OK;
 }

@@ -7,7 +7,20 @@
 #ifndef QRES_LINE_PARSERS_H
 #define QRES_LINE_PARSERS_H
 
+#include <string.h>
+
 #include "lines.h"
+
+#define SECOND_TIME_NAME "time.2" /* of a column that is not the timestamp */
+
+static inline struct qres_cell lines_cell(const char *text) {
+    return (struct qres_cell){(const uint8_t *)text, strlen(text)};
+}
+
+static inline bool lines_has_key(const struct lines *lines) {
+    return lines->put_series != NULL && lines->options != NULL &&
+           lines->options->key != NULL;
+}
 
 static inline struct qres_cell lines_view(const struct qres_buffer *buffer) {
     return (struct qres_cell){buffer->data, buffer->size};
@@ -19,6 +32,60 @@ static inline struct qres_cell lines_view(const struct qres_buffer *buffer) {
 int lines_parse(struct lines *lines, struct qres_cell line, const char *time);
 int lines_keep_text(struct lines *lines, struct qres_cell line,
                     const char *time);
+/* Puts the row in lines->tick, if one is begun. */
+int lines_put_tick(struct lines *lines);
+/* Without the blanks around it. */
+struct qres_cell lines_trim(struct qres_cell text);
+
+/* ---- line_time.c --------------------------------------------------------- */
+
+bool lines_is_time_column(struct qres_cell name);
+/*
+ * How likely a column is the timestamp, from 0 for not at all. `is_placed`: its
+ * position suggests that.
+ */
+unsigned lines_rank_time(const struct lines *lines, struct qres_cell name,
+                         bool is_placed);
+/* Whether a cell of such a column is a timestamp; if so, sets `time_format`. */
+bool lines_detect_time(struct lines *lines, struct qres_cell name,
+                       struct qres_cell cell);
+
+/* ---- named_rows.c -------------------------------------------------------- */
+
+struct named_row {
+    struct qres_cell names; /* CSV */
+    struct qres_cell values;
+    struct qres_cell time; /* its own if lines->has_time, else `arrival` */
+    size_t dropped;        /* the value that became `time`; or SIZE_MAX */
+    bool is_part;
+    struct qres_cell text; /* what is kept if the row is refused */
+    const char *arrival;
+};
+
+/* Turns the name of a value into that of its column; false if it has none. */
+bool named_row_column(const struct named_row *row, size_t index,
+                      struct qres_cell *name);
+/* Puts a table row or a series row. */
+int named_rows_put(struct lines *lines, const struct named_row *row);
+/* The same for a line that pairs_read has split into lines->pairs. */
+int named_rows_take_pairs(struct lines *lines, struct qres_cell line,
+                          const char *time);
+
+/* ---- series_lines.c ------------------------------------------------------ */
+
+/* [TIME] TOPIC PAYLOAD, or TIME PAYLOAD. */
+struct topic_line {
+    struct qres_cell time;
+    struct qres_cell topic;
+    struct qres_cell payload; /* begins like JSON */
+};
+
+bool series_lines_split_topic(struct qres_cell line, struct topic_line *parts);
+/* Takes the line if it has a format that makes series rows. */
+int series_lines_take(struct lines *lines, struct qres_cell line,
+                      const char *time, bool *is_taken);
+/* The `key` setting selects its tags, if there is one. */
+int series_lines_put_row(struct lines *lines, const struct named_row *named);
 
 /* ---- line_framing.c ------------------------------------------------------ */
 
@@ -30,6 +97,7 @@ int line_framing_end(struct lines *lines, const char *time);
 /* ---- by_name.c ----------------------------------------------------------- */
 
 int by_name_take(struct lines *lines, struct qres_cell line, const char *now);
+int by_name_end_row(struct lines *lines);
 
 /* ---- delimited_rows.c ---------------------------------------------------- */
 
@@ -40,6 +108,41 @@ int delimited_take(struct lines *lines, struct qres_cell line,
 int delimited_release(struct lines *lines, bool is_end);
 /* Whether the line alone would be a row of the current table, if any. */
 bool delimited_is_row(const struct lines *lines, struct qres_cell line);
+/* Whether the line has the shape of a table. */
+bool delimited_fits(struct qres_cell line, uint8_t separator, size_t columns);
+/* Whether the line has the cells that a header row announced. */
+bool delimited_claims(const struct lines *lines, struct qres_cell line);
+/* Puts a line that fits the current table. */
+int delimited_put_row(struct lines *lines, struct qres_cell line,
+                      const char *time);
+
+/* ---- odd_lines.c --------------------------------------------------------- */
+
+/* Whether most cells of a line are numbers. */
+bool odd_lines_is_tabular(struct qres_cell line, uint8_t separator);
+/* Whether a first line without a header may be a banner or incomplete. */
+bool odd_lines_is_doubtful(const struct lines *lines, struct qres_cell line,
+                           uint8_t separator);
+/* The first waiting line of the same shape, or NULL. */
+const struct odd_line *odd_lines_find(const struct lines *lines,
+                                      struct qres_cell line);
+int odd_lines_add(struct lines *lines, struct qres_cell line, uint8_t separator,
+                  const char *time);
+/* Puts old lines as text, but retains them as the first rows of a table. */
+int odd_lines_tick(struct lines *lines);
+/* Stops waiting if there is no table yet and a line can be its first row. */
+int odd_lines_put_lone_row(struct lines *lines);
+/* Stops waiting in any case. */
+int odd_lines_finish(struct lines *lines);
+
+/* ---- column_order.c ------------------------------------------------------ */
+
+/* Sets lines->order for the table that has just begun. */
+int column_order_plan(struct lines *lines);
+/* Replaces a row that matches lines->head by one that matches order->head. */
+int column_order_apply(struct column_order *order, struct qres_cell *row,
+                       const char *time);
+void column_order_free(struct column_order *order);
 
 /* ---- header_lines.c ------------------------------------------------------ */
 
@@ -54,8 +157,17 @@ struct qres_cell header_lines_last(const struct lines *lines,
 /* Whether the last line has as many cells as the row. */
 bool header_lines_fit(const struct lines *lines, struct qres_cell row,
                       uint8_t separator);
-/* Drops the name of a clock column that is part of the row's first cell. */
-void header_lines_join_clock(struct lines *lines, struct qres_cell row);
+/*
+ * Drops a word of the last line that has no cell in a row between blanks: a
+ * label, or the name of a clock column that is part of the row's first cell.
+ */
+void header_lines_align(struct lines *lines, struct qres_cell row);
+/* The size of the time of day that a line between blanks begins with, or 0. */
+size_t header_lines_clock_size(struct qres_cell line);
+/* Whether the line is a time of day and words, as sar prints its headers. */
+bool header_lines_has_clock(struct qres_cell line);
+/* Replaces the time of day of the last line with a name. */
+int header_lines_name_clock(struct lines *lines);
 int header_lines_find(const struct lines *lines, struct qres_cell row,
                       uint8_t separator, struct qres_line_header *header);
 /*
@@ -80,6 +192,9 @@ struct table_start {
 
 /* Begins the table; `start` changes if the stream keeps its stored names. */
 int table_start_begin(struct lines *lines, struct table_start *start);
+/* The same for a row, with its byte order mark, that has no header above it. */
+int table_start_unnamed(struct lines *lines, struct qres_cell row,
+                        uint8_t separator);
 /*
  * Whether the stream stores a line that may be a header as a row, because
  * release 0.3 did. If so, the table is ready for it.

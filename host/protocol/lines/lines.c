@@ -8,24 +8,8 @@
 #include "cell_form.h"
 #include "csv_output.h"
 #include "line_parsers.h"
-#include "pairs.h"
 
 #define TEXT_HEAD "time,line"
-
-bool lines_time(const struct lines *lines, struct qres_cell row,
-                int64_t *time_s) {
-    struct qres_cell cell = {NULL, 0};
-    struct qres_moment moment;
-    int64_t time_ns;
-
-    if (!lines->has_time || !qres_row_next_cell(&row, ',', &cell) ||
-        !qres_moment_read(lines->time_format, cell, &moment)) {
-        return false;
-    }
-    time_ns = qres_moment_utc(&moment);
-    *time_s = time_ns / 1000000000 - (time_ns % 1000000000 < 0);
-    return time_ns != QRES_MOMENT_FAR && time_ns != -QRES_MOMENT_FAR;
-}
 
 int lines_keep_text(struct lines *lines, struct qres_cell line,
                     const char *time) {
@@ -49,7 +33,7 @@ int lines_keep_text(struct lines *lines, struct qres_cell line,
                      lines_view(&lines->row));
 }
 
-int lines_end_row(struct lines *lines) {
+int lines_put_tick(struct lines *lines) {
     int result;
 
     if (!tick_is_begun(&lines->tick)) {
@@ -63,86 +47,61 @@ int lines_end_row(struct lines *lines) {
                             lines_view(&lines->row));
 }
 
+int lines_end_row(struct lines *lines) {
+    return lines->by_name ? by_name_end_row(lines) : lines_put_tick(lines);
+}
+
 uint64_t lines_waiting(const struct lines *lines) {
     const struct header_lines *above = &lines->above;
 
+    for (size_t i = 0; i < lines->odd.count; i++) {
+        if (!lines->odd.line[i].is_kept) {
+            return lines->read - lines->odd.line[i].offset;
+        }
+    }
     if (above->kept < above->count) {
         return lines->read - above->line[above->kept].offset;
     }
-    return lines->tick.time.size != 0 ? lines->read - lines->row_at
-                                      : lines->begun.size;
-}
-
-/* ---- names of each value ------------------------------------------------- */
-
-/*
- * The index of the pair with the row's timestamp, or SIZE_MAX. It is the first
- * pair, or has the key that held the timestamp when it came first.
- */
-static size_t find_time_pair(struct lines *lines, struct qres_cell *key,
-                             struct qres_cell *time) {
-    struct qres_cell names = lines_view(&lines->pair_names);
-    struct qres_cell values = lines_view(&lines->pair_values);
-
-    for (size_t i = 0; qres_row_next_cell(&names, ',', key) &&
-                       qres_row_next_cell(&values, ',', time);
-         i++) {
-        *time = csv_output_bare_number(*time);
-        if ((i == 0 ? values.text != NULL
-                    : lines->time_key.size != 0 &&
-                          qres_cell_same(*key, lines_view(&lines->time_key))) &&
-            row_time_detect(&lines->clock, *key, *time, lines->time_format)) {
-            return i;
-        }
-    }
-    return SIZE_MAX;
-}
-
-/* The names and values that pairs_read found, as a row. */
-static int take_pairs(struct lines *lines, bool is_json, const char *now) {
-    struct qres_cell names = lines_view(&lines->pair_names);
-    struct qres_cell values = lines_view(&lines->pair_values);
-    struct qres_cell name = {NULL, 0};
-    struct qres_cell value = {NULL, 0};
-    int result = header_lines_finish(lines, now);
-    size_t time_pair = find_time_pair(lines, &name, &value);
-
-    lines->has_pairs = true;
-    lines->is_json = is_json;
-    lines->has_time = time_pair != SIZE_MAX;
-    if (!lines->has_time) {
-        value = (struct qres_cell){(const uint8_t *)now, strlen(now)};
-    } else if (result == QRES_OK && time_pair == 0) {
-        lines->time_key.size = 0;
-        result = qres_buffer_put(&lines->time_key, name.text, name.size);
-    }
-    if (result == QRES_OK) {
-        result = qres_buffer_put(&lines->tick.time, value.text, value.size);
-    }
-    for (size_t i = 0;
-         result == QRES_OK && qres_row_next_cell(&names, ',', &name) &&
-         qres_row_next_cell(&values, ',', &value);
-         i++) {
-        if (i != time_pair) {
-            lines->has_quoted_strings |=
-                is_json && pairs_is_quoted_string(
-                               name, value, lines_view(&lines->stored_numeric));
-            result = tick_put(&lines->tick, name, 1, value);
-        }
-    }
-    return result == QRES_OK ? lines_end_row(lines) : result;
-}
-
-static bool is_pairs(struct lines *lines, struct qres_cell line) {
-    return pairs_read(line, lines_view(&lines->stored),
-                      lines_view(&lines->stored_numeric), &lines->pair_names,
-                      &lines->pair_values) &&
-           lines->tick.count +
-                   qres_row_count_cells(lines_view(&lines->pair_names), ',') <=
-               TICK_COLUMNS_MOST;
+    return lines->gathered.names.count != 0 ? lines->read - lines->row_at
+                                            : lines->begun.size;
 }
 
 /* ---- lines --------------------------------------------------------------- */
+
+struct qres_cell lines_trim(struct qres_cell text) {
+    while (text.size != 0 && (text.text[0] == ' ' || text.text[0] == '\t')) {
+        text = (struct qres_cell){text.text + 1, text.size - 1};
+    }
+    while (text.size != 0 && (text.text[text.size - 1] == ' ' ||
+                              text.text[text.size - 1] == '\t')) {
+        text.size--;
+    }
+    return text;
+}
+
+/* Pairs after other words may as well be a message between a table's rows. */
+static bool read_pairs(struct lines *lines, struct qres_cell line) {
+    struct pairs_options options = {
+        .stored = lines_view(&lines->stored),
+        .numeric = lines_view(&lines->stored_numeric),
+        .keeps_arrays = lines->is_part,
+        .allows_words = memchr(line.text, '=', line.size) != NULL &&
+                        !lines->is_established &&
+                        !delimited_claims(lines, line)};
+
+    return pairs_read(&lines->pairs, line, &options);
+}
+
+/* Keeps a line that is certainly neither a row nor a header. */
+static int take_text(struct lines *lines, struct qres_cell line,
+                     const char *time) {
+    int result = header_lines_flush(lines, true, time);
+
+    if (result == QRES_OK) {
+        result = odd_lines_finish(lines);
+    }
+    return result == QRES_OK ? lines_keep_text(lines, line, time) : result;
+}
 
 static struct qres_cell trim_line(struct qres_cell line) {
     while (line.size != 0 && line.text[0] == '\r') { /* of an LF CR ending */
@@ -160,22 +119,28 @@ int lines_parse(struct lines *lines, struct qres_cell line, const char *time) {
     struct qres_cell marked = trim_line(line);
     struct qres_cell plain = qres_line_unmarked(marked);
     bool is_fragment = lines->is_fragment;
+    bool is_taken;
     int result;
 
     lines->is_fragment = false;
     if (plain.size == 0) {
         return QRES_OK;
     }
-    if (is_fragment) {
-        result = header_lines_flush(lines, true, time);
-        return result == QRES_OK ? lines_keep_text(lines, marked, time)
-                                 : result;
+    if (is_fragment || json_extent_is_fragment(plain)) {
+        return take_text(lines, marked, time);
+    }
+    result = series_lines_take(lines, plain, time, &is_taken);
+    if (result != QRES_OK || is_taken) {
+        return result;
     }
     if (lines->by_name) {
         return by_name_take(lines, plain, time);
     }
-    if (is_pairs(lines, plain)) {
-        return take_pairs(lines, pairs_is_object(plain), time);
+    if (read_pairs(lines, plain)) {
+        return named_rows_take_pairs(lines, plain, time);
+    }
+    if (lines->sends_line_protocol || pairs_is_malformed_object(plain)) {
+        return take_text(lines, marked, time);
     }
     return delimited_take(lines, marked, line.text + line.size, time);
 }
@@ -186,10 +151,24 @@ int lines_end_input(struct lines *lines, const char *time) {
     if (result == QRES_OK) {
         result = delimited_release(lines, true);
     }
+    if (result == QRES_OK) {
+        result = odd_lines_put_lone_row(lines);
+    }
     /* Bytes of a file that has ended cannot wait to be read again. */
     return result == QRES_OK && lines->come_again
                ? header_lines_flush(lines, true, time)
                : result;
+}
+
+int lines_end_file(struct lines *lines, const char *time) {
+    int result = lines->read != 0 ? lines_end_input(lines, time) : QRES_OK;
+
+    if (result == QRES_OK) {
+        result = odd_lines_finish(lines);
+    }
+    lines->sends_line_protocol = false;
+    lines->is_established = false;
+    return result == QRES_OK ? lines_end_row(lines) : result;
 }
 
 int lines_settle(struct lines *lines, bool is_end, const char *time) {
@@ -197,14 +176,17 @@ int lines_settle(struct lines *lines, bool is_end, const char *time) {
         is_end ? lines_end_input(lines, time) : line_framing_tick(lines, time);
 
     if (result == QRES_OK && !lines->come_again) {
-        if (is_end || lines->tick.is_old) {
+        if (is_end || lines->gathered.is_old) {
             result = lines_end_row(lines);
         }
-        lines->tick.is_old = lines->tick.time.size != 0;
+        lines->gathered.is_old = lines->gathered.names.count != 0;
     }
     if (result == QRES_OK) {
         result = header_lines_flush(lines, is_end || lines->above.is_old, time);
         lines->above.is_old = lines->above.is_held;
+    }
+    if (result == QRES_OK && (is_end || !lines->come_again)) {
+        result = is_end ? odd_lines_finish(lines) : odd_lines_tick(lines);
     }
     return result;
 }
@@ -213,6 +195,9 @@ void lines_free(struct lines *lines) {
     for (size_t i = 0; i < HEADER_LINES_MAX; i++) {
         qres_buffer_free(&lines->above.line[i].text);
     }
+    for (size_t i = 0; i < ODD_LINES_MAX; i++) {
+        qres_buffer_free(&lines->odd.line[i].text);
+    }
     qres_buffer_free(&lines->begun);
     qres_buffer_free(&lines->named);
     qres_buffer_free(&lines->sample);
@@ -220,8 +205,15 @@ void lines_free(struct lines *lines) {
     qres_buffer_free(&lines->stored_numeric);
     qres_buffer_free(&lines->head);
     qres_buffer_free(&lines->row);
-    qres_buffer_free(&lines->pair_names);
-    qres_buffer_free(&lines->pair_values);
+    qres_buffer_free(&lines->last_row);
+    qres_buffer_free(&lines->pairs.names);
+    qres_buffer_free(&lines->pairs.values);
+    qres_buffer_free(&lines->gathered.time);
+    qres_buffer_free(&lines->gathered.text);
+    name_table_free(&lines->gathered.names);
+    column_order_free(&lines->order);
+    line_protocol_free(&lines->protocol);
+    message_parser_free(&lines->messages);
     qres_buffer_free(&lines->time_key);
     tick_free(&lines->tick);
 }

@@ -3,19 +3,26 @@
  *
  * Module: protocol/lines. A line is a JSON object, key=value words, or cells
  * with the delimiter and header that dialect_line.h detects. A header may begin
- * another table at any time. Lines that fit no table are kept as text.
+ * another table at any time. Lines that fit no table are kept as text. Line
+ * protocol, StatsD and JSON after a topic become series rows instead.
  */
 #ifndef QRES_INGEST_LINES_H
 #define QRES_INGEST_LINES_H
 
 #include <stdbool.h>
 
+#include "device_message.h"
 #include "dialect_line.h"
+#include "json_extent.h"
+#include "line_protocol.h"
+#include "pairs.h"
 #include "row_time.h"
 #include "tick.h"
 
 #define LINE_MOST        65536 /* bytes; longer ones are cut into several */
 #define HEADER_LINES_MAX 8     /* above a row, among which names are sought */
+#define ODD_LINES_MAX    8     /* that wait for another of their shape */
+#define COLUMN_SETS_MAX  4     /* that new names may start in a day */
 
 /*
  * A row as CSV, without its line ending; quoted cells may contain line breaks,
@@ -24,7 +31,7 @@
 typedef int lines_put(void *context, bool is_text, struct qres_cell head,
                       struct qres_cell row);
 
-/* A message for the log: the stored column names were kept, or replaced. */
+/* A message for the log. */
 typedef void lines_notify(void *context, const char *message);
 
 /* Where the next line ends; offsets count from the start of that line. */
@@ -35,6 +42,9 @@ struct line_framing {
     unsigned breaks;
     bool ends_in_lf; /* the last line did, so a CR alone is part of a cell */
     bool is_old;     /* the quote was already open at the last tick */
+    bool is_json;    /* the breaks are inside an object instead */
+    struct json_extent json;
+    size_t restart; /* the break before a line that may be the next object */
 };
 
 /* The lines since the last row: titles, names, units. */
@@ -52,22 +62,69 @@ struct header_lines {
     char held_time[40];
 };
 
+/* The lines since the last row that fit no table; see odd_lines.c. */
+struct odd_lines {
+    struct odd_line {
+        struct qres_buffer text;
+        uint64_t offset; /* in the input */
+        uint8_t separator;
+        bool is_old;  /* it was already there at the last tick */
+        bool is_kept; /* as text, but it may still begin a table */
+        char time[40];
+    } line[ODD_LINES_MAX];
+    size_t count;
+};
+
+/* How the rows of a delimited table are stored; see column_order.c. */
+struct column_order {
+    struct qres_buffer head;
+    struct qres_buffer positions; /* size_t for each of its columns */
+    bool is_unchanged;
+    bool has_time;
+    char time_format[QRES_MOMENT_FORMAT_SIZE];
+    struct qres_buffer cells; /* struct qres_cell, of the current row */
+    struct qres_buffer row;
+};
+
+/* The row that lines with names are filling; its cells are in lines.pairs. */
+struct gathered_row {
+    struct name_table names; /* empty: none is begun */
+    struct qres_buffer time;
+    struct qres_buffer text; /* its lines */
+    char arrival[40];
+    bool is_old; /* it was already begun at the last tick */
+};
+
 /* Zeroed, but for the first two, is a start. */
 struct lines {
     lines_put *put;
     void *context;
-    struct row_clock clock;   /* the caller keeps it up to date */
-    struct qres_buffer begun; /* a line whose end is to come */
+    /*
+     * Receives series rows; only line protocol has a measurement. The line of a
+     * row that it refuses is kept as text. NULL: all rows are table rows.
+     */
+    measurement_put *put_series;
+    lines_notify *reject; /* a line was malformed; may be NULL */
+    const struct message_options *options; /* may be NULL */
+    struct row_clock clock;                /* the caller keeps it up to date */
+    struct qres_buffer begun;              /* a line whose end is to come */
     struct line_framing framing;
     struct header_lines above;
-    struct qres_buffer named;  /* the line that has the names in use */
-    struct qres_buffer sample; /* the first row of the table */
-    struct qres_buffer head;   /* "time,r,b" of the table, if columns != 0 */
+    struct odd_lines odd;
+    struct column_order order;
+    struct qres_buffer named; /* the line that has the names in use */
+    size_t named_columns;     /* of the rows below it; 0: there is none */
+    uint8_t named_separator;
+    struct qres_buffer last_row; /* of the table */
+    struct qres_buffer sample;   /* the first row of the table */
+    struct qres_buffer head;     /* "time,r,b" of the table, if columns != 0 */
     struct qres_buffer row;
-    size_t columns;    /* of the program's own cells */
-    uint8_t separator; /* may be QRES_BLANKS */
-    bool has_commas;   /* 1,5 is one and a half, and is put as 1.5 */
-    bool has_time;     /* the first cell of each line, as `time_format` says */
+    size_t columns;       /* of the program's own cells */
+    uint8_t separator;    /* may be QRES_BLANKS */
+    bool has_commas;      /* 1,5 is one and a half, and is put as 1.5 */
+    bool leads_with_time; /* the first cell of each line is a timestamp */
+    bool is_established;  /* the table has names or is mostly numbers */
+    bool has_time; /* the last row had its own, likely in `time_format` */
     char time_format[QRES_MOMENT_FORMAT_SIZE];
     bool is_below_names; /* the text being put is a units row or the like */
     /* The line that ends next lacks its start or its end, so it is text. */
@@ -77,6 +134,7 @@ struct lines {
     struct qres_buffer stored;
     struct qres_buffer stored_numeric; /* its names of numeric columns */
     lines_notify *notify;              /* may be NULL */
+    bool is_part;                      /* its names get a prefix */
     bool is_resumed;   /* the input begins in the middle of a file */
     unsigned notified; /* a bit for each notice, which is given once */
 
@@ -89,8 +147,10 @@ struct lines {
     bool by_name;
     bool come_again;
     struct tick tick;
-    struct qres_buffer pair_names; /* of the line in hand, see pairs.h */
-    struct qres_buffer pair_values;
+    struct gathered_row gathered;
+    struct pairs pairs;      /* of the current row */
+    unsigned column_sets;    /* that names have started on `column_sets_day` */
+    int64_t column_sets_day; /* since 1970 */
     struct qres_buffer time_key; /* the last first key that had a timestamp */
     bool has_pairs;              /* so had the last row */
     bool is_json;                /* the last row was an object */
@@ -99,6 +159,10 @@ struct lines {
     uint64_t line_at;            /* where the line in hand began */
     uint64_t row_at;             /* where the first one of the tick did */
     uint64_t texts;              /* put since then */
+
+    struct line_protocol protocol;
+    struct message_parser messages;
+    bool sends_line_protocol; /* so lines of no other format are malformed */
 };
 
 /*
@@ -115,6 +179,8 @@ QRES_MUST_CHECK int lines_settle(struct lines *lines, bool is_end,
                                  const char *time);
 /* A datagram, request or file has ended; its last line needs no ending. */
 QRES_MUST_CHECK int lines_end_input(struct lines *lines, const char *time);
+/* The same, and the next bytes are those of another file or device. */
+QRES_MUST_CHECK int lines_end_file(struct lines *lines, const char *time);
 /* The row that is begun is whole. */
 QRES_MUST_CHECK int lines_end_row(struct lines *lines);
 /* Whether the quoted cells of the row being put are strings. */
@@ -133,8 +199,8 @@ QRES_MUST_CHECK int lines_know_stored(struct lines *lines,
                                       struct qres_cell numeric,
                                       const char *part);
 /*
- * Appends the header line that lines_resume needs to continue before the
- * waiting bytes. It has no line break, and is empty if there is none.
+ * Appends the header line and the state that lines_resume needs to continue
+ * before the waiting bytes. The result has no line break, and may be empty.
  */
 QRES_MUST_CHECK int lines_save_names(const struct lines *lines,
                                      struct qres_buffer *out);
@@ -145,6 +211,9 @@ QRES_MUST_CHECK int lines_resume(struct lines *lines, struct qres_cell names);
  */
 bool lines_time(const struct lines *lines, struct qres_cell row,
                 int64_t *time_s);
+/* Reads a timestamp of any format, in the stream's zone unless it has one. */
+bool lines_read_time(const struct lines *lines, struct qres_cell cell,
+                     int64_t *time_ns);
 void lines_free(struct lines *lines);
 
 #endif

@@ -6,23 +6,30 @@
 #include "pairs.h"
 
 #include <ctype.h>
+#include <stdio.h>
 #include <string.h>
+#include <strings.h>
 
 #include "cell_form.h"
 #include "csv_output.h"
 #include "json_leaves.h"
-#include "row_reader.h"
+#include "line_parsers.h"
+
+#define ELEMENTS_MAX 256 /* a longer array, such as a spectrum, is one cell */
+#define FILTER_BITS  16384
 
 struct scan {
     const uint8_t *at;
     const uint8_t *end;
-    struct qres_cell stored;
-    struct qres_cell numeric;
+    const struct pairs_options *options;
     struct qres_buffer *names;
     struct qres_buffer *values;
     struct qres_buffer text; /* of a name or value, without its escapes */
     size_t count;            /* of values */
-    bool has_number;
+    struct qres_buffer path; /* of an array's element */
+    bool has_reading;        /* a number or a Boolean */
+    bool has_sentence;
+    uint8_t filter[FILTER_BITS / 8]; /* a bit for the hash of each name */
 };
 
 static struct qres_cell cell_of(const struct qres_buffer *buffer) {
@@ -31,7 +38,7 @@ static struct qres_cell cell_of(const struct qres_buffer *buffer) {
 
 /* ---- a pair ------------------------------------------------------------- */
 
-static bool is_listed_name(struct qres_cell names, struct qres_cell wanted) {
+bool pairs_has_name(struct qres_cell names, struct qres_cell wanted) {
     struct qres_cell name;
 
     while (names.size != 0 && qres_row_next_cell(&names, ',', &name)) {
@@ -50,14 +57,29 @@ static struct qres_cell last_name(const struct scan *scan, size_t before) {
                               scan->names->size - from};
 }
 
+/* The filter spares most names of a wide row the search. */
+static bool is_repeated(struct scan *scan, size_t before) {
+    struct qres_cell name = last_name(scan, before);
+    uint32_t hash = 2166136261u; /* FNV-1a */
+    bool may_be;
+
+    for (size_t i = 0; i < name.size; i++) {
+        hash = (hash ^ name.text[i]) * 16777619u;
+    }
+    hash = (hash ^ hash >> 16) % FILTER_BITS;
+    may_be = (scan->filter[hash / 8] >> hash % 8 & 1) != 0;
+    scan->filter[hash / 8] |= (uint8_t)(1u << hash % 8);
+    return may_be &&
+           pairs_has_name((struct qres_cell){scan->names->data, before}, name);
+}
+
 static bool put_name(struct scan *scan, struct qres_cell name) {
     size_t before = scan->names->size;
 
     return name.size != 0 &&
            (before == 0 || csv_output_plain(scan->names, ",") == QRES_OK) &&
            csv_output_name(scan->names, name) == QRES_OK &&
-           !is_listed_name((struct qres_cell){scan->names->data, before},
-                           last_name(scan, before));
+           !is_repeated(scan, before);
 }
 
 /* `put` is one of the functions of csv_output.h. */
@@ -65,13 +87,26 @@ static bool put_value(struct scan *scan, struct qres_cell value,
                       int (*put)(struct qres_buffer *, struct qres_cell)) {
     size_t sign = value.size > 1 && value.text[0] == '-';
 
-    scan->has_number |= value.size != 0 && isdigit(value.text[sign]) != 0;
+    scan->has_reading |= value.size != 0 && isdigit(value.text[sign]) != 0;
     return (scan->count++ == 0 ||
             csv_output_plain(scan->values, ",") == QRES_OK) &&
            put(scan->values, value) == QRES_OK;
 }
 
+static bool is_switch_state(struct qres_cell value) {
+    static const char *const words[] = {"true", "false", "on", "off"};
+
+    for (size_t i = 0; i < sizeof words / sizeof *words; i++) {
+        if (value.size == strlen(words[i]) &&
+            strncasecmp((const char *)value.text, words[i], value.size) == 0) {
+            return true;
+        }
+    }
+    return false;
+}
+
 static bool put_literal(struct scan *scan, struct qres_cell value) {
+    scan->has_reading |= is_switch_state(value);
     if (value.size == 4 && memcmp(value.text, "null", 4) == 0) {
         value.size = 0;
     }
@@ -127,7 +162,7 @@ static bool put_key(struct scan *scan, const struct json_leaves *leaves,
     size_t before = scan->names->size;
 
     if (has_escapes && put_path(scan, leaves, true) &&
-        is_listed_name(scan->stored, last_name(scan, before))) {
+        pairs_has_name(scan->options->stored, last_name(scan, before))) {
         return true;
     }
     scan->names->size = before;
@@ -136,7 +171,7 @@ static bool put_key(struct scan *scan, const struct json_leaves *leaves,
 
 static bool must_quote(struct qres_cell name, struct qres_cell string,
                        struct qres_cell numeric) {
-    return csv_output_is_ambiguous(string) && !is_listed_name(numeric, name);
+    return csv_output_is_ambiguous(string) && !pairs_has_name(numeric, name);
 }
 
 bool pairs_is_quoted_string(struct qres_cell name, struct qres_cell value,
@@ -153,8 +188,10 @@ static bool put_string(struct scan *scan, struct qres_cell name,
         return false;
     }
     string = cell_of(&scan->text);
+    scan->has_sentence |=
+        string.size != 0 && memchr(string.text, ' ', string.size) != NULL;
     return put_value(scan, string,
-                     must_quote(name, string, scan->numeric)
+                     must_quote(name, string, scan->options->numeric)
                          ? csv_output_quoted
                          : csv_output_string);
 }
@@ -164,6 +201,105 @@ static bool is_empty_object(struct json_token value) {
 
     (void)json_token_next(&scanner); /* the opening brace */
     return json_token_next(&scanner).kind == JSON_TOKEN_OBJECT_END;
+}
+
+/* The value of the name that was put when the list had `before` bytes. */
+static bool put_leaf(struct scan *scan, size_t before,
+                     struct json_token value) {
+    return value.kind == JSON_TOKEN_STRING
+               ? put_string(scan, last_name(scan, before), value.span)
+               : put_literal(scan, value.span);
+}
+
+static bool is_short_array(struct json_token value) {
+    struct json_scanner scanner = {.input = value.span};
+    enum json_token_kind kind = json_token_next(&scanner).kind;
+
+    for (size_t i = 0; i < ELEMENTS_MAX && value.kind == JSON_TOKEN_ARRAY;
+         i++) {
+        if (json_token_value(&scanner).kind == JSON_TOKEN_END) {
+            return i == 0 && scanner.at == value.span.size;
+        }
+        kind = json_token_next(&scanner).kind;
+        if (kind != JSON_TOKEN_COMMA) {
+            break;
+        }
+    }
+    return kind == JSON_TOKEN_ARRAY_END;
+}
+
+static bool put_nested(struct scan *scan, struct json_token value,
+                       unsigned depth);
+
+static bool put_elements(struct scan *scan, struct json_token array,
+                         unsigned depth) {
+    struct json_scanner scanner = {.input = array.span};
+    size_t size = scan->path.size;
+    bool is_put = true;
+
+    for (size_t i = 0;
+         is_put && json_token_next(&scanner).kind != JSON_TOKEN_END; i++) {
+        struct json_token value = json_token_value(&scanner);
+        char index[24];
+
+        (void)snprintf(index, sizeof index, ".%zu", i);
+        scan->path.size = size;
+        is_put = value.kind == JSON_TOKEN_END ||
+                 (csv_output_plain(&scan->path, index) == QRES_OK &&
+                  put_nested(scan, value, depth + 1));
+    }
+    return is_put;
+}
+
+static bool put_members(struct scan *scan, struct json_token object,
+                        unsigned depth) {
+    size_t size = scan->path.size;
+    struct json_leaves leaves;
+    struct json_token rest;
+    bool is_put = true;
+
+    json_leaves_begin(
+        &leaves,
+        (struct json_scanner){.input = object.span, .is_lenient = true}, 1);
+    while (is_put && json_leaves_next(&leaves)) {
+        scan->path.size = size;
+        scan->text.size = 0;
+        is_put = csv_output_plain(&scan->text, ".") == QRES_OK &&
+                 decode_string(scan, leaves.path[0].key, false) &&
+                 qres_buffer_put(&scan->path, scan->text.data,
+                                 scan->text.size) == QRES_OK &&
+                 put_nested(scan, leaves.path[0].value, depth + 1);
+    }
+    return is_put && json_leaves_end(&leaves, &rest);
+}
+
+/* Flattens a value whose name is scan->path. */
+static bool put_nested(struct scan *scan, struct json_token value,
+                       unsigned depth) {
+    size_t before = scan->names->size;
+
+    if (depth < JSON_DEPTH_MAX && is_short_array(value)) {
+        return put_elements(scan, value, depth);
+    }
+    if (depth < JSON_DEPTH_MAX && value.kind == JSON_TOKEN_OBJECT) {
+        return put_members(scan, value, depth);
+    }
+    return before < 8 * LINE_MOST && put_name(scan, cell_of(&scan->path)) &&
+           put_leaf(scan, before, value);
+}
+
+/* The name that put_key() has just put becomes the prefix of the elements. */
+static bool put_array(struct scan *scan, size_t before,
+                      struct json_token array) {
+    if (scan->options->keeps_arrays &&
+        pairs_has_name(scan->options->stored, last_name(scan, before))) {
+        return put_literal(scan, array.span);
+    }
+    scan->names->size = before;
+    scan->path.size = 0;
+    return qres_buffer_put(&scan->path, scan->text.data, scan->text.size) ==
+               QRES_OK &&
+           put_nested(scan, array, 0);
 }
 
 static bool read_object(struct scan *scan, struct qres_cell line) {
@@ -182,12 +318,13 @@ static bool read_object(struct scan *scan, struct qres_cell line) {
             continue;
         }
         if (!put_key(scan, &leaves, has_escapes) ||
-            !(value.kind == JSON_TOKEN_STRING
-                  ? put_string(scan, last_name(scan, before), value.span)
-                  : put_literal(scan, value.span))) {
+            !(value.kind == JSON_TOKEN_ARRAY ? put_array(scan, before, value)
+                                             : put_leaf(scan, before, value))) {
             return false;
         }
     }
+    /* {"state":"open"} is a reading, and {"log":"door is open"} is not. */
+    scan->has_reading |= scan->count != 0 && !scan->has_sentence;
     return json_leaves_end(&leaves, &rest) && rest.span.size == 0;
 }
 
@@ -200,28 +337,111 @@ static uint8_t next(struct scan *scan) {
     return scan->at < scan->end ? *scan->at : '\0';
 }
 
-static bool read_words(struct scan *scan) {
-    while (next(scan) != '\0') {
-        const uint8_t *name = scan->at;
-        const uint8_t *equals;
-        bool is_quoted = false;
+static struct qres_cell next_word(struct scan *scan) {
+    const uint8_t *from;
+    bool is_quoted = false;
 
-        while (scan->at < scan->end &&
-               (is_quoted || strchr(" \t,;", *scan->at) == NULL)) {
-            is_quoted ^= *scan->at++ == '"';
+    (void)next(scan);
+    from = scan->at;
+    while (scan->at < scan->end &&
+           (is_quoted || strchr(" \t,;", *scan->at) == NULL)) {
+        is_quoted ^= *scan->at++ == '"';
+    }
+    return (struct qres_cell){from, (size_t)(scan->at - from)};
+}
+
+static bool is_pair(struct qres_cell word) {
+    return word.size != 0 && isdigit(word.text[0]) == 0 &&
+           memchr(word.text, '=', word.size) != NULL;
+}
+
+/* The unit of "time=0.41 ms" joins the name, so that the value is a number. */
+static bool put_pair(struct scan *scan, struct qres_cell word) {
+    const uint8_t *equals = memchr(word.text, '=', word.size);
+    struct qres_cell name = {word.text, (size_t)(equals - word.text)};
+    struct qres_cell value = {equals + 1, word.size - name.size - 1};
+    const uint8_t *after = scan->at;
+    struct qres_cell unit = next_word(scan);
+
+    if (!scan->options->allows_words || name.size == 0 || is_pair(unit) ||
+        !qres_cell_is_unit(unit)) {
+        scan->at = after;
+        return put_name(scan, name) && put_literal(scan, value);
+    }
+    scan->text.size = 0;
+    return qres_buffer_put(&scan->text, name.text, name.size) == QRES_OK &&
+           csv_output_plain(&scan->text, "_") == QRES_OK &&
+           qres_buffer_put(&scan->text, unit.text, unit.size) == QRES_OK &&
+           put_name(scan, cell_of(&scan->text)) && put_literal(scan, value);
+}
+
+/* Takes a timestamp, which may be in brackets, off the front of the line. */
+static struct qres_cell take_time(struct scan *scan) {
+    struct qres_cell rest = {scan->at, (size_t)(scan->end - scan->at)};
+    char format[QRES_MOMENT_FORMAT_SIZE];
+    const uint8_t *bracket = memchr(rest.text, ']', rest.size);
+    struct qres_cell time = {NULL, 0};
+
+    if (rest.text[0] == '[' && bracket != NULL) {
+        time = (struct qres_cell){rest.text + 1,
+                                  (size_t)(bracket - rest.text) - 1};
+        rest.text = bracket + 1;
+    } else {
+        (void)qres_row_next_cell(&rest, QRES_BLANKS, &time);
+    }
+    if (rest.text == NULL || !row_time_parse(time, format)) {
+        return (struct qres_cell){NULL, 0};
+    }
+    scan->at = rest.text;
+    return time;
+}
+
+/* Takes the words before the first pair; false if they look like cells. */
+static bool take_message(struct scan *scan, struct qres_cell *message) {
+    const uint8_t *from = scan->at;
+    struct qres_cell word = next_word(scan);
+
+    while (!is_pair(word)) {
+        if (scan->at == scan->end || *scan->at != ' ') {
+            return false;
         }
-        equals = memchr(name, '=', (size_t)(scan->at - name));
-        if (equals == NULL || isdigit(*name) != 0 ||
-            !put_name(scan,
-                      (struct qres_cell){name, (size_t)(equals - name)}) ||
-            !put_literal(scan,
-                         (struct qres_cell){equals + 1,
-                                            (size_t)(scan->at - equals - 1)})) {
+        word = next_word(scan);
+    }
+    scan->at = word.text;
+    *message = lines_trim((struct qres_cell){from, (size_t)(word.text - from)});
+    return message->size == 0 || (message->text[0] != '#' &&
+                                  !odd_lines_is_tabular(*message, QRES_BLANKS));
+}
+
+/* These values do not make the line a reading. */
+static bool put_label(struct scan *scan, const char *name,
+                      struct qres_cell value) {
+    bool has_reading = scan->has_reading;
+    bool is_put =
+        value.size == 0 || (put_name(scan, lines_cell(name)) &&
+                            put_value(scan, value, csv_output_string));
+
+    scan->has_reading = has_reading;
+    return is_put;
+}
+
+static bool read_words(struct scan *scan) {
+    struct qres_cell message = {NULL, 0};
+
+    if (scan->options->allows_words &&
+        (!put_label(scan, "timestamp", take_time(scan)) ||
+         !take_message(scan, &message))) {
+        return false;
+    }
+    while (next(scan) != '\0') {
+        struct qres_cell word = next_word(scan);
+
+        if (!is_pair(word) || !put_pair(scan, word)) {
             return false;
         }
         scan->at += scan->at < scan->end;
     }
-    return true;
+    return put_label(scan, "message", message);
 }
 
 bool pairs_is_object(struct qres_cell line) {
@@ -230,23 +450,37 @@ bool pairs_is_object(struct qres_cell line) {
     return json_token_next(&first).kind == JSON_TOKEN_OBJECT;
 }
 
-bool pairs_read(struct qres_cell line, struct qres_cell stored,
-                struct qres_cell numeric, struct qres_buffer *names,
-                struct qres_buffer *values) {
+bool pairs_is_malformed_object(struct qres_cell line) {
+    struct json_scanner scanner = {.input = line};
+
+    return json_token_next(&scanner).kind == JSON_TOKEN_OBJECT &&
+           json_token_next(&scanner).kind == JSON_TOKEN_STRING;
+}
+
+static bool read_line(struct pairs *pairs, struct qres_cell line,
+                      const struct pairs_options *options, bool is_object) {
     struct scan scan = {.at = line.text,
                         .end = line.text + line.size,
-                        .stored = stored,
-                        .numeric = numeric,
-                        .names = names,
-                        .values = values};
-    bool is_object = pairs_is_object(line);
-    bool is_read = is_object || (line.size != 0 &&
-                                 memchr(line.text, '=', line.size) != NULL);
+                        .options = options,
+                        .names = &pairs->names,
+                        .values = &pairs->values};
+    /* A lone empty value needs a buffer, too. */
+    bool is_read = qres_buffer_put(&pairs->values, NULL, 1) == QRES_OK;
 
-    names->size = 0;
-    values->size = 0;
+    pairs->names.size = 0;
+    pairs->values.size = 0;
     is_read =
         is_read && (is_object ? read_object(&scan, line) : read_words(&scan));
     qres_buffer_free(&scan.text);
-    return is_read && scan.has_number;
+    qres_buffer_free(&scan.path);
+    return is_read && scan.has_reading;
+}
+
+bool pairs_read(struct pairs *pairs, struct qres_cell line,
+                const struct pairs_options *options) {
+    bool is_object = pairs_is_object(line);
+
+    return (is_object ||
+            (line.size != 0 && memchr(line.text, '=', line.size) != NULL)) &&
+           read_line(pairs, line, options, is_object);
 }

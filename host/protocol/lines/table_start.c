@@ -23,6 +23,7 @@ struct table_reading {
     struct qres_cell row;
     uint8_t separator;
     struct qres_cell names; /* empty: the columns are numbered */
+    size_t extra;           /* last columns, which are numbered nevertheless */
     bool ignores_time;      /* the first cell is never the row's time */
 };
 
@@ -31,7 +32,8 @@ static int put_numbered_names(struct lines *lines) {
     int result = csv_output_plain(&lines->head, "time");
 
     for (size_t i = 1;
-         i <= lines->columns - lines->has_time && result == QRES_OK; i++) {
+         i <= lines->columns - lines->leads_with_time && result == QRES_OK;
+         i++) {
         (void)snprintf(name, sizeof name, ",c%zu", i);
         result = csv_output_plain(&lines->head, name);
     }
@@ -39,15 +41,23 @@ static int put_numbered_names(struct lines *lines) {
 }
 
 /* The names may have an empty last cell more or fewer than the rows. */
-static int put_given_names(struct lines *lines, struct qres_cell names) {
-    int result =
-        lines->has_time ? QRES_OK : csv_output_plain(&lines->head, "time");
+static int put_given_names(struct lines *lines, struct qres_cell names,
+                           size_t extra) {
+    char number[32];
+    int result = lines->leads_with_time
+                     ? QRES_OK
+                     : csv_output_plain(&lines->head, "time");
 
     for (size_t i = 0; i < lines->columns && result == QRES_OK; i++) {
         struct qres_cell name = {NULL, 0};
 
         (void)qres_row_next_cell(&names, lines->separator, &name);
-        if (i != 0 || !lines->has_time) {
+        if (i + extra >= lines->columns) {
+            (void)snprintf(number, sizeof number, "c%zu",
+                           i + !lines->leads_with_time);
+            name = lines_cell(number);
+        }
+        if (i != 0 || !lines->leads_with_time) {
             result = csv_output_plain(&lines->head, ",");
         }
         if (result == QRES_OK) {
@@ -66,27 +76,39 @@ static int apply_reading(struct lines *lines, struct table_reading reading) {
     lines->columns = qres_row_count_cells(reading.row, reading.separator);
     (void)qres_row_next_cell(&reading.row, reading.separator, &first);
     (void)qres_row_next_cell(&names, reading.separator, &name);
-    lines->has_time =
-        !reading.ignores_time &&
-        row_time_detect(&lines->clock, name, first, lines->time_format);
+    lines->leads_with_time =
+        !reading.ignores_time && lines_detect_time(lines, name, first) &&
+        (name.size == 0 || lines_rank_time(lines, name, true) != 0);
     lines->head.size = 0;
-    return reading.names.size != 0 ? put_given_names(lines, reading.names)
-                                   : put_numbered_names(lines);
+    return reading.names.size != 0
+               ? put_given_names(lines, reading.names, reading.extra)
+               : put_numbered_names(lines);
 }
 
 static int finish_start(struct lines *lines, const struct table_start *start) {
     int result;
 
     lines->has_commas = false;
-    lines->named.size = 0;
     lines->sample.size = 0;
+    lines->last_row.size = 0;
     result = qres_buffer_put(&lines->sample, start->row.text, start->row.size);
+    if (result == QRES_OK) {
+        result =
+            qres_buffer_put(&lines->last_row, start->row.text, start->row.size);
+    }
     if (result == QRES_OK && start->names != lines->above.count) {
         struct qres_cell names =
             lines_view(&lines->above.line[start->names].text);
 
+        lines->named.size = 0;
+        lines->named_columns = lines->columns;
+        lines->named_separator = lines->separator;
         result = qres_buffer_put(&lines->named, names.text, names.size);
     }
+    lines->is_established = lines->named.size != 0 || lines->leads_with_time ||
+                            odd_lines_is_tabular(start->row, lines->separator);
+    result = result == QRES_OK ? column_order_plan(lines) : result;
+    lines->columns = result == QRES_OK ? lines->columns : 0;
     return result;
 }
 
@@ -216,9 +238,6 @@ static int prefer_stored(struct lines *lines, struct table_start *start,
         }
     } else if (result == QRES_OK) {
         result = apply_reading(lines, reading);
-        if (!has_stored_names(lines)) {
-            notify_once(lines, NAMES_CHANGED, lines_view(&head));
-        }
     }
     qres_buffer_free(&head);
     return result;
@@ -242,6 +261,32 @@ static struct qres_cell drop_comment_mark(struct qres_cell names) {
                : names;
 }
 
+/* Rows that return to the last header row, or add to it, keep its names. */
+static void continue_names(const struct lines *lines,
+                           struct table_reading *reading) {
+    size_t columns = qres_row_count_cells(reading->row, reading->separator);
+
+    if (lines->named.size != 0 &&
+        reading->separator == lines->named_separator &&
+        (columns == lines->named_columns ||
+         (columns > lines->named_columns &&
+          (reading->separator != QRES_BLANKS ||
+           odd_lines_is_tabular(reading->row, QRES_BLANKS))))) {
+        reading->names =
+            drop_comment_mark(qres_line_unmarked(lines_view(&lines->named)));
+        reading->extra = columns - lines->named_columns;
+    }
+}
+
+static void notify_change(struct lines *lines) {
+    struct qres_cell head = lines_view(&lines->order.head);
+
+    if (lines->stored.size != 0 && !lines_has_key(lines) &&
+        !has_same_names(head, lines_view(&lines->stored))) {
+        notify_once(lines, NAMES_CHANGED, head);
+    }
+}
+
 int table_start_begin(struct lines *lines, struct table_start *start) {
     struct table_reading reading = {.row = start->row,
                                     .separator = start->separator};
@@ -250,14 +295,29 @@ int table_start_begin(struct lines *lines, struct table_start *start) {
     if (start->names != lines->above.count) {
         reading.names = drop_comment_mark(
             header_lines_get(lines, start->names, start->separator));
+    } else {
+        continue_names(lines, &reading);
     }
     result = apply_reading(lines, reading);
-    if (result == QRES_OK && lines->stored.size != 0 &&
+    if (result == QRES_OK && lines->stored.size != 0 && !lines_has_key(lines) &&
         !qres_cell_same(lines_view(&lines->head), lines_view(&lines->stored))) {
         result = prefer_stored(lines, start, reading);
     }
     lines->columns = result == QRES_OK ? lines->columns : 0;
-    return result == QRES_OK ? finish_start(lines, start) : result;
+    result = result == QRES_OK ? finish_start(lines, start) : result;
+    if (result == QRES_OK) {
+        notify_change(lines);
+    }
+    return result;
+}
+
+int table_start_unnamed(struct lines *lines, struct qres_cell row,
+                        uint8_t separator) {
+    struct qres_cell line = qres_line_unmarked(row);
+    struct table_start start = {line, separator, lines->above.count,
+                                line.size != row.size};
+
+    return table_start_begin(lines, &start);
 }
 
 int table_start_as_stored(struct lines *lines, struct qres_cell line,
@@ -269,7 +329,7 @@ int table_start_as_stored(struct lines *lines, struct qres_cell line,
         *is_row =
             lines->named.size == 0 && has_stored_names(lines) &&
             qres_row_count_cells(line, lines->separator) == lines->columns;
-    } else if (lines->stored.size != 0) {
+    } else if (lines->stored.size != 0 && !lines_has_key(lines)) {
         result = read_as_released(lines, &start);
         *is_row = result == QRES_OK && start.names == lines->above.count &&
                   has_stored_names(lines);

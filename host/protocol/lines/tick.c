@@ -13,15 +13,9 @@
 
 static struct tick_column *find(const struct tick *tick,
                                 struct qres_cell name) {
-    for (size_t i = 0; i < tick->count; i++) {
-        struct tick_column *column = &tick->columns[i];
+    uint32_t number = name_table_find(&tick->names, name);
 
-        if (column->name.size == name.size &&
-            memcmp(column->name.data, name.text, name.size) == 0) {
-            return column;
-        }
-    }
-    return NULL;
+    return number != NAME_NONE ? &tick->columns[number] : NULL;
 }
 
 static int add(struct tick *tick, struct qres_cell name) {
@@ -33,8 +27,7 @@ static int add(struct tick *tick, struct qres_cell name) {
     }
     tick->columns = columns;
     columns[tick->count] = (struct tick_column){.is_there = false};
-    if (qres_buffer_put(&columns[tick->count].name, name.text, name.size) !=
-        QRES_OK) {
+    if (name_table_add(&tick->names, name) == NAME_NONE) {
         return QRES_E_MEMORY;
     }
     tick->count++;
@@ -64,54 +57,22 @@ int tick_number_name(struct qres_buffer *out, struct qres_cell name,
                : result;
 }
 
-bool tick_has(const struct tick *tick, struct qres_cell name, size_t values) {
-    struct qres_buffer numbered = {0};
-    bool is_there = false;
-
-    for (size_t number = 1; number <= values && !is_there; number++) {
-        const struct tick_column *column;
-
-        numbered.size = 0;
-        is_there = tick_number_name(&numbered, name, number) != QRES_OK;
-        column = find(tick, (struct qres_cell){numbered.data, numbered.size});
-        is_there = is_there || (column != NULL && column->is_there);
-    }
-    qres_buffer_free(&numbered);
-    return is_there;
+bool tick_knows(const struct tick *tick, struct qres_cell name) {
+    return find(tick, name) != NULL;
 }
 
-bool tick_has_room(const struct tick *tick, struct qres_cell name,
-                   size_t values) {
-    struct qres_buffer last = {0};
-    bool is_known =
-        tick_number_name(&last, name, values) == QRES_OK &&
-        find(tick, (struct qres_cell){last.data, last.size}) != NULL;
+int tick_put(struct tick *tick, struct qres_cell name, struct qres_cell value) {
+    struct tick_column *column = find(tick, name);
 
-    qres_buffer_free(&last);
-    return is_known || tick->count + values <= TICK_COLUMNS_MOST;
-}
-
-int tick_put(struct tick *tick, struct qres_cell name, size_t number,
-             struct qres_cell value) {
-    struct qres_buffer numbered = {0};
-    struct tick_column *column = NULL;
-    int result = tick_number_name(&numbered, name, number);
-
-    name = (struct qres_cell){numbered.data, numbered.size};
-    if (result == QRES_OK) {
-        column = find(tick, name);
+    if (column == NULL) {
+        if (add(tick, name) != QRES_OK) {
+            return QRES_E_MEMORY;
+        }
+        column = &tick->columns[tick->count - 1];
     }
-    if (result == QRES_OK && column == NULL) {
-        result = add(tick, name);
-        column = result == QRES_OK ? &tick->columns[tick->count - 1] : NULL;
-    }
-    if (column != NULL) {
-        column->cell.size = 0;
-        column->is_there = true;
-        result = qres_buffer_put(&column->cell, value.text, value.size);
-    }
-    qres_buffer_free(&numbered);
-    return result;
+    column->cell.size = 0;
+    column->is_there = true;
+    return qres_buffer_put(&column->cell, value.text, value.size);
 }
 
 int tick_know(struct tick *tick, struct qres_cell head) {
@@ -140,11 +101,11 @@ int tick_end(struct tick *tick, struct qres_buffer *head,
     }
     for (size_t i = 0; i < tick->count && result == QRES_OK; i++) {
         struct tick_column *column = &tick->columns[i];
+        struct qres_cell name = name_table_at(&tick->names, (uint32_t)i);
 
         result = qres_buffer_put(head, ",", 1);
         if (result == QRES_OK) {
-            result =
-                qres_buffer_put(head, column->name.data, column->name.size);
+            result = qres_buffer_put(head, name.text, name.size);
         }
         if (result == QRES_OK) {
             result = qres_buffer_put(row, ",", 1);
@@ -155,15 +116,15 @@ int tick_end(struct tick *tick, struct qres_buffer *head,
         column->is_there = false;
     }
     tick->time.size = 0;
-    tick->is_old = false;
     return result;
 }
 
 void tick_free(struct tick *tick) {
     for (size_t i = 0; i < tick->count; i++) {
-        qres_buffer_free(&tick->columns[i].name);
         qres_buffer_free(&tick->columns[i].cell);
     }
     free(tick->columns);
     qres_buffer_free(&tick->time);
+    name_table_free(&tick->names);
+    *tick = (struct tick){0};
 }

@@ -7,22 +7,22 @@
 #ifndef QRES_INGEST_TICK_H
 #define QRES_INGEST_TICK_H
 
+#include "name_table.h"
 #include "table.h"
 
 #define TICK_COLUMNS_MOST 1000 /* a sender may be wild */
 
 struct tick_column {
-    struct qres_buffer name; /* as in CSV */
     struct qres_buffer cell;
     bool is_there; /* said in this row */
 };
 
 /* Zeroed is a start. */
 struct tick {
+    struct name_table names; /* as in CSV */
     struct tick_column *columns;
     size_t count;
     struct qres_buffer time; /* of the row */
-    bool is_old;             /* begun before the last look */
 };
 
 /* Whether the row has anything yet, be it only a time. */
@@ -30,22 +30,16 @@ bool tick_is_begun(const struct tick *tick);
 /* "north.2", between quotes if the name is; the first is "north". */
 int tick_number_name(struct qres_buffer *out, struct qres_cell name,
                      size_t number);
-/*
- * Whether the row has a value where one of so many of a name would go: that may
- * be another name's, as of eth0 and eth0.2.
- */
-bool tick_has(const struct tick *tick, struct qres_cell name, size_t values);
-/* Whether there are columns for so many values of a name, or may be. */
-bool tick_has_room(const struct tick *tick, struct qres_cell name,
-                   size_t values);
-/* Value `number` of a name, from 1, as a cell of CSV. */
-int tick_put(struct tick *tick, struct qres_cell name, size_t number,
-             struct qres_cell value);
+/* Whether the table has a column of this name. */
+bool tick_knows(const struct tick *tick, struct qres_cell name);
+/* Sets the cell of a column, which is added if necessary. Both are CSV. */
+int tick_put(struct tick *tick, struct qres_cell name, struct qres_cell value);
 /* Columns of former rows below "time,north,south"; those without names not. */
 int tick_know(struct tick *tick, struct qres_cell head);
 /* Writes the row and the names above it, and begins another one. */
 int tick_end(struct tick *tick, struct qres_buffer *head,
              struct qres_buffer *row);
+/* Leaves it empty. */
 void tick_free(struct tick *tick);
 
 #endif

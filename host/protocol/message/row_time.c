@@ -9,6 +9,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#define SECOND_NS   INT64_C(1000000000)
 #define DAY_S       INT64_C(86400)
 #define BEHIND_S    (31 * DAY_S) /* a backlog up to this age is ordinary */
 #define AHEAD_S     DAY_S        /* covers every time zone */
@@ -85,6 +86,27 @@ bool row_time_is_named(struct qres_cell name, const char *format) {
            (has_any(words, likely) && !has_any(words, durations));
 }
 
+/* Not last_seen or boot_time: they may be the time of something else. */
+bool row_time_names_row(struct qres_cell name) {
+    static const char names[] =
+        "| time | timestamp | time stamp | ts | datetime | date time | epoch "
+        "| utc | tst | unix time | unixtime | unix timestamp | time utc "
+        "| utc time | timestamp utc | time ms | timestamp ms | ts ms "
+        "| epoch ms | received at | published at | measured at | recorded at "
+        "| observed at | zeit | zeitstempel |";
+    char words[WORDS_SIZE + 2] = "|";
+    size_t size;
+
+    for (size_t i = 0; i < name.size; i++) {
+        if (isdigit(name.text[i]) != 0) { /* time.2, ts1 */
+            return false;
+        }
+    }
+    size = split_words(name, words + 1);
+    memcpy(words + 1 + size, "|", sizeof "|");
+    return strstr(names, words) != NULL;
+}
+
 /* ---- cells -------------------------------------------------------------- */
 
 bool row_time_parse(struct qres_cell cell,
@@ -92,11 +114,51 @@ bool row_time_parse(struct qres_cell cell,
     char formats[1][QRES_MOMENT_FORMAT_SIZE];
 
     if (cell.size < 10 || qres_moment_guess(cell, formats, 1) == 0 ||
+        (qres_moment_parts(formats[0]) &
+         (QRES_MOMENT_DAY | QRES_MOMENT_EPOCH)) == 0 ||
         (memchr(cell.text, ':', cell.size) == NULL &&
          strchr(formats[0], 's') == NULL)) {
         return false;
     }
     memcpy(format, formats[0], QRES_MOMENT_FORMAT_SIZE);
+    return true;
+}
+
+/* A count since 1970 fits the format of every unit, but only one is plausible. */
+static bool read_moment(const char *format, struct qres_cell cell,
+                        struct qres_moment *moment, bool *is_local) {
+    char other[QRES_MOMENT_FORMAT_SIZE];
+    bool is_count = (qres_moment_parts(format) & QRES_MOMENT_EPOCH) != 0;
+    bool is_read = format[0] != '\0' && qres_moment_read(format, cell, moment);
+
+    if ((!is_read || (is_count && (moment->clock_ns < CLOCK_SET_S * SECOND_NS ||
+                                   moment->clock_ns == QRES_MOMENT_FAR))) &&
+        row_time_parse(cell, other)) {
+        is_count = (qres_moment_parts(other) & QRES_MOMENT_EPOCH) != 0;
+        is_read = qres_moment_read(other, cell, moment);
+    }
+    *is_local = is_read && !is_count && !moment->has_zone;
+    return is_read;
+}
+
+bool row_time_read(const char *format, struct qres_cell cell,
+                   const struct time_zone *zone, int64_t near_s,
+                   int64_t *time_ns) {
+    const int64_t limit_ns = QRES_MOMENT_FAR - 2 * DAY_S * SECOND_NS;
+    struct qres_moment moment;
+    bool is_local;
+
+    if (!read_moment(format, cell, &moment, &is_local) ||
+        moment.clock_ns > limit_ns || moment.clock_ns < -limit_ns) {
+        return false;
+    }
+    *time_ns = qres_moment_utc(&moment);
+    if (is_local && zone != NULL) {
+        int64_t local_s = *time_ns / SECOND_NS;
+
+        *time_ns +=
+            (time_zone_to_utc(zone, local_s, near_s) - local_s) * SECOND_NS;
+    }
     return true;
 }
 

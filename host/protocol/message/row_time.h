@@ -11,6 +11,7 @@
 #include <stdbool.h>
 
 #include "moment.h"
+#include "time_zone.h"
 
 /* Seconds since 1970. */
 struct row_clock {
@@ -34,6 +35,15 @@ bool row_time_parse(struct qres_cell cell,
                     char format[QRES_MOMENT_FORMAT_SIZE]);
 /* Whether numbers of this format in a column of this name are timestamps. */
 bool row_time_is_named(struct qres_cell name, const char *format);
+/* Whether a column of this name is the row's timestamp in any position. */
+bool row_time_names_row(struct qres_cell name);
+/*
+ * Reads a timestamp that is likely in `format`, which may be empty, but accepts
+ * any other. `zone` applies if it has none; see time_zone_to_utc() for `near_s`.
+ */
+bool row_time_read(const char *format, struct qres_cell cell,
+                   const struct time_zone *zone, int64_t near_s,
+                   int64_t *time_ns);
 
 /* Zeroed at the start of a stream. */
 struct time_outliers {

@@ -131,7 +131,6 @@ static int rename_columns(struct part *part, struct qres_cell head) {
     }
     if (!is_first) {
         tick_free(&table->lines.tick);
-        table->lines.tick = (struct tick){0};
     }
     for (struct part *each = state_of(table)->first;
          each != NULL && result == QRES_OK; each = each->next) {
@@ -144,15 +143,17 @@ static int rename_columns(struct part *part, struct qres_cell head) {
 
 static int64_t time_of(const struct part *part, struct qres_cell row) {
     struct qres_cell time = {NULL, 0};
-    struct qres_moment moment = {0};
+    int64_t time_ns;
 
     (void)qres_row_next_cell(&row, ',', &time);
-    if (part->source->lines.has_time
-            ? !qres_moment_read(part->source->lines.time_format, time, &moment)
-            : !qres_moment_read_iso(time, &moment)) {
-        return part->latest_ns;
+    if (part->source->lines.has_time) {
+        return lines_read_time(&part->source->lines, time, &time_ns)
+                   ? time_ns
+                   : part->latest_ns;
     }
-    return qres_moment_utc(&moment);
+    return row_time_read("%Y-%m-%dT%H:%M:%S", time, NULL, 0, &time_ns)
+               ? time_ns
+               : part->latest_ns;
 }
 
 void parts_count_text(struct part *part) {
@@ -273,9 +274,8 @@ static int put_cells(struct part *part, struct tick *tick) {
          qres_row_next_cell(&rest, ',', &cell);
          is_time = false) {
         if (!is_time) {
-            result =
-                tick_put(tick, name, 1,
-                         drops_quotes ? csv_output_bare_number(cell) : cell);
+            result = tick_put(
+                tick, name, drops_quotes ? csv_output_bare_number(cell) : cell);
         } else if (tick->time.size == 0) {
             result = qres_buffer_put(&tick->time, cell.text, cell.size);
         }
@@ -293,6 +293,8 @@ static int join(struct source *table, struct part *first) {
     int result;
 
     lines->has_time = true;
+    lines->options = first->source->lines.options; /* for its time zone */
+    lines->clock = first->source->lines.clock;
     lines->is_json = true; /* put_cells makes quotes mean the same */
     if (first->source->lines.has_time) {
         memcpy(lines->time_format, first->source->lines.time_format,

@@ -1,5 +1,5 @@
 /*
- * source.c: the life cycle of a source, and the parsing of text input.
+ * source.c: the life cycle of a source.
  *
  * Module: recorder/source.
  */
@@ -10,9 +10,7 @@
 
 #include "measurement_input.h"
 #include "parts.h"
-#include "wall_clock.h"
-
-#define RECALLED_FILES 8 /* in which a column may have been numeric */
+#include "text_input.h"
 
 char source_buffer[SOURCE_READ_SIZE];
 
@@ -33,128 +31,6 @@ void source_report(struct source *source, const char *action, int error) {
     source->read_error = error;
 }
 
-/* ---- text input --------------------------------------------------------- */
-
-static int on_parsed(void *context, bool is_text, struct qres_cell header,
-                     struct qres_cell cells) {
-    struct source *source = context;
-    enum stream_content content = is_text ? STREAM_TEXT : STREAM_ROWS;
-    struct stream_row row = {header, cells, wall_clock_s(), false,
-                             !is_text && lines_quotes_strings(&source->lines)};
-
-    source->stream.stats.columns = source->lines.columns;
-    if (source->part != NULL && is_text) {
-        parts_count_text(source->part);
-    }
-    if (source->skip[content] != 0) {
-        source->skip[content]--;
-        return QRES_OK;
-    }
-    if (source->part != NULL && !is_text) {
-        return parts_put(source->part, header, cells);
-    }
-    row.has_own_time =
-        !is_text && lines_time(&source->lines, cells, &row.time_s);
-    return stream_put_row(&source->stream, content, &row);
-}
-
-void source_put_text(struct source *source, const char *bytes, size_t size) {
-    char now[40];
-
-    if (source->is_over) {
-        return;
-    }
-    wall_clock_text(now);
-    source->lines.clock.now_s = wall_clock_s();
-    stream_note_input(&source->stream);
-    if (lines_take(&source->lines, bytes, size, now) != QRES_OK) {
-        news("%s: out of memory: lines were lost", source->stream.config.name);
-    }
-    source->stream.stats.columns = source->lines.columns;
-}
-
-void source_end_input(struct source *source) {
-    char now[40];
-
-    wall_clock_text(now);
-    if (!source->is_over && lines_end_input(&source->lines, now) != QRES_OK) {
-        news("%s: out of memory: lines were lost", source->stream.config.name);
-    }
-}
-
-bool source_put_message(struct source *source, const char *bytes, size_t size) {
-    QRES_ASSERT(size != 0);
-    if (stream_is_full(&source->stream)) {
-        return false;
-    }
-    source_put_text(source, bytes, size);
-    source_end_input(source);
-    return true;
-}
-
-void source_end_line(struct source *source) {
-    if (source->lines.read == 0) {
-        return;
-    }
-    source_end_input(source);
-    if (lines_end_row(&source->lines) != QRES_OK) {
-        news("%s: out of memory: lines were lost", source->stream.config.name);
-    }
-    if (source->part != NULL) { /* the offsets of its rows are of one file */
-        parts_join_all(source->part);
-    }
-}
-
-static void settle_lines(struct source *source, bool is_end) {
-    char now[40];
-
-    wall_clock_text(now);
-    if (lines_settle(&source->lines, is_end, now) != QRES_OK) {
-        news("%s: out of memory%s", source->stream.config.name,
-             source->is_over ? ": the last line was lost" : "");
-    }
-}
-
-/* Otherwise each column would start another file when it first appears. */
-void source_recall_columns(struct source *source) {
-    struct archive_columns last = {0};
-
-    if (stream_last_columns(&source->stream, 1, &last) &&
-        tick_know(&source->lines.tick,
-                  (struct qres_cell){last.head.data, last.head.size}) !=
-            QRES_OK) {
-        news("%s: cannot restore all recorded column names; new rows may start "
-             "another file; no rows are lost, and no action is needed",
-             source->stream.config.name);
-    }
-    source->lines.has_quoted_strings = last.quotes_strings;
-    archive_columns_free(&last);
-}
-
-static void on_names_notice(void *context, const char *message) {
-    const struct source *source = context;
-
-    news("%s: %s", source->stream.config.name, message);
-}
-
-/* Lets the parser keep the stream's column names and numeric columns. */
-static void recall_header(struct source *source) {
-    const char *part = source->part != NULL ? parts_name(source->part) : NULL;
-    struct archive_columns last = {0};
-
-    source->lines.notify = on_names_notice;
-    if (stream_last_columns(&source->stream, RECALLED_FILES, &last) &&
-        lines_know_stored(
-            &source->lines, (struct qres_cell){last.head.data, last.head.size},
-            (struct qres_cell){last.numeric.data, last.numeric.size},
-            part) != QRES_OK) {
-        news("%s: out of memory: column names may change",
-             source->stream.config.name);
-    }
-    source->lines.has_quoted_strings = last.quotes_strings;
-    archive_columns_free(&last);
-}
-
 /* ---- backpressure ------------------------------------------------------- */
 
 static bool is_reading(const struct source *source) {
@@ -163,7 +39,7 @@ static bool is_reading(const struct source *source) {
 
 void source_throttle(struct source *source) {
     if (is_reading(source) && source->type->pause != NULL) {
-        source->type->pause(source, stream_is_full(&source->stream));
+        source->type->pause(source, source_is_full(source));
     }
 }
 
@@ -196,9 +72,7 @@ int source_init(struct source *source, const struct stream_setting *setting,
     source->stream.config = *config;
     source->stream.config.on_flushed = on_flushed;
     source->stream.config.context = source;
-    source->lines.put = on_parsed;
-    source->lines.context = source;
-    source->lines.by_name = setting->by_name;
+    text_input_init(source, setting->by_name, setting->part != NULL);
     source->options.key = setting->key;
     source->options.time = setting->time;
     source->state = state_size == 0 ? NULL : calloc(1, state_size);
@@ -210,12 +84,7 @@ int source_init(struct source *source, const struct stream_setting *setting,
 int source_open(struct source *source) {
     int result;
 
-    (void)stream_last_day(&source->stream, &source->lines.clock.recorded_s);
-    if (source->lines.by_name) {
-        source_recall_columns(source);
-    } else {
-        recall_header(source);
-    }
+    text_input_open(source);
     source->is_open = true;
     source_time_update(source);
     result = source->type->open == NULL ? 0 : source->type->open(source);
@@ -257,7 +126,7 @@ void source_tick(struct source *source) {
     if (is_reading(source) && source->type->poll != NULL) {
         source->type->poll(source);
     }
-    settle_lines(source, false);
+    text_input_settle(source, false);
     if (!stream->is_history) {
         end_replay(source);
     }
@@ -293,7 +162,7 @@ void source_close(struct source *source) {
     }
     source->is_over = true;
     /* A file that grows may end its last line later: the next run reads it. */
-    settle_lines(source, !source->is_replayable);
+    text_input_settle(source, !source->is_replayable);
     source_time_update(source);
     stream_end(&source->stream);
 }

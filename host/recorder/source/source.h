@@ -80,6 +80,8 @@ bool source_put_message(struct source *source, const char *bytes, size_t size);
 void source_end_line(struct source *source);
 /* Makes the parser start with the columns of the stream's latest file. */
 void source_recall_columns(struct source *source);
+/* Whether it must pause or drop input, also for the measurements it feeds. */
+bool source_is_full(const struct source *source);
 /* Pauses the source if its stream is full, and resumes it otherwise. */
 void source_throttle(struct source *source);
 /* Calls `read_backlog` of its type; false if there was nothing to read. */

@@ -62,7 +62,7 @@ static int open_stdin(struct source *source) {
 
 static void read_file(struct source *source) {
     source->stream.has_backlog = false;
-    while (!stream_is_full(&source->stream)) {
+    while (!source_is_full(source)) {
         ssize_t size = read(STDIN_FILENO, source_buffer, SOURCE_READ_SIZE);
 
         if (size > 0) {
@@ -87,7 +87,7 @@ static void poll_stdin(struct source *source) {
 }
 
 static bool read_backlog(struct source *source) {
-    if (!source->stream.has_backlog || stream_is_full(&source->stream)) {
+    if (!source->stream.has_backlog || source_is_full(source)) {
         return false;
     }
     read_file(source);

@@ -1,0 +1,201 @@
+/*
+ * column_order.c: arranges the columns of a delimited table for storage.
+ *
+ * Module: protocol/lines. The timestamp moves to the front, a second column
+ * named time is renamed, and columns that the stream's last file has in another
+ * order take that order. Positions count in the row as it is read, which begins
+ * with the time of arrival unless its first cell is a timestamp.
+ */
+#include <stdlib.h>
+#include <string.h>
+
+#include "cell_form.h"
+#include "csv_output.h"
+#include "line_parsers.h"
+
+/* Sets order->cells to the cells of a row. */
+static int split(struct column_order *order, struct qres_cell row) {
+    struct qres_cell cell;
+    int result = QRES_OK;
+
+    order->cells.size = 0;
+    while (result == QRES_OK && qres_row_next_cell(&row, ',', &cell)) {
+        result = qres_buffer_put(&order->cells, &cell, sizeof cell);
+    }
+    return result;
+}
+
+static const struct qres_cell *cells_of(const struct column_order *order) {
+    return (const void *)order->cells.data;
+}
+
+static size_t count_cells(const struct column_order *order) {
+    return order->cells.size / sizeof(struct qres_cell);
+}
+
+/* The position of the timestamp; 0 also if there is none. */
+static size_t find_time(struct lines *lines) {
+    const struct qres_cell *names = cells_of(&lines->order);
+    struct qres_cell row = lines_view(&lines->sample);
+    struct qres_cell cell;
+    size_t found = 0;
+    unsigned best = 0;
+
+    for (size_t i = !lines->leads_with_time;
+         i < count_cells(&lines->order) &&
+         qres_row_next_cell(&row, lines->separator, &cell);
+         i++) {
+        unsigned rank = lines_rank_time(lines, names[i], i == 0);
+
+        /* A leading timestamp has always been the row's; only `time` wins. */
+        if (rank > best && (i == 0 || best == 0) &&
+            (i == 0 || lines_detect_time(lines, names[i], lines_trim(cell)))) {
+            best = rank;
+            found = i;
+        }
+    }
+    return found;
+}
+
+static int add_column(struct column_order *order, size_t position,
+                      struct qres_cell name) {
+    if (csv_output_plain(&order->head, order->positions.size != 0 ? "," : "") !=
+            QRES_OK ||
+        qres_buffer_put(&order->head, name.text, name.size) != QRES_OK) {
+        return QRES_E_MEMORY;
+    }
+    return qres_buffer_put(&order->positions, &position, sizeof position);
+}
+
+static struct qres_cell stored_name(const struct lines *lines, size_t position,
+                                    size_t time) {
+    const struct qres_cell *names = cells_of(&lines->order);
+
+    return position != time && !lines->is_part &&
+                   lines_is_time_column(names[position]) &&
+                   lines_is_time_column(names[time])
+               ? lines_cell(SECOND_TIME_NAME)
+               : names[position];
+}
+
+static int arrange_by_input(struct lines *lines, size_t time) {
+    struct column_order *order = &lines->order;
+    int result = add_column(order, time, lines_trim(cells_of(order)[time]));
+
+    for (size_t i = !lines->leads_with_time;
+         i < count_cells(order) && result == QRES_OK; i++) {
+        if (i != time) {
+            result = add_column(order, i, stored_name(lines, i, time));
+        }
+    }
+    return result;
+}
+
+/* Numbers the names like the positions; false if one occurs twice. */
+static bool index_names(const struct lines *lines, size_t time,
+                        struct name_table *names) {
+    for (size_t i = 0; i < count_cells(&lines->order); i++) {
+        struct qres_cell name = i == 0 && !lines->leads_with_time
+                                    ? lines_cell("\n")
+                                    : stored_name(lines, i, time);
+
+        if (name_table_add(names, name) != i) {
+            return false;
+        }
+    }
+    return true;
+}
+
+/*
+ * Takes the order of the stored header, and fails unless that has every column.
+ * It may also have the timestamp as an ordinary column, as in release 0.3.
+ */
+static bool arrange_as_stored(struct lines *lines, size_t time) {
+    struct column_order *order = &lines->order;
+    struct qres_cell stored = lines_view(&lines->stored);
+    struct name_table names = {0};
+    struct name_table seen = {0};
+    struct qres_cell name;
+    size_t missing =
+        count_cells(order) - 1 - (time != 0 && !lines->leads_with_time);
+    bool fits =
+        qres_row_next_cell(&stored, ',', &name) &&
+        (lines->is_part || qres_cell_same(name, cells_of(order)[time]) ||
+         (time != 0 && lines_is_time_column(name))) &&
+        index_names(lines, time, &names) &&
+        add_column(order, time, name) == QRES_OK;
+
+    while (fits && qres_row_next_cell(&stored, ',', &name)) {
+        uint32_t position = name_table_find(&names, name);
+        uint32_t count = seen.count;
+
+        fits =
+            position != NAME_NONE && name_table_add(&seen, name) == count &&
+            (position != time ||
+             (time != 0 && (lines->is_part || !lines_is_time_column(name)))) &&
+            add_column(order, position, name) == QRES_OK;
+        missing -= position != time;
+    }
+    name_table_free(&names);
+    name_table_free(&seen);
+    return fits && missing == 0;
+}
+
+static void reset(struct column_order *order) {
+    order->head.size = 0;
+    order->positions.size = 0;
+}
+
+int column_order_plan(struct lines *lines) {
+    struct column_order *order = &lines->order;
+    int result = split(order, lines_view(&lines->head));
+    size_t time = result == QRES_OK ? find_time(lines) : 0;
+
+    order->has_time = lines->leads_with_time || time != 0;
+    memcpy(order->time_format, lines->time_format, sizeof order->time_format);
+    reset(order);
+    if (result == QRES_OK &&
+        (lines->stored.size == 0 || !arrange_as_stored(lines, time))) {
+        reset(order);
+        result = arrange_by_input(lines, time);
+    }
+    order->is_unchanged = time == 0 && qres_cell_same(lines_view(&order->head),
+                                                      lines_view(&lines->head));
+    return result;
+}
+
+int column_order_apply(struct column_order *order, struct qres_cell *row,
+                       const char *time) {
+    const size_t *positions = (const void *)order->positions.data;
+    size_t count = order->positions.size / sizeof *positions;
+    int result;
+
+    if (order->is_unchanged) {
+        return QRES_OK;
+    }
+    result = split(order, *row);
+    order->row.size = 0;
+    for (size_t i = 0; i < count && result == QRES_OK; i++) {
+        struct qres_cell cell = positions[i] < count_cells(order)
+                                    ? cells_of(order)[positions[i]]
+                                    : lines_cell("");
+
+        if (i == 0) {
+            cell = lines_trim(cell);
+            cell = cell.size != 0 ? cell : lines_cell(time);
+        }
+        result = csv_output_plain(&order->row, i != 0 ? "," : "");
+        if (result == QRES_OK) {
+            result = qres_buffer_put(&order->row, cell.text, cell.size);
+        }
+    }
+    *row = lines_view(&order->row);
+    return result;
+}
+
+void column_order_free(struct column_order *order) {
+    qres_buffer_free(&order->head);
+    qres_buffer_free(&order->positions);
+    qres_buffer_free(&order->cells);
+    qres_buffer_free(&order->row);
+}

@@ -1,0 +1,303 @@
+/*
+ * series_lines.c: recognises the lines that become series rows.
+ *
+ * Module: protocol/lines. These are line protocol, StatsD, `TOPIC {json}` and,
+ * with a `key` setting, every other row.
+ */
+#include <string.h>
+
+#include "json_token.h"
+#include "line_parsers.h"
+#include "statsd.h"
+
+static int64_t arrival_ns(const struct lines *lines, const char *time) {
+    struct qres_moment moment;
+
+    return qres_moment_read_iso(lines_cell(time), &moment)
+               ? qres_moment_utc(&moment)
+               : lines->clock.now_s * SERIES_SECOND_NS;
+}
+
+/* One line on its way to lines.put_series. */
+struct delivery {
+    struct lines *lines;
+    struct qres_cell measurement;
+    bool is_refused; /* by the receiver, which has counted that itself */
+    struct fault fault;
+};
+
+static int deliver(void *context, const struct series_row *row,
+                   struct fault *fault) {
+    struct delivery *delivery = context;
+    struct lines *lines = delivery->lines;
+    int result =
+        lines->put_series(lines->context, delivery->measurement, row, fault);
+
+    delivery->is_refused = result != QRES_OK;
+    return result;
+}
+
+/* Keeps the line as text unless it was delivered. */
+static int finish(const struct delivery *delivery, int result,
+                  struct qres_cell line, const char *time) {
+    struct lines *lines = delivery->lines;
+
+    if (result == QRES_OK || result == QRES_E_MEMORY) {
+        return result;
+    }
+    if (!delivery->is_refused && lines->reject != NULL) {
+        lines->reject(lines->context, delivery->fault.reason);
+    }
+    return lines_keep_text(lines, line, time);
+}
+
+static struct message_parser *prepare_parser(struct lines *lines) {
+    if (lines->options != NULL) {
+        lines->messages.options = *lines->options;
+    }
+    return &lines->messages;
+}
+
+/* ---- rows that the other parsers have split ------------------------------ */
+
+static struct series_value read_cell(struct qres_cell cell,
+                                     struct qres_buffer *scratch) {
+    size_t size = 0;
+
+    if (!qres_row_is_quoted(cell)) {
+        return device_message_value(cell);
+    }
+    for (size_t i = 1; i + 1 < cell.size; i++) {
+        scratch->data[size++] = cell.text[i];
+        i += cell.text[i] == '"';
+    }
+    return (struct series_value){.type = SERIES_STRING,
+                                 .text = {scratch->data, size}};
+}
+
+/* The fields have the names that the columns of a table would have. */
+static int build_untagged(struct lines *lines, const struct named_row *named,
+                          struct series_row *row, struct fault *fault) {
+    struct series_builder *builder = &lines->messages.builder;
+    struct qres_cell names = named->names;
+    struct qres_cell values = named->values;
+    struct qres_cell name;
+    struct qres_cell cell;
+
+    lines->row.size = 0;
+    lines->head.size = 0;
+    if (qres_buffer_put(&lines->head, NULL, names.size + 1) != QRES_OK ||
+        qres_buffer_put(&lines->row, NULL, values.size + 1) != QRES_OK) {
+        return QRES_E_MEMORY;
+    }
+    series_builder_reset(builder);
+    for (size_t i = 0; qres_row_next_cell(&names, ',', &name) &&
+                       qres_row_next_cell(&values, ',', &cell);
+         i++) {
+        if (named_row_column(named, i, &name)) {
+            series_builder_field(builder,
+                                 qres_row_is_quoted(name)
+                                     ? read_cell(name, &lines->head).text
+                                     : name,
+                                 read_cell(cell, &lines->row));
+        }
+    }
+    return series_builder_finish(builder, row, fault);
+}
+
+int series_lines_put_row(struct lines *lines, const struct named_row *named) {
+    struct delivery delivery = {.lines = lines};
+    struct device_message message = {.now_ns =
+                                         arrival_ns(lines, named->arrival),
+                                     .has_quoted_numbers = !lines->is_json};
+    const struct qres_cell cells[2] = {named->names, named->values};
+    bool has_time =
+        lines->has_time && lines_read_time(lines, named->time, &message.now_ns);
+    struct series_row row = {.time_ns = message.now_ns,
+                             .has_own_time = has_time};
+    int result = lines_has_key(lines)
+                     ? device_message_from_csv(prepare_parser(lines), &message,
+                                               cells, &row, &delivery.fault)
+                     : build_untagged(lines, named, &row, &delivery.fault);
+
+    if (result == QRES_OK) {
+        result = deliver(&delivery, &row, &delivery.fault);
+    }
+    return finish(&delivery, result, named->text, named->arrival);
+}
+
+/* ---- JSON ---------------------------------------------------------------- */
+
+static bool begins_json(struct qres_cell text, bool allows_array) {
+    struct json_scanner scanner = {.input = text};
+    enum json_token_kind kind = json_token_next(&scanner).kind;
+
+    if (kind == JSON_TOKEN_ARRAY) {
+        kind = json_token_next(&scanner).kind;
+        return kind == JSON_TOKEN_OBJECT ||
+               (allows_array && text.text[text.size - 1] == ']');
+    }
+    if (kind != JSON_TOKEN_OBJECT) {
+        return false;
+    }
+    kind = json_token_next(&scanner).kind;
+    return kind == JSON_TOKEN_STRING || kind == JSON_TOKEN_END;
+}
+
+/* One word, or several with a slash; neither a row's first cells nor prose. */
+static bool is_topic(struct qres_cell topic) {
+    const uint8_t *slash = memchr(topic.text, '/', topic.size);
+    const uint8_t *space = memchr(topic.text, ' ', topic.size);
+
+    for (size_t i = 0; i < topic.size; i++) {
+        if (topic.text[i] < ' ' || strchr(",;\"|", topic.text[i]) != NULL) {
+            return false;
+        }
+    }
+    return topic.size == 0 ||
+           (topic.text[0] != '#' && (space == NULL || slash != NULL));
+}
+
+bool series_lines_split_topic(struct qres_cell line, struct topic_line *parts) {
+    char format[QRES_MOMENT_FORMAT_SIZE];
+    struct qres_cell rest = line;
+    size_t at = 1;
+
+    while (at < line.size && ((line.text[at] != '{' && line.text[at] != '[') ||
+                              line.text[at - 1] != ' ')) {
+        at++;
+    }
+    if (at >= line.size || line.text[0] == '{' || line.text[0] == '[') {
+        return false;
+    }
+    parts->payload = (struct qres_cell){line.text + at, line.size - at};
+    parts->topic = rest = lines_trim((struct qres_cell){line.text, at});
+    if (rest.size == 0) {
+        return false;
+    }
+    (void)qres_row_next_cell(&rest, QRES_BLANKS, &parts->time);
+    if (row_time_parse(parts->time, format)) {
+        parts->topic = rest.text != NULL ? rest : lines_cell("");
+    } else {
+        parts->time.size = 0;
+    }
+    return is_topic(parts->topic) &&
+           begins_json(parts->payload,
+                       memchr(parts->topic.text, '/', parts->topic.size) !=
+                               NULL &&
+                           qres_line_numbers(
+                               (struct qres_cell){parts->payload.text + 1,
+                                                  parts->payload.size - 1},
+                               ',') != 0);
+}
+
+/* A builder writes a key only for a complete row. */
+static int build_topic_key(struct series_builder *builder,
+                           struct qres_cell topic, struct qres_cell *key,
+                           struct fault *fault) {
+    struct series_row row = {0};
+    int result;
+
+    series_builder_reset(builder);
+    series_builder_tag(builder, lines_cell("topic"), topic);
+    series_builder_field(builder, lines_cell("value"),
+                         (struct series_value){.type = SERIES_NULL});
+    result = series_builder_finish(builder, &row, fault);
+    *key = row.key;
+    return result;
+}
+
+static int take_message(struct delivery *delivery,
+                        const struct topic_line *parts, const char *time) {
+    struct lines *lines = delivery->lines;
+    struct device_message message = {.payload = parts->payload,
+                                     .now_ns = arrival_ns(lines, time)};
+    int result = QRES_OK;
+
+    if (parts->time.size != 0) {
+        (void)lines_read_time(lines, parts->time, &message.now_ns);
+    }
+    if (parts->topic.size != 0) {
+        result = build_topic_key(&lines->protocol.builder, parts->topic,
+                                 &message.key, &delivery->fault);
+    }
+    return result != QRES_OK
+               ? result
+               : device_message_parse(prepare_parser(lines), &message, deliver,
+                                      delivery, &delivery->fault);
+}
+
+/* ---- one line ------------------------------------------------------------ */
+
+enum series_format { FORMAT_NONE, FORMAT_INFLUX, FORMAT_STATSD, FORMAT_JSON };
+
+static enum series_format detect_format(const struct lines *lines,
+                                        struct qres_cell line,
+                                        struct topic_line *parts) {
+    if (begins_json(line, false)) {
+        *parts = (struct topic_line){.payload = line};
+        return lines_has_key(lines) || line.text[0] == '[' ? FORMAT_JSON
+                                                           : FORMAT_NONE;
+    }
+    if (!lines->sends_line_protocol && delimited_claims(lines, line)) {
+        return FORMAT_NONE;
+    }
+    if (line_protocol_detect(line)) {
+        return FORMAT_INFLUX;
+    }
+    if (statsd_detect(line)) {
+        return FORMAT_STATSD;
+    }
+    if (series_lines_split_topic(line, parts)) {
+        return FORMAT_JSON;
+    }
+    return lines->sends_line_protocol && line.text[0] != '#' ? FORMAT_INFLUX
+                                                             : FORMAT_NONE;
+}
+
+static int take_line_protocol(struct delivery *delivery, struct qres_cell line,
+                              const char *time) {
+    struct lines *lines = delivery->lines;
+    struct series_row row;
+    int result;
+
+    lines->sends_line_protocol = true;
+    lines->protocol.now_ns = arrival_ns(lines, time);
+    result = line_protocol_parse(&lines->protocol, line, &delivery->measurement,
+                                 &row, &delivery->fault);
+    return result == QRES_OK ? deliver(delivery, &row, &delivery->fault)
+                             : result;
+}
+
+int series_lines_take(struct lines *lines, struct qres_cell line,
+                      const char *time, bool *is_taken) {
+    struct delivery delivery = {.lines = lines};
+    struct topic_line parts;
+    enum series_format format = lines->put_series == NULL
+                                    ? FORMAT_NONE
+                                    : detect_format(lines, line, &parts);
+    int result;
+
+    *is_taken = format != FORMAT_NONE;
+    if (!*is_taken) {
+        return QRES_OK;
+    }
+    /* A replay starts at the first waiting line, and would repeat this one. */
+    result = lines->come_again ? lines_end_row(lines) : QRES_OK;
+    if (result == QRES_OK) {
+        result = header_lines_finish(lines, time);
+    }
+    if (result != QRES_OK) {
+        return result;
+    }
+    if (format == FORMAT_INFLUX) {
+        result = take_line_protocol(&delivery, line, time);
+    } else if (format == FORMAT_STATSD) {
+        result = statsd_parse(&lines->protocol.builder, line,
+                              arrival_ns(lines, time), deliver, &delivery,
+                              &delivery.fault);
+    } else {
+        result = take_message(&delivery, &parts, time);
+    }
+    return finish(&delivery, result, line, time);
+}

@@ -1,0 +1,217 @@
+/*
+ * text_input.c: passes a source's text to the line parser, and stores its rows.
+ *
+ * Module: recorder/source.
+ */
+#include "text_input.h"
+
+#include <string.h>
+
+#include "measurement_input.h"
+#include "parts.h"
+#include "source_set.h"
+#include "wall_clock.h"
+
+#define RECALLED_FILES 8 /* in which a column may have been numeric */
+#define DAY_S          86400
+
+static void note_columns(struct source *source) {
+    if (source->lines.columns != 0) {
+        source->stream.stats.columns = source->lines.columns;
+    }
+}
+
+static int on_parsed(void *context, bool is_text, struct qres_cell header,
+                     struct qres_cell cells) {
+    struct source *source = context;
+    enum stream_content content = is_text ? STREAM_TEXT : STREAM_ROWS;
+    struct stream_row row = {header, cells, wall_clock_s(), false,
+                             !is_text && lines_quotes_strings(&source->lines)};
+
+    note_columns(source);
+    if (source->part != NULL && is_text) {
+        parts_count_text(source->part);
+    }
+    if (source->skip[content] != 0) {
+        source->skip[content]--;
+        return QRES_OK;
+    }
+    if (source->part != NULL && !is_text) {
+        return parts_put(source->part, header, cells);
+    }
+    row.has_own_time =
+        !is_text && lines_time(&source->lines, cells, &row.time_s);
+    return stream_put_row(&source->stream, content, &row);
+}
+
+static int on_series(void *context, struct qres_cell measurement,
+                     const struct series_row *row, struct fault *fault) {
+    struct source *source = context;
+    int result;
+
+    if (source->stream.stats.columns == 0) {
+        source->stream.stats.columns = row->field_count;
+    }
+    if (source->skip[STREAM_ROWS] != 0) {
+        source->skip[STREAM_ROWS]--;
+        return QRES_OK;
+    }
+    if (measurement.size != 0) {
+        return measurement_input_put(source, measurement, row, fault);
+    }
+    result = stream_put_series(&source->stream, row, fault);
+    if (result != QRES_OK) {
+        stream_reject(&source->stream, fault->reason);
+    }
+    return result;
+}
+
+static void on_malformed(void *context, const char *reason) {
+    struct source *source = context;
+
+    stream_reject(&source->stream, reason);
+}
+
+bool source_is_full(const struct source *source) {
+    return stream_is_full(&source->stream) ||
+           (measurement_input_row_count(source) != 0 &&
+            source_set_is_full(source->set));
+}
+
+void source_put_text(struct source *source, const char *bytes, size_t size) {
+    char now[40];
+
+    if (source->is_over) {
+        return;
+    }
+    wall_clock_text(now);
+    source->lines.clock.now_s = wall_clock_s();
+    stream_note_input(&source->stream);
+    if (lines_take(&source->lines, bytes, size, now) != QRES_OK) {
+        news("%s: out of memory: lines were lost", source->stream.config.name);
+    }
+    note_columns(source);
+}
+
+void source_end_input(struct source *source) {
+    char now[40];
+
+    wall_clock_text(now);
+    if (!source->is_over && lines_end_input(&source->lines, now) != QRES_OK) {
+        news("%s: out of memory: lines were lost", source->stream.config.name);
+    }
+}
+
+bool source_put_message(struct source *source, const char *bytes, size_t size) {
+    QRES_ASSERT(size != 0);
+    if (source_is_full(source)) {
+        return false;
+    }
+    if (source->type->post != NULL) { /* each request has its own format */
+        source->lines.sends_line_protocol = false;
+    }
+    source_put_text(source, bytes, size);
+    source_end_input(source);
+    return true;
+}
+
+void source_end_line(struct source *source) {
+    char now[40];
+
+    wall_clock_text(now);
+    if (!source->is_over && lines_end_file(&source->lines, now) != QRES_OK) {
+        news("%s: out of memory: lines were lost", source->stream.config.name);
+    }
+    /* The offsets of its rows are of one file. */
+    if (source->part != NULL && source->lines.read != 0) {
+        parts_join_all(source->part);
+    }
+}
+
+void text_input_settle(struct source *source, bool is_end) {
+    char now[40];
+
+    wall_clock_text(now);
+    if (lines_settle(&source->lines, is_end, now) != QRES_OK) {
+        news("%s: out of memory%s", source->stream.config.name,
+             source->is_over ? ": the last line was lost" : "");
+    }
+}
+
+/* Otherwise each column would start another file when it first appears. */
+void source_recall_columns(struct source *source) {
+    struct archive_columns last = {0};
+
+    if (stream_last_columns(&source->stream, 1, &last) &&
+        tick_know(&source->lines.tick,
+                  (struct qres_cell){last.head.data, last.head.size}) !=
+            QRES_OK) {
+        news("%s: cannot restore all recorded column names; new rows may start "
+             "another file; no rows are lost, and no action is needed",
+             source->stream.config.name);
+    }
+    source->lines.has_quoted_strings = last.quotes_strings;
+    archive_columns_free(&last);
+}
+
+static void on_names_notice(void *context, const char *message) {
+    const struct source *source = context;
+
+    news("%s: %s", source->stream.config.name, message);
+}
+
+/* Lets the parser keep the stream's column names and numeric columns. */
+static void recall_header(struct source *source) {
+    const char *part = source->part != NULL ? parts_name(source->part) : NULL;
+    struct archive_columns last = {0};
+
+    source->lines.notify = on_names_notice;
+    if (stream_last_columns(&source->stream, RECALLED_FILES, &last) &&
+        lines_know_stored(
+            &source->lines, (struct qres_cell){last.head.data, last.head.size},
+            (struct qres_cell){last.numeric.data, last.numeric.size},
+            part) != QRES_OK) {
+        news("%s: out of memory: column names may change",
+             source->stream.config.name);
+    }
+    source->lines.has_quoted_strings = last.quotes_strings;
+    archive_columns_free(&last);
+}
+
+/* A restart does not allow a day further files. */
+static void count_column_sets(struct source *source) {
+    const struct stream_config *config = &source->stream.config;
+    int64_t now_s = wall_clock_s();
+    struct fault ignored = {0};
+    struct archive_list files;
+    char day[ARCHIVE_DAY_SIZE];
+
+    archive_day_of(now_s, day);
+    source->lines.column_sets_day = now_s / DAY_S;
+    if (archive_list(&files, config->state, config->name, day, day, &ignored) ==
+        QRES_OK) {
+        source->lines.column_sets = (unsigned)files.count;
+        archive_list_free(&files);
+    }
+}
+
+void text_input_init(struct source *source, bool by_name, bool is_part) {
+    source->lines.put = on_parsed;
+    source->lines.context = source;
+    source->lines.put_series = is_part ? NULL : on_series;
+    source->lines.reject = on_malformed;
+    source->lines.options = &source->options;
+    source->lines.by_name = by_name;
+    source->lines.is_part = is_part;
+}
+
+void text_input_open(struct source *source) {
+    source->lines.clock.now_s = wall_clock_s();
+    (void)stream_last_day(&source->stream, &source->lines.clock.recorded_s);
+    count_column_sets(source);
+    if (source->lines.by_name) {
+        source_recall_columns(source);
+    } else {
+        recall_header(source);
+    }
+}
