@@ -46,6 +46,7 @@ nav:
           - guides/line-protocol.md
           - guides/connect-other-systems.md
           - guides/monitor-the-recorder.md
+          - guides/monitor-devices.md
       - Faults and anomalies:
           - guides/faulty-sensors.md
           - guides/predictors-and-genes.md

@@ -70,7 +70,7 @@ static const struct cli_option qresd_option_table[] = {
      SETTING},
     {"speaks", "STREAM", NULL,
      "train the swarm node on the first numeric column of STREAM, or on "
-     "STREAM:COLUMN (default: the first stream)",
+     "STREAM:COLUMN or STREAM:FIELD{TAG=VALUE} (default: the first stream)",
      SETTING},
     {"http", "PORT", NULL,
      "serve the HTTP API and dashboard; PORT listens on 127.0.0.1, and "

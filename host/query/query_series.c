@@ -198,9 +198,11 @@ int query_series_read(struct archive_query *query,
     int result;
 
     if (query->summarised[0] != '\0') {
-        return series_hours_read(
-            query->request.state, query->summarised, query->range.from.time_ns,
-            query->range.to.time_ns, put, context, query->fault);
+        struct series_filter filter = make_filter(query, part);
+
+        filter.tag_count = 0; /* the summaries have no tags */
+        return series_hours_read(query->request.state, query->summarised,
+                                 &filter, put, context, query->fault);
     }
     result = open_scan(query, part);
     while (result == QRES_OK &&

@@ -26,12 +26,47 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "{{ $labels.instance }}: stream {{ $labels.stream }} has received no data for an hour"
+      - alert: QresNoInput
+        expr: qres_stream_writes unless qres_stream_last_timestamp_seconds
+        for: 1h
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }}: stream {{ $labels.stream }} has received no data since the recorder started"
+      - alert: QresOnlyText
+        expr: |
+          (qres_stream_text_lines_safe_total > 0
+            and qres_stream_rows_read_total + qres_stream_rows_routed_total == 0)
+          or (increase(qres_stream_text_lines_safe_total[1h]) > 0
+            and increase(qres_stream_rows_read_total[1h]) + increase(qres_stream_rows_routed_total[1h]) == 0)
+        for: 15m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }}: stream {{ $labels.stream }} receives text, but no rows"
+          description: "Read the lines with `qres query {{ $labels.stream }}.text`."
+      - alert: QresRowsRejected
+        expr: increase(qres_stream_rows_rejected_total[10m]) > 0 or increase(qres_influx_rejected_total[10m]) > 0
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }}: rows for stream {{ or $labels.stream \"(none)\" }} were rejected"
+          description: "They are malformed or exceed a limit. The recorder's log gives the reason."
+      - alert: QresNearLimit
+        expr: qres_series > 0.9 * qres_series_limit or qres_measurement_streams > 0.9 * qres_measurement_streams_limit
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }}: over 90 % of max-series or max-streams is in use"
+      - alert: QresDevicesSilent
+        expr: qres_stream_devices_silent > 0
+        for: 15m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }}: {{ $value }} devices of stream {{ $labels.stream }} have stopped reporting"
       - alert: QresStorm
         expr: count by (instance, stream) (qres_regime == 2) > 0
         for: 5m
         labels: {severity: warning}
         annotations:
-          summary: "{{ $labels.instance }}: anomaly in {{ $value }} columns of stream {{ $labels.stream }}"
+          summary: "{{ $labels.instance }}: anomaly in {{ $value }} columns or series of stream {{ $labels.stream }}"
       - alert: QresAlone
         expr: qres_peers == 0
         for: 15m

@@ -34,3 +34,48 @@ tests:
         eval_time: 70m
         exp_samples:
           - {labels: '{alertname="QresSilent"}', value: 1}
+  - interval: 1m
+    input_series:
+      - {series: 'qres_stream_writes{instance="hut", stream="idle"}', values: '1x99'}
+      - {series: 'qres_stream_text_lines_safe_total{instance="hut", stream="idle"}', values: '0x99'}
+      - {series: 'qres_stream_rows_read_total{instance="hut", stream="idle"}', values: '0x99'}
+      - {series: 'qres_stream_rows_routed_total{instance="hut", stream="idle"}', values: '0x99'}
+      - {series: 'qres_stream_writes{instance="hut", stream="banner"}', values: '1x99'}
+      - {series: 'qres_stream_last_timestamp_seconds{instance="hut", stream="banner"}', values: '0+60x99'}
+      - {series: 'qres_stream_text_lines_safe_total{instance="hut", stream="banner"}', values: '3x99'}
+      - {series: 'qres_stream_rows_read_total{instance="hut", stream="banner"}', values: '0+5x99'}
+      - {series: 'qres_stream_rows_routed_total{instance="hut", stream="banner"}', values: '0x99'}
+      - {series: 'qres_stream_writes{instance="hut", stream="noise"}', values: '1x99'}
+      - {series: 'qres_stream_last_timestamp_seconds{instance="hut", stream="noise"}', values: '0+60x99'}
+      - {series: 'qres_stream_text_lines_safe_total{instance="hut", stream="noise"}', values: '3x99'}
+      - {series: 'qres_stream_rows_read_total{instance="hut", stream="noise"}', values: '0x99'}
+      - {series: 'qres_stream_rows_routed_total{instance="hut", stream="noise"}', values: '0x99'}
+      - {series: 'qres_stream_writes{instance="hut", stream="broken"}', values: '1x99'}
+      - {series: 'qres_stream_last_timestamp_seconds{instance="hut", stream="broken"}', values: '0+60x99'}
+      - {series: 'qres_stream_text_lines_safe_total{instance="hut", stream="broken"}', values: '0+1x99'}
+      - {series: 'qres_stream_rows_read_total{instance="hut", stream="broken"}', values: '50x99'}
+      - {series: 'qres_stream_rows_routed_total{instance="hut", stream="broken"}', values: '0x99'}
+      - {series: 'qres_stream_writes{instance="hut", stream="gateway"}', values: '1x99'}
+      - {series: 'qres_stream_last_timestamp_seconds{instance="hut", stream="gateway"}', values: '0+60x99'}
+      - {series: 'qres_stream_text_lines_safe_total{instance="hut", stream="gateway"}', values: '0+1x99'}
+      - {series: 'qres_stream_rows_read_total{instance="hut", stream="gateway"}', values: '0x99'}
+      - {series: 'qres_stream_rows_routed_total{instance="hut", stream="gateway"}', values: '0+9x99'}
+      - {series: 'qres_stream_rows_rejected_total{instance="hut", stream="gateway"}', values: '0+1x99'}
+      - {series: 'qres_stream_rows_rejected_total{instance="hut", stream="banner"}', values: '2x99'}
+      - {series: 'qres_influx_rejected_total{instance="hut"}', values: '0+1x99'}
+      - {series: 'qres_stream_devices_silent{instance="hut", stream="plugs"}', values: '0x9 2x89'}
+      - {series: 'qres_series{instance="hut"}', values: '0+10x99'}
+      - {series: 'qres_series_limit{instance="hut"}', values: '600x99'}
+    promql_expr_test:
+      - expr: 'count(ALERTS{alertstate="firing", alertname!="QresRowsRejected"})'
+        eval_time: 10m
+      - expr: 'count(ALERTS{alertstate="firing"}) by (alertname, stream)'
+        eval_time: 70m
+        exp_samples:
+          - {labels: '{alertname="QresNoInput", stream="idle"}', value: 1}
+          - {labels: '{alertname="QresOnlyText", stream="noise"}', value: 1}
+          - {labels: '{alertname="QresOnlyText", stream="broken"}', value: 1}
+          - {labels: '{alertname="QresRowsRejected", stream="gateway"}', value: 1}
+          - {labels: '{alertname="QresRowsRejected"}', value: 1}
+          - {labels: '{alertname="QresDevicesSilent", stream="plugs"}', value: 1}
+          - {labels: '{alertname="QresNearLimit"}', value: 1}

@@ -10,6 +10,7 @@ endif()
 # Those that read what only host knows; the others need core alone.
 set(of_host census csv estimate events http lines link masking model_request
             npy proof response restore rewrite settings shape table typed)
+list(APPEND of_host hours)
 list(APPEND of_host series)
 list(APPEND of_host line_protocol)
 list(APPEND of_host device_message time_zone)

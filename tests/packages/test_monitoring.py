@@ -78,7 +78,7 @@ def main() -> None:
     known = measured()
     board = "\n".join(expressions(json.loads(
         (MONITORING / "dashboard.json").read_text())))
-    alerts = "\n".join(re.findall(r"expr: (.*)", (MONITORING / "alerts.yml").read_text()))
+    alerts = (MONITORING / "alerts.yml").read_text()
     failed = False
     print("1..2")
     for number, (name, text) in enumerate((("dashboard", board), ("alerts", alerts)), 1):

@@ -190,7 +190,9 @@ SECTIONS = {
         "speaks": Key(
             "`STREAM` or `STREAM:COLUMN`",
             "Input of the node. Without a "
-            "column, a swarm node trains on the first numeric one.",
+            "column, a swarm node trains on the first numeric one. A series is "
+            "`FIELD{KEY}`, with its tags sorted by name, as in "
+            "`climate:temp{device=a}`; the stream can then be a measurement.",
             "the first stream",
         ),
         "first-estimate": Key(

@@ -27,14 +27,15 @@ NAMED_METRIC = re.compile(r'(name\[\] = ("\w+");.*?metric_begin\( ?out, )name')
 
 EVENTS = {
     "Stream events": {
-        "storm": "An anomaly has begun: at least a quarter of the columns are in the "
-        "storm regime. The text names them.",
-        "calm": "The anomaly has ended: no column is in the storm regime.",
-        "still": "A column has repeated its value for longer than ever before. The "
-        "text has the column and the value.",
-        "moves": "That column has changed again.",
+        "storm": "An anomaly has begun: at least a quarter of the columns, or of one "
+        "device's numeric series, are in the storm regime. The text names them.",
+        "calm": "The anomaly has ended: none of them is in the storm regime.",
+        "still": "A column or series has repeated its value for longer than ever "
+        "before. The text has its name and the value.",
+        "moves": "That column or series has changed again.",
         "silent": "No input has arrived for over a minute, and for over ten times the "
-        "longest earlier pause.",
+        "longest earlier pause. This applies to a stream, and to a device while others "
+        "in its stream report.",
         "back": "Input has resumed after `silent`.",
         "unwritten": "Writing has failed. Rows are buffered in memory, and the "
         "recorder retries every second. The text has the cause.",
@@ -47,8 +48,8 @@ EVENTS = {
         "sensors.",
         "frozen": "A sensor is stuck while similar sensors change.",
         "missing": "A sensor is offline: it has had no readings for six hours while "
-        "others report. If all columns of a stream or node are offline, "
-        "that is one event.",
+        "others report. If all columns of a stream or node, or all series of a "
+        "device, are offline, that is one event.",
         "healthy": "A `suspect`, `frozen` or `missing` condition has ended.",
     },
     "Swarm events": {
@@ -70,11 +71,24 @@ EVENTS = {
 }
 
 INTRODUCTIONS = {
-    "Stream events": "These are detected as rows arrive.",
+    "Stream events": """\
+These are detected as rows arrive. The text names a series as `FIELD{KEY}` and a device
+as `{KEY}`. Booleans, strings, retries and late rows are not checked for anomalies or
+stuck values. A device that is idle for one to two days is forgotten, and raises no
+`back` event.
+
+Series and devices raise at most 10 events per minute in each stream, and 60 in all.
+The rest are counted, and reported as one event per kind and stream, at most once a
+minute and 60 per minute in all.""",
     "Sensor events": """\
 These come from the hourly comparison of the recorder's columns, or from
 [neighbour checks](../guides/neighbour-checks.md). In the latter case, `stream` is the
-name of the neighbourhood and the text names the node.""",
+name of the neighbourhood and the text names the node.
+
+Each hourly check reports at most 10 new and 10 ended faults of a stream with series,
+and 60 of each in all. The rest are counted in one event per kind and stream. The status
+lists 50 earlier faults per stream, and 500 in all. The file `STATE/watched/STREAM` has
+every current fault.""",
     "Swarm events": "In these events, `stream` is the name of the swarm.",
     "WebSocket events": "This kind is neither logged nor passed to `exec`.",
 }
@@ -90,7 +104,21 @@ up scraping and alerts, see [Monitor the recorder](../guides/monitor-the-recorde
 `GET /metrics` serves these metrics. Counters restart at zero when the recorder starts
 or reloads its configuration. A series is omitted until it has a value. Metrics with the
 label `swarm` require `join`, and those for privacy and secure aggregation require
-`privacy` and `masked` respectively. Those for submissions require a vector swarm."""
+`privacy` and `masked` respectively. Those for submissions require a vector swarm.
+
+Devices choose their own names, so `qres_regime` has these limits. They also apply to
+`/api/analytics` and `/api/brain/wisdom`.
+
+| Topic | Rule |
+|---|---|
+| Label `column` | `FIELD{KEY}`; control characters and invalid UTF-8 become `\\xNN` |
+| Number of series | At most 1,000 in all streams, anomalous and stuck ones first |
+| Label length | At most 200 bytes. A longer or repeated label is omitted |
+| Omitted series | Counted in `qres_regime_omitted_series`, but still checked |
+
+`promtool check metrics` exits with status 3, because it prefers bytes to the bits in
+the released name `qres_stream_bits_per_sample`. Prometheus accepts the metric. To check
+the others, filter the page through `grep -v bits_per_sample` first."""
 
 EVENTS_HEAD = """\
 ## Events
@@ -111,8 +139,9 @@ def mqtt_skip_reasons(root: Path) -> list[str]:
 
 
 def metric_rows(root: Path) -> Iterator[list[str]]:
+    serve = root / "host/recorder/serve"
     code = NAMED_METRIC.sub(
-        r"\1\2", read_code(root / "host/recorder/serve/web_metrics.c")
+        r"\1\2", read_code(serve / "web_streams.c") + read_code(serve / "web_metrics.c")
     )
     labels = {
         "qres_regime": ["`stream`", "`column`"],

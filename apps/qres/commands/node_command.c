@@ -13,13 +13,12 @@
 #include <unistd.h>
 
 #include "archive_paths.h"
+#include "buffer.h"
 #include "json_look.h"
 #include "node_words.h"
 #include "options.h"
 #include "state_folder.h"
 #include "status_socket.h"
-
-#define ANSWER_MOST (1 << 20)
 
 /*
  * A socket that refuses is one of a process that was killed, or of one that is
@@ -54,33 +53,37 @@ static bool explain(const char *path, int error) {
 }
 
 /* False: nobody answers, or was killed meanwhile. */
-static bool ask(const char *path, char *answer, bool *is_explained) {
+static bool ask(const char *path, struct qres_buffer *answer,
+                bool *is_explained) {
     int fd = status_socket_connect(path, true);
-    size_t size = 0;
-    ssize_t got = 1;
+    char piece[16384];
+    ssize_t got;
 
     if (fd < 0) {
         *is_explained |= explain(path, errno);
         return false;
     }
-    while (got > 0 && size < ANSWER_MOST - 1) {
-        got = read(fd, answer + size, ANSWER_MOST - 1 - size);
-        size += got > 0 ? (size_t)got : 0;
+    answer->size = 0;
+    while ((got = read(fd, piece, sizeof piece)) > 0 &&
+           qres_buffer_put(answer, piece, (size_t)got) == QRES_OK) {
     }
     (void)close(fd);
-    answer[size] = '\0';
-    while (size != 0 && answer[size - 1] == '\n') {
-        answer[--size] = '\0';
+    while (answer->size != 0 && answer->data[answer->size - 1] == '\n') {
+        answer->size--;
     }
-    return size != 0 && answer[size - 1] == '}';
+    return answer->size != 0 && answer->data[answer->size - 1] == '}' &&
+           qres_buffer_put(answer, "", 1) == QRES_OK;
 }
 
 /* The members of its swarm answer within some seconds. */
-static bool ask_for_all(const char *path, char *answer, bool *is_explained) {
+static bool ask_for_all(const char *path, struct qres_buffer *answer,
+                        bool *is_explained) {
     const struct timespec pause = {.tv_nsec = 200000000};
     bool is_there = ask(path, answer, is_explained);
 
-    for (unsigned i = 0; i < 25 && is_there && node_is_gathering(answer); i++) {
+    for (unsigned i = 0;
+         i < 25 && is_there && node_is_gathering((const char *)answer->data);
+         i++) {
         (void)nanosleep(&pause, NULL);
         is_there = ask(path, answer, is_explained);
     }
@@ -125,8 +128,8 @@ static bool tell(const char *answer, unsigned action) {
 /* `is_explained`: a reason was reported why a recorder cannot be reached. */
 static size_t ask_all(const char *folder, unsigned action, bool is_json,
                       bool *is_explained) {
-    char *answer = malloc(ANSWER_MOST);
-    DIR *sockets = answer == NULL ? NULL : opendir(folder);
+    struct qres_buffer text = {0};
+    DIR *sockets = opendir(folder);
     const struct dirent *entry;
     size_t count = 0;
 
@@ -140,8 +143,10 @@ static size_t ask_all(const char *folder, unsigned action, bool is_json,
                          : archive_join(folder, entry->d_name);
 
         if (path != NULL && (is_json || action != STATUS
-                                 ? ask(path, answer, is_explained)
-                                 : ask_for_all(path, answer, is_explained))) {
+                                 ? ask(path, &text, is_explained)
+                                 : ask_for_all(path, &text, is_explained))) {
+            const char *answer = (const char *)text.data;
+
             if (is_json) {
                 (void)printf("%s%s", count == 0 ? "[" : ",\n ", answer);
                 count++;
@@ -154,7 +159,7 @@ static size_t ask_all(const char *folder, unsigned action, bool is_json,
     if (sockets != NULL) {
         (void)closedir(sockets);
     }
-    free(answer);
+    qres_buffer_free(&text);
     return count;
 }
 

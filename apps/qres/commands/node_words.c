@@ -13,29 +13,42 @@
 
 /* ---- streams ------------------------------------------------------------- */
 
+/* ", 3 rows rejected", unless the count is 0. */
+static void print_count(const char *stream, const char *key, const char *noun,
+                        const char *rest) {
+    long long count = json_number(stream, key);
+
+    if (count != 0) {
+        (void)printf(", %lld %s%s%s", count, noun, count == 1 ? "" : "s", rest);
+    }
+}
+
 static void print_stream(const char *stream) {
     const char *events = json_member(stream, "events");
+    const char *name = json_member(stream, "name");
+    int width = (int)strcspn(name + 1, "\"");
     long long columns = json_number(stream, "columns");
+    long long series = json_number(stream, "series");
+    long long stuck = json_number(stream, "series_stuck");
     long long rows = json_number(stream, "rows_safe");
-    long long texts = json_number(stream, "text_lines_safe");
-    long long dropped = json_number(stream, "datagrams_dropped");
-    long long outliers = json_number(stream, "time_outliers");
-    char name[64];
 
-    (void)snprintf(name, sizeof name, "%s", json_member(stream, "name") + 1);
-    name[strcspn(name, "\"")] = '\0';
-    (void)printf("%-12s %lld column%s, %lld row%s synced", name, columns,
-                 columns == 1 ? "" : "s", rows, rows == 1 ? "" : "s");
-    if (texts != 0) {
-        (void)printf(", %lld unparsed line%s", texts, texts == 1 ? "" : "s");
+    json_print(name, stdout);
+    (void)printf("%*s ", width < 12 ? 12 - width : 0, "");
+    if (series != 0) {
+        (void)printf("%lld series", series);
+        print_count(stream, "devices", "device", "");
+    } else {
+        (void)printf("%lld column%s", columns, columns == 1 ? "" : "s");
     }
-    if (dropped != 0) {
-        (void)printf(", %lld datagram%s dropped", dropped,
-                     dropped == 1 ? "" : "s");
-    }
-    if (outliers != 0) {
-        (void)printf(", %lld implausible timestamp%s", outliers,
-                     outliers == 1 ? "" : "s");
+    (void)printf(", %lld row%s synced", rows, rows == 1 ? "" : "s");
+    print_count(stream, "rows_routed", "row", " routed to measurements");
+    print_count(stream, "rows_rejected", "row", " rejected");
+    print_count(stream, "text_lines_safe", "unparsed line", "");
+    print_count(stream, "datagrams_dropped", "datagram", " dropped");
+    print_count(stream, "time_outliers", "implausible timestamp", "");
+    print_count(stream, "devices_silent", "device", " silent");
+    if (stuck != 0) {
+        (void)printf(", %lld series stuck", stuck);
     }
     if (json_is(json_member(stream, "silent_s"), "null")) {
         (void)printf(", no input yet");
@@ -58,10 +71,18 @@ static void print_stream(const char *stream) {
 
 void node_print_streams(const char *answer) {
     const char *streams = json_member(answer, "streams");
+    const char *limits = json_member(answer, "limits");
 
     for (const char *stream = json_next(streams, NULL); stream != NULL;
          stream = json_next(streams, stream)) {
         print_stream(stream);
+    }
+    if (json_number(limits, "series") != 0) {
+        (void)printf(
+            "limits: %lld of %lld series, %lld of %lld measurement "
+            "streams\n",
+            json_number(limits, "series"), json_number(limits, "max_series"),
+            json_number(limits, "streams"), json_number(limits, "max_streams"));
     }
 }
 

@@ -33,3 +33,9 @@ void metric_put(FILE *out, const char *name, const struct metric_label *labels,
     }
     (void)fprintf(out, "%s %.15g\n", count == 0 ? "" : "}", value);
 }
+
+void metric_write_one(FILE *out, const char *name, const char *type,
+                      const char *help, double value) {
+    metric_begin(out, name, type, help);
+    metric_put(out, name, NULL, 0, value);
+}

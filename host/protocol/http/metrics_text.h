@@ -27,5 +27,8 @@ void metric_begin(FILE *out, const char *name, const char *type,
                   const char *help);
 void metric_put(FILE *out, const char *name, const struct metric_label *labels,
                 unsigned count, double value);
+/* Both, for a metric without labels. */
+void metric_write_one(FILE *out, const char *name, const char *type,
+                      const char *help, double value);
 
 #endif

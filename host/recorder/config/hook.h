@@ -22,6 +22,12 @@ struct hook_listener {
     void *context;
 };
 
+/* Events of the current minute; see event_limit.h. */
+struct hook_quota {
+    int64_t start_s;
+    unsigned count;
+};
+
 struct hook {
     uv_loop_t *loop;
     const char *exec; /* a program and its first words; NULL: none */
@@ -32,6 +38,8 @@ struct hook {
     /* Called by hook_tell_written(); or NULL. */
     void (*has_written)(void *context);
     void *context;
+    struct hook_quota device_events;
+    struct hook_quota summaries;
 };
 
 /* Passes every event to `on_event`, until its context is removed. */

@@ -268,6 +268,35 @@ size_t settings_speaker(const struct settings *settings, const char **column) {
     return by_old_name;
 }
 
+bool settings_speaker_name(const struct settings *settings,
+                           char name[STREAM_NAME_SIZE]) {
+    const char *column;
+    size_t index = settings_speaker(settings, &column);
+    char typed[STREAM_NAME_SIZE];
+
+    if (index != settings->count) {
+        (void)snprintf(name, STREAM_NAME_SIZE, "%s",
+                       settings->streams[index].name);
+        return true;
+    }
+    if (settings->speaks == NULL ||
+        !(settings->influx ||
+          (column != NULL && strchr(column, '{') != NULL))) {
+        return false;
+    }
+    (void)snprintf(typed, sizeof typed, "%.*s",
+                   (int)strcspn(settings->speaks, ":"), settings->speaks);
+    return stream_name_resolve(typed, name);
+}
+
+bool settings_has_speaker(const struct settings *settings,
+                          const char **column) {
+    char name[STREAM_NAME_SIZE];
+
+    (void)settings_speaker(settings, column);
+    return settings_speaker_name(settings, name);
+}
+
 /* ---- all keys ----------------------------------------------------------- */
 
 bool settings_put(struct settings *settings, const char *stream,

@@ -14,6 +14,7 @@
 #include <stdio.h>
 
 #include "source_type.h"
+#include "stream_name.h"
 #include "terms.h"
 
 #define STREAMS_MOST 1000 /* in the configuration */
@@ -146,6 +147,14 @@ bool settings_watch_in_vain(const struct settings *settings);
  * `count` if there is none. `column` is NULL unless said.
  */
 size_t settings_speaker(const struct settings *settings, const char **column);
+/*
+ * The stored name of that stream, or of the measurement that `speaks` names
+ * with `influx` or with a column of the form FIELD{KEY}. False: there is none.
+ */
+bool settings_speaker_name(const struct settings *settings,
+                           char name[STREAM_NAME_SIZE]);
+/* The same test, with `column` as for settings_speaker(). */
+bool settings_has_speaker(const struct settings *settings, const char **column);
 /* Whether they go together; call it when all were taken. */
 bool settings_check(const struct settings *settings, char reason[REASON_SIZE]);
 /* Logs the warnings, and streams that `state` has under a truncated name. */

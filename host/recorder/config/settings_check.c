@@ -54,8 +54,7 @@ static bool check_streams(const struct settings *settings,
             settings->http == NULL ? "; --post also requires --http" : "");
         return false;
     }
-    if (settings->speaks != NULL &&
-        settings_speaker(settings, &column) == settings->count) {
+    if (settings->speaks != NULL && !settings_has_speaker(settings, &column)) {
         (void)snprintf(
             reason, REASON_SIZE,
             "invalid speaks value \"%.80s\": no such stream is configured",

@@ -23,8 +23,8 @@
 
 struct forecast_sharing {
     struct forecast_sharing_config config;
-    const char *stream; /* NULL: the recorder has none */
-    const char *column; /* "": the default */
+    char stream[STREAM_NAME_SIZE]; /* empty: the recorder has none */
+    const char *column;            /* "": the default */
 
     uv_process_t process;
     uv_pipe_t pipe;
@@ -176,7 +176,7 @@ static void fit_if_due(struct forecast_sharing *sharing,
                   (sharing->retry_s != 0 ? wall_clock_s() >= sharing->retry_s
                                          : info->submissions == 0);
 
-    if (is_due && sharing->handles == 0 && sharing->stream != NULL &&
+    if (is_due && sharing->handles == 0 && sharing->stream[0] != '\0' &&
         !sharing->config.is_behind) {
         sharing->period = period;
         start_fit(sharing);
@@ -235,8 +235,8 @@ static void store_if_new(struct forecast_sharing *sharing,
         return;
     }
     (void)snprintf(weights->swarm, sizeof weights->swarm, "%s", info->name);
-    (void)snprintf(weights->stream, sizeof weights->stream, "%s",
-                   sharing->stream != NULL ? sharing->stream : "");
+    (void)snprintf(weights->stream, sizeof weights->stream, "%.*s",
+                   (int)sizeof weights->stream - 1, sharing->stream);
     (void)snprintf(weights->column, sizeof weights->column, "%s",
                    sharing->column);
     memcpy(weights->digest, digest, sizeof digest);
@@ -257,14 +257,13 @@ static struct forecast_sharing *
 create_sharing(const struct forecast_sharing_config *config) {
     struct forecast_sharing *sharing = calloc(1, sizeof *sharing);
     const char *column;
-    size_t index = settings_speaker(config->settings, &column);
 
     if (sharing != NULL) {
         sharing->config = *config;
+        if (settings_has_speaker(config->settings, &column)) {
+            (void)settings_speaker_name(config->settings, sharing->stream);
+        }
         sharing->column = column != NULL ? column : "";
-        sharing->stream = index == config->settings->count
-                              ? NULL
-                              : config->settings->streams[index].name;
     }
     return sharing;
 }

@@ -25,7 +25,7 @@
 #define FIRST_MS  3000
 #define HOUR_MS   3600000
 #define HOUR_S    3600
-#define TEXT_MOST ((size_t)1 << 20)
+#define TEXT_MOST ((size_t)8 << 20)
 #define REVIEWED  '\0' /* behind the lines of a whole review */
 
 #define TRIM_TICKS   600 /* between two looks at age and size */
@@ -301,14 +301,12 @@ int tend(const struct settings *settings, const char *state) {
     /* Rows may come an hour late. */
     int64_t yesterday = wall_clock_s() - HOUR_S - 24 * HOUR_S;
     char day[ARCHIVE_DAY_SIZE];
-    int result = QRES_OK;
+    int result;
 
     (void)uv_os_setpriority(0, UV_PRIORITY_LOW);
     (void)wall_clock_format(yesterday, WALL_CLOCK_DAY, day, sizeof day);
     recover_logs(state);
-    if (settings_watch_days(settings) != 0) {
-        result = review(settings, state);
-    }
+    result = review(settings, state);
     if (result == QRES_OK) {
         (void)putchar(REVIEWED);
         (void)fflush(stdout);

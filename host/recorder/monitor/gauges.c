@@ -10,13 +10,12 @@
 #include <string.h>
 
 #include "lines.h"
+#include "name_table.h"
 #include "qres/hash.h"
 
-#define DIGITS_MOST   18
-#define LATE_MOST     100
-#define NO_SECOND     UINT32_MAX
-#define HOUR_S        3600
-#define DECIMALS_MOST 6 /* more are cut: noise of the text */
+#define DIGITS_MOST 18
+#define LATE_MOST   100
+#define NO_SECOND   UINT32_MAX
 
 static bool read_decimal(struct qres_cell cell, uint32_t *decimals,
                          int64_t *number) {
@@ -33,7 +32,7 @@ static bool read_decimal(struct qres_cell cell, uint32_t *decimals,
             has_point = true;
         } else if (byte < '0' || byte > '9' || digits == DIGITS_MOST) {
             return false;
-        } else if (!has_point || places < DECIMALS_MOST) {
+        } else if (!has_point || places < READING_DECIMALS_MAX) {
             value = 10 * value + (byte - '0');
             digits += value != 0;
             places += has_point;
@@ -57,65 +56,19 @@ bool gauges_number(struct qres_cell cell, uint32_t *decimals, int64_t *number) {
     return read_decimal(cell, decimals, number);
 }
 
-/* The model learns from the 17th sample on; regimes need more, anyway. */
-static void judge(struct gauge *gauge, int64_t sample) {
-    int64_t error;
-    uint64_t spread;
-
-    if (gauge->seen < GAUGE_FIRST) {
-        gauge->first[gauge->seen++] = sample;
-        if (gauge->seen == GAUGE_FIRST) {
-            qres_model_init(&gauge->model, sample,
-                            qres_model_scale(gauge->first, GAUGE_FIRST));
-            qres_detector_init(&gauge->detector, gauge->model.neuron.shift, 0);
-        }
-        return;
-    }
-    error = qres_sub64_wrap(sample, qres_model_predict(&gauge->model));
-    spread = qres_model_spread(&gauge->model);
-    (void)qres_detector_step(&gauge->detector, sample, error, spread);
-    qres_model_learn(&gauge->model, sample);
-}
-
 /* ---- hours -------------------------------------------------------------- */
 
-static double value_of(int64_t sample, uint32_t decimals) {
-    static const double units[DECIMALS_MOST + 1] = {1,   10,  1e2, 1e3,
-                                                    1e4, 1e5, 1e6};
-
-    return (double)sample / units[decimals];
-}
-
 /* Whether it is -9999 or the like, as far as one can know by now. */
-static bool stands_for_nothing(struct gauge *gauge, int64_t sample) {
-    double value = value_of(sample, gauge->decimals);
+static bool stands_for_nothing(struct column_gauge *column, int64_t sample) {
+    double value = reading_to_real(sample, column->gauge.decimals);
 
-    absent_look(&gauge->absent, &value, 1);
-    gauge->absent.has_low = false;
-    gauge->absent.has_high = false;
-    if (gauge->seen == GAUGE_FIRST) {
-        absent_decide(&gauge->absent, 1);
+    absent_look(&column->absent, &value, 1);
+    column->absent.has_low = false;
+    column->absent.has_high = false;
+    if (gauge_has_model(&column->gauge)) {
+        absent_decide(&column->absent, 1);
     }
-    return absent_is(&gauge->absent, value);
-}
-
-static void count_in(struct sensor_hour *hour, uint32_t second,
-                     int64_t sample) {
-    if (qres_abs64(hour->sum) > INT64_MAX / 4) {
-        return;
-    }
-    if (hour->count == 0) {
-        hour->first_s = second;
-        hour->same_s = second;
-    } else if (sample != hour->last) {
-        hour->change_s = hour->changes ? hour->change_s : second;
-        hour->same_s = second;
-        hour->changes = true;
-    }
-    hour->last = sample;
-    hour->last_s = second;
-    hour->sum += sample;
-    hour->count++;
+    return absent_is(&column->absent, value);
 }
 
 void gauges_end_hour(struct gauges *gauges) {
@@ -124,51 +77,34 @@ void gauges_end_hour(struct gauges *gauges) {
 
     for (size_t i = 0;
          i < gauges->count && qres_row_next_cell(&head, ',', &name); i++) {
-        struct gauge *gauge = &gauges->columns[i];
+        struct hour_summary *summary = &gauges->columns[i].summary;
 
-        if (gauge->hour.count != 0) { /* lost if memory runs out */
-            (void)hour_batch_add(&gauges->past, gauges->hour * HOUR_S, name,
-                                 gauge->decimals, &gauge->hour);
+        if (summary->hour.count != 0) { /* lost if memory runs out */
+            (void)hour_batch_add(&gauges->past, gauges->hour * HOUR_SECONDS,
+                                 name, summary->decimals, &summary->hour);
         }
-        gauge->hour = (struct sensor_hour){0};
+        *summary = (struct hour_summary){0};
     }
 }
 
 /* ---- cells -------------------------------------------------------------- */
 
-/* Finer steps: its model begins anew, its hour goes on. */
-static void refine(struct gauge *gauge, uint32_t decimals) {
-    struct sensor_hour hour = gauge->hour;
-
-    for (uint32_t i = gauge->decimals; i < decimals; i++) {
-        if (qres_abs64(hour.sum) > INT64_MAX / 10) {
-            hour = (struct sensor_hour){0};
-        }
-        hour.sum *= 10;
-        hour.last *= 10;
-    }
-    *gauge = (struct gauge){
-        .decimals = decimals, .hour = hour, .absent = gauge->absent};
-}
-
-static void take_cell(struct gauge *gauge, struct qres_cell name,
+static void take_cell(struct column_gauge *column, struct qres_cell name,
                       struct qres_cell cell, uint32_t second, struct hook *hook,
                       const char *stream) {
+    struct gauge *gauge = &column->gauge;
     uint32_t decimals = gauge->decimals;
     int64_t sample;
-    int is_still;
+    bool is_still;
 
     if (!gauges_number(cell, &decimals, &sample)) {
         return;
     }
-    if (decimals != gauge->decimals) {
-        refine(gauge, decimals);
+    gauge_set_decimals(gauge, decimals);
+    if (!stands_for_nothing(column, sample) && second != NO_SECOND) {
+        hour_summary_add(&column->summary, second, sample, decimals);
     }
-    if (!stands_for_nothing(gauge, sample) && second != NO_SECOND) {
-        count_in(&gauge->hour, second, sample);
-    }
-    judge(gauge, sample);
-    is_still = qres_still_step(&gauge->still, sample);
+    is_still = gauge_step(gauge, sample);
     if (hook != NULL && is_still != gauge->was_still) {
         gauge->was_still = is_still;
         hook_tell(hook, is_still ? "still" : "moves", stream,
@@ -188,7 +124,7 @@ static void say_regime(struct gauges *gauges, struct qres_cell head,
 
     for (size_t i = 0;
          i < gauges->count && qres_row_next_cell(&head, ',', &name); i++) {
-        if (gauges->columns[i].detector.regime != QRES_REGIME_STORM) {
+        if (!gauge_is_storm(&gauges->columns[i].gauge)) {
             continue;
         }
         storms++;
@@ -198,7 +134,8 @@ static void say_regime(struct gauges *gauges, struct qres_cell head,
                                      (int)name.size, (const char *)name.text);
         }
     }
-    if (!gauges->is_storm && storms != 0 && 4 * storms >= gauges->count - 1) {
+    if (!gauges->is_storm &&
+        gauge_group_is_storm(false, storms, gauges->count - 1)) {
         gauges->is_storm = true;
         hook_tell(hook, "storm", stream, "anomaly detected in column%s %s",
                   storms == 1 ? "" : "s", names);
@@ -209,18 +146,67 @@ static void say_regime(struct gauges *gauges, struct qres_cell head,
     }
 }
 
-static void begin(struct gauges *gauges, struct qres_cell head, uint32_t sum) {
+/* ---- header rows -------------------------------------------------------- */
+
+/*
+ * Moves the state of each column of the old header row to the column of `head`
+ * with its name. Columns with the same name are matched in order.
+ */
+static void move_columns(struct gauges *gauges, struct qres_cell head,
+                         struct column_gauge *columns, size_t count) {
+    struct qres_cell old = {gauges->names.data, gauges->names.size};
+    struct name_table names = {0};
+    /* First and last new column of each name; next one of each column. */
+    size_t *first = calloc(3 * count + 1, sizeof *first);
+    size_t *last = first != NULL ? first + count : NULL;
+    size_t *next = first != NULL ? last + count : NULL;
+    struct qres_cell name;
+
+    for (size_t i = 0;
+         first != NULL && i < count && qres_row_next_cell(&head, ',', &name);
+         i++) {
+        /* Column 0 is the time, so 0 can end a list. */
+        uint32_t number = i == 0 ? NAME_NONE : name_table_add(&names, name);
+
+        if (number != NAME_NONE) {
+            *(first[number] == 0 ? &first[number] : &next[last[number]]) = i;
+            last[number] = i;
+        }
+    }
+    for (size_t i = 0; first != NULL && i < gauges->count &&
+                       qres_row_next_cell(&old, ',', &name);
+         i++) {
+        uint32_t number = i == 0 ? NAME_NONE : name_table_find(&names, name);
+
+        if (number != NAME_NONE && first[number] != 0) {
+            columns[first[number]] = gauges->columns[i];
+            gauges->columns[i].summary = (struct hour_summary){0};
+            first[number] = next[first[number]];
+        }
+    }
+    name_table_free(&names);
+    free(first);
+}
+
+static void change_head(struct gauges *gauges, struct qres_cell head,
+                        uint32_t sum) {
+    size_t count = qres_row_count_cells(head, ',');
+    struct column_gauge *columns = calloc(count + 1, sizeof *columns);
+
+    if (gauges->columns == NULL) {
+        gauges->hour = INT64_MIN;
+    } else if (columns != NULL) {
+        move_columns(gauges, head, columns, count);
+    }
+    gauges_end_hour(gauges); /* of the columns that are gone */
     free(gauges->columns);
-    gauges->count = qres_row_count_cells(head, ',');
-    gauges->columns = calloc(gauges->count + 1, sizeof *gauges->columns);
-    gauges->count = gauges->columns == NULL ? 0 : gauges->count;
+    gauges->columns = columns;
+    gauges->count = columns == NULL ? 0 : count;
     gauges->head = sum;
     gauges->names.size = 0;
     if (qres_buffer_put(&gauges->names, head.text, head.size) != QRES_OK) {
         gauges->count = 0;
     }
-    gauges->is_storm = false;
-    gauges->hour = INT64_MIN;
 }
 
 /*
@@ -244,14 +230,14 @@ void gauges_row(struct gauges *gauges, struct qres_cell head,
                 struct qres_cell row, int64_t time_s, struct hook *hook,
                 const char *stream) {
     uint32_t sum = qres_crc32c(0, head.text, head.size);
-    int64_t hour = time_s / HOUR_S - (time_s % HOUR_S < 0);
+    int64_t hour = hour_of_second(time_s);
     struct qres_cell names = head;
     struct qres_cell name;
     struct qres_cell cell;
-    uint32_t second = (uint32_t)(time_s - hour * HOUR_S);
+    uint32_t second = (uint32_t)(time_s - hour * HOUR_SECONDS);
 
     if (gauges->columns == NULL || sum != gauges->head) {
-        begin(gauges, head, sum);
+        change_head(gauges, head, sum);
     }
     second = is_of_hour(gauges, hour) ? second : NO_SECOND;
     for (size_t i = 0;
@@ -273,7 +259,7 @@ bool gauges_reading(const struct gauges *gauges, size_t column,
     *decimals = 0;
     return column < gauges->count && gauges_number(cell, decimals, number) &&
            !absent_is(&gauges->columns[column].absent,
-                      value_of(*number, *decimals));
+                      reading_to_real(*number, *decimals));
 }
 
 void gauges_free(struct gauges *gauges) {

@@ -7,32 +7,22 @@
 #ifndef QRESD_GAUGES_H
 #define QRESD_GAUGES_H
 
+#include "gauge.h"
 #include "hook.h"
 #include "hour_batch.h"
-#include "qres/model.h"
-#include "qres/regime.h"
-#include "qres/still.h"
+#include "hour_summary.h"
 #include "table.h"
 #include "watch_absent.h"
-#include "watch_sensor.h"
 
-#define GAUGE_FIRST 16 /* samples that set a model's scale */
-
-struct gauge {
-    struct qres_model model;
-    struct qres_detector detector;
-    struct qres_still still;
-    int was_still; /* as it was told */
-    int64_t first[GAUGE_FIRST];
-    uint32_t seen;     /* up to GAUGE_FIRST */
-    uint32_t decimals; /* of a sample's unit */
+struct column_gauge {
+    struct gauge gauge;
     struct absent absent;
-    struct sensor_hour hour; /* this one so far */
+    struct hour_summary summary; /* of this hour so far */
 };
 
 /* Zeroed is a start. */
 struct gauges {
-    struct gauge *columns;
+    struct column_gauge *columns;
     size_t count;
     uint32_t head; /* checksum of their names */
     struct qres_buffer names;
@@ -44,8 +34,9 @@ struct gauges {
 
 /*
  * One row, as CSV below `head`; tells of a storm, of its end, and of columns
- * that stand still or move again. Another head begins anew. Without a hook
- * nothing is told, but by the next row that has one.
+ * that stand still or move again. A column keeps its state, by name, when the
+ * head changes. Without a hook nothing is told, but by the next row that has
+ * one.
  */
 void gauges_row(struct gauges *gauges, struct qres_cell head,
                 struct qres_cell row, int64_t time_s, struct hook *hook,

@@ -16,6 +16,9 @@
  *     new suspect oven: temp_c reads 2.60 too high since 2026-12-01 05:00 UTC
  *     old missing hut: ...
  *     end healthy oven: temp_c is as its neighbours again
+ *
+ * It covers the configured streams and all streams with series in `state`. With
+ * watch-days 0, it only deletes the caches of hour_cache.h.
  */
 int review(const struct settings *settings, const char *state);
 

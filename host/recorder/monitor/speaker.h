@@ -8,6 +8,7 @@
 
 #include <stdbool.h>
 
+#include "series_row.h"
 #include "table.h"
 
 /* Zeroed, but for `column`, is a start. */
@@ -16,6 +17,9 @@ struct speaker {
     uint32_t decimals; /* of a sample's unit */
     bool is_missing;   /* the column, that was said */
     bool has_gap;      /* its last cell had no number */
+    /* Of series rows. */
+    int64_t last_ns;         /* see series_is_next(); 0: none yet */
+    int64_t waiting_since_s; /* for the first sample; 0: no row, -1: it came */
 };
 
 /*
@@ -24,5 +28,11 @@ struct speaker {
  */
 bool speaker_read(struct speaker *speaker, struct qres_cell head,
                   struct qres_cell row, int64_t *sample, bool *is_apart);
+/*
+ * The same for a series row, with `column` as FIELD{KEY}. Rows of other series,
+ * retries and late rows give no sample and are no gap.
+ */
+bool speaker_read_series(struct speaker *speaker, const struct series_row *row,
+                         int64_t *sample, bool *is_apart);
 
 #endif

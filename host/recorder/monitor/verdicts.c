@@ -1,213 +1,208 @@
 /*
- * verdicts.c: what a review found, each event told once.
+ * verdicts.c: prints the findings of a stream, and remembers which are known.
  *
- * Program: qresd.
+ * Module: recorder/monitor.
  */
 #include "verdicts.h"
 
-#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
 #include "archive_paths.h"
-#include "event_words.h"
 #include "hook.h"
 #include "wall_clock.h"
 
 static const char *const kinds[] = {"missing", "frozen", "suspect"};
 /* The same states in messages. */
 static const char *const labels[] = {"offline", "stuck", "faulty"};
+static const char *const ages[] = {"new", "old", "end"};
 
-/* Stored in place of a column name when all columns are offline. */
-#define WHOLE_STREAM "the stream"
+/* New and ended faults are events; old ones are only listed in the status. */
+static const struct verdict_lines stream_lines_max = {{10, 50, 10}};
+static const struct verdict_lines all_lines_max = {{60, 500, 60}};
 
-/* ---- events ------------------------------------------------------------- */
+char *review_join(const char *first, const char *second) {
+    size_t size = strlen(first) + strlen(second) + 2;
+    char *out = malloc(size);
 
-/* Whether all columns of its stream say nothing: that is one event. */
-static bool is_common(const struct review *review,
-                      const struct watch_event *event) {
-    const struct watcher *watcher = &review->watcher;
-    size_t stream = review->columns[event->sensor].stream;
-    size_t columns = 0;
-    size_t missing = 0;
-
-    for (size_t i = 0; i < watcher->sensor_count; i++) {
-        columns += review->columns[i].stream == stream;
+    if (out != NULL) {
+        (void)snprintf(out, size, "%s:%s", first, second);
     }
-    for (size_t i = 0; i < watcher->event_count; i++) {
-        const struct watch_event *other = &watcher->events[i];
-
-        missing += other->kind == WATCH_MISSING && other->to_s == WATCH_LASTS &&
-                   review->columns[other->sensor].stream == stream;
-    }
-    return event->kind == WATCH_MISSING && columns > 1 && missing == columns;
+    return out;
 }
 
-static const char *name_of(const struct review *review,
-                           const struct watch_event *event) {
-    return is_common(review, event) ? WHOLE_STREAM
-                                    : review->columns[event->sensor].name;
-}
+/* ---- known faults ------------------------------------------------------- */
 
-/* After a night without a recorder some streams speak sooner than others. */
-static bool is_alone(const struct watcher *watcher,
-                     const struct watch_event *event) {
-    size_t hours = 0;
-
-    for (size_t hour = (size_t)((event->from_s - watcher->clock.start_s) /
-                                watcher->clock.hour_s);
-         hour < watcher->hour_count; hour++) {
-        bool is_heard = false;
-
-        for (size_t i = 0; i < watcher->sensor_count && !is_heard; i++) {
-            is_heard = watcher->posts[i].means[hour] != SENSOR_NONE;
-        }
-        hours += is_heard;
-    }
-    return hours >= WATCH_LEAST_S / 3600;
-}
-
-static bool lasts(const struct review *review,
-                  const struct watch_event *event) {
-    size_t sensor = event->sensor;
-
-    if (event->to_s != WATCH_LASTS) {
-        return false;
-    }
-    return event->kind != WATCH_MISSING ||
-           (is_alone(&review->watcher, event) &&
-            (!is_common(review, event) || sensor == 0 ||
-             review->columns[sensor - 1].stream !=
-                 review->columns[sensor].stream));
-}
-
-static void print_event(const struct review *review, const char *what,
-                        const struct watch_event *event) {
-    const struct column *column = &review->columns[event->sensor];
-    const char *stream = review->settings->streams[column->stream].name;
-    const char *name = name_of(review, event);
-    char words[WATCH_WORDS_SIZE] = "";
-    char time[32];
-
-    (void)wall_clock_format(event->from_s, WALL_CLOCK_MINUTE, time,
-                            sizeof time);
-    if (!is_common(review, event)) {
-        watch_event_words(&review->watcher, event, words);
-    }
-    if (event->kind == WATCH_SUSPECT && words[0] == '\0') {
-        (void)snprintf(words, sizeof words, "deviates from its neighbours");
-    }
-    (void)printf(
-        "%s %s %s: %s%s has been %s since %s%s%s\n", what, kinds[event->kind],
-        stream, is_common(review, event) ? "" : "column ", name,
-        labels[event->kind], time, words[0] != '\0' ? "; " : "", words);
-}
-
-/* ---- what was told ------------------------------------------------------ */
-
-/* A line "suspect temp_c" for each event that lasts. */
-static char *read_told(const char *path) {
-    FILE *file = fopen(path, "re");
-    char *text = NULL;
+static bool read_known(struct verdicts *verdicts) {
+    FILE *file = fopen(verdicts->path, "re");
+    bool has_memory = true;
+    char *line = NULL;
     size_t room = 0;
 
+    while (file != NULL && has_memory && getline(&line, &room, file) > 0) {
+        struct qres_cell text = {(const uint8_t *)line, strcspn(line, "\n")};
+
+        has_memory = text.size == 0 || line[0] == ' ' ||
+                     name_table_add(&verdicts->known, text) != NAME_NONE;
+    }
     if (file != NULL) {
-        if (getdelim(&text, &room, '\0', file) < 0) {
-            free(text);
-            text = NULL;
-        }
         (void)fclose(file);
     }
-    return text != NULL ? text : strdup("");
+    free(line);
+    verdicts->is_seen = calloc((size_t)verdicts->known.count + 1, 1);
+    return has_memory && verdicts->is_seen != NULL;
 }
 
-/*
- * Takes a line out of the text; false: it is not there. Release 0.3 kept the
- * quotes of a header row around the name.
- */
-static bool cross_out(char *text, const char *kind, const char *name) {
-    size_t size = strlen(kind) + strlen(name) + 1;
-
-    while (*text != '\0') {
-        size_t line = strcspn(text, "\n");
-        size_t quote = line == size + 2 && text[strlen(kind) + 1] == '"' &&
-                       text[line - 1] == '"';
-
-        if (line == size + 2 * quote &&
-            strncmp(text, kind, strlen(kind)) == 0 &&
-            memcmp(text + strlen(kind) + 1 + quote, name, strlen(name)) == 0) {
-            memset(text, ' ', line);
-            return true;
-        }
-        text += line + (text[line] == '\n');
+void verdicts_open(struct verdicts *verdicts, const char *directory) {
+    verdicts->path = archive_join(directory, verdicts->stream);
+    verdicts->next_path =
+        verdicts->path == NULL ? NULL : review_join(verdicts->path, "next");
+    if (verdicts->next_path != NULL && read_known(verdicts)) {
+        verdicts->next = fopen(verdicts->next_path, "we");
     }
-    return false;
 }
 
-/* The label of the kind with which a stored line starts. */
-static const char *label_of(const char *line) {
-    for (size_t i = 0; i < sizeof kinds / sizeof kinds[0]; i++) {
+static bool mark_line(struct verdicts *verdicts, const char *kind,
+                      const char *quote, const char *name) {
+    size_t size = strlen(kind) + strlen(name) + sizeof " \"\"";
+    char *line = malloc(size);
+    uint32_t number = NAME_NONE;
+
+    if (line != NULL) {
+        size =
+            (size_t)snprintf(line, size, "%s %s%s%s", kind, quote, name, quote);
+        number = name_table_find(
+            &verdicts->known, (struct qres_cell){(const uint8_t *)line, size});
+    }
+    if (number != NAME_NONE) {
+        verdicts->is_seen[number] = 1;
+    }
+    free(line);
+    return number != NAME_NONE;
+}
+
+/* Release 0.3 kept the quotes of a header row around the name. */
+static bool mark_known(struct verdicts *verdicts, enum watch_kind kind,
+                       const char *name) {
+    return mark_line(verdicts, kinds[kind], "", name) ||
+           mark_line(verdicts, kinds[kind], "\"", name);
+}
+
+void verdicts_absorb(struct verdicts *verdicts, enum watch_kind kind,
+                     const char *name) {
+    if (verdicts->next != NULL) {
+        (void)mark_known(verdicts, kind, name);
+    }
+}
+
+/* ---- lines -------------------------------------------------------------- */
+
+static const char *noun_of(const char *name) {
+    if (strcmp(name, WHOLE_STREAM) == 0) {
+        return "";
+    }
+    if (name[0] == '{') {
+        return "device ";
+    }
+    return strchr(name, '{') != NULL ? "series " : "column ";
+}
+
+/* Whether a fault gets a line of its own; otherwise it is counted. */
+static bool admit_line(struct verdicts *verdicts, enum verdict_age age,
+                       enum watch_kind kind) {
+    struct verdict_lines *all = verdicts->all_lines;
+
+    if (all == NULL) {
+        return true;
+    }
+    if (verdicts->lines.count[age] == stream_lines_max.count[age] ||
+        all->count[age] == all_lines_max.count[age]) {
+        verdicts->omitted[age][kind]++;
+        return false;
+    }
+    verdicts->lines.count[age]++;
+    all->count[age]++;
+    return true;
+}
+
+void verdicts_add(struct verdicts *verdicts, const struct finding *finding,
+                  const char *name, const char *details) {
+    enum watch_kind kind = finding->kind;
+    enum verdict_age age;
+    char time[32];
+
+    if (verdicts->next == NULL) {
+        return;
+    }
+    age = mark_known(verdicts, kind, name) ? VERDICT_OLD : VERDICT_NEW;
+    (void)fprintf(verdicts->next, "%s %s\n", kinds[kind], name);
+    if (admit_line(verdicts, age, kind)) {
+        (void)wall_clock_format(finding->from_s, WALL_CLOCK_MINUTE, time,
+                                sizeof time);
+        (void)printf("%s %s %s: %s%s has been %s since %s%s%s\n", ages[age],
+                     kinds[kind], verdicts->stream, noun_of(name), name,
+                     labels[kind], time, details[0] != '\0' ? "; " : "",
+                     details);
+    }
+}
+
+static enum watch_kind kind_of(const char *line) {
+    for (unsigned i = 0; i < VERDICT_KIND_COUNT; i++) {
         if (strncmp(line, kinds[i], strlen(kinds[i])) == 0) {
-            return labels[i];
+            return (enum watch_kind)i;
         }
     }
-    return labels[WATCH_SUSPECT];
+    return WATCH_SUSPECT;
 }
 
-/* What is left of the old lines has ended, if its column is still there. */
-static void print_ends(const struct review *review, const char *told) {
-    const char *stream = review->settings->streams[review->stream].name;
+static void print_ends(struct verdicts *verdicts) {
+    for (uint32_t i = 0; i < verdicts->known.count; i++) {
+        const char *line =
+            (const char *)name_table_at(&verdicts->known, i).text;
+        const char *space = strchr(line, ' ');
 
-    for (; *told != '\0'; told += strcspn(told, "\n") + 1) {
-        const char *name = told + strcspn(told, " \n") + 1;
-
-        if (*told != ' ' && *told != '\n') {
-            bool is_stream =
-                strncmp(name, WHOLE_STREAM "\n", sizeof WHOLE_STREAM) == 0;
-
-            (void)printf("end healthy %s: %s%.*s is no longer %s\n", stream,
-                         is_stream ? "" : "column ", (int)strcspn(name, "\n"),
-                         name, label_of(told));
-        }
-        if (told[strcspn(told, "\n")] == '\0') {
-            break;
+        if (verdicts->is_seen[i] == 0 && space != NULL &&
+            admit_line(verdicts, VERDICT_END, kind_of(line))) {
+            (void)printf("end healthy %s: %s%s is no longer %s\n",
+                         verdicts->stream, noun_of(space + 1), space + 1,
+                         labels[kind_of(line)]);
         }
     }
 }
 
-void verdicts_tell(const struct review *review, const char *folder) {
-    const struct watcher *watcher = &review->watcher;
-    char *path =
-        archive_join(folder, review->settings->streams[review->stream].name);
-    char *next = path == NULL ? NULL : review_join(path, "next");
-    char *told = path == NULL ? NULL : read_told(path);
-    FILE *file = next == NULL ? NULL : fopen(next, "we");
-    bool is_kept = file != NULL && told != NULL;
-
-    for (size_t i = 0; i < watcher->event_count && is_kept; i++) {
-        const struct watch_event *event = &watcher->events[i];
-        const struct column *column = &review->columns[event->sensor];
-
-        if (column->stream == review->stream && lasts(review, event)) {
-            const char *name = name_of(review, event);
-            bool is_old = cross_out(told, kinds[event->kind], name);
-
-            print_event(review, is_old ? "old" : "new", event);
-            (void)fprintf(file, "%s %s\n", kinds[event->kind], name);
+static void print_omitted(const struct verdicts *verdicts) {
+    for (unsigned age = 0; age < VERDICT_AGE_COUNT; age++) {
+        for (unsigned kind = 0; kind < VERDICT_KIND_COUNT; kind++) {
+            if (verdicts->omitted[age][kind] != 0) {
+                (void)printf(
+                    "%s %s %s: further sensors that are %s%s: %lu; the file "
+                    "watched/%s in the state directory lists all faults\n",
+                    ages[age], age == VERDICT_END ? "healthy" : kinds[kind],
+                    verdicts->stream, age == VERDICT_END ? "no longer " : "",
+                    labels[kind], verdicts->omitted[age][kind],
+                    verdicts->stream);
+            }
         }
     }
-    if (is_kept) {
-        print_ends(review, told);
-        is_kept = fflush(stdout) == 0; /* rather told twice than never */
+}
+
+void verdicts_close(struct verdicts *verdicts) {
+    bool is_saved = verdicts->next != NULL;
+
+    if (is_saved) {
+        print_ends(verdicts);
+        print_omitted(verdicts);
+        is_saved = fflush(stdout) == 0; /* rather reported twice than never */
+        is_saved = fclose(verdicts->next) == 0 && is_saved;
     }
-    is_kept = file != NULL && fclose(file) == 0 && is_kept;
-    if (!is_kept || rename(next, path) != 0) {
+    if (!is_saved || rename(verdicts->next_path, verdicts->path) != 0) {
         news("%s: cannot save the results of the sensor check; its events may "
              "be reported again; check the free space and permissions of the "
              "state directory",
-             review->settings->streams[review->stream].name);
+             verdicts->stream);
     }
-    free(told);
-    free(next);
-    free(path);
+    name_table_free(&verdicts->known);
+    free(verdicts->is_seen);
+    free(verdicts->next_path);
+    free(verdicts->path);
 }

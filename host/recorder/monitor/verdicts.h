@@ -1,39 +1,55 @@
 /*
- * verdicts.h: what a review found, each event told once.
+ * verdicts.h: prints the findings of a stream, and remembers which are known.
  *
- * Program: qresd.
+ * Module: recorder/monitor. STATE/watched/STREAM has a line "suspect temp_c"
+ * for each fault that lasts. review.h describes the printed lines.
  */
 #ifndef QRESD_VERDICTS_H
 #define QRESD_VERDICTS_H
 
-#include "settings.h"
-#include "table.h"
-#include "watcher.h"
+#include <stdio.h>
 
-/* A column of a stream, beside its sensor. */
-struct column {
-    size_t stream;
-    char *name;  /* in its table */
-    char *shown; /* "oven:temp_c" where there are several streams */
-    char *unit;
+#include "findings.h"
+#include "name_table.h"
+
+/* The name of a finding when all columns are offline. */
+#define WHOLE_STREAM "the stream"
+
+#define VERDICT_KIND_COUNT 3 /* of enum watch_kind */
+
+enum verdict_age { VERDICT_NEW, VERDICT_OLD, VERDICT_END, VERDICT_AGE_COUNT };
+
+/* Lines that were printed about single faults. */
+struct verdict_lines {
+    unsigned count[VERDICT_AGE_COUNT];
 };
 
-struct review {
-    const struct settings *settings;
-    struct watcher watcher;
-    struct column *columns; /* [watcher.sensor_count] */
-    size_t stream;          /* that is read */
-    int64_t now_s;
-    struct qres_buffer line; /* begun */
-    bool is_past_head;
+/* Zeroed, with the first two filled in, is ready to be opened. */
+struct verdicts {
+    const char *stream;
+    /* Of all streams with series, whose lines are limited; otherwise NULL. */
+    struct verdict_lines *all_lines;
+    struct verdict_lines lines;
+    unsigned long omitted[VERDICT_AGE_COUNT][VERDICT_KIND_COUNT];
+    struct name_table known; /* the stored lines */
+    uint8_t *is_seen;        /* [known.count] */
+    char *path;
+    char *next_path;
+    FILE *next; /* NULL after an error: nothing is printed */
 };
 
 /* "FIRST:SECOND", allocated; NULL without memory. */
 char *review_join(const char *first, const char *second);
-/*
- * Prints the events of review->stream that last, and the ends of others.
- * FOLDER/STREAM has those that were told before, and gets these.
- */
-void verdicts_tell(const struct review *review, const char *folder);
+
+/* `directory` is STATE/watched. verdicts_close() logs any error. */
+void verdicts_open(struct verdicts *verdicts, const char *directory);
+/* `name` is a column, FIELD{KEY}, {KEY} for a device, or WHOLE_STREAM. */
+void verdicts_add(struct verdicts *verdicts, const struct finding *finding,
+                  const char *name, const char *details);
+/* A known fault has become part of a larger one, and has not ended. */
+void verdicts_absorb(struct verdicts *verdicts, enum watch_kind kind,
+                     const char *name);
+/* Prints the known faults that have ended, and saves the current ones. */
+void verdicts_close(struct verdicts *verdicts);
 
 #endif

@@ -93,6 +93,13 @@ void membership_row(struct membership *membership, const struct gauges *gauges,
     }
 }
 
+void membership_series(struct membership *membership,
+                       const struct series_row *row, bool is_live) {
+    for (size_t i = 0; i < membership->count; i++) {
+        node_host_series(&membership->nodes[i], row, is_live);
+    }
+}
+
 void membership_write(struct membership *membership, uint64_t stamp,
                       struct json *json) {
     for (size_t i = 0; i < membership->count; i++) {
@@ -253,6 +260,13 @@ void membership_row(struct membership *membership, const struct gauges *gauges,
     (void)head;
     (void)row;
     (void)time_s;
+    (void)is_live;
+}
+
+void membership_series(struct membership *membership,
+                       const struct series_row *row, bool is_live) {
+    (void)membership;
+    (void)row;
     (void)is_live;
 }
 

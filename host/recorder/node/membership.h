@@ -28,6 +28,9 @@ bool membership_open(struct membership **membership,
 void membership_row(struct membership *membership, const struct gauges *gauges,
                     struct qres_cell head, struct qres_cell row, int64_t time_s,
                     bool is_live);
+/* The same for a row of series. */
+void membership_series(struct membership *membership,
+                       const struct series_row *row, bool is_live);
 /*
  * Adds "node" and "neighbourhood" to the open JSON object. They list the
  * members of the swarm that changed after `stamp`.

@@ -288,6 +288,16 @@ static void is_due(uv_timer_t *timer) {
 
 /* ---- samples ------------------------------------------------------------ */
 
+static void learn_sample(struct node_host *host, int64_t sample,
+                         bool is_apart) {
+    if (is_apart) {
+        member_pause(host->member);
+    }
+    member_sample(host->member, link_udp_now(), sample);
+    masked_read(&host->masked);
+    set_timer(host);
+}
+
 void node_host_row(struct node_host *host, const struct gauges *gauges,
                    struct qres_cell head, struct qres_cell row, int64_t time_s,
                    bool is_live) {
@@ -298,12 +308,20 @@ void node_host_row(struct node_host *host, const struct gauges *gauges,
         node_host_tell_neighbours(host, gauges, head, row, time_s);
     } else if (is_live &&
                speaker_read(&host->speaker, head, row, &sample, &is_apart)) {
-        if (is_apart) {
-            member_pause(host->member);
-        }
-        member_sample(host->member, link_udp_now(), sample);
-        masked_read(&host->masked);
-        set_timer(host);
+        learn_sample(host, sample, is_apart);
+    }
+}
+
+void node_host_series(struct node_host *host, const struct series_row *row,
+                      bool is_live) {
+    bool is_apart = false;
+    int64_t sample;
+
+    if (host->neighbours != NULL) {
+        node_host_share_series(host, row);
+    } else if (is_live &&
+               speaker_read_series(&host->speaker, row, &sample, &is_apart)) {
+        learn_sample(host, sample, is_apart);
     }
 }
 
@@ -414,7 +432,7 @@ static bool read_file(struct node_host *host, const char *path) {
 /* A machine may have two nodes, each with a log. */
 static bool open_log(struct node_host *host, const struct settings *settings) {
     const char *column;
-    bool has_sensor = settings_speaker(settings, &column) != settings->count;
+    bool has_sensor = settings_has_speaker(settings, &column);
     bool is_second = host->neighbours != NULL && settings->join_count > 1;
     uint64_t size =
         settings->events_size != 0 ? settings->events_size : EVENTS_SIZE;
@@ -451,7 +469,7 @@ static bool open_member(struct node_host *host, const struct settings *settings,
                         const char *state, struct hook *hook) {
     const struct member_port port = {say, drop, store, node_host_note, host};
     const char *column;
-    bool has_sensor = settings_speaker(settings, &column) != settings->count;
+    bool has_sensor = settings_has_speaker(settings, &column);
 
     host->speaker.column = column == NULL ? NULL : strdup(column);
     host->member = member_open(&host->file, &host->policy, has_sensor, &port);

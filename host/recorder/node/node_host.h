@@ -59,6 +59,7 @@ struct node_host {
     char *folder;                    /* of what the node keeps */
     char *reputation;                /* file for people; or NULL */
     struct qres_reputation thoughts; /* the worker's: of others */
+    int64_t shared_ns[JOIN_COLUMNS]; /* see series_is_next() */
     uint32_t said; /* columns that neighbours cannot be told of */
     int lock;      /* the join file */
     bool is_busy;  /* the worker is */
@@ -88,6 +89,8 @@ bool node_host_open(struct node_host *host, const char *file,
 void node_host_row(struct node_host *host, const struct gauges *gauges,
                    struct qres_cell head, struct qres_cell row, int64_t time_s,
                    bool is_live);
+void node_host_series(struct node_host *host, const struct series_row *row,
+                      bool is_live);
 void node_host_look(struct node_host *host, struct member_status *status);
 /* Says goodbye and closes its handles. */
 void node_host_end(struct node_host *host);
@@ -99,6 +102,8 @@ void node_host_tell_neighbours(struct node_host *host,
                                const struct gauges *gauges,
                                struct qres_cell head, struct qres_cell row,
                                int64_t time_s);
+void node_host_share_series(struct node_host *host,
+                            const struct series_row *row);
 
 /* node_notes.c: for struct member_port. */
 void node_host_note(void *context, const struct qres_notice *notice);

@@ -11,6 +11,8 @@
 
 #include "lines.h"
 #include "node_host.h"
+#include "series_monitor.h"
+#include "wall_clock.h"
 
 /* The column of a name, and its cell; SIZE_MAX: there is none. */
 static size_t find_cell(struct qres_cell head, struct qres_cell row,
@@ -38,6 +40,15 @@ static void say_once(struct node_host *host, uint32_t column,
     }
 }
 
+static void share_reading(struct node_host *host, uint32_t column,
+                          int64_t time_s, int64_t reading, uint32_t decimals) {
+    if (!neighbours_read(host->neighbours, column, time_s, reading, decimals)) {
+        say_once(host, column,
+                 "a reading is outside the range set by `qres swarm init "
+                 "--neighbours`; check the sensor and its unit");
+    }
+}
+
 /* The column that `speaks` names is the one that neighbours share, if any. */
 void node_host_tell_neighbours(struct node_host *host,
                                const struct gauges *gauges,
@@ -57,12 +68,54 @@ void node_host_tell_neighbours(struct node_host *host,
             say_once(host, i,
                      "the input has no such column; use the column names given "
                      "to `qres swarm init --neighbours`");
-        } else if (gauges_reading(gauges, column, cell, &decimals, &reading) &&
-                   !neighbours_read(host->neighbours, i, time_s, reading,
-                                    decimals)) {
-            say_once(host, i,
-                     "a reading is outside the range set by `qres swarm init "
-                     "--neighbours`; check the sensor and its unit");
+        } else if (gauges_reading(gauges, column, cell, &decimals, &reading)) {
+            share_reading(host, i, time_s, reading, decimals);
+        }
+    }
+}
+
+/* The value for a column of the neighbourhood, or NULL. */
+static const struct series_value *find_value(const struct node_host *host,
+                                             uint32_t column,
+                                             const struct series_row *row) {
+    const char *own =
+        host->file.column_count == 1 ? host->speaker.column : NULL;
+
+    for (size_t i = 0; i < row->field_count; i++) {
+        struct qres_cell field = row->fields[i].name;
+
+        if (own != NULL ? series_name_is(own, field, row->key)
+                        : series_name_is(host->file.columns[column].name, field,
+                                         (struct qres_cell){NULL, 0})) {
+            return &row->fields[i].value;
+        }
+    }
+    return NULL;
+}
+
+/* All columns come from the device of the series that `speaks` names. */
+void node_host_share_series(struct node_host *host,
+                            const struct series_row *row) {
+    const char *named = host->speaker.column;
+
+    if (named == NULL && row->key.size != 0) {
+        say_once(host, 0,
+                 "the rows have tags; select a device with `speaks "
+                 "STREAM:FIELD{TAG=VALUE}`");
+        return;
+    }
+    if (named != NULL && !series_name_has_key(named, row->key)) {
+        return;
+    }
+    for (uint32_t i = 0; i < host->file.column_count; i++) {
+        const struct series_value *value = find_value(host, i, row);
+        uint32_t decimals = 0;
+        int64_t reading;
+
+        if (value != NULL && reading_from_value(value, &decimals, &reading) &&
+            series_is_next(&host->shared_ns[i], row, wall_clock_s())) {
+            share_reading(host, i, series_seconds(row->time_ns), reading,
+                          decimals);
         }
     }
 }

@@ -15,6 +15,7 @@
 
 #include "archive_paths.h"
 #include "listening.h"
+#include "measurement_input.h"
 #include "monitor_sink.h"
 #include "status_socket.h"
 #include "wall_clock.h"
@@ -58,10 +59,26 @@ static void write_events(struct json *json, const char *lines,
     }
 }
 
+static void write_series(const struct source *source, struct json *json) {
+    const struct stream *stream = &source->stream;
+    const struct monitor_counts *counts = &monitor_sink_series(stream)->counts;
+
+    json_count(json, "rows_rejected", stream->stats.rejected);
+    json_count(json, "rows_routed", measurement_input_row_count(source));
+    json_count(json, "series", series_index_count(&stream->series));
+    json_count(json, "series_stuck", counts->stuck_series);
+    json_count(json, "devices", stream->series.keys.count);
+    json_count(json, "devices_silent", counts->silent_devices);
+}
+
 static void write_stream(const struct status *status,
-                         const struct stream *stream, struct json *json) {
+                         const struct source *source, struct json *json) {
+    const struct stream *stream = &source->stream;
+    char name[STREAM_NAME_SIZE];
+
+    stream_name_show(stream->config.name, name);
     json_open(json, NULL, '{');
-    json_text(json, "name", stream->config.name);
+    json_text(json, "name", name);
     json_count(json, "columns", stream->stats.columns);
     json_count(json, "rows_read", stream->stats.read[STREAM_ROWS]);
     json_count(json, "rows_safe", stream->stats.durable[STREAM_ROWS]);
@@ -73,10 +90,13 @@ static void write_stream(const struct status *status,
                      wall_clock_s() - stream->stats.last_input_s);
     }
     json_bool(json, "is_silent", stream->stats.is_silent);
-    json_bool(json, "is_storm", monitor_sink_gauges(stream)->is_storm);
+    json_bool(json, "is_storm",
+              monitor_sink_gauges(stream)->is_storm ||
+                  monitor_sink_series(stream)->counts.storm_devices != 0);
     json_bool(json, "writes", !stream->is_failing);
     json_count(json, "datagrams_dropped", stream->stats.dropped);
     json_count(json, "time_outliers", stream->stats.time_outliers);
+    write_series(source, json);
     json_open(json, "events", '[');
     write_events(json, status->tending->lasting, stream->config.name);
     json_close(json, ']');
@@ -86,7 +106,7 @@ static void write_stream(const struct status *status,
 void status_write_streams(const struct status *status, struct json *json) {
     json_open(json, "streams", '[');
     for (size_t i = 0; i < status->set->count; i++) {
-        write_stream(status, &status->set->sources[i].stream, json);
+        write_stream(status, &status->set->sources[i], json);
     }
     json_close(json, ']');
 }
@@ -100,6 +120,15 @@ static void write_load(struct process_load *load, struct json *json) {
     json_real(json, "load", load->load, 4);
     json_count(json, "resident_bytes", load->resident);
     json_count(json, "anonymous_bytes", load->anonymous);
+    json_close(json, '}');
+}
+
+static void write_limits(const struct source_set *set, struct json *json) {
+    json_open(json, "limits", '{');
+    json_count(json, "series", set->budget.count);
+    json_count(json, "max_series", set->budget.max);
+    json_count(json, "streams", set->count - set->settings->count);
+    json_count(json, "max_streams", settings_max_streams(set->settings));
     json_close(json, '}');
 }
 
@@ -119,6 +148,7 @@ char *status_text(struct status *status, uint64_t stamp) {
     }
     mqtt_link_write_status(status->mqtt, &json);
     status_write_streams(status, &json);
+    write_limits(status->set, &json);
     json_close(&json, '}');
     if (fclose(json.to) != 0) {
         free(text);

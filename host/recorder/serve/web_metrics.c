@@ -8,147 +8,12 @@
 #include <string.h>
 
 #include "metrics_text.h"
-#include "monitor_sink.h"
 #include "web_parts.h"
-
-struct stream_metric {
-    const char *name;
-    const char *type;
-    const char *help;
-    /* False: there is none yet. */
-    bool (*read)(const struct stream *stream, double *value);
-};
-
-static bool rows_read(const struct stream *stream, double *value) {
-    *value = (double)stream->stats.read[STREAM_ROWS];
-    return true;
-}
-
-static bool rows_safe(const struct stream *stream, double *value) {
-    *value = (double)stream->stats.durable[STREAM_ROWS];
-    return true;
-}
-
-static bool lines_of_text(const struct stream *stream, double *value) {
-    *value = (double)stream->stats.durable[STREAM_TEXT];
-    return true;
-}
-
-static bool dropped(const struct stream *stream, double *value) {
-    *value = (double)stream->stats.dropped;
-    return true;
-}
-
-static bool time_outliers(const struct stream *stream, double *value) {
-    *value = (double)stream->stats.time_outliers;
-    return true;
-}
-
-static bool last_time(const struct stream *stream, double *value) {
-    *value = (double)stream->stats.last_input_s;
-    return stream->stats.last_input_s != 0;
-}
-
-static bool writes(const struct stream *stream, double *value) {
-    *value = !stream->is_failing;
-    return true;
-}
-
-static bool bits_per_sample(const struct stream *stream, double *value) {
-    size_t columns = monitor_sink_gauges(stream)->count;
-    double samples = (double)stream->stats.gain_rows * (double)(columns - 1);
-
-    if (columns < 2 || stream->stats.gain_rows == 0) {
-        return false;
-    }
-    *value = 8 * (double)stream->stats.gain.after / samples;
-    return true;
-}
-
-static bool ratio(const struct stream *stream, double *value) {
-    if (stream->stats.gain.after == 0) {
-        return false;
-    }
-    *value =
-        (double)stream->stats.gain.before / (double)stream->stats.gain.after;
-    return true;
-}
-
-static const struct stream_metric stream_metrics[] = {
-    {"qres_stream_rows_read_total", "counter",
-     "Rows read from the source since the recorder started.", rows_read},
-    {"qres_stream_rows_safe_total", "counter",
-     "Rows synced to disk since the recorder started.", rows_safe},
-    {"qres_stream_text_lines_safe_total", "counter",
-     "Unparsed lines synced to the stream NAME.text.", lines_of_text},
-    {"qres_stream_datagrams_dropped_total", "counter",
-     "Datagrams dropped by the kernel or because the disk was too slow.",
-     dropped},
-    {"qres_stream_time_outliers_total", "counter",
-     "Rows whose timestamp is far from those of the other rows.",
-     time_outliers},
-    {"qres_stream_last_timestamp_seconds", "gauge",
-     "Unix time at which the source last delivered input.", last_time},
-    {"qres_stream_writes", "gauge",
-     "1 if the stream's rows can be written to disk, 0 while writing fails; "
-     "the log gives the reason.",
-     writes},
-    {"qres_stream_bits_per_sample", "gauge",
-     "Compressed bits per sample, including the timestamp column.",
-     bits_per_sample},
-    {"qres_stream_ratio", "gauge",
-     "Compression ratio: CSV bytes divided by compressed bytes.", ratio}};
-
-static void write_streams(const struct status *status, FILE *out) {
-    for (unsigned i = 0; i < sizeof stream_metrics / sizeof stream_metrics[0];
-         i++) {
-        const struct stream_metric *metric = &stream_metrics[i];
-
-        metric_begin(out, metric->name, metric->type, metric->help);
-        for (size_t k = 0; k < status->set->count; k++) {
-            const struct stream *stream = &status->set->sources[k].stream;
-            struct metric_label label = {"stream", stream->config.name,
-                                         strlen(stream->config.name)};
-            double value;
-
-            if (metric->read(stream, &value)) {
-                metric_put(out, metric->name, &label, 1, value);
-            }
-        }
-    }
-}
-
-/* ---- columns ------------------------------------------------------------ */
 
 static struct metric_label
 label_of(const char *name, const struct unique_names *list, size_t index) {
     return (struct metric_label){name, (const char *)list->names[index].data,
                                  list->names[index].size};
-}
-
-static void write_regimes(const struct status *status, FILE *out) {
-    static const char name[] = "qres_regime";
-
-    metric_begin(out, name, "gauge",
-                 "Regime of the column: 0 calm, 1 prestorm, 2 storm (anomaly), "
-                 "3 adapting.");
-    for (size_t i = 0; i < status->set->count; i++) {
-        const struct stream *stream = &status->set->sources[i].stream;
-        const struct gauges *gauges = monitor_sink_gauges(stream);
-        struct unique_names columns = web_column_names(gauges);
-
-        for (size_t k = 0; k < columns.count; k++) {
-            struct metric_label labels[] = {
-                {"stream", stream->config.name, strlen(stream->config.name)},
-                label_of("column", &columns, k)};
-
-            if (gauges->columns[k].seen == GAUGE_FIRST) {
-                metric_put(out, name, labels, 2,
-                           gauges->columns[k].detector.regime);
-            }
-        }
-        unique_names_free(&columns);
-    }
 }
 
 /* ---- the swarm ---------------------------------------------------------- */
@@ -468,64 +333,62 @@ static void write_membership(struct membership *membership, bool asks,
 
 /* ---- the process -------------------------------------------------------- */
 
-static void write_one(FILE *out, const char *name, const char *type,
-                      const char *help, double value) {
-    metric_begin(out, name, type, help);
-    metric_put(out, name, NULL, 0, value);
-}
-
 static void write_process(struct web *web, FILE *out) {
     struct process_load *load = &web->config.status->load;
     struct http_counts counts;
 
     process_load_look(load);
     http_count(web->server, &counts);
-    write_one(out, "qres_uptime_seconds", "gauge",
-              "Time since the recorder started.",
-              (double)(load->now_us - load->start_us) / 1e6);
-    write_one(out, "process_cpu_seconds_total", "counter",
-              "CPU time used by the recorder and its finished child processes.",
-              (double)load->cpu_us / 1e6);
-    write_one(out, "process_resident_memory_bytes", "gauge",
-              "Resident memory of the recorder.", (double)load->resident);
-    write_one(out, "qres_anonymous_memory_bytes", "gauge",
-              "Resident memory that is not backed by a file.",
-              (double)load->anonymous);
-    write_one(out, "qres_http_requests_total", "counter",
-              "HTTP requests received.", (double)counts.requests);
-    write_one(out, "qres_influx_rejected_total", "counter",
-              "Lines of InfluxDB writes that were rejected before they reached "
-              "a stream.",
-              (double)web->ingest.rejected_count);
-    write_one(out, "qres_http_refused_total", "counter",
-              "HTTP requests rejected by the rate limit or the Host, Origin or "
-              "token check.",
-              (double)counts.refused);
+    metric_write_one(out, "qres_uptime_seconds", "gauge",
+                     "Time since the recorder started.",
+                     (double)(load->now_us - load->start_us) / 1e6);
+    metric_write_one(
+        out, "process_cpu_seconds_total", "counter",
+        "CPU time used by the recorder and its finished child processes.",
+        (double)load->cpu_us / 1e6);
+    metric_write_one(out, "process_resident_memory_bytes", "gauge",
+                     "Resident memory of the recorder.",
+                     (double)load->resident);
+    metric_write_one(out, "qres_anonymous_memory_bytes", "gauge",
+                     "Resident memory that is not backed by a file.",
+                     (double)load->anonymous);
+    metric_write_one(out, "qres_http_requests_total", "counter",
+                     "HTTP requests received.", (double)counts.requests);
+    metric_write_one(
+        out, "qres_influx_rejected_total", "counter",
+        "Lines of InfluxDB writes that were rejected before they reached "
+        "a stream.",
+        (double)web->ingest.rejected_count);
+    metric_write_one(
+        out, "qres_http_refused_total", "counter",
+        "HTTP requests rejected by the rate limit or the Host, Origin or "
+        "token check.",
+        (double)counts.refused);
 }
 
 static void write_mqtt(const struct mqtt_link *link, FILE *out) {
     const struct mqtt_client_stats *stats = mqtt_link_stats(link);
 
-    write_one(out, "qres_mqtt_connected", "gauge",
-              "1 while the recorder is connected to the MQTT broker.",
-              stats->protocol != NULL);
-    write_one(out, "qres_mqtt_connections_total", "counter",
-              "Connections that the MQTT broker accepted.",
-              (double)stats->connections);
-    write_one(out, "qres_mqtt_subscriptions_refused", "gauge",
-              "Topic filters that the MQTT broker refused.",
-              (double)stats->refused_subscriptions);
-    write_one(out, "qres_mqtt_received_total", "counter",
-              "MQTT messages received.", (double)stats->received);
-    write_one(out, "qres_mqtt_unacknowledged", "gauge",
-              "MQTT messages whose acknowledgement waits for a sync.",
-              (double)stats->unacknowledged);
-    write_one(out, "qres_mqtt_events_published_total", "counter",
-              "Events that the MQTT broker confirmed.",
-              (double)stats->published);
-    write_one(out, "qres_mqtt_events_dropped_total", "counter",
-              "Events that could not be published.",
-              (double)stats->unpublished);
+    metric_write_one(out, "qres_mqtt_connected", "gauge",
+                     "1 while the recorder is connected to the MQTT broker.",
+                     stats->protocol != NULL);
+    metric_write_one(out, "qres_mqtt_connections_total", "counter",
+                     "Connections that the MQTT broker accepted.",
+                     (double)stats->connections);
+    metric_write_one(out, "qres_mqtt_subscriptions_refused", "gauge",
+                     "Topic filters that the MQTT broker refused.",
+                     (double)stats->refused_subscriptions);
+    metric_write_one(out, "qres_mqtt_received_total", "counter",
+                     "MQTT messages received.", (double)stats->received);
+    metric_write_one(out, "qres_mqtt_unacknowledged", "gauge",
+                     "MQTT messages whose acknowledgement waits for a sync.",
+                     (double)stats->unacknowledged);
+    metric_write_one(out, "qres_mqtt_events_published_total", "counter",
+                     "Events that the MQTT broker confirmed.",
+                     (double)stats->published);
+    metric_write_one(out, "qres_mqtt_events_dropped_total", "counter",
+                     "Events that could not be published.",
+                     (double)stats->unpublished);
     metric_begin(out, "qres_mqtt_skipped_total", "counter",
                  "MQTT messages that were not stored, by reason.");
     for (unsigned i = 0; i < MQTT_SKIP_COUNT; i++) {
@@ -550,11 +413,10 @@ void web_metrics(struct web *web, const struct http_request *request,
     }
     if (out != NULL) {
         write_process(web, out);
-        write_streams(web->config.status, out);
-        write_regimes(web->config.status, out);
         if (web->config.status->mqtt != NULL) {
             write_mqtt(web->config.status->mqtt, out);
         }
+        web_write_stream_metrics(web->config.status->set, out);
         if (web->config.status->membership != NULL) {
             write_membership(web->config.status->membership, asks, out);
         }

@@ -10,6 +10,7 @@
 
 #include "monitor_sink.h"
 #include "settings_mqtt.h"
+#include "series_listing.h"
 #include "web_parts.h"
 
 void web_health(struct web *web, const struct http_request *request,
@@ -179,11 +180,13 @@ void web_write_stats(struct web *web, struct json *json) {
     struct http_counts counts;
     unsigned long long read = 0;
     unsigned long long safe = 0;
+    unsigned long long rejected = web->ingest.rejected_count;
     struct archive_gain gain = {0};
 
     for (size_t i = 0; i < status->set->count; i++) {
         const struct stream *stream = &status->set->sources[i].stream;
 
+        rejected += stream->stats.rejected;
         if (stream->table == NULL) { /* what parts have is in their table */
             read += stream->stats.read[STREAM_ROWS];
             safe += stream->stats.durable[STREAM_ROWS];
@@ -195,6 +198,8 @@ void web_write_stats(struct web *web, struct json *json) {
     json_open(json, "stats", '{');
     json_count(json, "rows_read", read);
     json_count(json, "rows_safe", safe);
+    json_count(json, "rows_rejected", rejected);
+    json_count(json, "series", status->set->budget.count);
     json_count(json, "text_bytes", gain.before);
     json_count(json, "coded_bytes", gain.after);
     json_count(json, "requests", counts.requests);
@@ -221,42 +226,63 @@ struct unique_names web_column_names(const struct gauges *gauges) {
     return list;
 }
 
+typedef void gauge_writer(const struct gauge *gauge, struct json *json);
+
+struct gauge_output {
+    gauge_writer *write;
+    struct json *json;
+};
+
+static void put_gauge(const struct gauge_output *output, const void *name,
+                      size_t size, const struct gauge *gauge) {
+    json_open(output->json, NULL, '{');
+    json_bytes(output->json, "name", name, size);
+    output->write(gauge, output->json);
+    json_close(output->json, '}');
+}
+
+static void put_series_gauge(void *context, const char *label,
+                             const struct gauge *gauge) {
+    put_gauge(context, label, strlen(label), gauge);
+}
+
 /* Columns whose model has begun: the others are no numbers, or too few. */
 static void write_columns(const struct stream *stream,
-                          void (*write)(const struct gauge *gauge,
-                                        struct json *json),
-                          struct json *json) {
+                          struct series_listing *listing,
+                          struct gauge_output *output) {
     const struct gauges *gauges = monitor_sink_gauges(stream);
     struct unique_names columns = web_column_names(gauges);
 
     for (size_t i = 0; i < columns.count; i++) {
-        if (gauges->columns[i].seen == GAUGE_FIRST) {
-            json_open(json, NULL, '{');
-            json_bytes(json, "name", columns.names[i].data,
-                       columns.names[i].size);
-            write(&gauges->columns[i], json);
-            json_close(json, '}');
+        if (gauge_has_model(&gauges->columns[i].gauge)) {
+            put_gauge(output, columns.names[i].data, columns.names[i].size,
+                      &gauges->columns[i].gauge);
         }
     }
+    series_listing_visit(listing, stream, &columns, put_series_gauge, output);
     unique_names_free(&columns);
 }
 
-static void write_models(struct web *web,
-                         void (*write)(const struct gauge *gauge,
-                                       struct json *json),
+static void write_models(struct web *web, gauge_writer *write,
                          struct json *json) {
-    const struct status *status = web->config.status;
+    const struct source_set *set = web->config.status->set;
+    struct series_listing listing = series_listing_begin(set);
+    struct gauge_output output = {write, json};
 
     json_open(json, "streams", '[');
-    for (size_t i = 0; i < status->set->count; i++) {
+    for (size_t i = 0; i < set->count; i++) {
+        char name[STREAM_NAME_SIZE];
+
+        stream_name_show(set->sources[i].stream.config.name, name);
         json_open(json, NULL, '{');
-        json_text(json, "name", status->set->sources[i].stream.config.name);
+        json_text(json, "name", name);
         json_open(json, "columns", '[');
-        write_columns(&status->set->sources[i].stream, write, json);
+        write_columns(&set->sources[i].stream, &listing, &output);
         json_close(json, ']');
         json_close(json, '}');
     }
     json_close(json, ']');
+    json_count(json, "omitted_series", listing.omitted);
 }
 
 static void write_regime(const struct gauge *gauge, struct json *json) {

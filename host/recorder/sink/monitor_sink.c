@@ -1,14 +1,33 @@
 /*
- * monitor_sink.c: feeds the column models and stores their hourly summaries.
+ * monitor_sink.c: feeds the detectors, and stores hourly summaries of columns.
  *
  * Module: recorder/sink.
  */
 #include "monitor_sink.h"
 
 #include "sink_table.h"
+#include "wall_clock.h"
+
+struct monitor_state {
+    struct gauges table;
+    struct series_monitor series;
+};
+
+static struct gauges *table_of(const struct sink *sink) {
+    return &((struct monitor_state *)sink->state)->table;
+}
+
+static struct series_monitor *series_of(const struct sink *sink) {
+    struct series_monitor *monitor =
+        &((struct monitor_state *)sink->state)->series;
+
+    monitor->index = &sink->stream->series;
+    monitor->stream = sink->stream->config.name;
+    return monitor;
+}
 
 static void store_hours(struct sink *sink) {
-    struct hour_batch *past = &((struct gauges *)sink->state)->past;
+    struct hour_batch *past = &table_of(sink)->past;
 
     if (past->row_count != 0) {
         struct qres_cells cells[HOUR_FIELD_COUNT];
@@ -29,25 +48,52 @@ static void store_hours(struct sink *sink) {
 static void put_row(struct sink *sink, const struct stream_row *row) {
     const struct stream *stream = sink->stream;
 
-    gauges_row(sink->state, row->header, row->cells, row->time_s,
+    gauges_row(table_of(sink), row->header, row->cells, row->time_s,
                stream->is_history ? NULL : stream->config.hook,
                stream->config.name);
     store_hours(sink);
 }
 
+static void put_series(struct sink *sink, const struct series_row *row,
+                       const uint32_t *numbers) {
+    const struct stream *stream = sink->stream;
+
+    series_monitor_put(series_of(sink), row, numbers, wall_clock_s(),
+                       stream->is_history ? NULL : stream->config.hook);
+}
+
+static void renumber_series(struct sink *sink, const uint32_t *moved,
+                            uint32_t count) {
+    series_monitor_renumber(series_of(sink), moved, count);
+}
+
+static void tick_monitor(struct sink *sink) {
+    series_monitor_tick(series_of(sink), wall_clock_s(),
+                        sink->stream->config.hook);
+}
+
 /* The current hour is stored too, although it is incomplete. */
 static void close_monitor(struct sink *sink) {
-    gauges_end_hour(sink->state);
+    struct series_monitor *series = series_of(sink);
+
+    gauges_end_hour(table_of(sink));
     store_hours(sink);
+    series->limit.summarised_s = 0; /* there is no next minute */
+    event_limit_summarise(&series->limit, sink->stream->config.hook,
+                          series->stream, wall_clock_s());
 }
 
 static void release_monitor(struct sink *sink) {
-    gauges_free(sink->state);
+    gauges_free(table_of(sink));
+    series_monitor_free(series_of(sink));
 }
 
 const struct sink_type monitor_sink = {
-    .state_size = sizeof(struct gauges),
+    .state_size = sizeof(struct monitor_state),
     .put = put_row,
+    .put_series = put_series,
+    .renumber = renumber_series,
+    .tick = tick_monitor,
     .close = close_monitor,
     .release = release_monitor,
 };
@@ -56,5 +102,12 @@ const struct gauges *monitor_sink_gauges(const struct stream *stream) {
     const struct sink *sink = sink_find(stream, &monitor_sink);
 
     QRES_ASSERT(sink != NULL);
-    return sink->state;
+    return table_of(sink);
+}
+
+const struct series_monitor *monitor_sink_series(const struct stream *stream) {
+    const struct sink *sink = sink_find(stream, &monitor_sink);
+
+    QRES_ASSERT(sink != NULL);
+    return series_of(sink);
 }

@@ -7,9 +7,12 @@
 #define QRESD_MONITOR_SINK_H
 
 #include "gauges.h"
+#include "series_monitor.h"
 #include "stream.h"
 
 /* The models of the stream's columns. The stream must have a monitor sink. */
 const struct gauges *monitor_sink_gauges(const struct stream *stream);
+/* The same for its series. */
+const struct series_monitor *monitor_sink_series(const struct stream *stream);
 
 #endif

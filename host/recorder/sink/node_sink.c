@@ -12,11 +12,10 @@
 static bool accepts(const struct stream *stream,
                     const struct sink_context *context) {
     const struct settings *settings = context->settings;
-    const char *column;
-    size_t index = settings_speaker(settings, &column);
+    char name[STREAM_NAME_SIZE];
 
-    return settings->join_count != 0 && index != settings->count &&
-           strcmp(settings->streams[index].name, stream->config.name) == 0;
+    return settings->join_count != 0 && settings_speaker_name(settings, name) &&
+           strcmp(name, stream->config.name) == 0;
 }
 
 static void put_row(struct sink *sink, const struct stream_row *row) {
@@ -29,4 +28,14 @@ static void put_row(struct sink *sink, const struct stream_row *row) {
     }
 }
 
-const struct sink_type node_sink = {.accepts = accepts, .put = put_row};
+static void put_series(struct sink *sink, const struct series_row *row,
+                       const uint32_t *numbers) {
+    (void)numbers;
+    if (sink->context->membership != NULL) {
+        membership_series(sink->context->membership, row,
+                          !sink->stream->is_history);
+    }
+}
+
+const struct sink_type node_sink = {
+    .accepts = accepts, .put = put_row, .put_series = put_series};

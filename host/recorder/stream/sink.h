@@ -24,6 +24,8 @@ struct sink_type {
                        const uint32_t *numbers);
     /* Numbers have changed: series i is now moved[i], or NAME_NONE if gone. */
     void (*renumber)(struct sink *sink, const uint32_t *moved, uint32_t count);
+    /* Once a second, while more rows can follow. */
+    void (*tick)(struct sink *sink);
     /* No more rows follow. The sink may still put rows into the stream. */
     void (*close)(struct sink *sink);
     /* Frees what the state points to, after the event loop has ended. */

@@ -19,10 +19,6 @@
 
 #define REJECT_LOG_INTERVAL_S 60
 
-#define PAUSE_COUNT_MIN 3 /* before silence is judged */
-#define SILENCE_MIN_S   60
-#define SILENCE_FACTOR  10 /* times the longest pause so far */
-
 void stream_archive_name(const char *stream, enum stream_content content,
                          char out[STREAM_NAME_SIZE]) {
     static const char *const suffixes[STREAM_CONTENT_COUNT] = {"", ".text",
@@ -211,10 +207,7 @@ void stream_note_input(struct stream *stream) {
         hook_tell(stream->config.hook, "back", stream->config.name,
                   "receiving data again");
     }
-    if (pause > stream->pause_max_s) {
-        stream->pause_max_s = pause;
-    }
-    stream->pause_count += pause > 0;
+    pauses_add(&stream->pauses, pause);
     stats->last_input_s = now;
 }
 
@@ -223,13 +216,17 @@ void stream_check_silence(struct stream *stream) {
     int64_t pause = wall_clock_s() - stats->last_input_s;
 
     if (!stats->is_silent && stats->last_input_s != 0 &&
-        stream->pause_count >= PAUSE_COUNT_MIN && pause > SILENCE_MIN_S &&
-        pause > SILENCE_FACTOR * stream->pause_max_s) {
+        pauses_is_silence(&stream->pauses, pause)) {
         stats->is_silent = true;
         hook_tell(
             stream->config.hook, "silent", stream->config.name,
             "no data received for %lld s; check the device and its connection",
             (long long)pause);
+    }
+    for (struct sink *sink = stream->sinks; sink != NULL; sink = sink->next) {
+        if (sink->type->tick != NULL) {
+            sink->type->tick(sink);
+        }
     }
 }
 

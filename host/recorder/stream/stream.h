@@ -12,6 +12,7 @@
 
 #include "archive.h"
 #include "hook.h"
+#include "pauses.h"
 #include "qres-files.h"
 #include "row_time.h"
 #include "series_index.h"
@@ -180,8 +181,7 @@ struct stream {
     bool is_in_row; /* the part contributes to the table's next row */
 
     struct time_outliers times;
-    int64_t pause_max_s;  /* between inputs */
-    unsigned pause_count; /* of at least a second */
+    struct pauses pauses;
     int64_t reject_logged_s;
     bool has_logged_columns;
     bool has_logged_text;
@@ -230,7 +230,7 @@ void stream_end(struct stream *stream);
 
 /* Logs the number of columns, or that the input is only text, once each. */
 void stream_log_format(struct stream *stream);
-/* Raises the event `silent` after an unusually long pause. */
+/* Raises the event `silent` after an unusually long pause; ticks the sinks. */
 void stream_check_silence(struct stream *stream);
 /* Closes the files of past days, unless the worker is busy. */
 void stream_release_files(struct stream *stream);

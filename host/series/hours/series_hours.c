@@ -160,15 +160,17 @@ static int64_t round_up_to_hour(int64_t time_ns) {
     return hour > INT64_MAX / HOUR_NS ? INT64_MAX : hour * HOUR_NS;
 }
 
-int series_hours_read(const char *state, const char *stream, int64_t from_ns,
-                      int64_t to_ns, series_row_put *put, void *context,
-                      struct fault *fault) {
-    const struct series_filter filter = {.from_ns = round_up_to_hour(from_ns),
-                                         .to_ns = round_up_to_hour(to_ns)};
+int series_hours_read(const char *state, const char *stream,
+                      const struct series_filter *filter, series_row_put *put,
+                      void *context, struct fault *fault) {
+    struct series_filter whole_hours = *filter;
     struct row_output output = {put, context};
     struct series_scan *scan;
-    int result = series_scan_open(&scan, state, stream, &filter, fault);
+    int result;
 
+    whole_hours.from_ns = round_up_to_hour(filter->from_ns);
+    whole_hours.to_ns = round_up_to_hour(filter->to_ns);
+    result = series_scan_open(&scan, state, stream, &whole_hours, fault);
     if (result == QRES_OK) {
         result = series_hours_summarise(scan, put_as_row, &output, fault);
         series_scan_close(scan);

@@ -14,16 +14,16 @@
 
 /*
  * Passes `put` an untagged row for each series and hour that has a number, in
- * time order, for the hours that start from `from_ns` to before `to_ns`
- * (INT64_MIN and INT64_MAX: open). The fields are the columns of STREAM.hours
- * after the time: the string `column`, and the integers `decimals`, `readings`,
- * `sum`, `last`, `first_s`, `last_s`, `change_s` and `same_s`.
+ * time order, for the hours that start in the time range of `filter`. Its
+ * fields are the columns of STREAM.hours after the time: the string `column`,
+ * and the integers `decimals`, `readings`, `sum`, `last`, `first_s`, `last_s`,
+ * `change_s` and `same_s`.
  *
  * Returns 0, an error of series_scan.h, or the result of `put`.
  */
-int series_hours_read(const char *state, const char *stream, int64_t from_ns,
-                      int64_t to_ns, series_row_put *put, void *context,
-                      struct fault *fault);
+int series_hours_read(const char *state, const char *stream,
+                      const struct series_filter *filter, series_row_put *put,
+                      void *context, struct fault *fault);
 
 struct series_hour {
     int64_t hour;    /* since 1970 */

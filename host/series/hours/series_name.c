@@ -32,6 +32,25 @@ struct qres_cell series_name_join(struct qres_cell field, struct qres_cell key,
     return (struct qres_cell){out, size};
 }
 
+bool series_name_has_key(const char *name, struct qres_cell key) {
+    size_t size = strlen(name);
+    bool has_key = size != 0 && name[size - 1] == '}';
+
+    if (key.size == 0) {
+        return !has_key;
+    }
+    return has_key && size >= key.size + 2 &&
+           name[size - key.size - 2] == '{' &&
+           memcmp(name + size - key.size - 1, key.text, key.size) == 0;
+}
+
+bool series_name_is(const char *name, struct qres_cell field,
+                    struct qres_cell key) {
+    return strlen(name) == field.size + (key.size != 0 ? key.size + 2 : 0) &&
+           memcmp(name, field.text, field.size) == 0 &&
+           (key.size == 0 || series_name_has_key(name, key));
+}
+
 /* The size of the character at `at`; 0 if it is invalid, C0, DEL or C1. */
 static size_t measure_printable(const uint8_t *at, size_t rest) {
     size_t size;

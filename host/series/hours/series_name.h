@@ -15,6 +15,11 @@
 /* The exact name, in `out` and not terminated. */
 struct qres_cell series_name_join(struct qres_cell field, struct qres_cell key,
                                   uint8_t out[SERIES_FULL_NAME_SIZE]);
+/* Whether `name` ends with {KEY}, or, for the empty key, has no such end. */
+bool series_name_has_key(const char *name, struct qres_cell key);
+/* Whether `name` is the exact name. */
+bool series_name_is(const char *name, struct qres_cell field,
+                    struct qres_cell key);
 /*
  * The name for logs, events and metrics. Each byte of a control character or of
  * invalid UTF-8 becomes \xNN. Returns false if the name was too long; it then

@@ -1,0 +1,41 @@
+/*
+ * event_limit.h: limits how many events the devices of a stream can raise.
+ *
+ * Module: recorder/monitor. Thousands of devices can fail together. Events
+ * beyond the limits are counted, and reported as one event per kind.
+ */
+#ifndef QRESD_EVENT_LIMIT_H
+#define QRESD_EVENT_LIMIT_H
+
+#include "hook.h"
+
+/* Per minute. */
+#define STREAM_EVENTS_MAX      10
+#define RECORDER_EVENTS_MAX    60
+#define RECORDER_SUMMARIES_MAX 60
+
+enum device_event {
+    EVENT_STORM,
+    EVENT_CALM,
+    EVENT_STILL,
+    EVENT_MOVES,
+    EVENT_SILENT,
+    EVENT_BACK,
+    DEVICE_EVENT_COUNT
+};
+
+/* Of one stream. Zeroed is a start. */
+struct event_limit {
+    struct hook_quota events;
+    int64_t summarised_s;
+    uint64_t omitted[DEVICE_EVENT_COUNT]; /* since the last summary */
+};
+
+/* Whether to raise an event now; otherwise it is counted. */
+bool event_limit_admit(struct event_limit *limit, struct hook *hook,
+                       enum device_event kind, int64_t now_s);
+/* Reports the counts of omitted events, at most once a minute. */
+void event_limit_summarise(struct event_limit *limit, struct hook *hook,
+                           const char *stream, int64_t now_s);
+
+#endif

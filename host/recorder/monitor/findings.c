@@ -1,0 +1,103 @@
+/*
+ * findings.c: compares a group of sensors, and collects their current faults.
+ *
+ * Module: recorder/monitor.
+ */
+#include "findings.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+#include "event_words.h"
+
+static int note_hours(struct findings *findings, const struct sensor *sensor) {
+    while (findings->heard.size < sensor->hour_count) {
+        if (qres_buffer_put(&findings->heard, "", 1) != QRES_OK) {
+            return QRES_E_MEMORY;
+        }
+    }
+    for (size_t i = 0; i < sensor->hour_count; i++) {
+        findings->heard.data[i] |= sensor->hours[i].count != 0;
+    }
+    return QRES_OK;
+}
+
+static int add_event(struct findings *findings, const struct watcher *watcher,
+                     const struct watch_event *event, uint32_t number) {
+    struct finding finding = {number, event->kind, event->from_s, NULL};
+    char words[WATCH_WORDS_SIZE];
+
+    watch_event_words(watcher, event, words);
+    finding.details = strdup(event->kind == WATCH_SUSPECT && words[0] == '\0'
+                                 ? "deviates from its neighbours"
+                                 : words);
+    if (finding.details == NULL ||
+        qres_buffer_put(&findings->list, &finding, sizeof finding) != QRES_OK) {
+        free(finding.details);
+        return QRES_E_MEMORY;
+    }
+    return QRES_OK;
+}
+
+int findings_compare(struct findings *findings, struct sensor *sensors,
+                     const uint32_t *numbers, size_t count) {
+    struct watcher watcher = {
+        .sensors = sensors, .sensor_count = count, .clock = findings->clock};
+    int result = watcher_judge(&watcher);
+
+    for (size_t i = 0; i < count && result == QRES_OK; i++) {
+        result = note_hours(findings, &sensors[i]);
+    }
+    for (size_t i = 0; i < watcher.event_count && result == QRES_OK; i++) {
+        const struct watch_event *event = &watcher.events[i];
+
+        if (event->to_s == WATCH_LASTS) {
+            result =
+                add_event(findings, &watcher, event, numbers[event->sensor]);
+        }
+    }
+    watcher_free(&watcher);
+    return result;
+}
+
+static int compare_findings(const void *left, const void *right) {
+    const struct finding *a = left;
+    const struct finding *b = right;
+
+    if (a->sensor != b->sensor) {
+        return a->sensor < b->sensor ? -1 : 1;
+    }
+    if (a->from_s != b->from_s) {
+        return a->from_s < b->from_s ? -1 : 1;
+    }
+    return (int)a->kind - (int)b->kind;
+}
+
+void findings_sort(struct findings *findings) {
+    if (findings_count(findings) != 0) {
+        qsort(findings->list.data, findings_count(findings),
+              sizeof(struct finding), compare_findings);
+    }
+}
+
+bool findings_is_certain(const struct findings *findings,
+                         const struct finding *finding) {
+    const struct sensor_clock *clock = &findings->clock;
+    int64_t hours = 0;
+
+    for (size_t i =
+             (size_t)((finding->from_s - clock->start_s) / clock->hour_s);
+         i < findings->heard.size; i++) {
+        hours += findings->heard.data[i];
+    }
+    return finding->kind != WATCH_MISSING ||
+           hours >= WATCH_LEAST_S / clock->hour_s;
+}
+
+void findings_free(struct findings *findings) {
+    for (size_t i = 0; i < findings_count(findings); i++) {
+        free(findings_at(findings, i)->details);
+    }
+    qres_buffer_free(&findings->list);
+    qres_buffer_free(&findings->heard);
+}

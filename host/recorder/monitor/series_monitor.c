@@ -1,0 +1,373 @@
+/*
+ * series_monitor.c: live detectors for each series and device of a stream.
+ *
+ * Module: recorder/monitor.
+ */
+#include "series_monitor.h"
+
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "hour_summary.h"
+
+#define FUTURE_S 86400 /* a timestamp further ahead comes from a wrong clock */
+
+struct series_slot {
+    struct series_gauge *gauge; /* or NULL */
+    uint32_t device;
+};
+
+/* What a row is checked with. */
+struct arrival {
+    struct series_monitor *monitor;
+    const struct series_row *row;
+    struct device *device;
+    struct hook *hook; /* or NULL */
+    int64_t now_s;
+};
+
+static uint32_t count_slots(const struct series_monitor *monitor) {
+    return (uint32_t)(monitor->series.size / sizeof(struct series_slot));
+}
+
+static struct series_slot *slot_at(const struct series_monitor *monitor,
+                                   uint32_t number) {
+    return (struct series_slot *)(void *)monitor->series.data + number;
+}
+
+static uint32_t count_devices(const struct series_monitor *monitor) {
+    return (uint32_t)(monitor->devices.size / sizeof(struct device));
+}
+
+static struct device *device_at(const struct series_monitor *monitor,
+                                uint32_t number) {
+    return (struct device *)(void *)monitor->devices.data + number;
+}
+
+/* Adds entries for the series and keys that are new in the index. */
+static bool follow_index(struct series_monitor *monitor) {
+    static const struct device fresh = {.first = NAME_NONE};
+    int result = QRES_OK;
+
+    while (result == QRES_OK &&
+           count_devices(monitor) < monitor->index->keys.count) {
+        result = qres_buffer_put(&monitor->devices, &fresh, sizeof fresh);
+    }
+    while (result == QRES_OK &&
+           count_slots(monitor) < series_index_count(monitor->index)) {
+        struct series_slot slot = {NULL, 0};
+        uint32_t field;
+
+        series_index_at(monitor->index, count_slots(monitor), &slot.device,
+                        &field);
+        result = qres_buffer_put(&monitor->series, &slot, sizeof slot);
+    }
+    return result == QRES_OK;
+}
+
+static void link_gauge(struct device *device, struct series_gauge *own,
+                       uint32_t number) {
+    own->next = device->first;
+    device->first = number;
+    device->gauge_count++;
+    device->storm_count += gauge_is_storm(&own->gauge);
+}
+
+bool series_monitor_label(const struct series_monitor *monitor, uint32_t number,
+                          char out[SERIES_LABEL_SIZE]) {
+    uint32_t key;
+    uint32_t field;
+
+    series_index_at(monitor->index, number, &key, &field);
+    return series_name_label(name_table_at(&monitor->index->fields, field),
+                             name_table_at(&monitor->index->keys, key), out);
+}
+
+/* "{KEY}" */
+static void label_device(struct qres_cell key, char out[SERIES_LABEL_SIZE]) {
+    if (key.size == 0) {
+        (void)snprintf(out, SERIES_LABEL_SIZE, "{}");
+    } else {
+        (void)series_name_label((struct qres_cell){NULL, 0}, key, out);
+    }
+}
+
+static bool admit(const struct arrival *arrival, enum device_event kind) {
+    return arrival->hook != NULL &&
+           event_limit_admit(&arrival->monitor->limit, arrival->hook, kind,
+                             arrival->now_s);
+}
+
+/* ---- series ------------------------------------------------------------- */
+
+static void report_still(const struct arrival *arrival, uint32_t number,
+                         const struct gauge *gauge, int64_t sample) {
+    char name[SERIES_LABEL_SIZE];
+
+    if (admit(arrival, gauge->was_still ? EVENT_STILL : EVENT_MOVES)) {
+        (void)series_monitor_label(arrival->monitor, number, name);
+        hook_tell(arrival->hook, gauge->was_still ? "still" : "moves",
+                  arrival->monitor->stream,
+                  gauge->was_still
+                      ? "series %s is stuck at %.*f"
+                      : "series %s is no longer stuck; new value %.*f",
+                  name, (int)gauge->decimals,
+                  reading_to_real(sample, gauge->decimals));
+    }
+}
+
+bool series_is_next(int64_t *last_ns, const struct series_row *row,
+                    int64_t now_s) {
+    if (!row->has_own_time) {
+        return true;
+    }
+    if (row->time_ns == *last_ns ||
+        (row->time_ns < *last_ns &&
+         series_seconds(*last_ns) <= now_s + FUTURE_S)) {
+        return false;
+    }
+    *last_ns = row->time_ns;
+    return true;
+}
+
+static void check_value(const struct arrival *arrival, uint32_t number,
+                        const struct series_value *value) {
+    struct series_slot *slot = slot_at(arrival->monitor, number);
+    uint32_t decimals = slot->gauge != NULL ? slot->gauge->gauge.decimals : 0;
+    struct gauge *gauge;
+    int64_t sample;
+    bool is_still;
+
+    if (!reading_from_value(value, &decimals, &sample)) {
+        return;
+    }
+    if (slot->gauge == NULL) {
+        slot->gauge = calloc(1, sizeof *slot->gauge);
+        if (slot->gauge == NULL) {
+            return;
+        }
+        slot->gauge->last_ns = INT64_MIN;
+        link_gauge(arrival->device, slot->gauge, number);
+    }
+    if (!series_is_next(&slot->gauge->last_ns, arrival->row, arrival->now_s)) {
+        return;
+    }
+    gauge = &slot->gauge->gauge;
+    arrival->device->storm_count -= gauge_is_storm(gauge);
+    gauge_set_decimals(gauge, decimals);
+    is_still = gauge_step(gauge, sample);
+    arrival->device->storm_count += gauge_is_storm(gauge);
+    if (arrival->hook != NULL && is_still != gauge->was_still) {
+        arrival->monitor->counts.stuck_series -= gauge->was_still;
+        arrival->monitor->counts.stuck_series += is_still;
+        gauge->was_still = is_still;
+        report_still(arrival, number, gauge, sample);
+    }
+}
+
+/* ---- storms ------------------------------------------------------------- */
+
+/* Names as many series as fit into the event. */
+static void report_storm(const struct arrival *arrival) {
+    const struct series_monitor *monitor = arrival->monitor;
+    char names[SERIES_LABEL_SIZE + 100] = "";
+    char name[SERIES_LABEL_SIZE];
+    uint32_t left = arrival->device->storm_count;
+    size_t size = 0;
+
+    for (uint32_t i = arrival->device->first; i != NAME_NONE;
+         i = slot_at(monitor, i)->gauge->next) {
+        if (gauge_is_storm(&slot_at(monitor, i)->gauge->gauge)) {
+            (void)series_monitor_label(monitor, i, name);
+            if (size + strlen(name) + 2 >= sizeof names) {
+                break;
+            }
+            size += (size_t)snprintf(names + size, sizeof names - size, "%s%s",
+                                     size == 0 ? "" : ", ", name);
+            left--;
+        }
+    }
+    (void)snprintf(name, sizeof name, " and %lu more", (unsigned long)left);
+    hook_tell(arrival->hook, "storm", monitor->stream,
+              "anomaly detected in series %s%s", names, left != 0 ? name : "");
+}
+
+static void check_storm(const struct arrival *arrival) {
+    struct device *device = arrival->device;
+    bool is_storm = gauge_group_is_storm(device->is_storm, device->storm_count,
+                                         device->gauge_count);
+    char name[SERIES_LABEL_SIZE];
+
+    if (arrival->hook == NULL || is_storm == device->is_storm) {
+        return;
+    }
+    arrival->monitor->counts.storm_devices -= device->is_storm;
+    arrival->monitor->counts.storm_devices += is_storm;
+    device->is_storm = is_storm;
+    if (is_storm && admit(arrival, EVENT_STORM)) {
+        report_storm(arrival);
+    } else if (!is_storm && admit(arrival, EVENT_CALM)) {
+        label_device(arrival->row->key, name);
+        hook_tell(arrival->hook, "calm", arrival->monitor->stream,
+                  "anomaly ended; no series of device %s is anomalous", name);
+    }
+}
+
+/* ---- silence ------------------------------------------------------------ */
+
+/* A pause of the whole stream is remembered for as long as it lasted. */
+static void note_stream_input(struct series_monitor *monitor, int64_t now_s) {
+    int64_t outage_length_s = monitor->outage_end_s - monitor->outage_s;
+
+    if (monitor->last_s != 0 &&
+        (now_s - monitor->last_s >= outage_length_s ||
+         now_s - monitor->outage_end_s > outage_length_s)) {
+        monitor->outage_s = monitor->last_s;
+        monitor->outage_end_s = now_s;
+    }
+    monitor->last_s = now_s;
+}
+
+static void note_device_input(const struct arrival *arrival) {
+    struct device *device = arrival->device;
+    char name[SERIES_LABEL_SIZE];
+
+    if (device->last_s != 0) {
+        pauses_add(&device->pauses, arrival->now_s - device->last_s);
+    }
+    device->last_s = arrival->now_s;
+    if (!device->is_silent) {
+        return;
+    }
+    device->is_silent = false;
+    arrival->monitor->counts.silent_devices--;
+    if (admit(arrival, EVENT_BACK)) {
+        label_device(arrival->row->key, name);
+        hook_tell(arrival->hook, "back", arrival->monitor->stream,
+                  "receiving data from device %s again", name);
+    }
+}
+
+/*
+ * A device is silent only while others report: the stream has its own event.
+ * After an outage of the stream, the device gets time for its next row.
+ */
+static bool has_gone_silent(const struct series_monitor *monitor,
+                            const struct device *device) {
+    int64_t grace_s = 2 * device->pauses.max_s;
+
+    return !device->is_silent &&
+           pauses_is_silence(&device->pauses,
+                             monitor->last_s - device->last_s) &&
+           (monitor->outage_s > device->last_s + grace_s ||
+            monitor->last_s > monitor->outage_end_s + grace_s);
+}
+
+static void check_silence(struct series_monitor *monitor, int64_t now_s,
+                          struct hook *hook) {
+    char name[SERIES_LABEL_SIZE];
+
+    for (uint32_t i = 0; i < count_devices(monitor); i++) {
+        struct device *device = device_at(monitor, i);
+
+        if (!has_gone_silent(monitor, device)) {
+            continue;
+        }
+        device->is_silent = true;
+        monitor->counts.silent_devices++;
+        if (event_limit_admit(&monitor->limit, hook, EVENT_SILENT, now_s)) {
+            label_device(name_table_at(&monitor->index->keys, i), name);
+            hook_tell(hook, "silent", monitor->stream,
+                      "no data received from device %s for %lld s; check the "
+                      "device and its connection",
+                      name, (long long)(now_s - device->last_s));
+        }
+    }
+}
+
+/* ---- interface ---------------------------------------------------------- */
+
+void series_monitor_put(struct series_monitor *monitor,
+                        const struct series_row *row, const uint32_t *numbers,
+                        int64_t now_s, struct hook *hook) {
+    struct arrival arrival = {monitor, row, NULL, hook, now_s};
+
+    if (row->field_count == 0 || !follow_index(monitor)) {
+        return;
+    }
+    arrival.device = device_at(monitor, slot_at(monitor, numbers[0])->device);
+    if (hook != NULL) {
+        note_stream_input(monitor, now_s);
+        note_device_input(&arrival);
+    }
+    for (size_t i = 0; i < row->field_count; i++) {
+        check_value(&arrival, numbers[i], &row->fields[i].value);
+    }
+    check_storm(&arrival);
+}
+
+void series_monitor_tick(struct series_monitor *monitor, int64_t now_s,
+                         struct hook *hook) {
+    if (monitor->checked_s != monitor->last_s) {
+        monitor->checked_s = monitor->last_s;
+        check_silence(monitor, now_s, hook);
+    }
+    event_limit_summarise(&monitor->limit, hook, monitor->stream, now_s);
+}
+
+/* Moves a series, and the state of its device, to a new monitor. */
+static void move_series(struct series_monitor *to, uint32_t number,
+                        struct series_slot *from, const struct device *old) {
+    struct series_slot *slot = slot_at(to, number);
+    struct device *device = device_at(to, slot->device);
+
+    to->counts.storm_devices += old->is_storm && !device->is_storm;
+    to->counts.silent_devices += old->is_silent && !device->is_silent;
+    device->pauses = old->pauses;
+    device->last_s = old->last_s;
+    device->is_storm = old->is_storm;
+    device->is_silent = old->is_silent;
+    if (from->gauge != NULL) {
+        slot->gauge = from->gauge;
+        from->gauge = NULL;
+        link_gauge(device, slot->gauge, number);
+        to->counts.stuck_series += slot->gauge->gauge.was_still;
+    }
+}
+
+void series_monitor_renumber(struct series_monitor *monitor,
+                             const uint32_t *moved, uint32_t count) {
+    struct series_monitor old = *monitor;
+
+    monitor->series = (struct qres_buffer){0};
+    monitor->devices = (struct qres_buffer){0};
+    monitor->counts = (struct monitor_counts){0};
+    if (follow_index(monitor)) { /* otherwise all detectors restart */
+        for (uint32_t i = 0; i < count && i < count_slots(&old); i++) {
+            struct series_slot *slot = slot_at(&old, i);
+
+            if (moved[i] != NAME_NONE) {
+                move_series(monitor, moved[i], slot,
+                            device_at(&old, slot->device));
+            }
+        }
+    }
+    series_monitor_free(&old);
+}
+
+const struct gauge *series_monitor_gauge(const struct series_monitor *monitor,
+                                         uint32_t number) {
+    const struct series_gauge *own =
+        number < count_slots(monitor) ? slot_at(monitor, number)->gauge : NULL;
+
+    return own != NULL && gauge_has_model(&own->gauge) ? &own->gauge : NULL;
+}
+
+void series_monitor_free(struct series_monitor *monitor) {
+    for (uint32_t i = 0; i < count_slots(monitor); i++) {
+        free(slot_at(monitor, i)->gauge);
+    }
+    qres_buffer_free(&monitor->series);
+    qres_buffer_free(&monitor->devices);
+}

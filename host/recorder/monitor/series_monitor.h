@@ -1,0 +1,83 @@
+/*
+ * series_monitor.h: live detectors for each series and device of a stream.
+ *
+ * Module: recorder/monitor. A device is a key. A series can be stuck; a device
+ * can be silent, or in a storm when a quarter of its numeric series are.
+ */
+#ifndef QRESD_SERIES_MONITOR_H
+#define QRESD_SERIES_MONITOR_H
+
+#include "event_limit.h"
+#include "gauge.h"
+#include "series_index.h"
+#include "series_name.h"
+#include "pauses.h"
+
+/* Only a series that has had a number has one. */
+struct series_gauge {
+    struct gauge gauge;
+    int64_t last_ns; /* the timestamp of the last sample that had its own */
+    uint32_t next;   /* series of the same device, or NAME_NONE */
+};
+
+struct device {
+    struct pauses pauses;
+    int64_t last_s; /* arrival of its last row */
+    uint32_t first; /* series with a gauge, or NAME_NONE */
+    uint32_t gauge_count;
+    uint32_t storm_count; /* of its gauges */
+    bool is_storm;
+    bool is_silent;
+};
+
+struct monitor_counts {
+    uint32_t storm_devices;
+    uint32_t silent_devices;
+    uint32_t stuck_series;
+};
+
+/* Zeroed, with the first two filled in, is a start. */
+struct series_monitor {
+    const struct series_index *index;
+    const char *stream;
+    struct qres_buffer series;  /* struct series_slot, numbered as in `index` */
+    struct qres_buffer devices; /* struct device, numbered like the keys */
+    struct monitor_counts counts;
+    struct event_limit limit;
+    int64_t last_s;    /* arrival of the last row */
+    int64_t checked_s; /* its value at the last check for silence */
+    int64_t outage_s;  /* start of the longest recent pause of the stream */
+    int64_t outage_end_s;
+};
+
+/*
+ * False for a retry or a late row; otherwise updates `last_ns`, the latest
+ * timestamp of a series. One from the far future does not make later rows late.
+ */
+bool series_is_next(int64_t *last_ns, const struct series_row *row,
+                    int64_t now_s);
+
+/*
+ * Checks a row that arrived at `now_s`. `numbers` has the series of each field.
+ * Without a hook, the detectors only learn. Without memory, a series is not
+ * checked.
+ */
+void series_monitor_put(struct series_monitor *monitor,
+                        const struct series_row *row, const uint32_t *numbers,
+                        int64_t now_s, struct hook *hook);
+/* Once a second: reports silent devices, and the counts of omitted events. */
+void series_monitor_tick(struct series_monitor *monitor, int64_t now_s,
+                         struct hook *hook);
+/* Call it after series_index_sweep(), with its result. */
+void series_monitor_renumber(struct series_monitor *monitor,
+                             const uint32_t *moved, uint32_t count);
+
+/* The detectors of a series; NULL until they have a model. */
+const struct gauge *series_monitor_gauge(const struct series_monitor *monitor,
+                                         uint32_t number);
+/* As series_name_label(). */
+bool series_monitor_label(const struct series_monitor *monitor, uint32_t number,
+                          char out[SERIES_LABEL_SIZE]);
+void series_monitor_free(struct series_monitor *monitor);
+
+#endif

@@ -1,0 +1,381 @@
+/*
+ * test_host_recorder_monitor.c: the live detectors of series and columns.
+ *
+ * Tests: host/recorder/monitor and host/series/hours. Time is an argument.
+ */
+#include <math.h>
+#include <stdio.h>
+#include <string.h>
+
+#include "gauges.h"
+#include "rows.h"
+#include "series_monitor.h"
+#include "speaker.h"
+
+#define START_S INT64_C(1797724800) /* 2026-12-20 */
+
+static struct qres_cell cell_of(const char *text) {
+    return (struct qres_cell){(const uint8_t *)text, strlen(text)};
+}
+
+/* ---- fixture ------------------------------------------------------------ */
+
+static struct fixture {
+    struct series_index index;
+    struct series_monitor monitor;
+    struct hook hook;
+    char events[4096]; /* "KIND: TEXT", a line each */
+    unsigned event_count;
+    int64_t now_s;
+    uint64_t seed;
+} own;
+
+static void on_event(void *context, const char *kind, const char *stream,
+                     const char *text) {
+    size_t size = strlen(own.events);
+
+    (void)context;
+    (void)stream;
+    (void)snprintf(own.events + size, sizeof own.events - size, "%s: %.400s\n",
+                   kind, text);
+    own.event_count++;
+}
+
+static void begin(void) {
+    own = (struct fixture){.monitor = {.index = &own.index, .stream = "x"},
+                           .now_s = START_S,
+                           .seed = 1};
+    hook_add_listener(&own.hook, on_event, NULL);
+}
+
+static void end(void) {
+    series_monitor_free(&own.monitor);
+    series_index_free(&own.index);
+}
+
+static void expect_events(const char *text) {
+    assert_string_equal(own.events, text);
+    own.events[0] = '\0';
+}
+
+static struct series_value real(double value) {
+    return (struct series_value){.type = SERIES_FLOAT, .real = value};
+}
+
+/* From 20.0 to 20.9. */
+static struct series_value noise(void) {
+    return real((double)(200 + random_u64(&own.seed) % 10) / 10);
+}
+
+static void put_at(const char *key, int64_t time_s, struct series_value value) {
+    const struct series_field field = {cell_of("temp"), value};
+    const struct series_row row = {.time_ns = time_s * SERIES_SECOND_NS,
+                                   .key = cell_of(key),
+                                   .has_own_time = true,
+                                   .fields = &field,
+                                   .field_count = 1};
+    struct fault fault = {0};
+    const uint32_t *numbers;
+
+    assert_int_equal(series_index_add(&own.index, NULL, &row, &numbers, &fault),
+                     0);
+    series_monitor_put(&own.monitor, &row, numbers, own.now_s, &own.hook);
+}
+
+static void put(const char *key, struct series_value value) {
+    put_at(key, own.now_s, value);
+}
+
+static void pass(int64_t seconds) {
+    series_monitor_tick(&own.monitor, own.now_s, &own.hook);
+    own.now_s += seconds;
+}
+
+/* Each letter is a device that reports every 10 s. */
+static void report(const char *devices, unsigned rounds) {
+    for (unsigned i = 0; i < rounds; i++) {
+        for (const char *at = devices; *at != '\0'; at++) {
+            const char key[] = {'d', '=', *at, '\0'};
+
+            put(key, noise());
+        }
+        pass(10);
+    }
+}
+
+/* ---- series ------------------------------------------------------------- */
+
+static void stuck_series_is_named(void **state) {
+    (void)state;
+    begin();
+    report("ab", 500);
+    for (unsigned i = 0; i < 30; i++) {
+        put("d=b", real(20.5));
+        report("a", 1);
+    }
+    expect_events("still: series temp{d=b} is stuck at 20.5\n");
+    assert_int_equal(own.monitor.counts.stuck_series, 1);
+    put("d=b", real(20));
+    expect_events(
+        "moves: series temp{d=b} is no longer stuck; new value 20.0\n");
+    assert_int_equal(own.monitor.counts.stuck_series, 0);
+    end();
+}
+
+static void retries_late_rows_and_states_are_not_stuck(void **state) {
+    (void)state;
+    begin();
+    report("a", 500);
+    for (int64_t i = 0; i < 100; i++) {
+        put_at("d=a", own.now_s - 10, real(20.5));
+        put_at("d=a", START_S - 1000 + i, real(20.5));
+    }
+    for (int64_t i = 0; i < 700; i++) {
+        put_at("d=a", own.now_s + i,
+               (struct series_value){.type = SERIES_BOOLEAN,
+                                     .integer = i < 600 && i % 2 != 0});
+    }
+    expect_events("");
+    end();
+}
+
+static void one_wrong_clock_does_not_end_the_checks(void **state) {
+    (void)state;
+    begin();
+    report("a", 500);
+    put_at("d=a", START_S + 400000000, noise());
+    for (unsigned i = 0; i < 30; i++) {
+        put("d=a", real(20.5));
+        pass(10);
+    }
+    expect_events("still: series temp{d=a} is stuck at 20.5\n");
+    end();
+}
+
+static void storm_belongs_to_one_device(void **state) {
+    (void)state;
+    begin();
+    report("abcdefgh", 1200);
+    for (unsigned i = 0; i < 30; i++) {
+        put("d=c", real(noise().real * 40 - 700));
+        report("abdefgh", 1);
+    }
+    expect_events("storm: anomaly detected in series temp{d=c}\n");
+    assert_int_equal(own.monitor.counts.storm_devices, 1);
+    report("abcdefgh", 600);
+    expect_events(
+        "calm: anomaly ended; no series of device {d=c} is anomalous\n");
+    end();
+}
+
+static void device_is_silent_while_others_report(void **state) {
+    (void)state;
+    begin();
+    report("ab", 5);
+    report("a", 10);
+    expect_events("");
+    report("a", 20);
+    expect_events("silent: no data received from device {d=b} for 110 s; check "
+                  "the device and its connection\n");
+    report("ab", 1);
+    expect_events("back: receiving data from device {d=b} again\n");
+    assert_int_equal(own.monitor.counts.silent_devices, 0);
+    end();
+}
+
+static void outage_of_the_stream_blames_no_device(void **state) {
+    (void)state;
+    begin();
+    report("abc", 5);
+    pass(5000);
+    report("a", 1);
+    report("ab", 1);
+    expect_events("");
+    report("ab", 3);
+    assert_int_equal(own.event_count, 1);
+    assert_non_null(strstr(own.events, "from device {d=c}"));
+    end();
+}
+
+static void flood_raises_few_events(void **state) {
+    (void)state;
+    begin();
+    for (unsigned i = 0; i < 4 * 10000; i++) {
+        char key[32];
+
+        (void)snprintf(key, sizeof key, "d=%u", i % 10000);
+        put(key, noise());
+        own.now_s += i % 10000 == 9999 ? 10 : 0;
+    }
+    report("a", 40);
+    assert_int_equal(own.monitor.counts.silent_devices, 10000);
+    assert_int_equal(own.event_count, STREAM_EVENTS_MAX + 1);
+    assert_non_null(strstr(own.events, "silent: further silent devices: 9990"));
+    end();
+}
+
+static void many_streams_share_one_limit(void **state) {
+    static struct event_limit limits[1000];
+
+    (void)state;
+    begin();
+    for (size_t i = 0; i < 1000; i++) {
+        own.event_count +=
+            event_limit_admit(&limits[i], &own.hook, EVENT_STILL, START_S);
+        event_limit_summarise(&limits[i], &own.hook, "x", START_S);
+    }
+    assert_int_equal(own.event_count,
+                     RECORDER_EVENTS_MAX + RECORDER_SUMMARIES_MAX);
+    own.events[0] = '\0';
+    event_limit_summarise(&limits[999], &own.hook, "x", START_S + 60);
+    assert_non_null(strstr(own.events, "still: further stuck series: 1 "));
+}
+
+static void sweep(void) {
+    uint32_t count = series_index_count(&own.index);
+    uint32_t moved[3];
+
+    assert_int_equal(series_index_sweep(&own.index, NULL, moved), 0);
+    series_monitor_renumber(&own.monitor, moved, count);
+}
+
+static void detectors_follow_their_series_through_a_sweep(void **state) {
+    (void)state;
+    begin();
+    report("abc", 500);
+    sweep();
+    report("bc", 20);
+    assert_int_equal(own.monitor.counts.silent_devices, 1);
+    own.events[0] = '\0';
+    sweep();
+    assert_int_equal(series_index_count(&own.index), 2);
+    assert_int_equal(own.monitor.counts.silent_devices, 0);
+    for (unsigned i = 0; i < 30; i++) {
+        put("d=c", real(20.5));
+        report("b", 1);
+    }
+    expect_events("still: series temp{d=c} is stuck at 20.5\n");
+    end();
+}
+
+static void node_learns_one_series(void **state) {
+    static const struct {
+        const char *key;
+        int64_t time_ns;
+        int64_t sample; /* 0: none */
+    } rows[] = {{"d=ab", 1, 0}, {"d=a", 1, 215}, {"", 2, 0},
+                {"d=a", 1, 0},  {"d=b", 2, 0},   {"d=a", 2, 215}};
+    const struct series_field fields[] = {{cell_of("hum"), real(40)},
+                                          {cell_of("temp"), real(21.5)}};
+    char column[] = "temp{d=a}";
+    struct speaker speaker = {.column = column, .decimals = 1};
+
+    (void)state;
+    for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {
+        const struct series_row row = {.time_ns = rows[i].time_ns,
+                                       .key = cell_of(rows[i].key),
+                                       .has_own_time = true,
+                                       .fields = fields,
+                                       .field_count = 2};
+        bool is_apart = false;
+        int64_t sample = 0;
+
+        assert_int_equal(
+            speaker_read_series(&speaker, &row, &sample, &is_apart),
+            rows[i].sample != 0);
+        assert_int_equal(sample, rows[i].sample);
+        assert_false(is_apart);
+    }
+}
+
+/* ---- tables ------------------------------------------------------------- */
+
+static void columns_keep_their_state_by_name(void **state) {
+    struct gauges gauges = {0};
+
+    (void)state;
+    for (int64_t i = 0; i < GAUGE_FIRST; i++) {
+        gauges_row(&gauges, cell_of("t,a,b,a,gone"), cell_of("0,1,2,3,4"),
+                   START_S + i, NULL, "x");
+    }
+    gauges_row(&gauges, cell_of("t,new,b,a,a"), cell_of("0,5,2,1,3"),
+               START_S + 60, NULL, "x");
+    assert_false(gauge_has_model(&gauges.columns[1].gauge));
+    for (size_t i = 2; i < 5; i++) {
+        const struct column_gauge *column = &gauges.columns[i];
+
+        assert_true(gauge_has_model(&column->gauge));
+        assert_int_equal(column->summary.hour.count, GAUGE_FIRST + 1);
+        assert_false(column->summary.hour.changes);
+    }
+    assert_int_equal(gauges.past.row_count, 1);
+    assert_memory_equal(gauges.past.names.data, "gone", 4);
+    gauges_free(&gauges);
+}
+
+/* ---- values and names --------------------------------------------------- */
+
+static const struct conversion {
+    const char *name;
+    struct series_value value;
+    uint32_t decimals[2]; /* before and after */
+    int64_t reading;      /* 0: none */
+} conversions[] = {
+    {"decimal", {SERIES_FLOAT, {.real = -1.15}}, {0, 2}, -115},
+    {"fewer decimals", {SERIES_FLOAT, {.real = 21}}, {2, 2}, 2100},
+    {"rounded", {SERIES_FLOAT, {.real = 2.0 / 3}}, {0, 6}, 666667},
+    {"large", {SERIES_FLOAT, {.real = 1e15 + 0.25}}, {0, 0}, 1000000000000000},
+    {"too large", {SERIES_FLOAT, {.real = 1e300}}, {1, 1}, 0},
+    {"infinite", {SERIES_FLOAT, {.real = -HUGE_VAL}}, {0, 0}, 0},
+    {"integer", {SERIES_INTEGER, {.integer = -7}}, {1, 1}, -70},
+    {"lowest integer", {SERIES_INTEGER, {.integer = INT64_MIN}}, {0, 0}, 0},
+    {"unsigned", {SERIES_UNSIGNED, {.natural = 7}}, {0, 0}, 7},
+    {"overflow", {SERIES_UNSIGNED, {.natural = UINT64_MAX}}, {6, 6}, 0},
+    {"Boolean", {SERIES_BOOLEAN, {.integer = 1}}, {0, 0}, 0}};
+
+static void value_becomes_reading(void **state) {
+    const struct conversion *row = *state;
+    uint32_t decimals = row->decimals[0];
+    int64_t reading = 0;
+
+    assert_int_equal(reading_from_value(&row->value, &decimals, &reading),
+                     row->reading != 0);
+    assert_int_equal(reading, row->reading);
+    assert_int_equal(decimals, row->decimals[1]);
+}
+
+static void labels_are_printable_and_short(void **state) {
+    char label[SERIES_LABEL_SIZE];
+    char other[SERIES_LABEL_SIZE];
+    char key[300] = "";
+
+    (void)state;
+    assert_true(series_name_label(
+        cell_of("a\n"), cell_of("K\xc3\xbc=\x1b\xff\xc2\x9b"), label));
+    assert_string_equal(label, "a\\x0a{K\xc3\xbc=\\x1b\\xff\\xc2\\x9b}");
+    memset(key, 'k', sizeof key - 1);
+    assert_false(series_name_label(cell_of("a"), cell_of(key), label));
+    key[290] = 'j';
+    assert_false(series_name_label(cell_of("a"), cell_of(key), other));
+    assert_int_equal(strlen(label), SERIES_LABEL_MAX);
+    assert_string_not_equal(label, other);
+}
+
+int main(void) {
+    static struct rows rows;
+
+    ROWS_TEST(&rows, stuck_series_is_named);
+    ROWS_TEST(&rows, retries_late_rows_and_states_are_not_stuck);
+    ROWS_TEST(&rows, one_wrong_clock_does_not_end_the_checks);
+    ROWS_TEST(&rows, storm_belongs_to_one_device);
+    ROWS_TEST(&rows, device_is_silent_while_others_report);
+    ROWS_TEST(&rows, outage_of_the_stream_blames_no_device);
+    ROWS_TEST(&rows, flood_raises_few_events);
+    ROWS_TEST(&rows, many_streams_share_one_limit);
+    ROWS_TEST(&rows, detectors_follow_their_series_through_a_sweep);
+    ROWS_TEST(&rows, node_learns_one_series);
+    ROWS_TEST(&rows, columns_keep_their_state_by_name);
+    ROWS_TABLE(&rows, value_becomes_reading, conversions);
+    ROWS_TEST(&rows, labels_are_printable_and_short);
+    return rows_run("recorder_monitor", &rows);
+}
