@@ -50,7 +50,7 @@ static void begin(void) {
 }
 
 static void end(void) {
-    shared_log_close(&own.log);
+    shared_log_close(&own.log, true);
     series_claim_close(&own.claim);
     qres_buffer_free(&own.payload);
 }

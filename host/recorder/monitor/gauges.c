@@ -197,8 +197,8 @@ static void change_head(struct gauges *gauges, struct qres_cell head,
         gauges->hour = INT64_MIN;
     } else if (columns != NULL) {
         move_columns(gauges, head, columns, count);
+        gauges_end_hour(gauges); /* of the columns that are gone */
     }
-    gauges_end_hour(gauges); /* of the columns that are gone */
     free(gauges->columns);
     gauges->columns = columns;
     gauges->count = columns == NULL ? 0 : count;
