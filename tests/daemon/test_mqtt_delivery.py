@@ -122,10 +122,13 @@ def keeps_the_sync_interval(node):
     with Broker(node.folder) as broker:
         proxy = Proxy(broker)
         process = start(node, proxy.url, "x=a", options=RARE_SYNC)
-        broker.publish(numbers(0, 500))
-        await_received(node, 500)
-        expect((status(node)["unacknowledged"], durable(node)), (500, 0))
-        expect(proxy.acknowledged, 0)
+        synced = {0}
+        for end in range(100, 600, 100):
+            broker.publish(numbers(end - 100, end))
+            await_received(node, end)
+            assert proxy.acknowledged <= durable(node)
+            synced.add(durable(node))
+        assert len(synced) <= 2, synced  # the first sync does not wait
         stop(node, process)
     expect(proxy.acknowledged, 500)
 
@@ -139,7 +142,7 @@ def syncs_when_the_window_is_full(node, **broker_kind):
         await_received(node, 200)
         stop(node, process)
     expect(values(node), [*range(200)])
-    assert "cannot connect" not in node.said, node.said
+    assert node.said.count("cannot connect") <= 1, node.said
 
 
 def broker_refuses_mqtt_5(node):

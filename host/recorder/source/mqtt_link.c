@@ -13,7 +13,8 @@
 #include "topic_source.h"
 #include "wall_clock.h"
 
-#define KEEP_ALIVE_S 60
+#define KEEP_ALIVE_MIN_S 60
+#define KEEP_ALIVE_MAX_S 600
 
 /* JSON needs up to 6 bytes for one. */
 #define SIGNATURE_SIZE (6 * MQTT_CLIENT_ID_MAX + 32)
@@ -202,6 +203,16 @@ static bool open_session(struct mqtt_link *link) {
     return true;
 }
 
+/* A ping needs a sync first, so it should be rarer than the regular ones. */
+static uint16_t choose_keep_alive_s(const struct settings *settings) {
+    uint64_t seconds = 2 * settings_sync_ms(settings) / 1000;
+
+    if (seconds < KEEP_ALIVE_MIN_S) {
+        return KEEP_ALIVE_MIN_S;
+    }
+    return seconds < KEEP_ALIVE_MAX_S ? (uint16_t)seconds : KEEP_ALIVE_MAX_S;
+}
+
 static bool open_client(struct mqtt_link *link) {
     static const struct mqtt_callbacks callbacks = {on_message,      is_durable,
                                                     sync_streams,    find_flow,
@@ -212,7 +223,7 @@ static bool open_client(struct mqtt_link *link) {
         .broker = settings_mqtt_broker(set->settings),
         .client_id = link->session.client_id,
         .is_persistent = !set->config.is_test,
-        .keep_alive_s = KEEP_ALIVE_S,
+        .keep_alive_s = choose_keep_alive_s(set->settings),
         .filters = &link->filters,
         .obsolete = (const char *const *)link->session.obsolete,
         .obsolete_count = link->session.obsolete_count,
