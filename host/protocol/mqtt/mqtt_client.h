@@ -79,9 +79,9 @@ int mqtt_client_check(const struct mqtt_broker *broker, struct fault *fault);
 
 /*
  * Starts connecting; an unreachable broker is not an error. Returns 0, an error
- * of mqtt_client_check(), or QRES_E_MEMORY. After an error `*client` is NULL.
+ * of mqtt_client_check(), or QRES_E_MEMORY. After an error `*out` is NULL.
  */
-int mqtt_client_open(struct mqtt_client **client,
+int mqtt_client_open(struct mqtt_client **out,
                      const struct mqtt_client_config *config,
                      struct fault *fault);
 /* Call it when the result of `is_durable` or `flow` may have changed. */
