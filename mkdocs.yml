@@ -44,6 +44,7 @@ nav:
           - guides/recorder-input.md
           - guides/mqtt.md
           - guides/line-protocol.md
+          - guides/query-the-recorder.md
           - guides/connect-other-systems.md
           - guides/monitor-the-recorder.md
           - guides/monitor-devices.md

@@ -28,7 +28,7 @@ int day_reader_open(struct day_reader *reader, const struct input *file,
                     struct print_job job);
 /* Decodes the next row group, or sets `*has_more` to false. */
 int day_reader_group(struct day_reader *reader, bool *has_more);
-/* The group's next row without its line ending; false at its end or an error. */
+/* The group's next row without its ending; false at its end or on an error. */
 bool day_reader_line(struct day_reader *reader, struct qres_cell *line);
 /* The header row in the same form; false if the file has none. */
 bool day_reader_header(struct day_reader *reader, struct qres_cell *line);

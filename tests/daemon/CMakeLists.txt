@@ -102,6 +102,9 @@ if(sodium AND websockets)
     COMMAND ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/test_forecast.py
             ${PROJECT_BINARY_DIR} traffic)
 endif()
+qres_test(daemon.query_table LABELS cli
+  COMMAND ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/test_query_table.py
+          ${PROJECT_BINARY_DIR})
 if(websockets)
   qres_test(daemon.query LABELS cli
     COMMAND ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/test_query.py

@@ -6,6 +6,7 @@ Usage: test_query.py BUILD [CASE...]. Prints TAP.
 
 import http.client
 import itertools
+import json
 import os
 import re
 import subprocess
@@ -135,6 +136,30 @@ def damaged_day_does_not_hide_later_days(node):
     assert answer == (200, done.stdout, False), answer
 
 
+def parameters_select_columns_devices_and_unix_times(node):
+    start = 1740787200  # 2025-03-01
+    assert node.record("".join(
+        f"Küche,device=d{i % 3},room={'a' if i < 30 else 'b'} "
+        f"temp={i}.5,on=true {start + 60 * i}000000000\n" for i in range(60))) == 0
+    port = serve(node)
+    where = "columns=time,temp&where=device%3Dd1&where=room=b"
+    wanted = b"time,temp\n2025-03-01T00:31:00Z,31.5\n2025-03-01T00:34:00Z,34.5\n"
+    for stream, unit in itertools.product(
+            ("K%C3%BCche", "K%25C3%25BCche", "x"), ("", "000")):
+        times = f"from={start}{unit}&to={start + 37 * 60}{unit}"
+        assert request(port, stream, f"?{where}&{times}") == (200, wanted, True)
+    for query, code, reason in (
+        ("columns=tmp", "column", 'columns: unknown column "tmp"'),
+        ("where=devise=d1", "query", 'where: unknown tag "devise"'),
+        ("where=device", "query", "invalid where value 'device'"),
+        ("to=2025", "time", "invalid to value '2025'"),
+        ("&".join(["where=a=b"] * 17), "word", "at most 16"),
+    ):
+        status, body, _ = request(port, "x", f"?{query}")
+        assert status == 400 and f'"{code}"'.encode() in body, body
+        assert json.dumps(reason)[1:-1].encode() in body, body
+
+
 def array_of_several_days_uses_tmpdir(node):
     assert node.record(day(1) + day(2)) == 0
     done = command(node, "x", "--npy", "--columns", "temp")
@@ -150,6 +175,7 @@ if __name__ == "__main__":
                 same_rows_for_the_same_request,
                 same_requests_are_refused,
                 damaged_day_does_not_hide_later_days,
+                parameters_select_columns_devices_and_unix_times,
                 array_of_several_days_uses_tmpdir,
             )
         )

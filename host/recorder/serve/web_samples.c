@@ -188,7 +188,7 @@ static int start(struct reader *reader, char **words) {
 }
 
 /* Runs `option` STATE STREAM and the `arguments`, which NULL ends. */
-static void run_query(struct web *web, char *option, const char *name,
+static void run_query(struct web *web, const char *option, const char *name,
                       const char *const *arguments, const char *type,
                       struct http_exchange *exchange) {
     char program[OWN_PROGRAM_SIZE];
@@ -233,7 +233,6 @@ static void run_query(struct web *web, char *option, const char *name,
 
 void web_rows(struct web *web, const struct http_request *request,
               const char *name, struct http_exchange *exchange) {
-    static char option[] = ROWS_OPTION;
     const char *arguments[HTTP_WORDS_MOST + 1] = {NULL};
     const char *where[QUERY_WHERE_MAX];
     struct query_request query = {.form = QRES_CSV};
@@ -248,14 +247,13 @@ void web_rows(struct web *web, const struct http_request *request,
             return;
         }
     }
-    run_query(web, option, name, arguments,
+    run_query(web, ROWS_OPTION, name, arguments,
               query.form == QRES_CSV ? "text/csv" : "application/x-ndjson",
               exchange);
 }
 
 void web_forecast(struct web *web, const struct http_request *request,
                   const char *name, struct http_exchange *exchange) {
-    static char option[] = FORECAST_OPTION;
     const char *arguments[] = {"", "24", NULL};
 
     for (unsigned i = 0; i < request->word_count; i++) {
@@ -272,5 +270,6 @@ void web_forecast(struct web *web, const struct http_request *request,
             return;
         }
     }
-    run_query(web, option, name, arguments, "application/json", exchange);
+    run_query(web, FORECAST_OPTION, name, arguments, "application/json",
+              exchange);
 }
