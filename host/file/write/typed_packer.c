@@ -351,6 +351,10 @@ int typed_packer_push(struct typed_packer *packer,
     return fault_code(fault, result);
 }
 
+int typed_packer_flush(struct typed_packer *packer, struct fault *fault) {
+    return fault_code(fault, encode_pending(packer, fault));
+}
+
 /* ---- the end ------------------------------------------------------------ */
 
 static int put_meta_chunk(struct qres_buffer *out, const uint8_t *payload,

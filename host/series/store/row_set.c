@@ -14,6 +14,16 @@ static size_t count_values(const struct row_set *set) {
     return set->values.size / sizeof(struct set_value);
 }
 
+/* Room for an element; inline, because every value passes through here. */
+static inline void *append_room(struct qres_buffer *buffer, size_t size) {
+    if (size <= buffer->capacity - buffer->size) {
+        buffer->size += size;
+    } else if (qres_buffer_put(buffer, NULL, size) != QRES_OK) {
+        return NULL;
+    }
+    return buffer->data + buffer->size - size;
+}
+
 size_t row_set_size(const struct row_set *set) {
     return set->rows.size + set->values.size + set->text.size;
 }
@@ -32,9 +42,12 @@ int row_set_add(struct row_set *set, const struct series_row *row) {
             0) {
         added.key = name_table_add(&set->keys, row->key);
     }
-    return added.key == NAME_NONE || count_values(set) > INT32_MAX
-               ? QRES_E_MEMORY
-               : qres_buffer_put(&set->rows, &added, sizeof added);
+    if (added.key == NAME_NONE || count_values(set) > INT32_MAX ||
+        append_room(&set->rows, sizeof added) == NULL) {
+        return QRES_E_MEMORY;
+    }
+    row_set_rows(set)[count] = added;
+    return QRES_OK;
 }
 
 int row_set_add_value(struct row_set *set, uint32_t field,
@@ -49,9 +62,10 @@ int row_set_add_value(struct row_set *set, uint32_t field,
             return QRES_E_MEMORY;
         }
     }
-    if (qres_buffer_put(&set->values, &added, sizeof added) != QRES_OK) {
+    if (append_room(&set->values, sizeof added) == NULL) {
         return QRES_E_MEMORY;
     }
+    row_set_values(set)[count_values(set) - 1] = added;
     row_set_rows(set)[row_set_count(set) - 1].value_count++;
     return QRES_OK;
 }

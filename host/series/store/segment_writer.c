@@ -21,12 +21,27 @@
 #define GROUP_ROW_COUNT_MAX 32768u
 #define GROUP_TEXT_SIZE     ((size_t)4 << 20)
 
+/*
+ * A key with so many rows ends its row group. Devices differ in precision and
+ * range, and each row group chooses its own encodings.
+ */
+#define OWN_GROUP_ROW_COUNT 2048
+
+/* The values of a row group. Null cells are never touched. */
+struct group_column {
+    uint64_t
+        *values; /* [rows + 1]; of strings their offsets, of Booleans bytes */
+    uint8_t *present;
+    struct qres_buffer text;
+};
+
 struct segment_writer {
     struct segment_summary *summary;
     struct batch_schema schema;
-    struct batch_columns columns; /* rows that wait for the packer */
-    struct batch_value *cells;    /* [schema.count], the next row */
-    size_t text_size;             /* of the strings in `columns` */
+    struct group_column *columns; /* [schema.count] */
+    struct qres_cells *cells;     /* [schema.count], views of them */
+    size_t text_size;             /* of their strings */
+    uint64_t key_row_count;       /* of the last key, in this row group */
     struct typed_packer packer;
     struct output out;
     struct group_summary group; /* that is being filled */
@@ -125,10 +140,27 @@ static int make_schema(struct segment_writer *writer) {
             }
         }
     }
-    writer->cells = calloc(count, sizeof *writer->cells);
-    return schema->lacks_memory || writer->cells == NULL
-               ? QRES_E_MEMORY
-               : batch_columns_reset(&writer->columns, schema->fields, count);
+    return schema->lacks_memory ? QRES_E_MEMORY : QRES_OK;
+}
+
+static int make_columns(struct segment_writer *writer) {
+    size_t rows = writer->packer.group_rows;
+
+    writer->columns = calloc(writer->schema.count, sizeof *writer->columns);
+    writer->cells = calloc(writer->schema.count, sizeof *writer->cells);
+    if (writer->columns == NULL || writer->cells == NULL) {
+        return QRES_E_MEMORY;
+    }
+    for (uint32_t i = 0; i < writer->schema.count; i++) {
+        struct group_column *column = &writer->columns[i];
+
+        column->values = calloc(rows + 1, sizeof *column->values);
+        column->present = calloc(rows / 8 + 1, 1);
+        if (column->values == NULL || column->present == NULL) {
+            return QRES_E_MEMORY;
+        }
+    }
+    return QRES_OK;
 }
 
 int segment_writer_open(struct segment_writer **writer, const char *path,
@@ -150,30 +182,38 @@ int segment_writer_open(struct segment_writer **writer, const char *path,
     job.group = GROUP_CELL_COUNT / made->schema.count;
     job.group =
         job.group < GROUP_ROW_COUNT_MAX ? job.group : GROUP_ROW_COUNT_MAX;
-    return typed_packer_open(&made->packer, &job, &made->schema, fault);
+    return typed_packer_open(&made->packer, &job, &made->schema, fault) ==
+                   QRES_OK
+               ? fault_code(fault, make_columns(made))
+               : fault->result;
 }
 
 /* ---- rows --------------------------------------------------------------- */
 
-static int push_columns(struct segment_writer *writer, struct fault *fault) {
-    struct batch_columns *columns = &writer->columns;
-    const struct qres_batch batch = {columns->cells,
-                                     batch_column_rows(columns->of), 0};
-    int result = batch_columns_lend(columns, (size_t)batch.row_count);
+static struct qres_cells view_column(struct group_column *column, uint64_t kind,
+                                     size_t row_count) {
+    struct qres_cells cells = {column->values, column->present, NULL};
 
-    if (result == QRES_OK) {
-        result = typed_packer_push(&writer->packer, &batch, fault);
+    if (kind != QRES_TEXT) {
+        return cells;
     }
-    writer->text_size = 0;
-    return result == QRES_OK
-               ? batch_columns_reset(columns, writer->schema.fields,
-                                     columns->count)
-               : result;
+    for (size_t row = 0; row < row_count; row++) {
+        if (!batch_is_present(&cells, row)) {
+            column->values[row + 1] = column->values[row];
+        }
+    }
+    cells.offsets = (const int64_t *)column->values;
+    cells.values =
+        column->text.size != 0 ? (const void *)column->text.data : "";
+    return cells;
 }
 
 static int end_group(struct segment_writer *writer, struct fault *fault) {
     struct segment_summary *summary = writer->summary;
     struct group_summary *group = &writer->group;
+    const struct qres_batch batch = {writer->cells, group->row_count, 0};
+    size_t row_count = (size_t)group->row_count;
+    int result;
 
     group->last_key = name_table_add(
         &summary->keys,
@@ -182,73 +222,95 @@ static int end_group(struct segment_writer *writer, struct fault *fault) {
         qres_buffer_put(&summary->groups, group, sizeof *group) != QRES_OK) {
         return QRES_E_MEMORY;
     }
-    *group = (struct group_summary){.first_row =
-                                        group->first_row + group->row_count};
-    return push_columns(writer, fault);
+    for (uint32_t i = 0; i < writer->schema.count; i++) {
+        writer->cells[i] = view_column(
+            &writer->columns[i], writer->schema.fields[i].kind, row_count);
+    }
+    result = typed_packer_push(&writer->packer, &batch, fault);
+    for (uint32_t i = 0; i < writer->schema.count; i++) {
+        memset(writer->columns[i].present, 0, row_count / 8 + 1);
+        writer->columns[i].text.size = 0;
+    }
+    *group = (struct group_summary){.first_row = group->first_row + row_count};
+    writer->text_size = 0;
+    writer->key_row_count = 0;
+    return result == QRES_OK ? typed_packer_flush(&writer->packer, fault)
+                             : result;
 }
 
-static int extend_group(struct segment_writer *writer,
-                        const struct series_row *head) {
-    struct group_summary *group = &writer->group;
+/* Sets a cell of the last row. */
+static int put_cell(struct segment_writer *writer, uint32_t index,
+                    const struct series_value *value) {
+    struct group_column *column = &writer->columns[index];
+    size_t row = (size_t)writer->group.row_count - 1;
 
-    if (group->row_count++ == 0) {
-        group->first_key = name_table_add(&writer->summary->keys, head->key);
-        group->first_ns = group->last_ns = head->time_ns;
+    column->present[row / 8] |= (uint8_t)(1u << row % 8);
+    if (value->type == SERIES_STRING) {
+        writer->text_size += value->text.size;
+        column->values[row + 1] = column->text.size + value->text.size;
+        return qres_buffer_put(&column->text, value->text.text,
+                               value->text.size);
     }
-    if (head->time_ns < group->first_ns) {
-        group->first_ns = head->time_ns;
+    if (value->type == SERIES_BOOLEAN) {
+        ((uint8_t *)column->values)[row] = (uint8_t)value->integer;
+    } else {
+        column->values[row] = value->natural;
     }
-    if (head->time_ns > group->last_ns) {
-        group->last_ns = head->time_ns;
-    }
-    writer->last_key.size = 0;
-    return qres_buffer_put(&writer->last_key, head->key.text, head->key.size);
+    return QRES_OK;
 }
 
-static struct batch_value integer_cell(int64_t integer) {
-    return (struct batch_value){.form = BATCH_INTEGER, .integer = integer};
+static int put_integer(struct segment_writer *writer, uint32_t index,
+                       int64_t integer) {
+    const struct series_value value = {SERIES_INTEGER, {.integer = integer}};
+
+    return put_cell(writer, index, &value);
 }
 
-static struct batch_value text_cell(struct qres_cell text) {
-    return (struct batch_value){.form = BATCH_TEXT, .text = text};
+static int put_text(struct segment_writer *writer, uint32_t index,
+                    struct qres_cell text) {
+    const struct series_value value = {SERIES_STRING, {.text = text}};
+
+    return put_cell(writer, index, &value);
 }
 
-static struct batch_value value_cell(struct series_value value) {
-    if (value.type == SERIES_FLOAT) {
-        return (struct batch_value){.form = BATCH_REAL, .real = value.real};
-    }
-    if (value.type == SERIES_UNSIGNED && value.integer < 0) {
-        return (struct batch_value){.form = BATCH_LARGE,
-                                    .integer = value.integer};
-    }
-    return value.type == SERIES_STRING ? text_cell(value.text)
-                                       : integer_cell(value.integer);
-}
-
-/* Appends writer->cells and resets them to null. */
-static int put_cells(struct segment_writer *writer,
+/* Adds a table row with the fixed columns, to a new row group if one is due. */
+static int begin_row(struct segment_writer *writer,
                      const struct series_row *head, struct fault *fault) {
-    struct batch_value *cells = writer->cells;
-    int result = extend_group(writer, head);
+    struct group_summary *group = &writer->group;
+    struct qres_buffer *key = &writer->last_key;
+    bool is_new_key =
+        series_compare_text((struct qres_cell){key->data, key->size},
+                            head->key) != 0;
+    int result = QRES_OK;
 
-    cells[COLUMN_TIME] = integer_cell(head->time_ns);
-    cells[COLUMN_KEY] = text_cell(head->key);
-    cells[COLUMN_SEQUENCE] = integer_cell((int64_t)head->sequence);
-    cells[COLUMN_REVISION] = integer_cell(
-        head->has_own_time ? (int64_t)(head->revision - head->sequence) : -1);
-    for (uint32_t i = 0; i < writer->schema.count && result == QRES_OK; i++) {
-        result = batch_column_put(&writer->columns.of[i], &cells[i]);
-        writer->text_size += cells[i].text.size;
-        cells[i] = (struct batch_value){.form = BATCH_NULL};
+    if (group->row_count == writer->packer.group_rows ||
+        writer->text_size > GROUP_TEXT_SIZE ||
+        (is_new_key && writer->key_row_count >= OWN_GROUP_ROW_COUNT)) {
+        result = end_group(writer, fault);
+    }
+    if (result == QRES_OK && is_new_key) {
+        writer->key_row_count = 0;
+        key->size = 0;
+        result = qres_buffer_put(key, head->key.text, head->key.size);
     }
     if (result != QRES_OK) {
         return result;
     }
-    if (writer->group.row_count == writer->packer.group_rows) {
-        return end_group(writer, fault);
+    writer->key_row_count++;
+    if (group->row_count++ == 0) {
+        group->first_key = name_table_add(&writer->summary->keys, head->key);
+        group->first_ns = group->last_ns = head->time_ns;
     }
-    return writer->text_size > GROUP_TEXT_SIZE ? push_columns(writer, fault)
-                                               : QRES_OK;
+    group->first_ns =
+        head->time_ns < group->first_ns ? head->time_ns : group->first_ns;
+    group->last_ns =
+        head->time_ns > group->last_ns ? head->time_ns : group->last_ns;
+    (void)put_integer(writer, COLUMN_TIME, head->time_ns);
+    (void)put_integer(writer, COLUMN_SEQUENCE, (int64_t)head->sequence);
+    (void)put_integer(
+        writer, COLUMN_REVISION,
+        head->has_own_time ? (int64_t)(head->revision - head->sequence) : -1);
+    return put_text(writer, COLUMN_KEY, head->key);
 }
 
 static uint32_t column_of(const struct segment_writer *writer,
@@ -261,40 +323,41 @@ static int put_row(struct segment_writer *writer, const struct row_set *set,
                    const struct set_row *row, struct fault *fault) {
     const struct series_row head = row_set_head(set, row);
     uint32_t sparse_count = row->value_count;
-    size_t text_size = 0;
-    int result = QRES_OK;
+    int result = sparse_count == 0 ? begin_row(writer, &head, fault) : QRES_OK;
 
     for (uint32_t i = 0; i < row->value_count && result == QRES_OK; i++) {
-        const struct set_value *value =
+        const struct set_value *stored =
             &row_set_values(set)[row->first_value + i];
-        uint32_t column = column_of(writer, value);
+        const struct series_value value = row_set_value(set, stored);
+        uint32_t column = column_of(writer, stored);
 
         /* Merging can give a row more text than a row group holds. */
-        if (column != 0 && text_size > GROUP_TEXT_SIZE) {
-            result = put_cells(writer, &head, fault);
-            text_size = 0;
+        if (column != 0 && (sparse_count == row->value_count ||
+                            writer->text_size > GROUP_TEXT_SIZE)) {
+            result = begin_row(writer, &head, fault);
         }
-        if (column != 0) {
-            writer->cells[column] = value_cell(row_set_value(set, value));
-            text_size += writer->cells[column].text.size;
+        if (column != 0 && result == QRES_OK) {
+            result = put_cell(writer, column, &value);
             sparse_count--;
         }
-    }
-    if (result == QRES_OK &&
-        (sparse_count == 0 || sparse_count != row->value_count)) {
-        result = put_cells(writer, &head, fault);
     }
     for (uint32_t i = 0; sparse_count != 0 && result == QRES_OK; i++) {
-        const struct set_value *value =
+        const struct set_value *stored =
             &row_set_values(set)[row->first_value + i];
+        const struct series_value value = row_set_value(set, stored);
 
-        if (column_of(writer, value) == 0) {
-            writer->cells[COLUMN_FIELD] = text_cell(
-                name_table_at(&writer->summary->fields, value->field));
-            writer->cells[COLUMN_FIELD + value->type] =
-                value_cell(row_set_value(set, value));
-            result = put_cells(writer, &head, fault);
-            sparse_count--;
+        if (column_of(writer, stored) != 0) {
+            continue;
+        }
+        sparse_count--;
+        result = begin_row(writer, &head, fault);
+        if (result == QRES_OK) {
+            result = put_text(
+                writer, COLUMN_FIELD,
+                name_table_at(&writer->summary->fields, stored->field));
+        }
+        if (result == QRES_OK) {
+            result = put_cell(writer, COLUMN_FIELD + stored->type, &value);
         }
     }
     return result;
@@ -336,7 +399,13 @@ void segment_writer_close(struct segment_writer *writer) {
     }
     typed_packer_close(&writer->packer);
     output_close(&writer->out);
-    batch_columns_free(&writer->columns);
+    for (uint32_t i = 0; writer->columns != NULL && i < writer->schema.count;
+         i++) {
+        free(writer->columns[i].values);
+        free(writer->columns[i].present);
+        qres_buffer_free(&writer->columns[i].text);
+    }
+    free(writer->columns);
     batch_schema_free(&writer->schema);
     qres_buffer_free(&writer->last_key);
     qres_buffer_free(&writer->note);
