@@ -68,7 +68,7 @@ static void close_bench(struct bench *bench) {
     char command[80];
 
     series_claim_close(&bench->claim);
-    shared_log_close(&bench->log);
+    shared_log_close(&bench->log, false);
     series_builder_free(&bench->builder);
     qres_buffer_free(&bench->payload);
     qres_buffer_free(&bench->model);
