@@ -120,7 +120,7 @@ if(websockets)
             ${PROJECT_BINARY_DIR})
 endif()
 if(sodium AND websockets)
-  foreach(name swarm_clients training)
+  foreach(name swarm_clients training monitor)
     qres_test(daemon.${name} LABELS cli COMMAND ${Python3_EXECUTABLE}
       ${CMAKE_CURRENT_SOURCE_DIR}/test_${name}.py ${PROJECT_BINARY_DIR})
   endforeach()
