@@ -12,7 +12,7 @@
 #include "verdicts.h"
 
 #define REVIEW_GROUP_MAX   24 /* series that are compared with each other */
-#define REVIEW_MEMORY_SIZE ((size_t)12 << 20)
+#define REVIEW_MEMORY_SIZE ((size_t)9 << 20)
 
 /* The caller fills in the first five, and `findings.clock`. */
 struct series_review {

@@ -18,11 +18,12 @@
 #include "segment_list.h"
 #include "series_hours.h"
 
-#define DAY_S          86400
-#define FILE_NAME_SIZE 64
-#define PATH_SIZE      4096
-#define CHECKSUM_SIZE  4
-#define FORMAT_VERSION 1 /* seeds the checksum: other versions are rebuilt */
+#define DAY_S            86400
+#define FILE_NAME_SIZE   64
+#define PATH_SIZE        4096
+#define CHECKSUM_SIZE    4
+#define SCAN_MEMORY_SIZE ((size_t)4 << 20)
+#define FORMAT_VERSION   1 /* seeds the checksum: other versions are rebuilt */
 
 /*
  * A summary takes as much space as about ten samples. It is cached if that adds
@@ -281,6 +282,7 @@ static int summarise(struct reading *own, int64_t from_s, int64_t to_s,
     const struct series_filter filter = {.from_ns = from_s * SERIES_SECOND_NS,
                                          .to_ns = to_s * SERIES_SECOND_NS,
                                          .fields = request->fields,
+                                         .memory_max = SCAN_MEMORY_SIZE,
                                          .on_damage = on_damage,
                                          .context = own};
     struct series_scan *scan;
