@@ -317,7 +317,7 @@ def credentials_stay_secret(node):
         node.hear(process, "refused the login")
         node.wait_for(lambda: broker.log.read_text().count("not authorised") > 1)
         assert "refused the login" in status(node)["problem"]
-        (node.folder / "next").write_text(f"me:{SECRET}\n")
+        (node.folder / "next").write_bytes(f"\ufeffme:{SECRET}\r\n".encode())
         (node.folder / "next").rename(login)
         node.hear(process, "subscribed to 1 of 1")
         address = re.search(r"listening on (\S+)", node.heard)[1]

@@ -61,6 +61,7 @@ bool mqtt_credentials_parse(struct mqtt_credentials *credentials, size_t size) {
         size--;
     }
     text[size] = '\0';
+    text += strncmp(text, "\xef\xbb\xbf", 3) == 0 ? 3 : 0; /* byte order mark */
     end = text + strcspn(text, strchr(text, '\n') != NULL ? "\r\n" : ":");
     credentials->user = text;
     credentials->password =

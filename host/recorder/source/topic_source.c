@@ -295,7 +295,9 @@ static size_t skip_blanks(struct qres_cell text, size_t at) {
 
 /* An object, or an array of objects. */
 static bool is_json_object(struct qres_cell payload) {
-    size_t at = skip_blanks(payload, 0);
+    bool has_mark =
+        payload.size >= 3 && memcmp(payload.text, "\xef\xbb\xbf", 3) == 0;
+    size_t at = skip_blanks(payload, has_mark ? 3 : 0);
 
     if (at < payload.size && payload.text[at] == '[') {
         at = skip_blanks(payload, at + 1);
