@@ -230,7 +230,7 @@ int archive_query_run(struct archive_query *query, struct query_counts *counts,
     if (result == QRES_OK) {
         result = merge(query);
     }
-    if (result == QRES_OK &&
+    if (result == QRES_OK && query->has_columns &&
         (query->damage_result == QRES_OK || writer->row_count != 0)) {
         result = query_writer_finish(writer);
     }

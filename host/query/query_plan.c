@@ -338,6 +338,12 @@ int query_plan(struct archive_query *query, const char **parameter) {
         survey_parts(query) != QRES_OK || add_columns(query) != QRES_OK) {
         return query->fault->result;
     }
+    query->has_columns =
+        query->columns.count > 1 || query->columns.of[0].name != NAME_NONE;
+    if (!query->has_columns) {
+        query->request.columns = NULL;
+        query->request.where_count = 0;
+    }
     *parameter = "columns";
     (void)snprintf(option, sizeof option, "%scolumns", query->request.prefix);
     result = query_columns_finish(&query->columns, query->request.columns,

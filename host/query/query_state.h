@@ -44,6 +44,7 @@ struct archive_query {
     /* The stream whose series STREAM.hours summarises, or "". */
     char summarised[STREAM_NAME_SIZE];
     struct query_columns columns;
+    bool has_columns;            /* false until the stream has a row */
     uint32_t measurement_column; /* or QUERY_NO_COLUMN */
     unsigned time_digits;
     int64_t last_series_ns; /* INT64_MIN: there are none */

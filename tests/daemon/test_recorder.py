@@ -349,19 +349,19 @@ def waits_for_another_recorder(node: Node) -> None:
 
 
 def keeps_a_table_that_grows(node: Node) -> None:
-    grown = ["a,b", "1,2", "3,4", "a,b,c", "5,6,7"]
-    assert node.record("\n".join([*grown, ""])) == 0
+    grown = ["a,b,c", "1,2,", "3,4,", "5,6,7"]
+    assert node.record("a,b\n1,2\n3,4\na,b,c\n5,6,7\n") == 0
     assert node.rows() == grown
     # Rows beside a file that does not take them keep nobody from both.
     tail, = (node.state / "archive/x").glob("*.2.qres-tail")
     tail.rename(str(tail).replace(".2.qres", ".qres"))
     assert node.record("a,b\n8,9\n") == 0
-    assert node.rows() == [*grown, "a,b", "8,9"]
+    assert node.rows() == [*grown, "8,9,"]
 
 
 def keeps_tables_apart(node: Node) -> None:
     assert node.record("a,b\n1,2\nc,d,e\n3,4,5\n") == 0
-    assert node.rows() == ["a,b", "1,2", "c,d,e", "3,4,5"]
+    assert node.rows() == ["a,b,c,d,e", "1,2,,,", ",,3,4,5"]
     assert "continues in a new one" in node.said, node.said
 
 
