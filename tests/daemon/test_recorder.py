@@ -870,7 +870,7 @@ def keeps_the_end_of_a_table_on_a_full_disk(node: Node) -> None:
     node.wait_for(lambda: node.status()["writes"] is False)
     resource.prlimit(process.pid, resource.RLIMIT_FSIZE, (whole, whole))
     assert node.end(process) == 0
-    assert node.rows() == ["a,b", "1,1", "2,2", "c,d,e", "3,3,3"]
+    assert node.rows() == ["a,b,c,d,e", "1,1,,,", "2,2,,,", ",,3,3,3"]
 
 
 def loses_no_row_with_its_coder(node: Node) -> None:
@@ -1233,6 +1233,7 @@ def codes_old_days_anew(node: Node) -> None:
                 f"{i * i % 1009}" for i in range(first, first + 600)]
         kept += rows
         assert node.record("t,n\n" + "\n".join(rows) + "\n") == 0
+    kept.sort(key=lambda row: row.split(",")[0])
     path, = (node.state / "archive/x").glob("*.qres")
     before = path.stat().st_size
     # Not while it is recorded, and whole whenever that is killed.

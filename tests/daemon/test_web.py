@@ -604,7 +604,9 @@ def gives_rows_as_fast_as_they_are_taken() -> None:
         while (answer := it.ask(path)).status == 503:
             assert time.monotonic() < end
             time.sleep(0.05)
-        assert answer.body.decode() == text
+        header, *rows = text.splitlines(True)
+        rows.sort(key=lambda row: row.split(",")[0])
+        assert answer.body.decode() == "".join([header, *rows])
 
 
 def tells_that_a_day_is_damaged() -> None:
@@ -913,7 +915,7 @@ def takes_rows_for_posted_streams_only() -> None:
         check_answer("POST", SAMPLES, answer)
         assert answer.status == 409, answer.body
         wrong = it.ask(path + "?from=gestern").json()
-        assert wrong["message"].startswith("invalid start value 'gestern'"), wrong
+        assert wrong["message"].startswith("invalid from value 'gestern'"), wrong
 
 
 def accepts_posts_as_compress_does() -> None:
