@@ -115,6 +115,9 @@ if(websockets)
   endif()
   qres_test(daemon.http_clients LABELS cli COMMAND ${Python3_EXECUTABLE}
     ${CMAKE_CURRENT_SOURCE_DIR}/test_http_clients.py ${PROJECT_BINARY_DIR})
+  qres_test(daemon.webhooks LABELS cli
+    COMMAND ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/test_webhooks.py
+            ${PROJECT_BINARY_DIR})
   qres_test(daemon.web LABELS cli
     COMMAND ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/test_web.py
             ${PROJECT_BINARY_DIR})

@@ -97,6 +97,8 @@ static const struct message_case objects[] = {
          .header = "time,id,gap,q,\"x,y\",n"),
     CASE("CSV with quoted numbers", "'5',''", "|now|a=5", .header = "a,b",
          .has_quoted_numbers = true),
+    CASE("CSV without readings", "1797760800,7,,",
+         "id=7" AT_TEN "a=null b=null", .key = "id", .header = "time,id,a,b"),
     CASE("CSV with extra cells", "1,2", "!more cells", .header = "a")};
 
 static const struct message_case times[] = {

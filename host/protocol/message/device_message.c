@@ -62,11 +62,25 @@ static void add_field(struct message_parser *parser,
             : device_message_value(text));
 }
 
+/* Empty CSV cells become nulls only in a row that has no other field. */
+static void add_fields(struct message_parser *parser,
+                       const struct message_member *timestamp, bool are_empty) {
+    const struct message_member *members = (void *)parser->members.data;
+    size_t count = parser->members.size / sizeof *members;
+
+    for (size_t i = 0; i < count; i++) {
+        bool is_empty = members[i].text_size == 0 && !members[i].is_string;
+
+        if (!members[i].is_tag && &members[i] != timestamp &&
+            is_empty == are_empty) {
+            add_field(parser, &members[i]);
+        }
+    }
+}
+
 static int build_row(struct message_parser *parser,
                      const struct device_message *message,
                      struct series_row *row, struct fault *fault) {
-    const struct message_member *members = (void *)parser->members.data;
-    size_t count = parser->members.size / sizeof *members;
     const struct message_member *timestamp;
 
     *row = (struct series_row){.time_ns = message->now_ns};
@@ -77,10 +91,9 @@ static int build_row(struct message_parser *parser,
     }
     timestamp = message_time_find(parser, message->now_ns, &row->time_ns);
     row->has_own_time = timestamp != NULL;
-    for (size_t i = 0; i < count; i++) {
-        if (!members[i].is_tag && &members[i] != timestamp) {
-            add_field(parser, &members[i]);
-        }
+    add_fields(parser, timestamp, false);
+    if (parser->builder.fields.size == 0) {
+        add_fields(parser, timestamp, true);
     }
     /* A doorbell sends only its identity and the time; a row needs a field. */
     if (parser->builder.fields.size == 0 && timestamp != NULL) {

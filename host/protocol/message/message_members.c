@@ -332,10 +332,6 @@ int message_members_from_csv(struct message_parser *parser,
         }
         name = message_trim(name);
         cell = message_trim(cell);
-        if (cell.size == 0 || (has_quoted_numbers && cell.size == 2 &&
-                               qres_row_is_quoted(cell))) {
-            continue;
-        }
         member = add_member(parser, name, cell, fault);
         if (member == NULL) {
             return fault->result;
