@@ -39,8 +39,8 @@ struct message_parser {
 };
 
 /*
- * Passes the rows of a message to `put`, and none if it is malformed. Returns 0,
- * QRES_E_DATA if the payload is malformed or is other text, QRES_E_LIMIT,
+ * Passes the rows of a message to `put`, and none if it is malformed. Returns
+ * 0, QRES_E_DATA if the payload is malformed or is other text, QRES_E_LIMIT,
  * QRES_E_MEMORY, or the first error of `put`.
  */
 int device_message_parse(struct message_parser *parser,

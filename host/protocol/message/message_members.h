@@ -10,7 +10,9 @@
 #include "device_message.h"
 #include "json_token.h"
 
-/* A deeper or longer container is one member, with its JSON text as a string. */
+/*
+ * A deeper or longer container is one member, with its JSON text as a string.
+ */
 #define MESSAGE_DEPTH_MAX 8
 #define MESSAGE_ARRAY_MAX 64
 
@@ -56,7 +58,9 @@ int message_members_from_csv(struct message_parser *parser,
                              const struct qres_cell header_and_cells[2],
                              struct fault *fault);
 
-/* Whether a name from the settings, in which dots join levels, is a member's. */
+/*
+ * Whether a name from the settings, in which dots join levels, is a member's.
+ */
 bool message_member_is(const struct message_parser *parser,
                        const struct message_member *member,
                        struct qres_cell path);

@@ -13,7 +13,7 @@
 #include "meaning.h"
 #include "number.h"
 
-#define EXACT_MAX   (UINT64_C(1) << 53) /* a double holds all integers to here */
+#define EXACT_MAX   (UINT64_C(1) << 53) /* doubles are exact up to here */
 #define DIGITS_SIZE 128
 
 static bool is_word(struct qres_cell text, const char *word) {

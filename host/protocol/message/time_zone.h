@@ -12,8 +12,8 @@
 struct time_zone;
 
 /*
- * `name` is "UTC", "local", an offset such as "+02:00", or an IANA name. Returns
- * 0, QRES_E_FOUND, QRES_E_DATA or QRES_E_MEMORY.
+ * `name` is "UTC", "local", an offset such as "+02:00", or an IANA name.
+ * Returns 0, QRES_E_FOUND, QRES_E_DATA or QRES_E_MEMORY.
  */
 int time_zone_open(struct time_zone **zone, const char *name,
                    struct fault *fault);
@@ -23,8 +23,8 @@ int time_zone_parse(struct time_zone **zone, struct qres_cell file,
 /* Seconds east of UTC at an instant. A NULL zone is UTC. */
 int32_t time_zone_offset(const struct time_zone *zone, int64_t utc_s);
 /*
- * A local time that occurs twice is the instant nearer to `near_s`. One that the
- * clocks skip has the offset from before the change.
+ * A local time that occurs twice is the instant nearer to `near_s`. One that
+ * the clocks skip has the offset from before the change.
  */
 int64_t time_zone_to_utc(const struct time_zone *zone, int64_t local_s,
                          int64_t near_s);

@@ -56,8 +56,8 @@ struct source_type {
     bool (*is_exhausted)(struct source *source);
     /*
      * Accepts the body of an HTTP request, entirely or not at all. Returns 0,
-     * QRES_E_DATA if it is invalid, QRES_E_LIMIT, QRES_E_MEMORY, or QRES_E_SPACE
-     * if the stream is full.
+     * QRES_E_DATA if it is invalid, QRES_E_LIMIT, QRES_E_MEMORY, or
+     * QRES_E_SPACE if the stream is full.
      */
     int (*post)(struct source *source, enum post_format format,
                 struct qres_cell body, uint64_t *row_count,

@@ -204,7 +204,9 @@ static uint64_t count_table_rows(struct request *request) {
 
 /* ---- requests ----------------------------------------------------------- */
 
-/* The source's parser turns a table into series if its columns keep changing. */
+/*
+ * The source's parser turns a table into series if its columns keep changing.
+ */
 static int put_table(struct source *source, struct qres_cell body,
                      struct fault *fault) {
     uint64_t rejected = source->stream.stats.rejected;
