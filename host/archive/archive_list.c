@@ -49,39 +49,8 @@ char *archive_path(const char *state, const char *stream, const char *name) {
 /* STATE, archive and STREAM. */
 #define SYNCED_LEVELS 3
 
-/*
- * A directory that exists may come from a run that ended before it was synced,
- * so the last levels are always synced.
- */
 int archive_make_folder(char *path, struct fault *fault) {
-    size_t levels = 1;
-
-    for (const char *at = path + 1; *at != '\0'; at++) {
-        levels += *at == '/';
-    }
-    for (char *at = path + 1; levels != 0; at++) {
-        char end = *at;
-        int result = QRES_OK;
-
-        if (end != '/' && end != '\0') {
-            continue;
-        }
-        *at = '\0';
-        if (access(path, F_OK) != 0) {
-            result = folder_make(path, 0777) == 0
-                         ? QRES_OK
-                         : fault_system(fault, "cannot create the directory");
-        } else if (levels <= SYNCED_LEVELS && folder_sync(path) != 0 &&
-                   errno != EROFS) { /* a mount point in a read-only root */
-            result = fault_system(fault, "cannot sync the directory");
-        }
-        *at = end;
-        if (result != QRES_OK) {
-            return result;
-        }
-        levels--;
-    }
-    return QRES_OK;
+    return folder_make_path(path, SYNCED_LEVELS, fault);
 }
 
 /* ---- days ---------------------------------------------------------------- */

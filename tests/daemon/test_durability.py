@@ -94,14 +94,14 @@ class Run:
             evict=self.variant // 2 % 2 == 1,
         )
 
-    def start(self, *words, stdin=subprocess.DEVNULL):
+    def start(self, *words, stdin=subprocess.DEVNULL, clock=None):
         with self.log.open("w") as log:
             self.process = subprocess.Popen(
                 [BUILD / "qresd", "--state", self.state, "--watch-days", "0", *words],
                 stdin=stdin,
                 stdout=subprocess.DEVNULL,
                 stderr=log,
-                env=self.disk.env(),
+                env=self.disk.env() | ({"QRES_CLOCK": clock} if clock else {}),
                 start_new_session=True,
             )
 
@@ -135,7 +135,7 @@ class Run:
             text=True,
         )
         assert done.returncode == 0 or "no such stream" in done.stderr, done.stderr
-        return [row for row in done.stdout.splitlines() if not row.startswith("time")]
+        return [row.rstrip(",") for row in done.stdout.splitlines()[1:]]
 
     def read_durable(self, stream="x"):
         """The rows that a power cut would leave now."""
@@ -169,19 +169,15 @@ POSTS = (
 )
 
 
-def post(run, head, body):
+def post(run, head, body, path="/api/v1/streams/x/samples"):
     """The HTTP status, or None if the recorder did not answer."""
     port = re.search(r"http://[\w.]+:(\d+)", run.log.read_text())
     if port is None:
         return 503
     client = http.client.HTTPConnection("127.0.0.1", int(port[1]), timeout=PATIENCE_S)
     try:
-        client.request(
-            "POST",
-            "/api/v1/streams/x/samples",
-            "\n".join([head, *body, ""]),
-            {"Content-Type": "text/csv"},
-        )
+        text = "\n".join([head, *body, ""])
+        client.request("POST", path, text, {"Content-Type": "text/csv"})
         return client.getresponse().status
     except (OSError, http.client.HTTPException):
         return None
@@ -222,6 +218,57 @@ def posts(run):
     check(run.read_durable(), acknowledged + late, unanswered + accepted)
 
 
+def points(batch):
+    """Lines of two devices in two months, and the rows that they become."""
+    times = [1772323200 + 60 * (batch - 3) + i for i in range(4)]  # around 1 March
+    return (
+        [f"x,id=d{t % 2} v={t % 1009} {t}" for t in times],
+        [
+            time.strftime("%Y-%m-%dT%H:%M:%SZ", time.gmtime(t)) + f",d{t % 2},{t % 1009}"
+            for t in times
+        ],
+    )
+
+
+def is_checkpointed(run, count):
+    """Whether a segment covers the first rows, or the attempt has failed."""
+    names = [path.name for path in run.state.glob("archive/x/series/2*.qres")]
+    return "cannot checkpoint" in run.log.read_text() or any(
+        int(re.split("[-_]", name)[3]) >= count for name in names
+    )
+
+
+def line_protocol(run):
+    """A fast clock makes checkpoints frequent, so the log's space is reused."""
+    words = ("--influx", "yes", "--http", "0")
+    clock = f"{int(time.time())},{int(time.time())},36000"
+    acknowledged = []
+
+    def restart_if_crashed():
+        if run.has_crashed():
+            run.start(*words, clock=clock)
+
+    def is_written(lines):
+        restart_if_crashed()
+        status = post(run, "# a comment", lines, "/write?precision=s")
+        assert status in (204, 503, None), status
+        return status == 204
+
+    run.arm()
+    run.start(*words, clock=clock)
+    for batch in range(6):
+        lines, stored = points(batch)
+        wait_for(lambda lines=lines: is_written(lines))
+        acknowledged += stored
+        check(run.read_durable(), acknowledged)
+        if batch in (1, 3):
+            wait_for(
+                lambda: restart_if_crashed() or is_checkpointed(run, len(acknowledged))
+            )
+    run.cut_power()
+    assert run.read() == acknowledged
+
+
 def is_idle(run):
     """Whether the recorder reports all that it has read as durable."""
     report = subprocess.run(
@@ -236,9 +283,9 @@ def is_idle(run):
     return False
 
 
-def follow_to_end(run, source, lines):
+def follow_to_end(run, source, lines, *options):
     """Appends lines to the file, records them, and stops the recorder."""
-    words = ("--follow", f"x={source}")
+    words = ("--follow", f"x={source}", *options)
     with source.open("a") as file:
         file.write("\n".join([*lines, ""]))
     run.start(*words)
@@ -246,7 +293,7 @@ def follow_to_end(run, source, lines):
     def is_done():
         if run.has_crashed():
             run.start(*words)
-        return is_idle(run) and lines[-1] in run.read()
+        return is_idle(run) and any(row.endswith(lines[-1]) for row in run.read())
 
     wait_for(is_done)
     run.process.terminate()
@@ -270,6 +317,19 @@ def followed_file(run):
     follow_to_end(run, source, third)
     assert run.read_durable() == first + second + third
     assert [row.split(",")[1] for row in run.read_durable("x.text")] == ["a note"]
+
+
+def followed_series(run):
+    """Rows that are stamped on arrival never merge, so a repeated one shows."""
+    source = run.directory / "log.csv"
+    lines = [f"d{i % 3},{i}" for i in range(30)]
+    run.arm()
+    for first, end in ((0, 20), (20, 25), (25, 30)):
+        header = ["id,v"] if first == 0 else []
+        follow_to_end(run, source, header + lines[first:end], "--key", "x=id")
+        assert [row.split(",", 1)[1] for row in run.read_durable()] == lines[:end]
+        if first == 20:
+            run.cut_power()
 
 
 def record(run, lines):
@@ -299,6 +359,36 @@ def compaction(run):
     assert run.read() == stored + rows(1, 3000, 2)
 
 
+def recovery(run):
+    """The log of a crash is recovered, and the segments of a month are merged."""
+    words = ("--influx", "yes", "--post", "t", "--http", "0")
+    path = "/api/v1/streams/t/samples"
+    series, table = [], []
+    for batch in range(3):
+        lines, stored = points(batch)
+        run.start(*words)
+        wait_for(lambda lines=lines: post(run, "", lines, "/write?precision=s") == 204)
+        series += stored
+        for part in (rows(1, 4 * batch, 2), rows(1, 4 * batch + 2, 2)):
+            assert post(run, "time,v", part, path) == 200
+            table += part
+        run.cut_power()
+    run.arm()
+    run.start("--tend", *words)
+    if run.process.wait(PATIENCE_S) == -9:
+        run.has_crashed()
+    assert (run.read(), run.read("t")) == (series, table)
+    assert (run.read_durable(), run.read_durable("t")) == (series, table)
+    run.calls = run.disk.calls()
+    run.disk.plan()
+    run.start("--tend", *words)
+    assert run.process.wait(PATIENCE_S) == 0, run.log.read_text()
+    assert not list(run.state.glob("wal/*"))
+    assert len(list(run.state.glob("archive/x/series/*.qres*"))) == 1
+    run.cut_power()
+    assert (run.read(), run.read("t")) == (series, table)
+
+
 def dead_disk(run):
     """The last message counts exactly the rows that are stored."""
     sent = rows(1, 0, 30) + rows(2, 0, 5) + rows(3, 0, 5)
@@ -313,9 +403,15 @@ def dead_disk(run):
 SCENARIOS = {
     posts: FAULTS,
     followed_file: FAULTS,
+    line_protocol: FAULTS,
+    followed_series: FAULTS,
     compaction: FAULTS,
+    recovery: FAULTS,
     dead_disk: (Fault("failures to the end", count=FOREVER),),
 }
+
+
+SAMPLED = (line_protocol, followed_series, recovery)  # more thinly, unless STRIDE is 1
 
 
 def attempt(library, scenario, fault, call, variant):
@@ -329,6 +425,15 @@ def attempt(library, scenario, fault, call, variant):
         finally:
             run.kill()
         return run.calls, ""
+
+
+def distinct_calls(calls):
+    """Their numbers, without the middle of a run, as when a log is filled with zeros."""
+    return [
+        number
+        for number, call in enumerate(calls, 1)
+        if calls[max(number - 3, 0) : number + 1] != [call] * 4
+    ]
 
 
 def choose(calls, number, stride, thinning):
@@ -352,16 +457,19 @@ def main():
         for scenario, faults in SCENARIOS.items():
             if sys.argv[3:] and scenario.__name__ not in sys.argv[3:]:
                 continue
-            if scenario is posts and b"/api/v1/streams" not in program:
-                reports.append(("posts # SKIP built without HTTP", [], []))
+            needs_http = scenario in (posts, line_protocol, recovery)
+            if needs_http and b"/api/v1/streams" not in program:
+                name = f"{scenario.__name__} # SKIP built without HTTP"
+                reports.append((name, [], []))
                 continue
             calls, wrong = attempt(library, scenario, Fault("none", count=0), 0, 0)
             assert calls and not wrong, wrong
-            numbers = range(1, len(calls) + 1)
+            numbers = distinct_calls(calls)
+            share = 4 if scenario in SAMPLED else 1
             for number, fault in enumerate(faults, scenario is dead_disk):
                 runs = [
                     (*pair, pool.submit(attempt, library, scenario, fault, *pair))
-                    for pair in choose(numbers, number, stride, thinning)
+                    for pair in choose(numbers, number, stride, thinning * share)
                 ]
                 reports.append((f"{scenario.__name__}: {fault.name}", calls, runs))
         return report(reports)

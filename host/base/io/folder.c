@@ -84,3 +84,34 @@ int folder_keep(const char *path, struct fault *fault) {
                ? QRES_OK
                : fault_system(fault, "cannot sync the parent directory");
 }
+
+int folder_make_path(char *path, size_t synced_levels, struct fault *fault) {
+    size_t levels = 1;
+
+    for (const char *at = path + 1; *at != '\0'; at++) {
+        levels += *at == '/';
+    }
+    for (char *at = path + 1; levels != 0; at++) {
+        char end = *at;
+        int result = QRES_OK;
+
+        if (end != '/' && end != '\0') {
+            continue;
+        }
+        *at = '\0';
+        if (access(path, F_OK) != 0) {
+            result = folder_make(path, 0777) == 0
+                         ? QRES_OK
+                         : fault_system(fault, "cannot create the directory");
+        } else if (levels <= synced_levels && folder_sync(path) != 0 &&
+                   errno != EROFS) { /* a mount point in a read-only root */
+            result = fault_system(fault, "cannot sync the directory");
+        }
+        *at = end;
+        if (result != QRES_OK) {
+            return result;
+        }
+        levels--;
+    }
+    return QRES_OK;
+}

@@ -30,5 +30,11 @@ int folder_keep(const char *path, struct fault *fault);
  * errno. A new directory whose name could not be synced is removed again.
  */
 int folder_make(const char *path, mode_t mode);
+/*
+ * Creates a directory and its parents, durably, and restores `path`. The names
+ * of the last `synced_levels` are synced even if they exist: they may come from
+ * a run that ended before its sync.
+ */
+int folder_make_path(char *path, size_t synced_levels, struct fault *fault);
 
 #endif

@@ -35,10 +35,6 @@ static int copy_record(void *context, const struct shared_log_record *record,
     struct logged_records *records = context;
     uint32_t stream;
 
-    if (record->kind != SHARED_LOG_SERIES ||
-        (records->only != NULL && strcmp(records->only, record->name) != 0)) {
-        return QRES_OK;
-    }
     stream = name_table_add(&records->streams, cell_of(record->name));
     if (stream == NAME_NONE ||
         (stream == records->lists.size / sizeof empty &&
@@ -54,7 +50,13 @@ static int copy_record(void *context, const struct shared_log_record *record,
 
 int logged_records_read(struct logged_records *records, const char *state,
                         struct fault *fault) {
-    return shared_log_read(state, copy_record, records, fault);
+    struct shared_log_selection selection = {.kind = SHARED_LOG_SERIES,
+                                             .name = records->only};
+    int result =
+        shared_log_select(state, &selection, copy_record, records, fault);
+
+    records->damage = selection.damage;
+    return result;
 }
 
 void logged_records_free(struct logged_records *records) {
@@ -162,6 +164,7 @@ int logged_rows_read(struct logged_rows *rows, struct segment_list *stored,
     if (result == QRES_OK) {
         result = logged_rows_take(rows, &records, stream, stored, fault);
     }
+    rows->damage = records.damage;
     logged_records_free(&records);
     return result;
 }

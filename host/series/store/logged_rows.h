@@ -15,6 +15,7 @@ struct logged_records {
     const char *only; /* the one stream of interest; NULL: all */
     struct name_table streams;
     struct qres_buffer lists; /* a struct qres_buffer for each stream */
+    struct fault damage;      /* if durable records are missing */
 };
 
 int logged_records_read(struct logged_records *records, const char *state,
@@ -26,6 +27,7 @@ struct logged_rows {
     struct row_set set; /* in the order of the logs, with their months */
     struct segment_summary summary;
     uint64_t end_sequence; /* of all records, stored rows included */
+    struct fault damage;   /* set by logged_rows_read() */
 };
 
 /* Decodes the records of one stream, and frees them. */

@@ -22,7 +22,7 @@
 #define DAY_S         86400
 #define MARKER        "sequence-"
 #define LIST_TRIES    100
-#define SYNCED_LEVELS 3 /* archive, STREAM and series */
+#define SYNCED_LEVELS 4 /* STATE, archive, STREAM and series */
 #define WRITER_LOCK   "write.lock"
 
 static char *join_path(const char *directory, const char *name) {
@@ -288,40 +288,19 @@ static void remove_leftovers(const struct segment_list *list) {
     }
 }
 
-/*
- * Every level is synced, because the process that created it, or that renamed a
- * segment in it, may have ended before its sync.
- */
-static int make_directories(char *path, struct fault *fault) {
-    size_t levels = 0;
-
-    for (const char *at = path + 1; *at != '\0'; at++) {
-        levels += *at == '/';
-    }
-    for (char *at = strchr(path + 1, '/'); at != NULL;
-         at = strchr(at + 1, '/'), levels--) {
-        bool is_made;
-
-        *at = '\0';
-        is_made = access(path, F_OK) != 0   ? folder_make(path, 0777) == 0
-                  : levels <= SYNCED_LEVELS ? folder_sync(path) == 0
-                                            : true;
-        *at = '/';
-        if (!is_made) {
-            return fault_system(fault, "cannot create the series directory");
-        }
-    }
-    return folder_keep(path, fault);
-}
-
 int segment_lock_open(int *lock, const char *state, const char *stream,
                       const char *name, struct fault *fault) {
     char *directory = segment_directory(state, stream);
     char *path = directory == NULL ? NULL : join_path(directory, name);
-    int result = path == NULL ? fault_code(fault, QRES_E_MEMORY)
-                              : make_directories(path, fault);
+    int result = path == NULL
+                     ? fault_code(fault, QRES_E_MEMORY)
+                     : folder_make_path(directory, SYNCED_LEVELS, fault);
 
     *lock = -1;
+    /* The last writer may have ended before it synced a segment's name. */
+    if (path != NULL && result == QRES_OK) {
+        result = folder_keep(path, fault);
+    }
     if (path != NULL && result == QRES_OK) {
         *lock = open(path, O_RDWR | O_CREAT | O_CLOEXEC, 0666);
         result = *lock >= 0

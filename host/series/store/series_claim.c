@@ -6,7 +6,6 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <stdlib.h>
-#include <string.h>
 #include <sys/file.h>
 #include <unistd.h>
 
@@ -16,7 +15,6 @@
 #include "shared_log.h"
 
 struct last_record {
-    const char *stream;
     uint64_t position;
     struct qres_buffer payload;
 };
@@ -26,9 +24,7 @@ static int keep_last_record(void *context,
                             struct fault *fault) {
     struct last_record *last = context;
 
-    if (record->kind != SHARED_LOG_SERIES ||
-        record->position < last->position ||
-        strcmp(record->name, last->stream) != 0) {
+    if (record->position < last->position) {
         return QRES_OK;
     }
     last->position = record->position;
@@ -47,7 +43,9 @@ static int count_row(void *context, const struct series_row *row,
 
 int series_store_count(const char *state, const char *stream, uint64_t *count,
                        struct fault *fault) {
-    struct last_record last = {.stream = stream};
+    struct shared_log_selection selection = {.kind = SHARED_LOG_SERIES,
+                                             .name = stream};
+    struct last_record last = {0};
     struct segment_list list = {0};
     int result;
 
@@ -55,7 +53,8 @@ int series_store_count(const char *state, const char *stream, uint64_t *count,
     if (!series_store_exists(state, stream)) {
         return QRES_OK;
     }
-    result = shared_log_read(state, keep_last_record, &last, fault);
+    result =
+        shared_log_select(state, &selection, keep_last_record, &last, fault);
     if (result == QRES_OK) {
         result = series_record_read(
             (struct qres_cell){last.payload.data, last.payload.size},

@@ -226,6 +226,12 @@ int series_scan_open(struct series_scan **scan, const char *state,
     made->window.summary = &made->summary;
     result = made->state == NULL || made->stream == NULL ? QRES_E_MEMORY
                                                          : load(made, fault);
+    if (result == QRES_OK && made->logged.damage.result != QRES_OK &&
+        filter->on_damage != NULL &&
+        !filter->on_damage(filter->context, made->logged.damage.reason)) {
+        result =
+            fault_set(fault, QRES_E_DATA, "%s", made->logged.damage.reason);
+    }
     if (result == QRES_OK) {
         result = make_schema(made);
     }
