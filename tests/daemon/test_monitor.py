@@ -29,20 +29,30 @@ def send(process, text):
 
 
 def status_text(node):
-    return subprocess.run([BUILD / "qres", "node", "status", "--state", node.state],
-                          capture_output=True, text=True, check=False).stdout
+    return subprocess.run(
+        [BUILD / "qres", "node", "status", "--state", node.state],
+        capture_output=True,
+        text=True,
+        check=False,
+    ).stdout
 
 
 def wait_for_rows(node, rows):
-    node.wait_for(lambda: sum(
-        stream["rows_read"] for stream in node.report().get("streams", [])) == rows)
+    node.wait_for(
+        lambda: (
+            sum(stream["rows_read"] for stream in node.report().get("streams", []))
+            == rows
+        )
+    )
 
 
 def tend(node):
     process = node.start("--tend", "--stdin", "x")
     assert node.end(process) == 0, node.said
-    return sorted(re.sub(" since .*", "", text)
-                  for text in node.printed.partition("\0")[0].splitlines())
+    return sorted(
+        re.sub(" since .*", "", text)
+        for text in node.printed.partition("\0")[0].splitlines()
+    )
 
 
 def thermometers(rows):
@@ -52,32 +62,46 @@ def thermometers(rows):
     for number, row in enumerate(rows[1:]):
         stamp, *cells = row.split(",")
         time_s = int(datetime.fromisoformat(stamp.replace("Z", "+00:00")).timestamp())
-        lines += [line(f"Küche,at={name}", f"temp={cell},n={number % 7}i,on=t", time_s)
-                  for name, cell in zip(names, cells) if cell]
+        lines += [
+            line(f"Küche,at={name}", f"temp={cell},n={number % 7}i,on=t", time_s)
+            for name, cell in zip(names, cells)
+            if cell
+        ]
     return lines
 
 
 def finds_faulty_devices_of_a_measurement(node):
     lines = thermometers(stations(600))
-    assert node.record("".join(lines[:-5 * 48]), "--watch-days", "0") == 0, node.said
-    faults = ["frozen K%C3%BCche: series temp{at=Huairou} has been stuck",
-              "missing K%C3%BCche: device {at=Shunyi} has been offline",
-              "suspect K%C3%BCche: series temp{at=Dongsi} has been faulty"]
+    assert node.record("".join(lines[: -5 * 48]), "--watch-days", "0") == 0, node.said
+    faults = [
+        "frozen K%C3%BCche: series temp{at=Huairou} has been stuck",
+        "missing K%C3%BCche: device {at=Shunyi} has been offline",
+        "suspect K%C3%BCche: series temp{at=Dongsi} has been faulty",
+    ]
     assert tend(node) == [f"new {fault}" for fault in faults], node.printed
     assert tend(node) == [f"old {fault}" for fault in faults], node.printed
-    assert node.record("".join(lines[-5 * 48:]), "--watch-days", "0") == 0, node.said
+    assert node.record("".join(lines[-5 * 48 :]), "--watch-days", "0") == 0, node.said
     assert tend(node) == [
         "end healthy K%C3%BCche: series temp{at=Dongsi} is no longer faulty",
         "end healthy K%C3%BCche: series temp{at=Huairou} is no longer stuck",
-        f"old {faults[1]}"], node.printed
+        f"old {faults[1]}",
+    ], node.printed
 
 
 def counts_the_faults_that_it_does_not_name(node):
     now_s = int(time.time())
-    assert node.record("".join(
-        line(f"m,d={device}", f"v={hour % 5}", now_s - (48 - hour) * 3600)
-        for hour in range(48) for device in range(41 if hour < 30 else 1)),
-        "--watch-days", "0") == 0, node.said
+    assert (
+        node.record(
+            "".join(
+                line(f"m,d={device}", f"v={hour % 5}", now_s - (48 - hour) * 3600)
+                for hour in range(48)
+                for device in range(41 if hour < 30 else 1)
+            ),
+            "--watch-days",
+            "0",
+        )
+        == 0
+    ), node.said
     printed = tend(node)
     assert len(printed) == 11, printed
     assert "new missing m: further sensors that are offline: 30;" in printed[0], printed
@@ -85,34 +109,70 @@ def counts_the_faults_that_it_does_not_name(node):
 
 
 def summarises_each_series_with_late_rows_and_retries(node):
-    assert node.record("".join(line(name, fields, START_S + second) for name, fields, second in (
-        ("m,d=a", 't=10,s="x",b=t', 5), ("m,d=b", "t=200i", 6), ("m,d=a", "t=11", 3600),
-        ("m,d=a", "t=10.25", 1800), ("m,d=a", "t=10", 5)))) == 0, node.said
-    rows = ["2026-12-20T00:00:00Z,t{d=a},2,2,2025,1025,5,1800,1800,1800",
-            "2026-12-20T00:00:00Z,t{d=b},0,1,200,200,6,6,-1,6",
-            "2026-12-20T01:00:00Z,t{d=a},0,1,11,11,0,0,-1,0"]
+    assert (
+        node.record(
+            "".join(
+                line(name, fields, START_S + second)
+                for name, fields, second in (
+                    ("m,d=a", 't=10,s="x",b=t', 5),
+                    ("m,d=b", "t=200i", 6),
+                    ("m,d=a", "t=11", 3600),
+                    ("m,d=a", "t=10.25", 1800),
+                    ("m,d=a", "t=10", 5),
+                )
+            )
+        )
+        == 0
+    ), node.said
+    rows = [
+        "2026-12-20T00:00:00Z,t{d=a},2,2,2025,1025,5,1800,1800,1800",
+        "2026-12-20T00:00:00Z,t{d=b},0,1,200,200,6,6,-1,6",
+        "2026-12-20T01:00:00Z,t{d=a},0,1,11,11,0,0,-1,0",
+    ]
     assert node.query("m.hours")[1:] == rows, node.query("m.hours")
     assert node.query("m.hours", "--to", "2026-12-20T00:00:01Z")[1:] == rows[:2]
     assert node.query("m.hours", "--from", "2026-12-20T00:00:01Z")[1:] == rows[2:]
 
 
 def keeps_the_hour_in_which_a_column_appears(node):
-    assert node.record('{"time":"2026-12-20T00:00:05Z","a":1}\n'
-                       '{"time":"2026-12-20T00:00:06Z","a":2,"b":7}\n') == 0, node.said
-    assert node.query("x.hours")[1:] == ["2026-12-20T00:00:00Z,a,0,2,3,2,5,6,6,6",
-                                         "2026-12-20T00:00:00Z,b,0,1,7,7,6,6,-1,6"]
+    assert (
+        node.record(
+            '{"time":"2026-12-20T00:00:05Z","a":1}\n'
+            '{"time":"2026-12-20T00:00:06Z","a":2,"b":7}\n'
+        )
+        == 0
+    ), node.said
+    assert node.query("x.hours")[1:] == [
+        "2026-12-20T00:00:00Z,a,0,2,3,2,5,6,6,6",
+        "2026-12-20T00:00:00Z,b,0,1,7,7,6,6,-1,6",
+    ]
 
 
 def limits_labels_and_names_stuck_series(node):
     """The stuck series comes after 1,100 others, and has an awkward name."""
     draws = random.Random(1)
     wide = ",".join(f"f{i}=1" for i in range(100))
-    lines = [line(f"Küche,d={device}", wide, START_S + i)
-             for i in range(16) for device in ["n" * 200, *range(10)]]
-    lines += [line('Küche,d=a"\x1b', f"t={draws.randrange(50) if i < 400 else 3}", START_S + i)
-              for i in range(440)]
-    process = node.start("--stdin", "x", "--http", "0", "--max-series", "1101",
-                         "--exec", "sh -c 'echo \"$@\" >>events' sh")
+    lines = [
+        line(f"Küche,d={device}", wide, START_S + i)
+        for i in range(16)
+        for device in ["n" * 200, *range(10)]
+    ]
+    lines += [
+        line(
+            'Küche,d=a"\x1b', f"t={draws.randrange(50) if i < 400 else 3}", START_S + i
+        )
+        for i in range(440)
+    ]
+    process = node.start(
+        "--stdin",
+        "x",
+        "--http",
+        "0",
+        "--max-series",
+        "1101",
+        "--exec",
+        "sh -c 'echo \"$@\" >>events' sh",
+    )
     node.hear(process, "listening on")
     send(process, "".join(lines) + line("Küche,d=more", "t=1", START_S))
     node.wait_for(lambda: "1 row rejected" in status_text(node))
@@ -134,33 +194,64 @@ def limits_labels_and_names_stuck_series(node):
     analytics = json.loads(get("/api/analytics"))
     assert analytics["omitted_series"] == 101
     assert analytics["streams"][1]["columns"][-1]["is_still"]
-    assert re.search("Küche +1101 series, 12 devices, .*1 series stuck", status_text(node))
+    assert re.search(
+        "Küche +1101 series, 12 devices, .*1 series stuck", status_text(node)
+    )
     assert node.end(process) == 0, node.said
     assert (node.folder / "events").read_text() == (
-        'still K%C3%BCche series t{d=a"\\x1b} is stuck at 3\n')
+        'still K%C3%BCche series t{d=a"\\x1b} is stuck at 3\n'
+    )
 
 
 def reports_the_status_of_thousands_of_streams(node):
     """The answer exceeds 1 MiB. The disk is not needed, so the recorder is killed."""
     process = node.start("--stdin", "x", "--max-streams", "2000", "--watch-days", "0")
-    send(process, "".join(line(f"{'m' * 230}{i},d=a", "t=1", START_S) for i in range(2000)))
+    send(
+        process,
+        "".join(line(f"{'m' * 230}{i},d=a", "t=1", START_S) for i in range(2000)),
+    )
     wait_for_rows(node, 2000)
     printed = status_text(node).splitlines()
     process.kill()
     node.end(process)
     assert len(printed) == 2002 and printed[-2].startswith(f"{'m' * 230}1999 1 series")
-    assert printed[-1] == "limits: 2000 of 100000 series, 2000 of 2000 measurement streams"
+    assert (
+        printed[-1] == "limits: 2000 of 100000 series, 2000 of 2000 measurement streams"
+    )
 
 
 def node_trains_on_one_series_of_a_measurement(node):
     places = [f"127.0.0.1:{port}" for port in free_ports(2)]
-    subprocess.run([BUILD / "qres", "swarm", "init", "hill", "--nodes", "2", "-q",
-                    "--contacts", ",".join(places)], cwd=node.folder, check=True)
+    subprocess.run(
+        [
+            BUILD / "qres",
+            "swarm",
+            "init",
+            "hill",
+            "--nodes",
+            "2",
+            "-q",
+            "--contacts",
+            ",".join(places),
+        ],
+        cwd=node.folder,
+        check=True,
+    )
     peer = Node(node.folder)
     peer.state, peer.started = node.folder / "peer", node.started
-    other = peer.start("--stdin", "y", "--join", "hill/node-02.join", "--listen", places[1])
-    process = node.start("--stdin", "x", "--join", "hill/node-01.join", "--listen",
-                         places[0], "--speaks", "m:t{d=b,site=1}")
+    other = peer.start(
+        "--stdin", "y", "--join", "hill/node-02.join", "--listen", places[1]
+    )
+    process = node.start(
+        "--stdin",
+        "x",
+        "--join",
+        "hill/node-01.join",
+        "--listen",
+        places[0],
+        "--speaks",
+        "m:t{d=b,site=1}",
+    )
 
     def readings_left():
         found = re.search(r"after (\d+) more", json.dumps(node.report()))
@@ -168,8 +259,14 @@ def node_trains_on_one_series_of_a_measurement(node):
 
     node.wait_for(readings_left)
     before = readings_left()
-    send(process, "".join(line(f"m,site=1,d={device}", f"h=1,t={i}", START_S + i // 2)
-                          for i in range(10) for device in "ab"))
+    send(
+        process,
+        "".join(
+            line(f"m,site=1,d={device}", f"h=1,t={i}", START_S + i // 2)
+            for i in range(10)
+            for device in "ab"
+        ),
+    )
     wait_for_rows(node, 20)
     node.wait_for(readings_left)
     assert readings_left() == before - 5, (before, node.report())
@@ -178,10 +275,50 @@ def node_trains_on_one_series_of_a_measurement(node):
         assert node.end(each) == 0, node.said
 
 
+def neighbours_get_the_fields_of_one_device(node):
+    """A reading that is out of range shows which ones are passed on."""
+    subprocess.run(
+        [
+            BUILD / "qres",
+            "swarm",
+            "init",
+            "hill",
+            "--nodes",
+            "3",
+            "-q",
+            "--neighbours",
+            "t,h",
+        ],
+        cwd=node.folder,
+        check=True,
+    )
+    assert (
+        node.record(
+            line("m,d=a", "t=1e12,h=1", START_S) + line("m,d=b", "t=1,h=1e12", START_S),
+            "--join",
+            "hill/node-01.join",
+            "--listen",
+            f"127.0.0.1:{free_ports(1)[0]}",
+            "--speaks",
+            "m:t{d=b}",
+        )
+        == 0
+    ), node.said
+    assert re.findall(r"column (\w) is not sent", node.said) == ["h"], node.said
+
+
 if __name__ == "__main__":
-    sys.exit(main((
-        finds_faulty_devices_of_a_measurement, counts_the_faults_that_it_does_not_name,
-        summarises_each_series_with_late_rows_and_retries,
-        keeps_the_hour_in_which_a_column_appears, limits_labels_and_names_stuck_series,
-        reports_the_status_of_thousands_of_streams,
-        node_trains_on_one_series_of_a_measurement)))
+    sys.exit(
+        main(
+            (
+                finds_faulty_devices_of_a_measurement,
+                counts_the_faults_that_it_does_not_name,
+                summarises_each_series_with_late_rows_and_retries,
+                keeps_the_hour_in_which_a_column_appears,
+                limits_labels_and_names_stuck_series,
+                reports_the_status_of_thousands_of_streams,
+                node_trains_on_one_series_of_a_measurement,
+                neighbours_get_the_fields_of_one_device,
+            )
+        )
+    )

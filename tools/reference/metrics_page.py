@@ -116,9 +116,10 @@ Devices choose their own names, so `qres_regime` has these limits. They also app
 | Label length | At most 200 bytes. A longer or repeated label is omitted |
 | Omitted series | Counted in `qres_regime_omitted_series`, but still checked |
 
-`promtool check metrics` exits with status 3, because it prefers bytes to the bits in
-the released name `qres_stream_bits_per_sample`. Prometheus accepts the metric. To check
-the others, filter the page through `grep -v bits_per_sample` first."""
+Once `qres_stream_bits_per_sample` has a value, `promtool check metrics` exits with
+status 3, because it prefers bytes to bits. The name is released and stays; Prometheus
+accepts it. To check the other metrics, filter the page through
+`grep -v bits_per_sample` first."""
 
 EVENTS_HEAD = """\
 ## Events
