@@ -17,6 +17,13 @@ if(TARGET qres AND NOT CMAKE_CROSSCOMPILING AND NOT QRES_SANITIZE)
   qres_test(reference.typed LABELS reference
     COMMAND ${Python3_EXECUTABLE} tests/reference/reference_typed.py
             $<TARGET_FILE:qres>)
+  set(recorder)
+  if(TARGET qresd)
+    set(recorder $<TARGET_FILE:qresd>)
+  endif()
+  qres_test(reference.series LABELS reference
+    COMMAND ${Python3_EXECUTABLE} tests/reference/reference_series.py
+            $<TARGET_FILE:qres> ${recorder})
   set(faults ${Python3_EXECUTABLE} tests/reference/reference_faults.py
       $<TARGET_FILE:qres> ${CMAKE_C_COMPILER} $<TARGET_FILE:libqres>)
   qres_test(reference.faults LABELS reference COMMAND ${faults})

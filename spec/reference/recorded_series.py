@@ -1,0 +1,160 @@
+"""recorded_series.py: the rows of a stream, by spec/series.md and spec/wal.md."""
+
+import re
+import struct
+from collections.abc import Iterator
+from dataclasses import dataclass, field
+from datetime import UTC, datetime
+from pathlib import Path
+from typing import Any
+from urllib.parse import unquote_to_bytes
+
+import qres_reference
+from typed import Bytes, read_typed, require
+
+crc32c: Any = qres_reference.crc32c
+read_chunk: Any = qres_reference.read_chunk
+
+FLOAT, INTEGER, UNSIGNED, BOOLEAN, STRING = range(1, 6)
+SEGMENT_NAME = re.compile(r"(\d{6})\d\d-\d{8}_(\d+)-(\d+)_\d{8}\.qres")
+NOTE_START = b"fields\n\n"
+RING_OFFSET, FRAME_SIZE = 8192, 38
+
+
+@dataclass
+class Row:
+    """1: `fields` has a type and a value for each name."""
+
+    time_ns: int
+    has_own_time: bool
+    key: bytes
+    sequence: int
+    fields: dict[bytes, tuple[int, Any]] = field(default_factory=dict)
+
+
+# wal.md 2 to 4, for a log that no recorder is writing.
+
+
+def read_records(log: bytes) -> Iterator[tuple[bytes, bytes, int, bytes]]:
+    """The kind, name, position and payload of each record."""
+    headers = [
+        struct.unpack_from("<4sQ", log, at + 8)
+        for at in (0, 4096)
+        if log[at : at + 8] == b"QRESWAL\1"
+        and struct.unpack_from("<I", log, at + 20)[0] == crc32c(log[at : at + 20])
+    ]
+    salt, first = max(headers, key=lambda header: header[1])
+    found = {}
+    synced = 0
+    for match in re.finditer(re.escape(salt), log[RING_OFFSET:]):
+        at = RING_OFFSET + match.start()
+        frame_sum, number, position, index, size, payload_sum, kind, name_size = (
+            struct.unpack_from("<IQQIIIcB", log, at + 4)
+        )
+        start = at + FRAME_SIZE + name_size
+        payload = log[start : start + size]
+        if (frame_sum, payload_sum) == (crc32c(log[at + 8 : start]), crc32c(payload)):
+            found[number] = kind, log[at + FRAME_SIZE : start], position, payload
+            synced = max(synced, number - index)
+    while first in found or first < synced:
+        if first in found:
+            yield found[first]
+        first += 1
+
+
+# series.md 2.
+
+
+def unzigzag(number: int) -> int:
+    return number >> 1 ^ -(number & 1)
+
+
+def read_value(data: Any) -> tuple[int, Any]:
+    kind = data.number(1)
+    require(kind <= STRING, "DATA", "type of a value")
+    if kind == FLOAT:
+        return kind, struct.unpack("<d", data.take(8))[0]
+    if kind == STRING:
+        return kind, data.take(data.varint())
+    number = unzigzag(data.varint()) if kind else None
+    return kind, number % 2**64 if number and kind == UNSIGNED else number
+
+
+def read_payload(payload: bytes, sequence: int) -> Iterator[Row]:
+    data = Bytes(payload)
+    time_ns = 0
+    names: list[bytes] = []
+    while data.left():
+        flags = data.number(1)
+        time_ns = (time_ns + unzigzag(data.varint()) + 2**63) % 2**64 - 2**63
+        row = Row(time_ns, flags & 1 == 1, data.take(data.varint()), sequence)
+        if flags & 2:
+            names = [data.take(data.varint()) for _ in range(data.varint())]
+        values = {name: read_value(data) for name in names}
+        row.fields = {name: value for name, value in values.items() if value[0]}
+        sequence += 1
+        yield row
+
+
+# series.md 3.
+
+
+def read_note(content: bytes) -> list[list[bytes]]:
+    data = Bytes(content[8:])
+    note = b""
+    while data.left():
+        payload = read_chunk(data)[1]
+        if payload.startswith(NOTE_START):
+            note = payload[len(NOTE_START) : payload.index(0)]
+    require(note.startswith(b"qres series 1\n"), "VERSION", "summary")
+    return [line.split(b" ") for line in note.splitlines()[1:]]
+
+
+def read_segment(content: bytes) -> Iterator[Row]:
+    places = [
+        (unquote_to_bytes(line[1]), int(line[at]), int(line[at + 2]))
+        for line in read_note(content)
+        if line[0] == b"f"
+        for at in range(2, len(line), 3)
+    ]
+    has_sparse = any(column == 0 for _, _, column in places)
+    for cells in zip(*read_typed(content)[1]):
+        row = Row(cells[0], cells[3] >= 0, cells[1], cells[2])
+        found = [place for place in places if place[2]]
+        if has_sparse and cells[4] is not None:
+            found = [(cells[4], kind, 4 + kind) for kind in range(FLOAT, STRING + 1)]
+        for name, kind, column in found:
+            if cells[column] is not None:
+                row.fields[name] = kind, cells[column]
+        yield row
+
+
+# series.md 4.
+
+
+def month_of(row: Row) -> str:
+    return f"{datetime.fromtimestamp(row.time_ns // 10**9, UTC):%Y%m}"
+
+
+def read_stream(state: Path, stream: str) -> list[Row]:
+    segments = sorted(
+        (match[1], int(match[2]), -int(match[3]), path)
+        for path in (state / "archive" / stream / "series").iterdir()
+        if (match := SEGMENT_NAME.fullmatch(path.name))
+    )
+    rows: list[Row] = []
+    stored: dict[str, int] = {}
+    for month, _, negated_end, path in segments:
+        if -negated_end > stored.get(month, 0):
+            stored[month] = -negated_end
+            rows += read_segment(path.read_bytes())
+    for path in state.glob("wal/*.wal"):
+        for kind, name, position, payload in read_records(path.read_bytes()):
+            if (kind, name) == (b"s", stream.encode()):
+                logged = read_payload(payload, position)
+                rows += [r for r in logged if r.sequence >= stored.get(month_of(r), 0)]
+    merged: dict[object, Row] = {}
+    for row in sorted(rows, key=lambda row: row.sequence):
+        place = (row.key, row.time_ns) if row.key and row.has_own_time else row.sequence
+        merged.setdefault(place, row).fields.update(row.fields)
+    return sorted(merged.values(), key=lambda row: (row.time_ns, row.sequence))
