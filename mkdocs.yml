@@ -96,7 +96,7 @@ nav:
   - Concepts:
       - concepts/architecture.md
       - concepts/compression.md
-      - concepts/series.md
+      - concepts/data-model.md
       - concepts/durability.md
       - concepts/federated-learning.md
       - concepts/security-and-privacy.md
@@ -114,7 +114,8 @@ nav:
           - contributing/design-codec.md
           - contributing/design-performance.md
           - contributing/design-storage.md
-          - contributing/design-nodes.md
+          - contributing/design-series.md
+      - contributing/design-nodes.md
           - contributing/design-swarm.md
           - contributing/design-learning.md
           - contributing/design-cryptography.md

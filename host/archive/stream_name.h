@@ -1,9 +1,9 @@
 /*
  * stream_name.h: maps the names that devices choose to names of streams.
  *
- * Module: archive. Spec: spec/series.md 5. A byte that a stream name cannot have
- * becomes %XX, as does a leading dot and the dot of a final .text or .hours. No
- * result is therefore a path or the name of an internal stream.
+ * Module: archive. Spec: spec/series.md 5. A byte that a stream name cannot
+ * have becomes %XX, as does a leading dot and the dot of a final .text or
+ * .hours. No result is therefore a path or the name of an internal stream.
  */
 #ifndef QRES_STREAM_NAME_H
 #define QRES_STREAM_NAME_H

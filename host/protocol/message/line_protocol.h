@@ -38,9 +38,9 @@ int line_protocol_parse(struct line_protocol *parser, struct qres_cell line,
                         struct fault *fault);
 /*
  * Whether a line of unknown format is line protocol, rather than CSV, key=value
- * pairs or prose that would also parse as such. It must have a tag, a timestamp,
- * several fields, an integer such as 5i, or the field `value`. `word a=1` is
- * not detected, because log lines look the same.
+ * pairs or prose that would also parse as such. It must have a tag, a
+ * timestamp, several fields, an integer such as 5i, or the field `value`. `word
+ * a=1` is not detected, because log lines look the same.
  */
 bool line_protocol_detect(struct qres_cell line);
 void line_protocol_free(struct line_protocol *parser);

@@ -1,8 +1,8 @@
 /*
  * source_set.h: all sources of a recorder, and the streams of measurements.
  *
- * Module: recorder/source. The configured sources come first. Line protocol adds
- * one for each measurement, which has a stream but reads nothing itself.
+ * Module: recorder/source. The configured sources come first. Line protocol
+ * adds one for each measurement, which has a stream but reads nothing itself.
  */
 #ifndef QRESD_SOURCE_SET_H
 #define QRESD_SOURCE_SET_H
@@ -26,8 +26,8 @@ struct source_set {
 };
 
 /*
- * Initialises the configured sources. Returns 0 or QRES_E_MEMORY; close and free
- * the set in either case.
+ * Initialises the configured sources. Returns 0 or QRES_E_MEMORY; close and
+ * free the set in either case.
  */
 int source_set_init(struct source_set *set);
 /* The source of a stream with this stored name, or NULL. */
@@ -38,8 +38,8 @@ struct source *source_set_find(const struct source_set *set, const char *name);
  * receives the stream unless it is NULL.
  *
  * Returns 0, QRES_E_DATA if the stream belongs to another source, QRES_E_LIMIT,
- * QRES_E_STATE if the set is closed, or QRES_E_MEMORY. It does not check whether
- * the stream is full.
+ * QRES_E_STATE if the set is closed, or QRES_E_MEMORY. It does not check
+ * whether the stream is full.
  */
 int source_set_put(struct source_set *set, struct source *origin,
                    struct qres_cell measurement, const struct series_row *row,

@@ -1,5 +1,5 @@
 /*
- * series_index.h: numbers the series of a stream, and limits how many there are.
+ * series_index.h: numbers the series of a stream, and limits their count.
  *
  * Module: series/row.
  */
@@ -41,8 +41,8 @@ void series_index_at(const struct series_index *index, uint32_t number,
                      uint32_t *key, uint32_t *field);
 /*
  * Removes the series that had no row since the last sweep. `moved` has an entry
- * for each series and receives its new number, never a higher one, or NAME_NONE.
- * Returns 0, or QRES_E_MEMORY and changes nothing.
+ * for each series and receives its new number, never a higher one, or
+ * NAME_NONE. Returns 0, or QRES_E_MEMORY and changes nothing.
  */
 int series_index_sweep(struct series_index *index, struct series_budget *budget,
                        uint32_t *moved);

@@ -1,9 +1,9 @@
 /*
  * logged_rows.h: the series rows in the write-ahead logs that no segment has.
  *
- * Module: series/store. Spec: spec/series.md 2. Read the logs before listing the
- * segments: a row then appears in at least one of them, whatever a checkpoint
- * does in between.
+ * Module: series/store. Spec: spec/series.md 2. Read the logs before listing
+ * the segments: a row then appears in at least one of them, whatever a
+ * checkpoint does in between.
  */
 #ifndef QRES_LOGGED_ROWS_H
 #define QRES_LOGGED_ROWS_H

@@ -40,8 +40,8 @@ struct row_window {
 };
 
 /*
- * Fills window->set, which may be empty before `is_done`. QRES_E_FOUND means that
- * a segment has been replaced or deleted; the step can then be repeated.
+ * Fills window->set, which may be empty before `is_done`. QRES_E_FOUND means
+ * that a segment has been replaced or deleted; the step can then be repeated.
  */
 int row_window_next(struct row_window *window, struct fault *fault);
 

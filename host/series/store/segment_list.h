@@ -60,7 +60,9 @@ int segment_list_read(struct segment_list *list, const char *state,
  */
 int segment_list_lock(struct segment_list *list, const char *state,
                       const char *stream, bool waits, struct fault *fault);
-/* Durably creates the directory, and opens a lock file in it without locking. */
+/*
+ * Durably creates the directory, and opens a lock file in it without locking.
+ */
 int segment_lock_open(int *lock, const char *state, const char *stream,
                       const char *name, struct fault *fault);
 /* The lowest sequence of a month that no segment covers. */
@@ -68,7 +70,9 @@ uint64_t segment_list_stored(const struct segment_list *list, uint32_t month);
 /* For retention, under the lock: keeps the sequence from going backwards. */
 int segment_list_delete(const struct segment_list *list,
                         const struct segment *segment, struct fault *fault);
-/* Under the lock: renames a segment that was stored while the clock was wrong. */
+/*
+ * Under the lock: renames a segment that was stored while the clock was wrong.
+ */
 int segment_list_redate(const struct segment_list *list,
                         const struct segment *segment, uint32_t arrival_day,
                         struct fault *fault);

@@ -237,7 +237,9 @@ static size_t find_next(const struct segment_list *list,
     return list->count;
 }
 
-/* Merges at most one run after `*done`, and advances it. False: none is left. */
+/*
+ * Merges at most one run after `*done`, and advances it. False: none is left.
+ */
 static bool merge_next(struct run *run, run_choice *choose,
                        struct segment *done, struct series_compaction *limits,
                        struct fault *fault) {

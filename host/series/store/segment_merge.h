@@ -8,7 +8,9 @@
 
 #include "fault.h"
 
-/* Merges today's segments of a stream where many of similar size have piled up. */
+/*
+ * Merges today's segments of a stream where many of similar size have piled up.
+ */
 int segment_merge_recent(const char *state, const char *stream,
                          struct fault *fault);
 

@@ -12,8 +12,8 @@
 struct segment_writer;
 
 /*
- * `summary` describes all rows to come and numbers their fields. The writer adds
- * the columns and row groups to it. Close the writer also after an error.
+ * `summary` describes all rows to come and numbers their fields. The writer
+ * adds the columns and row groups to it. Close the writer also after an error.
  */
 int segment_writer_open(struct segment_writer **writer, const char *path,
                         struct segment_summary *summary, struct fault *fault);

@@ -40,15 +40,17 @@ struct series_schema {
 
 struct series_scan;
 
-/* A stream without series has no rows. On an error there is nothing to close. */
+/*
+ * A stream without series has no rows. On an error there is nothing to close.
+ */
 int series_scan_open(struct series_scan **scan, const char *state,
                      const char *stream, const struct series_filter *filter,
                      struct fault *fault);
 const struct series_schema *series_scan_schema(const struct series_scan *scan);
 /*
- * Sets `*row` to the next row, valid until the next call, or to NULL at the end.
- * Ties are in order of arrival, and rows that can merge are merged. A row has
- * no null fields, and only tags and fields of the schema.
+ * Sets `*row` to the next row, valid until the next call, or to NULL at the
+ * end. Ties are in order of arrival, and rows that can merge are merged. A row
+ * has no null fields, and only tags and fields of the schema.
  */
 int series_scan_next(struct series_scan *scan, const struct series_row **row,
                      struct fault *fault);
