@@ -115,7 +115,7 @@ nav:
           - contributing/design-performance.md
           - contributing/design-storage.md
           - contributing/design-series.md
-      - contributing/design-nodes.md
+          - contributing/design-nodes.md
           - contributing/design-swarm.md
           - contributing/design-learning.md
           - contributing/design-cryptography.md
