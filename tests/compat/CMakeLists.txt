@@ -10,13 +10,13 @@ qres_test(compat.released LABELS compat COMMAND ${Python3_EXECUTABLE}
   ${here}/test_released.py $<TARGET_FILE:qres>)
 if(TARGET qresd)
   set(cases settings crashed_recorder)
-  if(sodium AND websockets AND TARGET qres-sim)
+  if(sodium AND http_server AND TARGET qres-sim)
     set(cases) # all
   endif()
   qres_test(compat.state LABELS compat COMMAND ${Python3_EXECUTABLE}
     ${here}/test_released_state.py ${PROJECT_BINARY_DIR} ${cases})
 endif()
-if(TARGET qresd AND sodium AND websockets)
+if(TARGET qresd AND sodium AND http_server)
   qres_test(long.mixed_recorders LABELS long:mixed-recorders TIMEOUT 3600
     COMMAND ${Python3_EXECUTABLE} ${here}/test_mixed_recorders.py
             ${PROJECT_BINARY_DIR})

@@ -88,7 +88,7 @@ if(sodium)
     COMMAND ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/test_member.py
             ${PROJECT_BINARY_DIR} 1000)
 endif()
-if(sodium AND websockets)
+if(sodium AND http_server)
   qres_test(daemon.model_api LABELS cli TIMEOUT 600
     COMMAND ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/test_model_api.py
             ${PROJECT_BINARY_DIR})
@@ -105,7 +105,7 @@ endif()
 qres_test(daemon.query_table LABELS cli
   COMMAND ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/test_query_table.py
           ${PROJECT_BINARY_DIR})
-if(websockets)
+if(http_server)
   qres_test(daemon.query LABELS cli
     COMMAND ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/test_query.py
             ${PROJECT_BINARY_DIR})
@@ -122,7 +122,7 @@ if(websockets)
     COMMAND ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/test_web.py
             ${PROJECT_BINARY_DIR})
 endif()
-if(sodium AND websockets)
+if(sodium AND http_server)
   foreach(name swarm_clients training monitor)
     qres_test(daemon.${name} LABELS cli COMMAND ${Python3_EXECUTABLE}
       ${CMAKE_CURRENT_SOURCE_DIR}/test_${name}.py ${PROJECT_BINARY_DIR})

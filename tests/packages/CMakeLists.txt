@@ -6,7 +6,7 @@ endif()
 find_package(Python3 COMPONENTS Interpreter)
 qres_test(packages.install LABELS slow TIMEOUT 1800 COMMAND
   ${CMAKE_CURRENT_SOURCE_DIR}/test_packages.sh ${PROJECT_BINARY_DIR})
-if(websockets AND sodium AND Python3_FOUND)
+if(http_server AND sodium AND Python3_FOUND)
   qres_test(packages.monitoring LABELS cli COMMAND ${Python3_EXECUTABLE}
     ${CMAKE_CURRENT_SOURCE_DIR}/test_monitoring.py ${PROJECT_BINARY_DIR})
 endif()
