@@ -201,6 +201,16 @@ def accepts_a_request_byte_by_byte():
         assert response(client).json() == {"rows": 1, "safe": True}
 
 
+def finishes_a_batch_after_half_close():
+    """As `nc -N` sends it. The recorder syncs this batch in three slices."""
+    body = b"".join(b"m a=1 %d\n" % (1797760800 + i) for i in range(20001))
+    with recorder("--influx", "yes") as it, connect(it) as client:
+        client.sendall(head("POST", "/write?precision=s", {"Content-Length": len(body)}) + body)
+        client.shutdown(socket.SHUT_WR)
+        assert response(client).status == 204
+        assert it.ask("/api/stats").json()["stats"]["rows_safe"] == 20001
+
+
 def names_allowed_methods():
     with recorder("--post", "x") as it:
         for method, path, allowed in (
@@ -325,6 +335,7 @@ def speaks_websocket():
 CASES = (closes_a_stalled_request, curl_writes, node_streams_gzip, decodes_bodies,
          limits_bodies, stops_a_gzip_bomb, refuses_before_the_body, limits_the_head,
          rejects_ambiguous_framing, accepts_a_request_byte_by_byte, names_allowed_methods,
+         finishes_a_batch_after_half_close,
          accepts_configured_hosts, limits_rates_separately, keeps_the_token_secret,
          closes_the_longest_idle_connection, serves_many_writers, speaks_websocket)
 

@@ -60,7 +60,8 @@ static void put_head(struct http_exchange *exchange, unsigned status,
     char head[1024];
     int size;
 
-    exchange->flags.is_last |= exchange->flags.has_unread_body;
+    exchange->flags.is_last |=
+        exchange->flags.has_unread_body || exchange->server->is_leaving;
     exchange->flags.has_begun = true;
     exchange->flags.has_piece = true;
     size = snprintf(
@@ -130,7 +131,6 @@ void http_wait(struct http_exchange *exchange,
 }
 
 void http_extend_timeout(struct http_exchange *exchange, unsigned seconds) {
-    exchange->flags.is_long_poll = true;
     exchange->seconds_left = seconds + PATIENCE_S;
 }
 

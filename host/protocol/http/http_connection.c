@@ -103,7 +103,7 @@ static bool is_abandoned(const struct http_exchange *exchange) {
     if (exchange->phase == PHASE_ANSWER) {
         return !exchange->flags.has_begun &&
                (exchange->request.method != HTTP_POST ||
-                exchange->flags.is_long_poll);
+                exchange->worker.is_long_poll);
     }
     return exchange->in.size == 0 && !exchange->is_due;
 }

@@ -52,7 +52,6 @@ struct http_flags {
     bool is_last;         /* the connection ends with the response */
     bool has_unread_body; /* a response now must be the last */
     bool is_admitted;     /* counted in the server's `active` */
-    bool is_long_poll;    /* see http_extend_timeout() */
     bool has_begun;       /* the status line is in `out` or sent */
     bool has_piece;       /* the worker waits for go_on() */
     bool in_chunks;
@@ -101,6 +100,7 @@ struct http_server {
     uv_timer_t tick; /* each second, for timeouts */
     uv_idle_t pass;  /* serves the connections that are due */
     bool is_paused;  /* does not accept until the next tick */
+    bool is_leaving; /* see http_leave() */
     struct http_exchange *exchanges;
     struct http_counts counts;
     unsigned connections_max;

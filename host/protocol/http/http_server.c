@@ -172,6 +172,7 @@ void http_count(const struct http_server *server, struct http_counts *counts) {
 void http_leave(struct http_server *server) {
     (void)uv_poll_stop(&server->accepts);
     server->is_paused = false;
+    server->is_leaving = true;
 }
 
 void http_close(struct http_server *server) {

@@ -39,8 +39,8 @@ struct http_exchange;
 struct http_worker {
     void (*go_on)(void *context); /* what was sent is on its way */
     void (*stop)(void *context);  /* nobody waits: forget the exchange */
-    void (*hurry)(void *context); /* answer now, or never; or NULL */
     void *context;
+    bool is_long_poll; /* stops as soon as the client closes its side */
 };
 
 struct http_config {
@@ -82,7 +82,10 @@ struct http_server;
 struct http_server *http_open(const struct http_config *config, char *reason,
                               size_t room);
 void http_count(const struct http_server *server, struct http_counts *counts);
-/* Leaves further connections to whoever has the socket next. */
+/*
+ * Leaves further connections to whoever has the socket next. Each further
+ * response ends its connection, so that the client's next request goes there.
+ */
 void http_leave(struct http_server *server);
 /* Sends finished answers, ends all connections and closes its handles. */
 void http_close(struct http_server *server);

@@ -87,10 +87,6 @@ static void acknowledge(struct influx_write *write) {
     discard(write);
 }
 
-static void on_hurry(void *context) {
-    refuse(context, "busy", "the rows are not durable yet; retry later");
-}
-
 static void on_timeout(uv_timer_t *timer) {
     refuse(timer->data, "busy",
            "the disk did not sync the rows within 4 s; retry later");
@@ -362,14 +358,14 @@ void web_ingest_write(struct web *web, const struct http_request *request,
     web->ingest.writes = write;
     (void)uv_timer_init(web->config.loop, &write->timer);
     write->timer.data = write;
-    http_wait(exchange, &(struct http_worker){.stop = discard,
-                                              .hurry = on_hurry,
-                                              .context = write});
+    http_wait(exchange,
+              &(struct http_worker){.stop = discard, .context = write});
     on_slice(&write->timer);
 }
 
 void web_ingest_close(struct web *web) {
     while (web->ingest.writes != NULL) {
-        on_hurry(web->ingest.writes);
+        refuse(web->ingest.writes, "busy",
+               "the rows are not durable yet; retry later");
     }
 }

@@ -170,13 +170,6 @@ static void on_disconnect(void *context) {
     (void)release(context);
 }
 
-/* The server cannot keep a connection on which bytes follow the body. */
-static void on_excess_bytes(void *context) {
-    http_refuse(release(context), 400, "framing",
-                "the request continues after Content-Length bytes; send it "
-                "again with the correct length");
-}
-
 static void on_timeout(uv_timer_t *timer) {
     struct waiter *waiter = timer->data;
     char reason[MEMBERSHIP_REASON_SIZE];
@@ -212,8 +205,8 @@ static void add_waiter(struct web *web, struct http_exchange *exchange,
     (void)uv_timer_start(&waiter->timer, on_timeout,
                          (uint64_t)(timeout_s * 1000), 0);
     http_wait(exchange, &(struct http_worker){.stop = on_disconnect,
-                                              .hurry = on_excess_bytes,
-                                              .context = waiter});
+                                              .context = waiter,
+                                              .is_long_poll = true});
     http_extend_timeout(exchange, (unsigned)ceil(timeout_s));
 }
 

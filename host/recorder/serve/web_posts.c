@@ -57,13 +57,6 @@ static void is_left(void *context) {
     post->exchange = NULL; /* the rows are kept all the same */
 }
 
-static void is_hurried(void *context) {
-    struct post *post = context;
-
-    answer_post(post, false);
-    post->exchange = NULL;
-}
-
 /* NULL: the request is refused, and has its answer. */
 static struct source *find_source(struct web *web, const char *name,
                                   struct http_exchange *exchange) {
@@ -172,9 +165,8 @@ void web_post(struct web *web, const struct http_request *request,
                           .rows = rows,
                           .safe = source->stream.stats.read[STREAM_ROWS]};
     web->posts = post;
-    http_wait(exchange, &(struct http_worker){.stop = is_left,
-                                              .hurry = is_hurried,
-                                              .context = post});
+    http_wait(exchange,
+              &(struct http_worker){.stop = is_left, .context = post});
     stream_flush(&source->stream);
 }
 
