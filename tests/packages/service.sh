@@ -62,6 +62,37 @@ reload() {
     systemctl reload qresd && patiently qres query box
 }
 
+# The sandbox must permit name resolution, TLS, time zones and a query process.
+subscribe_with_tls() {
+    openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes \
+        -subj /CN=localhost -addext subjectAltName=DNS:localhost \
+        -keyout /tmp/broker.key -out /etc/qres/ca.crt || return 1
+    mosquitto_passwd -b -c /tmp/passwords gateway secret
+    printf '%s\n' 'user root' 'listener 8883 127.0.0.1' \
+        'password_file /tmp/passwords' 'certfile /etc/qres/ca.crt' \
+        'keyfile /tmp/broker.key' >/tmp/broker.conf
+    PATH=$PATH:/usr/sbin mosquitto -d -c /tmp/broker.conf
+    patiently mosquitto_pub -h localhost -p 8883 --cafile /etc/qres/ca.crt \
+        -u gateway -P secret -q 1 -r -t tele/plug/SENSOR \
+        -m '{"Time":"2026-12-20T11:00:00","Power":61}' || return 1
+    (umask 077 && echo gateway:secret >/etc/qres/mqtt-login)
+    printf '[Service]\nLoadCredential=mqtt-login:/etc/qres/mqtt-login\n' \
+        >/etc/systemd/system/qresd.service.d/mqtt.conf
+    sed -i -e '1i mqtt = mqtts://localhost:8883' \
+        -e '1i mqtt-ca-file = /etc/qres/ca.crt' \
+        -e '1i mqtt-credentials-file = /run/credentials/qresd.service/mqtt-login' \
+        $settings
+    printf '%s\n' '[stream plugs]' 'topic = tele/+device/SENSOR' \
+        'time-zone = Europe/Berlin' >>$settings
+    systemctl daemon-reload && systemctl restart qresd && patiently serves_plug
+}
+
+serves_plug() {
+    curl -s --noproxy '*' -H "Authorization: Bearer $(cat /etc/qres/token)" \
+        http://localhost:7380/api/v1/streams/plugs/samples |
+        grep '^2026-12-20T10:00:00.*,plug,61$'
+}
+
 upgrade() {
     before=$(systemctl show -P MainPID qresd)
     dpkg -i /mnt/qresd_*.deb && systemctl is-active qresd &&
@@ -78,6 +109,7 @@ row "a service that follows a file" start
 row "may do little" systemd-analyze security --threshold=20 qresd
 row "a secret that is root's" read_a_secret
 row "new settings while it runs" reload
+row "MQTT with TLS" subscribe_with_tls
 row "an upgrade goes on recording" upgrade
 row "purged, data stays" purge
 echo "end $failed"

@@ -50,15 +50,16 @@ brackets. These errors apply to all routes:
 | 503 | Too many requests or bodies are in progress (`busy`), or the recorder is out of memory (`memory`). |
 
 Errors with status 429 or 503 have a `Retry-After` header. The InfluxDB routes return 503
-instead of 429, and also accept the token as `Authorization: Token TOKEN` and as the
-parameter `p`.
+instead of 429, and also accept the token as `Authorization: Token TOKEN`,
+`Authorization: Token USER:TOKEN` and the parameter `p`.
 
 ## Transport
 
 The server implements HTTP/1.1 and ignores offers to upgrade to HTTP/2. A request body
 may be chunked, compressed with gzip, or both. With `Expect: 100-continue`, a wrong token
 or an excessive `Content-Length` is refused before the client sends the body. Pipelined
-requests are answered in order, and every GET route also accepts HEAD.
+requests are answered in order, and every GET route also accepts HEAD. During a reload,
+new connections wait, and existing ones are closed.
 [Limits](limits.md#http-server) lists the sizes, rates and timeouts."""  # noqa: E501
 
 
