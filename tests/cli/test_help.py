@@ -27,6 +27,7 @@ SETUP = {
     **{f"qres {command}": "qres compress weather.csv"
        for command in ("decompress", "append", "info", "verify", "cat")},
     "qres query": "if command -v qresd; then qresd --stdin oven <weather.csv; "
+                  "echo 'plugs,device=plug1 power=61' | qresd --stdin lines; "
                   "else echo 'no qresd' >&2; exit 1; fi",
     "qres forecast": "if command -v qresd; then qresd --stdin oven <weather.csv; "
                      "else echo 'no qresd' >&2; exit 1; fi",
@@ -57,7 +58,7 @@ CHOICE_LINES = {
                  "--channels 4 -o out",
     "qres stream": "qres stream simulate {input}",
     "qres swarm": "rm -rf s; qres swarm init s --nodes 5",
-    "qresd": "qresd --show",
+    "qresd": "qresd --show --http 8086",
 }
 
 Choices = dict[tuple[str, str], list[str]]
