@@ -113,6 +113,16 @@ if(http_server)
     qres_test(daemon.first_estimate LABELS cli COMMAND ${Python3_EXECUTABLE}
       ${CMAKE_CURRENT_SOURCE_DIR}/test_first_estimate.py ${PROJECT_BINARY_DIR})
   endif()
+  qres_test(daemon.influx LABELS cli COMMAND ${Python3_EXECUTABLE}
+    ${CMAKE_CURRENT_SOURCE_DIR}/test_influx.py ${PROJECT_BINARY_DIR})
+  qres_test(long.influx LABELS long:influx TIMEOUT 7200
+    COMMAND ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/test_influx.py
+            ${PROJECT_BINARY_DIR} 1000 kills_lose_and_duplicate_nothing)
+  if(NOT QRES_SANITIZE) # daemon.influx covers the same routes
+    qres_test(daemon.influx_clients LABELS cli
+      COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/run_influx_clients.sh
+              ${Python3_EXECUTABLE} ${PROJECT_BINARY_DIR})
+  endif()
   qres_test(daemon.http_clients LABELS cli COMMAND ${Python3_EXECUTABLE}
     ${CMAKE_CURRENT_SOURCE_DIR}/test_http_clients.py ${PROJECT_BINARY_DIR})
   qres_test(daemon.webhooks LABELS cli
