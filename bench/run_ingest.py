@@ -42,7 +42,7 @@ regular and cover 30 days; each further 30 days of a recording become another de
 
 - Sizes are those of the files after a forced compaction and a clean shutdown:
   `qresd --tend`, `/internal/force_merge`, and for InfluxDB a full compaction after 5 s
-  without writes. They include indexes and, for `qresd`, hourly summaries.
+  without writes. They include indexes; `qresd` computes hourly data from the rows.
   Write-ahead logs and caches do not grow with the stored history.
 - CPU time is user and system time from start to exit, with compaction and child
   processes.
