@@ -12,10 +12,11 @@
 #include "stream_writer.h"
 #include "wall_clock.h"
 
-#define PENDING_SIZE_MAX    ((size_t)1 << 20) /* waits for the sync interval */
-#define TICK_JITTER_MS      50
-#define CHECKPOINT_MS       3600000
-#define CHECKPOINT_RETRY_MS 2000
+#define PENDING_SIZE_MAX ((size_t)1 << 20) /* waits for the sync interval */
+#define TICK_JITTER_MS   50
+#define CHECKPOINT_MS    3600000
+#define RETRY_MS         60000 /* of a checkpoint */
+#define RETRY_MIN_MS     1000  /* if the log is full */
 
 static void schedule(struct group_commit *group);
 
@@ -106,7 +107,9 @@ static bool is_checkpoint_due(const struct group_commit *group) {
     uint64_t passed_ms = now_ms(group) - group->checkpoint.ended_ms;
 
     if (group->checkpoint.reported.result != QRES_OK) {
-        return passed_ms >= (batch->needs_room ? 1 : 30) * CHECKPOINT_RETRY_MS;
+        return passed_ms >= RETRY_MIN_MS &&
+               (batch->needs_room ||
+                passed_ms >= RETRY_MS / wall_clock_speed());
     }
     return batch->needs_room || shared_log_is_half_full(&batch->log) ||
            (batch->log.end.number != batch->log.begin.number &&
