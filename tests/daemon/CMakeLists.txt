@@ -17,6 +17,8 @@ foreach(name sources retention hours command_line input_formats)
   qres_test(daemon.${name} LABELS cli COMMAND ${Python3_EXECUTABLE}
     ${CMAKE_CURRENT_SOURCE_DIR}/test_${name}.py ${PROJECT_BINARY_DIR})
 endforeach()
+qres_test(daemon.shared_log LABELS cli COMMAND ${Python3_EXECUTABLE}
+  ${CMAKE_CURRENT_SOURCE_DIR}/test_shared_log.py ${PROJECT_BINARY_DIR})
 qres_test(daemon.durability LABELS cli COMMAND ${Python3_EXECUTABLE}
   ${CMAKE_CURRENT_SOURCE_DIR}/test_durability.py ${PROJECT_BINARY_DIR} 12)
 qres_test(long.durability LABELS long:durability TIMEOUT 7200

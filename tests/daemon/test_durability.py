@@ -269,6 +269,32 @@ def line_protocol(run):
     assert run.read() == acknowledged
 
 
+def table_checkpoints(run):
+    """Logged table rows move to their tail while the recorder runs."""
+    words = ("--post", "x", "--http", "0")
+    clock = f"{int(time.time())},{int(time.time())},3600"
+    tail = run.state / "archive/x/2026-03-01.qres-tail"
+    acknowledged, unanswered = [], []
+
+    def has_restarted():
+        if not run.has_crashed():
+            return False
+        run.start(*words, clock=clock)
+        return True
+
+    run.arm()
+    run.start(*words, clock=clock)
+    for number, row in enumerate(rows(1, 0, 6)):
+        wait_for(lambda: not has_restarted() and "http://" in run.log.read_text())
+        is_safe = post(run, "time,v", [row]) == 200
+        (acknowledged if is_safe else unanswered).append(row)
+        check(run.read_durable(), acknowledged, unanswered)
+        if number == 2 and is_safe:
+            wait_for(lambda row=row: has_restarted() or row in tail.read_text())
+    run.cut_power()
+    check(run.read(), acknowledged, unanswered)
+
+
 def is_idle(run):
     """Whether the recorder reports all that it has read as durable."""
     report = subprocess.run(
@@ -317,6 +343,18 @@ def followed_file(run):
     follow_to_end(run, source, third)
     assert run.read_durable() == first + second + third
     assert [row.split(",")[1] for row in run.read_durable("x.text")] == ["a note"]
+
+
+def alternating_days(run):
+    """A device sends its backlog between the current rows."""
+    source = run.directory / "log.csv"
+    pairs = zip(rows(3, 0, 12), rows(1, 0, 6) + rows(2, 0, 6), strict=True)
+    lines = [row for pair in pairs for row in pair]
+    run.arm()
+    follow_to_end(run, source, ["time,v", *lines])
+    run.cut_power()
+    follow_to_end(run, source, rows(3, 12, 1))
+    assert run.read_durable() == sorted(lines + rows(3, 12, 1))
 
 
 def followed_series(run):
@@ -404,6 +442,8 @@ SCENARIOS = {
     posts: FAULTS,
     followed_file: FAULTS,
     line_protocol: FAULTS,
+    table_checkpoints: FAULTS,
+    alternating_days: FAULTS,
     followed_series: FAULTS,
     compaction: FAULTS,
     recovery: FAULTS,
@@ -411,7 +451,14 @@ SCENARIOS = {
 }
 
 
-SAMPLED = (line_protocol, followed_series, recovery)  # more thinly, unless STRIDE is 1
+# More thinly, unless STRIDE is 1.
+SAMPLED = (
+    line_protocol,
+    table_checkpoints,
+    alternating_days,
+    followed_series,
+    recovery,
+)
 
 
 def attempt(library, scenario, fault, call, variant):
@@ -457,7 +504,7 @@ def main():
         for scenario, faults in SCENARIOS.items():
             if sys.argv[3:] and scenario.__name__ not in sys.argv[3:]:
                 continue
-            needs_http = scenario in (posts, line_protocol, recovery)
+            needs_http = scenario in (posts, line_protocol, table_checkpoints, recovery)
             if needs_http and b"/api/v1/streams" not in program:
                 name = f"{scenario.__name__} # SKIP built without HTTP"
                 reports.append((name, [], []))

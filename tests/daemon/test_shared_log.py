@@ -1,0 +1,143 @@
+#!/usr/bin/env python3
+"""test_shared_log.py: all streams of qresd share one write-ahead log.
+
+Usage: test_shared_log.py BUILD [CASE...]. Prints TAP.
+"""
+
+import resource
+import subprocess
+import sys
+
+from test_recorder import BUILD, main
+
+HOUR = "2026-03-01T00"
+
+
+def send(node, process, text, rows):
+    process.stdin.write(text)
+    process.stdin.flush()
+    node.wait_for(lambda: node.has_safe("x", rows))
+
+
+def crash_with_logged_rows(node):
+    """Leaves the first of four rows in the tail and three in a commit each."""
+    process = node.start("--stdin", "x", "--sync", "10ms")
+    rows = [f"{HOUR}:00:0{i}Z,{7000 + i}" for i in range(4)]
+    for i, row in enumerate(rows):
+        send(node, process, "time,v\n" * (i == 0) + row + "\n", i + 1)
+    process.kill()
+    node.end(process)
+    assert "7001" not in (node.state / "archive/x/2026-03-01.qres-tail").read_text()
+    return ["time,v", *rows]
+
+
+def qres(*words, **options):
+    return subprocess.run(
+        [BUILD / "qres", *words], capture_output=True, text=True, check=True, **options
+    ).stdout.splitlines()
+
+
+def file_commands_include_logged_rows(node):
+    rows = crash_with_logged_rows(node)
+    day = node.state / "archive/x/2026-03-01.qres"
+    assert node.query("x") == rows
+    assert qres("cat", day) == rows
+    assert qres("cat", day.name, cwd=day.parent) == rows
+    rows.append(f"{HOUR}:00:09Z,9")
+    (node.folder / "more.csv").write_text(f"time,v\n{rows[-1]}\n")
+    qres("append", day, node.folder / "more.csv")
+    assert node.query("x") == rows
+    assert node.record("") == 0
+    assert node.query("x") == rows
+    assert not list((node.state / "wal").iterdir())
+
+
+def damage_is_reported_and_later_rows_survive(node):
+    rows = crash_with_logged_rows(node)
+    log = node.state / "wal/0.wal"
+    log.write_bytes(log.read_bytes().replace(b",7002", b",7992"))
+    del rows[3]
+    assert node.query("x") == rows
+    assert node.record("") == 0
+    assert "wal/0.wal is damaged" in node.said, node.said
+    assert [path.name for path in log.parent.iterdir()] == ["0.wal.damaged"]
+    assert node.query("x") == rows
+
+
+def rows_wait_for_the_sync_interval(node):
+    process = node.start("--stdin", "x", "--sync", "60m")
+    send(node, process, f"time,v\n{HOUR}:00:00Z,1\n", 1)  # starts the interval
+    process.stdin.write(f"{HOUR}:00:01Z,2\n")
+    process.stdin.flush()
+    node.wait_for(lambda: node.status()["rows_read"] == 2)
+    later_s = node.report()["process"]["uptime_s"] + 2.5
+    node.wait_for(lambda: node.report()["process"]["uptime_s"] > later_s)
+    assert node.status()["rows_safe"] == 1
+    assert node.end(process) == 0
+    assert node.rows() == ["v", "1", "2"]
+    for value in ("0s", "5", "61m", "1.5s"):
+        assert node.record("", "--sync", value) == 2
+        assert f'invalid sync value "{value}"' in node.said, node.said
+
+
+def alternating_days_share_their_syncs(node):
+    rows = [
+        f"2026-03-0{day}T00:{i // 60:02}:{i % 60:02}Z,{i}"
+        for i in range(1500)
+        for day in (2, 1)
+    ]
+    (node.folder / "log").write_text("\n".join(["time,v", *rows, ""]))
+    process = node.start("--follow", "x=log", preload=node.note_synced())
+    node.wait_for(lambda: node.has_safe("x", len(rows)))
+    assert len(node.disk.calls()) < len(rows) / 10
+    assert node.query("x") == ["time,v", *sorted(rows)]
+    process.terminate()
+    assert node.end(process) == 0
+
+
+def claimed_stream_fails_alone(node):
+    first = node.start("--stdin", "one")
+    first.stdin.write("a,id=1 v=1i 1772323200000000000\n" * 3)
+    first.stdin.flush()
+    node.wait_for(lambda: len(node.query("a")) == 2)
+    second = node.start("--stdin", "two")
+    second.stdin.write("".join(f"{m},id=2 v=2i 1772323201000000000\n" for m in "aab"))
+    second.stdin.flush()
+    node.hear(second, "another recorder writes the series")
+    node.wait_for(lambda: len(node.query("b")) == 2)
+    assert len(node.query("a")) == 2
+    first.kill()
+    first.communicate()
+    node.hear(second, "writing resumed")
+    assert node.end(second) == 0
+    assert node.rows("a") == ["id,v", "1,1", "2,2"]
+
+
+def a_thousand_streams_start(node):
+    """Together they need more files than the usual soft limit allows."""
+    hard = resource.getrlimit(resource.RLIMIT_NOFILE)[1]
+    config = node.folder / "config"
+    config.write_text("".join(f"[stream s{i}]\nfollow = log\n" for i in range(1000)))
+    (node.folder / "log").write_text("time,v\n")
+    process = subprocess.Popen(
+        ["sh", "-c", f'ulimit -Sn {min(hard, 1024)}; exec "$@" 2>log.err', "sh"]
+        + [BUILD / "qresd", "--state", node.state, "--config", config],
+        cwd=node.folder,
+    )
+    node.started.append(process)
+    node.wait_for(lambda: (node.state / "follow/s999.lock").exists())
+    node.wait_for(lambda: len(node.report().get("streams", ())) == 1000)
+    assert "Too many open files" not in (node.folder / "log.err").read_text()
+
+
+CASES = (
+    file_commands_include_logged_rows,
+    damage_is_reported_and_later_rows_survive,
+    rows_wait_for_the_sync_interval,
+    alternating_days_share_their_syncs,
+    claimed_stream_fails_alone,
+    a_thousand_streams_start,
+)
+
+if __name__ == "__main__":
+    sys.exit(main(CASES))
