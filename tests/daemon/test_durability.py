@@ -475,7 +475,7 @@ def attempt(library, scenario, fault, call, variant):
 
 
 def distinct_calls(calls):
-    """Their numbers, without the middle of a run, as when a log is filled with zeros."""
+    """Their numbers, without the middle of a run such as the zeros of a new log."""
     return [
         number
         for number, call in enumerate(calls, 1)

@@ -3,7 +3,8 @@
  *
  * Module: file/wal. Spec: spec/wal.md 7.
  */
-#define _XOPEN_SOURCE 700 /* realpath() */
+/* NOLINTNEXTLINE(bugprone-reserved-identifier): declares realpath() */
+#define _XOPEN_SOURCE 700
 
 #include "tail_link.h"
 

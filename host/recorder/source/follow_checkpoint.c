@@ -19,7 +19,8 @@
 /* An old position costs only the time to parse the lines after it again. */
 #define SAVE_INTERVAL_S     3600
 #define SAVE_INTERVAL_MIN_S 60
-#define SAVE_SIZE           ((uint64_t)1 << 20) /* of input, for the shorter interval */
+/* So many bytes of input select the shorter interval. */
+#define SAVE_SIZE ((uint64_t)1 << 20)
 
 _Static_assert(POSITION_KINDS == STREAM_INPUT_COUNT, "rows and text");
 _Static_assert(POSITION_FILE_COUNT_MAX >= STREAM_FILE_COUNT_MAX,

@@ -207,8 +207,8 @@ int stream_put_series(struct stream *stream, const struct series_row *row,
 void stream_reject(struct stream *stream, const char *reason);
 
 /*
- * The same as stream_put_row() for typed columns. Each row goes to the day of its timestamp. Units
- * are not stored. The batch is not used after the call.
+ * The same as stream_put_row() for typed columns. Each row goes to the day of
+ * its timestamp. Units are not stored. The batch is not used after the call.
  *
  * Returns 0, or an error with its reason in `fault`: QRES_E_ARG for invalid
  * fields or a null timestamp, QRES_E_DATA for a string with a line feed or NUL

@@ -108,8 +108,8 @@ static int add_record(struct stream *stream, struct archive *archive,
 }
 
 /*
- * Moves the first buffer of the queue into the log. QRES_E_SPACE without a fault
- * means that it must wait for the checkpoint.
+ * Moves the first buffer of the queue into the log. QRES_E_SPACE without a
+ * fault means that it must wait for the checkpoint.
  */
 static int stage(struct stream *stream, struct archive *archive,
                  struct fault *fault) {

@@ -1,8 +1,8 @@
 /*
  * stream_writer.h: writes the buffered rows of streams on a worker thread.
  *
- * Module: recorder/stream. Internal to the module. Each function covers a stream
- * and, if it is a table, all of its parts.
+ * Module: recorder/stream. Internal to the module. Each function covers a
+ * stream and, if it is a table, all of its parts.
  */
 #ifndef QRESD_STREAM_WRITER_H
 #define QRESD_STREAM_WRITER_H
