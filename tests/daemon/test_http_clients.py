@@ -175,6 +175,10 @@ def rejects_ambiguous_framing():
                 (b"Transfer-Encoding: gzip, chunked\r\n\r\n0\r\n\r\n", 411),
                 (b"Transfer-Encoding : chunked\r\n\r\n0\r\n\r\n", 400),
                 (b"Transfer-Encoding: chunked\r\n\r\n4\r\na\n1\n\r\nzz\r\n", 400),
+                (b"Transfer-Encoding: chunked\r\n\r\n4\r\na\n1\n2\n0\r\n\r\n", 400),
+                (b"Transfer-Encoding: chunked\r\n\r\n4\rXa\n1\n\r\n0\r\n\r\n", 400),
+                (b"Transfer-Encoding: chunked\r\n\r\n4;x\ny\r\na\n1\n\r\n0\r\n\r\n", 400),
+                (b"Content-Length: 4\r\n\rXa\n1\n", 400),
                 (b"Host: site.example\r\n\r\n", 400)):
             with connect(it) as client:
                 client.sendall(start + rest)

@@ -21,6 +21,18 @@ typedef http_parser library_parser;
 typedef http_parser_settings library_settings;
 #endif
 
+/*
+ * http-parser accepts any byte in place of the LF after a CR, and any two after
+ * a chunk. A proxy could then disagree about where a request ends, so the line
+ * breaks outside the body's data are checked here.
+ */
+struct line_breaks {
+    const char *unchecked; /* during http_syntax_feed() */
+    char required;         /* as the next byte; or 0 */
+    bool has_bare_lf;      /* tolerated unless the body is chunked */
+    bool is_invalid;
+};
+
 struct http_syntax {
     library_parser parser;
     struct http_handlers handlers;
@@ -28,6 +40,7 @@ struct http_syntax {
     struct qres_buffer target;  /* followed by a zero byte */
     struct qres_buffer headers; /* NAME, 0, VALUE, 0 and so on */
     size_t header_bytes;        /* as sent, including trailers */
+    struct line_breaks breaks;
     bool in_value;
     bool has_head;
 };
@@ -35,6 +48,16 @@ struct http_syntax {
 static int stop(struct http_syntax *syntax, enum http_progress progress) {
     syntax->progress = progress;
     return -1;
+}
+
+static void check_breaks(struct line_breaks *breaks, const char *end) {
+    for (; breaks->unchecked < end; breaks->unchecked++) {
+        char byte = *breaks->unchecked;
+
+        breaks->is_invalid |= breaks->required != 0 && byte != breaks->required;
+        breaks->has_bare_lf |= breaks->required == 0 && byte == '\n';
+        breaks->required = byte == '\r' ? '\n' : '\0';
+    }
 }
 
 /* Appends to a string and keeps a zero byte after the buffer's end. */
@@ -122,8 +145,13 @@ static int on_head(library_parser *parser) {
 static int on_body(library_parser *parser, const char *bytes, size_t size) {
     struct http_syntax *syntax = parser->data;
 
-    return size == 0 || syntax->handlers.on_body(syntax->handlers.context,
-                                                 bytes, size)
+    if (size == 0) {
+        return 0;
+    }
+    check_breaks(&syntax->breaks, bytes);
+    syntax->breaks.unchecked = bytes + size;
+    syntax->breaks.required = '\r';
+    return syntax->handlers.on_body(syntax->handlers.context, bytes, size)
                ? 0
                : stop(syntax, HTTP_STOPPED);
 }
@@ -209,19 +237,31 @@ void http_syntax_free(struct http_syntax *syntax) {
     }
 }
 
+static bool has_valid_breaks(struct http_syntax *syntax, const char *end) {
+    check_breaks(&syntax->breaks, end);
+    return !syntax->breaks.is_invalid &&
+           !(syntax->breaks.has_bare_lf && syntax->has_head &&
+             http_syntax_header(syntax, "Transfer-Encoding") != NULL);
+}
+
 enum http_progress http_syntax_feed(struct http_syntax *syntax,
                                     const char *bytes, size_t size,
                                     size_t *used) {
-    int error = run_parser(&syntax->parser, bytes, size, used);
+    int error;
 
+    syntax->breaks.unchecked = bytes;
+    error = run_parser(&syntax->parser, bytes, size, used);
     if (syntax->progress != HTTP_INCOMPLETE) {
         return syntax->progress;
     }
     switch (error) {
     case HPE_OK:
-        return HTTP_INCOMPLETE;
     case HPE_PAUSED:
-        return HTTP_COMPLETE;
+        if (!has_valid_breaks(syntax, bytes + *used)) {
+            *used = size;
+            return HTTP_MALFORMED;
+        }
+        return error == HPE_OK ? HTTP_INCOMPLETE : HTTP_COMPLETE;
     case HPE_INVALID_CONTENT_LENGTH:
     case HPE_UNEXPECTED_CONTENT_LENGTH:
     case HPE_INVALID_TRANSFER_ENCODING:
