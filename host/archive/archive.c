@@ -94,6 +94,14 @@ static void leave_file(struct archive *archive) {
     archive->put_day[0] = '\0';
 }
 
+/*
+ * Detection would miss a header such as "a1,a2" above mostly nulls. It is left
+ * only a header that may exceed the limit of the format.
+ */
+static uint8_t count_head_lines(size_t head_size) {
+    return head_size < QRES_TABLE_HEAD_MAX;
+}
+
 int archive_code(const char *path, int tail, uint64_t size, const char *names,
                  struct fault *fault) {
     struct row_tail rows;
@@ -108,7 +116,8 @@ int archive_code(const char *path, int tail, uint64_t size, const char *names,
             qres_buffer_put(&named, text.bytes, text.size) != QRES_OK) {
             result = fault_set(fault, QRES_E_MEMORY, "out of memory");
         }
-        text = (struct row_text){named.data, named.size, ROWS_WITH_HEAD, 0, 0};
+        text = (struct row_text){named.data, named.size, ROWS_WITH_HEAD,
+                                 count_head_lines(strlen(names)), 0};
     }
     if (result == QRES_OK) {
         result = fold_rows(path, &rows, &text, &by_day, fault);
@@ -337,8 +346,11 @@ static int add_rows(struct archive *archive, struct qres_cell rows,
     /* Rows are logged only after the first ones. */
     const struct qres_buffer *before =
         is_first && !archive->is_begun ? &archive->head : &archive->logged;
-    const struct row_text pieces[] = {{before->data, before->size, kind, 0, 0},
-                                      {rows.text, rows.size, kind, 0, 0}};
+    uint8_t head_lines =
+        archive->is_begun ? 0 : count_head_lines(archive->head.size);
+    const struct row_text pieces[] = {
+        {before->data, before->size, kind, head_lines, 0},
+        {rows.text, rows.size, kind, 0, 0}};
     int result;
 
     if (is_first && archive->uses_log) {

@@ -66,6 +66,9 @@ static int pack_first(const struct row_text *rows, struct pack_job *job,
                                 NULL, job, fault);
     }
     choose_head(rows, &head.choice);
+    if (rows_have_head(rows) && rows->head_lines != 0) {
+        head.choice.separator = ','; /* spec/table.md 9 */
+    }
     job->kind = SOURCE_CSV;
     job->quotes_strings |= rows->kind == ROWS_FROM_JSON;
     job->before = rows->bytes;
