@@ -34,9 +34,8 @@ static size_t count_cells(const struct column_order *order) {
 }
 
 /* The position of the timestamp; 0 also if there is none. */
-static size_t find_time(struct lines *lines) {
+static size_t find_time(struct lines *lines, struct qres_cell row) {
     const struct qres_cell *names = cells_of(&lines->order);
-    struct qres_cell row = lines_view(&lines->sample);
     struct qres_cell cell;
     size_t found = 0;
     unsigned best = 0;
@@ -47,6 +46,7 @@ static size_t find_time(struct lines *lines) {
          i++) {
         unsigned rank = lines_rank_time(lines, names[i], i == 0);
 
+        lines->order.awaits_time |= rank != 0;
         /* A leading timestamp has always been the row's; only `time` wins. */
         if (rank > best && (i == 0 || best == 0) &&
             (i == 0 || lines_detect_time(lines, names[i], lines_trim(cell)))) {
@@ -146,12 +146,16 @@ static void reset(struct column_order *order) {
     order->positions.size = 0;
 }
 
-int column_order_plan(struct lines *lines) {
+int column_order_plan(struct lines *lines, struct qres_cell row) {
     struct column_order *order = &lines->order;
     int result = split(order, lines_view(&lines->head));
-    size_t time = result == QRES_OK ? find_time(lines) : 0;
+    size_t time;
 
+    order->awaits_time = false;
+    time = result == QRES_OK ? find_time(lines, row) : 0;
+    order->is_admitted = false;
     order->has_time = lines->leads_with_time || time != 0;
+    order->awaits_time &= !order->has_time;
     memcpy(order->time_format, lines->time_format, sizeof order->time_format);
     reset(order);
     if (result == QRES_OK &&
@@ -162,6 +166,18 @@ int column_order_plan(struct lines *lines) {
     order->is_unchanged = time == 0 && qres_cell_same(lines_view(&order->head),
                                                       lines_view(&lines->head));
     return result;
+}
+
+int column_order_update(struct lines *lines, struct qres_cell row) {
+    int result;
+
+    if (!lines->order.awaits_time) {
+        return QRES_OK;
+    }
+    result = split(&lines->order, lines_view(&lines->head));
+    return result == QRES_OK && find_time(lines, row) != 0
+               ? column_order_plan(lines, row)
+               : result;
 }
 
 int column_order_apply(struct column_order *order, struct qres_cell *row,

@@ -24,6 +24,11 @@ bool delimited_fits(struct qres_cell line, uint8_t separator, size_t columns) {
 }
 
 static bool fits_table(const struct lines *lines, struct qres_cell line) {
+    /* A stream of release 0.3 may have kept "1|2" as one value. */
+    if (lines->columns == 1 &&
+        !delimited_fits(lines_view(&lines->sample), lines->separator, 1)) {
+        return qres_row_count_cells(line, lines->separator) == 1;
+    }
     return lines->columns != 0 &&
            delimited_fits(line, lines->separator, lines->columns);
 }
@@ -128,12 +133,31 @@ static int put_keyed_row(struct lines *lines, struct qres_cell row,
     return series_lines_put_row(lines, &named);
 }
 
+/* A first cell that is not a valid timestamp remains a field. */
+static int put_untagged_row(struct lines *lines, struct qres_cell row,
+                            struct qres_cell line, const char *time) {
+    struct named_row named = {.names = lines_view(&lines->order.head),
+                              .values = row,
+                              .text = line,
+                              .arrival = time};
+    int64_t time_ns;
+
+    (void)qres_row_next_cell(&row, ',', &named.time);
+    if (lines->has_time && !lines_read_time(lines, named.time, &time_ns)) {
+        named.dropped = SIZE_MAX;
+    }
+    return series_lines_put_row(lines, &named);
+}
+
 int delimited_put_row(struct lines *lines, struct qres_cell line,
                       const char *time) {
     struct qres_cell row;
     int result = write_cells(lines, line, time);
 
     row = lines_view(&lines->row);
+    if (result == QRES_OK) {
+        result = column_order_update(lines, line);
+    }
     if (result == QRES_OK) {
         result = column_order_apply(&lines->order, &row, time);
     }
@@ -145,10 +169,13 @@ int delimited_put_row(struct lines *lines, struct qres_cell line,
     lines->has_time = lines->order.has_time;
     memcpy(lines->time_format, lines->order.time_format,
            sizeof lines->time_format);
-    return lines_has_key(lines)
-               ? put_keyed_row(lines, row, line, time)
-               : lines->put(lines->context, false,
-                            lines_view(&lines->order.head), row);
+    if (lines_has_key(lines)) {
+        return put_keyed_row(lines, row, line, time);
+    }
+    return column_sets_admit_header(lines)
+               ? lines->put(lines->context, false,
+                            lines_view(&lines->order.head), row)
+               : put_untagged_row(lines, row, line, time);
 }
 
 /* The index of the header line that names the row; their count if none does. */
@@ -206,8 +233,10 @@ static bool begins_table(const struct lines *lines,
     }
     return fits_names(lines, start->row) ||
            (lines->columns == 0 && lines->odd.count == 0 &&
-            (is_decided ||
-             !odd_lines_is_doubtful(lines, start->row, start->separator)));
+            !(is_decided
+                  ? odd_lines_is_message(lines, start->row, start->separator)
+                  : odd_lines_is_doubtful(lines, start->row,
+                                          start->separator)));
 }
 
 /* `is_decided`: the line has been held already, and need not wait again. */

@@ -8,6 +8,7 @@
  */
 #include <string.h>
 
+#include "cell_form.h"
 #include "csv_output.h"
 #include "header.h"
 #include "line_parsers.h"
@@ -107,12 +108,16 @@ static bool ends_hidden_row(const struct lines *lines, const uint8_t *text,
 static bool opens_object(struct lines *lines, const uint8_t *text, size_t end) {
     struct qres_cell line = qres_line_unmarked((struct qres_cell){text, end});
     struct topic_line parts = {.payload = line};
+    bool is_array =
+        lines->put_series != NULL && line.size != 0 && line.text[0] == '[' &&
+        qres_cell_is_blank((struct qres_cell){line.text + 1, line.size - 1});
 
     if (line.size == 0 || lines->is_fragment ||
         line.text[line.size - 1] == '}' ||
-        (line.text[0] != '{' && (lines->put_series == NULL ||
-                                 memchr(line.text, '{', line.size) == NULL ||
-                                 !series_lines_split_topic(line, &parts)))) {
+        (line.text[0] != '{' && !is_array &&
+         (lines->put_series == NULL ||
+          memchr(line.text, '{', line.size) == NULL ||
+          !series_lines_split_topic(line, &parts)))) {
         return false;
     }
     return json_extent_add(&lines->framing.json, parts.payload) == JSON_OPEN;

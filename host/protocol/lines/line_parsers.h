@@ -71,6 +71,13 @@ int named_rows_put(struct lines *lines, const struct named_row *row);
 int named_rows_take_pairs(struct lines *lines, struct qres_cell line,
                           const char *time);
 
+/* ---- column_sets.c ------------------------------------------------------- */
+
+/* Whether named values may add columns to their table; if so, counts a file. */
+bool column_sets_admit_names(struct lines *lines, size_t added);
+/* The same for the header of the current delimited table. */
+bool column_sets_admit_header(struct lines *lines);
+
 /* ---- series_lines.c ------------------------------------------------------ */
 
 /* [TIME] TOPIC PAYLOAD, or TIME PAYLOAD. */
@@ -120,6 +127,9 @@ int delimited_put_row(struct lines *lines, struct qres_cell line,
 
 /* Whether most cells of a line are numbers. */
 bool odd_lines_is_tabular(struct qres_cell line, uint8_t separator);
+/* Whether the line reads like a banner or a message, not like a row. */
+bool odd_lines_is_message(const struct lines *lines, struct qres_cell line,
+                          uint8_t separator);
 /* Whether a first line without a header may be a banner or incomplete. */
 bool odd_lines_is_doubtful(const struct lines *lines, struct qres_cell line,
                            uint8_t separator);
@@ -138,7 +148,9 @@ int odd_lines_finish(struct lines *lines);
 /* ---- column_order.c ------------------------------------------------------ */
 
 /* Sets lines->order for the table that has just begun. */
-int column_order_plan(struct lines *lines);
+int column_order_plan(struct lines *lines, struct qres_cell row);
+/* Plans again if the row has the table's first timestamp. */
+int column_order_update(struct lines *lines, struct qres_cell row);
 /* Replaces a row that matches lines->head by one that matches order->head. */
 int column_order_apply(struct column_order *order, struct qres_cell *row,
                        const char *time);

@@ -133,6 +133,11 @@ int lines_parse(struct lines *lines, struct qres_cell line, const char *time) {
     if (result != QRES_OK || is_taken) {
         return result;
     }
+    if (plain.size > 1 && plain.text[0] == '[' &&
+        memchr(plain.text, '\n', plain.size) != NULL &&
+        json_extent_add(&(struct json_extent){0}, plain) != JSON_BROKEN) {
+        return take_text(lines, marked, time); /* an array without objects */
+    }
     if (lines->by_name) {
         return by_name_take(lines, plain, time);
     }
@@ -167,6 +172,7 @@ int lines_end_file(struct lines *lines, const char *time) {
         result = odd_lines_finish(lines);
     }
     lines->sends_line_protocol = false;
+    lines->sends_pairs = false;
     lines->is_established = false;
     return result == QRES_OK ? lines_end_row(lines) : result;
 }
@@ -211,6 +217,9 @@ void lines_free(struct lines *lines) {
     qres_buffer_free(&lines->gathered.time);
     qres_buffer_free(&lines->gathered.text);
     name_table_free(&lines->gathered.names);
+    name_table_free(&lines->sets.headers);
+    qres_buffer_free(&lines->field_name);
+    qres_buffer_free(&lines->field_text);
     column_order_free(&lines->order);
     line_protocol_free(&lines->protocol);
     message_parser_free(&lines->messages);

@@ -22,7 +22,6 @@
 #define LINE_MOST        65536 /* bytes; longer ones are cut into several */
 #define HEADER_LINES_MAX 8     /* above a row, among which names are sought */
 #define ODD_LINES_MAX    8     /* that wait for another of their shape */
-#define COLUMN_SETS_MAX  4     /* that new names may start in a day */
 
 /*
  * A row as CSV, without its line ending; quoted cells may contain line breaks,
@@ -80,10 +79,19 @@ struct column_order {
     struct qres_buffer head;
     struct qres_buffer positions; /* size_t for each of its columns */
     bool is_unchanged;
+    bool is_admitted; /* as a table; see column_sets.c */
     bool has_time;
+    bool awaits_time; /* a column has a timestamp name, but no timestamp yet */
     char time_format[QRES_MOMENT_FORMAT_SIZE];
     struct qres_buffer cells; /* struct qres_cell, of the current row */
     struct qres_buffer row;
+};
+
+/* The day files that the input has started today; see column_sets.c. */
+struct column_sets {
+    int64_t day; /* since 1970 */
+    unsigned count;
+    struct name_table headers; /* of the delimited tables among them */
 };
 
 /* The row that lines with names are filling; its cells are in lines.pairs. */
@@ -148,20 +156,22 @@ struct lines {
     bool come_again;
     struct tick tick;
     struct gathered_row gathered;
-    struct pairs pairs;      /* of the current row */
-    unsigned column_sets;    /* that names have started on `column_sets_day` */
-    int64_t column_sets_day; /* since 1970 */
+    struct pairs pairs; /* of the current row */
+    struct column_sets sets;
     struct qres_buffer time_key; /* the last first key that had a timestamp */
     bool has_pairs;              /* so had the last row */
-    bool is_json;                /* the last row was an object */
-    bool has_quoted_strings;     /* any object had one; see pairs.h */
-    uint64_t read;               /* bytes */
-    uint64_t line_at;            /* where the line in hand began */
-    uint64_t row_at;             /* where the first one of the tick did */
-    uint64_t texts;              /* put since then */
+    bool sends_pairs;        /* so had any row, so prose is likely a message */
+    bool is_json;            /* the last row was an object */
+    bool has_quoted_strings; /* any object had one; see pairs.h */
+    uint64_t read;           /* bytes */
+    uint64_t line_at;        /* where the line in hand began */
+    uint64_t row_at;         /* where the first one of the tick did */
+    uint64_t texts;          /* put since then */
 
     struct line_protocol protocol;
     struct message_parser messages;
+    struct qres_buffer field_name; /* without its CSV quotes */
+    struct qres_buffer field_text;
     bool sends_line_protocol; /* so lines of no other format are malformed */
 };
 

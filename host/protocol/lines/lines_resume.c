@@ -21,6 +21,7 @@ enum { SAVED_FLAGS, SAVED_SEPARATOR, SAVED_NAMED_SEPARATOR, SAVED_NAMED_COUNT };
 
 #define FLAG_LINE_PROTOCOL 1u
 #define FLAG_ESTABLISHED   2u
+#define FLAG_PAIRS         4u
 
 static bool is_units_row(struct qres_cell line) {
     return qres_line_has_units(
@@ -46,7 +47,8 @@ int lines_save_names(const struct lines *lines, struct qres_buffer *out) {
     bool has_table =
         lines->columns != 0 && !lines->has_pairs && lines->last_row.size != 0;
     unsigned flags = (lines->sends_line_protocol ? FLAG_LINE_PROTOCOL : 0) |
-                     (lines->is_established ? FLAG_ESTABLISHED : 0);
+                     (lines->is_established ? FLAG_ESTABLISHED : 0) |
+                     (lines->sends_pairs ? FLAG_PAIRS : 0);
     size_t from = out->size;
     char state[STATE_SIZE];
     int result = qres_buffer_put(out, names.text, names.size);
@@ -103,7 +105,7 @@ int lines_resume(struct lines *lines, struct qres_cell names) {
     int result = QRES_OK;
 
     lines->is_resumed = true;
-    if (has_table && !is_named && numbers[SAVED_NAMED_COUNT] != 0) {
+    if (!(has_table && is_named) && numbers[SAVED_NAMED_COUNT] != 0) {
         lines->named_separator = (uint8_t)numbers[SAVED_NAMED_SEPARATOR];
         lines->named_columns = numbers[SAVED_NAMED_COUNT];
         result = qres_buffer_put(&lines->named, names.text, names.size);
@@ -123,5 +125,6 @@ int lines_resume(struct lines *lines, struct qres_cell names) {
     lines->sends_line_protocol =
         (numbers[SAVED_FLAGS] & FLAG_LINE_PROTOCOL) != 0;
     lines->is_established = (numbers[SAVED_FLAGS] & FLAG_ESTABLISHED) != 0;
+    lines->sends_pairs = (numbers[SAVED_FLAGS] & FLAG_PAIRS) != 0;
     return result;
 }

@@ -1,10 +1,8 @@
 /*
  * named_rows.c: turns values that have their own names into rows.
  *
- * Module: protocol/lines. A new name widens the table, which starts another day
- * file. After COLUMN_SETS_MAX of those in a day, rows with further names become
- * untagged series rows. Each input row is one row either way, so the choice
- * does not affect the count on which the replay of a followed file relies.
+ * Module: protocol/lines. A new name widens the table, as far as column_sets.c
+ * allows. Rows with further names become untagged series rows.
  */
 #include <string.h>
 
@@ -12,8 +10,6 @@
 #include "csv_output.h"
 #include "line_parsers.h"
 #include "pairs.h"
-
-#define DAY_S 86400
 
 bool named_row_column(const struct named_row *row, size_t index,
                       struct qres_cell *name) {
@@ -50,21 +46,6 @@ static int continue_stored(struct lines *lines, const struct named_row *row) {
     return result;
 }
 
-static bool may_widen(struct lines *lines, size_t added) {
-    int64_t day = lines->clock.now_s / DAY_S;
-
-    if (day != lines->column_sets_day) {
-        lines->column_sets_day = day;
-        lines->column_sets = 0;
-    }
-    if (lines->tick.count + added > TICK_COLUMNS_MOST ||
-        (lines->put_series != NULL && lines->column_sets >= COLUMN_SETS_MAX)) {
-        return false;
-    }
-    lines->column_sets++;
-    return true;
-}
-
 static int put_table_row(struct lines *lines, const struct named_row *row) {
     struct qres_cell names = row->names;
     struct qres_cell values = row->values;
@@ -98,7 +79,7 @@ int named_rows_put(struct lines *lines, const struct named_row *row) {
         return QRES_E_MEMORY;
     }
     added = count_new_names(&lines->tick, row);
-    if (added == 0 || may_widen(lines, added)) {
+    if (added == 0 || column_sets_admit_names(lines, added)) {
         return put_table_row(lines, row);
     }
     return lines->put_series != NULL
@@ -164,8 +145,10 @@ int named_rows_take_pairs(struct lines *lines, struct qres_cell line,
                             .text = line,
                             .arrival = time};
     struct qres_cell key = {NULL, 0};
-    int result = header_lines_finish(lines, time);
+    int result;
 
+    lines->sends_pairs = true;
+    result = header_lines_finish(lines, time);
     row.dropped = find_time_pair(lines, &row, &key);
     lines->has_pairs = true;
     lines->columns = lines->tick.count;

@@ -27,7 +27,9 @@ static bool is_banner(struct qres_cell line, uint8_t separator) {
     struct qres_cell cell;
 
     while (qres_row_next_cell(&rest, separator, &cell)) {
-        if (qres_cell_form_of(lines_trim(cell)) == QRES_CELL_NUMBER) {
+        cell = lines_trim(cell);
+        if (device_message_value(cell).type == SERIES_FLOAT ||
+            qres_cell_decimal_comma(cell) != 0) {
             return false;
         }
     }
@@ -41,12 +43,21 @@ bool odd_lines_is_tabular(struct qres_cell line, uint8_t separator) {
            qres_row_count_cells(line, separator);
 }
 
+bool odd_lines_is_message(const struct lines *lines, struct qres_cell line,
+                          uint8_t separator) {
+    return is_banner(line, separator) ||
+           (lines->sends_pairs && !odd_lines_is_tabular(line, separator) &&
+            (qres_row_count_cells(line, QRES_BLANKS) > 2 ||
+             memchr(line.text, '=', line.size) != NULL) &&
+            !begins_with_time(line, separator));
+}
+
 bool odd_lines_is_doubtful(const struct lines *lines, struct qres_cell line,
                            uint8_t separator) {
     if (line.size >= LINE_MOST) {
         return false;
     }
-    if (is_banner(line, separator) || line.text[0] == '.' ||
+    if (odd_lines_is_message(lines, line, separator) || line.text[0] == '.' ||
         (separator != QRES_BLANKS && line.text[0] == separator)) {
         return true;
     }
@@ -114,7 +125,8 @@ static const struct odd_line *find_lone_row(const struct lines *lines) {
     for (size_t i = 0; i < lines->odd.count && lines->columns == 0; i++) {
         const struct odd_line *odd = &lines->odd.line[i];
 
-        if (!odd->is_kept && !is_banner(text_of(odd), odd->separator)) {
+        if (!odd->is_kept &&
+            !odd_lines_is_message(lines, text_of(odd), odd->separator)) {
             return odd;
         }
     }
@@ -152,6 +164,10 @@ static size_t count_needed(const struct lines *lines,
         !odd_lines_is_tabular(text_of(odd), odd->separator) &&
         (odd->separator == QRES_BLANKS || odd->separator != lines->separator);
 
+    if (lines->sends_pairs &&
+        odd_lines_is_message(lines, text_of(odd), odd->separator)) {
+        return ODD_LINES_MAX;
+    }
     return is_message && lines->is_established ? ODD_LINES_MAX : 2;
 }
 

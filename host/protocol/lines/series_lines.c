@@ -60,19 +60,29 @@ static struct message_parser *prepare_parser(struct lines *lines) {
 
 /* ---- rows that the other parsers have split ------------------------------ */
 
-static struct series_value read_cell(struct qres_cell cell,
-                                     struct qres_buffer *scratch) {
+/* `scratch` has room for the cell. */
+static struct qres_cell unquote(struct qres_cell cell,
+                                struct qres_buffer *scratch) {
     size_t size = 0;
 
     if (!qres_row_is_quoted(cell)) {
-        return device_message_value(cell);
+        return cell;
     }
     for (size_t i = 1; i + 1 < cell.size; i++) {
         scratch->data[size++] = cell.text[i];
         i += cell.text[i] == '"';
     }
-    return (struct series_value){.type = SERIES_STRING,
-                                 .text = {scratch->data, size}};
+    return (struct qres_cell){scratch->data, size};
+}
+
+/* Quotes make a string only in JSON. */
+static struct series_value read_cell(struct lines *lines,
+                                     struct qres_cell cell) {
+    struct qres_cell text = unquote(cell, &lines->field_text);
+
+    return lines->is_json && qres_row_is_quoted(cell)
+               ? (struct series_value){.type = SERIES_STRING, .text = text}
+               : device_message_value(lines_trim(text));
 }
 
 /* The fields have the names that the columns of a table would have. */
@@ -84,10 +94,10 @@ static int build_untagged(struct lines *lines, const struct named_row *named,
     struct qres_cell name;
     struct qres_cell cell;
 
-    lines->row.size = 0;
-    lines->head.size = 0;
-    if (qres_buffer_put(&lines->head, NULL, names.size + 1) != QRES_OK ||
-        qres_buffer_put(&lines->row, NULL, values.size + 1) != QRES_OK) {
+    lines->field_text.size = 0;
+    lines->field_name.size = 0;
+    if (qres_buffer_put(&lines->field_name, NULL, names.size + 1) != QRES_OK ||
+        qres_buffer_put(&lines->field_text, NULL, values.size + 1) != QRES_OK) {
         return QRES_E_MEMORY;
     }
     series_builder_reset(builder);
@@ -95,11 +105,8 @@ static int build_untagged(struct lines *lines, const struct named_row *named,
                        qres_row_next_cell(&values, ',', &cell);
          i++) {
         if (named_row_column(named, i, &name)) {
-            series_builder_field(builder,
-                                 qres_row_is_quoted(name)
-                                     ? read_cell(name, &lines->head).text
-                                     : name,
-                                 read_cell(cell, &lines->row));
+            series_builder_field(builder, unquote(name, &lines->field_name),
+                                 read_cell(lines, cell));
         }
     }
     return series_builder_finish(builder, row, fault);
@@ -231,6 +238,16 @@ static int take_message(struct delivery *delivery,
 
 enum series_format { FORMAT_NONE, FORMAT_INFLUX, FORMAT_STATSD, FORMAT_JSON };
 
+/* Line protocol would accept "t=1 h=2", as the measurement "t=1". */
+static bool begins_with_pair(struct qres_cell line) {
+    size_t at = 0;
+
+    while (at < line.size && strchr("=, ", line.text[at]) == NULL) {
+        at++;
+    }
+    return at < line.size && line.text[at] == '=';
+}
+
 static enum series_format detect_format(const struct lines *lines,
                                         struct qres_cell line,
                                         struct topic_line *parts) {
@@ -251,8 +268,10 @@ static enum series_format detect_format(const struct lines *lines,
     if (series_lines_split_topic(line, parts)) {
         return FORMAT_JSON;
     }
-    return lines->sends_line_protocol && line.text[0] != '#' ? FORMAT_INFLUX
-                                                             : FORMAT_NONE;
+    return lines->sends_line_protocol && line.text[0] != '#' &&
+                   !begins_with_pair(line)
+               ? FORMAT_INFLUX
+               : FORMAT_NONE;
 }
 
 static int take_line_protocol(struct delivery *delivery, struct qres_cell line,

@@ -107,7 +107,7 @@ static int finish_start(struct lines *lines, const struct table_start *start) {
     }
     lines->is_established = lines->named.size != 0 || lines->leads_with_time ||
                             odd_lines_is_tabular(start->row, lines->separator);
-    result = result == QRES_OK ? column_order_plan(lines) : result;
+    result = result == QRES_OK ? column_order_plan(lines, start->row) : result;
     lines->columns = result == QRES_OK ? lines->columns : 0;
     return result;
 }

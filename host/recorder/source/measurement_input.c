@@ -14,6 +14,7 @@
 #include "output.h"
 #include "source_set.h"
 #include "source_table.h"
+#include "text_input.h"
 
 #define LIST_NAME "measurements"
 
@@ -228,9 +229,8 @@ static int put_with_tag(struct source *source, struct qres_cell measurement,
                              row->fields[i].value);
     }
     result = series_builder_finish(builder, &tagged, fault);
-    return result == QRES_OK
-               ? stream_put_series(&source->stream, &tagged, fault)
-               : result;
+    return result == QRES_OK ? text_input_put_series(source, &tagged, fault)
+                             : result;
 }
 
 static bool feeds_measurements(const struct source *source) {

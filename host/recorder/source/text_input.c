@@ -44,6 +44,15 @@ static int on_parsed(void *context, bool is_text, struct qres_cell header,
     return stream_put_row(&source->stream, content, &row);
 }
 
+int text_input_put_series(struct source *source, const struct series_row *row,
+                          struct fault *fault) {
+    if (source->skip[STREAM_ROWS] != 0) {
+        source->skip[STREAM_ROWS]--;
+        return QRES_OK;
+    }
+    return stream_put_series(&source->stream, row, fault);
+}
+
 static int on_series(void *context, struct qres_cell measurement,
                      const struct series_row *row, struct fault *fault) {
     struct source *source = context;
@@ -52,14 +61,10 @@ static int on_series(void *context, struct qres_cell measurement,
     if (source->stream.stats.columns == 0) {
         source->stream.stats.columns = row->field_count;
     }
-    if (source->skip[STREAM_ROWS] != 0) {
-        source->skip[STREAM_ROWS]--;
-        return QRES_OK;
-    }
     if (measurement.size != 0) {
         return measurement_input_put(source, measurement, row, fault);
     }
-    result = stream_put_series(&source->stream, row, fault);
+    result = text_input_put_series(source, row, fault);
     if (result != QRES_OK) {
         stream_reject(&source->stream, fault->reason);
     }
@@ -187,10 +192,10 @@ static void count_column_sets(struct source *source) {
     char day[ARCHIVE_DAY_SIZE];
 
     archive_day_of(now_s, day);
-    source->lines.column_sets_day = now_s / DAY_S;
+    source->lines.sets.day = now_s / DAY_S;
     if (archive_list(&files, config->state, config->name, day, day, &ignored) ==
         QRES_OK) {
-        source->lines.column_sets = (unsigned)files.count;
+        source->lines.sets.count = (unsigned)files.count;
         archive_list_free(&files);
     }
 }

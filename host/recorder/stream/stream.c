@@ -133,6 +133,25 @@ static void print_first_series(const struct stream *stream,
     (void)putchar('\n');
 }
 
+/*
+ * A replay counts the stored rows, and cannot know which ones met the limit on
+ * the first reading. So a followed file's rows bypass only the index and sinks.
+ */
+static int put_unindexed(struct stream *stream, const struct series_row *row,
+                         struct fault *fault) {
+    if (!stream->has_logged_series_limit) {
+        stream->has_logged_series_limit = true;
+        news("%s: rows of further series are stored without sensor checks or "
+             "hourly rollups: %s",
+             stream->config.name, fault->reason);
+    }
+    *fault = (struct fault){0};
+    if (fault_code(fault, row_buffer_add_series(stream, row)) == QRES_OK) {
+        stream->stats.read[STREAM_ROWS]++;
+    }
+    return fault->result;
+}
+
 int stream_put_series(struct stream *stream, const struct series_row *row,
                       struct fault *fault) {
     const uint32_t *numbers;
@@ -144,8 +163,13 @@ int stream_put_series(struct stream *stream, const struct series_row *row,
         return QRES_OK;
     }
     if (series_index_add(&stream->series, stream->config.budget, row, &numbers,
-                         fault) != QRES_OK ||
-        fault_code(fault, row_buffer_add_series(stream, row)) != QRES_OK) {
+                         fault) != QRES_OK) {
+        return fault->result == QRES_E_LIMIT &&
+                       stream->config.checkpoint != NULL
+                   ? put_unindexed(stream, row, fault)
+                   : fault->result;
+    }
+    if (fault_code(fault, row_buffer_add_series(stream, row)) != QRES_OK) {
         return fault->result;
     }
     stream->stats.read[STREAM_ROWS]++;

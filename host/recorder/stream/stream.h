@@ -185,6 +185,7 @@ struct stream {
     int64_t reject_logged_s;
     bool has_logged_columns;
     bool has_logged_text;
+    bool has_logged_series_limit;
 };
 
 /* ---- input -------------------------------------------------------------- */
@@ -199,7 +200,7 @@ int stream_put_row(struct stream *stream, enum stream_content content,
 /*
  * Buffers a row with tags and typed fields, and passes it to the sinks. It
  * counts as one of STREAM_ROWS. Returns 0, QRES_E_LIMIT if it would exceed
- * max-series, or QRES_E_MEMORY.
+ * max-series and is not from a followed file, or QRES_E_MEMORY.
  */
 int stream_put_series(struct stream *stream, const struct series_row *row,
                       struct fault *fault);
