@@ -13,7 +13,7 @@ qres_test(long.recorder LABELS long:recorder TIMEOUT 7200
           keeps_all_when_power_fails codes_old_days_anew)
 qres_test(daemon.configuration LABELS cli COMMAND ${Python3_EXECUTABLE}
   ${CMAKE_CURRENT_SOURCE_DIR}/test_configuration.py ${PROJECT_BINARY_DIR})
-foreach(name sources retention hours command_line input_formats)
+foreach(name sources retention hours command_line input_formats device_input)
   qres_test(daemon.${name} LABELS cli COMMAND ${Python3_EXECUTABLE}
     ${CMAKE_CURRENT_SOURCE_DIR}/test_${name}.py ${PROJECT_BINARY_DIR})
 endforeach()
