@@ -75,6 +75,7 @@ nav:
           - reference/qresd.md
           - reference/qres-sim.md
       - reference/configuration.md
+      - reference/line-formats.md
       - reference/device-messages.md
       - reference/http-api.md
       - reference/metrics-and-events.md
