@@ -36,7 +36,7 @@
 #define BEHIND_SIZE ((uint64_t)4 << 20)
 
 /* More bytes are worth a sync of their own, and are then written only once. */
-#define LOGGED_SIZE_MAX ((size_t)1 << 16)
+#define LOGGED_SIZE_MAX ((size_t)1 << 14)
 
 #define OLD_FILES_CODED 8 /* at once; see coded_since */
 
