@@ -127,6 +127,9 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size) {
         }
     }
     FUZZ_REQUIRE(lines_settle(&lines, true, NOW) == QRES_OK);
+    if (lines.come_again) { /* its last row waits for the file to grow */
+        FUZZ_REQUIRE(lines_end_file(&lines, NOW) == QRES_OK);
+    }
     FUZZ_REQUIRE(rows <= dice.size && lines_waiting(&lines) == 0);
     lines_free(&lines);
     return 0;
