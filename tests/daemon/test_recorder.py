@@ -1270,7 +1270,7 @@ def stays_small(node: Node) -> None:
     if memory.exists() and not is_watched:
         def anonymous_kb() -> int:
             return int(memory.read_text().split("Anonymous:")[1].split()[0])
-        assert anonymous_kb() < 1200
+        assert anonymous_kb() < 1200, anonymous_kb()
     process.terminate()
     assert node.end(process) == 0
     assert node.said.count(" 3000 rows synced") == streams, node.said

@@ -2,7 +2,7 @@
  * fuzz_lines.c: any bytes as the output of a program, cut anywhere.
  *
  * Tests: fuzz of protocol/lines. Each row of a table has as many cells as its
- * head, line breaks are inside quoted cells only, series rows keep their limits,
+ * head, line breaks are inside quoted cells only, series rows are in bounds,
  * and the bytes that wait were all read. The first byte selects the size of the
  * pieces and, with it, ticks between them, stored names, a key and a restart.
  */

@@ -78,7 +78,7 @@ static void split_time(struct qres_cell *line, struct named_line *named) {
     }
 }
 
-/* In "home/Cold Room/temp 4.5" the name ends with the last word with a slash. */
+/* In "home/Cold Room/temp 4.5" the name ends at the last word with a slash. */
 static void extend_topic(struct named_line *named) {
     struct qres_cell rest = named->values;
     struct qres_cell word;

@@ -125,7 +125,7 @@ static bool opens_object(struct lines *lines, const uint8_t *text, size_t end) {
 
 /*
  * The same as find_line() for an open object. A truncated one ends before the
- * first line that may begin another, or else before the line that cannot follow.
+ * first line that may begin another, or else before the line that does not fit.
  */
 static bool find_object_end(struct line_framing *framing, const uint8_t *text,
                             size_t size, bool gives_up, size_t *end) {

@@ -1,8 +1,8 @@
 /*
  * lines_resume.c: saves and restores the parser at a position in a file.
  *
- * Module: protocol/lines. A replay must turn each line into a row or text as the
- * first reading did, so it needs the table's shape as well as its names. The
+ * Module: protocol/lines. A replay must turn each line into a row or text as
+ * the first reading did, so it needs the table's shape and its names. The
  * saved line is NAMES, or NAMES, STATE_MARK, four numbers and the latest row.
  */
 #include <stdio.h>

@@ -1,9 +1,9 @@
 /*
  * odd_lines.c: holds lines that fit no table, until their shape recurs.
  *
- * Module: protocol/lines. A banner, half a line or a damaged row occurs once and
- * is text. Consecutive lines with the same delimiter and number of cells begin a
- * table, of which the first is a row too.
+ * Module: protocol/lines. A banner, half a line or a damaged row occurs once
+ * and is text. Consecutive lines with the same delimiter and number of cells
+ * begin a table, of which the first is a row too.
  */
 #include <stdio.h>
 #include <string.h>

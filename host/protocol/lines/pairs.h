@@ -19,7 +19,7 @@ struct pairs {
 };
 
 struct pairs_options {
-    /* The head of the last file: a key keeps its escapes if it has them there. */
+    /* The last file's head: a key keeps its escapes if it has them there. */
     struct qres_cell stored;
     /* A JSON string that looks like a number or null is quoted, unless its key
      * is among these columns. */

@@ -124,7 +124,7 @@ bool row_time_parse(struct qres_cell cell,
     return true;
 }
 
-/* A count since 1970 fits the format of every unit, but only one is plausible. */
+/* A count since 1970 fits every unit's format, but only one is plausible. */
 static bool read_moment(const char *format, struct qres_cell cell,
                         struct qres_moment *moment, bool *is_local) {
     char other[QRES_MOMENT_FORMAT_SIZE];

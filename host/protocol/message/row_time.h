@@ -39,7 +39,7 @@ bool row_time_is_named(struct qres_cell name, const char *format);
 bool row_time_names_row(struct qres_cell name);
 /*
  * Reads a timestamp that is likely in `format`, which may be empty, but accepts
- * any other. `zone` applies if it has none; see time_zone_to_utc() for `near_s`.
+ * any other. `zone` applies if it has none; `near_s` is for time_zone_to_utc().
  */
 bool row_time_read(const char *format, struct qres_cell cell,
                    const struct time_zone *zone, int64_t near_s,
