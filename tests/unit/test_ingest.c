@@ -73,6 +73,8 @@ static const struct {
      "\"l\":[1,\"a,]\"],\"s\":\"a \\\"b\\\"\",\"n\":null}\n",
      "time,AM.t,l.0,l.1,s,n|2026-12-20T10:15:00,1,1,\"a,]\","
      "\"a \"\"b\"\"\",\n"},
+    {"arrays in arrays", "{\"a\":[[1,[]],{},{\"b\":{\"c\":[2]}},3],\"d\":4}\n",
+     "time,a.0.0,a.2.b.c.0,a.3,d|NOW,1,2,3,4\n"},
     {"a text that reads null", "{\"s\":\"null\",\"v\":1}\n",
      "time,s,v|NOW,\"null\",1\n"},
     {"a name with a comma", "{\"a,b\":1,\"c\":2}\n",

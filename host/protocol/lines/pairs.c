@@ -15,8 +15,9 @@
 #include "json_leaves.h"
 #include "line_parsers.h"
 
-#define ELEMENTS_MAX 256 /* a longer array, such as a spectrum, is one cell */
-#define FILTER_BITS  16384
+#define ELEMENTS_MAX   256 /* a longer array, such as a spectrum, is one cell */
+#define FILTER_BITS    16384
+#define NAMES_SIZE_MAX ((size_t)8 * LINE_MOST)
 
 struct scan {
     const uint8_t *at;
@@ -228,64 +229,75 @@ static bool is_short_array(struct json_token value) {
     return kind == JSON_TOKEN_ARRAY_END;
 }
 
-static bool put_nested(struct scan *scan, struct json_token value,
-                       unsigned depth);
+/* An array, or an object inside one, that is being flattened. */
+struct container {
+    bool is_array;
+    struct json_scanner elements;
+    size_t index;
+    struct json_leaves members;
+    size_t path_size;
+};
 
-static bool put_elements(struct scan *scan, struct json_token array,
-                         unsigned depth) {
-    struct json_scanner scanner = {.input = array.span};
-    size_t size = scan->path.size;
-    bool is_put = true;
-
-    for (size_t i = 0;
-         is_put && json_token_next(&scanner).kind != JSON_TOKEN_END; i++) {
-        struct json_token value = json_token_value(&scanner);
-        char index[24];
-
-        (void)snprintf(index, sizeof index, ".%zu", i);
-        scan->path.size = size;
-        is_put = value.kind == JSON_TOKEN_END ||
-                 (csv_output_plain(&scan->path, index) == QRES_OK &&
-                  put_nested(scan, value, depth + 1));
+/* False if the value is a leaf. */
+static bool open_container(struct container *container, struct json_token value,
+                           size_t path_size) {
+    container->is_array = is_short_array(value);
+    container->elements = (struct json_scanner){.input = value.span};
+    container->index = 0;
+    container->path_size = path_size;
+    if (value.kind == JSON_TOKEN_OBJECT) {
+        json_leaves_begin(
+            &container->members,
+            (struct json_scanner){.input = value.span, .is_lenient = true}, 1);
     }
-    return is_put;
+    return container->is_array || value.kind == JSON_TOKEN_OBJECT;
 }
 
-static bool put_members(struct scan *scan, struct json_token object,
-                        unsigned depth) {
-    size_t size = scan->path.size;
-    struct json_leaves leaves;
+/* Sets scan->path and the next value, which at the end is JSON_TOKEN_END. */
+static bool next_child(struct scan *scan, struct container *container,
+                       struct json_token *value) {
     struct json_token rest;
-    bool is_put = true;
+    char index[24];
 
-    json_leaves_begin(
-        &leaves,
-        (struct json_scanner){.input = object.span, .is_lenient = true}, 1);
-    while (is_put && json_leaves_next(&leaves)) {
-        scan->path.size = size;
-        scan->text.size = 0;
-        is_put = csv_output_plain(&scan->text, ".") == QRES_OK &&
-                 decode_string(scan, leaves.path[0].key, false) &&
-                 qres_buffer_put(&scan->path, scan->text.data,
-                                 scan->text.size) == QRES_OK &&
-                 put_nested(scan, leaves.path[0].value, depth + 1);
+    scan->path.size = container->path_size;
+    if (container->is_array) {
+        (void)json_token_next(&container->elements); /* a bracket or comma */
+        *value = json_token_value(&container->elements);
+        (void)snprintf(index, sizeof index, ".%zu", container->index++);
+        return csv_output_plain(&scan->path, index) == QRES_OK;
     }
-    return is_put && json_leaves_end(&leaves, &rest);
+    if (!json_leaves_next(&container->members)) {
+        value->kind = JSON_TOKEN_END;
+        return json_leaves_end(&container->members, &rest);
+    }
+    *value = container->members.path[0].value;
+    scan->text.size = 0;
+    return csv_output_plain(&scan->text, ".") == QRES_OK &&
+           decode_string(scan, container->members.path[0].key, false) &&
+           qres_buffer_put(&scan->path, scan->text.data, scan->text.size) ==
+               QRES_OK;
 }
 
 /* Flattens a value whose name is scan->path. */
-static bool put_nested(struct scan *scan, struct json_token value,
-                       unsigned depth) {
-    size_t before = scan->names->size;
+static bool put_nested(struct scan *scan, struct json_token value) {
+    struct container open[JSON_DEPTH_MAX];
+    size_t depth = 0;
 
-    if (depth < JSON_DEPTH_MAX && is_short_array(value)) {
-        return put_elements(scan, value, depth);
-    }
-    if (depth < JSON_DEPTH_MAX && value.kind == JSON_TOKEN_OBJECT) {
-        return put_members(scan, value, depth);
-    }
-    return before < 8 * LINE_MOST && put_name(scan, cell_of(&scan->path)) &&
-           put_leaf(scan, before, value);
+    do {
+        size_t before = scan->names->size;
+
+        if (value.kind == JSON_TOKEN_END) {
+            depth--;
+        } else if (depth < JSON_DEPTH_MAX &&
+                   open_container(&open[depth], value, scan->path.size)) {
+            depth++;
+        } else if (before >= NAMES_SIZE_MAX ||
+                   !put_name(scan, cell_of(&scan->path)) ||
+                   !put_leaf(scan, before, value)) {
+            return false;
+        }
+    } while (depth != 0 && next_child(scan, &open[depth - 1], &value));
+    return depth == 0;
 }
 
 /* The name that put_key() has just put becomes the prefix of the elements. */
@@ -299,7 +311,7 @@ static bool put_array(struct scan *scan, size_t before,
     scan->path.size = 0;
     return qres_buffer_put(&scan->path, scan->text.data, scan->text.size) ==
                QRES_OK &&
-           put_nested(scan, array, 0);
+           put_nested(scan, array);
 }
 
 static bool read_object(struct scan *scan, struct qres_cell line) {
@@ -452,8 +464,9 @@ bool pairs_is_object(struct qres_cell line) {
 
 bool pairs_is_malformed_object(struct qres_cell line) {
     struct json_scanner scanner = {.input = line};
+    enum json_token_kind first = json_token_next(&scanner).kind;
 
-    return json_token_next(&scanner).kind == JSON_TOKEN_OBJECT &&
+    return first == JSON_TOKEN_OBJECT &&
            json_token_next(&scanner).kind == JSON_TOKEN_STRING;
 }
 

@@ -55,7 +55,7 @@ static size_t split_words(struct qres_cell name, char words[WORDS_SIZE]) {
             words[size++] = ' ';
         }
         if (isalpha(byte) != 0) {
-            words[size++] = (char)tolower(byte);
+            words[size++] = (char)(byte | 0x20); /* lower case */
         }
     }
     if (words[size - 1] != ' ') {
