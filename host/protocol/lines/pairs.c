@@ -241,7 +241,10 @@ struct container {
 /* False if the value is a leaf. */
 static bool open_container(struct container *container, struct json_token value,
                            size_t path_size) {
-    container->is_array = is_short_array(value);
+    /* An empty object has no fields, like an empty array. */
+    container->is_array = value.kind == JSON_TOKEN_OBJECT
+                              ? is_empty_object(value)
+                              : is_short_array(value);
     container->elements = (struct json_scanner){.input = value.span};
     container->index = 0;
     container->path_size = path_size;
