@@ -44,6 +44,8 @@ struct pass {
     char oldest[ARCHIVE_DAY_SIZE]; /* that `days` keeps; or "" */
     char stepped_first[ARCHIVE_DAY_SIZE];
     char stepped_last[ARCHIVE_DAY_SIZE]; /* "": the clock was not stepped */
+    struct segment_list locked; /* of the last segment that was changed */
+    char *locked_stream;        /* or NULL */
 };
 
 static const char *name_of(const char *path) {
@@ -151,25 +153,44 @@ static int add_stream(struct pass *pass, const char *stream,
 
 /* ---- segments of series ------------------------------------------------- */
 
+static void unlock_stream(struct pass *pass) {
+    segment_list_free(&pass->locked);
+    free(pass->locked_stream);
+    pass->locked_stream = NULL;
+}
+
+/* Locking lists all segments, so consecutive changes share one lock. */
+static bool lock_stream(struct pass *pass, const char *stream) {
+    struct fault ignored = {0};
+
+    if (pass->locked_stream == NULL ||
+        strcmp(pass->locked_stream, stream) != 0) {
+        unlock_stream(pass);
+        pass->locked_stream = strdup(stream);
+        if (segment_list_lock(&pass->locked, pass->state, stream, false,
+                              &ignored) != QRES_OK) {
+            segment_list_free(&pass->locked);
+        }
+    }
+    return pass->locked.is_locked;
+}
+
 /*
  * Sets the arrival day of a segment or, if that is 0, deletes it. While its
  * stream is being merged, this fails and is left to the next pass.
  */
-static bool change_segment(const struct pass *pass, const struct day_file *file,
+static bool change_segment(struct pass *pass, const struct day_file *file,
                            uint32_t arrival_day) {
-    struct segment_list list;
+    struct segment_list *list = &pass->locked;
     struct fault ignored = {0};
-    int result =
-        segment_list_lock(&list, pass->state, file->stream, false, &ignored);
 
-    if (result == QRES_OK) {
-        result = arrival_day != 0
-                     ? segment_list_redate(&list, &file->segment, arrival_day,
-                                           &ignored)
-                     : segment_list_delete(&list, &file->segment, &ignored);
+    if (!lock_stream(pass, file->stream)) {
+        return false;
     }
-    segment_list_free(&list);
-    return result == QRES_OK;
+    return (arrival_day != 0 ? segment_list_redate(list, &file->segment,
+                                                   arrival_day, &ignored)
+                             : segment_list_delete(list, &file->segment,
+                                                   &ignored)) == QRES_OK;
 }
 
 static int add_segment(struct pass *pass, const char *stream,
@@ -200,12 +221,16 @@ static int add_segment(struct pass *pass, const char *stream,
     return QRES_OK;
 }
 
+/* A stream that cannot be listed must not let the others fill the disk. */
 static int add_segments(struct pass *pass, const char *stream,
                         struct fault *fault) {
+    struct fault ignored = {0};
     struct segment_list list;
-    int result = segment_list_read(&list, pass->state, stream, fault);
+    bool is_listed =
+        segment_list_read(&list, pass->state, stream, &ignored) == QRES_OK;
+    int result = QRES_OK;
 
-    for (size_t i = 0; i < list.count && result == QRES_OK; i++) {
+    for (size_t i = 0; is_listed && i < list.count && result == QRES_OK; i++) {
         result = add_segment(pass, stream, &list, &list.segments[i], fault);
     }
     segment_list_free(&list);
@@ -222,7 +247,8 @@ static int compare_files(const void *a, const void *b) {
     if (order == 0) {
         order = (first->stream != NULL) - (second->stream != NULL);
     }
-    if (order == 0) {
+    /* The segments of a stream stay together, for lock_stream(). */
+    if (order == 0 && first->stream == NULL) {
         order = memcmp(name_of(first->path), name_of(second->path), DAY_LENGTH);
     }
     return order != 0 ? order : first->order < second->order ? -1 : 1;
@@ -318,6 +344,7 @@ int retention_apply(const char *state, const struct retention *limits,
         free(file->arrivals);
         free(file->stream);
     }
+    unlock_stream(&pass);
     free(pass.files);
     return error;
 }

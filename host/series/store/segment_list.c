@@ -288,13 +288,22 @@ static void remove_leftovers(const struct segment_list *list) {
     }
 }
 
+/* The lock of the claim is created only when its directory is durable. */
+static int make_directory(char *directory, struct fault *fault) {
+    char *claim = join_path(directory, SEGMENT_CLAIM_LOCK);
+    bool is_durable = claim != NULL && access(claim, F_OK) == 0;
+
+    free(claim);
+    return is_durable ? QRES_OK
+                      : folder_make_path(directory, SYNCED_LEVELS, fault);
+}
+
 int segment_lock_open(int *lock, const char *state, const char *stream,
                       const char *name, struct fault *fault) {
     char *directory = segment_directory(state, stream);
     char *path = directory == NULL ? NULL : join_path(directory, name);
-    int result = path == NULL
-                     ? fault_code(fault, QRES_E_MEMORY)
-                     : folder_make_path(directory, SYNCED_LEVELS, fault);
+    int result = path == NULL ? fault_code(fault, QRES_E_MEMORY)
+                              : make_directory(directory, fault);
 
     *lock = -1;
     /* The last writer may have ended before it synced a segment's name. */
@@ -362,13 +371,15 @@ static int put_marker(const struct segment_list *list, struct fault *fault) {
     return result;
 }
 
-int segment_list_delete(const struct segment_list *list,
+int segment_list_delete(struct segment_list *list,
                         const struct segment *segment, struct fault *fault) {
     char *path = segment_path(list, segment);
     int result = path == NULL ? fault_code(fault, QRES_E_MEMORY) : QRES_OK;
 
-    if (result == QRES_OK && segment->end_sequence == list->end_sequence) {
+    if (result == QRES_OK && !list->has_marker &&
+        segment->end_sequence == list->end_sequence) {
         result = put_marker(list, fault);
+        list->has_marker = result == QRES_OK;
     }
     if (result == QRES_OK && unlink(path) != 0) {
         result = fault_system(fault, "cannot delete a series file");

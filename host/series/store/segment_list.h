@@ -9,7 +9,8 @@
 
 #include "series_row.h"
 
-#define SEGMENT_NAME_SIZE 96
+#define SEGMENT_NAME_SIZE  96
+#define SEGMENT_CLAIM_LOCK "record.lock"
 
 /* Days are written as numbers such as 20261220, in UTC. */
 struct segment {
@@ -28,6 +29,7 @@ struct segment_list {
     size_t count;
     uint64_t end_sequence; /* of all segments, deleted ones included */
     bool has_leftovers;    /* replaced segments or temporary files */
+    bool has_marker;       /* of `end_sequence`, created through this list */
     bool is_locked;
     int lock;
 };
@@ -68,7 +70,7 @@ int segment_lock_open(int *lock, const char *state, const char *stream,
 /* The lowest sequence of a month that no segment covers. */
 uint64_t segment_list_stored(const struct segment_list *list, uint32_t month);
 /* For retention, under the lock: keeps the sequence from going backwards. */
-int segment_list_delete(const struct segment_list *list,
+int segment_list_delete(struct segment_list *list,
                         const struct segment *segment, struct fault *fault);
 /*
  * Under the lock: renames a segment that was stored while the clock was wrong.
