@@ -125,6 +125,8 @@ if(http_server)
       COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/run_influx_clients.sh
               ${Python3_EXECUTABLE} ${PROJECT_BINARY_DIR})
   endif()
+  qres_test(daemon.series_storage LABELS cli COMMAND ${Python3_EXECUTABLE}
+    ${CMAKE_CURRENT_SOURCE_DIR}/test_series_storage.py ${PROJECT_BINARY_DIR})
   qres_test(daemon.http_clients LABELS cli COMMAND ${Python3_EXECUTABLE}
     ${CMAKE_CURRENT_SOURCE_DIR}/test_http_clients.py ${PROJECT_BINARY_DIR})
   qres_test(daemon.webhooks LABELS cli

@@ -150,9 +150,8 @@ static int append_series(struct stream *stream, struct fault *fault) {
     struct stream_writer *writer = &stream->writer;
     struct stream_file file = {STREAM_SERIES_FILE, 0};
 
-    if (!writer->has_claim &&
-        series_claim_open(&writer->claim, config->state, config->name, fault) !=
-            QRES_OK) {
+    if ((writer->has_claim ? series_claim_renew : series_claim_open)(
+            &writer->claim, config->state, config->name, fault) != QRES_OK) {
         return fault->result;
     }
     writer->has_claim = true;

@@ -7,6 +7,7 @@
 #include <fcntl.h>
 #include <stdlib.h>
 #include <sys/file.h>
+#include <sys/stat.h>
 #include <unistd.h>
 
 #include "segment_list.h"
@@ -79,8 +80,8 @@ bool series_store_exists(const char *state, const char *stream) {
 
 int series_claim_open(struct series_claim *claim, const char *state,
                       const char *stream, struct fault *fault) {
-    int result =
-        segment_lock_open(&claim->lock, state, stream, "record.lock", fault);
+    int result = segment_lock_open(&claim->lock, state, stream,
+                                   SEGMENT_CLAIM_LOCK, fault);
 
     if (result == QRES_OK && flock(claim->lock, LOCK_EX | LOCK_NB) != 0) {
         result = errno == EWOULDBLOCK
@@ -98,6 +99,26 @@ int series_claim_open(struct series_claim *claim, const char *state,
         series_claim_close(claim);
     }
     return result;
+}
+
+int series_claim_renew(struct series_claim *claim, const char *state,
+                       const char *stream, struct fault *fault) {
+    struct series_claim renewed;
+    struct stat facts;
+
+    if (fstat(claim->lock, &facts) != 0 || facts.st_nlink != 0) {
+        return QRES_OK;
+    }
+    if (series_claim_open(&renewed, state, stream, fault) != QRES_OK) {
+        return fault->result;
+    }
+    /* Rows that are numbered may not be in the log yet. */
+    if (renewed.next_sequence < claim->next_sequence) {
+        renewed.next_sequence = claim->next_sequence;
+    }
+    series_claim_close(claim);
+    *claim = renewed;
+    return QRES_OK;
 }
 
 void series_claim_close(struct series_claim *claim) {

@@ -22,6 +22,12 @@ struct series_claim {
  */
 int series_claim_open(struct series_claim *claim, const char *state,
                       const char *stream, struct fault *fault);
+/*
+ * Claims the stream again if its directory was deleted. After an error the
+ * claim stays open, but no row may be numbered.
+ */
+int series_claim_renew(struct series_claim *claim, const char *state,
+                       const char *stream, struct fault *fault);
 void series_claim_close(struct series_claim *claim);
 /* How many rows a stream ever received, logged ones included; 0 if none. */
 int series_store_count(const char *state, const char *stream, uint64_t *count,
