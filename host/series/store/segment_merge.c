@@ -12,6 +12,7 @@
 #include "row_window.h"
 #include "segment_writer.h"
 #include "series_store.h"
+#include "typed_schema.h"
 #include "wall_clock.h"
 
 #define DAY_S       86400
@@ -19,12 +20,15 @@
 
 /* A query decodes a whole segment for each window of time. */
 #define CELL_COUNT_MAX ((uint64_t)4 << 20)
+#define RUN_SIZE_MAX   ((uint64_t)32 << 20) /* bytes; strings can be long */
 #define RUN_COUNT_MAX  64
 #define PILE_COUNT     8      /* of today's segments, before they are merged */
 #define GROWTH_DIVISOR 8      /* a segment is rewritten to grow by this part */
 #define GROWTH_MIN     100000 /* cells, for segments with rows of today */
 /* Retention may keep rows for this part of its limits longer. */
 #define SLACK_DIVISOR 8
+/* Listing so many segments again costs about as much as a small merge. */
+#define SEGMENTS_PER_MERGE 256
 
 /* Adjacent segments of one month, with their summaries. */
 struct run {
@@ -147,6 +151,8 @@ static void open_run(struct run *run, size_t first,
                      struct fault *fault) {
     const struct segment *segments = run->list->segments + first;
     uint64_t cells = 0;
+    uint64_t size = 0;
+    size_t summary_size = 0;
 
     run->segments = segments;
     while (run->count < RUN_COUNT_MAX &&
@@ -160,7 +166,10 @@ static void open_run(struct run *run, size_t first,
 
         run->cells[run->count] = summary_cell_count(&reader->summary);
         cells += run->cells[run->count];
-        if (!fits || cells > CELL_COUNT_MAX ||
+        size += segments[run->count].size;
+        summary_size += reader->summary_size;
+        if (!fits || summary_size > TYPED_EXTRAS_MAX ||
+            cells > CELL_COUNT_MAX || size > RUN_SIZE_MAX ||
             !fits_retention(run, run->count + 1, limits)) {
             segment_reader_free(reader);
             return;
@@ -256,7 +265,9 @@ static bool merge_next(struct run *run, run_choice *choose,
         open_run(run, first, limits, fault);
         count = run->count > 1 ? choose(run, today) : 0;
         if (count > 1) {
-            (void)merge_run(run, count, limits, fault);
+            if (merge_run(run, count, limits, fault) == QRES_OK) {
+                *done = run->segments[count - 1];
+            }
         }
         free_run(run);
         if (count > 1) {
@@ -266,12 +277,25 @@ static bool merge_next(struct run *run, run_choice *choose,
     return false;
 }
 
+/* Locking syncs the directory, and most streams have nothing to merge. */
+static bool has_segments(const char *state, const char *stream, size_t count) {
+    struct fault ignored = {0};
+    struct segment_list list;
+    bool has_them =
+        segment_list_read(&list, state, stream, &ignored) != QRES_OK ||
+        list.count >= count || list.has_leftovers;
+
+    segment_list_free(&list);
+    return has_them;
+}
+
 /* The lock is released between merges, because checkpoints wait for it. */
 static int merge_all(const char *state, const char *stream, run_choice *choose,
                      struct series_compaction *limits, struct fault *fault) {
     struct run *run = calloc(1, sizeof *run);
     struct segment done = {0};
-    bool has_more = series_store_exists(state, stream);
+    bool has_more =
+        has_segments(state, stream, choose == choose_pile ? PILE_COUNT : 2);
 
     if (run == NULL) {
         return fault_code(fault, QRES_E_MEMORY);
@@ -282,8 +306,12 @@ static int merge_all(const char *state, const char *stream, run_choice *choose,
 
         run->list = &list;
         has_more =
-            segment_list_lock(&list, state, stream, true, &step) == QRES_OK &&
-            merge_next(run, choose, &done, limits, &step);
+            segment_list_lock(&list, state, stream, true, &step) == QRES_OK;
+        for (size_t i = 0; has_more && step.result == QRES_OK &&
+                           i <= list.count / SEGMENTS_PER_MERGE;
+             i++) {
+            has_more = merge_next(run, choose, &done, limits, &step);
+        }
         segment_list_free(&list);
         if (step.result != QRES_OK) {
             (void)fault_set(fault, step.result, "%s", step.reason);

@@ -130,6 +130,7 @@ int segment_reader_open(struct segment_reader *reader,
                     "recovers the intact rows",
                     fault);
     }
+    reader->summary_size = result == QRES_OK ? strlen(info->note) : 0;
     segment_reader_rest(reader);
     return fault_code(fault, result);
 }

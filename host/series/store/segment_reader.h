@@ -15,7 +15,8 @@ struct segment_reader {
     char *path;
     struct qres_file *file; /* NULL while it is closed */
     struct segment_summary summary;
-    bool is_damaged; /* for the caller */
+    size_t summary_size; /* bytes in the file */
+    bool is_damaged;     /* for the caller */
 };
 
 /* Which rows and fields of a row group go into a set. */
