@@ -505,6 +505,48 @@ static void damage_is_reported_and_never_merged(void **state) {
     close_bench(&bench);
 }
 
+#ifndef QRES_SLOW_BUILD /* it compresses 17 MB of names twice */
+/* A summary takes three bytes for each byte of these names. */
+static void oversized_summary_is_split(void **state) {
+    enum { ROW_COUNT = 23000 };
+    const struct series_filter all = {.from_ns = INT64_MIN, .to_ns = INT64_MAX};
+    char name[SERIES_NAME_MAX];
+    const struct series_field field = {{(const uint8_t *)name, sizeof name},
+                                       {SERIES_INTEGER, {.integer = 1}}};
+    const struct series_row row = {.fields = &field, .field_count = 1};
+    const struct series_row *found;
+    struct series_scan *scan;
+    struct fault fault = {0};
+    struct bench bench;
+
+    (void)state;
+    open_bench(&bench);
+    for (unsigned i = 0; i < ROW_COUNT; i++) {
+        memset(name, '%', sizeof name);
+        name[snprintf(name, sizeof name, "%u", i)] = '%';
+        assert_int_equal(series_record_put(&bench.writer, &bench.payload, &row),
+                         0);
+        bench.claim.next_sequence++;
+        if (bench.payload.size > SHARED_LOG_PAYLOAD_MAX / 2) {
+            commit(&bench);
+        }
+    }
+    checkpoint(&bench, true);
+    compact(&bench, 0);
+    assert_int_equal(count_segments(&bench), 2);
+    expect_success(series_scan_open(&scan, bench.state, STREAM, &all, &fault),
+                   &fault);
+    for (unsigned i = 0; i < ROW_COUNT; i++) {
+        expect_success(series_scan_next(scan, &found, &fault), &fault);
+        assert_non_null(found);
+        assert_int_equal(found->sequence, i);
+        assert_int_equal(found->field_count, 1);
+    }
+    series_scan_close(scan);
+    close_bench(&bench);
+}
+#endif
+
 int main(void) {
     static struct rows rows;
 
@@ -514,5 +556,8 @@ int main(void) {
     ROWS_TEST(&rows, retry_does_not_change_the_revision);
     ROWS_TEST(&rows, sequence_outlives_its_segments);
     ROWS_TEST(&rows, damage_is_reported_and_never_merged);
+#ifndef QRES_SLOW_BUILD
+    ROWS_TEST(&rows, oversized_summary_is_split);
+#endif
     return rows_run("store", &rows);
 }

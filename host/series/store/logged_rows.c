@@ -99,6 +99,9 @@ static int add_row(void *context, const struct series_row *row,
     int64_t time_s = series_seconds(row->time_ns);
     uint32_t key_count = rows->set.keys.count;
 
+    if (rows->limit != 0 && row->sequence >= rows->limit) {
+        return QRES_OK;
+    }
     if (decoding->month == 0 || time_s < decoding->day_start_s ||
         time_s >= decoding->day_start_s + DAY_S) {
         uint32_t day = segment_day(time_s);
@@ -125,12 +128,12 @@ static int add_row(void *context, const struct series_row *row,
     return fault_code(fault, add_fields(rows, row));
 }
 
-int logged_rows_take(struct logged_rows *rows, struct logged_records *records,
-                     const char *stream, const struct segment_list *stored,
-                     struct fault *fault) {
+int logged_rows_decode(struct logged_rows *rows,
+                       const struct logged_records *records, const char *stream,
+                       const struct segment_list *stored, struct fault *fault) {
     uint32_t number = name_table_find(&records->streams, cell_of(stream));
     struct decoding decoding = {.rows = rows, .stored = stored};
-    struct qres_buffer *list;
+    const struct qres_buffer *list;
     int result = QRES_OK;
 
     if (number == NAME_NONE) {
@@ -147,7 +150,6 @@ int logged_rows_take(struct logged_rows *rows, struct logged_records *records,
                                head.first_sequence, add_row, &decoding, fault);
         at += head.size;
     }
-    qres_buffer_free(list);
     return result;
 }
 
@@ -162,7 +164,7 @@ int logged_rows_read(struct logged_rows *rows, struct segment_list *stored,
         result = segment_list_read(stored, state, stream, fault);
     }
     if (result == QRES_OK) {
-        result = logged_rows_take(rows, &records, stream, stored, fault);
+        result = logged_rows_decode(rows, &records, stream, stored, fault);
     }
     rows->damage = records.damage;
     logged_records_free(&records);

@@ -24,16 +24,17 @@ void logged_records_free(struct logged_records *records);
 
 /* Zeroed is empty. */
 struct logged_rows {
+    uint64_t limit; /* in: rows from this sequence on are ignored; 0: none */
     struct row_set set; /* in the order of the logs, with their months */
     struct segment_summary summary;
     uint64_t end_sequence; /* of all records, stored rows included */
     struct fault damage;   /* set by logged_rows_read() */
 };
 
-/* Decodes the records of one stream, and frees them. */
-int logged_rows_take(struct logged_rows *rows, struct logged_records *records,
-                     const char *stream, const struct segment_list *stored,
-                     struct fault *fault);
+/* Decodes the records of one stream. */
+int logged_rows_decode(struct logged_rows *rows,
+                       const struct logged_records *records, const char *stream,
+                       const struct segment_list *stored, struct fault *fault);
 /* Reads the logs and then the list. Free both in any case. */
 int logged_rows_read(struct logged_rows *rows, struct segment_list *stored,
                      const char *state, const char *stream,

@@ -137,14 +137,28 @@ static int store_months(struct logged_rows *logged,
     return result;
 }
 
-static int store_stream(struct logged_records *records, const char *state,
-                        const char *stream, struct fault *fault) {
-    struct logged_rows logged = {0};
+/* Sequences from `first` up to, but not including, `end`. */
+struct sequence_range {
+    uint64_t first;
+    uint64_t end;
+};
+
+/* Stores the rows below range->end (0: all), and sets `range` to theirs. */
+static int store_range(const struct logged_records *records, const char *state,
+                       const char *stream, struct sequence_range *range,
+                       struct fault *fault) {
+    struct logged_rows logged = {.limit = range->end};
     struct segment_list list;
     int result = segment_list_lock(&list, state, stream, true, fault);
 
     if (result == QRES_OK) {
-        result = logged_rows_take(&logged, records, stream, &list, fault);
+        result = logged_rows_decode(&logged, records, stream, &list, fault);
+    }
+    range->first = range->end = logged.end_sequence;
+    for (size_t i = 0; i < row_set_count(&logged.set); i++) {
+        uint64_t sequence = row_set_rows(&logged.set)[i].sequence;
+
+        range->first = sequence < range->first ? sequence : range->first;
     }
     if (result == QRES_OK) {
         result = store_months(&logged, &list, fault);
@@ -152,6 +166,36 @@ static int store_stream(struct logged_records *records, const char *state,
     logged_rows_free(&logged);
     segment_list_free(&list);
     return result;
+}
+
+/*
+ * Long keys and names can exceed the size limit of a summary. Such rows are
+ * stored in parts, because they would otherwise block the log for good.
+ */
+static int store_stream(const struct logged_records *records, const char *state,
+                        const char *stream, struct fault *fault) {
+    uint64_t limit = 0;
+    uint64_t step = 0;
+    uint64_t end = 0; /* of all rows */
+
+    for (;;) {
+        struct sequence_range range = {.end = limit};
+        struct fault own = {0};
+        int result = store_range(records, state, stream, &range, &own);
+
+        end = range.end > end ? range.end : end;
+        if (result == QRES_E_LIMIT && range.end - range.first > 1) {
+            step = (range.end - range.first) / 2;
+            limit = range.first + step;
+        } else if (result != QRES_OK) {
+            return fault_set(fault, result, "%s", own.reason);
+        } else if (limit == 0 || limit >= end) {
+            return QRES_OK;
+        } else {
+            limit += step;
+            step *= 2; /* crosses a gap in the sequences quickly */
+        }
+    }
 }
 
 int series_store_checkpoint(const char *state, struct fault *fault) {
