@@ -13,7 +13,7 @@ from test_retention import DAY_S, NOON, clock
 
 
 def run_at(node, time_s, text, *options):
-    """Writes line protocol with the clock at time_s, after retention has run."""
+    """Writes line protocol with the clock at time_s. Retention runs once."""
     server = Influx(node, *options, QRES_CLOCK=clock(time_s))
     assert not text or server.write(text).status == 204
     server.stop()
