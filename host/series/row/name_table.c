@@ -5,6 +5,7 @@
  */
 #include "name_table.h"
 
+#include <stdbool.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -40,19 +41,21 @@ struct qres_cell name_table_at(const struct name_table *table,
                               ends[number] - start - 1};
 }
 
+static inline bool has_number(const struct name_table *table,
+                              struct qres_cell name, uint32_t number) {
+    struct qres_cell other = name_table_at(table, number);
+
+    return other.size == name.size &&
+           (name.size == 0 || memcmp(other.text, name.text, name.size) == 0);
+}
+
 /* The slot of the name, or the free one that it would take. */
 static uint32_t *find_slot(const struct name_table *table,
                            struct qres_cell name) {
     for (uint32_t at = hash_name(table->seed, name);; at++) {
         uint32_t *slot = &table->slots[at & (table->slot_count - 1)];
-        struct qres_cell other;
 
-        if (*slot == 0) {
-            return slot;
-        }
-        other = name_table_at(table, *slot - 1);
-        if (other.size == name.size &&
-            (name.size == 0 || memcmp(other.text, name.text, name.size) == 0)) {
+        if (*slot == 0 || has_number(table, name, *slot - 1)) {
             return slot;
         }
     }
@@ -61,6 +64,13 @@ static uint32_t *find_slot(const struct name_table *table,
 uint32_t name_table_find(const struct name_table *table,
                          struct qres_cell name) {
     return table->count == 0 ? NAME_NONE : *find_slot(table, name) - 1;
+}
+
+uint32_t name_table_guess(const struct name_table *table, struct qres_cell name,
+                          uint32_t guess) {
+    return guess < table->count && has_number(table, name, guess)
+               ? guess
+               : name_table_find(table, name);
 }
 
 static int grow_slots(struct name_table *table) {

@@ -22,7 +22,10 @@ struct name_table {
 
 /* The number of a name, or NAME_NONE. */
 uint32_t name_table_find(const struct name_table *table, struct qres_cell name);
-/* The same, but adds a new name; NAME_NONE only without memory. */
+/* The same, and faster if the name has the number `guess`, which may be any. */
+uint32_t name_table_guess(const struct name_table *table, struct qres_cell name,
+                          uint32_t guess);
+/* As name_table_find(), but adds a new name; NAME_NONE only without memory. */
 uint32_t name_table_add(struct name_table *table, struct qres_cell name);
 /* NUL-terminated, and valid until the next name is added. */
 struct qres_cell name_table_at(const struct name_table *table, uint32_t number);

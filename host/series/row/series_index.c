@@ -7,12 +7,21 @@
 
 #include <string.h>
 
-static uint32_t find_series(const struct series_index *index, uint32_t key,
-                            struct qres_cell field) {
-    const uint32_t pair[2] = {key, name_table_find(&index->fields, field)};
+/* Fields mostly come in the order in which they were numbered. */
+static uint32_t find_series(const struct series_index *index,
+                            const struct series_row *row, uint32_t *found) {
+    uint32_t pair[2] = {name_table_find(&index->keys, row->key), NAME_NONE};
+    const struct qres_cell bytes = {(const uint8_t *)pair, sizeof pair};
+    uint32_t number = NAME_NONE - 1;
+    uint32_t missing = 0;
 
-    return name_table_find(
-        &index->pairs, (struct qres_cell){(const uint8_t *)pair, sizeof pair});
+    for (size_t i = 0; i < row->field_count; i++) {
+        pair[1] =
+            name_table_guess(&index->fields, row->fields[i].name, pair[1] + 1);
+        found[i] = number = name_table_guess(&index->pairs, bytes, number + 1);
+        missing += number == NAME_NONE;
+    }
+    return missing;
 }
 
 static uint32_t add_series(struct series_index *index, struct qres_cell key,
@@ -32,8 +41,7 @@ static uint32_t add_series(struct series_index *index, struct qres_cell key,
 int series_index_add(struct series_index *index, struct series_budget *budget,
                      const struct series_row *row, const uint32_t **numbers,
                      struct fault *fault) {
-    uint32_t key = name_table_find(&index->keys, row->key);
-    uint32_t added = 0;
+    uint32_t added;
     uint32_t *found;
 
     index->numbers.size = 0;
@@ -42,10 +50,7 @@ int series_index_add(struct series_index *index, struct series_budget *budget,
         return fault_code(fault, QRES_E_MEMORY);
     }
     *numbers = found = (void *)index->numbers.data;
-    for (size_t i = 0; i < row->field_count; i++) {
-        found[i] = find_series(index, key, row->fields[i].name);
-        added += found[i] == NAME_NONE;
-    }
+    added = find_series(index, row, found);
     if (budget != NULL && added > budget->max - budget->count) {
         return fault_set(fault, QRES_E_LIMIT,
                          "reached the limit of %u series; remove tags whose "

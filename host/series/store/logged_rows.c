@@ -78,10 +78,16 @@ struct decoding {
 };
 
 static int add_fields(struct logged_rows *rows, const struct series_row *row) {
+    uint32_t field = NAME_NONE;
+
     for (size_t i = 0; i < row->field_count; i++) {
         const struct series_value *value = &row->fields[i].value;
-        uint32_t field = summary_add_field(&rows->summary, row->fields[i].name);
+        struct qres_cell name = row->fields[i].name;
 
+        field = name_table_guess(&rows->summary.fields, name, field + 1);
+        if (field == NAME_NONE) {
+            field = summary_add_field(&rows->summary, name);
+        }
         if (field == NAME_NONE ||
             (value->type != SERIES_NULL &&
              row_set_add_value(&rows->set, field, value) != QRES_OK)) {
