@@ -176,8 +176,15 @@ class Qres(Server):
         ]
 
     def compact_offline(self, usage: Usage) -> None:
+        command = [*self.command(), "--tend", "--watch-days", "0"]
+        with measured(command, self.log, usage, is_child=True):
+            pass
+
+    def check_sensors(self) -> float:
+        usage = Usage()
         with measured([*self.command(), "--tend"], self.log, usage, is_child=True):
             pass
+        return usage.cpu_s
 
     def count_samples(self, measurements: list[str]) -> int:
         count = 0

@@ -45,7 +45,8 @@ regular and cover 30 days; each further 30 days of a recording become another de
   without writes. They include indexes; `qresd` computes hourly data from the rows.
   Write-ahead logs and caches do not grow with the stored history.
 - CPU time is user and system time from start to exit, with compaction and child
-  processes.
+  processes. It includes the anomaly detectors of `qresd`. Its hourly comparison of
+  sensors, which the other servers lack and `watch-days = 0` disables, is listed apart.
 - `qresd` and InfluxDB sync each batch before they answer; VictoriaMetrics does not.
 - The peak RSS of child processes, `qresd --tend` among them, is sampled every 10 ms.
 - The run with 10,000 series sends 180 rows from each of 1,000 devices with ten fields.
@@ -67,6 +68,7 @@ class Result(NamedTuple):
     usage: Usage
     compaction_cpu_s: float  # after the server has stopped
     fleet: Usage
+    sensor_check_cpu_s: float
 
     @property
     def size(self) -> int:
@@ -97,6 +99,7 @@ def measure(
         server.compact_online()
     online_s = usage.cpu_s
     server.compact_offline(usage)
+    check_s = server.check_sensors() if isinstance(server, Qres) else 0
     sizes = {
         str(path.relative_to(server.state)): stored_size(path)
         for path in server.state.rglob("*")
@@ -111,7 +114,7 @@ def measure(
     fleet_usage = Usage()
     with server.running(fleet_usage):
         server.write(fleet.batches)
-    return Result(kind.name, sizes, usage, usage.cpu_s - online_s, fleet_usage)
+    return Result(kind.name, sizes, usage, usage.cpu_s - online_s, fleet_usage, check_s)
 
 
 def table(header: list[str], rows: list[list[str]]) -> str:
@@ -137,6 +140,10 @@ def results_table(results: list[Result], samples: int) -> str:
         "CPU seconds": [f"{each.usage.cpu_s:.2f}" for each in results],
         "CPU seconds of `qresd --tend` among them": [
             f"{each.compaction_cpu_s:.2f}" if each.compaction_cpu_s else "none"
+            for each in results
+        ],
+        "Further CPU seconds for one sensor comparison of the month": [
+            f"{each.sensor_check_cpu_s:.2f}" if each.sensor_check_cpu_s else "none"
             for each in results
         ],
         "Peak RSS, MB": [megabytes(each.usage.rss) for each in results],
