@@ -224,7 +224,7 @@ def points(batch):
     return (
         [f"x,id=d{t % 2} v={t % 1009} {t}" for t in times],
         [
-            time.strftime("%Y-%m-%dT%H:%M:%SZ", time.gmtime(t)) + f",d{t % 2},{t % 1009}"
+            time.strftime(f"%FT%TZ,d{t % 2},{t % 1009}", time.gmtime(t))
             for t in times
         ],
     )
@@ -248,6 +248,10 @@ def line_protocol(run):
         if run.has_crashed():
             run.start(*words, clock=clock)
 
+    def is_stored():
+        restart_if_crashed()
+        return is_checkpointed(run, len(acknowledged))
+
     def is_written(lines):
         restart_if_crashed()
         status = post(run, "# a comment", lines, "/write?precision=s")
@@ -262,9 +266,7 @@ def line_protocol(run):
         acknowledged += stored
         check(run.read_durable(), acknowledged)
         if batch in (1, 3):
-            wait_for(
-                lambda: restart_if_crashed() or is_checkpointed(run, len(acknowledged))
-            )
+            wait_for(is_stored)
     run.cut_power()
     assert run.read() == acknowledged
 

@@ -3,6 +3,7 @@
 
 Usage: test_http_clients.py BUILD [CASE...]. Prints TAP.
 """
+
 import gzip
 import http.client
 import json
@@ -26,8 +27,10 @@ HEADER = b"time,a\n"
 
 
 def rows(count, start=0):
-    return b"".join(b"2026-12-20T%02d:%02d:%02dZ,%d\n" % (i // 3600, i // 60 % 60, i % 60, i)
-                    for i in range(start, start + count))
+    return b"".join(
+        b"2026-12-20T%02d:%02d:%02dZ,%d\n" % (i // 3600, i // 60 % 60, i % 60, i)
+        for i in range(start, start + count)
+    )
 
 
 @contextmanager
@@ -54,8 +57,9 @@ def response(client):
 
 
 def run_client(*words, body=b""):
-    done = subprocess.run(words, input=body, capture_output=True, check=False,
-                          timeout=PATIENCE_S)
+    done = subprocess.run(
+        words, input=body, capture_output=True, check=False, timeout=PATIENCE_S
+    )
     assert done.returncode == 0, done
     return done
 
@@ -63,13 +67,28 @@ def run_client(*words, body=b""):
 def curl_writes():
     """With an HTTP/2 offer, in chunks from a pipe, and after 100 Continue."""
     with recorder("--post", "x") as it:
-        curl = ("curl", "-q", "-sv", "--noproxy", "*", "--expect100-timeout", "600", "-H",
-                "Content-Type: Text/CSV", f"http://127.0.0.1:{it.port}{PATH}")
-        for i, (words, expected) in enumerate((
+        curl = (
+            "curl",
+            "-q",
+            "-sv",
+            "--noproxy",
+            "*",
+            "--expect100-timeout",
+            "600",
+            "-H",
+            "Content-Type: Text/CSV",
+            f"http://127.0.0.1:{it.port}{PATH}",
+        )
+        for i, (words, expected) in enumerate(
+            (
                 (("--http2", "--data-binary", "@-"), [b"> Upgrade: h2c"]),
-                (("-X", "POST", "-T", "-"), [b"> Transfer-Encoding: chunked",
-                                             b"< HTTP/1.1 100 Continue"]),
-                (("--http1.0", "--data-binary", "@-"), [b"< Connection: close"]))):
+                (
+                    ("-X", "POST", "-T", "-"),
+                    [b"> Transfer-Encoding: chunked", b"< HTTP/1.1 100 Continue"],
+                ),
+                (("--http1.0", "--data-binary", "@-"), [b"< Connection: close"]),
+            )
+        ):
             done = run_client(*curl, *words, body=HEADER + rows(100, 100 * i))
             assert json.loads(done.stdout) == {"rows": 100, "safe": True}, done
             assert all(line in done.stderr for line in expected), done
@@ -87,7 +106,9 @@ process.stdin.pipe(require("node:zlib").createGzip({chunkSize: 512})).pipe(reque
 def node_streams_gzip():
     body = HEADER + rows(12000)  # more than the 256 KB of release 0.3
     with recorder("--post", "x") as it:
-        done = run_client("node", "-e", NODE, f"http://127.0.0.1:{it.port}{PATH}", body=body)
+        done = run_client(
+            "node", "-e", NODE, f"http://127.0.0.1:{it.port}{PATH}", body=body
+        )
         assert json.loads(done.stdout) == {"rows": 12000, "safe": True}, done
         assert it.ask(PATH).body == body
 
@@ -98,27 +119,39 @@ def decodes_bodies():
     with recorder("--post", "x") as it:
         accepted = 0
         for data, encoding, code in (
-                (packed, "GZip", None), (body, "identity", None),
-                (gzip.compress(body[:12]) + gzip.compress(body[12:]), "gzip", None),
-                (iter([bytes([byte]) for byte in packed]), "gzip", None),
-                (packed[:-1], "gzip", "gzip"), (packed + packed[:12], "gzip", "gzip"),
-                (packed[:-5] + b"\xff" + packed[-4:], "gzip", "gzip"),
-                (packed + b"rest", "gzip", "gzip"), (body, "gzip", "gzip"),
-                (packed, "br", "encoding"), (packed, "gzip, gzip", "encoding")):
+            (packed, "GZip", None),
+            (body, "identity", None),
+            (gzip.compress(body[:12]) + gzip.compress(body[12:]), "gzip", None),
+            (iter([bytes([byte]) for byte in packed]), "gzip", None),
+            (packed[:-1], "gzip", "gzip"),
+            (packed + packed[:12], "gzip", "gzip"),
+            (packed[:-5] + b"\xff" + packed[-4:], "gzip", "gzip"),
+            (packed + b"rest", "gzip", "gzip"),
+            (body, "gzip", "gzip"),
+            (packed, "br", "encoding"),
+            (packed, "gzip, gzip", "encoding"),
+        ):
             answer = it.ask(PATH, "POST", data, {**CSV, "Content-Encoding": encoding})
             assert (answer.status, answer.json().get("code")) == (
-                {None: 200, "gzip": 400, "encoding": 415}[code], code), (data, answer.body)
+                {None: 200, "gzip": 400, "encoding": 415}[code],
+                code,
+            ), (data, answer.body)
             accepted += code is None
         assert sorted(it.ask(PATH).body.splitlines()) == sorted(
-            (HEADER + rows(3) * accepted).splitlines())
+            (HEADER + rows(3) * accepted).splitlines()
+        )
 
 
 def limits_bodies():
     body = HEADER + rows(100)
     with recorder("--post", "x", "--max-body", str(len(body))) as it:
         for data, status in (body, 200), (body + b"\n", 413):
-            for sent, headers in ((data, CSV), (iter([data]), CSV),
-                                  (gzip.compress(data), GZIP), (gzip.compress(data, 0), GZIP)):
+            for sent, headers in (
+                (data, CSV),
+                (iter([data]), CSV),
+                (gzip.compress(data), GZIP),
+                (gzip.compress(data, 0), GZIP),
+            ):
                 answer = it.ask(PATH, "POST", sent, headers)
                 assert answer.status == status, answer.body
         # This client reads nothing until it has sent more than the buffers hold.
@@ -133,9 +166,13 @@ def stops_a_gzip_bomb():
     bomb = gzip.compress(bytes(17 << 20), 1)
     with recorder("--post", "x") as it, connect(it) as client:
         before = it.ask("/api/status").json()["process"]["anonymous_bytes"]
-        client.sendall(head("POST", PATH, {**GZIP, "Content-Length": 10 * len(bomb)}) + bomb)
+        client.sendall(
+            head("POST", PATH, {**GZIP, "Content-Length": 10 * len(bomb)}) + bomb
+        )
         answer = response(client)
-        assert (answer.status, answer.headers["connection"]) == (413, "close"), answer.body
+        assert (answer.status, answer.headers["connection"]) == (413, "close"), (
+            answer.body
+        )
         after = it.ask("/api/status").json()["process"]["anonymous_bytes"]
         if b"__asan_init" not in (BUILD / "qresd").read_bytes():
             assert after < before + (1 << 20), (before, after)
@@ -145,8 +182,11 @@ def refuses_before_the_body():
     expect = {**CSV, "Expect": "100-Continue", "Content-Length": 4}
     with guarded() as it:
         for headers, status in (
-                (BEARER, 100), ({}, 401), ({**BEARER, "Content-Length": 17 << 20}, 413),
-                ({**BEARER, "Content-Encoding": "zstd"}, 415)):
+            (BEARER, 100),
+            ({}, 401),
+            ({**BEARER, "Content-Length": 17 << 20}, 413),
+            ({**BEARER, "Content-Encoding": "zstd"}, 415),
+        ):
             with connect(it) as client:
                 client.sendall(head("POST", PATH, expect | headers))
                 assert client.recv(12) == b"HTTP/1.1 %d" % status, headers
@@ -155,10 +195,15 @@ def refuses_before_the_body():
 def limits_the_head():
     with recorder("--post", "x") as it:
         for path, cookie, status in (
-                ("/health", 16000, 200), ("/health", 16384, 431), ("/health", 200000, 431),
-                ("/health?" + "a" * 8000, 1, 200), ("/health?" + "a" * 8192, 1, 414),
-                ("/health?" + "a=1&" * 32, 1, 200), ("/health?" + "a=1&" * 33, 1, 414),
-                ("//api/./v1/../%73tats", 1, 200)):
+            ("/health", 16000, 200),
+            ("/health", 16384, 431),
+            ("/health", 200000, 431),
+            ("/health?" + "a" * 8000, 1, 200),
+            ("/health?" + "a" * 8192, 1, 414),
+            ("/health?" + "a=1&" * 32, 1, 200),
+            ("/health?" + "a=1&" * 33, 1, 414),
+            ("//api/./v1/../%73tats", 1, 200),
+        ):
             answer = it.ask(path, headers={"Cookie": "c" * cookie})
             assert answer.status == status, (path[:20], cookie, answer.body)
         it.ask(PATH, "POST", HEADER + rows(1), CSV)
@@ -170,21 +215,24 @@ def rejects_ambiguous_framing():
     start = head("POST", PATH, CSV)[:-2]
     with recorder("--post", "x") as it:
         for rest, status in (
-                (b"Content-Length: 4\r\nTransfer-Encoding: chunked\r\n\r\n0\r\n\r\n", 411),
-                (b"Content-Length: 4\r\nContent-Length: 5\r\n\r\na\n1\n\n", 411),
-                (b"Transfer-Encoding: gzip, chunked\r\n\r\n0\r\n\r\n", 411),
-                (b"Transfer-Encoding : chunked\r\n\r\n0\r\n\r\n", 400),
-                (b"Transfer-Encoding: chunked\r\n\r\n4\r\na\n1\n\r\nzz\r\n", 400),
-                (b"Transfer-Encoding: chunked\r\n\r\n4\r\na\n1\n2\n0\r\n\r\n", 400),
-                (b"Transfer-Encoding: chunked\r\n\r\n4\rXa\n1\n\r\n0\r\n\r\n", 400),
-                (b"Transfer-Encoding: chunked\r\n\r\n4;x\ny\r\na\n1\n\r\n0\r\n\r\n", 400),
-                (b"Content-Length: 4\r\n\rXa\n1\n", 400),
-                (b"Host: site.example\r\n\r\n", 400)):
+            (b"Content-Length: 4\r\nTransfer-Encoding: chunked\r\n\r\n0\r\n\r\n", 411),
+            (b"Content-Length: 4\r\nContent-Length: 5\r\n\r\na\n1\n\n", 411),
+            (b"Transfer-Encoding: gzip, chunked\r\n\r\n0\r\n\r\n", 411),
+            (b"Transfer-Encoding : chunked\r\n\r\n0\r\n\r\n", 400),
+            (b"Transfer-Encoding: chunked\r\n\r\n4\r\na\n1\n\r\nzz\r\n", 400),
+            (b"Transfer-Encoding: chunked\r\n\r\n4\r\na\n1\n2\n0\r\n\r\n", 400),
+            (b"Transfer-Encoding: chunked\r\n\r\n4\rXa\n1\n\r\n0\r\n\r\n", 400),
+            (b"Transfer-Encoding: chunked\r\n\r\n4;x\ny\r\na\n1\n\r\n0\r\n\r\n", 400),
+            (b"Content-Length: 4\r\n\rXa\n1\n", 400),
+            (b"Host: site.example\r\n\r\n", 400),
+        ):
             with connect(it) as client:
                 client.sendall(start + rest)
                 answer = response(client)
                 assert answer.status == status, (rest, answer.body)
-                assert answer.headers["connection"] == "close" and not client.recv(1), rest
+                assert answer.headers["connection"] == "close" and not client.recv(1), (
+                    rest
+                )
         with connect(it) as client:  # an incomplete body
             client.sendall(start + b"Content-Length: 9\r\n\r\na\n1\n")
             client.shutdown(socket.SHUT_WR)
@@ -194,8 +242,9 @@ def rejects_ambiguous_framing():
 
 def accepts_a_request_byte_by_byte():
     """With an empty header, a chunk extension and a trailer; then half-closes."""
-    request = head("POST", PATH, {"Empty": "", **CSV, "Transfer-Encoding": "Chunked "}) + (
-        b"2;x=y\r\na\n\r\n2\r\n1\n\r\n0\r\nOrigin: http://site.example\r\n\r\n")
+    request = head(
+        "POST", PATH, {"Empty": "", **CSV, "Transfer-Encoding": "Chunked "}
+    ) + (b"2;x=y\r\na\n\r\n2\r\n1\n\r\n0\r\nOrigin: http://site.example\r\n\r\n")
     with recorder("--post", "x") as it, connect(it) as client:
         client.setsockopt(socket.IPPROTO_TCP, socket.TCP_NODELAY, 1)
         for byte in request:
@@ -209,7 +258,9 @@ def finishes_a_batch_after_half_close():
     """As `nc -N` sends it. The recorder syncs this batch in three slices."""
     body = b"".join(b"m a=1 %d\n" % (1797760800 + i) for i in range(20001))
     with recorder("--influx", "yes") as it, connect(it) as client:
-        client.sendall(head("POST", "/write?precision=s", {"Content-Length": len(body)}) + body)
+        client.sendall(
+            head("POST", "/write?precision=s", {"Content-Length": len(body)}) + body
+        )
         client.shutdown(socket.SHUT_WR)
         assert response(client).status == 204
         assert it.ask("/api/stats").json()["stats"]["rows_safe"] == 20001
@@ -218,8 +269,11 @@ def finishes_a_batch_after_half_close():
 def names_allowed_methods():
     with recorder("--post", "x") as it:
         for method, path, allowed in (
-                ("PUT", "/health", "GET, HEAD"), ("PATCH", PATH, "GET, HEAD, POST"),
-                ("DELETE", PATH, "GET, HEAD, POST"), ("GET", "/api/swarm/stop", "POST")):
+            ("PUT", "/health", "GET, HEAD"),
+            ("PATCH", PATH, "GET, HEAD, POST"),
+            ("DELETE", PATH, "GET, HEAD, POST"),
+            ("GET", "/api/swarm/stop", "POST"),
+        ):
             answer = it.ask(path, method, headers={"Content-Length": "0"})
             assert (answer.status, answer.headers["allow"]) == (405, allowed), method
 
@@ -227,12 +281,20 @@ def names_allowed_methods():
 def accepts_configured_hosts():
     local = socket.gethostname().split(".")[0] + ".local"
     with recorder("--post", "x", "--http-hosts", "qres.example.org, recorder") as it:
-        for host, status in ((local, 200), ("QRES.example.org:443", 200), ("recorder", 200),
-                             ("example.org", 403)):
+        for host, status in (
+            (local, 200),
+            ("QRES.example.org:443", 200),
+            ("recorder", 200),
+            ("example.org", 403),
+        ):
             assert it.ask("/health", headers={"Host": host}).status == status, host
     for key, value in ("http-hosts", "http://a"), ("max-body", "2G"), ("max-rate", "0"):
-        done = subprocess.run([BUILD / "qresd", "--show", f"--{key}", value], check=False,
-                              capture_output=True, text=True)
+        done = subprocess.run(
+            [BUILD / "qresd", "--show", f"--{key}", value],
+            check=False,
+            capture_output=True,
+            text=True,
+        )
         assert done.returncode == 2 and f"invalid {key} value" in done.stderr, done
 
 
@@ -241,8 +303,10 @@ def ask_until(it, path, status, headers):
     end = time.monotonic() + PATIENCE_S
     while True:
         with connect(it) as client, client.makefile("rb") as stream:
-            client.sendall(head("GET", path, headers) * 99 +
-                           head("GET", path, {**headers, "Connection": "close"}))
+            client.sendall(
+                head("GET", path, headers) * 99
+                + head("GET", path, {**headers, "Connection": "close"})
+            )
             answers = stream.read().split(b"HTTP/1.1 ")[1:]
         assert len(answers) == 100, answers
         if found := [each for each in answers if each.startswith(b"%d " % status)]:
@@ -267,11 +331,16 @@ def limits_rates_separately():
 def keeps_the_token_secret():
     with guarded("--influx", "yes") as it:
         for path, headers, status in (
-                (f"/ping?u=me&p={TOKEN}", {}, 204), (f"/ping?p={TOKEN}x", {}, 401),
-                (f"/api?p={TOKEN}", {}, 401), (f"{PATH}?p={TOKEN}", BEARER, 400),
-                (f"/ping?p={TOKEN}&" + "a" * 9000, {}, 414)):
+            (f"/ping?u=me&p={TOKEN}", {}, 204),
+            (f"/ping?p={TOKEN}x", {}, 401),
+            (f"/api?p={TOKEN}", {}, 401),
+            (f"{PATH}?p={TOKEN}", BEARER, 400),
+            (f"/ping?p={TOKEN}&" + "a" * 9000, {}, 414),
+        ):
             answer = it.ask(path, headers=headers)
-            assert answer.status == status and TOKEN.encode() not in answer.body, answer.body
+            assert answer.status == status and TOKEN.encode() not in answer.body, (
+                answer.body
+            )
             if path.startswith("/ping") and answer.body:
                 assert answer.json()["error"] == answer.json()["message"]
         assert TOKEN not in it.log.read_text()
@@ -292,8 +361,13 @@ def serves_many_writers():
         clients = [stack.enter_context(connect(it)) for _ in range(256)]
         bodies = [HEADER + rows(1, i) for i in range(256)]
         for client, body in zip(clients, bodies):
-            client.sendall(head("POST", PATH, {**CSV, "Content-Length": len(body),
-                                               "Expect": "100-continue"}))
+            client.sendall(
+                head(
+                    "POST",
+                    PATH,
+                    {**CSV, "Content-Length": len(body), "Expect": "100-continue"},
+                )
+            )
         for client in clients:
             assert client.recv(100) == b"HTTP/1.1 100 Continue\r\n\r\n"
         answer = it.ask("/health")
@@ -331,17 +405,36 @@ def speaks_websocket():
         assert listener.status == 426
         listener.close()
         if b"experimental-websocket" in run_client("node", "--help").stdout:
-            done = run_client("node", "--experimental-websocket", "-e", WEBSOCKET,
-                              f"ws://127.0.0.1:{it.port}/api/v1/events")
+            done = run_client(
+                "node",
+                "--experimental-websocket",
+                "-e",
+                WEBSOCKET,
+                f"ws://127.0.0.1:{it.port}/api/v1/events",
+            )
             assert done.stdout == b"events 1000 true\n", done
 
 
-CASES = (closes_a_stalled_request, curl_writes, node_streams_gzip, decodes_bodies,
-         limits_bodies, stops_a_gzip_bomb, refuses_before_the_body, limits_the_head,
-         rejects_ambiguous_framing, accepts_a_request_byte_by_byte, names_allowed_methods,
-         finishes_a_batch_after_half_close,
-         accepts_configured_hosts, limits_rates_separately, keeps_the_token_secret,
-         closes_the_longest_idle_connection, serves_many_writers, speaks_websocket)
+CASES = (
+    closes_a_stalled_request,
+    curl_writes,
+    node_streams_gzip,
+    decodes_bodies,
+    limits_bodies,
+    stops_a_gzip_bomb,
+    refuses_before_the_body,
+    limits_the_head,
+    rejects_ambiguous_framing,
+    accepts_a_request_byte_by_byte,
+    names_allowed_methods,
+    finishes_a_batch_after_half_close,
+    accepts_configured_hosts,
+    limits_rates_separately,
+    keeps_the_token_secret,
+    closes_the_longest_idle_connection,
+    serves_many_writers,
+    speaks_websocket,
+)
 
 if __name__ == "__main__":
     if not (shutil.which("curl") and shutil.which("node")):
