@@ -63,14 +63,14 @@ def timestamp_is_found_by_name(node):
 
 
 def time_setting_selects_the_timestamp(node):
-    record(node, '{"time":"2020-01-01T00:00:00Z","seen":"2025-06-01T10:00:00Z","v":1}\n',
-           "--time", "x=seen")
+    line = '{"time":"2020-01-01T00:00:00Z","seen":"2025-06-01T10:00:00Z","v":1}\n'
+    record(node, line, "--time", "x=seen")
     assert values(node, "x", *HOUR) == [{"time.2": "2020-01-01T00:00:00Z", "v": 1}]
 
 
 def each_timestamp_has_its_own_format(node):
-    record(node, f"time,v\n2025-06-01T10:00:00Z,1\n2025-06-01 10:00:04,2\n{HOUR_S + 5},3\n"
-           f"{HOUR_S + 6}000,4\n")
+    record(node, "time,v\n2025-06-01T10:00:00Z,1\n2025-06-01 10:00:04,2\n"
+           f"{HOUR_S + 5},3\n{HOUR_S + 6}000,4\n")
     assert values(node, "x", *HOUR) == [{"v": v} for v in (1, 2, 3, 4)]
     assert day_files(node) == {"2025-06-01.qres"}
 
@@ -83,7 +83,8 @@ def first_row_may_lack_its_timestamp(node):
 
 def zero_bytes_are_skipped(node):
     record(node, "time,v\n2025-06-01T10:00:00Z,1\n" + "\0" * 70000 +
-           "2025-06-01T10:00:09Z,2\n2025-06-01T10:0\0\0\0\0\0" + "2025-06-01T10:00:10Z,3\n")
+           "2025-06-01T10:00:09Z,2\n2025-06-01T10:0\0\0\0\0\0"
+           "2025-06-01T10:00:10Z,3\n")
     assert values(node, "x", *HOUR) == [{"v": v} for v in (1, 2, 3)]
     assert texts(node) == ["2025-06-01T10:0"]
 
@@ -158,7 +159,8 @@ def ping_has_pairs_after_words(node):
     record(node, "\n".join([prose[0], *replies, "", *prose[1:], ""]))
     assert values(node) == [
         {"icmp_seq": i, "ttl": 64, "time_ms": time_ms,
-         "message": "64 bytes from 192.0.2.1:"} for i, time_ms in ((1, 0.41), (2, 0.42))]
+         "message": "64 bytes from 192.0.2.1:"}
+        for i, time_ms in ((1, 0.41), (2, 0.42))]
     assert texts(node) == prose
 
 
@@ -196,8 +198,10 @@ def states_and_arrays_are_values(node):
 
 
 def json_may_span_lines(node):
-    rows = [{"temp": 21.5, "air": {"hum": [40, 41]}}, {"temp": 22.5, "air": {"hum": [42, 43]}}]
-    record(node, '{\n  "temp": 9,\n' + "".join(json.dumps(row, indent=2) + "\n" for row in rows))
+    rows = [{"temp": 21.5, "air": {"hum": [40, 41]}},
+            {"temp": 22.5, "air": {"hum": [42, 43]}}]
+    record(node, '{\n  "temp": 9,\n' +
+           "".join(json.dumps(row, indent=2) + "\n" for row in rows))
     assert values(node) == [{"temp": 21.5, "air.hum.0": 40, "air.hum.1": 41},
                             {"temp": 22.5, "air.hum.0": 42, "air.hum.1": 43}]
     assert texts(node) == ['{\n  "temp": 9,']
@@ -208,7 +212,8 @@ def json_may_span_lines(node):
 
 def line_protocol_feeds_measurements(node):
     record(node, f"cpu,host=gate idle=97.5,user=1.5 {HOUR_S}000000000\n"
-           f"cpu,host=gate idle=\n1,2\nt=1 h=2\nmem,host=gate used=123i {HOUR_S + 1}000\n")
+           "cpu,host=gate idle=\n1,2\nt=1 h=2\n"
+           f"mem,host=gate used=123i {HOUR_S + 1}000\n")
     assert values(node, "x", *HOUR) == [
         {"measurement": "cpu", "host": "gate", "idle": 97.5, "user": 1.5},
         {"measurement": "mem", "host": "gate", "used": 123}]
@@ -220,8 +225,10 @@ def line_protocol_feeds_measurements(node):
 
 def line_protocol_waits_for_a_slow_disk(node):
     """More than the buffers hold."""
-    text = "".join(f'm{i % 3},d=a v={i}i,s="{"x" * 500}" {HOUR_S + i}\n' for i in range(6000))
-    process = node.start("--stdin", "x", "--watch-days", "0", preload=node.slow_disk(20))
+    text = "".join(f'm{i % 3},d=a v={i}i,s="{"x" * 500}" {HOUR_S + i}\n'
+                   for i in range(6000))
+    process = node.start("--stdin", "x", "--watch-days", "0",
+                         preload=node.slow_disk(20))
     assert node.end(process, text) == 0, node.said
     assert [row["v"] for row in values(node)] == list(range(6000))
 
@@ -245,8 +252,8 @@ def statsd_arrives_in_datagrams(node):
 
 def key_makes_a_series_of_each_device(node):
     rows = [(0, 12, 10), (0, 12, 10), (5, 77, 200), (3600, 12, 11)]
-    forms = {"json": '{{"time":{},"id":{},"temp":{}}}\n', "pairs": "time={} id={} temp={}\n",
-             "csv": "{},{},{}\n"}
+    forms = {"json": '{{"time":{},"id":{},"temp":{}}}\n',
+             "pairs": "time={} id={} temp={}\n", "csv": "{},{},{}\n"}
     for name, form in forms.items():
         text = "".join(form.format(HOUR_S + at, *rest) for at, *rest in rows)
         record(node, "time,id,temp\n" * (name == "csv") + text, "--key", f"{name}=id",
@@ -260,7 +267,8 @@ def key_makes_a_series_of_each_device(node):
 
 
 def changing_names_start_few_files(node):
-    forms = {"json": '{{"dev{0}":{0}}}\n', "named": "dev{0} {0}\n", "csv": "dev{0},unit\n{0},V\n"}
+    forms = {"json": '{{"dev{0}":{0}}}\n', "named": "dev{0} {0}\n",
+             "csv": "dev{0},unit\n{0},V\n"}
     for name, form in forms.items():
         count = 10000 if name == "named" else 300
         record(node, "".join(form.format(i) for i in range(count)),
@@ -271,7 +279,8 @@ def changing_names_start_few_files(node):
         assert texts(node, name) == []
         files = day_files(node, name)
         assert len(files) <= 8, files
-        record(node, form.format(count), *["--by-name", name] * (name == "named"), stream=name)
+        record(node, form.format(count), *["--by-name", name] * (name == "named"),
+               stream=name)
         assert day_files(node, name) == files, "a restart allows no further file"
 
 
@@ -289,7 +298,7 @@ def columns_are_matched_by_name(node):
 
 
 def follow_with_kills(node, make_lines, *options):
-    """Appends make_lines(0), make_lines(1) and so on; each has one row with its `n`."""
+    """Appends make_lines(0), make_lines(1) and so on: one row each, with its `n`."""
     rng = random.Random(3)
     log = node.folder / "log"
     log.write_text("")
@@ -310,7 +319,8 @@ def follow_with_kills(node, make_lines, *options):
     with log.open("a") as file:
         file.write(make_lines(count))
     process = node.start(*words)
-    node.wait_for(lambda: node.query("x") and any(row["n"] == count for row in values(node)))
+    node.wait_for(lambda: node.query("x") and
+                  any(row["n"] == count for row in values(node)))
     process.terminate()
     assert node.end(process) == 0, node.said
     assert sorted(row["n"] for row in values(node)) == list(range(count + 1))
@@ -318,14 +328,16 @@ def follow_with_kills(node, make_lines, *options):
 
 
 def mixed_rows_survive_kills(node):
-    forms = ['{{"n":{0}}}\n', 'room/a {{"n":{0}}}\n', '{{\n "n": {0},\n "k{1}": 1\n}}\n',
+    forms = ['{{"n":{0}}}\n', 'room/a {{"n":{0}}}\n',
+             '{{\n "n": {0},\n "k{1}": 1\n}}\n',
              'room/b {{"n":{0}}}\nline {0} could not be read\n', "n={0} v=2\n"]
     count = follow_with_kills(node, lambda n: forms[n % 5].format(n, n % 40))
     assert texts(node) == [f"line {n} could not be read" for n in range(3, count, 5)]
 
 
 def alternating_days_survive_kills(node):
-    follow_with_kills(node, lambda n: "time,n\n" * (n == 0) + f"{HOUR_S + n + n % 2 * 86400},{n}\n")
+    follow_with_kills(node, lambda n: "time,n\n" * (n == 0) +
+                      f"{HOUR_S + n + n % 2 * 86400},{n}\n")
     assert day_files(node) == {"2025-06-01.qres", "2025-06-02.qres"}
 
 
