@@ -300,6 +300,17 @@ def names_cannot_address_other_streams(node):
     assert not (node.state / "x").exists()
 
 
+def longest_name_is_readable_over_http(node):
+    server = Influx(node)
+    name = "m" * 240
+    assert server.write(f"{name},d=a v=7i {T0}").status == 204
+    rows = server.ask("GET", f"/api/v1/streams/{name}/samples")
+    assert rows.status == 200 and rows.text.endswith(",a,7\n"), rows.text
+    hours = server.ask("GET", f"/api/v1/streams/{name}.hours/samples")
+    assert hours.status == 200 and "v{d=a}" in hours.text, hours.text
+    server.stop()
+
+
 def limits_refuse_only_what_is_new(node):
     server = Influx(node, "--max-streams", "2", "--max-series", "3")
     assert server.write(f"a,d=1 v=1,w=1 {T0}\nb,d=1 v=1 {T0}").status == 204
@@ -558,6 +569,7 @@ CASES = (
     partial_write_stores_the_valid_lines,
     large_body_is_stored_in_slices,
     names_cannot_address_other_streams,
+    longest_name_is_readable_over_http,
     limits_refuse_only_what_is_new,
     access_rules_apply,
     full_disk_is_503_until_it_has_room,

@@ -16,6 +16,7 @@
 #include "secret_file.h"
 #include "settings_address.h"
 #include "web_parts.h"
+#include "stream_name.h"
 #include "wall_clock.h"
 
 #define TOKEN_LEAST 16
@@ -92,7 +93,7 @@ static void listen_to_events(struct web *web,
 static void is_told(void *context, const char *kind, const char *stream,
                     const char *text) {
     struct web *web = context;
-    char event[JSON_QUOTE_BOUND(30 + 120 + HOOK_TEXT_SIZE) + 128];
+    char event[JSON_QUOTE_BOUND(30 + STREAM_NAME_SIZE + HOOK_TEXT_SIZE) + 128];
     struct json json = {.memory = event, .memory_size = sizeof event};
     char now[40];
 
@@ -100,7 +101,7 @@ static void is_told(void *context, const char *kind, const char *stream,
     json_open_compact(&json, NULL, '{');
     json_text(&json, "time", now);
     json_bytes(&json, "kind", kind, strnlen(kind, 30));
-    json_bytes(&json, "stream", stream, strnlen(stream, 120));
+    json_bytes(&json, "stream", stream, strnlen(stream, STREAM_NAME_SIZE));
     json_bytes(&json, "text", text, strnlen(text, HOOK_TEXT_SIZE));
     json_close(&json, '}');
     http_tell(web->server, event, json.size - 1); /* without the line break */
@@ -114,7 +115,8 @@ static void has_written(void *context) {
 /* ---- routes ------------------------------------------------------------- */
 
 /* {name} stands for one name; it goes to `name`. */
-static bool is_path(const char *wanted, const char *path, char name[128]) {
+static bool is_path(const char *wanted, const char *path,
+                    char name[STREAM_NAME_SIZE]) {
     static const char mark[] = "{name}";
     const char *at = strstr(wanted, mark);
     size_t before = at == NULL ? 0 : (size_t)(at - wanted);
@@ -127,7 +129,7 @@ static bool is_path(const char *wanted, const char *path, char name[128]) {
         return false;
     }
     size = strcspn(path + before, "/");
-    if (size == 0 || size >= 128 ||
+    if (size == 0 || size >= STREAM_NAME_SIZE ||
         strcmp(path + before + size, at + sizeof mark - 1) != 0) {
         return false;
     }
@@ -174,7 +176,7 @@ static void is_asked(void *context, const struct http_request *request,
     enum http_method method =
         request->method == HTTP_HEAD ? HTTP_GET : request->method;
     unsigned methods = 0; /* of this path, a bit each */
-    char name[128] = "";
+    char name[STREAM_NAME_SIZE] = "";
 
     if (request->is_upgrade && strcmp(request->path, "/api/v1/events") != 0) {
         http_refuse(exchange, 404, "path",
