@@ -335,6 +335,19 @@ static void test_long_array_is_one_string(void **state) {
     free(longer);
 }
 
+static void test_repeated_name_in_wide_row(void **state) {
+    struct fault fault = {0};
+    char *text = parse_repeated("{'f", "':1,'f", 100,
+                                "':1,'f0':2,'f50':3,'f99':4}", &fault);
+
+    (void)state;
+    assert_non_null(strstr(text, "|f0=2 f1=1 "));
+    assert_non_null(strstr(text, " f49=1 f50=3 f51=1 "));
+    assert_non_null(strstr(text, " f98=1 f99=4"));
+    assert_null(strstr(text, "f99=4 f"));
+    free(text);
+}
+
 static void test_limits(void **state) {
     struct fault faults[4] = {{0}};
 
@@ -357,6 +370,7 @@ int main(void) {
     ROWS_TABLE(&rows, test_message, times);
     ROWS_TABLE(&rows, test_message, devices);
     ROWS_TEST(&rows, test_long_array_is_one_string);
+    ROWS_TEST(&rows, test_repeated_name_in_wide_row);
     ROWS_TEST(&rows, test_limits);
     return rows_run("device_message", &rows);
 }

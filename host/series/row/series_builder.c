@@ -9,11 +9,16 @@
 #include <stdlib.h>
 #include <string.h>
 
+#define LINEAR_SEARCH_MAX 32 /* fields; wider rows use a hash table */
+
 void series_builder_reset(struct series_builder *builder) {
     builder->text.size = 0;
     builder->tags.size = 0;
     builder->fields.size = 0;
     builder->key.size = 0;
+    if (builder->field_names.slots != NULL) {
+        name_table_free(&builder->field_names);
+    }
     builder->fault.result = QRES_OK;
 }
 
@@ -99,11 +104,39 @@ void series_builder_key(struct series_builder *builder, struct qres_cell key) {
     }
 }
 
+/* The index of the field with this name, or else the number of fields. */
+static size_t find_field(struct series_builder *builder,
+                         struct qres_cell name) {
+    const struct series_field *fields = (void *)builder->fields.data;
+    size_t count = builder->fields.size / sizeof *fields;
+    struct name_table *names = &builder->field_names;
+    uint32_t number;
+
+    if (count <= LINEAR_SEARCH_MAX) {
+        for (size_t i = 0; i < count; i++) {
+            if (fields[i].name.size == name.size &&
+                memcmp(fields[i].name.text, name.text, name.size) == 0) {
+                return i;
+            }
+        }
+        return count;
+    }
+    while (names->count < count) {
+        if (name_table_add(names, fields[names->count].name) == NAME_NONE) {
+            (void)fault_code(&builder->fault, QRES_E_MEMORY);
+            return count;
+        }
+    }
+    number = name_table_find(names, name);
+    return number == NAME_NONE ? count : number;
+}
+
 void series_builder_field(struct series_builder *builder, struct qres_cell name,
                           struct series_value value) {
     struct series_field *fields = (void *)builder->fields.data;
     size_t count = builder->fields.size / sizeof *fields;
     struct series_field field = {.value = value};
+    size_t at;
 
     if (!check_name(builder, "field", name)) {
         return;
@@ -113,12 +146,10 @@ void series_builder_field(struct series_builder *builder, struct qres_cell name,
     } else if (value.type == SERIES_FLOAT && isnan(value.real)) {
         field.value.type = SERIES_NULL;
     }
-    for (size_t i = 0; i < count; i++) {
-        if (fields[i].name.size == name.size &&
-            memcmp(fields[i].name.text, name.text, name.size) == 0) {
-            fields[i].value = field.value;
-            return;
-        }
+    at = find_field(builder, name);
+    if (at != count) {
+        fields[at].value = field.value;
+        return;
     }
     field.name = copy_text(builder, name);
     if (count == SERIES_FIELD_COUNT_MAX) {
@@ -189,5 +220,6 @@ void series_builder_free(struct series_builder *builder) {
     qres_buffer_free(&builder->tags);
     qres_buffer_free(&builder->fields);
     qres_buffer_free(&builder->key);
+    name_table_free(&builder->field_names);
     *builder = (struct series_builder){0};
 }

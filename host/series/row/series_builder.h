@@ -7,6 +7,7 @@
 #ifndef QRES_SERIES_BUILDER_H
 #define QRES_SERIES_BUILDER_H
 
+#include "name_table.h"
 #include "series_row.h"
 
 /* Zeroed is empty. */
@@ -15,6 +16,7 @@ struct series_builder {
     struct qres_buffer tags;   /* struct series_tag */
     struct qres_buffer fields; /* struct series_field */
     struct qres_buffer key;
+    struct name_table field_names; /* numbers the fields of a wide row */
     struct fault fault;
 };
 
