@@ -127,13 +127,18 @@ def esphome_and_shelly(node):
         [
             ("attic/sensor/temp/state", "21.5"),
             ("attic/switch/fan/state", "OFF"),
+            ("attic/sensor/timestamp/state", "1748772000"),
             ("shellies/pm-1/relay/0/power", "43.25"),
             ("plus-2/status/switch:0", '{"apower":8.5,"aenergy":{"total":3}}'),
         ],
     )
     expect(
         rows(node, "esp"),
-        [{"device": "attic", "temp": 21.5}, {"device": "attic", "fan": "OFF"}],
+        [
+            {"device": "attic", "temp": 21.5},
+            {"device": "attic", "fan": "OFF"},
+            {"device": "attic", "timestamp": 1748772000},
+        ],
     )
     expect(rows(node, "gen1"), [{"device": "pm-1", "relay.0.power": 43.25}])
     expect(

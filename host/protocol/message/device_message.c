@@ -78,8 +78,9 @@ static void add_fields(struct message_parser *parser,
     }
 }
 
+/* A bare value is a reading, even if its topic names it "time". */
 static int build_row(struct message_parser *parser,
-                     const struct device_message *message,
+                     const struct device_message *message, bool is_bare,
                      struct series_row *row, struct fault *fault) {
     const struct message_member *timestamp;
 
@@ -89,7 +90,9 @@ static int build_row(struct message_parser *parser,
     if (message->key.size != 0) {
         series_builder_key(&parser->builder, message->key);
     }
-    timestamp = message_time_find(parser, message->now_ns, &row->time_ns);
+    timestamp = is_bare
+                    ? NULL
+                    : message_time_find(parser, message->now_ns, &row->time_ns);
     row->has_own_time = timestamp != NULL;
     add_fields(parser, timestamp, false);
     if (parser->builder.fields.size == 0) {
@@ -114,7 +117,7 @@ int device_message_from_csv(struct message_parser *parser,
         QRES_OK) {
         return fault_set(fault, cause.result, "%s", cause.reason);
     }
-    return build_row(parser, message, row, fault);
+    return build_row(parser, message, false, row, fault);
 }
 
 /* ---- payloads ----------------------------------------------------------- */
@@ -125,13 +128,14 @@ struct reading {
     struct json_scanner scanner;
     series_row_put *put;
     void *context;
+    bool is_bare; /* the payload is not an object */
     struct fault fault;
 };
 
 static int put_members(struct reading *reading, bool is_trial) {
     struct series_row row;
-    int result =
-        build_row(reading->parser, reading->message, &row, &reading->fault);
+    int result = build_row(reading->parser, reading->message, reading->is_bare,
+                           &row, &reading->fault);
 
     return result != QRES_OK || is_trial
                ? result
@@ -237,7 +241,8 @@ static int put_payload(struct reading *reading) {
     if (first == JSON_TOKEN_ARRAY && peek_kind(ahead) == JSON_TOKEN_OBJECT) {
         return check_and_put_objects(reading);
     }
-    if (first == JSON_TOKEN_OBJECT) {
+    reading->is_bare = first != JSON_TOKEN_OBJECT;
+    if (!reading->is_bare) {
         result = read_object(reading);
         if (result == QRES_OK && !is_at_end(reading)) {
             return check_and_put_objects(reading);
