@@ -204,6 +204,10 @@ def settings_are_checked_and_shown() -> None:
             log = record(state, f'{{"id":1,"v":2,"{name}":"{TEN}"}}\n' * 12,
                          *words.split()).stderr
             assert log.count('valid timestamp in the field "at"') == count, log
+        for name, count in (("id", 0), ("ID", 1)):
+            log = record(state, f'{{"{name}":1,"v":2,"at":"{TEN}"}}\n' * 12,
+                         *words.split()).stderr
+            assert log.count('a field of the key "model,id"') == count, log
 
 
 CASES = [uplinks_survive_a_crash_and_retries_merge,

@@ -1,5 +1,5 @@
 /*
- * source_time.c: applies the settings time and time-zone of a source.
+ * source_time.c: applies the settings time and time-zone, and checks key.
  *
  * Module: recorder/source.
  */
@@ -127,11 +127,15 @@ static void save_zone(struct source *source) {
 
 /* ---- the field ---------------------------------------------------------- */
 
+static bool has_enough_rows(const struct source *source) {
+    return source->stream.stats.read[STREAM_ROWS] >=
+           (source->is_over ? 1 : ROWS_WITHOUT_TIME_MIN);
+}
+
 static void check_field(struct source *source) {
     const struct stream *stream = &source->stream;
-    uint64_t rows = stream->stats.read[STREAM_ROWS];
 
-    if (rows < (source->is_over ? 1 : ROWS_WITHOUT_TIME_MIN)) {
+    if (!has_enough_rows(source)) {
         return;
     }
     source->time.has_checked_field = true;
@@ -141,6 +145,54 @@ static void check_field(struct source *source) {
              "write a nested field as a path, such as params.ts",
              stream->config.name, source->options.time);
     }
+}
+
+/* ---- the key ------------------------------------------------------------ */
+
+/* With mqtt-naming = telegraf, the dots of a path are underscores. */
+static bool is_tag_of(struct qres_cell tag, struct qres_cell path) {
+    bool is_same = tag.size == path.size;
+
+    for (size_t i = 0; i < tag.size && is_same; i++) {
+        is_same = tag.text[i] == path.text[i] ||
+                  (tag.text[i] == '_' && path.text[i] == '.');
+    }
+    return is_same;
+}
+
+static bool has_tag_from(struct qres_cell key, const char *setting) {
+    struct series_key_reader reader;
+    struct series_tag tag;
+    struct qres_cell path;
+
+    reader.rest = key;
+    while (series_key_next(&reader, &tag)) {
+        for (const char *rest = setting; message_key_next(&rest, &path);) {
+            if (is_tag_of(tag.name, path)) {
+                return true;
+            }
+        }
+    }
+    return false;
+}
+
+static void check_key(struct source *source) {
+    const struct stream *stream = &source->stream;
+    const struct name_table *keys = &stream->series.keys;
+
+    if (!has_enough_rows(source) || keys->count == 0) {
+        return;
+    }
+    source->time.has_checked_key = true;
+    for (uint32_t i = 0; i < keys->count; i++) {
+        if (has_tag_from(name_table_at(keys, i), source->options.key)) {
+            return;
+        }
+    }
+    news("%s: no row so far has a field of the key \"%s\", so devices cannot "
+         "be told apart; check the key setting, and write a nested field as a "
+         "path, such as deviceInfo.devEui",
+         stream->config.name, source->options.key);
 }
 
 void source_time_update(struct source *source) {
@@ -153,5 +205,8 @@ void source_time_update(struct source *source) {
     }
     if (source->options.time != NULL && !source->time.has_checked_field) {
         check_field(source);
+    }
+    if (source->options.key != NULL && !source->time.has_checked_key) {
+        check_key(source);
     }
 }

@@ -1,5 +1,5 @@
 /*
- * source_time.h: applies the settings time and time-zone of a source.
+ * source_time.h: applies the settings time and time-zone, and checks key.
  *
  * Module: recorder/source. Table rows are stored as text, so queries need the
  * zone too. They find it in STATE/archive/STREAM/time-zone, which has one line.
@@ -17,13 +17,14 @@ struct source_time {
     bool is_saved;          /* the file matches the setting */
     bool has_logged_save;
     bool has_checked_field;
+    bool has_checked_key;
 };
 
 /* Sets `source->options.zone`. Returns 0, or an error after logging it. */
 int source_time_init(struct source *source, const char *zone_name);
 /*
  * Writes or removes the file unless that is done, and logs once if the first
- * rows all lack the field that `time` names. Call it when the source opens and
+ * rows all lack the field that `time` names, or those of `key`. Call it when the source opens and
  * closes, and once a second.
  */
 void source_time_update(struct source *source);
