@@ -14,6 +14,7 @@ import random
 import re
 import shutil
 import signal
+import socket
 import subprocess
 import sys
 import time
@@ -416,6 +417,27 @@ def test_option_prints_the_first_row(node):
     assert not (node.state / "archive").exists()
 
 
+def log_and_status_name_line_protocol(node):
+    (port,) = free_ports(1)
+    process = node.start("--udp", f"gate={port}")
+    node.hear(process, "recording to")
+    with socket.socket(socket.AF_INET, socket.SOCK_DGRAM) as sender:
+
+        def is_routed():
+            sender.sendto("Küche,d=a v=1".encode(), ("127.0.0.1", port))
+            return len(node.report().get("streams", ())) == 2
+
+        node.wait_for(is_routed)
+    node.hear(process, "gate: detected line protocol")
+    status = subprocess.check_output(
+        [BUILD / "qres", "node", "status", "--state", node.state], encoding="utf-8"
+    )
+    assert "gate         line protocol," in status, status
+    assert "Küche        1 series," in status, status
+    process.terminate()
+    assert node.end(process) == 0, node.said
+
+
 def collectd_sends_datagrams(node):
     (port,) = free_ports(1)
     process = node.start("--udp", f"collectd={port}")
@@ -575,6 +597,7 @@ CASES = (
     full_disk_is_503_until_it_has_room,
     standard_input_feeds_measurements,
     test_option_prints_the_first_row,
+    log_and_status_name_line_protocol,
     collectd_sends_datagrams,
 )
 

@@ -23,10 +23,20 @@ static void print_count(const char *stream, const char *key, const char *noun,
     }
 }
 
+/* The characters of a JSON string in UTF-8, to align names such as Küche. */
+static int count_characters(const char *string) {
+    int count = 0;
+
+    for (const char *at = string + 1; *at != '"' && *at != '\0'; at++) {
+        count += ((unsigned char)*at & 0xc0) != 0x80;
+    }
+    return count;
+}
+
 static void print_stream(const char *stream) {
     const char *events = json_member(stream, "events");
     const char *name = json_member(stream, "name");
-    int width = (int)strcspn(name + 1, "\"");
+    int width = count_characters(name);
     long long columns = json_number(stream, "columns");
     long long series = json_number(stream, "series");
     long long stuck = json_number(stream, "series_stuck");
@@ -37,6 +47,8 @@ static void print_stream(const char *stream) {
     if (series != 0) {
         (void)printf("%lld series", series);
         print_count(stream, "devices", "device", "");
+    } else if (rows == 0 && json_number(stream, "rows_routed") != 0) {
+        (void)printf("line protocol");
     } else {
         (void)printf("%lld column%s", columns, columns == 1 ? "" : "s");
     }

@@ -120,6 +120,19 @@ static void continue_test(struct source *source) {
     }
 }
 
+static void log_format(struct source *source) {
+    struct stream *stream = &source->stream;
+
+    if (!stream->has_logged_columns &&
+        measurement_input_row_count(source) != 0) {
+        stream->has_logged_columns = true;
+        news("%s: detected line protocol; each measurement is stored as a "
+             "stream",
+             stream->config.name);
+    }
+    stream_log_format(stream);
+}
+
 void source_tick(struct source *source) {
     struct stream *stream = &source->stream;
 
@@ -130,7 +143,7 @@ void source_tick(struct source *source) {
     if (!stream->is_history) {
         end_replay(source);
     }
-    stream_log_format(stream);
+    log_format(source);
     source_time_update(source);
     if (stream->config.is_test) {
         continue_test(source);

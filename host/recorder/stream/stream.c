@@ -264,6 +264,7 @@ void stream_log_format(struct stream *stream) {
              columns == 1 ? "" : "s");
     }
     if (!stream->has_logged_text && columns == 0 &&
+        stream->stats.read[STREAM_ROWS] == 0 &&
         stream->stats.read[STREAM_TEXT] >= TEXT_LINES_LOGGED) {
         stream->has_logged_text = true;
         news("%s: the input cannot be parsed as rows; storing the unparsed "
