@@ -130,6 +130,10 @@ static int record(struct recorder *recorder) {
              " is set: using a simulated clock at %u times real speed",
              (unsigned)wall_clock_speed());
     }
+    if (recorder->is_test && recorder->settings.influx) {
+        news("--test does not accept InfluxDB writes; to try a client, run the "
+             "recorder with a temporary --state directory");
+    }
     bad = recorder_open(recorder);
     listening_settle();
     (void)uv_run(&recorder->loop, UV_RUN_DEFAULT);

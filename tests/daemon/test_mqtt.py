@@ -324,7 +324,7 @@ def credentials_stay_secret(node):
         assert "refused the login" in status(node)["problem"]
         (node.folder / "next").write_bytes(f"\ufeffme:{SECRET}\r\n".encode())
         (node.folder / "next").rename(login)
-        node.hear(process, "subscribed to 1 of 1")
+        node.hear(process, "subscribed to 1 of 1 topic filter: ")
         address = re.search(r"listening on (\S+)", node.heard)[1]
         opener = urllib.request.build_opener(urllib.request.ProxyHandler({}))
         config, metrics = (

@@ -70,9 +70,13 @@ static void refuse_visitor(struct http_exchange *exchange,
             exchange, 403, "origin",
             "cross-origin requests are not allowed: Origin must match Host");
     } else {
-        http_refuse(exchange, 401, "token",
-                    "missing or wrong token; send Authorization: Bearer TOKEN "
-                    "with the token in token-file");
+        http_refuse(
+            exchange, 401, "token",
+            exchange->flags.is_ingest
+                ? "missing or wrong token; send the content of token-file as "
+                  "the InfluxDB token or password"
+                : "missing or wrong token; send Authorization: Bearer TOKEN "
+                  "with the token in token-file");
     }
 }
 

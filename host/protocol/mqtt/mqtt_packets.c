@@ -182,9 +182,11 @@ static void on_subscribe(struct mosquitto *handle, void *context, int id,
         }
         note_subscription(client, i, codes[0]);
         if (--client->connection->unanswered_subscriptions == 0) {
-            mqtt_notice(client, "subscribed to %zu of %zu topic filter%s",
+            mqtt_notice(client, "subscribed to %zu of %zu topic filter%s%.400s",
                         client->stats.subscriptions, filter_count,
-                        filter_count == 1 ? "" : "s");
+                        filter_count == 1 ? ": " : "s",
+                        filter_count == 1 ? client->config.filters->list[0]
+                                          : "");
         }
     }
 }

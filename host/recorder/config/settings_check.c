@@ -50,7 +50,8 @@ static bool check_streams(const struct settings *settings,
 
     if (idle != NULL) {
         (void)snprintf(
-            reason, REASON_SIZE, "stream %.80s has no source%s", idle,
+            reason, REASON_SIZE,
+            "stream %.80s has no source; add one or correct the name%s", idle,
             settings->http == NULL ? "; --post also requires --http" : "");
         return false;
     }
@@ -86,8 +87,9 @@ static bool check_http(const struct settings *settings,
 bool settings_check(const struct settings *settings, char reason[REASON_SIZE]) {
     if (settings->count == 0 && settings->join_count == 0 &&
         !settings->influx) {
-        return refuse(reason, "nothing to record: add a source with --stdin, "
-                              "--follow, --udp, --post or --topic");
+        return refuse(reason,
+                      "nothing to record: add a source with --stdin, "
+                      "--follow, --udp, --post, --topic or --influx yes");
     }
     return check_members(settings, reason) && check_streams(settings, reason) &&
            check_http(settings, reason) &&
