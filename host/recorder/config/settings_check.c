@@ -48,12 +48,15 @@ static bool check_streams(const struct settings *settings,
     const char *idle = settings_idle(settings);
     const char *column;
 
-    if (idle != NULL) {
-        (void)snprintf(
-            reason, REASON_SIZE,
-            "stream %.80s has no source; add one or correct the name%s", idle,
-            settings->http == NULL ? "; --post also requires --http" : "");
-        return false;
+    for (size_t i = 0; idle != NULL && i < settings->count; i++) {
+        if (settings->streams[i].name == idle) {
+            (void)snprintf(reason, REASON_SIZE,
+                           "stream %.80s has no source; %s", idle,
+                           settings->streams[i].type != NULL
+                               ? "--post also requires --http"
+                               : "add one, or correct the name");
+            return false;
+        }
     }
     if (settings->speaks != NULL && !settings_has_speaker(settings, &column)) {
         (void)snprintf(
