@@ -24,8 +24,8 @@ struct source_time {
 int source_time_init(struct source *source, const char *zone_name);
 /*
  * Writes or removes the file unless that is done, and logs once if the first
- * rows all lack the field that `time` names, or those of `key`. Call it when the source opens and
- * closes, and once a second.
+ * rows all lack the field that `time` names, or those of `key`. Call it when
+ * the source opens and closes, and once a second.
  */
 void source_time_update(struct source *source);
 void source_time_free(struct source *source);
