@@ -21,6 +21,8 @@ INCLUDE = re.compile(r'^#include "(?:.*/)?([^"/]+)"', re.MULTILINE)
 FUNCTION = re.compile(r"\b(\w+)\(")
 STRUCT = re.compile(r"\bstruct\s+(\w+)\s*[{;]")
 ENUM = re.compile(r"\benum\b[^;{}()]*\{([^}]*)\}")
+# Feature macros must come first, and these parsers have their own HTTP_GET.
+ALONE = re.compile(r"#define _\w+_SOURCE|<(?:http_parser|llhttp)\.h>")
 
 
 class Source:
@@ -35,6 +37,7 @@ class Source:
             self.names |= set(re.findall(r"(?:^|,)\s*(\w+)", values))
         self.macros = set(MACRO.findall(content))
         self.words = set(re.findall(r"\w+", code))
+        self.stands_alone = ALONE.search(content) is not None
         self.declared, seen, left = set(), set(), INCLUDE.findall(content)
         while left:
             name = left.pop()
@@ -46,7 +49,8 @@ class Source:
 
     def fits(self, other):
         """Whether one can be read behind the other."""
-        return not (self.names & (other.names | other.macros | other.declared)
+        return not (self.stands_alone or other.stands_alone
+                    or self.names & (other.names | other.macros | other.declared)
                     or other.names & (self.macros | self.declared)
                     or self.macros & other.declared
                     or other.macros & self.declared

@@ -190,9 +190,6 @@ bool mqtt_pattern_match(const char *pattern, const char *topic,
 static bool cover(const char *a, const char *b, char *out) {
     size_t size = 0;
 
-    if (is_hidden_from(a, b) || is_hidden_from(b, a)) {
-        return false;
-    }
     for (; a != NULL || b != NULL; a = next_level(a), b = next_level(b)) {
         if ((a != NULL && *a == '#') || (b != NULL && *b == '#')) {
             memcpy(out + size, "#", 2);
@@ -221,7 +218,7 @@ static int merge(const char *a, const char *b, char **out) {
     if (*out == NULL) {
         return QRES_E_MEMORY;
     }
-    if (!cover(a, b, *out)) {
+    if (is_hidden_from(a, b) || is_hidden_from(b, a) || !cover(a, b, *out)) {
         free(*out);
         *out = NULL;
     }

@@ -62,7 +62,7 @@ static int start(pid_t *child, char **words, int tail, int told) {
 /* False if the process could not start, as without memory. */
 static bool run_apart(char **words, int tail, const char *task,
                       struct fault *fault) {
-    struct fault told;
+    struct fault told = {0};
     ssize_t got = 0;
     pid_t child;
     int ends[2];

@@ -26,7 +26,7 @@ static const char *find_latest(const struct stream *stream,
 
 bool stream_last_day(const struct stream *stream, int64_t *time_s) {
     struct archive_list days;
-    struct qres_moment moment;
+    struct qres_moment moment = {0};
     char today[40];
     const char *path;
     bool is_found = false;

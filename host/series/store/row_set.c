@@ -70,21 +70,6 @@ int row_set_add_value(struct row_set *set, uint32_t field,
     return QRES_OK;
 }
 
-struct series_value row_set_value(const struct row_set *set,
-                                  const struct set_value *value) {
-    struct series_value out = {.type = (enum series_type)value->type};
-
-    if (value->type != SERIES_STRING) {
-        out.natural = value->bits;
-    } else if ((uint32_t)value->bits == 0) {
-        out.text = (struct qres_cell){(const uint8_t *)"", 0};
-    } else {
-        out.text = (struct qres_cell){set->text.data + (value->bits >> 32),
-                                      (uint32_t)value->bits};
-    }
-    return out;
-}
-
 struct series_row row_set_head(const struct row_set *set,
                                const struct set_row *row) {
     return (struct series_row){.time_ns = row->time_ns,
@@ -213,9 +198,31 @@ static bool are_equal(const struct row_set *set, const struct set_value *a,
 }
 
 /*
- * Gives the first of some rows the latest value of each field, at the end of
- * the values. `places` has, for each field, the index of a value or any number.
+ * Applies a row's values to those from index `first` on. `places` has, for each
+ * field, the index of a value or any number.
  */
+static int apply_row(struct row_set *set, const struct set_row *row,
+                     size_t first, uint32_t *places, bool *is_change) {
+    for (uint32_t k = 0; k < row->value_count; k++) {
+        struct set_value *values = row_set_values(set);
+        struct set_value value = values[row->first_value + k];
+        uint32_t at = places[value.field];
+
+        if (at >= first && values[at].field == value.field) {
+            *is_change |= !are_equal(set, &values[at], &value);
+            values[at] = value;
+            continue;
+        }
+        *is_change = true;
+        places[value.field] = (uint32_t)count_values(set);
+        if (qres_buffer_put(&set->values, &value, sizeof value) != QRES_OK) {
+            return QRES_E_MEMORY;
+        }
+    }
+    return QRES_OK;
+}
+
+/* Gives the first of some rows the latest value of each field. */
 static int merge_rows(struct row_set *set, struct set_row *rows, size_t count,
                       uint32_t *places) {
     size_t first = count_values(set);
@@ -224,23 +231,8 @@ static int merge_rows(struct row_set *set, struct set_row *rows, size_t count,
         /* A merged row may have had other values in between. */
         bool is_change = rows[i].revision != rows[i].sequence;
 
-        for (uint32_t k = 0; k < rows[i].value_count; k++) {
-            struct set_value *values = row_set_values(set);
-            struct set_value value = values[rows[i].first_value + k];
-            uint32_t at = places[value.field];
-
-            if (at < first || values[at].field != value.field) {
-                places[value.field] = (uint32_t)count_values(set);
-                if (qres_buffer_put(&set->values, &value, sizeof value) !=
-                    QRES_OK) {
-                    return QRES_E_MEMORY;
-                }
-            } else if (!are_equal(set, &values[at], &value)) {
-                values[at] = value;
-            } else {
-                continue;
-            }
-            is_change = true;
+        if (apply_row(set, &rows[i], first, places, &is_change) != QRES_OK) {
+            return QRES_E_MEMORY;
         }
         if (is_change && rows[i].revision > rows[0].revision) {
             rows[0].revision = rows[i].revision;

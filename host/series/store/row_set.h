@@ -56,8 +56,21 @@ int row_set_add(struct row_set *set, const struct series_row *row);
 int row_set_add_value(struct row_set *set, uint32_t field,
                       const struct series_value *value);
 /* A string is valid until the set changes. */
-struct series_value row_set_value(const struct row_set *set,
-                                  const struct set_value *value);
+static inline struct series_value row_set_value(const struct row_set *set,
+                                                const struct set_value *value) {
+    struct series_value out = {.type = (enum series_type)value->type};
+
+    if (value->type != SERIES_STRING) {
+        out.natural = value->bits;
+    } else if ((uint32_t)value->bits == 0) {
+        out.text = (struct qres_cell){(const uint8_t *)"", 0};
+    } else {
+        out.text = (struct qres_cell){set->text.data + (value->bits >> 32),
+                                      (uint32_t)value->bits};
+    }
+    return out;
+}
+
 /* The same for a key; `fields` stays NULL. */
 struct series_row row_set_head(const struct row_set *set,
                                const struct set_row *row);

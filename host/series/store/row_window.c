@@ -70,7 +70,7 @@ static int compare_heads(const void *left, const void *right) {
 
 /* Lowers the end so that about two thirds of the rows remain. */
 static void shrink_window(struct row_window *window) {
-    struct series_row sample[SAMPLE_COUNT];
+    struct series_row sample[SAMPLE_COUNT] = {{0}};
     struct row_set *set = &window->set;
     size_t step = row_set_count(set) / SAMPLE_COUNT + 1;
     size_t count = 0;
