@@ -6,6 +6,8 @@
  */
 #include "group_commit.h"
 
+#include <string.h>
+
 #include "coding.h"
 #include "log_recovery.h"
 #include "row_buffer.h"
@@ -43,9 +45,11 @@ void stream_fail(struct stream *stream, const struct fault *fault) {
 static void collect_archive(struct stream *stream, struct archive *archive,
                             bool has_rows) {
     if (archive->passed.result != QRES_OK) {
+        /* A remedy after the semicolon is for users of `qres append`. */
         hook_tell(stream->config.hook, "new-file", stream->config.name,
-                  "cannot append to this day's archive file, so recording "
-                  "continues in a new one: %s",
+                  "closed this day's file, and recording continues in a new "
+                  "one: %.*s",
+                  (int)strcspn(archive->passed.reason, ";"),
                   archive->passed.reason);
         archive->passed = (struct fault){0};
     }
