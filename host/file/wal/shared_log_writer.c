@@ -171,11 +171,11 @@ int shared_log_create(struct shared_log_writer *log, const char *state,
     if (directory == NULL) {
         return fault_code(fault, QRES_E_MEMORY);
     }
-    result = (access(state, F_OK) == 0 || folder_make(state, 0777) == 0) &&
-                     folder_make(directory, 0777) == 0
-                 ? choose_salt(log, fault)
-                 : fault_system(fault, "cannot create the directory wal/");
+    result = folder_make_path(directory, 2, fault); /* STATE and wal */
     free(directory);
+    if (result == QRES_OK) {
+        result = choose_salt(log, fault);
+    }
     if (result == QRES_OK) {
         result = create_file(log, state, fault);
     }
