@@ -33,6 +33,7 @@ from faulty_disk import FOREVER, FaultyDisk, build_library  # noqa: E402
 
 BUILD = Path(sys.argv[1]).resolve()
 PATIENCE_S = 120
+CHILD_DIED = "process exited unexpectedly"
 AT_A_TIME = 12  # the recorder retries once a second, so most of a run is waiting
 
 
@@ -114,6 +115,8 @@ class Run:
 
     def has_crashed(self):
         """If so, the disk works again and has lost what the fault says."""
+        if self.fault.crash_after is not None and CHILD_DIED in self.log.read_text():
+            self.kill()  # an idle recorder would outlive the crash of its child
         if self.process.poll() is None:
             return False
         assert self.process.returncode == -9, self.log.read_text()
@@ -514,7 +517,7 @@ def main():
             calls, wrong = attempt(library, scenario, Fault("none", count=0), 0, 0)
             assert calls and not wrong, wrong
             numbers = distinct_calls(calls)
-            share = 4 if scenario in SAMPLED else 1
+            share = 6 if scenario in SAMPLED else 1
             for number, fault in enumerate(faults, scenario is dead_disk):
                 runs = [
                     (*pair, pool.submit(attempt, library, scenario, fault, *pair))

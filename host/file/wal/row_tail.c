@@ -82,12 +82,25 @@ static int read_text(struct row_tail *tail, struct fault *fault) {
 /*
  * What was not synced when the power went may be zeros, or a part of a row.
  */
+/* The header is written last, over zeros, and that write may have failed. */
+static bool is_incomplete(const uint8_t line[LINE_SIZE]) {
+    static const char start[] = "qres tail 1 ";
+    static const uint8_t zeros[LINE_SIZE];
+    size_t size = strnlen((const char *)line, LINE_SIZE);
+
+    return size == 0 ||
+           (size < LINE_SIZE &&
+            memcmp(line + size, zeros, LINE_SIZE - size) == 0 &&
+            memcmp(line, start, size < strlen(start) ? size : strlen(start)) ==
+                0);
+}
+
 static int take_rows(struct row_tail *tail, struct fault *fault) {
     struct qres_buffer *text = &tail->text;
     char line[LINE_SIZE + 1] = "";
     const uint8_t *zero;
 
-    if (text->size < LINE_SIZE || text->data[0] == '\0') {
+    if (text->size < LINE_SIZE || is_incomplete(text->data)) {
         text->size = 0;
         return QRES_OK;
     }
