@@ -8,7 +8,8 @@
 #include <dlfcn.h>
 #include <string.h>
 
-#define LIBRARY_NAME "libmosquitto.so.1"
+#define LIBRARY_NAME           "libmosquitto.so.1"
+#define OPENSSL_INIT_NO_ATEXIT 0x00080000 /* as in openssl/crypto.h */
 
 static struct mqtt_library functions;
 static bool is_loaded;
@@ -25,6 +26,15 @@ static bool find(void *handle, const char *name, void *out) {
     return found != NULL;
 }
 
+/* An abandoned connection attempt may still be using OpenSSL at exit. */
+static void disable_openssl_cleanup(void *handle) {
+    int (*init_crypto)(uint64_t options, const void *settings);
+
+    if (find(handle, "OPENSSL_init_crypto", (void *)&init_crypto)) {
+        (void)init_crypto(OPENSSL_INIT_NO_ATEXIT, NULL);
+    }
+}
+
 #define FIND(name) has_all &= find(handle, "mosquitto_" #name, &functions.name);
 
 int mqtt_library_load(struct fault *fault) {
@@ -34,13 +44,14 @@ int mqtt_library_load(struct fault *fault) {
     if (is_loaded) {
         return QRES_OK;
     }
-    /* OpenSSL registers exit handlers, so it must never be unloaded. */
+    /* OpenSSL registers thread destructors, so it must never be unloaded. */
     handle = dlopen(LIBRARY_NAME, RTLD_NOW | RTLD_NODELETE);
     if (handle == NULL) {
         return fault_set(fault, QRES_E_FOUND,
                          "%.140s; install the package libmosquitto1",
                          dlerror());
     }
+    disable_openssl_cleanup(handle);
     MQTT_LIBRARY_CALLS(FIND)
     if (!has_all || functions.lib_init() != MOSQ_ERR_SUCCESS) {
         return fault_set(fault, QRES_E_FOUND,
