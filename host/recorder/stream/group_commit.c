@@ -493,6 +493,10 @@ void group_commit_open(struct group_commit *group) {
 }
 
 void group_commit_tick(struct group_commit *group) {
+    /* Until a commit has freed the ring, no further checkpoint starts. */
+    if (!group->is_committing && group->batch.must_release) {
+        group->has_checkpoint_ended = true;
+    }
     if (group->timer.data != NULL) {
         start_timer(group, 0);
     }
