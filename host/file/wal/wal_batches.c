@@ -8,6 +8,7 @@
 
 #include <string.h>
 
+#include "base64.h"
 #include "typed_packer.h"
 
 /* A line has at most this many rows. */
@@ -15,28 +16,16 @@
 
 /* ---- lines -------------------------------------------------------------- */
 
-static const char base64_digits[] =
-    "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789+/";
-
 /* Appends `bytes` as a line of base64 without padding, and empties them. */
 static int put_base64_line(struct qres_buffer *bytes, struct qres_buffer *out) {
-    size_t at = out->size;
-    unsigned bits = 0;
-    unsigned held = 0;
+    size_t size = BASE64_ENCODED_SIZE(bytes->size);
 
-    if (qres_buffer_put(out, NULL, (bytes->size * 4 + 2) / 3 + 1) != QRES_OK) {
+    if (qres_buffer_put(out, NULL, size + 1) != QRES_OK) {
         return QRES_E_MEMORY;
     }
-    for (size_t i = 0; i < bytes->size; i++) {
-        bits = bits << 8 | bytes->data[i];
-        for (held += 8; held >= 6; held -= 6) {
-            out->data[at++] = (uint8_t)base64_digits[bits >> (held - 6) & 63];
-        }
-    }
-    if (held != 0) {
-        out->data[at++] = (uint8_t)base64_digits[bits << (6 - held) & 63];
-    }
-    out->data[at] = '\n';
+    base64_encode((struct qres_cell){bytes->data, bytes->size},
+                  out->data + out->size - size - 1);
+    out->data[out->size - 1] = '\n';
     bytes->size = 0;
     return QRES_OK;
 }
@@ -46,28 +35,14 @@ static int take_base64_line(struct qres_cell *lines, struct qres_buffer *bytes,
                             struct qres_reader *in) {
     const uint8_t *end = memchr(lines->text, '\n', lines->size);
     size_t size = end != NULL ? (size_t)(end - lines->text) : 0;
-    uint8_t values[256] = {0}; /* 1 + that of a digit */
-    unsigned bits = 0;
-    unsigned held = 0;
 
     bytes->size = 0;
     if (size == 0 || qres_buffer_put(bytes, NULL, size) != QRES_OK) {
         return size == 0 ? QRES_E_DATA : QRES_E_MEMORY;
     }
-    bytes->size = 0;
-    for (uint8_t i = 0; i < 64; i++) {
-        values[(uint8_t)base64_digits[i]] = (uint8_t)(i + 1);
-    }
-    for (size_t i = 0; i < size; i++) {
-        if (values[lines->text[i]] == 0) {
-            return QRES_E_DATA;
-        }
-        bits = bits << 6 | (values[lines->text[i]] - 1u);
-        held += 6;
-        if (held >= 8) {
-            held -= 8;
-            bytes->data[bytes->size++] = (uint8_t)(bits >> held);
-        }
+    bytes->size = BASE64_DECODED_SIZE(size);
+    if (!base64_decode((struct qres_cell){lines->text, size}, bytes->data)) {
+        return QRES_E_DATA;
     }
     *lines = (struct qres_cell){end + 1, lines->size - size - 1};
     qres_reader_init(in, bytes->data, bytes->size);
