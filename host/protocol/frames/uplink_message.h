@@ -24,10 +24,15 @@ struct uplink_message_options {
     unsigned port; /* the LoRaWAN port of the frames; 0: any of 1 to 223 */
 };
 
+/* Whether it has 1 to 64 printable ASCII characters, none of them a space. */
+bool uplink_device_is_valid(struct qres_cell name);
+
 /*
  * Parses one JSON event of The Things Stack or ChirpStack, or one line of the
  * form `[TIME ]DEVICE HEX`. Returns 0, UPLINK_IGNORED, QRES_E_DATA,
  * QRES_E_CHECKSUM or QRES_E_MEMORY; `fault` has the reason of an error.
+ * Words before an event, such as its MQTT topic, are skipped. A blank line is
+ * ignored.
  */
 int uplink_message_parse(struct qres_cell text,
                          const struct uplink_message_options *options,
@@ -47,7 +52,10 @@ enum uplink_message_format {
     UPLINK_FORMAT_CHIRPSTACK /* on port 1 */
 };
 
-/* Appends a message without a line ending. Returns 0 or QRES_E_MEMORY. */
+/*
+ * Appends a message without a line ending. The device name must be valid.
+ * Returns 0, or QRES_E_MEMORY with `out` unchanged.
+ */
 int uplink_message_write(const struct uplink_frame *frame,
                          enum uplink_message_format format,
                          struct qres_buffer *out);
