@@ -1,0 +1,80 @@
+#!/usr/bin/env python3
+"""train_uplink.py: prints the probability table of spec/uplink.md 3.2.
+
+Usage: train_uplink.py DATA, the directory of the public datasets. The table is
+part of the format; this script documents its origin.
+"""
+
+import sys
+from collections import Counter
+from pathlib import Path
+
+import uplink_data
+
+sys.path.insert(0, str(Path(__file__).resolve().parents[1] / "spec/reference"))
+import uplink
+
+ROWS = 4500  # of each dataset, so that none dominates
+PSEUDO_COUNT = 40
+TAIL = 4  # the exponent of the Lomax distribution that smooths the counts
+PLAIN = [112, 224, 64, 64, 64, 64, 96, 96, 96, 96]
+# Least-absolute-error fits to the training parts.
+PRIORS = {
+    "tmote": "2164,22,10,-262,-45 4998,23,13,-186,-50 1,6,10,-666,-417 274,15,2,-113",
+    "jena": "223,27,16,541 8290,29,20,369,-42,0,-2626 98596,30,16,475,63 "
+    "205,24,21,-258,-149,1,-92",
+    "household": "813,28,19,9,-33 52,20,14 24141,25,21,36,-28,0,-217 "
+    "34,10,9,-12,5,0,42",
+    "airquality": "1063,25,22,227,-85 934,23,20,52,-16,0,1168 198,23,16,400,0,0,8 "
+    "435,24,19,102,10,2,-2500",
+    "daphnet": "111,21,20,-297,-106 990,20,20 326,22,20,-74,-99",
+}
+
+
+def smooth(row: int, bucket: int) -> float:
+    """Returns the probability that a Lomax variable ends in this bucket."""
+    mean = 2 ** ((row % 9 + 3.5) / 2) / 16
+    start = bucket if bucket < 6 else 4 + 2 ** (bucket - 5)
+    end = start + 2 ** max(0, bucket - 5)
+    spread = (TAIL - 1) * (mean + 0.4)
+    return float(1 - ((spread + start) / (spread + end)) ** TAIL)
+
+
+def estimate(counts: Counter[tuple[int, int, bool]]) -> list[list[int]]:
+    def chance(row: int, bucket: int) -> int:
+        ends = counts[row, bucket, True] + PSEUDO_COUNT * smooth(row, bucket)
+        total = counts[row, bucket, True] + counts[row, bucket, False] + PSEUDO_COUNT
+        return min(255, max(4, round(256 * ends / total)))
+
+    return [[chance(row, b) for b in range(10)] for row in range(27)] + [PLAIN]
+
+
+def count(text: str, rows: uplink_data.Table) -> Counter[tuple[int, int, bool]]:
+    sender = uplink.Sender(text, wait=1000)
+    counts: Counter[tuple[int, int, bool]] = Counter()
+    for index, row in enumerate(rows):
+        sender.add(row)
+        while index % 50 == 49 and (frame := sender.poll()):
+            counts.update(uplink.decode(sender.schema, frame).decisions)
+    return counts
+
+
+def main() -> None:
+    datasets = uplink_data.load(Path(sys.argv[1]))
+    counts: Counter[tuple[int, int, bool]] = Counter()
+    for _ in range(2):
+        uplink.TABLE[:] = estimate(counts)
+        counts.clear()
+        for dataset in datasets:
+            rows = dataset.training[-ROWS:]
+            priors = PRIORS[dataset.name].split()
+            counts += count("1s" + "".join(f" c={prior}" for prior in priors), rows)
+            # Schemas without a prior use the same table after the first row.
+            plain = count("1s" + " c" * len(priors), rows[::-1][: ROWS // 4])
+            counts.update({key: n for key, n in plain.items() if key[0] >= 9})
+    for index, row in enumerate(estimate(counts)):
+        print(f"{index:7}:" + "".join(f"{chance:4}" for chance in row))
+
+
+if __name__ == "__main__":
+    main()

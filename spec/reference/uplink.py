@@ -1,0 +1,358 @@
+"""uplink.py: the frames of spec/uplink.md, with a sender and a decoder.
+
+The probability table is read from the specification. A missing value is None.
+"""
+
+import re
+from collections.abc import Iterator, Sequence
+from dataclasses import dataclass, field
+from pathlib import Path
+
+Row = Sequence[int | None]
+
+MASK = 2**32 - 1
+MISSING = -(2**31)
+PLAIN = 27  # the table row for ages and row numbers
+RATES = (0, 8, 6, 5, 4, 4, 3)
+UNITS = {"ms": 0.001, "s": 1, "m": 60, "h": 3600, "d": 86400}
+SPEC = (Path(__file__).parent.parent / "uplink.md").read_text("utf-8")
+TABLE = [
+    [int(number) for number in line.split()]
+    for line in re.findall(r"^    +\d+:((?: +\d+){10})$", SPEC, re.MULTILINE)
+]
+
+
+class Invalid(Exception):
+    """No sender produces this data frame for the schema."""
+
+
+def mix(state: int, data: bytes) -> int:
+    for byte in data:
+        state = ((state ^ state >> 15) + byte + 1) * 0x9E3779B1 & MASK
+    return state
+
+
+def signed(number: int) -> int:
+    return (number + 2**31 & MASK) - 2**31
+
+
+def zigzag(number: int) -> int:
+    return 2 * number if number >= 0 else -2 * number - 1
+
+
+def multiply(a: int, b: int) -> int:
+    product = 0
+    while b:
+        product ^= a * (b & 1)
+        a, b = a << 1 ^ (a >> 7) * 0x11D, b >> 1
+    return product
+
+
+@dataclass
+class Column:
+    name: str
+    multiplier: int
+    divisor: int
+    prior: list[int]
+
+
+class Schema:
+    """A valid schema text (section 1)."""
+
+    def __init__(self, text: str) -> None:
+        timing, *entries = text.split(" ")
+        period, _, group = timing.partition("+")
+        number = period.rstrip("smhd")
+        self.text = text
+        self.period = float(number) * UNITS[period[len(number) :]]  # seconds
+        self.group = int(group or 0)
+        self.header_size = 3 if self.group else 2
+        self.hash = mix(0, text.encode())
+        self.check = self.hash >> 24 or 1
+        self.columns = []
+        for entry in entries:
+            entry, _, numbers = entry.partition("=")
+            entry, _, divisor = entry.partition("/")
+            name, _, multiplier = entry.partition("*")
+            prior = [int(number) for number in numbers.split(",") if number]
+            prior += [0, 26, 12, 0, 0, 0, 0][len(prior) :]
+            self.columns.append(
+                Column(name, int(multiplier or 1), int(divisor or 1), prior)
+            )
+
+    def is_parity(self, frame: bytes) -> bool:
+        return self.group > 0 and frame[1] % (self.group + 1) == self.group
+
+
+@dataclass
+class Coder:
+    """The arithmetic coder (3.1). It decodes `source` if there is one."""
+
+    source: bytes | None = None
+    low: int = 0
+    high: int = 0xFEFFFFFF
+    out: bytes = b""
+    # The table row, the table column and the bit of each bucket decision.
+    decisions: list[tuple[int, int, bool]] = field(default_factory=list)
+
+    def bit(self, bit: bool, chance: int) -> bool:
+        middle = self.low + (self.high - self.low >> 12) * chance
+        if self.source is not None:
+            window = self.source[len(self.out) :][:4].ljust(4, b"\0")
+            bit = int.from_bytes(window, "big") <= middle
+        self.low, self.high = (self.low, middle) if bit else (middle + 1, self.high)
+        while self.low >> 24 == self.high >> 24:
+            self.out += bytes([self.low >> 24])
+            self.low, self.high = self.low << 8 & MASK, self.high << 8 & MASK | 255
+        return bit
+
+    def bits(self, number: int, count: int) -> int:
+        return sum(self.bit(number >> i & 1 == 1, 2048) << i for i in range(count))
+
+    def number(self, number: int, row: int, width: int = 0) -> int:
+        base = bucket = 0
+        while width < 32:
+            column = min(bucket, 9)
+            is_inside = self.bit(number < base + 2**width, 16 * TABLE[row][column])
+            self.decisions.append((row, column, is_inside))
+            if is_inside:
+                number = base + self.bits(number - base, width)
+                if number > MASK:
+                    break
+                return number
+            base += 2**width
+            width += bucket >= 5
+            bucket += 1
+        raise Invalid("a number exceeds 32 bits")
+
+    def stop(self, is_last: bool, count: int) -> bool:
+        return self.bit(is_last, 256 if count < 32 else 64)
+
+    def end(self) -> bytes:
+        return self.out + bytes([(self.low >> 24) + 1])
+
+
+class Model:
+    """The state of one column within a frame (3.3)."""
+
+    def __init__(self, column: Column) -> None:
+        self.last, self.reach, self.scale, *self.weights = column.prior[:5]
+        self.other, self.other_weight = column.prior[5:]
+        self.count = self.mean = self.change = 0
+        self.changes = [0, 0]
+        self.was_missing = False
+
+    def cell(
+        self, coder: Coder, value: int | None, earlier: list["Model"]
+    ) -> int | None:
+        self.was_missing = coder.bit(value is None, 3840 if self.was_missing else 8)
+        if self.was_missing:
+            return None
+        total = 512 + self.weights[0] * self.changes[0]
+        total += self.weights[1] * self.changes[1]
+        if earlier and earlier[self.other].count == self.count + 1:
+            total += self.other_weight * earlier[self.other].change
+        prediction = self.last + (signed(total) >> 10)
+        sign = -1 if total & 512 else 1
+        code = self.residual(coder, zigzag(signed(sign * ((value or 0) - prediction))))
+        value = signed(prediction + sign * (code >> 1 ^ -(code & 1)))
+        if value == MISSING:
+            raise Invalid("a value is -2^31")
+        self.change, self.last = value - self.last, value
+        if self.count > 0:
+            self.changes = [self.change, self.changes[0]]
+        self.count += 1
+        return value
+
+    def residual(self, coder: Coder, code: int) -> int:
+        if self.count < 2:
+            scale = self.scale if self.count else self.reach
+            self.mean = (5 + 2 * (scale & 1)) << scale // 2 >> 2
+        else:
+            log = max(self.mean, 2).bit_length() - 1
+            scale = 2 * log + (max(self.mean, 2) >> log - 1 & 1)
+        width = max(0, scale // 2 - 5)
+        row = 9 * min(self.count, 2) + max(3, scale - 2 * width) - 3
+        code = coder.number(code, row, width)
+        rate = RATES[min(self.count, 6)]
+        self.mean = (self.mean * (16 - rate) >> 4) + min(code, 2**24) * rate
+        return code
+
+
+def code_row(coder: Coder, models: list[Model], row: Row) -> list[int | None]:
+    return [model.cell(coder, row[i], models[:i]) for i, model in enumerate(models)]
+
+
+def checksum(schema: Schema, header: bytes, body: bytes) -> bytes:
+    return (mix(schema.hash, header + body) >> 16).to_bytes(2, "little")
+
+
+@dataclass
+class Decoded:
+    number: int  # of the first row, modulo 2^number_bits
+    number_bits: int
+    age: int
+    rows: list[Row]
+    decisions: list[tuple[int, int, bool]]
+
+
+def decode(schema: Schema, frame: bytes) -> Decoded:
+    """Returns the content of a data frame, or raises Invalid (section 4)."""
+    header, rest = frame[: schema.header_size], frame[schema.header_size :]
+    if not rest or frame[0] != schema.check or schema.is_parity(frame):
+        raise Invalid("not a data frame of this schema")
+    cycle = 8 * (schema.group + 1)
+    if schema.group and frame[1] >= 256 // cycle * cycle:
+        raise Invalid("the sequence number is out of range")
+    is_marked = rest[0] == 255
+    body = rest[3:] if is_marked else rest
+    if body[:1] == b"\xff":
+        raise Invalid("the body begins with 255")
+    coder = Coder(body)
+    models = [Model(column) for column in schema.columns]
+    rows: list[Row] = []
+    while not rows or not coder.stop(False, len(rows)):
+        if len(rows) == 255:
+            raise Invalid("more than 255 rows")
+        rows.append(code_row(coder, models, [0] * len(models)))
+    age = coder.number(0, PLAIN)
+    bits = 24 if is_marked else len(rows).bit_length() - 1
+    high = coder.number(0, PLAIN) if is_marked else coder.bits(0, bits)
+    if coder.end() != body or high >> 24 or age >> 16:
+        raise Invalid("the body does not end where its rows do")
+    if is_marked and rest[1:3] != checksum(schema, header, body):
+        raise Invalid("wrong checksum")
+    return Decoded(high << 8 | header[-1], 8 + bits, age, rows, coder.decisions)
+
+
+class Sender:
+    """Behaves as qres_uplink.h with these limits (section 5.2)."""
+
+    def __init__(self, text: str, wait: int, room: int = 51, ring: int = 512) -> None:
+        self.schema = Schema(text)
+        self.wait, self.room, self.ring = wait, room, ring
+        self.rows: list[Row] = []
+        self.sizes: list[int] = []  # of the rows in the ring
+        self.newest = [0] * len(self.schema.columns)
+        self.number = self.dropped = self.sequence = 0
+        self.data_frames = self.last_room = 0
+        self.sums = [bytearray(room - 2) for _ in range(8)]
+        self.is_hurried = False
+
+    def is_full(self) -> bool:
+        return sum(self.sizes) + 5 * len(self.newest) > self.ring
+
+    def pop(self, count: int) -> None:
+        del self.rows[:count], self.sizes[:count]
+        self.number = self.number + count & MASK
+
+    def add(self, row: Row) -> None:
+        while self.is_full():
+            self.pop(1)
+            self.dropped += 1
+        values = [MISSING if value is None else value for value in row]
+        codes = [zigzag(signed(a - self.newest[i])) for i, a in enumerate(values)]
+        self.sizes.append(sum(((code | 1).bit_length() + 6) // 7 for code in codes))
+        self.rows.append([None if value == MISSING else value for value in values])
+        self.newest = values
+
+    def hurry(self) -> None:
+        self.is_hurried = True
+
+    def candidates(self, is_marked: bool) -> Iterator[bytes]:
+        """Yields the frames with the first row, the first two, and so on."""
+        header = bytes([self.schema.check, self.sequence][: self.schema.header_size - 1])
+        header += bytes([self.number & 255])
+        coder = Coder()
+        models = [Model(column) for column in self.schema.columns]
+        for count, row in enumerate(self.rows[:255], 1):
+            code_row(coder, models, row)
+            last = Coder(None, coder.low, coder.high, coder.out)
+            last.stop(True, count)
+            last.number(len(self.rows) - count, PLAIN)
+            if is_marked:
+                last.number(self.number >> 8, PLAIN)
+                mark = b"\xff" + checksum(self.schema, header, last.end())
+                yield header + mark + last.end()
+            else:
+                last.bits(self.number >> 8, count.bit_length() - 1)
+                yield header + last.end()
+            coder.stop(False, count)
+
+    def data(self, room: int) -> bytes:
+        is_marked = self.data_frames < 4 or self.data_frames % 64 == 3
+        while self.rows:
+            is_due = self.is_hurried or len(self.rows) > self.wait or self.is_full()
+            count, frame = 0, b""
+            for candidate in self.candidates(is_marked):
+                if len(candidate) > room:
+                    break
+                count, frame = count + 1, candidate
+            if count == 0 and is_marked:
+                is_marked = False
+            elif count == 0 and (is_due or room >= self.last_room):
+                self.pop(1)
+                self.dropped += 1
+            elif is_due or 0 < count < len(self.rows):
+                self.pop(count)
+                self.data_frames += 1
+                self.last_room = room
+                return frame
+            else:
+                break
+        return b""
+
+    def protect(self, frame: bytes) -> None:
+        seal = mix(self.schema.hash, frame[1:2] + frame[3:]) >> 24
+        for i, term in enumerate(bytes([frame[2] ^ seal]) + frame[3:]):
+            for total in self.sums:
+                total[i] ^= term
+                term = multiply(term, frame[1] + 1)
+        self.sequence += 1
+
+    def parity(self) -> bytes:
+        step = self.schema.group + 1
+        total = self.sums[self.sequence // step % 8]
+        payload = bytes(total).rstrip(b"\0") or b"\0"
+        frame = bytes([self.schema.check, self.sequence]) + payload
+        total[:] = bytes(len(total))
+        self.sequence = (self.sequence + 1) % (256 // (8 * step) * 8 * step)
+        return frame
+
+    def poll(self, room: int = 255) -> bytes:
+        """Returns the next frame, or no bytes if none is due."""
+        if room < 5:
+            return b""
+        room, frame = min(room, self.room), b""
+        if self.schema.is_parity(bytes([0, self.sequence])):
+            frame = self.parity()
+        if not 0 < len(frame) <= room:
+            frame = self.data(room)
+            if frame and self.schema.group:
+                self.protect(frame)
+        self.is_hurried &= bool(self.rows)
+        return frame
+
+    def send(self, row: Row, room: int = 255) -> list[bytes]:
+        """Adds a row and returns all frames that are due."""
+        self.add(row)
+        return list(iter(lambda: self.poll(room), b""))
+
+    def finish(self, room: int = 255) -> list[bytes]:
+        """Returns the frames with all buffered rows."""
+        self.hurry()
+        return list(iter(lambda: self.poll(room), b""))
+
+
+def wrap(device: str, frame: bytes) -> bytes:
+    """Returns the datagram (section 6)."""
+    message, crc = device.encode() + b"\0" + frame, 0xFFFF
+    for byte in message:
+        crc ^= byte
+        for _ in range(8):
+            crc = crc >> 1 ^ (crc & 1) * 0x8408
+    return message + (crc ^ 0xFFFF).to_bytes(2, "little")
+
+
+def wrap_line(device: str, frame: bytes) -> str:
+    return f"{device} {wrap(device, frame)[len(device) + 1 :].hex()}\n"
