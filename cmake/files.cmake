@@ -62,7 +62,7 @@ endif()
 install(TARGETS ${files_libraries} EXPORT qres
         LIBRARY COMPONENT library NAMELINK_COMPONENT development)
 install(FILES ${doors}/qres-files.h ${doors}/qres-sensors.h
-              ${doors}/qres-schema.h
+              ${doors}/qres-schema.h ${doors}/qres_uplink.h
         DESTINATION ${CMAKE_INSTALL_INCLUDEDIR})
 configure_file(${CMAKE_CURRENT_LIST_DIR}/qres-files.pc.in qres-files.pc @ONLY)
 install(FILES ${PROJECT_BINARY_DIR}/qres-files.pc

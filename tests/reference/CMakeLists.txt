@@ -31,3 +31,16 @@ if(TARGET qres AND NOT CMAKE_CROSSCOMPILING AND NOT QRES_SANITIZE)
   qres_test(long.reference.faults TIMEOUT 3600 LABELS long:reference
     COMMAND ${faults} planted)
 endif()
+
+qres_test(reference.uplink_header LABELS reference check
+  COMMAND ${Python3_EXECUTABLE} tools/make_uplink_header.py --check)
+if(TARGET qres_host_frames AND NOT CMAKE_CROSSCOMPILING)
+  add_executable(reference_uplink_driver reference_uplink_driver.c)
+  target_link_libraries(reference_uplink_driver PRIVATE qres_host_frames
+    qres_flags)
+  set(uplink ${Python3_EXECUTABLE} tests/reference/reference_uplink.py
+      $<TARGET_FILE:reference_uplink_driver>)
+  qres_test(reference.uplink LABELS reference COMMAND ${uplink} 25)
+  qres_test(long.reference.uplink TIMEOUT 3600 LABELS long:reference
+    COMMAND ${uplink} 1000)
+endif()

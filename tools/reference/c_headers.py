@@ -108,6 +108,7 @@ def render(name: str, source: str) -> str:
     blocks = [f"# {name}", prose(summary[0].upper() + summary[1:])]
     level, is_unnamed = "##", False
     body = re.sub(r"^// (.*)$", r"/* \1 */", guarded[2], flags=re.MULTILINE)
+    body = body.partition("/* ---- implementation")[0]
     for item in parse(LINKAGE.sub("", body)):
         if isinstance(item, str):
             blocks.append(f"## {item}")

@@ -10,6 +10,7 @@
 
 #define UPLINK_FRAME_MAX     255 /* bytes */
 #define UPLINK_ROW_COUNT_MAX 255 /* of a frame */
+#define UPLINK_SUM_COUNT     8   /* of the parity */
 #define UPLINK_MISSING       INT32_MIN
 
 struct uplink_rows {
@@ -20,6 +21,9 @@ struct uplink_rows {
     /* Oldest row first; a row has the schema's number of columns. */
     int32_t values[UPLINK_ROW_COUNT_MAX * UPLINK_COLUMN_COUNT_MAX];
 };
+
+/* The number after which the sequence of a schema with parity wraps. */
+unsigned uplink_sequence_count(const struct uplink_schema *schema);
 
 /* Whether a frame of this schema contains parity instead of rows. */
 bool uplink_is_parity(const struct uplink_schema *schema,

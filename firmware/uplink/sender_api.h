@@ -1,0 +1,142 @@
+/*
+ * sender_api.h: sends sensor readings over a one-way link with small packets.
+ *
+ * This file is the whole sender. It is C99 and C++, and needs no heap, clock or
+ * library. Format: spec/uplink.md. Manual: docs/guides/uplink-firmware.md.
+ *
+ *     // A row every 60 s, parity after 3 packets; a row waits 15 periods.
+ *     qres_uplink up = QRES_UPLINK("60s+3 temp/100 hum/100", 15);
+ *
+ *     void loop(void) {
+ *         int32_t row[] = {centi_celsius(), centi_percent()};
+ *         uint8_t packet[QRES_UPLINK_ROOM];
+ *         uint16_t size;
+ *
+ *         qres_uplink_add(&up, row);
+ *         while ((size = qres_uplink_poll(&up, packet, radio_room())) != 0) {
+ *             radio_send(packet, size);
+ *         }
+ *         sleep_seconds(60);
+ *     }
+ *
+ * No function is safe to call for one sender from two threads or an interrupt.
+ */
+#ifndef QRES_UPLINK_H
+#define QRES_UPLINK_H
+
+#include <stdint.h>
+#ifdef __AVR__
+#include <avr/pgmspace.h>
+#endif
+
+/* Define these before the #include, alike in all files that share a sender. */
+#ifndef QRES_UPLINK_COLUMNS
+#define QRES_UPLINK_COLUMNS 8 /* the most that a schema may have; 1 to 32 */
+#endif
+#ifndef QRES_UPLINK_RING
+#define QRES_UPLINK_RING 512 /* bytes for unsent rows, 1 to 5 per value */
+#endif
+#ifndef QRES_UPLINK_ROOM
+#define QRES_UPLINK_ROOM 51 /* the largest packet in bytes; 8 to 255 */
+#endif
+
+#if QRES_UPLINK_COLUMNS < 1 || QRES_UPLINK_COLUMNS > 32
+#error "QRES_UPLINK_COLUMNS must be 1 to 32"
+#endif
+#if QRES_UPLINK_RING < 10 * QRES_UPLINK_COLUMNS || QRES_UPLINK_RING > 30000
+#error "QRES_UPLINK_RING must be 10 * QRES_UPLINK_COLUMNS to 30000"
+#endif
+#if QRES_UPLINK_ROOM < 8 || QRES_UPLINK_ROOM > 255
+#error "QRES_UPLINK_ROOM must be 8 to 255"
+#endif
+
+/* The value of a sensor that returned no reading. */
+#define QRES_MISSING (-2147483647 - 1)
+
+/*
+ * A sender. Its only pointer is the schema, so it may be kept in memory that
+ * survives deep sleep. The members are private.
+ */
+typedef struct qres_uplink {
+    const char *schema;
+    uint16_t wait;
+    uint16_t ring_size;
+    uint16_t row_count; /* in the ring */
+    uint16_t dropped;
+    uint8_t sequence; /* of the next frame, if the schema has parity */
+    uint8_t in_group; /* data frames since the last parity frame */
+    uint8_t next_sum;
+    uint8_t mark_cycle;
+    uint8_t last_room;
+    uint8_t is_hurried;
+    uint32_t number; /* of the oldest row in the ring, since boot */
+    uint32_t before_ring[QRES_UPLINK_COLUMNS];
+    uint32_t newest[QRES_UPLINK_COLUMNS];
+    uint8_t ring[QRES_UPLINK_RING]; /* zigzag varints of the changes */
+    uint8_t sums[8 * (QRES_UPLINK_ROOM - 2)];
+} qres_uplink;
+
+/*
+ * The initial value of a sender. `schema` must outlive it, and the receiver
+ * needs exactly the same text. A row waits at most `wait` sampling periods for
+ * its packet to fill.
+ */
+/* clang-format off */
+#define QRES_UPLINK(schema, wait) \
+    {schema, wait, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, {0}, {0}, {0}, {0}}
+/* clang-format on */
+
+/* The same at run time, which saves the flash for an image of the struct. */
+static inline void qres_uplink_init(qres_uplink *up, const char *schema,
+                                    uint16_t wait);
+
+/*
+ * Buffers one value for each column of the schema. Call it once per sampling
+ * period, with QRES_MISSING where there is no reading. If the ring is full, the
+ * oldest rows are dropped. All rows are dropped if the schema has no columns or
+ * more than QRES_UPLINK_COLUMNS.
+ */
+static inline void qres_uplink_add(qres_uplink *up, const int32_t *row);
+
+/*
+ * Returns the size of the packet to send now, or 0 if none is due. Call it
+ * after each row until it returns 0.
+ *
+ *   packet  out  [room, at most QRES_UPLINK_ROOM]  also used as scratch memory
+ *   room    in   the payload size available now; 0 while the radio is busy
+ *
+ * A row that does not fit in a packet of its own is dropped. If `room` is less
+ * than for the last packet, that happens only once the row has to be sent.
+ */
+static inline uint16_t qres_uplink_poll(qres_uplink *up, uint8_t *packet,
+                                        uint16_t room);
+
+/* Makes the next polls send all buffered rows without waiting for more. */
+static inline void qres_uplink_hurry(qres_uplink *up);
+
+/* Returns the number of rows that were dropped since boot, up to 65535. */
+static inline uint16_t qres_uplink_dropped(const qres_uplink *up);
+
+/*
+ * Writes a packet as a UDP datagram with the device's name and a checksum, and
+ * returns its size, strlen(device) + size + 3. `device` has 1 to 64 printable
+ * ASCII characters other than a space. `out` must not overlap `packet`.
+ */
+static inline uint16_t qres_uplink_wrap(uint8_t *out, const char *device,
+                                        const uint8_t *packet, uint16_t size);
+
+/*
+ * The same as a line of text for a serial port. Returns its length,
+ * strlen(device) + 2 * size + 6; `out` needs one more byte for the NUL.
+ */
+static inline uint16_t qres_uplink_wrap_line(char *out, const char *device,
+                                             const uint8_t *packet,
+                                             uint16_t size);
+
+/* ---- implementation: names that end with "_" are private ---------------- */
+
+#include "sender_coder.h"
+#include "sender_envelope.h"
+#include "sender_frames.h"
+
+#endif
