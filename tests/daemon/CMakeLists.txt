@@ -122,8 +122,10 @@ if(http_server)
             ${PROJECT_BINARY_DIR} 1000 kills_lose_and_duplicate_nothing)
   if(NOT QRES_SANITIZE) # daemon.influx covers the same routes
     qres_test(daemon.influx_clients LABELS cli
-      COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/run_influx_clients.sh
-              ${Python3_EXECUTABLE} ${PROJECT_BINARY_DIR})
+      COMMAND ${PROJECT_SOURCE_DIR}/tests/support/in_venv.sh
+              ${Python3_EXECUTABLE} ${PROJECT_BINARY_DIR}/influx-clients
+              tests/daemon/influx_clients.txt
+              tests/daemon/test_influx_clients.py ${PROJECT_BINARY_DIR})
   endif()
   qres_test(daemon.series_storage LABELS cli COMMAND ${Python3_EXECUTABLE}
     ${CMAKE_CURRENT_SOURCE_DIR}/test_series_storage.py ${PROJECT_BINARY_DIR})

@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
 """test_influx_clients.py: the InfluxDB client libraries write to qresd unmodified.
 
-Usage: test_influx_clients.py BUILD [CASE...]. Prints TAP. run_influx_clients.sh
+Usage: test_influx_clients.py BUILD [CASE...]. Prints TAP. in_venv.sh
 installs the libraries.
 """
 
