@@ -98,6 +98,16 @@ const struct cli_command command_table[COMMAND_COUNT] = {
          "qres bench weather.csv\n"
          "# Compare with zstd and xz on the CSV text\n"
          "qres bench weather.csv --view text --peers zstd,xz\n"},
+    [COMMAND_UPLINK] =
+        {"uplink", "ACTION [ARGUMENT...]",
+         "work with the frames of a battery sensor",
+         "formatter SCHEMA...\tprint a JavaScript payload formatter for The "
+         "Things Stack and ChirpStack that decodes the frames of these "
+         "schemas\n"
+         "SCHEMA is exactly the text that the sensor passes to QRES_UPLINK().",
+         1, SIZE_MAX,
+         "# Write a payload formatter for a LoRaWAN console\n"
+         "qres uplink formatter '60s temp/100 hum' > formatter.js\n"},
     [COMMAND_PACKETS] =
         {"packets", "encode|decode IN",
          "encode or decode rows as packets for a radio link",
@@ -344,5 +354,5 @@ command_run *const command_runs[COMMAND_COUNT] = {
     [COMMAND_FORECAST] = run_forecast, [COMMAND_NODE] = run_node,
     [COMMAND_SWARM] = run_swarm,       [COMMAND_CERT] = run_cert,
     [COMMAND_PROOF] = run_proof,       [COMMAND_PRIVACY] = run_privacy,
-    [COMMAND_HELP] = run_help,
+    [COMMAND_HELP] = run_help,         [COMMAND_UPLINK] = run_uplink,
 };

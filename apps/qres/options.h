@@ -112,6 +112,7 @@ enum command_id {
     COMMAND_VERIFY,
     COMMAND_CAT,
     COMMAND_BENCH,
+    COMMAND_UPLINK,
     COMMAND_PACKETS,
     COMMAND_TRAIN,
     COMMAND_NEURON,
@@ -146,6 +147,7 @@ enum exit_code run_info(const struct options *options);
 enum exit_code run_verify(const struct options *options);
 enum exit_code run_cat(const struct options *options);
 enum exit_code run_bench(const struct options *options);
+enum exit_code run_uplink(const struct options *options);
 enum exit_code run_packets(const struct options *options);
 enum exit_code run_train(const struct options *options);
 enum exit_code run_neuron(const struct options *options);

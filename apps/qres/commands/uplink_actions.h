@@ -1,0 +1,13 @@
+/*
+ * uplink_actions.h: the actions of `qres uplink`; operand 0 is the action.
+ *
+ * Program: qres.
+ */
+#ifndef QRES_APP_UPLINK_ACTIONS_H
+#define QRES_APP_UPLINK_ACTIONS_H
+
+#include "options.h"
+
+enum exit_code run_uplink_formatter(const struct options *options);
+
+#endif
