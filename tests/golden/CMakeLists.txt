@@ -40,6 +40,8 @@ qres_test(golden.storms LABELS golden check
   COMMAND ${Python3_EXECUTABLE} spec/reference/swarm.py --storms --check)
 qres_test(golden.vector LABELS golden check
   COMMAND ${Python3_EXECUTABLE} spec/reference/vector.py --check)
+qres_test(golden.uplink LABELS golden check
+  COMMAND ${Python3_EXECUTABLE} spec/reference/uplink_vectors.py --check)
 
 # Write pages.txt, files.txt and errors.txt, lanes.txt, curves.txt, swift.txt,
 # listed.txt, packets.txt and streams.txt, where there are none. What they share
