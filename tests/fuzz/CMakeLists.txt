@@ -16,6 +16,7 @@ list(APPEND of_host shared_log)
 list(APPEND of_host line_protocol)
 list(APPEND of_host device_message time_zone)
 list(APPEND of_host uplink_message)
+list(APPEND of_host uplink_journal)
 list(APPEND of_host query_clock)
 list(APPEND of_host mqtt)
 
