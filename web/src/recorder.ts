@@ -4,6 +4,19 @@ import type { REGIMES } from "./regimes";
 
 export type Regime = (typeof REGIMES)[number];
 
+export interface UplinkDevice {
+  name: string;
+  rows_received: number;
+  rows_repaired: number;
+  rows_lost: number;
+  frames: number;
+  frames_duplicate: number;
+  frames_waiting: number;
+  frames_held: number;
+  boots: number;
+  last_frame: string;
+}
+
 export interface Stream {
   name: string;
   columns: number;
@@ -15,6 +28,7 @@ export interface Stream {
   is_storm: boolean;
   writes: boolean;
   events: { kind: "suspect" | "frozen" | "missing"; text: string }[];
+  uplinks?: { devices: UplinkDevice[] };
 }
 
 export interface Peer {

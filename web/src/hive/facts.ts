@@ -1,6 +1,6 @@
 /* facts.ts: what stands in the inspector of a mark, each from the last answer. */
 import type { Known } from "../members";
-import type { Column, Node, Said } from "../recorder";
+import type { Column, Node, Said, UplinkDevice } from "../recorder";
 import { count, decimal, exact, lasted, some } from "../words";
 import type { Mark } from "./fleet";
 import { LOOKS } from "./states";
@@ -21,6 +21,32 @@ function ago(seconds: number | null): string {
   return seconds < 60 ? `${seconds} s ago` : `${lasted(seconds)} ago`;
 }
 
+const DEVICES_LISTED = 20;
+
+function describeDevice(device: UplinkDevice): string {
+  return [
+    `${some(device.rows_received, "row")} received`,
+    `${count(device.rows_repaired)} repaired`,
+    `${count(device.rows_lost)} lost`,
+    some(device.frames, "frame"),
+    device.frames_duplicate > 0 && some(device.frames_duplicate, "duplicate"),
+    device.frames_waiting > 0 && `${count(device.frames_waiting)} waiting for a schema`,
+    device.frames_held > 0 && `${count(device.frames_held)} held`,
+    some(device.boots, "boot"),
+    `last frame ${device.last_frame}`,
+  ].filter(Boolean).join(", ");
+}
+
+/** Devices with waiting frames come first, then those with the most lost rows. */
+function ofUplinks(devices: UplinkDevice[]): Facts["rows"] {
+  const rows: Facts["rows"] = [...devices]
+    .sort((a, b) => b.frames_waiting - a.frames_waiting || b.rows_lost - a.rows_lost)
+    .slice(0, DEVICES_LISTED)
+    .map((device) => [`Device ${device.name}`, describeDevice(device)]);
+  const rest = devices.length - rows.length;
+  return rest > 0 ? [...rows, ["Not listed", some(rest, "device")]] : rows;
+}
+
 function ofStream(name: string, said: Said): Facts {
   const stream = said.status.streams.find((one) => one.name === name);
   const columns = said.models.find((one) => one.name === name)?.columns ?? [];
@@ -36,6 +62,7 @@ function ofStream(name: string, said: Said): Facts {
         ? [["Unparsed", some(text_lines_safe, "line")] as [string, string]]
         : []),
       ...events.map(({ kind, text }): [string, string] => [`Sensor ${LOOKS[kind].legend}`, text]),
+      ...ofUplinks(stream.uplinks?.devices ?? []),
     ],
   };
 }
