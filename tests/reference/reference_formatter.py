@@ -18,6 +18,7 @@ from pathlib import Path
 
 from reference_uplink import LIMIT, damage, draw_row, draw_schema, uplink
 
+GOLDEN = Path(__file__).resolve().parents[1] / "golden/1.2/uplink.txt"
 NOON = datetime(2026, 3, 1, 12, tzinfo=UTC)
 NOON_MS = int(NOON.timestamp()) * 1000
 CLOCK_MS = NOON_MS + 777000
@@ -136,6 +137,18 @@ def craft(schema, rows, age=0, high=None, code=None):
         return header + coder.end()
     coder.number(high, uplink.PLAIN)
     return header + b"\xff" + uplink.checksum(schema, header, coder.end()) + coder.end()
+
+
+def golden_suites():
+    suites = []
+    for line in GOLDEN.read_text().splitlines():
+        kind, *words = line.split(" ", 2)
+        if kind == "boot":
+            suites.append(Suite(f"golden {words[1]}", words[1]))
+        elif kind in ("data", "parity"):
+            assert suites[-1].add(bytes.fromhex(words[0]))
+    assert suites
+    return suites
 
 
 def limits_suite():
@@ -261,7 +274,7 @@ def evaluate(engine, suites):
 
 def main():
     check_refusals()
-    suites = [limits_suite(), values_suite(), times_suite()]
+    suites = [*golden_suites(), limits_suite(), values_suite(), times_suite()]
     suites += [random_suite(seed) for seed in range(24)]
     failures = 0
     for number, engine in enumerate(sys.argv[2:], 1):

@@ -44,7 +44,7 @@ static bool is_binary(struct qres_cell text) {
     return false;
 }
 
-/* Removes the last word of a trimmed text; the word is empty if none is left. */
+/* Removes and returns the last word of a trimmed text, or an empty one. */
 static struct qres_cell take_last_word(struct qres_cell *text) {
     size_t start = text->size;
     struct qres_cell word;
