@@ -53,6 +53,7 @@ nav:
           - guides/predictors-and-genes.md
       - Devices:
           - guides/firmware.md
+          - guides/lorawan-consoles.md
           - guides/radio-packets.md
           - guides/predictive-suppression.md
           - guides/firmware-swarm.md
