@@ -10,6 +10,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "fault.h"
 #include "qres_uplink.h"
 
 #define TABLE_ROW_COUNT    28
