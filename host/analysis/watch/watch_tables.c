@@ -10,13 +10,12 @@
 #include <string.h>
 
 #include "files_door.h"
+#include "row_times.h"
 
 #define HOUR_S  3600
 #define YEAR_S  (366 * 86400)
 #define BILLION INT64_C(1000000000)
 #define BATCH   16384
-/* Reports write times as nanoseconds, in any zone. */
-#define TIME_MAX_S (INT64_MAX / BILLION - 2 * INT64_C(86400))
 
 static int fail(struct qres_error *error, int result, const char *path,
                 const char *reason) {
@@ -27,23 +26,6 @@ static int fail(struct qres_error *error, int result, const char *path,
 }
 
 /* ---- times -------------------------------------------------------------- */
-
-/* The column of typed timestamps with that name or number, or the first. */
-static void find_typed_key(struct watch_table *table, const char *name) {
-    const struct qres_info *info = qres_file_info(table->file);
-
-    for (uint32_t i = 0; i < info->field_count && table->key.count == 0; i++) {
-        const struct qres_field *field = &info->fields[i];
-        char number[16];
-
-        (void)snprintf(number, sizeof number, "%u", (unsigned)i);
-        if ((field->kind == QRES_TIME || field->kind == QRES_TIME_US) &&
-            (name == NULL || strcmp(name, field->name) == 0 ||
-             strcmp(name, number) == 0)) {
-            table->key = (struct time_key){{i}, 1, ""};
-        }
-    }
-}
 
 static int find_key(struct watch_table *table,
                     const struct qres_options *options,
@@ -56,10 +38,7 @@ static int find_key(struct watch_table *table,
     if (result != QRES_OK) {
         return result;
     }
-    table->key = files_text_times(table->file);
-    if (table->key.count == 0) {
-        find_typed_key(table, options->time);
-    }
+    table->key = row_times_key(table->file, options->time);
     if (table->key.count == 0) {
         return fail(error, QRES_E_ARG, table->path,
                     options->time != NULL
@@ -69,29 +48,6 @@ static int find_key(struct watch_table *table,
                           "and specify its format with --time-format");
     }
     return QRES_OK;
-}
-
-/* The cells that say a row's time, with spaces between. */
-static struct qres_cell join_cells(const struct watch_table *table,
-                                   const struct qres_batch *batch, size_t row,
-                                   char out[TIME_COLUMNS_MAX * TIME_CELL_MAX]) {
-    size_t size = 0;
-
-    for (uint32_t i = 0; i < table->key.count; i++) {
-        const struct qres_cells *cells = &batch->cells[i];
-        size_t from = (size_t)cells->offsets[row];
-        size_t part = (size_t)cells->offsets[row + 1] - from;
-
-        if (part + 1 > TIME_CELL_MAX) {
-            return (struct qres_cell){(const uint8_t *)"", 0};
-        }
-        if (i != 0) {
-            out[size++] = ' ';
-        }
-        memcpy(out + size, (const char *)cells->values + from, part);
-        size += part;
-    }
-    return (struct qres_cell){(const uint8_t *)out, size};
 }
 
 static int note_zone(struct watch_tables *all, const struct qres_moment *moment,
@@ -117,98 +73,36 @@ static int64_t floor_divide(int64_t a, int64_t b) {
     return a / b - (a % b < 0);
 }
 
-/* A zone such as "+02:00" as seconds east of UTC; other zones count as UTC. */
-static int32_t parse_zone_offset(const char *zone) {
-    int32_t hours;
-    int32_t minutes;
+struct time_reader {
+    struct watch_tables *all;
+    struct watch_table *table;
+    struct qres_buffer times;
+};
 
-    if (zone == NULL || strlen(zone) != 6 || zone[3] != ':' ||
-        (zone[0] != '+' && zone[0] != '-')) {
-        return 0;
-    }
-    hours = 10 * (zone[1] - '0') + zone[2] - '0';
-    minutes = 10 * (zone[4] - '0') + zone[5] - '0';
-    return (zone[0] == '-' ? -60 : 60) * (60 * hours + minutes);
-}
+static int put_time(void *context, int64_t time_ns,
+                    const struct qres_moment *moment) {
+    struct time_reader *reader = context;
+    int64_t time =
+        time_ns != ROW_TIME_NONE ? floor_divide(time_ns, BILLION) : NO_TIME;
+    int result = qres_buffer_put(&reader->times, &time, sizeof time);
 
-/* Returns NO_TIME if the row has none; otherwise sets the zone in `moment`. */
-static int64_t read_row_time(const struct watch_table *table,
-                             const struct qres_batch *batch, size_t row,
-                             struct qres_moment *moment) {
-    char text[TIME_COLUMNS_MAX * TIME_CELL_MAX];
-    const struct qres_field *field;
-    int64_t time;
-
-    if (table->key.format[0] != '\0') {
-        return qres_moment_read(table->key.format,
-                                join_cells(table, batch, row, text), moment) &&
-                       moment->clock_ns != QRES_MOMENT_FAR &&
-                       moment->clock_ns != -QRES_MOMENT_FAR
-                   ? floor_divide(qres_moment_utc(moment), BILLION)
-                   : NO_TIME;
-    }
-    field = &qres_file_info(table->file)->fields[table->key.columns[0]];
-    time = ((const int64_t *)batch->cells[0].values)[row];
-    if (time == INT64_MIN) {
-        return NO_TIME;
-    }
-    *moment = (struct qres_moment){0, parse_zone_offset(field->zone),
-                                   field->zone != NULL};
-    time = floor_divide(time, field->kind == QRES_TIME ? BILLION : 1000000);
-    return time > -TIME_MAX_S && time < TIME_MAX_S ? time : NO_TIME;
-}
-
-static int take_times(struct watch_tables *all, struct watch_table *table,
-                      const struct qres_batch *batch) {
-    int64_t *times =
-        realloc(table->times,
-                (table->row_count + (size_t)batch->row_count) * sizeof *times);
-    int result = QRES_OK;
-
-    if (times == NULL) {
-        return QRES_E_MEMORY;
-    }
-    table->times = times;
-    for (size_t i = 0; i < batch->row_count && result == QRES_OK; i++) {
-        struct qres_moment moment;
-        int64_t time = read_row_time(table, batch, i, &moment);
-
-        if (time != NO_TIME && table == all->tables) {
-            result = note_zone(all, &moment, time);
-        }
-        table->times[table->row_count++] = time;
-    }
-    return result;
+    return result == QRES_OK && time != NO_TIME &&
+                   reader->table == reader->all->tables
+               ? note_zone(reader->all, moment, time)
+               : result;
 }
 
 static int read_times(struct watch_tables *all, struct watch_table *table,
                       struct qres_error *error) {
-    const char *names[TIME_COLUMNS_MAX + 1] = {NULL};
-    struct qres_selection selection = {
-        .names = names,
-        .as = table->key.format[0] != '\0' ? QRES_AS_TEXT : QRES_AS_IS,
-        .batch_rows = BATCH};
-    const struct qres_info *info = qres_file_info(table->file);
-    const struct qres_batch *batch;
-    struct qres_rows *rows = NULL;
-    int result;
+    struct time_reader reader = {.all = all, .table = table};
+    int result =
+        row_times_read(table->file, &table->key, put_time, &reader, error);
 
-    for (uint32_t i = 0; i < table->key.count; i++) {
-        names[i] = info->fields[table->key.columns[i]].name;
-    }
-    result = qres_file_read(table->file, &selection, &rows, error);
-    while (result == QRES_OK) {
-        result = qres_rows_next(rows, &batch, error);
-        if (result != QRES_OK || batch->row_count == 0) {
-            break;
-        }
-        result = take_times(all, table, batch);
-        if (result != QRES_OK) {
-            (void)fail(error, result, table->path, "out of memory");
-        }
-    }
-    qres_rows_close(rows);
-    return result;
+    table->times = (void *)reader.times.data;
+    table->row_count = reader.times.size / sizeof *table->times;
+    return result == QRES_E_MEMORY
+               ? fail(error, result, table->path, "out of memory")
+               : result;
 }
 
 static int by_size(const void *a, const void *b) {
