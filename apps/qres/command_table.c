@@ -101,11 +101,17 @@ const struct cli_command command_table[COMMAND_COUNT] = {
     [COMMAND_UPLINK] =
         {"uplink", "ACTION [ARGUMENT...]",
          "work with the frames of a battery sensor",
+         "send FILE\tsimulate a sensor that samples the rows of FILE, and "
+         "print the frames that a lossy link delivers. They arrive at the "
+         "times in FILE\n"
          "formatter SCHEMA...\tprint a JavaScript payload formatter for The "
          "Things Stack and ChirpStack that decodes the frames of these "
          "schemas\n"
          "SCHEMA is exactly the text that the sensor passes to QRES_UPLINK().",
          1, SIZE_MAX,
+         "# Simulate a sensor on The Things Network\n"
+         "qres uplink send weather.csv --schema '10m+3 temp/100' --format ttn "
+         ">up.jsonl\n"
          "# Write a payload formatter for a LoRaWAN console\n"
          "qres uplink formatter '60s temp/100 hum' > formatter.js\n"},
     [COMMAND_PACKETS] =

@@ -22,6 +22,9 @@
 #define SAMPLE_READERS                                                         \
     (CODERS | KNOWN_BY(PACKETS) | KNOWN_BY(TRAIN) | KNOWN_BY(NEURON) |         \
      KNOWN_BY(STREAM))
+#define TIME_READERS                                                           \
+    (KNOWN_BY(FORECAST) | KNOWN_BY(CAT) | KNOWN_BY(COMPRESS) |                 \
+     KNOWN_BY(WATCH) | KNOWN_BY(UPLINK))
 #define WRITERS                                                                \
     (SELECTORS | KNOWN_BY(COMPRESS) | KNOWN_BY(DECOMPRESS) | KNOWN_BY(BENCH) | \
      KNOWN_BY(PACKETS) | KNOWN_BY(TRAIN) | KNOWN_BY(NEURON) | KNOWN_BY(GENE) | \
@@ -190,15 +193,11 @@ static const struct cli_option option_table[] = {
      FIELD(where), KNOWN_BY(QUERY), 0, OPTION_CUSTOM},
     {"time", "A,B", NULL,
      "timestamp column, or a date column and a time column (default: detected)",
-     FIELD(time),
-     KNOWN_BY(FORECAST) | KNOWN_BY(CAT) | KNOWN_BY(COMPRESS) | KNOWN_BY(WATCH),
-     0, OPTION_TEXT},
+     FIELD(time), TIME_READERS, 0, OPTION_TEXT},
     {"time-format", "FORMAT", NULL,
      "timestamp format as for strptime, such as %d/%m/%Y (default: "
      "detected)",
-     FIELD(time_format),
-     KNOWN_BY(FORECAST) | KNOWN_BY(CAT) | KNOWN_BY(COMPRESS) | KNOWN_BY(WATCH),
-     0, OPTION_TEXT},
+     FIELD(time_format), TIME_READERS, 0, OPTION_TEXT},
     {"csv", NULL, NULL, "write CSV (default)", FIELD(csv), SELECTORS, 0,
      OPTION_FLAG},
     {"npy", NULL, NULL, "write a NumPy array", FIELD(npy), SELECTORS, 0,
@@ -265,6 +264,48 @@ static const struct cli_option option_table[] = {
      FIELD(loss), KNOWN_BY(STREAM), 0, OPTION_TEXT},
     {"seed", "N", NULL, "for simulate: random seed (default: 0)", FIELD(seed),
      KNOWN_BY(STREAM), 0, OPTION_NUMBER},
+
+    /* Uplinks */
+    {"schema", "SCHEMA", NULL, "the sensor's schema; required for send",
+     FIELD(uplink.schema), KNOWN_BY(UPLINK), 0, OPTION_TEXT},
+    {"columns", "A,B", NULL,
+     "columns of FILE, by name or by index from 0 (default: those that the "
+     "schema names, otherwise all with numbers)",
+     FIELD(columns), KNOWN_BY(UPLINK), 0, OPTION_TEXT},
+    {"payload", "BYTES", "255",
+     "payload size of a frame, from 5 to 255 (default: 51)",
+     FIELD(uplink.payload), KNOWN_BY(UPLINK), 0, OPTION_COUNT},
+    {"wait", "ROWS", "255",
+     "sampling periods that a row may wait for its frame to fill (default and "
+     "maximum: 255)",
+     FIELD(uplink.wait), KNOWN_BY(UPLINK), 0, OPTION_NUMBER},
+    {"ring", "BYTES", "30000",
+     "the firmware's QRES_UPLINK_RING (default: as large as the data requires)",
+     FIELD(uplink.ring), KNOWN_BY(UPLINK), 0, OPTION_COUNT},
+    {"loss", "P", NULL,
+     "share of frames that the link loses, from 0 to 0.99 (default: 0.1 for "
+     "plan, 0 for send)",
+     FIELD(loss), KNOWN_BY(UPLINK), 0, OPTION_TEXT},
+    {"burst", "FRAMES", "1000",
+     "mean length of a burst of losses (default: 4 for plan; for send, losses "
+     "are independent)",
+     FIELD(uplink.burst), KNOWN_BY(UPLINK), 0, OPTION_COUNT},
+    {"seed", "N", NULL, "random seed of the losses (default: 0)", FIELD(seed),
+     KNOWN_BY(UPLINK), 0, OPTION_NUMBER},
+    {"device", "NAME", NULL, "for send: name of the device (default: sensor)",
+     FIELD(uplink.device), KNOWN_BY(UPLINK), 0, OPTION_TEXT},
+    {"format", "FORMAT", "line=0 ttn=1 chirpstack=2 envelope=3",
+     "for send: line (TIME DEVICE HEX; default), ttn or chirpstack (JSON "
+     "events), or envelope (as from firmware, without a time: DEVICE HEX, or "
+     "binary with --udp)",
+     FIELD(uplink.format), KNOWN_BY(UPLINK), 0, OPTION_CHOICE},
+    {"udp", "HOST:PORT", NULL,
+     "for send: send each frame as a datagram to this address", FIELD(udp),
+     KNOWN_BY(UPLINK), 0, OPTION_TEXT},
+    {"pace", "MS", "86400000",
+     "for send: milliseconds between rows (default: 0, or the schema's period "
+     "with --format envelope)",
+     FIELD(uplink.pace), KNOWN_BY(UPLINK), 0, OPTION_NUMBER},
 
     /* Recorders and swarms */
     {"state", "DIR", NULL,

@@ -34,7 +34,12 @@ enum exit_code options_parse(struct options *options, enum command_id command,
                             .words = words,
                             .word_count = word_count};
 
-    *options = (struct options){.level = LEVEL_NOT_GIVEN, .threads = 1};
+    *options = (struct options){.level = LEVEL_NOT_GIVEN,
+                                .threads = 1,
+                                .uplink = {.payload = 51,
+                                           .wait = 255,
+                                           .parity = OPTION_NOT_GIVEN,
+                                           .pace = OPTION_NOT_GIVEN}};
     if (!cli_parse(&line, options)) {
         return say_usage(qres_program.commands[command].name, "%s",
                          line.message);

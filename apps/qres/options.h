@@ -13,6 +13,25 @@
 
 #define OPTIONS_WHERE_MAX 16
 
+#define OPTION_NOT_GIVEN UINT32_MAX
+
+/* The options that only `qres uplink` has. */
+struct uplink_options {
+    const char *schema;
+    const char *step;
+    const char *device;
+    uint32_t payload;          /* bytes */
+    uint32_t wait;             /* periods */
+    uint32_t ring;             /* bytes; 0: as large as necessary */
+    uint32_t parity;           /* or OPTION_NOT_GIVEN */
+    uint32_t burst;            /* frames; 0: not given */
+    uint32_t trials;           /* 0: not given */
+    uint32_t spreading_factor; /* 0: not given */
+    uint32_t format;           /* enum uplink_output */
+    uint32_t pace;             /* ms, or OPTION_NOT_GIVEN */
+    uint32_t port;             /* 0: any */
+};
+
 /* What the command line said; zeroed or as the defaults below. */
 struct options {
     const char *const *operands; /* files */
@@ -81,6 +100,7 @@ struct options {
     const char *token_file;
     const char *timeout;
     const char *error; /* of a submitted model; NULL: unknown */
+    struct uplink_options uplink;
     bool local;
     bool no_freshness;
     bool short_storms;

@@ -57,6 +57,7 @@ CHOICE_LINES = {
     "qres gene": "qres gene train-bottleneck -f vectors.raw --type i32 "
                  "--channels 4 -o out",
     "qres stream": "qres stream simulate {input}",
+    "qres uplink": "qres uplink send day1.csv --schema '10m temp/100' --pace 0",
     "qres swarm": "rm -rf s; qres swarm init s --nodes 5",
     "qresd": "qresd --show --http 8086",
 }

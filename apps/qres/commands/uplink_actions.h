@@ -8,6 +8,7 @@
 
 #include "options.h"
 
+enum exit_code run_uplink_send(const struct options *options);
 enum exit_code run_uplink_formatter(const struct options *options);
 
 #endif

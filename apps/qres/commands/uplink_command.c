@@ -10,9 +10,12 @@
 enum exit_code run_uplink(const struct options *options) {
     const char *action = options->operands[0];
 
+    if (strcmp(action, "send") == 0) {
+        return run_uplink_send(options);
+    }
     if (strcmp(action, "formatter") == 0) {
         return run_uplink_formatter(options);
     }
-    return say_usage("uplink", "unknown action '%s': expected formatter",
-                     action);
+    return say_usage("uplink",
+                     "unknown action '%s': expected send or formatter", action);
 }

@@ -1,0 +1,108 @@
+/*
+ * uplink_arguments.c: the arguments that the actions of `qres uplink` share.
+ *
+ * Program: qres.
+ */
+#include "uplink_arguments.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+#include "say_counts.h"
+
+#define LOSS_MAX        0.99
+#define RING_PER_COLUMN 10 /* bytes that qres_uplink.h requires */
+
+enum exit_code uplink_argument_schema(const struct options *options,
+                                      struct uplink_schema *schema) {
+    struct fault fault = {0};
+
+    if (options->uplink.schema == NULL) {
+        return say_usage("uplink",
+                         "%s requires --schema, such as '60s temp/100 hum'; "
+                         "`qres uplink plan FILE` proposes one",
+                         options->operands[0]);
+    }
+    return uplink_schema_parse(options->uplink.schema, schema, &fault) ==
+                   QRES_OK
+               ? EXIT_CODE_DONE
+               : say_usage("uplink", "%s", fault.reason);
+}
+
+enum exit_code uplink_argument_loss(const struct options *options,
+                                    double *loss) {
+    char *end;
+
+    if (options->loss == NULL) {
+        return EXIT_CODE_DONE;
+    }
+    *loss = strtod(options->loss, &end);
+    return end != options->loss && *end == '\0' && *loss >= 0 &&
+                   *loss <= LOSS_MAX
+               ? EXIT_CODE_DONE
+               : say_usage("uplink",
+                           "invalid --loss value '%s': expected 0 to 0.99, "
+                           "such as 0.1 for 10 %%",
+                           options->loss);
+}
+
+enum exit_code uplink_argument_firmware(const struct options *options,
+                                        size_t column_count,
+                                        struct planner_firmware *firmware) {
+    *firmware = (struct planner_firmware){.payload = options->uplink.payload,
+                                          .wait = options->uplink.wait,
+                                          .ring = options->uplink.ring};
+    if (firmware->payload < PLANNER_PAYLOAD_MIN) {
+        return say_usage(
+            "uplink", "invalid --payload value '%u': expected %d to %d",
+            firmware->payload, PLANNER_PAYLOAD_MIN, UPLINK_FRAME_MAX);
+    }
+    if (firmware->ring != 0 &&
+        firmware->ring < RING_PER_COLUMN * column_count) {
+        return say_usage("uplink",
+                         "invalid --ring value '%u': expected at least %zu, "
+                         "which is %d bytes per column",
+                         firmware->ring, RING_PER_COLUMN * column_count,
+                         RING_PER_COLUMN);
+    }
+    return EXIT_CODE_DONE;
+}
+
+static const char *file_name(const struct options *options) {
+    return strcmp(options->operands[1], "-") == 0 ? "standard input"
+                                                  : options->operands[1];
+}
+
+enum exit_code uplink_say_fault(const struct options *options,
+                                const struct fault *fault) {
+    return fault->result == QRES_E_ARG
+               ? say_usage("uplink", "%s: %s", file_name(options),
+                           fault->reason)
+               : fault_say(fault, file_name(options));
+}
+
+enum exit_code uplink_argument_table(const struct options *options,
+                                     const struct uplink_schema *schema,
+                                     struct planner_table *table) {
+    const struct planner_selection selection = {options->columns, options->time,
+                                                options->time_format};
+    struct qres_counts counts = {0};
+    struct fault fault = {0};
+    int result;
+
+    if (options->operand_count != 2) {
+        return say_usage("uplink", "%s requires one FILE with sample data",
+                         options->operands[0]);
+    }
+    result =
+        planner_table_read(table, options->operands[1], &selection, &fault);
+    if (result == QRES_OK && schema != NULL) {
+        result = planner_table_match(table, schema, &fault);
+    }
+    if (result != QRES_OK) {
+        return uplink_say_fault(options, &fault);
+    }
+    counts.odd_rows = table->malformed_rows;
+    say_left_out(&counts, file_name(options));
+    return EXIT_CODE_DONE;
+}

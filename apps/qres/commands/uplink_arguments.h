@@ -1,0 +1,34 @@
+/*
+ * uplink_arguments.h: the arguments that the actions of `qres uplink` share.
+ *
+ * Program: qres. Each function reports its errors.
+ */
+#ifndef QRES_APP_UPLINK_ARGUMENTS_H
+#define QRES_APP_UPLINK_ARGUMENTS_H
+
+#include "options.h"
+#include "planner_sender.h"
+#include "planner_table.h"
+
+/* Parses --schema, which must be present. */
+enum exit_code uplink_argument_schema(const struct options *options,
+                                      struct uplink_schema *schema);
+/* Without --loss, `loss` keeps its value. */
+enum exit_code uplink_argument_loss(const struct options *options,
+                                    double *loss);
+/* Reads --payload, --wait and --ring. */
+enum exit_code uplink_argument_firmware(const struct options *options,
+                                        size_t column_count,
+                                        struct planner_firmware *firmware);
+/*
+ * Reads the operand FILE into a zeroed table, with the columns of `schema` unless
+ * that is NULL. Free the table in either case.
+ */
+enum exit_code uplink_argument_table(const struct options *options,
+                                     const struct uplink_schema *schema,
+                                     struct planner_table *table);
+/* Reports a fault that concerns FILE. */
+enum exit_code uplink_say_fault(const struct options *options,
+                                const struct fault *fault);
+
+#endif

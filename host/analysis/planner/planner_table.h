@@ -1,0 +1,59 @@
+/*
+ * planner_table.h: the numeric columns of a file, as a sensor would sample them.
+ *
+ * Module: analysis/planner.
+ */
+#ifndef QRES_PLANNER_TABLE_H
+#define QRES_PLANNER_TABLE_H
+
+#include "row_times.h"
+#include "uplink_decoder.h"
+
+#define PLANNER_TITLE_SIZE 128
+
+struct planner_column {
+    char title[PLANNER_TITLE_SIZE]; /* as in the file */
+    char name[UPLINK_NAME_MAX + 1]; /* valid in a schema, and unique */
+    double *values;                 /* [row_count]; NaN: missing */
+};
+
+struct planner_table {
+    struct planner_column *columns;
+    size_t column_count;
+    size_t row_count;
+    int64_t *times_ns;      /* [row_count] or ROW_TIME_NONE; NULL: no column */
+    int64_t period_ns;      /* the usual interval; 0: unknown */
+    size_t irregular_count; /* intervals that are half a period off, or more */
+    uint64_t malformed_rows;
+    struct qres_buffer skipped; /* titles of columns without numbers: "a, b" */
+};
+
+/* Each may be NULL. */
+struct planner_selection {
+    const char *columns; /* titles, names or indices from 0, with commas */
+    const char *time;
+    const char *time_format;
+};
+
+/*
+ * Reads any file that qres_open() accepts; "-" is standard input. Returns 0 or
+ * an error code with the reason in `fault`. Free the table in either case.
+ */
+int planner_table_read(struct planner_table *table, const char *path,
+                       const struct planner_selection *selection,
+                       struct fault *fault);
+void planner_table_free(struct planner_table *table);
+
+/* Whether the `size` bytes of `word` are the column's title or name. */
+bool planner_column_is(const struct planner_column *column, const char *word,
+                       size_t size);
+
+/*
+ * Keeps the columns of a schema, in its order. They are matched by name, or by
+ * position if that fails and their number is the same. Returns 0 or QRES_E_ARG.
+ */
+int planner_table_match(struct planner_table *table,
+                        const struct uplink_schema *schema,
+                        struct fault *fault);
+
+#endif
