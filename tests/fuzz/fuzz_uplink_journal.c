@@ -7,15 +7,15 @@
 #include <string.h>
 
 #include "fuzz.h"
-#include "uplink_records.h"
+#include "journal_record.h"
 
 static void check_records(const struct qres_buffer *records) {
     struct qres_cell rest = {records->data, records->size};
     struct qres_buffer again = {0};
-    struct uplink_record record;
+    struct journal_record record;
 
-    while (uplink_record_next(&rest, &record)) {
-        FUZZ_REQUIRE(uplink_record_write(&record, &again) == QRES_OK);
+    while (journal_record_next(&rest, &record)) {
+        FUZZ_REQUIRE(journal_record_write(&record, &again) == QRES_OK);
     }
     FUZZ_REQUIRE(rest.size == 0 && again.size == records->size);
     FUZZ_REQUIRE(again.size == 0 ||
@@ -24,10 +24,10 @@ static void check_records(const struct qres_buffer *records) {
 }
 
 static void check_journal(struct qres_cell journal) {
-    struct uplink_records found;
-    struct uplink_records again = {0};
+    struct journal_contents found;
+    struct journal_contents again = {0};
     struct fault fault = {0};
-    int result = uplink_records_read(journal, &found, &fault);
+    int result = journal_parse(journal, &found, &fault);
 
     FUZZ_REQUIRE(result == QRES_OK || result == QRES_E_VERSION);
     FUZZ_REQUIRE(found.accepted_size <= journal.size);
@@ -35,7 +35,7 @@ static void check_journal(struct qres_cell journal) {
     check_records(&found.records);
     if (found.accepted_size != 0) {
         journal.size = found.accepted_size;
-        FUZZ_REQUIRE(uplink_records_read(journal, &again, &fault) == QRES_OK);
+        FUZZ_REQUIRE(journal_parse(journal, &again, &fault) == QRES_OK);
         FUZZ_REQUIRE(!again.is_damaged && again.accepted_size == journal.size);
         FUZZ_REQUIRE(again.message_count == found.message_count &&
                      again.durable_count == found.durable_count);
@@ -51,7 +51,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size) {
     check_journal(input);
     /* With valid checksums; the second block must not have a state. */
     for (unsigned i = 0; i < 2 && size != 0; i++) {
-        FUZZ_REQUIRE(uplink_records_add_block(&sealed, input) == QRES_OK);
+        FUZZ_REQUIRE(journal_add_block(&sealed, input) == QRES_OK);
         check_journal((struct qres_cell){sealed.data, sealed.size});
     }
     qres_buffer_free(&sealed);

@@ -1,9 +1,9 @@
 /*
- * uplink_records.c: encodes and parses the blocks and records of a journal.
+ * journal_record.c: encodes and parses the blocks and records of a journal.
  *
  * Module: protocol/frames. Spec: spec/uplink_journal.md 2, 3 and 5.
  */
-#include "uplink_records.h"
+#include "journal_record.h"
 
 #include <string.h>
 
@@ -39,31 +39,31 @@ static int put_pieces(struct qres_buffer *out, const struct qres_cell *pieces,
 /* ---- records ------------------------------------------------------------ */
 
 /* The size of the integers at the start of a body. */
-static size_t size_of_integers(enum uplink_record_kind kind) {
-    return kind == UPLINK_RECORD_STATE       ? 16
-           : kind == UPLINK_RECORD_PUT       ? 9
-           : kind == UPLINK_RECORD_DURABLE   ? 8
-           : kind == UPLINK_RECORD_CONFIGURE ? 4
-                                             : 0;
+static size_t size_of_integers(enum journal_record_kind kind) {
+    return kind == JOURNAL_STATE       ? 16
+           : kind == JOURNAL_PUT       ? 9
+           : kind == JOURNAL_DURABLE   ? 8
+           : kind == JOURNAL_CONFIGURE ? 4
+                                       : 0;
 }
 
-int uplink_record_write(const struct uplink_record *record,
-                        struct qres_buffer *out) {
+int journal_record_write(const struct journal_record *record,
+                         struct qres_buffer *out) {
     uint8_t head[RECORD_HEADER_SIZE + 16] = {(uint8_t)record->kind};
     uint8_t *integers = head + RECORD_HEADER_SIZE;
     size_t size = size_of_integers(record->kind);
     struct qres_cell pieces[3] = {
         {head, RECORD_HEADER_SIZE + size}, {NULL, 0}, record->data};
 
-    if (record->kind == UPLINK_RECORD_PUT) {
+    if (record->kind == JOURNAL_PUT) {
         qres_store64(integers, (uint64_t)record->frame.time_ns);
         integers[8] = (uint8_t)record->frame.device.size;
         pieces[1] = record->frame.device;
         pieces[2] = record->frame.bytes;
-    } else if (record->kind == UPLINK_RECORD_REJECTED) {
+    } else if (record->kind == JOURNAL_REJECTED) {
         pieces[1] = (struct qres_cell){(const uint8_t *)record->reason,
                                        strlen(record->reason) + 1};
-    } else if (record->kind == UPLINK_RECORD_CONFIGURE) {
+    } else if (record->kind == JOURNAL_CONFIGURE) {
         qres_store32(integers, record->device_max);
     } else {
         qres_store64(integers, record->record_count);
@@ -90,7 +90,7 @@ static bool parse_frame(const uint8_t *integers, struct qres_cell rest,
 }
 
 static bool parse_rejection(struct qres_cell body,
-                            struct uplink_record *record) {
+                            struct journal_record *record) {
     const uint8_t *end = memchr(body.text, '\0', body.size);
 
     if (end != NULL) {
@@ -101,40 +101,41 @@ static bool parse_rejection(struct qres_cell body,
 }
 
 static bool parse_body(const uint8_t *integers, struct qres_cell rest,
-                       struct uplink_record *record) {
+                       struct journal_record *record) {
     switch (record->kind) {
-    case UPLINK_RECORD_STATE:
+    case JOURNAL_STATE:
         record->record_count = qres_load64(integers);
         record->message_count = qres_load64(integers + 8);
         record->data = rest;
         return true;
-    case UPLINK_RECORD_CONFIGURE:
+    case JOURNAL_CONFIGURE:
         record->device_max = qres_load32(integers);
         record->data = rest;
         return rest.size == 0 || rest.text[rest.size - 1] == '\0';
-    case UPLINK_RECORD_PUT:
+    case JOURNAL_PUT:
         return parse_frame(integers, rest, &record->frame);
-    case UPLINK_RECORD_REJECTED:
+    case JOURNAL_REJECTED:
         return parse_rejection(rest, record);
-    case UPLINK_RECORD_DURABLE:
+    case JOURNAL_DURABLE:
         record->record_count = qres_load64(integers);
         return rest.size == 0;
-    case UPLINK_RECORD_FLUSH:
-    case UPLINK_RECORD_IGNORED:
+    case JOURNAL_FLUSH:
+    case JOURNAL_IGNORED:
         return rest.size == 0;
     }
     return false;
 }
 
-bool uplink_record_next(struct qres_cell *rest, struct uplink_record *record) {
+bool journal_record_next(struct qres_cell *rest,
+                         struct journal_record *record) {
     struct qres_cell body;
     size_t size;
 
     if (rest->size < RECORD_HEADER_SIZE) {
         return false;
     }
-    *record =
-        (struct uplink_record){.kind = (enum uplink_record_kind)rest->text[0]};
+    *record = (struct journal_record){
+        .kind = (enum journal_record_kind)rest->text[0]};
     body = (struct qres_cell){rest->text + RECORD_HEADER_SIZE,
                               qres_load32(rest->text + 1)};
     size = size_of_integers(record->kind);
@@ -148,8 +149,7 @@ bool uplink_record_next(struct qres_cell *rest, struct uplink_record *record) {
 
 /* ---- blocks ------------------------------------------------------------- */
 
-int uplink_records_add_block(struct qres_buffer *journal,
-                             struct qres_cell records) {
+int journal_add_block(struct qres_buffer *journal, struct qres_cell records) {
     uint8_t head[BLOCK_HEADER_SIZE];
     const struct qres_cell pieces[] = {
         {file_header, journal->size == 0 ? sizeof file_header : 0},
@@ -189,18 +189,18 @@ static bool contains_block(struct qres_cell rest) {
 
 /* Updates the counts of `out`, unless a record is invalid. */
 static bool count_records(struct qres_cell payload,
-                          struct uplink_records *out) {
-    struct uplink_records counted = *out;
-    struct uplink_record record;
+                          struct journal_contents *out) {
+    struct journal_contents counted = *out;
+    struct journal_record record;
 
     for (bool is_first = out->records.size == 0; payload.size != 0;
          is_first = false) {
-        if (!uplink_record_next(&payload, &record) ||
-            (record.kind == UPLINK_RECORD_STATE && !is_first)) {
+        if (!journal_record_next(&payload, &record) ||
+            (record.kind == JOURNAL_STATE && !is_first)) {
             return false;
         }
         counted.message_count +=
-            record.message_count + uplink_record_is_message(record.kind);
+            record.message_count + journal_record_is_message(record.kind);
         if (record.record_count > counted.durable_count) {
             counted.durable_count = record.record_count;
         }
@@ -209,12 +209,12 @@ static bool count_records(struct qres_cell payload,
     return true;
 }
 
-int uplink_records_read(struct qres_cell journal, struct uplink_records *out,
-                        struct fault *fault) {
+int journal_parse(struct qres_cell journal, struct journal_contents *out,
+                  struct fault *fault) {
     struct qres_cell rest;
     struct qres_cell payload;
 
-    *out = (struct uplink_records){.is_damaged = true};
+    *out = (struct journal_contents){.is_damaged = true};
     if (journal.size < FILE_HEADER_SIZE ||
         memcmp(journal.text, file_header, FILE_HEADER_SIZE - 1) != 0) {
         return QRES_OK;
