@@ -1,9 +1,11 @@
 /*
- * utf8.c: validates UTF-8.
+ * utf8.c: validates and escapes UTF-8.
  *
  * Module: base/io.
  */
 #include "utf8.h"
+
+#include <stdio.h>
 
 size_t utf8_sequence_size(const uint8_t *at, size_t rest) {
     size_t size = at[0] < 0x80                    ? 1
@@ -23,4 +25,26 @@ size_t utf8_sequence_size(const uint8_t *at, size_t rest) {
         }
     }
     return size;
+}
+
+int utf8_escape(struct qres_buffer *out, struct qres_cell *rest, size_t limit) {
+    size_t at = 0;
+    int result = QRES_OK;
+
+    while (at < rest->size && at < limit && result == QRES_OK) {
+        uint8_t byte = rest->text[at];
+        size_t size = utf8_sequence_size(rest->text + at, rest->size - at);
+        char escape[5];
+
+        if (size == 0 || byte < ' ' || byte == 0x7f || byte == '\\') {
+            (void)snprintf(escape, sizeof escape, "\\x%02x", byte);
+            result = qres_buffer_put(out, escape, 4);
+            at++;
+        } else {
+            result = qres_buffer_put(out, rest->text + at, size);
+            at += size;
+        }
+    }
+    *rest = (struct qres_cell){rest->text + at, rest->size - at};
+    return result;
 }

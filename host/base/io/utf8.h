@@ -1,15 +1,19 @@
 /*
- * utf8.h: validates UTF-8.
+ * utf8.h: validates and escapes UTF-8.
  *
  * Module: base/io.
  */
 #ifndef QRES_UTF8_H
 #define QRES_UTF8_H
 
-#include <stddef.h>
-#include <stdint.h>
+#include "buffer.h"
 
 /* Size of the sequence at `at`, or 0 if it is invalid or exceeds `rest`. */
 size_t utf8_sequence_size(const uint8_t *at, size_t rest);
+/*
+ * Moves up to about `limit` bytes from `rest` to `out`, with \xNN for control
+ * characters, backslashes and invalid bytes. Returns 0 or QRES_E_MEMORY.
+ */
+int utf8_escape(struct qres_buffer *out, struct qres_cell *rest, size_t limit);
 
 #endif

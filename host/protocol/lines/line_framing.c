@@ -39,7 +39,7 @@ static enum quoting find_quoting(const struct lines *lines,
     size_t quotes = 0;
 
     if (lines->by_name || lines->is_fragment || lines->sends_line_protocol ||
-        line.text[0] == '{' ||
+        lines->put_raw != NULL || line.text[0] == '{' ||
         (is_delimited && lines->separator == QRES_BLANKS &&
          lines->columns > 1) ||
         memchr(line.text, '"', line.size) == NULL) {

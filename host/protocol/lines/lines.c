@@ -126,6 +126,10 @@ int lines_parse(struct lines *lines, struct qres_cell line, const char *time) {
     if (plain.size == 0) {
         return QRES_OK;
     }
+    if (lines->put_raw != NULL) {
+        lines->put_raw(lines->context, plain);
+        return QRES_OK;
+    }
     if (is_fragment || json_extent_is_fragment(plain)) {
         return take_text(lines, marked, time);
     }

@@ -33,6 +33,9 @@ typedef int lines_put(void *context, bool is_text, struct qres_cell head,
 /* A message for the log. */
 typedef void lines_notify(void *context, const char *message);
 
+/* A line without its ending, or a JSON object of several lines. */
+typedef void lines_put_raw(void *context, struct qres_cell line);
+
 /* Where the next line ends; offsets count from the start of that line. */
 struct line_framing {
     size_t scanned;
@@ -112,7 +115,8 @@ struct lines {
      * row that it refuses is kept as text. NULL: all rows are table rows.
      */
     measurement_put *put_series;
-    lines_notify *reject; /* a line was malformed; may be NULL */
+    lines_put_raw *put_raw; /* unless NULL, it replaces all parsers */
+    lines_notify *reject;   /* a line was malformed; may be NULL */
     const struct message_options *options; /* may be NULL */
     struct row_clock clock;                /* the caller keeps it up to date */
     struct qres_buffer begun;              /* a line whose end is to come */

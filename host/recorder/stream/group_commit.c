@@ -251,6 +251,7 @@ static void finish_stream(struct group_commit *group, struct stream *stream) {
             each->stats.durable[i] += each->writer.appended[i];
             each->writer.appended[i] = 0;
         }
+        each->stats.durable_journal_size = each->writer.appended_journal_size;
         each->writing_size = 0;
     }
     if (!stream->turn.has_failed_upkeep || !stream->turn.needs_upkeep) {

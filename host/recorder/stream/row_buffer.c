@@ -151,6 +151,42 @@ int row_buffer_add_series(struct stream *stream, const struct series_row *row) {
     return QRES_OK;
 }
 
+static int add_records(struct stream *stream, struct row_buffer *buffer,
+                       struct qres_cell records) {
+    if (buffer == NULL ||
+        qres_buffer_put(&buffer->rows, records.text, records.size) != QRES_OK) {
+        return QRES_E_MEMORY;
+    }
+    count_bytes(stream, records.size);
+    return QRES_OK;
+}
+
+int stream_put_journal(struct stream *stream, struct qres_cell record,
+                       bool is_message) {
+    struct row_buffer *buffer = find_latest(stream, STREAM_JOURNAL);
+
+    if (buffer == NULL || buffer->replaces_journal) {
+        buffer = add_buffer(stream, STREAM_JOURNAL, (struct qres_cell){0});
+    }
+    if (add_records(stream, buffer, record) != QRES_OK) {
+        return QRES_E_MEMORY;
+    }
+    buffer->count += is_message;
+    stream->stats.journal_size += record.size;
+    return QRES_OK;
+}
+
+int stream_replace_journal(struct stream *stream, struct qres_cell records) {
+    struct row_buffer *buffer =
+        add_buffer(stream, STREAM_JOURNAL, (struct qres_cell){0});
+
+    if (add_records(stream, buffer, records) != QRES_OK) {
+        return QRES_E_MEMORY;
+    }
+    buffer->replaces_journal = true;
+    return QRES_OK;
+}
+
 /* Allocating and freeing the same sizes every second fragments the heap. */
 void row_buffer_recycle(struct stream *stream, struct row_buffer *list) {
     while (list != NULL) {
@@ -166,6 +202,7 @@ void row_buffer_recycle(struct stream *stream, struct row_buffer *list) {
         buffer->rows.size = 0;
         buffer->count = 0;
         buffer->is_series = false;
+        buffer->replaces_journal = false;
         free(buffer->count_by_part);
         buffer->count_by_part = NULL;
         stream->spare = buffer;

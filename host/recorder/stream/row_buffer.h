@@ -21,6 +21,8 @@ struct row_buffer {
     /* `rows` is the payload of one record; there is no header or day. */
     bool is_series;
     struct series_record_writer record;
+    /* With STREAM_JOURNAL, `rows` has records and `count` their messages. */
+    bool replaces_journal;
 };
 
 /* Adds a row to stream->pending. Returns its buffer, or NULL without memory. */

@@ -136,6 +136,7 @@ static void print_first_series(const struct stream *stream,
 /*
  * A replay counts the stored rows, and cannot know which ones met the limit on
  * the first reading. So a followed file's rows bypass only the index and sinks.
+ * So do the rows of uplinks, whose frames have already been acknowledged.
  */
 static int put_unindexed(struct stream *stream, const struct series_row *row,
                          struct fault *fault) {
@@ -165,7 +166,8 @@ int stream_put_series(struct stream *stream, const struct series_row *row,
     if (series_index_add(&stream->series, stream->config.budget, row, &numbers,
                          fault) != QRES_OK) {
         return fault->result == QRES_E_LIMIT &&
-                       stream->config.checkpoint != NULL
+                       (stream->config.checkpoint != NULL ||
+                        stream->config.journal != NULL)
                    ? put_unindexed(stream, row, fault)
                    : fault->result;
     }

@@ -24,7 +24,8 @@ enum stream_content {
     STREAM_ROWS,
     STREAM_TEXT,  /* lines that fit no table */
     STREAM_HOURS, /* hourly summaries of the columns */
-    STREAM_CONTENT_COUNT
+    STREAM_CONTENT_COUNT,
+    STREAM_JOURNAL = STREAM_CONTENT_COUNT /* frames; it has no archive */
 };
 
 #define STREAM_INPUT_COUNT 2 /* rows and text, which come from a source */
@@ -53,7 +54,8 @@ struct stream_batch {
 /* Rows of several days may alternate, so that many day files can be open. */
 #define STREAM_DAY_COUNT_MAX  8
 #define STREAM_FILE_COUNT_MAX (STREAM_DAY_COUNT_MAX + 1)
-#define STREAM_SERIES_FILE    "series" /* stands for all series rows */
+#define STREAM_SERIES_FILE    "series"  /* stands for all series rows */
+#define STREAM_JOURNAL_FILE   "uplinks" /* stands for the journal's messages */
 
 /* A day file of a stream, or its series. */
 struct stream_file {
@@ -81,6 +83,7 @@ struct stream_checkpoint {
 };
 
 struct group_commit;
+struct uplink_journal;
 
 /* The caller fills in the first six; a source may set the others. */
 struct stream_config {
@@ -94,6 +97,8 @@ struct stream_config {
     bool is_lossy;   /* input cannot wait, so buffer more before dropping it */
     const struct stream_checkpoint *checkpoint; /* or NULL */
     void *checkpoint_context;
+    /* With one, the checkpoint counts its messages as rows, and no others. */
+    struct uplink_journal *journal;
     void (*on_flushed)(void *context); /* there is room again; or NULL */
     void *context;
 };
@@ -103,6 +108,8 @@ struct stream_stats {
     size_t columns; /* of the input; 0: unknown */
     uint64_t read[STREAM_INPUT_COUNT];
     uint64_t durable[STREAM_INPUT_COUNT]; /* with all rows before them */
+    uint64_t journal_size; /* bytes of records that were put in this run */
+    uint64_t durable_journal_size;
     struct archive_gain gain; /* of rows that were compressed in this run */
     uint64_t gain_rows;
     uint64_t dropped;       /* messages that the source had to drop */
@@ -133,9 +140,10 @@ struct stream_writer {
     struct row_buffer *staged; /* in the log, but not committed yet */
     struct row_buffer *spent;
     uint64_t appended[STREAM_INPUT_COUNT]; /* earlier rows may be missing */
-    struct fault fault;                    /* of the last flush */
-    bool is_stalled; /* the log was full, so rows are left in the queue */
-    bool is_behind;  /* has_backlog when the commit started */
+    uint64_t appended_journal_size;
+    struct fault fault; /* of the last flush */
+    bool is_stalled;    /* the log was full, so rows are left in the queue */
+    bool is_behind;     /* has_backlog when the commit started */
 };
 
 /* The place of a stream that is not a part in its group commit. */
@@ -200,7 +208,7 @@ int stream_put_row(struct stream *stream, enum stream_content content,
 /*
  * Buffers a row with tags and typed fields, and passes it to the sinks. It
  * counts as one of STREAM_ROWS. Returns 0, QRES_E_LIMIT if it would exceed
- * max-series and is not from a followed file, or QRES_E_MEMORY.
+ * max-series and is not from a followed file or a journal, or QRES_E_MEMORY.
  */
 int stream_put_series(struct stream *stream, const struct series_row *row,
                       struct fault *fault);
@@ -219,6 +227,15 @@ void stream_reject(struct stream *stream, const char *reason);
  */
 int stream_put_batch(struct stream *stream, enum stream_content content,
                      const struct stream_batch *batch, struct fault *fault);
+
+/*
+ * Buffers a record for config.journal. Returns 0 or QRES_E_MEMORY. A commit
+ * adds its size to stats.durable_journal_size.
+ */
+int stream_put_journal(struct stream *stream, struct qres_cell record,
+                       bool is_message);
+/* The same for a new journal, which waits until all rows so far are durable. */
+int stream_replace_journal(struct stream *stream, struct qres_cell records);
 
 /* Whether the source must pause, or drop its input. */
 bool stream_is_full(const struct stream *stream);

@@ -12,6 +12,7 @@
 #include "row_buffer.h"
 #include "sink.h"
 #include "stream_writer.h"
+#include "uplink_journal.h"
 #include "wall_clock.h"
 
 #define IDLE_MS 60000 /* after which another day's file is closed */
@@ -100,6 +101,11 @@ size_t stream_open_files(const struct stream *stream,
     const struct stream_writer *table = &stream_owner(stream)->writer;
     size_t count;
 
+    if (stream->config.journal != NULL) {
+        files[0] = (struct stream_file){STREAM_JOURNAL_FILE,
+                                        stream->config.journal->message_count};
+        return content == STREAM_ROWS;
+    }
     if (content != STREAM_ROWS) {
         return add_file(&stream->writer.archives[content].archive, files, 0);
     }

@@ -11,31 +11,44 @@
 
 #include "coding.h"
 #include "row_buffer.h"
+#include "uplink_journal.h"
 #include "wall_clock.h"
 
 /* ---- the source's checkpoint -------------------------------------------- */
+
+/* What the checkpoint counts a content as; STREAM_INPUT_COUNT: it does not. */
+static unsigned find_counted(const struct stream_config *config,
+                             enum stream_content content) {
+    if (config->checkpoint != NULL && config->journal != NULL) {
+        return content == STREAM_JOURNAL ? STREAM_ROWS : STREAM_INPUT_COUNT;
+    }
+    return config->checkpoint != NULL && content < STREAM_INPUT_COUNT
+               ? content
+               : STREAM_INPUT_COUNT;
+}
 
 static int before_append(const struct stream *stream,
                          enum stream_content content,
                          const struct stream_file *file, struct fault *fault) {
     const struct stream_config *config = &stream->config;
+    unsigned counted = find_counted(config, content);
 
-    return config->checkpoint == NULL || content >= STREAM_INPUT_COUNT
+    return counted == STREAM_INPUT_COUNT
                ? QRES_OK
                : config->checkpoint->before_append(config->checkpoint_context,
-                                                   content, file, fault);
+                                                   counted, file, fault);
 }
 
 static void after_append(struct stream *stream, enum stream_content content,
                          uint64_t row_count) {
     const struct stream_config *config = &stream->config;
+    unsigned counted = find_counted(config, content);
 
-    if (content >= STREAM_INPUT_COUNT) {
-        return;
+    if (content < STREAM_INPUT_COUNT) {
+        stream->writer.appended[content] += row_count;
     }
-    stream->writer.appended[content] += row_count;
-    if (config->checkpoint != NULL) {
-        config->checkpoint->after_append(config->checkpoint_context, content,
+    if (counted != STREAM_INPUT_COUNT) {
+        config->checkpoint->after_append(config->checkpoint_context, counted,
                                          row_count);
     }
 }
@@ -161,6 +174,31 @@ static int append_series(struct stream *stream, struct fault *fault) {
                : fault->result;
 }
 
+static int append_journal(struct stream *stream, struct fault *fault) {
+    struct uplink_journal *journal = stream->config.journal;
+    const struct row_buffer *buffer = stream->writer.queue;
+    const struct stream_file file = {STREAM_JOURNAL_FILE,
+                                     journal->message_count};
+    struct qres_cell records = {buffer->rows.data, buffer->rows.size};
+
+    if (buffer->replaces_journal) {
+        if (stream_sync(stream, fault) != QRES_OK ||
+            uplink_journal_replace(journal, records, fault) != QRES_OK) {
+            return fault->result;
+        }
+    } else if (records.size != 0) { /* otherwise memory ran out */
+        if ((buffer->count != 0 &&
+             before_append(stream, STREAM_JOURNAL, &file, fault) != QRES_OK) ||
+            uplink_journal_append(journal, records, buffer->count, fault) !=
+                QRES_OK) {
+            return fault->result;
+        }
+        stream->writer.appended_journal_size += records.size;
+    }
+    spend(stream, &stream->writer.queue);
+    return QRES_OK;
+}
+
 /* Opens the day file that the rows go to, or checks it once in each commit. */
 static int open_day(struct stream *stream, struct stream_archive *slot,
                     struct fault *fault) {
@@ -257,7 +295,9 @@ static void append_queues(struct stream *stream) {
         int result = QRES_OK;
 
         while (each->writer.queue != NULL && result == QRES_OK) {
-            if (each->writer.queue->count == 0) { /* memory ran out */
+            if (each->writer.queue->content == STREAM_JOURNAL) {
+                result = append_journal(each, &fault);
+            } else if (each->writer.queue->count == 0) { /* memory ran out */
                 spend(each, &each->writer.queue);
             } else {
                 result = each->writer.queue->is_series

@@ -1,0 +1,218 @@
+/*
+ * uplink_journal.c: the file in which a stream keeps its frames.
+ *
+ * Module: recorder/stream. Spec: spec/uplink_journal.md 1, 4 and 5.
+ */
+#include "uplink_journal.h"
+
+#include <dirent.h>
+#include <errno.h>
+#include <fcntl.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/file.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include "archive_paths.h"
+#include "folder.h"
+#include "hook.h"
+#include "output.h"
+#include "wall_clock.h"
+
+#define JOURNAL_NAME "journal"
+
+/* ---- opening ------------------------------------------------------------ */
+
+static int lock_directory(struct uplink_journal *journal, struct fault *fault) {
+    char *path = archive_join(journal->directory, "lock");
+
+    if (path == NULL) {
+        return fault_code(fault, QRES_E_MEMORY);
+    }
+    if (folder_make_path(journal->directory, 2, fault) == QRES_OK) {
+        journal->lock = open(path, O_RDWR | O_CREAT | O_CLOEXEC, 0666);
+        if (journal->lock < 0 || flock(journal->lock, LOCK_EX | LOCK_NB) != 0) {
+            (void)(errno == EWOULDBLOCK
+                       ? fault_set(fault, QRES_E_IO,
+                                   "another recorder receives the uplinks of "
+                                   "this stream; stop it or use another state "
+                                   "directory")
+                       : fault_system(fault, "cannot lock"));
+        }
+    }
+    free(path);
+    return fault->result;
+}
+
+static void delete_leftovers(const struct uplink_journal *journal) {
+    static const char prefix[] = "." JOURNAL_NAME;
+    DIR *directory = opendir(journal->directory);
+    const struct dirent *entry;
+
+    if (directory == NULL) {
+        return;
+    }
+    while ((entry = readdir(directory)) != NULL) {
+        if (strncmp(entry->d_name, prefix, sizeof prefix - 1) == 0) {
+            (void)unlinkat(dirfd(directory), entry->d_name, 0);
+        }
+    }
+    (void)closedir(directory);
+}
+
+/* The last run may have ended between a write and its sync. */
+static int read_synced(struct uplink_journal *journal, struct fault *fault) {
+    struct qres_buffer *image = &journal->image;
+    struct input input;
+
+    if (input_open(&input, journal->path, fault) != QRES_OK) {
+        return fault->result;
+    }
+    if (folder_sync_file(input.fd) != 0) {
+        (void)fault_system(fault, "cannot sync");
+    } else if (folder_keep(journal->path, fault) == QRES_OK &&
+               input_take_all(&input, &image->data, &image->size, fault) ==
+                   QRES_OK) {
+        image->capacity = image->size;
+    }
+    input_close(&input);
+    return fault->result;
+}
+
+int uplink_journal_set_aside(struct uplink_journal *journal, const char *stream,
+                             size_t kept_size, struct fault *fault) {
+    char name[40];
+    char *path;
+
+    (void)snprintf(name, sizeof name, "damaged-%llu",
+                   (unsigned long long)wall_clock_us());
+    path = archive_join(journal->directory, name);
+    if (path == NULL) {
+        return fault_code(fault, QRES_E_MEMORY);
+    }
+    /* With a link, the accepted blocks stay in place until the next write. */
+    if (link(journal->path, path) != 0 && rename(journal->path, path) != 0) {
+        (void)fault_system(fault, "cannot rename the damaged journal");
+    } else {
+        news("%s: the uplink journal is damaged after byte %zu and was kept as "
+             "%s; recording continues, but the frames after that byte are no "
+             "longer available for decoding or repair; check the disk",
+             stream, kept_size, path);
+    }
+    journal->image.size = kept_size;
+    journal->must_rewrite = true;
+    free(path);
+    return fault->result;
+}
+
+int uplink_journal_open(struct uplink_journal *journal, const char *state,
+                        const char *stream, struct journal_contents *found,
+                        struct fault *fault) {
+    char *parent = archive_join(state, "uplinks");
+    struct qres_buffer *image = &journal->image;
+
+    *found = (struct journal_contents){0};
+    *journal = (struct uplink_journal){.lock = -1};
+    journal->directory = parent != NULL ? archive_join(parent, stream) : NULL;
+    free(parent);
+    if (journal->directory != NULL) {
+        journal->path = archive_join(journal->directory, JOURNAL_NAME);
+    }
+    if (journal->path == NULL || lock_directory(journal, fault) != QRES_OK) {
+        return fault_code(fault, journal->path == NULL ? QRES_E_MEMORY
+                                                       : fault->result);
+    }
+    delete_leftovers(journal);
+    if (access(journal->path, F_OK) != 0 && errno == ENOENT) {
+        return QRES_OK;
+    }
+    if (read_synced(journal, fault) != QRES_OK ||
+        journal_parse((struct qres_cell){image->data, image->size}, found,
+                      fault) != QRES_OK) {
+        return fault->result;
+    }
+    if (!found->is_damaged && found->accepted_size != image->size) {
+        news("%s: ignoring an incomplete write of %zu bytes at the end of the "
+             "uplink journal",
+             stream, image->size - found->accepted_size);
+        image->size = found->accepted_size;
+    }
+    journal->message_count = found->message_count;
+    return QRES_OK;
+}
+
+void uplink_journal_close(struct uplink_journal *journal) {
+    if (journal->lock >= 0) {
+        (void)close(journal->lock);
+    }
+    qres_buffer_free(&journal->image);
+    free(journal->directory);
+    free(journal->path);
+}
+
+/* ---- writing ------------------------------------------------------------ */
+
+/* Writes the bytes of `image` after `from`; with 0, to a new file. */
+static int write_from(struct uplink_journal *journal,
+                      const struct qres_buffer *image, size_t from,
+                      struct fault *fault) {
+    struct fault own = {0};
+    struct output output;
+    int result =
+        from == 0 ? archive_make_folder(journal->directory, &own) : QRES_OK;
+
+    if (result == QRES_OK) {
+        result = from == 0 ? output_open(&output, journal->path, true, &own)
+                           : output_append(&output, journal->path, from, &own);
+        if (result == QRES_OK) {
+            result = output_write(&output, image->data + from,
+                                  image->size - from, &own);
+        }
+        result = output_finish(&output, result, &own);
+    }
+    /* A failed replacement may have left either file. */
+    journal->must_rewrite = from == 0 && result != QRES_OK;
+    return result == QRES_OK
+               ? QRES_OK
+               : fault_set(fault, result, "uplink journal: %s", own.reason);
+}
+
+static bool can_append(const struct uplink_journal *journal) {
+    struct stat facts;
+
+    return !journal->must_rewrite && stat(journal->path, &facts) == 0 &&
+           (uint64_t)facts.st_size >= journal->image.size;
+}
+
+int uplink_journal_append(struct uplink_journal *journal,
+                          struct qres_cell records, uint64_t message_count,
+                          struct fault *fault) {
+    size_t before = journal->image.size;
+    size_t from = can_append(journal) ? before : 0;
+
+    if (journal_add_block(&journal->image, records) != QRES_OK) {
+        return fault_code(fault, QRES_E_MEMORY);
+    }
+    if (write_from(journal, &journal->image, from, fault) != QRES_OK) {
+        journal->image.size = before;
+        return fault->result;
+    }
+    journal->message_count += message_count;
+    return QRES_OK;
+}
+
+int uplink_journal_replace(struct uplink_journal *journal,
+                           struct qres_cell records, struct fault *fault) {
+    struct qres_buffer image = {0};
+
+    if (fault_code(fault, journal_add_block(&image, records)) != QRES_OK ||
+        write_from(journal, &image, 0, fault) != QRES_OK) {
+        qres_buffer_free(&image);
+        return fault->result;
+    }
+    qres_buffer_free(&journal->image);
+    journal->image = image;
+    return QRES_OK;
+}
