@@ -43,6 +43,7 @@ nav:
           - guides/recorder-service.md
           - guides/recorder-input.md
           - guides/mqtt.md
+          - guides/receive-uplinks.md
           - guides/line-protocol.md
           - guides/query-the-recorder.md
           - guides/connect-other-systems.md

@@ -182,6 +182,19 @@ static const struct cli_option qresd_option_table[] = {
      "further host names by which HTTP clients reach the recorder, separated "
      "by commas",
      SETTING},
+    {"uplinks", "STREAM", NULL,
+     "the source of STREAM carries uplink frames, as events of a LoRaWAN "
+     "network server or in envelopes",
+     SETTING},
+    {"schema", "TEXT", NULL,
+     "schema of the frames of the preceding --uplinks, exactly as in the "
+     "firmware; may be repeated",
+     SETTING},
+    {"uplink-port", "STREAM=PORT", NULL,
+     "accept only the uplinks on this LoRaWAN port (default: any)", SETTING},
+    {"max-devices", "STREAM=N", NULL,
+     "limit on the devices that send uplinks to STREAM (default: 1000)",
+     SETTING},
     {"config", "FILE", NULL,
      "read options from FILE as KEY = VALUE lines, with one [stream NAME] "
      "section per stream",
@@ -225,10 +238,16 @@ static bool store_source(struct settings *settings,
     return is_valid;
 }
 
-static bool is_stream_text(const char *name) {
-    const struct setting_key *key = setting_key_find(name);
+static bool names_stream_and_value(const struct cli_option *option) {
+    return strncmp(option->argument, "STREAM=", strlen("STREAM=")) == 0;
+}
 
-    return key != NULL && key->is_of_stream && key->is_text;
+static bool store_schema(struct qresd_options *options, const char *text,
+                         char message[CLI_MESSAGE_SIZE]) {
+    return options->uplink_stream != NULL
+               ? settings_put(options->settings, options->uplink_stream,
+                              "schema", text, message)
+               : uplink_settings_add_schema(&options->early, text, message);
 }
 
 static bool store_setting(void *target, const struct cli_option *option,
@@ -242,7 +261,14 @@ static bool store_setting(void *target, const struct cli_option *option,
         options->config = value;
         return settings_read(options->settings, value, message);
     }
-    if (type != NULL ? type->has_place : is_stream_text(key)) {
+    if (strcmp(key, "schema") == 0) {
+        return store_schema(options, value, message);
+    }
+    if (strcmp(key, "uplinks") == 0) {
+        options->uplink_stream = value;
+        return settings_put(options->settings, value, key, "yes", message);
+    }
+    if (names_stream_and_value(option)) {
         return store_source(options->settings, option, value, message);
     }
     if (type != NULL || strcmp(key, "by-name") == 0) {
@@ -283,6 +309,8 @@ const struct cli_program qresd_program = {
         "# Record MQTT messages, with one level of the topic as the tag "
         "device\n"
         "qresd --mqtt mqtt://localhost --topic 'plugs=tele/+device/SENSOR'\n"
+        "# Decode uplink frames that arrive as UDP datagrams\n"
+        "qresd --udp field=5150 --uplinks field --schema '60s+3 temp/100 hum'\n"
         "# Accept writes from Telegraf and InfluxDB clients\n"
         "qresd --http 8086 --influx yes\n"
         "# Check that the sources in a configuration file deliver rows\n"
@@ -382,6 +410,33 @@ void qresd_usage_error(const char *reason) {
     news("%s%s qresd --help", reason, is_question ? " See" : "; see");
 }
 
+/* The order of the options matters only if several streams carry frames. */
+static bool assign_early_schemas(const struct qresd_options *options,
+                                 char reason[REASON_SIZE]) {
+    struct settings *settings = options->settings;
+    struct uplink_settings *owner = NULL;
+    size_t owner_count = 0;
+
+    for (size_t i = 0; i < settings->count; i++) {
+        if (settings->streams[i].uplinks.is_enabled) {
+            owner = &settings->streams[i].uplinks;
+            owner_count++;
+        }
+    }
+    for (size_t i = 0; i < options->early.schema_count; i++) {
+        const char *text = options->early.schemas[i];
+
+        if (owner_count != 1) {
+            return setting_refuse(reason, "no stream for the schema", text,
+                                  "put --uplinks STREAM before --schema");
+        }
+        if (!uplink_settings_add_schema(owner, text, reason)) {
+            return false;
+        }
+    }
+    return true;
+}
+
 static bool complete_settings(const struct qresd_options *options,
                               char reason[REASON_SIZE]) {
     struct settings *settings = options->settings;
@@ -389,7 +444,8 @@ static bool complete_settings(const struct qresd_options *options,
     bool is_empty =
         settings->count == 0 && settings->join_count == 0 && !settings->influx;
 
-    if (!presets_apply(settings, reason)) {
+    if (!assign_early_schemas(options, reason) ||
+        !presets_apply(settings, reason)) {
         return false;
     }
     if (options->show && is_empty) {
@@ -407,13 +463,15 @@ bool qresd_options_parse(struct qresd_options *options, int count,
     struct cli_line line = {.program = &qresd_program,
                             .words = (void *)(words + 1),
                             .word_count = count > 0 ? (size_t)count - 1 : 0};
+    bool is_valid;
 
     options->settings->source_types = source_table;
-    if (cli_parse(&line, options) &&
-        (options->help || options->version ||
-         complete_settings(options, line.message))) {
-        return true;
+    is_valid =
+        cli_parse(&line, options) && (options->help || options->version ||
+                                      complete_settings(options, line.message));
+    uplink_settings_free(&options->early);
+    if (!is_valid) {
+        qresd_usage_error(line.message);
     }
-    qresd_usage_error(line.message);
-    return false;
+    return is_valid;
 }

@@ -10,8 +10,10 @@
 #include "settings.h"
 
 struct qresd_options {
-    struct settings *settings; /* receives the keys; the caller frees it */
-    const char *config;        /* the last configuration file; or NULL */
+    struct settings *settings;    /* receives the keys; the caller frees it */
+    const char *config;           /* the last configuration file; or NULL */
+    const char *uplink_stream;    /* of the last --uplinks; or NULL */
+    struct uplink_settings early; /* the schemas before the first --uplinks */
     bool show;
     bool test;
     bool tend;

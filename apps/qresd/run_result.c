@@ -8,6 +8,7 @@
 #include <stdio.h>
 
 #include "measurement_input.h"
+#include "uplink_input.h"
 
 #define MEASUREMENTS_LISTED_MAX 10 /* more are summed up in one line */
 
@@ -68,6 +69,9 @@ static bool report_source(const struct source *source) {
     }
     if (passed == 0 || tally.rows + tally.texts + tally.lost != 0) {
         has_loss = report_tally(name, &tally);
+    }
+    if (source->uplinks != NULL) {
+        has_loss |= uplink_input_report_loss(source->uplinks);
     }
     return (source->type->report_loss != NULL &&
             source->type->report_loss(source)) ||

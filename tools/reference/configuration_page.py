@@ -67,6 +67,29 @@ SECTIONS = {
             "`UTC`",
         ),
     },
+    "Uplink keys": {
+        "uplinks": Key(
+            "boolean",
+            "The stream's source carries [frames](../guides/receive-uplinks.md) "
+            "instead of rows. Cannot be combined with parts, `by-name`, `key`, "
+            "`time` or `time-zone`.",
+            "`no`",
+        ),
+        "schema": Key(
+            "text",
+            "A schema of the frames, exactly as in the firmware. May be repeated. "
+            "On the command line, it belongs to the preceding `--uplinks`.",
+        ),
+        "uplink-port": Key(
+            "integer", "Ignore events of other LoRaWAN ports; 1 to 223.", "any"
+        ),
+        "max-devices": Key(
+            "integer",
+            "Limit on the devices of the stream. Frames of further devices are "
+            "rejected.",
+            "`1000`",
+        ),
+    },
     "General keys": {
         "state": Key(
             "path",
@@ -244,6 +267,7 @@ SECTIONS = {
 }
 
 INTRODUCTIONS = {
+    "Uplink keys": "These keys also belong in a `[stream NAME]` section.",
     "Stream keys": """\
 These keys belong in a `[stream NAME]` section. Each stream has exactly one source:
 `stdin`, `follow`, `udp`, `post` or `topic`. On the command line, the stream name is
@@ -280,7 +304,7 @@ value. An invalid line prevents startup and is reported with its line number.
 | Line | `KEY = VALUE` or `[SECTION]`, up to 1 MiB. Surrounding spaces are ignored. |
 | Comment | A line that starts with `;` or `#`, or the rest of a line after a space and `;`. |
 | Quotes | Needed only if a value contains a space and `;`. Otherwise they are part of the value, except in `exec`. |
-| Repeated key | An error, even if one use is on the command line. The exceptions are `join` and `topic`. |
+| Repeated key | An error, even if one use is on the command line. The exceptions are `join`, `topic` and `schema`. |
 | `[stream NAME]` | Holds the stream keys. `NAME` has 1 to 100 letters, digits, `-`, `_` or `.`, and does not start with `.`. Put all other keys before the first section, or in one of the two below. |
 | `[stream NAME/PART]` | One of several sources whose rows are joined into the stream `NAME`. |
 | `[privacy]` | Optional. Here `epsilon` means `privacy`, and the `privacy-` prefix can be omitted. |

@@ -105,6 +105,7 @@ up scraping and alerts, see [Monitor the recorder](../guides/monitor-the-recorde
 or reloads its configuration. A series is omitted until it has a value. Metrics with the
 label `swarm` require `join`, and those for privacy and secure aggregation require
 `privacy` and `masked` respectively. Those for submissions require a vector swarm.
+The counters `qres_uplink_*` are kept in the journal and continue after a restart.
 
 Devices choose their own names, so `qres_regime` has these limits. They also apply to
 `/api/analytics` and `/api/brain/wisdom`.
@@ -144,6 +145,7 @@ def metric_rows(root: Path) -> Iterator[list[str]]:
     code = NAMED_METRIC.sub(
         r"\1\2", read_code(serve / "web_streams.c") + read_code(serve / "web_metrics.c")
     )
+    code += read_code(serve / "uplink_status.c")
     labels = {
         "qres_regime": ["`stream`", "`column`"],
         "qres_members": [
@@ -157,6 +159,10 @@ def metric_rows(root: Path) -> Iterator[list[str]]:
         labels |= {
             found[1]: [name] for found in METRIC.finditer(initialiser(code, array))
         }
+    labels |= {
+        found[1]: ["`stream`", "`device`"]
+        for found in METRIC.finditer(initialiser(code, "figures"))
+    }
     labels |= {name: [] for name in re.findall(r'write_one\( ?out, "(\w+)"', code)}
     metrics = {found[1]: found for found in METRIC.finditer(code) if found[3]}
     used = {

@@ -33,6 +33,39 @@ static int count_characters(const char *string) {
     return count;
 }
 
+static void print_uplink_device(const char *device) {
+    long long rows = json_number(device, "rows_received");
+
+    (void)printf("  device ");
+    json_print(json_member(device, "name"), stdout);
+    (void)printf(": %lld row%s received, %lld repaired, %lld lost", rows,
+                 rows == 1 ? "" : "s", json_number(device, "rows_repaired"),
+                 json_number(device, "rows_lost"));
+    print_count(device, "frames", "frame", "");
+    print_count(device, "frames_duplicate", "duplicate", "");
+    print_count(device, "frames_discarded", "frame", " discarded");
+    print_count(device, "frames_held", "frame", " held");
+    print_count(device, "frames_waiting", "frame", " waiting");
+    if (json_number(device, "frames_waiting") != 0) {
+        (void)printf(" for the schema with check byte 0x%02llx",
+                     (unsigned long long)json_number(device, "waiting_check"));
+    }
+    print_count(device, "boots", "boot", "");
+    (void)printf(", last frame ");
+    json_print(json_member(device, "last_frame"), stdout);
+    (void)putchar('\n');
+}
+
+static void print_uplinks(const char *uplinks) {
+    const char *devices =
+        uplinks != NULL ? json_member(uplinks, "devices") : NULL;
+
+    for (const char *device = devices != NULL ? json_next(devices, NULL) : NULL;
+         device != NULL; device = json_next(devices, device)) {
+        print_uplink_device(device);
+    }
+}
+
 static void print_stream(const char *stream) {
     const char *events = json_member(stream, "events");
     const char *name = json_member(stream, "name");
@@ -79,6 +112,7 @@ static void print_stream(const char *stream) {
         json_print(json_member(event, "text"), stdout);
         (void)putchar('\n');
     }
+    print_uplinks(json_member(stream, "uplinks"));
 }
 
 void node_print_streams(const char *answer) {

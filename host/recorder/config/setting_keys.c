@@ -270,6 +270,11 @@ const struct setting_key setting_keys[] = {
     {"key", STREAM_TEXT(key), .check = input_settings_check_key},
     {"time", STREAM_TEXT(time), .check = input_settings_check_time},
     {"time-zone", STREAM_TEXT(time_zone), .check = input_settings_check_zone},
+    {"uplinks", .put = uplink_settings_put_enabled, .is_of_stream = true},
+    {"schema", .put = uplink_settings_put_schema, .is_of_stream = true,
+     .can_repeat = true},
+    {"uplink-port", .put = uplink_settings_put_port, .is_of_stream = true},
+    {"max-devices", STREAM_VALUE(put_count, uplinks.max_devices)},
     {.name = NULL}};
 
 _Static_assert(sizeof setting_keys / sizeof setting_keys[0] <= SETTING_KEYS,

@@ -368,6 +368,7 @@ void settings_free(struct settings *settings) {
         free(settings->streams[i].name);
         free(settings->streams[i].place);
         setting_keys_free(&settings->streams[i], true);
+        uplink_settings_free(&settings->streams[i].uplinks);
     }
     for (size_t i = 0; i < settings->join_count; i++) {
         free(settings->joins[i]);

@@ -16,6 +16,7 @@
 #include "source_type.h"
 #include "stream_name.h"
 #include "terms.h"
+#include "uplink_settings.h"
 
 #define STREAMS_MOST 1000 /* in the configuration */
 #define JOINS_MOST   2    /* a swarm, and a neighbourhood */
@@ -40,9 +41,10 @@ struct stream_setting {
     char *place;                    /* file, or address and port; or NULL */
     const struct source_type *type; /* NULL: none yet */
     bool by_name;                   /* lines begin with names, see lines.h */
-    char *key;          /* fields that are tags, as "model,id"; or NULL */
-    char *time;         /* the field with the timestamp; or NULL */
-    char *time_zone;    /* of timestamps without one; or NULL */
+    char *key;       /* fields that are tags, as "model,id"; or NULL */
+    char *time;      /* the field with the timestamp; or NULL */
+    char *time_zone; /* of timestamps without one; or NULL */
+    struct uplink_settings uplinks;
     bool was_truncated; /* its name, by release 0.3 */
     /* "home/north" is named home.north, and is part north of table home. */
     const char *part; /* in `name`; or NULL */

@@ -65,7 +65,8 @@ static bool check_streams(const struct settings *settings,
             settings->speaks);
         return false;
     }
-    return input_settings_check(settings, reason);
+    return uplink_settings_check(settings, reason) &&
+           input_settings_check(settings, reason);
 }
 
 static bool check_http(const struct settings *settings,

@@ -144,6 +144,21 @@ static void show_source(const struct source_type *type, const char *places,
                   choose_quote(places));
 }
 
+static void show_uplinks(const struct uplink_settings *uplinks, FILE *out) {
+    if (!uplinks->is_enabled) {
+        return;
+    }
+    (void)fputs("uplinks = yes\n", out);
+    for (size_t i = 0; i < uplinks->schema_count; i++) {
+        show_stream_text("schema", uplinks->schemas[i], out);
+    }
+    if (uplinks->port != 0) {
+        (void)fprintf(out, "uplink-port = %u\n", uplinks->port);
+    }
+    (void)fprintf(out, "max-devices = %u\n",
+                  uplink_settings_max_devices(uplinks));
+}
+
 static void show_stream(const struct stream_setting *stream,
                         const struct stream_setting *streams, FILE *out) {
     const char *place = stream->place == NULL ? "yes" : stream->place;
@@ -164,6 +179,7 @@ static void show_stream(const struct stream_setting *stream,
     show_stream_text("key", stream->key, out);
     show_stream_text("time", stream->time, out);
     show_stream_text("time-zone", stream->time_zone, out);
+    show_uplinks(&stream->uplinks, out);
 }
 
 void settings_show(const struct settings *settings, const char *state,

@@ -64,6 +64,13 @@ void settings_warn(const struct settings *settings, const char *state) {
         news("%s", settings->warnings[i]);
     }
     for (size_t i = 0; i < settings->count; i++) {
+        const struct uplink_settings *uplinks = &settings->streams[i].uplinks;
+
+        if (uplinks->is_enabled && uplinks->schema_count == 0) {
+            news("%s: warning: no schema is set, so frames will wait; add the "
+                 "schema text of the firmware with --schema",
+                 settings->streams[i].name);
+        }
         if (settings->streams[i].was_truncated) {
             warn_if_renamed(settings, &settings->streams[i], state);
         }

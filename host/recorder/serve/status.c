@@ -18,6 +18,7 @@
 #include "measurement_input.h"
 #include "monitor_sink.h"
 #include "status_socket.h"
+#include "uplink_status.h"
 #include "wall_clock.h"
 
 #define WAITING 8 /* who may ask at a time */
@@ -97,6 +98,7 @@ static void write_stream(const struct status *status,
     json_count(json, "datagrams_dropped", stream->stats.dropped);
     json_count(json, "time_outliers", stream->stats.time_outliers);
     write_series(source, json);
+    uplink_status_write(source, json);
     json_open(json, "events", '[');
     write_events(json, status->tending->lasting, stream->config.name);
     json_close(json, ']');

@@ -8,6 +8,7 @@
 #include <string.h>
 
 #include "metrics_text.h"
+#include "uplink_status.h"
 #include "web_parts.h"
 
 static struct metric_label
@@ -417,6 +418,7 @@ void web_metrics(struct web *web, const struct http_request *request,
             write_mqtt(web->config.status->mqtt, out);
         }
         web_write_stream_metrics(web->config.status->set, out);
+        uplink_status_write_metrics(web->config.status->set, out);
         if (web->config.status->membership != NULL) {
             write_membership(web->config.status->membership, asks, out);
         }

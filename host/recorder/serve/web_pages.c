@@ -379,6 +379,19 @@ static void write_mqtt(const struct settings *settings, struct json *json) {
     json_text(json, "mqtt-naming", settings_mqtt_naming(settings));
 }
 
+static void write_uplink_settings(const struct uplink_settings *uplinks,
+                                  struct json *json) {
+    json_bool(json, "uplinks", uplinks->is_enabled);
+    json_open(json, "schema", '[');
+    for (size_t i = 0; i < uplinks->schema_count; i++) {
+        json_text(json, NULL, uplinks->schemas[i]);
+    }
+    json_close(json, ']');
+    json_count_or_null(json, "uplink-port", uplinks->port != 0, uplinks->port);
+    json_count_or_null(json, "max-devices", uplinks->is_enabled,
+                       uplink_settings_max_devices(uplinks));
+}
+
 /* As they hold, defaults too. Files of secrets are named, not read. */
 void web_write_settings(struct web *web, struct json *json) {
     const struct settings *settings = web->config.settings;
@@ -420,6 +433,7 @@ void web_write_settings(struct web *web, struct json *json) {
         json_text(json, "key", stream->key);
         json_text(json, "time", stream->time);
         json_text(json, "time-zone", stream->time_zone);
+        write_uplink_settings(&stream->uplinks, json);
         json_close(json, '}');
     }
     json_close(json, ']');

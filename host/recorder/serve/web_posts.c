@@ -16,7 +16,8 @@ struct post {
     struct http_exchange *exchange; /* NULL: nobody waits any more */
     const struct stream *stream;
     uint64_t rows;
-    uint64_t safe; /* rows of the stream, when these are */
+    uint64_t safe;         /* rows of the stream, when these are */
+    uint64_t journal_size; /* the same for the records of uplinks */
 };
 
 static void answer_post(struct post *post, bool is_safe) {
@@ -27,8 +28,15 @@ static void answer_post(struct post *post, bool is_safe) {
     json_count(&json, "rows", post->rows);
     json_bool(&json, "safe", is_safe);
     json_close(&json, '}');
-    if (post->exchange != NULL) {
-        http_wait(post->exchange, &(struct http_worker){0});
+    if (post->exchange == NULL) {
+        return;
+    }
+    http_wait(post->exchange, &(struct http_worker){0});
+    /* A repeated frame is harmless, so its sender should retry. */
+    if (!is_safe && post->stream->config.journal != NULL) {
+        http_refuse(post->exchange, 503, "unwritten",
+                    post->stream->failure.reason);
+    } else {
         http_answer(post->exchange, is_safe ? 200 : 202, HTTP_JSON, text,
                     json.size);
     }
@@ -39,7 +47,9 @@ void web_look_at_posts(struct web *web) {
 
     while (*at != NULL) {
         struct post *post = *at;
-        bool is_safe = post->stream->stats.durable[STREAM_ROWS] >= post->safe;
+        bool is_safe =
+            post->stream->stats.durable[STREAM_ROWS] >= post->safe &&
+            post->stream->stats.durable_journal_size >= post->journal_size;
 
         if (!is_safe && !post->stream->is_failing && post->exchange != NULL) {
             at = &post->next;
@@ -163,11 +173,15 @@ void web_post(struct web *web, const struct http_request *request,
                           .exchange = exchange,
                           .stream = &source->stream,
                           .rows = rows,
-                          .safe = source->stream.stats.read[STREAM_ROWS]};
+                          .safe = source->stream.stats.read[STREAM_ROWS],
+                          .journal_size = source->stream.stats.journal_size};
     web->posts = post;
     http_wait(exchange,
               &(struct http_worker){.stop = is_left, .context = post});
     stream_flush(&source->stream);
+    if (rows == 0) { /* an event without a frame may cause no commit */
+        web_look_at_posts(web);
+    }
 }
 
 void web_forget_posts(struct web *web) {

@@ -14,6 +14,7 @@
 #include "follow.h"
 #include "log_recovery.h"
 #include "parts.h"
+#include "uplink_journal.h"
 #include "wall_clock.h"
 
 /* An old position costs only the time to parse the lines after it again. */
@@ -43,6 +44,9 @@ static uint64_t count_file(const struct source *source,
     uint64_t rows = 0;
     char *path;
 
+    if (strcmp(file->name, STREAM_JOURNAL_FILE) == 0) {
+        return config->journal != NULL ? config->journal->message_count : 0;
+    }
     if (strcmp(file->name, STREAM_SERIES_FILE) == 0) {
         if (!log_recovery_is_needed(config->state) ||
             checkpoint_apart(config->state, fault) == QRES_OK) {

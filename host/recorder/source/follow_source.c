@@ -34,8 +34,10 @@ static void poll_follow(struct source *source) {
 
     follow->is_caught_up |= !stream->is_history && stream->upstream_size == 0 &&
                             stream_is_flushed(stream_owner(stream));
-    /* The worker of a table has the position that a first file would reset. */
-    if (!follow->has_read && stream->table != NULL && stream->table->is_busy) {
+    /* Such a worker has the position that a first file would reset. */
+    if (!follow->has_read &&
+        (stream->table != NULL || source->uplinks != NULL) &&
+        stream_owner(stream)->is_busy) {
         return;
     }
     if (stream->config.is_test || follow_checkpoint_resume(follow)) {

@@ -13,6 +13,7 @@
 #include "row_reader.h"
 #include "source.h"
 #include "source_table.h"
+#include "uplink_input.h"
 #include "wall_clock.h"
 
 #define MEASUREMENT_TAG "measurement"
@@ -241,6 +242,32 @@ static int put_series(struct request *request, enum post_format format) {
                                    request->fault);
 }
 
+/*
+ * A network server suspends a webhook that keeps failing, so only a body
+ * without any valid message is an error.
+ */
+static int put_uplinks(struct source *source, struct qres_cell body,
+                       uint64_t *frame_count, struct fault *fault) {
+    const struct uplink_tally *tally = uplink_input_tally(source->uplinks);
+    const struct uplink_tally before = *tally;
+
+    if (body.size != 0) {
+        source_force_message(source, body);
+    }
+    *frame_count = tally->frames - before.frames;
+    if (tally->lost != before.lost) {
+        return fault_code(fault, QRES_E_MEMORY);
+    }
+    if (*frame_count != 0 || tally->ignored != before.ignored) {
+        return QRES_OK;
+    }
+    return fault_set(fault, QRES_E_DATA, "%s",
+                     tally->rejected != before.rejected
+                         ? tally->rejection.reason
+                         : "the body is empty; send an event of the network "
+                           "server, or lines of the form DEVICE HEX");
+}
+
 static int post_body(struct source *source, enum post_format format,
                      struct qres_cell body, uint64_t *row_count,
                      struct fault *fault) {
@@ -261,6 +288,9 @@ static int post_body(struct source *source, enum post_format format,
     }
     if (body.size >= 3 && memcmp(body.text, "\xef\xbb\xbf", 3) == 0) {
         request.body = (struct qres_cell){body.text + 3, body.size - 3};
+    }
+    if (source->uplinks != NULL) {
+        return put_uplinks(source, request.body, row_count, fault);
     }
     *row_count = format == POST_TABLE ? count_table_rows(&request) : 0;
     if (*row_count != 0) {

@@ -11,6 +11,7 @@
 #include "measurement_input.h"
 #include "parts.h"
 #include "text_input.h"
+#include "uplink_input.h"
 
 char source_buffer[SOURCE_READ_SIZE];
 
@@ -54,6 +55,9 @@ static void on_flushed(void *context) {
     if (source->own_name != NULL) {
         measurement_input_resume(source);
     }
+    if (source->uplinks != NULL) {
+        uplink_input_advance(source->uplinks);
+    }
     if (source_read_backlog(source)) {
         stream_flush(&source->stream);
     }
@@ -72,6 +76,8 @@ int source_init(struct source *source, const struct stream_setting *setting,
     source->stream.config = *config;
     source->stream.config.on_flushed = on_flushed;
     source->stream.config.context = source;
+    source->uplink_settings =
+        setting->uplinks.is_enabled ? &setting->uplinks : NULL;
     text_input_init(source, setting->by_name, setting->part != NULL);
     source->options.key = setting->key;
     source->options.time = setting->time;
@@ -84,6 +90,13 @@ int source_init(struct source *source, const struct stream_setting *setting,
 int source_open(struct source *source) {
     int result;
 
+    if (source->uplink_settings != NULL) {
+        source->uplinks =
+            uplink_input_open(&source->stream, source->uplink_settings);
+        if (source->uplinks == NULL) {
+            return UV_EIO;
+        }
+    }
     text_input_open(source);
     source->is_open = true;
     source_time_update(source);
@@ -143,6 +156,9 @@ void source_tick(struct source *source) {
     if (!stream->is_history) {
         end_replay(source);
     }
+    if (source->uplinks != NULL) {
+        uplink_input_tick(source->uplinks);
+    }
     log_format(source);
     source_time_update(source);
     if (stream->config.is_test) {
@@ -176,6 +192,9 @@ void source_close(struct source *source) {
     source->is_over = true;
     /* A file that grows may end its last line later: the next run reads it. */
     text_input_settle(source, !source->is_replayable);
+    if (source->uplinks != NULL) {
+        uplink_input_close(source->uplinks);
+    }
     source_time_update(source);
     stream_end(&source->stream);
 }
@@ -190,6 +209,7 @@ void source_free(struct source *source, bool has_time) {
         source->type->release(source);
     }
     measurement_input_free(source);
+    uplink_input_free(source->uplinks);
     parts_free(source->part);
     lines_free(&source->lines);
     source_time_free(source);

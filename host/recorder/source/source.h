@@ -18,6 +18,7 @@
 struct measurement_input;
 struct part;
 struct source_set;
+struct uplink_input;
 
 struct source {
     const struct source_type *type;
@@ -26,6 +27,8 @@ struct source {
     uv_loop_t *loop;
     struct source_set *set;                 /* that it belongs to; or NULL */
     struct measurement_input *measurements; /* once it reads line protocol */
+    const struct uplink_settings *uplink_settings; /* NULL: it carries rows */
+    struct uplink_input *uplinks; /* with those, once it is open */
     char *own_name; /* of the stream of a measurement; else NULL */
     struct message_options options; /* the stream's settings for its input */
     struct source_time time;
@@ -76,6 +79,8 @@ void source_put_text(struct source *source, const char *bytes, size_t size);
 void source_end_input(struct source *source);
 /* Both, for a message of complete lines. False if the stream is full. */
 bool source_put_message(struct source *source, const char *bytes, size_t size);
+/* The same even if the stream is full. */
+void source_force_message(struct source *source, struct qres_cell message);
 /* Ends an incomplete line and row, so that the next bytes begin new ones. */
 void source_end_line(struct source *source);
 /* Makes the parser start with the columns of the stream's latest file. */

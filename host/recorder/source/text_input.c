@@ -10,6 +10,7 @@
 #include "measurement_input.h"
 #include "parts.h"
 #include "source_set.h"
+#include "uplink_input.h"
 #include "wall_clock.h"
 
 #define RECALLED_FILES 8 /* in which a column may have been numeric */
@@ -77,6 +78,27 @@ static void on_malformed(void *context, const char *reason) {
     stream_reject(&source->stream, reason);
 }
 
+static void on_uplink_line(void *context, struct qres_cell line) {
+    struct source *source = context;
+
+    if (source->skip[STREAM_ROWS] != 0) {
+        source->skip[STREAM_ROWS]--;
+    } else {
+        uplink_input_put(source->uplinks, line);
+    }
+}
+
+/* False if the message must be split into lines first. */
+static bool put_whole_uplink(struct source *source, struct qres_cell message) {
+    stream_note_input(&source->stream);
+    if (memchr(message.text, '\n', message.size) != NULL &&
+        memchr(message.text, '\0', message.size) == NULL) {
+        return uplink_input_try(source->uplinks, message);
+    }
+    uplink_input_put(source->uplinks, message);
+    return true;
+}
+
 bool source_is_full(const struct source *source) {
     return stream_is_full(&source->stream) ||
            (measurement_input_row_count(source) != 0 &&
@@ -108,16 +130,24 @@ void source_end_input(struct source *source) {
 }
 
 bool source_put_message(struct source *source, const char *bytes, size_t size) {
-    QRES_ASSERT(size != 0);
     if (source_is_full(source)) {
         return false;
+    }
+    source_force_message(source,
+                         (struct qres_cell){(const uint8_t *)bytes, size});
+    return true;
+}
+
+void source_force_message(struct source *source, struct qres_cell message) {
+    QRES_ASSERT(message.size != 0);
+    if (source->uplinks != NULL && put_whole_uplink(source, message)) {
+        return;
     }
     if (source->type->post != NULL) { /* each request has its own format */
         source->lines.sends_line_protocol = false;
     }
-    source_put_text(source, bytes, size);
+    source_put_text(source, (const char *)message.text, message.size);
     source_end_input(source);
-    return true;
 }
 
 void source_end_line(struct source *source) {
@@ -204,6 +234,8 @@ void text_input_init(struct source *source, bool by_name, bool is_part) {
     source->lines.put = on_parsed;
     source->lines.context = source;
     source->lines.put_series = is_part ? NULL : on_series;
+    source->lines.put_raw =
+        source->uplink_settings != NULL ? on_uplink_line : NULL;
     source->lines.reject = on_malformed;
     source->lines.options = &source->options;
     source->lines.by_name = by_name;

@@ -15,6 +15,7 @@
 #include "settings_mqtt.h"
 #include "source_set.h"
 #include "source_table.h"
+#include "uplink_input.h"
 #include "utf8.h"
 #include "wall_clock.h"
 
@@ -29,6 +30,7 @@ struct topic_reader {
     bool is_telegraf;
     struct mqtt_client *const *client;
     uint64_t awaited[STREAM_INPUT_COUNT]; /* values for stats.durable */
+    uint64_t awaited_journal_size;
 
     struct message_parser parser;
     struct line_protocol line_parser;
@@ -61,30 +63,6 @@ static struct qres_cell view_of(const struct qres_buffer *buffer) {
 
 /* ---- rejected messages -------------------------------------------------- */
 
-/* Escapes up to about `limit` bytes, and removes them from `rest`. */
-static int put_escaped(struct qres_buffer *out, struct qres_cell *rest,
-                       size_t limit) {
-    size_t at = 0;
-    int result = QRES_OK;
-
-    while (at < rest->size && at < limit && result == QRES_OK) {
-        uint8_t byte = rest->text[at];
-        size_t size = utf8_sequence_size(rest->text + at, rest->size - at);
-        char escape[5];
-
-        if (size == 0 || byte < ' ' || byte == 0x7f || byte == '\\') {
-            (void)snprintf(escape, sizeof escape, "\\x%02x", byte);
-            result = qres_buffer_put(out, escape, 4);
-            at++;
-        } else {
-            result = qres_buffer_put(out, rest->text + at, size);
-            at += size;
-        }
-    }
-    *rest = (struct qres_cell){rest->text + at, rest->size - at};
-    return result;
-}
-
 static int put_text_line(const struct delivery *delivery,
                          struct qres_cell *rest) {
     struct topic_reader *reader = delivery->reader;
@@ -96,9 +74,9 @@ static int put_text_line(const struct delivery *delivery,
     wall_clock_text(now);
     reader->text.size = 0;
     reader->cells.size = 0;
-    if (put_escaped(&reader->text, &topic, TEXT_TOPIC_SIZE_MAX) != QRES_OK ||
+    if (utf8_escape(&reader->text, &topic, TEXT_TOPIC_SIZE_MAX) != QRES_OK ||
         qres_buffer_put(&reader->text, " ", 1) != QRES_OK ||
-        put_escaped(&reader->text, rest, TEXT_PAYLOAD_SIZE_MAX) != QRES_OK ||
+        utf8_escape(&reader->text, rest, TEXT_PAYLOAD_SIZE_MAX) != QRES_OK ||
         csv_output_plain(&reader->cells, now) != QRES_OK ||
         csv_output_plain(&reader->cells, ",") != QRES_OK ||
         csv_output_string(&reader->cells, view_of(&reader->text)) != QRES_OK) {
@@ -329,6 +307,18 @@ static bool is_line_protocol(struct topic_reader *reader,
     return line.size != 0;
 }
 
+/* A retained frame would come again with every connection. */
+static void put_uplink(struct delivery *delivery) {
+    const struct uplink_tally *tally =
+        uplink_input_tally(delivery->source->uplinks);
+    uint64_t lost = tally->lost;
+
+    if (!delivery->message->is_retained) {
+        source_force_message(delivery->source, delivery->message->payload);
+    }
+    delivery->is_lost = tally->lost != lost;
+}
+
 static void deliver(struct delivery *delivery, const struct mqtt_match *match) {
     struct qres_cell payload = delivery->message->payload;
     struct fault fault = {0};
@@ -341,6 +331,10 @@ static void deliver(struct delivery *delivery, const struct mqtt_match *match) {
                         payload.size, PAYLOAD_SIZE_MAX, TEXT_PAYLOAD_SIZE_MAX);
         payload.size = TEXT_PAYLOAD_SIZE_MAX;
         reject(delivery, payload, &fault);
+        return;
+    }
+    if (delivery->source->uplinks != NULL) {
+        put_uplink(delivery);
         return;
     }
     delivery->has_names =
@@ -380,6 +374,7 @@ enum topic_outcome topic_source_put(struct source *source,
     if (message->needs_acknowledgement && !source->stream.config.is_test) {
         memcpy(reader->awaited, source->stream.stats.read,
                sizeof reader->awaited);
+        reader->awaited_journal_size = source->stream.stats.journal_size;
     }
     if (delivery.is_lost) {
         return TOPIC_LOST;
@@ -392,7 +387,9 @@ bool topic_source_is_durable(const struct source *source) {
     const uint64_t *durable = source->stream.stats.durable;
 
     return durable[STREAM_ROWS] >= reader->awaited[STREAM_ROWS] &&
-           durable[STREAM_TEXT] >= reader->awaited[STREAM_TEXT];
+           durable[STREAM_TEXT] >= reader->awaited[STREAM_TEXT] &&
+           source->stream.stats.durable_journal_size >=
+               reader->awaited_journal_size;
 }
 
 /* ---- life cycle --------------------------------------------------------- */
