@@ -24,6 +24,13 @@ qres_test(daemon.durability LABELS cli COMMAND ${Python3_EXECUTABLE}
 qres_test(long.durability LABELS long:durability TIMEOUT 7200
   COMMAND ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/test_durability.py
           ${PROJECT_BINARY_DIR} 1)
+qres_test(daemon.uplinks LABELS cli COMMAND ${Python3_EXECUTABLE}
+  ${CMAKE_CURRENT_SOURCE_DIR}/test_uplinks.py ${PROJECT_BINARY_DIR})
+qres_test(daemon.uplink_journal LABELS cli COMMAND ${Python3_EXECUTABLE}
+  ${CMAKE_CURRENT_SOURCE_DIR}/test_uplink_journal.py ${PROJECT_BINARY_DIR} 6)
+qres_test(long.uplink_journal LABELS long:uplink-journal TIMEOUT 7200
+  COMMAND ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/test_uplink_journal.py
+          ${PROJECT_BINARY_DIR} 200)
 if(mosquitto)
   foreach(name mqtt mqtt_delivery)
     qres_test(daemon.${name} LABELS cli COMMAND ${Python3_EXECUTABLE}

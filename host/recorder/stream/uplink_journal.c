@@ -120,9 +120,11 @@ int uplink_journal_open(struct uplink_journal *journal, const char *state,
     if (journal->directory != NULL) {
         journal->path = archive_join(journal->directory, JOURNAL_NAME);
     }
-    if (journal->path == NULL || lock_directory(journal, fault) != QRES_OK) {
-        return fault_code(fault, journal->path == NULL ? QRES_E_MEMORY
-                                                       : fault->result);
+    if (journal->path == NULL) {
+        return fault_code(fault, QRES_E_MEMORY);
+    }
+    if (lock_directory(journal, fault) != QRES_OK) {
+        return fault->result;
     }
     delete_leftovers(journal);
     if (access(journal->path, F_OK) != 0 && errno == ENOENT) {
