@@ -6,11 +6,13 @@
 # is built with the libraries of its own Debian, which are installed in a layer
 # that is gone afterwards (layered.sh). That takes root, and a cross compiler of
 # tools/packages.txt. DEBIAN_MAINTAINER answers for them, as NAME <ADDRESS>.
+# The script also writes the uplink library for embedded toolchains.
 set -eu
 here=$(cd "$(dirname "$0")" && pwd)
 mkdir -p "$1"
 folder=$(cd "$1" && pwd)
 shift
+"$here/make_uplink_library.py" "$folder"
 [ $# -gt 0 ] || set -- amd64 arm64 armhf
 for architecture in "$@"; do
     echo "== $architecture"

@@ -7,6 +7,10 @@ set(QRES_MAINTAINER "the QRES authors <qres@example.org>" CACHE STRING
     "who answers for the packages, as NAME <ADDRESS>")
 get_target_property(soversion libqres_shared SOVERSION)
 
+# The embedded library is not a Debian package, and has its own target.
+add_custom_target(uplink_library VERBATIM COMMAND
+  ${PROJECT_SOURCE_DIR}/packaging/make_uplink_library.py ${PROJECT_BINARY_DIR})
+
 set(CPACK_GENERATOR DEB)
 set(CPACK_PACKAGE_NAME qres)
 set(CPACK_PACKAGE_VENDOR "the QRES authors")

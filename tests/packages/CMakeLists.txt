@@ -1,9 +1,23 @@
-# CMakeLists.txt: the Debian packages, installed as an operator would.
+# CMakeLists.txt: the packages of a release, installed as a user would.
 if(NOT hosted OR CMAKE_CROSSCOMPILING OR QRES_SANITIZE OR QRES_FUZZ
-   OR CMAKE_C_FLAGS MATCHES --coverage OR NOT TARGET qresd)
+   OR CMAKE_C_FLAGS MATCHES --coverage)
   return()
 endif()
 find_package(Python3 COMPONENTS Interpreter)
+if(Python3_FOUND)
+  set(library_test ${CMAKE_CURRENT_SOURCE_DIR}/test_uplink_library.py
+    ${PROJECT_VERSION} ${CMAKE_COMMAND})
+  qres_test(packages.uplink_library
+    COMMAND ${Python3_EXECUTABLE} ${library_test})
+  qres_test(long.uplink_managers LABELS long:packages
+    COMMAND ${PROJECT_SOURCE_DIR}/tests/support/in_venv.sh ${Python3_EXECUTABLE}
+            ${PROJECT_BINARY_DIR}/uplink-managers
+            tests/packages/uplink_managers.txt ${library_test} --managers)
+endif()
+
+if(NOT TARGET qresd)
+  return()
+endif()
 qres_test(packages.install LABELS slow TIMEOUT 1800 COMMAND
   ${CMAKE_CURRENT_SOURCE_DIR}/test_packages.sh ${PROJECT_BINARY_DIR})
 if(http_server AND sodium AND Python3_FOUND)

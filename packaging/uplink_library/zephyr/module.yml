@@ -1,0 +1,4 @@
+name: qres_uplink
+build:
+  cmake: zephyr
+  kconfig: zephyr/Kconfig
