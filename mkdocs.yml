@@ -54,6 +54,7 @@ nav:
           - guides/predictors-and-genes.md
       - Devices:
           - guides/firmware.md
+          - guides/uplink-firmware.md
           - guides/lorawan-consoles.md
           - guides/radio-packets.md
           - guides/predictive-suppression.md
