@@ -149,8 +149,9 @@ static bool find_spacing(const struct uplink_device *device,
             ? (spacing->last_ns - lower_ns) / rows
             : llround(boot->period_ns);
     /* After the clock was set back, equal timestamps would merge two rows. */
-    spacing->offset_ns =
-        upper_ns > UPLINK_TIME_MAX_NS && lower_ns < device->latest_ns;
+    spacing->offset_ns = device->latest_ns != 0 &&
+                         upper_ns > UPLINK_TIME_MAX_NS &&
+                         lower_ns < device->latest_ns;
     return least_ns > 0;
 }
 
