@@ -16,8 +16,9 @@ import time
 from mqtt_peers import MOSQUITTO, Broker, Proxy
 from test_mqtt import expect, rows, start, stop, texts
 from test_mqtt_delivery import controlled_disk
-from test_recorder import KILLS, free_ports, main
+from test_recorder import KILLS, ROOT, free_ports, main
 from uplink_devices import (
+    SCHEMA,
     UPLINKS,
     Frame,
     await_rows,
@@ -31,6 +32,7 @@ from uplink_devices import (
     simulate,
 )
 
+GOLDEN = ROOT / "tests" / "golden" / "1.2" / "uplink_journal"
 ROWS_PER_KILL = 100
 
 
@@ -181,6 +183,15 @@ def a_failing_disk_acknowledges_nothing(node):
     check_rows(node, range(60))
 
 
+def frames_that_miss_the_journal_fail_the_run(node):
+    process = node.start("--stdin", "x", *UPLINKS, limit=200)
+    assert node.end(process, lines(simulate(60))) == 3, node.said
+    assert "messages did not reach the uplink journal" in node.said, node.said
+    record(node, lines(simulate(60)))
+    assert "damaged" not in node.said, node.said
+    check_rows(node, range(60))
+
+
 def mqtt_waits_for_the_journal(node):
     frames = simulate(20)
     with Broker(node.folder) as broker:
@@ -280,10 +291,23 @@ def a_newer_version_is_left_alone(node):
     expect(journal(node).read_bytes(), b"QRESUPJ\2more")
 
 
+def the_frozen_journal_is_replayed(node):
+    """Its state has waiting frames of b, and a gap that later parity fills for a."""
+    journal(node).parent.mkdir(parents=True)
+    shutil.copyfile(GOLDEN, journal(node))
+    record(node, "", "--uplinks", "x", "--schema", SCHEMA, "--schema", "60s n temp/100")
+    assert "damaged" not in node.said, node.said
+    start_s = 1767225600
+    check_rows(node, [*range(35, 40), *range(45, 90)], start_s=start_s)
+    check_rows(node, range(30), "b", start_s)
+    expect(texts(node, "x"), [])  # a note covers its rejected line
+
+
 CASES = [
     power_cuts_lose_no_acknowledged_frame,
     any_failing_call_is_survived,
     a_followed_file_is_read_exactly_once,
+    frames_that_miss_the_journal_fail_the_run,
     *([kills_lose_no_mqtt_message, mqtt_waits_for_the_journal] if MOSQUITTO else []),
     a_replay_stores_only_the_last_rows,
     a_growing_journal_is_replaced,
@@ -292,6 +316,7 @@ CASES = [
     a_torn_append_is_truncated,
     a_damaged_journal_is_kept_aside,
     a_newer_version_is_left_alone,
+    the_frozen_journal_is_replayed,
 ]
 
 if __name__ == "__main__":
