@@ -153,7 +153,7 @@ int uplink_assign_parity(const struct uplink_receiver *receiver,
                          struct uplink_device *device);
 /* Rebuilds the data frames that the parity determines. */
 int uplink_repair(struct uplink_receiver *receiver,
-                  struct uplink_device *device, int64_t now_ns);
+                  struct uplink_device *device);
 /* Passes on the new rows, and forgets old frames. Also errors of `put_row`. */
 int uplink_store(struct uplink_receiver *receiver, struct uplink_device *device,
                  struct fault *fault);

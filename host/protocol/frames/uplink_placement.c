@@ -254,15 +254,11 @@ static bool fit_by_numbers(struct candidate *candidate) {
 static bool is_enough(const struct candidate *candidate) {
     const struct uplink_entry *entry = candidate->entry;
     const struct uplink_entry *tail = uplink_boot_tail(&candidate->boot);
-    int64_t frame_rows =
-        entry->count > tail->count ? entry->count : tail->count;
 
     if (candidate->could_be_reboot) { /* or else the device paused */
         return uplink_has(entry, UPLINK_PAIRED) && is_tail(candidate) &&
                candidate->fit.distance == 0 &&
-               (tail->number > LONG_BOOT_FRAMES * frame_rows ||
-                (candidate->boot.count == 1 &&
-                 uplink_has(tail, UPLINK_PAIRED)));
+               tail->number > LONG_BOOT_FRAMES * (uint32_t)tail->count;
     }
     if (!is_tail(candidate) &&
         (candidate->has_times ||
@@ -275,20 +271,26 @@ static bool is_enough(const struct candidate *candidate) {
 
 /* ---- verdicts ----------------------------------------------------------- */
 
-static enum verdict judge_new_boot(const struct candidate *candidate) {
+/* The more there is against a reboot, the more frames must follow it. */
+static enum verdict judge_new_boot(const struct candidate *candidate,
+                                   bool could_be_delayed) {
     const struct uplink_list *held = &candidate->device->lists[UPLINK_HELD];
     const struct uplink_entry *entry = candidate->entry;
     size_t followers = 0;
+    size_t needed = 0;
 
-    if (!is_confirmed(entry) || has_continued(candidate)) {
-        return HOLD;
+    if (could_be_delayed) {
+        needed = uplink_has(entry, UPLINK_MARKED) ? 1 : 2;
+    }
+    if (candidate->has_times && !candidate->could_be_reboot) {
+        needed = 3;
     }
     for (size_t i = 0; i < held->count; i++) {
         followers += uplink_has(held->items[i], UPLINK_PAIRED) &&
                      held->items[i]->order > entry->order;
     }
-    /* Enough frames outweigh arrival times that contradict them. */
-    return candidate->could_be_reboot || !candidate->has_times || followers >= 3
+    return is_confirmed(entry) && !has_continued(candidate) &&
+                   followers >= needed
                ? OPEN_BOOT
                : HOLD;
 }
@@ -302,11 +304,10 @@ static enum verdict judge_echo(struct candidate *candidate) {
                    ? INSERT
                    : HOLD;
     }
-    return candidate->could_be_reboot ? judge_new_boot(candidate) : HOLD;
+    return candidate->could_be_reboot ? judge_new_boot(candidate, true) : HOLD;
 }
 
 static enum verdict judge(struct candidate *candidate) {
-    bool is_paired = uplink_has(candidate->entry, UPLINK_PAIRED);
     size_t delayed_count;
 
     candidate->is_on_time = find_boots(candidate, fit_on_time, 1) != 0;
@@ -328,13 +329,13 @@ static enum verdict judge(struct candidate *candidate) {
         if (is_enough(candidate)) {
             return is_tail(candidate) ? INSERT : INSERT_DELAYED;
         }
-        if (!candidate->could_be_reboot ||
-            (!is_paired && fit_delayed(&candidate->boot, candidate->entry,
-                                       &candidate->fit))) {
+        if (!candidate->could_be_reboot) {
             return HOLD;
         }
+        delayed_count +=
+            fit_delayed(&candidate->boot, candidate->entry, &candidate->fit);
     }
-    return delayed_count == 0 || is_paired ? judge_new_boot(candidate) : HOLD;
+    return judge_new_boot(candidate, delayed_count != 0);
 }
 
 /* Among foreign frames, about one in a hundred decodes by chance. */

@@ -89,7 +89,7 @@ static int accept_frame(struct uplink_receiver *receiver,
                         struct uplink_entry *entry) {
     uint8_t check = entry->bytes[0];
     const struct uplink_schema *schema = receiver->schemas[check];
-    int64_t arrival_ns = entry->arrival_ns;
+
     int result = schema != NULL
                      ? uplink_entry_decode(entry, schema, &receiver->rows)
                      : QRES_E_FOUND;
@@ -119,7 +119,7 @@ static int accept_frame(struct uplink_receiver *receiver,
         result = uplink_assign_parity(receiver, device);
     }
     while (result == QRES_OK && device->needs_repair) {
-        result = uplink_repair(receiver, device, arrival_ns);
+        result = uplink_repair(receiver, device);
         result =
             result == QRES_OK ? uplink_place_held(receiver, device) : result;
     }

@@ -219,18 +219,26 @@ static size_t find_adjacent(const struct uplink_boot *boot, int64_t slot,
 
 static struct uplink_entry *rebuild(const struct system *system,
                                     const struct equation *equation,
-                                    int64_t slot, int64_t now_ns) {
+                                    int64_t slot) {
     const struct uplink_schema *schema = system->boot.schema;
     uint8_t frame[UPLINK_FRAME_MAX] = {
         schema->check, (uint8_t)(slot % uplink_sequence_count(schema))};
     size_t size = 2 + system->payload_size;
+    int64_t arrival_ns = 0; /* it was sent before the parity that covers it */
+
+    for (size_t i = 0; i < system->count; i++) {
+        if ((equation->sources >> i & 1) != 0 &&
+            system->parities[i]->arrival_ns > arrival_ns) {
+            arrival_ns = system->parities[i]->arrival_ns;
+        }
+    }
 
     memcpy(frame + 2, equation->payload, system->payload_size);
     while (size > 3 && frame[size - 1] == 0) {
         size--;
     }
     frame[2] ^= seal(schema, frame, size);
-    return uplink_entry_create((struct qres_cell){frame, size}, now_ns);
+    return uplink_entry_create((struct qres_cell){frame, size}, arrival_ns);
 }
 
 /* Whether its rows continue those of an adjacent frame. */
@@ -265,7 +273,7 @@ static void distrust(const struct system *system,
 /* Inserts one solution, and sets `needs_repair` if that changed anything. */
 static int insert_solution(struct uplink_receiver *receiver,
                            struct uplink_device *device,
-                           const struct system *system, int64_t now_ns) {
+                           const struct system *system) {
     const struct uplink_boot *boot = &system->boot;
 
     for (size_t i = 0; i < system->count; i++) {
@@ -278,14 +286,15 @@ static int insert_solution(struct uplink_receiver *receiver,
         if (slot == 0 || find_adjacent(boot, slot, adjacent) == 0) {
             continue;
         }
-        entry = rebuild(system, equation, slot, now_ns);
+        entry = rebuild(system, equation, slot);
         if (entry == NULL) {
             return QRES_E_MEMORY;
         }
         device->needs_repair = true;
         if (uplink_entry_decode(entry, boot->schema, &receiver->rows) !=
                 QRES_OK ||
-            !fit_adjacent(boot, entry, slot, &fit)) {
+            !fit_adjacent(boot, entry, slot, &fit) ||
+            uplink_list_twin(&device->lists[UPLINK_PLACED], entry) != NULL) {
             distrust(system, equation);
             free(entry);
             return QRES_OK;
@@ -318,7 +327,7 @@ static void delete_spent(struct uplink_list *sums) {
 }
 
 int uplink_repair(struct uplink_receiver *receiver,
-                  struct uplink_device *device, int64_t now_ns) {
+                  struct uplink_device *device) {
     const struct uplink_list *placed = &device->lists[UPLINK_PLACED];
     struct uplink_list *sums = &device->lists[UPLINK_SUMS];
     struct system *system = malloc(sizeof *system);
@@ -335,7 +344,7 @@ int uplink_repair(struct uplink_receiver *receiver,
             has_open_sums(sums, system->boot.entries[0]->boot)) {
             build_system(system, sums);
             reduce(system);
-            result = insert_solution(receiver, device, system, now_ns);
+            result = insert_solution(receiver, device, system);
         }
         end = system->boot.begin + device->needs_repair;
     }
