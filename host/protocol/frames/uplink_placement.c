@@ -126,6 +126,24 @@ static const struct uplink_entry *timed_edge(const struct uplink_boot *boot,
     return entry;
 }
 
+/* When a boot's last frame was sent, allowing for delay of the last frames. */
+static double sent_tail_ns(const struct uplink_boot *boot) {
+    const struct uplink_entry *last = timed_edge(boot, true);
+    double time_ns = (double)last->arrival_ns;
+
+    for (size_t i = boot->count;
+         i-- != 0 && boot->count - i <= REFERENCE_COUNT + 1;) {
+        const struct uplink_entry *entry = boot->entries[i];
+        int64_t rows = uplink_sent_row(last) - uplink_sent_row(entry);
+
+        if (uplink_is_timed(entry) && rows > 0) {
+            time_ns = fmin(time_ns, (double)entry->arrival_ns +
+                                        (double)rows * boot->period_ns);
+        }
+    }
+    return time_ns;
+}
+
 static bool could_be_reboot(const struct candidate *candidate) {
     const struct uplink_boot *boot = &candidate->current;
     double period_ns = boot->schema == candidate->schema
@@ -134,7 +152,7 @@ static bool could_be_reboot(const struct candidate *candidate) {
 
     return boot->count == 0 ||
            latest_start_ns(candidate->entry, period_ns) + UPLINK_JITTER_NS >=
-               (double)timed_edge(boot, true)->arrival_ns;
+               sent_tail_ns(boot);
 }
 
 /* False for a file or backlog, whose arrival times mean nothing. */
@@ -269,14 +287,45 @@ static bool is_enough(const struct candidate *candidate) {
            candidate->fit.distance <= (int64_t)GAP_FRAMES_MAX * entry->count;
 }
 
+/* How two frames without a position confirm each other. */
+enum relation { UNRELATED, ADJACENT, ON_TIME };
+
+static enum relation relate(const struct uplink_schema *schema,
+                            struct uplink_entry *first,
+                            const struct uplink_entry *second,
+                            bool has_doubts) {
+    const struct uplink_boot boot = {.entries = &first,
+                                     .count = 1,
+                                     .schema = schema,
+                                     .period_ns = (double)schema->period_ns};
+    struct uplink_fit fit;
+
+    if (first->bytes[0] != second->bytes[0]) {
+        return UNRELATED;
+    }
+    first->slot = 2 * (int64_t)uplink_sequence_count(schema) + first->bytes[1];
+    if (fit_on_time(&boot, second, &fit)) {
+        return !has_doubts || fit.distance == 0 ? ON_TIME : UNRELATED;
+    }
+    if (uplink_has(first, UPLINK_ECHO) || uplink_has(second, UPLINK_ECHO) ||
+        !uplink_boot_fit(&boot, second, first, uplink_end_row(first), &fit) ||
+        fit.distance != 0) {
+        return UNRELATED;
+    }
+    /* In a burst, no frame is early or late. */
+    return uplink_is_burst(schema, first, second) ? ON_TIME
+           : has_doubts                           ? UNRELATED
+                                                  : ADJACENT;
+}
+
 /* ---- verdicts ----------------------------------------------------------- */
 
-/* The more there is against a reboot, the more frames must follow it. */
+/* The more there is against a reboot, the more frames must agree with it. */
 static enum verdict judge_new_boot(const struct candidate *candidate,
                                    bool could_be_delayed) {
     const struct uplink_list *held = &candidate->device->lists[UPLINK_HELD];
     const struct uplink_entry *entry = candidate->entry;
-    size_t followers = 0;
+    size_t partners = 0;
     size_t needed = 0;
 
     if (could_be_delayed) {
@@ -285,12 +334,13 @@ static enum verdict judge_new_boot(const struct candidate *candidate,
     if (candidate->has_times && !candidate->could_be_reboot) {
         needed = 3;
     }
-    for (size_t i = 0; i < held->count; i++) {
-        followers += uplink_has(held->items[i], UPLINK_PAIRED) &&
-                     held->items[i]->order > entry->order;
+    for (size_t i = 0; i < held->count && partners < needed; i++) {
+        partners +=
+            held->items[i] != entry &&
+            relate(candidate->schema, held->items[i], entry, false) == ON_TIME;
     }
     return is_confirmed(entry) && !has_continued(candidate) &&
-                   followers >= needed
+                   partners >= needed
                ? OPEN_BOOT
                : HOLD;
 }
@@ -394,30 +444,6 @@ static int try_held(const struct uplink_receiver *receiver,
 
 /* ---- held frames -------------------------------------------------------- */
 
-/* Whether two frames without a position belong to one boot. */
-static bool is_pair(const struct uplink_schema *schema,
-                    struct uplink_entry *first,
-                    const struct uplink_entry *second, bool has_doubts) {
-    const struct uplink_boot boot = {.entries = &first,
-                                     .count = 1,
-                                     .schema = schema,
-                                     .period_ns = (double)schema->period_ns};
-    struct uplink_fit fit;
-
-    if (first->bytes[0] != second->bytes[0]) {
-        return false;
-    }
-    first->slot = 2 * (int64_t)uplink_sequence_count(schema) + first->bytes[1];
-    if (fit_on_time(&boot, second, &fit)) {
-        return !has_doubts || fit.distance == 0;
-    }
-    return (
-        (!has_doubts || uplink_is_burst(schema, first, second)) &&
-        !uplink_has(first, UPLINK_ECHO) && !uplink_has(second, UPLINK_ECHO) &&
-        uplink_boot_fit(&boot, second, first, uplink_end_row(first), &fit) &&
-        fit.distance == 0);
-}
-
 static void find_pairs(const struct uplink_schema *schema,
                        const struct uplink_device *device,
                        struct uplink_entry *entry) {
@@ -425,7 +451,8 @@ static void find_pairs(const struct uplink_schema *schema,
     bool is_paired = false;
 
     for (size_t i = 0; i < held->count; i++) {
-        if (is_pair(schema, held->items[i], entry, device->doubts != 0)) {
+        if (relate(schema, held->items[i], entry, device->doubts != 0) !=
+            UNRELATED) {
             held->items[i]->flags |= UPLINK_PAIRED;
             is_paired = true;
         }

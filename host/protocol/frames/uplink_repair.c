@@ -270,6 +270,21 @@ static void distrust(const struct system *system,
     }
 }
 
+/* Otherwise it might find a place in another boot. */
+static void drop_held_twin(struct uplink_device *device,
+                           const struct uplink_entry *entry) {
+    struct uplink_list *held = &device->lists[UPLINK_HELD];
+    const struct uplink_entry *twin = uplink_list_twin(held, entry);
+
+    for (size_t i = 0; i < held->count; i++) {
+        if (held->items[i] == twin) {
+            uplink_list_delete(held, i, 1);
+            device->stats.duplicate_frames++;
+            return;
+        }
+    }
+}
+
 /* Inserts one solution, and sets `needs_repair` if that changed anything. */
 static int insert_solution(struct uplink_receiver *receiver,
                            struct uplink_device *device,
@@ -300,6 +315,7 @@ static int insert_solution(struct uplink_receiver *receiver,
             return QRES_OK;
         }
         entry->flags |= UPLINK_REPAIRED;
+        drop_held_twin(device, entry);
         return uplink_boot_insert(device, boot, &fit, entry);
     }
     return QRES_OK;
