@@ -305,7 +305,9 @@ static enum relation relate(const struct uplink_schema *schema,
     }
     first->slot = 2 * (int64_t)uplink_sequence_count(schema) + first->bytes[1];
     if (fit_on_time(&boot, second, &fit)) {
-        return !has_doubts || fit.distance == 0 ? ON_TIME : UNRELATED;
+        return fit.distance <= (has_doubts ? 0 : GAP_FRAMES_MAX * second->count)
+                   ? ON_TIME
+                   : UNRELATED;
     }
     if (uplink_has(first, UPLINK_ECHO) || uplink_has(second, UPLINK_ECHO) ||
         !uplink_boot_fit(&boot, second, first, uplink_end_row(first), &fit) ||
@@ -357,6 +359,18 @@ static enum verdict judge_echo(struct candidate *candidate) {
     return candidate->could_be_reboot ? judge_new_boot(candidate, true) : HOLD;
 }
 
+/* A frame may also seem early for the current boot, if that was delayed. */
+static enum verdict judge_delayed(const struct candidate *candidate) {
+    struct candidate early = *candidate;
+
+    if (candidate->boot.begin == candidate->current.begin) {
+        return is_tail(candidate) ? INSERT : INSERT_DELAYED;
+    }
+    return fit_by_numbers(&early) && is_tail(&early) && early.fit.distance == 0
+               ? HOLD
+               : INSERT_DELAYED;
+}
+
 static enum verdict judge(struct candidate *candidate) {
     size_t delayed_count;
 
@@ -370,10 +384,7 @@ static enum verdict judge(struct candidate *candidate) {
     delayed_count =
         candidate->has_times ? find_boots(candidate, fit_delayed, 2) : 0;
     if (delayed_count != 0 && !candidate->could_be_reboot) {
-        bool is_latest = is_tail(candidate) &&
-                         candidate->boot.begin == candidate->current.begin;
-
-        return delayed_count > 1 ? HOLD : is_latest ? INSERT : INSERT_DELAYED;
+        return delayed_count > 1 ? HOLD : judge_delayed(candidate);
     }
     if (fit_by_numbers(candidate)) {
         if (is_enough(candidate)) {
@@ -444,13 +455,14 @@ static int try_held(const struct uplink_receiver *receiver,
 
 /* ---- held frames -------------------------------------------------------- */
 
+/* Pairs the latest held frame with the others. */
 static void find_pairs(const struct uplink_schema *schema,
-                       const struct uplink_device *device,
-                       struct uplink_entry *entry) {
+                       const struct uplink_device *device) {
     const struct uplink_list *held = &device->lists[UPLINK_HELD];
+    struct uplink_entry *entry = held->items[held->count - 1];
     bool is_paired = false;
 
-    for (size_t i = 0; i < held->count; i++) {
+    for (size_t i = 0; i < held->count - 1; i++) {
         if (relate(schema, held->items[i], entry, device->doubts != 0) !=
             UNRELATED) {
             held->items[i]->flags |= UPLINK_PAIRED;
@@ -518,6 +530,8 @@ int uplink_place(const struct uplink_receiver *receiver,
                  struct uplink_device *device, struct uplink_entry *entry) {
     const struct uplink_schema *schema = receiver->schemas[entry->bytes[0]];
     struct uplink_list *held = &device->lists[UPLINK_HELD];
+    bool is_placed = false;
+    int result;
 
     if (is_duplicate(schema, device, entry) || is_stale(device, entry)) {
         uplink_device_discard(receiver, device, entry,
@@ -525,8 +539,12 @@ int uplink_place(const struct uplink_receiver *receiver,
                               "remembers, so it may be a duplicate");
         return QRES_OK;
     }
-    find_pairs(schema, device, entry);
-    return uplink_list_append(held, entry) != QRES_OK
-               ? QRES_E_MEMORY
-               : uplink_place_held(receiver, device);
+    result = uplink_list_append(held, entry);
+    if (result == QRES_OK) {
+        result = try_held(receiver, device, held->count - 1, &is_placed);
+    }
+    if (result == QRES_OK && !is_placed) {
+        find_pairs(schema, device);
+    }
+    return result == QRES_OK ? uplink_place_held(receiver, device) : result;
 }
