@@ -1,10 +1,11 @@
 /*
  * qres_uplink.h: sends sensor readings over a one-way link with small packets.
  *
- * Generated from firmware/uplink/ by tools/make_uplink_header.py; do not edit.
+ * Generated from firmware/uplink/ by tools/make_uplink_header.py.
  *
  * This file is the whole sender. It is C99 and C++, and needs no heap, clock or
- * library. Format: spec/uplink.md. Manual: docs/guides/uplink-firmware.md.
+ * library. Manual: docs/guides/uplink-firmware.md.
+ * Module: packet, but independent of the core. Spec: spec/uplink.md.
  *
  *     // A row every 60 s, parity after 3 packets; a row waits 15 periods.
  *     qres_uplink up = QRES_UPLINK("60s+3 temp/100 hum/100", 15);
@@ -41,6 +42,10 @@
 #ifndef QRES_UPLINK_ROOM
 #define QRES_UPLINK_ROOM 51 /* the largest packet in bytes; 8 to 255 */
 #endif
+/* 0: never send parity, which saves about 8 * QRES_UPLINK_ROOM bytes of RAM. */
+#ifndef QRES_UPLINK_PARITY
+#define QRES_UPLINK_PARITY 1
+#endif
 
 #if QRES_UPLINK_COLUMNS < 1 || QRES_UPLINK_COLUMNS > 32
 #error "QRES_UPLINK_COLUMNS must be 1 to 32"
@@ -65,27 +70,31 @@ typedef struct qres_uplink {
     uint16_t ring_size;
     uint16_t row_count; /* in the ring */
     uint16_t dropped;
+    uint8_t columns;  /* 0 until the first row, or if the schema is unusable */
+    uint8_t group;    /* data frames per parity frame; 0: no parity */
     uint8_t sequence; /* of the next frame, if the schema has parity */
     uint8_t in_group; /* data frames since the last parity frame */
     uint8_t next_sum;
-    uint8_t mark_cycle;
-    uint8_t last_room;
+    uint8_t mark_cycle; /* data frames since boot; 67 is followed by 4 */
+    uint8_t last_room;  /* when the last data frame was sent */
     uint8_t is_hurried;
+    uint32_t hash;   /* of the schema */
     uint32_t number; /* of the oldest row in the ring, since boot */
-    uint32_t before_ring[QRES_UPLINK_COLUMNS];
+    uint32_t before_ring[QRES_UPLINK_COLUMNS]; /* the last row that left it */
     uint32_t newest[QRES_UPLINK_COLUMNS];
     uint8_t ring[QRES_UPLINK_RING]; /* zigzag varints of the changes */
-    uint8_t sums[8 * (QRES_UPLINK_ROOM - 2)];
+    uint8_t sums[QRES_UPLINK_PARITY ? 8 * (QRES_UPLINK_ROOM - 2) : 1];
 } qres_uplink;
 
 /*
  * The initial value of a sender. `schema` must outlive it, and the receiver
- * needs exactly the same text. A row waits at most `wait` sampling periods for
- * its packet to fill.
+ * needs exactly the same text. The sender does not validate it: every space
+ * begins a column. A row waits at most `wait` sampling periods for its packet
+ * to fill.
  */
 /* clang-format off */
 #define QRES_UPLINK(schema, wait) \
-    {schema, wait, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, {0}, {0}, {0}, {0}}
+    {schema, wait, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, {0}, {0}, {0}, {0}}
 /* clang-format on */
 
 /* The same at run time, which saves the flash for an image of the struct. */
@@ -145,6 +154,15 @@ static inline uint16_t qres_uplink_wrap_line(char *out, const char *device,
 #define QRES_UPLINK_LOAD_(at) (*(at))
 #endif
 
+/* Inlining these functions into a large stack frame would cost flash. */
+#ifdef __GNUC__
+#define QRES_UPLINK_NOINLINE_ __attribute__((noinline, unused))
+#else
+#define QRES_UPLINK_NOINLINE_ inline
+#endif
+
+enum { QRES_UPLINK_PLAIN_ROW_ = 27 }; /* for ages and row numbers */
+
 /* Returns a row of the probability table (spec/uplink.md 3.2). */
 static inline const uint8_t *qres_uplink_table_(unsigned row) {
     static const uint8_t table[28][10] QRES_UPLINK_FLASH_ = {
@@ -188,21 +206,36 @@ struct qres_uplink_coder_ {
     uint16_t room;
 };
 
+/*
+ * The numbers of a prior, in the order of the schema (spec/uplink.md 1.1). The
+ * first three are needed only once; reusing their places saves stack.
+ */
+enum {
+    QRES_UPLINK_LAST_, /* the centre, and then the last value */
+    QRES_UPLINK_MEAN_, /* the reach, and then the mean residual */
+    QRES_UPLINK_D2_,   /* the scale, and then the change before the last */
+    QRES_UPLINK_W1_,
+    QRES_UPLINK_W2_,
+    QRES_UPLINK_OTHER_,
+    QRES_UPLINK_W3_,
+    QRES_UPLINK_PRIOR_COUNT_
+};
+
 struct qres_uplink_model_ {
     uint8_t count; /* of its values in this frame */
     uint8_t was_missing;
-    uint32_t prior[7]; /* as in the schema; [0] becomes the last value */
-    uint32_t mean;
-    uint32_t changes[2];
-    uint32_t value; /* in the row that is being encoded */
+    uint32_t numbers[QRES_UPLINK_PRIOR_COUNT_];
+    uint32_t change; /* the last one */
 };
 
-static inline uint32_t qres_uplink_mix_(uint32_t hash, uint8_t byte) {
+static QRES_UPLINK_NOINLINE_ uint32_t qres_uplink_mix_(uint32_t hash,
+                                                       uint8_t byte) {
     return ((hash ^ (hash >> 15)) + byte + 1) * 0x9e3779b1u;
 }
 
-static inline uint32_t qres_uplink_hash_(uint32_t hash, const uint8_t *at,
-                                         const uint8_t *end) {
+static QRES_UPLINK_NOINLINE_ uint32_t qres_uplink_hash_(uint32_t hash,
+                                                        const uint8_t *at,
+                                                        const uint8_t *end) {
     while (at != end) {
         hash = qres_uplink_mix_(hash, *at++);
     }
@@ -210,26 +243,33 @@ static inline uint32_t qres_uplink_hash_(uint32_t hash, const uint8_t *at,
 }
 
 static inline uint32_t qres_uplink_zigzag_(uint32_t value) {
-    return (value << 1) ^ (0 - (value >> 31));
+    return value >= 0x80000000u ? ~(value << 1) : value << 1;
 }
 
 /* ---- schema ------------------------------------------------------------- */
 
-/* Returns 0 if there are too many. */
-static inline unsigned qres_uplink_columns_(const char *at) {
+/* Sets the hash, the parity group and the number of columns. */
+static inline void qres_uplink_scan_(qres_uplink *up) {
+    uint32_t hash = 0;
     unsigned count = 0;
 
-    for (; *at != '\0'; at++) {
-        count += *at == ' ';
+    for (const char *at = up->schema; *at != '\0'; at++) {
+        hash = qres_uplink_mix_(hash, (uint8_t)*at);
+        if (*at == ' ') {
+            count++;
+        } else if (*at == '+') {
+            up->group = (uint8_t)(at[1] & 15);
+        }
     }
-    return count <= QRES_UPLINK_COLUMNS ? count : 0;
+    up->hash = hash;
+    up->columns = (uint8_t)(count <= QRES_UPLINK_COLUMNS ? count : 0);
 }
 
 /* Resets a model for each column. The receiver validates the text. */
-static inline void qres_uplink_parse_(const char *at,
-                                      struct qres_uplink_model_ *next) {
+static QRES_UPLINK_NOINLINE_ void
+qres_uplink_parse_(const char *at, struct qres_uplink_model_ *next) {
     struct qres_uplink_model_ *model = next;
-    unsigned index = 7;
+    unsigned index = QRES_UPLINK_PRIOR_COUNT_;
 
     while (*at != '\0') {
         char mark = *at++;
@@ -239,13 +279,13 @@ static inline void qres_uplink_parse_(const char *at,
         if (mark == ' ') {
             model = next++;
             model->count = model->was_missing = 0;
-            model->changes[0] = model->changes[1] = 0;
-            for (index = 7; index != 0;) {
-                model->prior[--index] = 0;
+            for (index = QRES_UPLINK_PRIOR_COUNT_; index != 0;) {
+                model->numbers[--index] = 0;
             }
-            model->prior[1] = 26;
-            model->prior[2] = 12;
-        } else if ((mark == '=' || mark == ',') && index < 7) {
+            model->numbers[QRES_UPLINK_MEAN_] = 26;
+            model->numbers[QRES_UPLINK_D2_] = 12;
+        } else if ((mark == '=' || mark == ',') &&
+                   index < QRES_UPLINK_PRIOR_COUNT_) {
             if (*at == '-') {
                 sign = 0xffffffffu;
                 at++;
@@ -253,7 +293,7 @@ static inline void qres_uplink_parse_(const char *at,
             while (*at >= '0' && *at <= '9') {
                 number = number * 10 + (uint32_t)(*at++ - '0');
             }
-            model->prior[index++] = number * sign;
+            model->numbers[index++] = number * sign;
         }
     }
 }
@@ -268,6 +308,17 @@ static inline void qres_uplink_byte_(struct qres_uplink_coder_ *coder,
     coder->size++;
 }
 
+/* An assignment of the struct would call memcpy(). */
+static QRES_UPLINK_NOINLINE_ void
+qres_uplink_copy_(struct qres_uplink_coder_ *to,
+                  const struct qres_uplink_coder_ *from) {
+    to->low = from->low;
+    to->high = from->high;
+    to->out = from->out;
+    to->size = from->size;
+    to->room = from->room;
+}
+
 /* `chance` is the probability of a set bit, in 4096ths. */
 static inline void qres_uplink_bit_(struct qres_uplink_coder_ *coder, int bit,
                                     unsigned chance) {
@@ -278,45 +329,55 @@ static inline void qres_uplink_bit_(struct qres_uplink_coder_ *coder, int bit,
     } else {
         coder->low = middle + 1;
     }
-    while ((coder->low ^ coder->high) >> 24 == 0) {
+    while ((uint8_t)(coder->low >> 24) == (uint8_t)(coder->high >> 24)) {
         qres_uplink_byte_(coder, coder->low >> 24);
         coder->low <<= 8;
         coder->high = coder->high << 8 | 255;
     }
 }
 
+/* Encodes the low `count` bits as they are, the least significant first. */
+static inline void qres_uplink_bits_(struct qres_uplink_coder_ *coder,
+                                     uint32_t bits, unsigned count) {
+    for (; count != 0; count--, bits >>= 1) {
+        qres_uplink_bit_(coder, (int)(bits & 1), 2048);
+    }
+}
+
+/* Encodes a bucket in unary, and the offset in it (spec/uplink.md 3.2). */
 static inline void qres_uplink_number_(struct qres_uplink_coder_ *coder,
                                        uint32_t number, unsigned row,
                                        unsigned width) {
     const uint8_t *chances = qres_uplink_table_(row);
 
-    for (unsigned bucket = 0;; bucket++) {
-        int is_inside = number >> width == 0;
-
-        qres_uplink_bit_(coder, is_inside, 16u * QRES_UPLINK_LOAD_(chances));
-        if (is_inside) {
-            break;
-        }
+    for (unsigned bucket = 0; number >> width != 0; bucket++) {
+        qres_uplink_bit_(coder, 0, 16u * QRES_UPLINK_LOAD_(chances));
         number -= (uint32_t)1 << width;
-        width += bucket >= 5;
-        chances += bucket < 9;
+        if (bucket >= 5) {
+            width++;
+        }
+        if (bucket < 9) {
+            chances++;
+        }
     }
-    for (; width != 0; width--, number >>= 1) {
-        qres_uplink_bit_(coder, (int)(number & 1), 2048);
-    }
+    qres_uplink_bit_(coder, 1, 16u * QRES_UPLINK_LOAD_(chances));
+    qres_uplink_bits_(coder, number, width);
 }
 
 /* Encodes a residual, and adapts the model's mean to it. */
 static inline void qres_uplink_residual_(struct qres_uplink_coder_ *coder,
                                          struct qres_uplink_model_ *model,
                                          uint32_t code) {
+    uint32_t mean = model->numbers[QRES_UPLINK_MEAN_];
     unsigned count = model->count;
-    unsigned scale = (unsigned)model->prior[count == 0 ? 1 : 2];
-    unsigned rate = count < 6 ? (0x445680u >> 4 * count) & 15 : 3;
-    uint32_t mean = model->mean;
+    /* 8, 6, 5, 4, 4 and then 3 sixteenths; the first value has no effect. */
+    unsigned rate = count < 2 ? 8 : count < 4 ? 8 - count : count < 6 ? 4 : 3;
     unsigned width = 0;
+    unsigned scale;
 
     if (count < 2) {
+        scale = (unsigned)model->numbers[QRES_UPLINK_MEAN_ + count];
+        model->numbers[QRES_UPLINK_MEAN_ + count] = 0;
         mean = (uint32_t)(5 + 2 * (scale & 1)) << (scale >> 1 & 31) >> 2;
     } else {
         uint32_t top = mean;
@@ -326,45 +387,49 @@ static inline void qres_uplink_residual_(struct qres_uplink_coder_ *coder,
         }
         scale += top == 3;
     }
+    model->numbers[QRES_UPLINK_MEAN_] =
+        (mean * (16 - rate) >> 4) +
+        (code > 0xffffffu ? (uint32_t)1 << 24 : code) * rate;
+    /* The limits on `width` and `scale` only matter for an invalid prior. */
     for (; scale > 11 && width < 23; scale -= 2) {
         width++;
     }
     scale = scale < 3 ? 0 : scale > 11 ? 8 : scale - 3;
     qres_uplink_number_(coder, code, 9 * (count < 2 ? count : 2) + scale,
                         width);
-    model->mean = (mean * (16 - rate) >> 4) +
-                  (code >> 24 != 0 ? (uint32_t)1 << 24 : code) * rate;
 }
 
-static inline void qres_uplink_cell_(struct qres_uplink_coder_ *coder,
-                                     struct qres_uplink_model_ *models,
-                                     unsigned column) {
+static QRES_UPLINK_NOINLINE_ void
+qres_uplink_cell_(struct qres_uplink_coder_ *coder,
+                  struct qres_uplink_model_ *models, unsigned column,
+                  uint32_t value) {
     struct qres_uplink_model_ *model = &models[column];
-    uint32_t *prior = model->prior;
-    uint32_t change = model->value - prior[0];
-    uint32_t sum = 512 + prior[4] * model->changes[1];
+    uint32_t *numbers = model->numbers;
+    unsigned other = (unsigned)numbers[QRES_UPLINK_OTHER_];
     unsigned chance = model->was_missing ? 3840 : 8;
+    uint32_t sum = 512;
     uint32_t residual;
 
-    model->was_missing = model->value == 0x80000000u;
+    model->was_missing = value == (uint32_t)QRES_MISSING;
     qres_uplink_bit_(coder, model->was_missing, chance);
     if (model->was_missing) {
         return;
     }
     if (model->count > 1) {
-        sum += prior[3] * model->changes[0];
-        model->changes[1] = model->changes[0];
+        sum += numbers[QRES_UPLINK_W1_] * model->change;
+        sum += numbers[QRES_UPLINK_W2_] * numbers[QRES_UPLINK_D2_];
+        numbers[QRES_UPLINK_D2_] = model->change;
     }
-    if (prior[5] < column && models[prior[5]].count == model->count + 1) {
-        sum += prior[6] * models[prior[5]].changes[0];
+    if (other < column && models[other].count == model->count + 1) {
+        sum += numbers[QRES_UPLINK_W3_] * models[other].change;
     }
+    model->change = value - numbers[QRES_UPLINK_LAST_];
+    numbers[QRES_UPLINK_LAST_] = value;
     /* An arithmetic shift by 10, on unsigned numbers. */
-    residual = change - ((sum ^ 0x80000000u) >> 10) + 0x200000;
+    residual = model->change - ((sum ^ 0x80000000u) >> 10) + 0x200000;
     qres_uplink_residual_(
         coder, model,
         qres_uplink_zigzag_((sum & 512) != 0 ? 0 - residual : residual));
-    model->changes[0] = change;
-    prior[0] = model->value;
     model->count++;
 }
 
@@ -438,15 +503,15 @@ static inline const uint8_t *qres_uplink_read_(const uint8_t *at,
     return at;
 }
 
-static inline void qres_uplink_pop_(qres_uplink *up, unsigned columns,
-                                    unsigned count) {
+/* Removes the oldest rows. The others move to the start of the ring. */
+static inline void qres_uplink_pop_(qres_uplink *up, unsigned count) {
     const uint8_t *at = up->ring;
     const uint8_t *end = at + up->ring_size;
 
     up->number += count;
     up->row_count = (uint16_t)(up->row_count - count);
     while (count-- != 0) {
-        for (unsigned i = 0; i < columns; i++) {
+        for (unsigned i = 0; i < up->columns; i++) {
             at = qres_uplink_read_(at, &up->before_ring[i]);
         }
     }
@@ -455,163 +520,224 @@ static inline void qres_uplink_pop_(qres_uplink *up, unsigned columns,
     }
 }
 
-static inline void qres_uplink_drop_(qres_uplink *up, unsigned columns) {
-    qres_uplink_pop_(up, columns, 1);
+static inline void qres_uplink_drop_(qres_uplink *up) {
+    qres_uplink_pop_(up, 1);
     if (up->dropped != 0xffff) {
         up->dropped++;
     }
 }
 
-static inline int qres_uplink_is_full_(const qres_uplink *up,
-                                       unsigned columns) {
-    return up->ring_size + 5 * columns > QRES_UPLINK_RING;
+static inline int qres_uplink_is_full_(const qres_uplink *up) {
+    return up->ring_size + 5u * up->columns > QRES_UPLINK_RING;
 }
 
-/* ---- frames (spec/uplink.md 2 and 5) ------------------------------------ */
+/* ---- data frames (spec/uplink.md 2 and 5.2) ----------------------------- */
 
-/* Ends the body after `count` rows, and returns the size of the frame. */
+/*
+ * Ends the body after `count` rows, and returns the size of the frame. The
+ * coder is unchanged, so further rows may overwrite that ending.
+ */
 static inline unsigned qres_uplink_end_(const qres_uplink *up,
                                         const struct qres_uplink_coder_ *state,
                                         unsigned count, int is_marked) {
-    struct qres_uplink_coder_ coder = {state->low, state->high, state->out,
-                                       state->size, state->room};
-    uint32_t high_bits = up->number >> 8;
+    struct qres_uplink_coder_ coder;
+    unsigned width = 0;
 
+    qres_uplink_copy_(&coder, state);
     qres_uplink_bit_(&coder, 1, count < 32 ? 256 : 64);
-    qres_uplink_number_(&coder, up->row_count - count, 27, 0);
+    qres_uplink_number_(&coder, up->row_count - count, QRES_UPLINK_PLAIN_ROW_,
+                        0);
     if (is_marked) {
-        qres_uplink_number_(&coder, high_bits, 27, 0);
-    }
-    for (; !is_marked && count > 1; count >>= 1, high_bits >>= 1) {
-        qres_uplink_bit_(&coder, (int)(high_bits & 1), 2048);
+        qres_uplink_number_(&coder, up->number >> 8, QRES_UPLINK_PLAIN_ROW_, 0);
+    } else {
+        while ((count >>= 1) != 0) {
+            width++;
+        }
+        qres_uplink_bits_(&coder, up->number >> 8, width);
     }
     qres_uplink_byte_(&coder, (coder.low >> 24) + 1);
     return coder.size;
 }
 
+/* Encodes a row of the ring, and returns its end. */
+static inline const uint8_t *qres_uplink_row_(const qres_uplink *up,
+                                              struct qres_uplink_coder_ *coder,
+                                              struct qres_uplink_model_ *models,
+                                              const uint8_t *at) {
+    int is_first = at == up->ring;
+
+    for (unsigned i = 0; i < up->columns; i++) {
+        uint32_t value = models[i].was_missing
+                             ? (uint32_t)QRES_MISSING
+                             : models[i].numbers[QRES_UPLINK_LAST_];
+
+        if (is_first) {
+            value = up->before_ring[i];
+        }
+        at = qres_uplink_read_(at, &value);
+        qres_uplink_cell_(coder, models, i, value);
+    }
+    return at;
+}
+
 /* Encodes as many rows as fit, returns their number, and sets coder->size. */
 static inline unsigned qres_uplink_fill_(const qres_uplink *up,
                                          struct qres_uplink_coder_ *coder,
-                                         unsigned columns, int is_marked) {
-    struct qres_uplink_model_ models[QRES_UPLINK_COLUMNS];
+                                         struct qres_uplink_model_ *models,
+                                         int is_marked) {
     const uint8_t *at = up->ring;
-    uint32_t low = 0;
-    uint32_t high = 0xfeffffffu;
-    uint16_t size = coder->size;
+    struct qres_uplink_coder_ fitting; /* after the last row that fits */
     unsigned count = 0;
 
-    coder->low = low;
-    coder->high = high;
+    coder->low = 0;
+    coder->high = 0xfeffffffu;
+    qres_uplink_copy_(&fitting, coder);
     qres_uplink_parse_(up->schema, models);
     while (count < up->row_count && count < 255) {
-        for (unsigned i = 0; i < columns; i++) {
-            if (count == 0) {
-                models[i].value = up->before_ring[i];
-                models[i].mean = 0;
-            }
-            at = qres_uplink_read_(at, &models[i].value);
-            qres_uplink_cell_(coder, models, i);
-        }
+        at = qres_uplink_row_(up, coder, models, at);
         if (qres_uplink_end_(up, coder, count + 1, is_marked) > coder->room) {
             break;
         }
         count++;
-        low = coder->low;
-        high = coder->high;
-        size = coder->size;
+        qres_uplink_copy_(&fitting, coder);
         qres_uplink_bit_(coder, 0, count < 32 ? 256 : 64);
     }
-    coder->low = low;
-    coder->high = high;
-    coder->size = size;
-    coder->size = (uint16_t)qres_uplink_end_(up, coder, count, is_marked);
+    coder->size = (uint16_t)qres_uplink_end_(up, &fitting, count, is_marked);
     return count;
 }
 
 /* Returns 0 if no data frame is due. The caller writes the first bytes. */
 static inline unsigned qres_uplink_data_(qres_uplink *up,
                                          struct qres_uplink_coder_ *coder,
-                                         unsigned header_size, uint32_t hash) {
-    unsigned columns = qres_uplink_columns_(up->schema);
+                                         struct qres_uplink_model_ *models) {
+    unsigned header_size = up->group != 0 ? 3 : 2;
     int is_marked = up->mark_cycle < 4 || up->mark_cycle == 67;
-    uint8_t *end = coder->out + header_size;
+    uint8_t *mark = coder->out + header_size;
     unsigned count = 0;
 
-    while (count == 0 && up->row_count != 0) {
+    while (count == 0) {
         int is_due = up->is_hurried || up->row_count > up->wait ||
-                     qres_uplink_is_full_(up, columns);
+                     qres_uplink_is_full_(up);
 
-        end[-1] = (uint8_t)up->number;
+        if (up->row_count == 0) {
+            return 0;
+        }
         coder->size = (uint16_t)(header_size + (is_marked ? 3 : 0));
-        count = qres_uplink_fill_(up, coder, columns, is_marked);
+        count = qres_uplink_fill_(up, coder, models, is_marked);
         if (count == 0 && is_marked) {
             is_marked = 0;
         } else if (!is_due && (count == 0 ? coder->room < up->last_room
                                           : count == up->row_count)) {
             return 0;
         } else if (count == 0) {
-            qres_uplink_drop_(up, columns);
+            qres_uplink_drop_(up);
         }
     }
-    if (count != 0) {
-        qres_uplink_pop_(up, columns, count);
-        up->mark_cycle =
-            (uint8_t)(up->mark_cycle < 67 ? up->mark_cycle + 1 : 4);
-        up->last_room = (uint8_t)coder->room;
+    mark[-1] = (uint8_t)up->number;
+    qres_uplink_pop_(up, count);
+    up->mark_cycle = (uint8_t)(up->mark_cycle < 67 ? up->mark_cycle + 1 : 4);
+    up->last_room = (uint8_t)coder->room;
+    if (is_marked) {
+        uint32_t hash = qres_uplink_hash_(up->hash, coder->out, mark);
+
+        hash = qres_uplink_hash_(hash, mark + 3, coder->out + coder->size);
+        mark[0] = 255;
+        mark[1] = (uint8_t)(hash >> 16);
+        mark[2] = (uint8_t)(hash >> 24);
     }
-    if (count != 0 && is_marked) {
-        hash = qres_uplink_hash_(hash, coder->out, end);
-        hash = qres_uplink_hash_(hash, end + 3, coder->out + coder->size);
-        end[0] = 255;
-        end[1] = (uint8_t)(hash >> 16);
-        end[2] = (uint8_t)(hash >> 24);
-    }
-    return count != 0 ? coder->size : 0;
+    return coder->size;
 }
 
-/* Adds a data frame to the eight sums over GF(256). */
-static inline void qres_uplink_protect_(qres_uplink *up, const uint8_t *packet,
-                                        unsigned size, uint32_t hash) {
-    hash = qres_uplink_hash_(qres_uplink_mix_(hash, packet[1]), packet + 3,
-                             packet + size);
-    for (unsigned i = 2; i < size; i++) {
-        unsigned term = packet[i] ^ (i == 2 ? (unsigned)(hash >> 24) : 0);
+/* ---- parity (spec/uplink.md 5.1) ---------------------------------------- */
 
-        for (unsigned j = 0; j < 8; j++) {
+/* Adds a data frame to the eight sums over GF(256). */
+static QRES_UPLINK_NOINLINE_ void
+qres_uplink_protect_(qres_uplink *up, const uint8_t *packet, unsigned size) {
+    uint32_t hash = qres_uplink_hash_(qres_uplink_mix_(up->hash, packet[1]),
+                                      packet + 3, packet + size);
+    unsigned seal = (unsigned)(hash >> 24); /* changes only the first byte */
+
+    for (unsigned i = 2; i < size; i++, seal = 0) {
+        unsigned term = packet[i] ^ seal;
+
+        for (unsigned at = i - 2; at < sizeof up->sums;
+             at += QRES_UPLINK_ROOM - 2) {
             unsigned product = 0;
 
-            up->sums[j * (QRES_UPLINK_ROOM - 2) + i - 2] ^= (uint8_t)term;
+            up->sums[at] = (uint8_t)(up->sums[at] ^ term);
             for (unsigned factor = packet[1] + 1u; factor != 0; factor >>= 1) {
-                product ^= (factor & 1) * term;
-                term = term << 1 ^ (term >> 7) * 0x11d;
+                if ((factor & 1) != 0) {
+                    product ^= term;
+                }
+                term <<= 1;
+                if (term > 255) {
+                    term ^= 0x11d;
+                }
             }
             term = product;
         }
     }
-    up->in_group++;
-    up->sequence++;
 }
 
-/* Clears the next sum. Returns 0 if it does not fit. */
-static inline unsigned qres_uplink_parity_(qres_uplink *up, uint8_t *packet,
-                                           unsigned room) {
-    uint8_t *sum = &up->sums[up->next_sum * (QRES_UPLINK_ROOM - 2)];
+/* Moves the next sum to the packet. Returns 0 if it does not fit. */
+static inline unsigned qres_uplink_take_sum_(qres_uplink *up, uint8_t *packet,
+                                             unsigned room) {
     unsigned size = 3;
+    unsigned at = up->next_sum * (QRES_UPLINK_ROOM - 2u);
 
-    for (unsigned i = 2; i < QRES_UPLINK_ROOM; i++) {
-        size = *sum != 0 ? i + 1 : size;
+    for (unsigned i = 2; i < QRES_UPLINK_ROOM; i++, at++) {
+        size = up->sums[at] != 0 ? i + 1 : size;
         if (i < room) {
-            packet[i] = *sum;
+            packet[i] = up->sums[at];
         }
-        *sum++ = 0;
+        up->sums[at] = 0;
     }
-    up->next_sum = (up->next_sum + 1) & 7;
+    return size <= room ? size : 0;
+}
+
+/* The sequence wraps when another cycle of eight groups would exceed 256. */
+static inline void qres_uplink_next_group_(qres_uplink *up) {
+    up->next_sum = (uint8_t)((up->next_sum + 1) & 7);
     up->sequence++;
-    if (up->next_sum == 0 && up->sequence + 8 * up->in_group > 248) {
+    if (up->next_sum == 0 && up->sequence + 8 * (up->group + 1) > 256) {
         up->sequence = 0;
     }
     up->in_group = 0;
-    return size <= room ? size : 0;
+}
+
+/* ---- any frame ---------------------------------------------------------- */
+
+/* The caller holds the models, so that this stack frame is small. */
+static QRES_UPLINK_NOINLINE_ unsigned
+qres_uplink_frame_(qres_uplink *up, uint8_t *packet, uint16_t room,
+                   struct qres_uplink_model_ *models) {
+    struct qres_uplink_coder_ coder;
+    uint8_t check = (uint8_t)(up->hash >> 24);
+    unsigned size = 0;
+
+    coder.out = packet;
+    coder.room = room;
+    packet[0] = check != 0 ? check : 1;
+    packet[1] = up->sequence;
+    if (up->group != 0 && up->in_group == up->group) {
+        size = QRES_UPLINK_PARITY ? qres_uplink_take_sum_(up, packet, room) : 0;
+        qres_uplink_next_group_(up);
+    }
+    if (size == 0) {
+        packet[1] = up->sequence;
+        size = qres_uplink_data_(up, &coder, models);
+        if (size != 0 && up->group != 0) {
+            if (QRES_UPLINK_PARITY) {
+                qres_uplink_protect_(up, packet, size);
+            }
+            up->in_group++;
+            up->sequence++;
+        }
+    }
+    if (up->row_count == 0) {
+        up->is_hurried = 0;
+    }
+    return size;
 }
 
 /* ---- public functions --------------------------------------------------- */
@@ -626,14 +752,15 @@ static inline void qres_uplink_init(qres_uplink *up, const char *schema,
 }
 
 static inline void qres_uplink_add(qres_uplink *up, const int32_t *row) {
-    unsigned columns = qres_uplink_columns_(up->schema);
-
-    up->row_count++;
-    while (qres_uplink_is_full_(up, columns) ||
-           (columns == 0 && up->row_count != 0)) {
-        qres_uplink_drop_(up, columns);
+    if (up->columns == 0) {
+        qres_uplink_scan_(up);
     }
-    for (unsigned i = 0; i < columns; i++) {
+    up->row_count++;
+    while (qres_uplink_is_full_(up) ||
+           (up->columns == 0 && up->row_count != 0)) {
+        qres_uplink_drop_(up);
+    }
+    for (unsigned i = 0; i < up->columns; i++) {
         uint32_t code = qres_uplink_zigzag_((uint32_t)row[i] - up->newest[i]);
 
         up->newest[i] = (uint32_t)row[i];
@@ -646,35 +773,13 @@ static inline void qres_uplink_add(qres_uplink *up, const int32_t *row) {
 
 static inline uint16_t qres_uplink_poll(qres_uplink *up, uint8_t *packet,
                                         uint16_t room) {
-    struct qres_uplink_coder_ coder = {0, 0, packet, 0, room};
-    unsigned group = 0;
-    unsigned size = 0;
-    uint32_t hash = 0;
+    struct qres_uplink_model_ models[QRES_UPLINK_COLUMNS];
 
     if (room < 5) {
         return 0;
     }
-    coder.room = room < QRES_UPLINK_ROOM ? room : QRES_UPLINK_ROOM;
-    for (const char *at = up->schema; *at != '\0'; at++) {
-        hash = qres_uplink_mix_(hash, (uint8_t)*at);
-        group = *at == '+' ? (unsigned)at[1] & 15 : group;
-    }
-    packet[0] = (uint8_t)(hash >> 24 == 0 ? 1 : hash >> 24);
-    packet[1] = up->sequence;
-    if (group != 0 && up->in_group == group) {
-        size = qres_uplink_parity_(up, packet, coder.room);
-    }
-    if (size == 0) {
-        packet[1] = up->sequence;
-        size = qres_uplink_data_(up, &coder, group != 0 ? 3 : 2, hash);
-        if (size != 0 && group != 0) {
-            qres_uplink_protect_(up, packet, size, hash);
-        }
-    }
-    if (up->row_count == 0) {
-        up->is_hurried = 0;
-    }
-    return (uint16_t)size;
+    return (uint16_t)qres_uplink_frame_(
+        up, packet, room < QRES_UPLINK_ROOM ? room : QRES_UPLINK_ROOM, models);
 }
 
 static inline void qres_uplink_hurry(qres_uplink *up) {

@@ -12,7 +12,7 @@ from pathlib import Path
 ROOT = Path(__file__).resolve().parent.parent
 PARTS = ROOT / "firmware/uplink"
 HEADER = ROOT / "include/qres_uplink.h"
-NOTICE = " * Generated from firmware/uplink/ by tools/make_uplink_header.py; do not edit."
+NOTICE = " * Generated from firmware/uplink/ by tools/make_uplink_header.py."
 
 
 def table() -> str:

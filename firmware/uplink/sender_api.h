@@ -2,7 +2,8 @@
  * sender_api.h: sends sensor readings over a one-way link with small packets.
  *
  * This file is the whole sender. It is C99 and C++, and needs no heap, clock or
- * library. Format: spec/uplink.md. Manual: docs/guides/uplink-firmware.md.
+ * library. Manual: docs/guides/uplink-firmware.md.
+ * Module: packet, but independent of the core. Spec: spec/uplink.md.
  *
  *     // A row every 60 s, parity after 3 packets; a row waits 15 periods.
  *     qres_uplink up = QRES_UPLINK("60s+3 temp/100 hum/100", 15);
@@ -39,6 +40,10 @@
 #ifndef QRES_UPLINK_ROOM
 #define QRES_UPLINK_ROOM 51 /* the largest packet in bytes; 8 to 255 */
 #endif
+/* 0: never send parity, which saves about 8 * QRES_UPLINK_ROOM bytes of RAM. */
+#ifndef QRES_UPLINK_PARITY
+#define QRES_UPLINK_PARITY 1
+#endif
 
 #if QRES_UPLINK_COLUMNS < 1 || QRES_UPLINK_COLUMNS > 32
 #error "QRES_UPLINK_COLUMNS must be 1 to 32"
@@ -63,27 +68,31 @@ typedef struct qres_uplink {
     uint16_t ring_size;
     uint16_t row_count; /* in the ring */
     uint16_t dropped;
+    uint8_t columns;  /* 0 until the first row, or if the schema is unusable */
+    uint8_t group;    /* data frames per parity frame; 0: no parity */
     uint8_t sequence; /* of the next frame, if the schema has parity */
     uint8_t in_group; /* data frames since the last parity frame */
     uint8_t next_sum;
-    uint8_t mark_cycle;
-    uint8_t last_room;
+    uint8_t mark_cycle; /* data frames since boot; 67 is followed by 4 */
+    uint8_t last_room;  /* when the last data frame was sent */
     uint8_t is_hurried;
+    uint32_t hash;   /* of the schema */
     uint32_t number; /* of the oldest row in the ring, since boot */
-    uint32_t before_ring[QRES_UPLINK_COLUMNS];
+    uint32_t before_ring[QRES_UPLINK_COLUMNS]; /* the last row that left it */
     uint32_t newest[QRES_UPLINK_COLUMNS];
     uint8_t ring[QRES_UPLINK_RING]; /* zigzag varints of the changes */
-    uint8_t sums[8 * (QRES_UPLINK_ROOM - 2)];
+    uint8_t sums[QRES_UPLINK_PARITY ? 8 * (QRES_UPLINK_ROOM - 2) : 1];
 } qres_uplink;
 
 /*
  * The initial value of a sender. `schema` must outlive it, and the receiver
- * needs exactly the same text. A row waits at most `wait` sampling periods for
- * its packet to fill.
+ * needs exactly the same text. The sender does not validate it: every space
+ * begins a column. A row waits at most `wait` sampling periods for its packet
+ * to fill.
  */
 /* clang-format off */
 #define QRES_UPLINK(schema, wait) \
-    {schema, wait, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, {0}, {0}, {0}, {0}}
+    {schema, wait, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, {0}, {0}, {0}, {0}}
 /* clang-format on */
 
 /* The same at run time, which saves the flash for an image of the struct. */

@@ -12,6 +12,15 @@
 #define QRES_UPLINK_LOAD_(at) (*(at))
 #endif
 
+/* Inlining these functions into a large stack frame would cost flash. */
+#ifdef __GNUC__
+#define QRES_UPLINK_NOINLINE_ __attribute__((noinline, unused))
+#else
+#define QRES_UPLINK_NOINLINE_ inline
+#endif
+
+enum { QRES_UPLINK_PLAIN_ROW_ = 27 }; /* for ages and row numbers */
+
 /* Returns a row of the probability table (spec/uplink.md 3.2). */
 static inline const uint8_t *qres_uplink_table_(unsigned row) {
     static const uint8_t table[28][10] QRES_UPLINK_FLASH_ = {TABLE_OF_THE_SPEC};
@@ -27,21 +36,36 @@ struct qres_uplink_coder_ {
     uint16_t room;
 };
 
+/*
+ * The numbers of a prior, in the order of the schema (spec/uplink.md 1.1). The
+ * first three are needed only once; reusing their places saves stack.
+ */
+enum {
+    QRES_UPLINK_LAST_, /* the centre, and then the last value */
+    QRES_UPLINK_MEAN_, /* the reach, and then the mean residual */
+    QRES_UPLINK_D2_,   /* the scale, and then the change before the last */
+    QRES_UPLINK_W1_,
+    QRES_UPLINK_W2_,
+    QRES_UPLINK_OTHER_,
+    QRES_UPLINK_W3_,
+    QRES_UPLINK_PRIOR_COUNT_
+};
+
 struct qres_uplink_model_ {
     uint8_t count; /* of its values in this frame */
     uint8_t was_missing;
-    uint32_t prior[7]; /* as in the schema; [0] becomes the last value */
-    uint32_t mean;
-    uint32_t changes[2];
-    uint32_t value; /* in the row that is being encoded */
+    uint32_t numbers[QRES_UPLINK_PRIOR_COUNT_];
+    uint32_t change; /* the last one */
 };
 
-static inline uint32_t qres_uplink_mix_(uint32_t hash, uint8_t byte) {
+static QRES_UPLINK_NOINLINE_ uint32_t qres_uplink_mix_(uint32_t hash,
+                                                       uint8_t byte) {
     return ((hash ^ (hash >> 15)) + byte + 1) * 0x9e3779b1u;
 }
 
-static inline uint32_t qres_uplink_hash_(uint32_t hash, const uint8_t *at,
-                                         const uint8_t *end) {
+static QRES_UPLINK_NOINLINE_ uint32_t qres_uplink_hash_(uint32_t hash,
+                                                        const uint8_t *at,
+                                                        const uint8_t *end) {
     while (at != end) {
         hash = qres_uplink_mix_(hash, *at++);
     }
@@ -49,26 +73,33 @@ static inline uint32_t qres_uplink_hash_(uint32_t hash, const uint8_t *at,
 }
 
 static inline uint32_t qres_uplink_zigzag_(uint32_t value) {
-    return (value << 1) ^ (0 - (value >> 31));
+    return value >= 0x80000000u ? ~(value << 1) : value << 1;
 }
 
 /* ---- schema ------------------------------------------------------------- */
 
-/* Returns 0 if there are too many. */
-static inline unsigned qres_uplink_columns_(const char *at) {
+/* Sets the hash, the parity group and the number of columns. */
+static inline void qres_uplink_scan_(qres_uplink *up) {
+    uint32_t hash = 0;
     unsigned count = 0;
 
-    for (; *at != '\0'; at++) {
-        count += *at == ' ';
+    for (const char *at = up->schema; *at != '\0'; at++) {
+        hash = qres_uplink_mix_(hash, (uint8_t)*at);
+        if (*at == ' ') {
+            count++;
+        } else if (*at == '+') {
+            up->group = (uint8_t)(at[1] & 15);
+        }
     }
-    return count <= QRES_UPLINK_COLUMNS ? count : 0;
+    up->hash = hash;
+    up->columns = (uint8_t)(count <= QRES_UPLINK_COLUMNS ? count : 0);
 }
 
 /* Resets a model for each column. The receiver validates the text. */
-static inline void qres_uplink_parse_(const char *at,
-                                      struct qres_uplink_model_ *next) {
+static QRES_UPLINK_NOINLINE_ void
+qres_uplink_parse_(const char *at, struct qres_uplink_model_ *next) {
     struct qres_uplink_model_ *model = next;
-    unsigned index = 7;
+    unsigned index = QRES_UPLINK_PRIOR_COUNT_;
 
     while (*at != '\0') {
         char mark = *at++;
@@ -78,13 +109,13 @@ static inline void qres_uplink_parse_(const char *at,
         if (mark == ' ') {
             model = next++;
             model->count = model->was_missing = 0;
-            model->changes[0] = model->changes[1] = 0;
-            for (index = 7; index != 0;) {
-                model->prior[--index] = 0;
+            for (index = QRES_UPLINK_PRIOR_COUNT_; index != 0;) {
+                model->numbers[--index] = 0;
             }
-            model->prior[1] = 26;
-            model->prior[2] = 12;
-        } else if ((mark == '=' || mark == ',') && index < 7) {
+            model->numbers[QRES_UPLINK_MEAN_] = 26;
+            model->numbers[QRES_UPLINK_D2_] = 12;
+        } else if ((mark == '=' || mark == ',') &&
+                   index < QRES_UPLINK_PRIOR_COUNT_) {
             if (*at == '-') {
                 sign = 0xffffffffu;
                 at++;
@@ -92,7 +123,7 @@ static inline void qres_uplink_parse_(const char *at,
             while (*at >= '0' && *at <= '9') {
                 number = number * 10 + (uint32_t)(*at++ - '0');
             }
-            model->prior[index++] = number * sign;
+            model->numbers[index++] = number * sign;
         }
     }
 }
@@ -107,6 +138,17 @@ static inline void qres_uplink_byte_(struct qres_uplink_coder_ *coder,
     coder->size++;
 }
 
+/* An assignment of the struct would call memcpy(). */
+static QRES_UPLINK_NOINLINE_ void
+qres_uplink_copy_(struct qres_uplink_coder_ *to,
+                  const struct qres_uplink_coder_ *from) {
+    to->low = from->low;
+    to->high = from->high;
+    to->out = from->out;
+    to->size = from->size;
+    to->room = from->room;
+}
+
 /* `chance` is the probability of a set bit, in 4096ths. */
 static inline void qres_uplink_bit_(struct qres_uplink_coder_ *coder, int bit,
                                     unsigned chance) {
@@ -117,45 +159,55 @@ static inline void qres_uplink_bit_(struct qres_uplink_coder_ *coder, int bit,
     } else {
         coder->low = middle + 1;
     }
-    while ((coder->low ^ coder->high) >> 24 == 0) {
+    while ((uint8_t)(coder->low >> 24) == (uint8_t)(coder->high >> 24)) {
         qres_uplink_byte_(coder, coder->low >> 24);
         coder->low <<= 8;
         coder->high = coder->high << 8 | 255;
     }
 }
 
+/* Encodes the low `count` bits as they are, the least significant first. */
+static inline void qres_uplink_bits_(struct qres_uplink_coder_ *coder,
+                                     uint32_t bits, unsigned count) {
+    for (; count != 0; count--, bits >>= 1) {
+        qres_uplink_bit_(coder, (int)(bits & 1), 2048);
+    }
+}
+
+/* Encodes a bucket in unary, and the offset in it (spec/uplink.md 3.2). */
 static inline void qres_uplink_number_(struct qres_uplink_coder_ *coder,
                                        uint32_t number, unsigned row,
                                        unsigned width) {
     const uint8_t *chances = qres_uplink_table_(row);
 
-    for (unsigned bucket = 0;; bucket++) {
-        int is_inside = number >> width == 0;
-
-        qres_uplink_bit_(coder, is_inside, 16u * QRES_UPLINK_LOAD_(chances));
-        if (is_inside) {
-            break;
-        }
+    for (unsigned bucket = 0; number >> width != 0; bucket++) {
+        qres_uplink_bit_(coder, 0, 16u * QRES_UPLINK_LOAD_(chances));
         number -= (uint32_t)1 << width;
-        width += bucket >= 5;
-        chances += bucket < 9;
+        if (bucket >= 5) {
+            width++;
+        }
+        if (bucket < 9) {
+            chances++;
+        }
     }
-    for (; width != 0; width--, number >>= 1) {
-        qres_uplink_bit_(coder, (int)(number & 1), 2048);
-    }
+    qres_uplink_bit_(coder, 1, 16u * QRES_UPLINK_LOAD_(chances));
+    qres_uplink_bits_(coder, number, width);
 }
 
 /* Encodes a residual, and adapts the model's mean to it. */
 static inline void qres_uplink_residual_(struct qres_uplink_coder_ *coder,
                                          struct qres_uplink_model_ *model,
                                          uint32_t code) {
+    uint32_t mean = model->numbers[QRES_UPLINK_MEAN_];
     unsigned count = model->count;
-    unsigned scale = (unsigned)model->prior[count == 0 ? 1 : 2];
-    unsigned rate = count < 6 ? (0x445680u >> 4 * count) & 15 : 3;
-    uint32_t mean = model->mean;
+    /* 8, 6, 5, 4, 4 and then 3 sixteenths; the first value has no effect. */
+    unsigned rate = count < 2 ? 8 : count < 4 ? 8 - count : count < 6 ? 4 : 3;
     unsigned width = 0;
+    unsigned scale;
 
     if (count < 2) {
+        scale = (unsigned)model->numbers[QRES_UPLINK_MEAN_ + count];
+        model->numbers[QRES_UPLINK_MEAN_ + count] = 0;
         mean = (uint32_t)(5 + 2 * (scale & 1)) << (scale >> 1 & 31) >> 2;
     } else {
         uint32_t top = mean;
@@ -165,44 +217,48 @@ static inline void qres_uplink_residual_(struct qres_uplink_coder_ *coder,
         }
         scale += top == 3;
     }
+    model->numbers[QRES_UPLINK_MEAN_] =
+        (mean * (16 - rate) >> 4) +
+        (code > 0xffffffu ? (uint32_t)1 << 24 : code) * rate;
+    /* The limits on `width` and `scale` only matter for an invalid prior. */
     for (; scale > 11 && width < 23; scale -= 2) {
         width++;
     }
     scale = scale < 3 ? 0 : scale > 11 ? 8 : scale - 3;
     qres_uplink_number_(coder, code, 9 * (count < 2 ? count : 2) + scale,
                         width);
-    model->mean = (mean * (16 - rate) >> 4) +
-                  (code >> 24 != 0 ? (uint32_t)1 << 24 : code) * rate;
 }
 
-static inline void qres_uplink_cell_(struct qres_uplink_coder_ *coder,
-                                     struct qres_uplink_model_ *models,
-                                     unsigned column) {
+static QRES_UPLINK_NOINLINE_ void
+qres_uplink_cell_(struct qres_uplink_coder_ *coder,
+                  struct qres_uplink_model_ *models, unsigned column,
+                  uint32_t value) {
     struct qres_uplink_model_ *model = &models[column];
-    uint32_t *prior = model->prior;
-    uint32_t change = model->value - prior[0];
-    uint32_t sum = 512 + prior[4] * model->changes[1];
+    uint32_t *numbers = model->numbers;
+    unsigned other = (unsigned)numbers[QRES_UPLINK_OTHER_];
     unsigned chance = model->was_missing ? 3840 : 8;
+    uint32_t sum = 512;
     uint32_t residual;
 
-    model->was_missing = model->value == 0x80000000u;
+    model->was_missing = value == (uint32_t)QRES_MISSING;
     qres_uplink_bit_(coder, model->was_missing, chance);
     if (model->was_missing) {
         return;
     }
     if (model->count > 1) {
-        sum += prior[3] * model->changes[0];
-        model->changes[1] = model->changes[0];
+        sum += numbers[QRES_UPLINK_W1_] * model->change;
+        sum += numbers[QRES_UPLINK_W2_] * numbers[QRES_UPLINK_D2_];
+        numbers[QRES_UPLINK_D2_] = model->change;
     }
-    if (prior[5] < column && models[prior[5]].count == model->count + 1) {
-        sum += prior[6] * models[prior[5]].changes[0];
+    if (other < column && models[other].count == model->count + 1) {
+        sum += numbers[QRES_UPLINK_W3_] * models[other].change;
     }
+    model->change = value - numbers[QRES_UPLINK_LAST_];
+    numbers[QRES_UPLINK_LAST_] = value;
     /* An arithmetic shift by 10, on unsigned numbers. */
-    residual = change - ((sum ^ 0x80000000u) >> 10) + 0x200000;
+    residual = model->change - ((sum ^ 0x80000000u) >> 10) + 0x200000;
     qres_uplink_residual_(
         coder, model,
         qres_uplink_zigzag_((sum & 512) != 0 ? 0 - residual : residual));
-    model->changes[0] = change;
-    prior[0] = model->value;
     model->count++;
 }

@@ -20,15 +20,15 @@ static inline const uint8_t *qres_uplink_read_(const uint8_t *at,
     return at;
 }
 
-static inline void qres_uplink_pop_(qres_uplink *up, unsigned columns,
-                                    unsigned count) {
+/* Removes the oldest rows. The others move to the start of the ring. */
+static inline void qres_uplink_pop_(qres_uplink *up, unsigned count) {
     const uint8_t *at = up->ring;
     const uint8_t *end = at + up->ring_size;
 
     up->number += count;
     up->row_count = (uint16_t)(up->row_count - count);
     while (count-- != 0) {
-        for (unsigned i = 0; i < columns; i++) {
+        for (unsigned i = 0; i < up->columns; i++) {
             at = qres_uplink_read_(at, &up->before_ring[i]);
         }
     }
@@ -37,163 +37,224 @@ static inline void qres_uplink_pop_(qres_uplink *up, unsigned columns,
     }
 }
 
-static inline void qres_uplink_drop_(qres_uplink *up, unsigned columns) {
-    qres_uplink_pop_(up, columns, 1);
+static inline void qres_uplink_drop_(qres_uplink *up) {
+    qres_uplink_pop_(up, 1);
     if (up->dropped != 0xffff) {
         up->dropped++;
     }
 }
 
-static inline int qres_uplink_is_full_(const qres_uplink *up,
-                                       unsigned columns) {
-    return up->ring_size + 5 * columns > QRES_UPLINK_RING;
+static inline int qres_uplink_is_full_(const qres_uplink *up) {
+    return up->ring_size + 5u * up->columns > QRES_UPLINK_RING;
 }
 
-/* ---- frames (spec/uplink.md 2 and 5) ------------------------------------ */
+/* ---- data frames (spec/uplink.md 2 and 5.2) ----------------------------- */
 
-/* Ends the body after `count` rows, and returns the size of the frame. */
+/*
+ * Ends the body after `count` rows, and returns the size of the frame. The
+ * coder is unchanged, so further rows may overwrite that ending.
+ */
 static inline unsigned qres_uplink_end_(const qres_uplink *up,
                                         const struct qres_uplink_coder_ *state,
                                         unsigned count, int is_marked) {
-    struct qres_uplink_coder_ coder = {state->low, state->high, state->out,
-                                       state->size, state->room};
-    uint32_t high_bits = up->number >> 8;
+    struct qres_uplink_coder_ coder;
+    unsigned width = 0;
 
+    qres_uplink_copy_(&coder, state);
     qres_uplink_bit_(&coder, 1, count < 32 ? 256 : 64);
-    qres_uplink_number_(&coder, up->row_count - count, 27, 0);
+    qres_uplink_number_(&coder, up->row_count - count, QRES_UPLINK_PLAIN_ROW_,
+                        0);
     if (is_marked) {
-        qres_uplink_number_(&coder, high_bits, 27, 0);
-    }
-    for (; !is_marked && count > 1; count >>= 1, high_bits >>= 1) {
-        qres_uplink_bit_(&coder, (int)(high_bits & 1), 2048);
+        qres_uplink_number_(&coder, up->number >> 8, QRES_UPLINK_PLAIN_ROW_, 0);
+    } else {
+        while ((count >>= 1) != 0) {
+            width++;
+        }
+        qres_uplink_bits_(&coder, up->number >> 8, width);
     }
     qres_uplink_byte_(&coder, (coder.low >> 24) + 1);
     return coder.size;
 }
 
+/* Encodes a row of the ring, and returns its end. */
+static inline const uint8_t *qres_uplink_row_(const qres_uplink *up,
+                                              struct qres_uplink_coder_ *coder,
+                                              struct qres_uplink_model_ *models,
+                                              const uint8_t *at) {
+    int is_first = at == up->ring;
+
+    for (unsigned i = 0; i < up->columns; i++) {
+        uint32_t value = models[i].was_missing
+                             ? (uint32_t)QRES_MISSING
+                             : models[i].numbers[QRES_UPLINK_LAST_];
+
+        if (is_first) {
+            value = up->before_ring[i];
+        }
+        at = qres_uplink_read_(at, &value);
+        qres_uplink_cell_(coder, models, i, value);
+    }
+    return at;
+}
+
 /* Encodes as many rows as fit, returns their number, and sets coder->size. */
 static inline unsigned qres_uplink_fill_(const qres_uplink *up,
                                          struct qres_uplink_coder_ *coder,
-                                         unsigned columns, int is_marked) {
-    struct qres_uplink_model_ models[QRES_UPLINK_COLUMNS];
+                                         struct qres_uplink_model_ *models,
+                                         int is_marked) {
     const uint8_t *at = up->ring;
-    uint32_t low = 0;
-    uint32_t high = 0xfeffffffu;
-    uint16_t size = coder->size;
+    struct qres_uplink_coder_ fitting; /* after the last row that fits */
     unsigned count = 0;
 
-    coder->low = low;
-    coder->high = high;
+    coder->low = 0;
+    coder->high = 0xfeffffffu;
+    qres_uplink_copy_(&fitting, coder);
     qres_uplink_parse_(up->schema, models);
     while (count < up->row_count && count < 255) {
-        for (unsigned i = 0; i < columns; i++) {
-            if (count == 0) {
-                models[i].value = up->before_ring[i];
-                models[i].mean = 0;
-            }
-            at = qres_uplink_read_(at, &models[i].value);
-            qres_uplink_cell_(coder, models, i);
-        }
+        at = qres_uplink_row_(up, coder, models, at);
         if (qres_uplink_end_(up, coder, count + 1, is_marked) > coder->room) {
             break;
         }
         count++;
-        low = coder->low;
-        high = coder->high;
-        size = coder->size;
+        qres_uplink_copy_(&fitting, coder);
         qres_uplink_bit_(coder, 0, count < 32 ? 256 : 64);
     }
-    coder->low = low;
-    coder->high = high;
-    coder->size = size;
-    coder->size = (uint16_t)qres_uplink_end_(up, coder, count, is_marked);
+    coder->size = (uint16_t)qres_uplink_end_(up, &fitting, count, is_marked);
     return count;
 }
 
 /* Returns 0 if no data frame is due. The caller writes the first bytes. */
 static inline unsigned qres_uplink_data_(qres_uplink *up,
                                          struct qres_uplink_coder_ *coder,
-                                         unsigned header_size, uint32_t hash) {
-    unsigned columns = qres_uplink_columns_(up->schema);
+                                         struct qres_uplink_model_ *models) {
+    unsigned header_size = up->group != 0 ? 3 : 2;
     int is_marked = up->mark_cycle < 4 || up->mark_cycle == 67;
-    uint8_t *end = coder->out + header_size;
+    uint8_t *mark = coder->out + header_size;
     unsigned count = 0;
 
-    while (count == 0 && up->row_count != 0) {
+    while (count == 0) {
         int is_due = up->is_hurried || up->row_count > up->wait ||
-                     qres_uplink_is_full_(up, columns);
+                     qres_uplink_is_full_(up);
 
-        end[-1] = (uint8_t)up->number;
+        if (up->row_count == 0) {
+            return 0;
+        }
         coder->size = (uint16_t)(header_size + (is_marked ? 3 : 0));
-        count = qres_uplink_fill_(up, coder, columns, is_marked);
+        count = qres_uplink_fill_(up, coder, models, is_marked);
         if (count == 0 && is_marked) {
             is_marked = 0;
         } else if (!is_due && (count == 0 ? coder->room < up->last_room
                                           : count == up->row_count)) {
             return 0;
         } else if (count == 0) {
-            qres_uplink_drop_(up, columns);
+            qres_uplink_drop_(up);
         }
     }
-    if (count != 0) {
-        qres_uplink_pop_(up, columns, count);
-        up->mark_cycle =
-            (uint8_t)(up->mark_cycle < 67 ? up->mark_cycle + 1 : 4);
-        up->last_room = (uint8_t)coder->room;
+    mark[-1] = (uint8_t)up->number;
+    qres_uplink_pop_(up, count);
+    up->mark_cycle = (uint8_t)(up->mark_cycle < 67 ? up->mark_cycle + 1 : 4);
+    up->last_room = (uint8_t)coder->room;
+    if (is_marked) {
+        uint32_t hash = qres_uplink_hash_(up->hash, coder->out, mark);
+
+        hash = qres_uplink_hash_(hash, mark + 3, coder->out + coder->size);
+        mark[0] = 255;
+        mark[1] = (uint8_t)(hash >> 16);
+        mark[2] = (uint8_t)(hash >> 24);
     }
-    if (count != 0 && is_marked) {
-        hash = qres_uplink_hash_(hash, coder->out, end);
-        hash = qres_uplink_hash_(hash, end + 3, coder->out + coder->size);
-        end[0] = 255;
-        end[1] = (uint8_t)(hash >> 16);
-        end[2] = (uint8_t)(hash >> 24);
-    }
-    return count != 0 ? coder->size : 0;
+    return coder->size;
 }
 
-/* Adds a data frame to the eight sums over GF(256). */
-static inline void qres_uplink_protect_(qres_uplink *up, const uint8_t *packet,
-                                        unsigned size, uint32_t hash) {
-    hash = qres_uplink_hash_(qres_uplink_mix_(hash, packet[1]), packet + 3,
-                             packet + size);
-    for (unsigned i = 2; i < size; i++) {
-        unsigned term = packet[i] ^ (i == 2 ? (unsigned)(hash >> 24) : 0);
+/* ---- parity (spec/uplink.md 5.1) ---------------------------------------- */
 
-        for (unsigned j = 0; j < 8; j++) {
+/* Adds a data frame to the eight sums over GF(256). */
+static QRES_UPLINK_NOINLINE_ void
+qres_uplink_protect_(qres_uplink *up, const uint8_t *packet, unsigned size) {
+    uint32_t hash = qres_uplink_hash_(qres_uplink_mix_(up->hash, packet[1]),
+                                      packet + 3, packet + size);
+    unsigned seal = (unsigned)(hash >> 24); /* changes only the first byte */
+
+    for (unsigned i = 2; i < size; i++, seal = 0) {
+        unsigned term = packet[i] ^ seal;
+
+        for (unsigned at = i - 2; at < sizeof up->sums;
+             at += QRES_UPLINK_ROOM - 2) {
             unsigned product = 0;
 
-            up->sums[j * (QRES_UPLINK_ROOM - 2) + i - 2] ^= (uint8_t)term;
+            up->sums[at] = (uint8_t)(up->sums[at] ^ term);
             for (unsigned factor = packet[1] + 1u; factor != 0; factor >>= 1) {
-                product ^= (factor & 1) * term;
-                term = term << 1 ^ (term >> 7) * 0x11d;
+                if ((factor & 1) != 0) {
+                    product ^= term;
+                }
+                term <<= 1;
+                if (term > 255) {
+                    term ^= 0x11d;
+                }
             }
             term = product;
         }
     }
-    up->in_group++;
-    up->sequence++;
 }
 
-/* Clears the next sum. Returns 0 if it does not fit. */
-static inline unsigned qres_uplink_parity_(qres_uplink *up, uint8_t *packet,
-                                           unsigned room) {
-    uint8_t *sum = &up->sums[up->next_sum * (QRES_UPLINK_ROOM - 2)];
+/* Moves the next sum to the packet. Returns 0 if it does not fit. */
+static inline unsigned qres_uplink_take_sum_(qres_uplink *up, uint8_t *packet,
+                                             unsigned room) {
     unsigned size = 3;
+    unsigned at = up->next_sum * (QRES_UPLINK_ROOM - 2u);
 
-    for (unsigned i = 2; i < QRES_UPLINK_ROOM; i++) {
-        size = *sum != 0 ? i + 1 : size;
+    for (unsigned i = 2; i < QRES_UPLINK_ROOM; i++, at++) {
+        size = up->sums[at] != 0 ? i + 1 : size;
         if (i < room) {
-            packet[i] = *sum;
+            packet[i] = up->sums[at];
         }
-        *sum++ = 0;
+        up->sums[at] = 0;
     }
-    up->next_sum = (up->next_sum + 1) & 7;
+    return size <= room ? size : 0;
+}
+
+/* The sequence wraps when another cycle of eight groups would exceed 256. */
+static inline void qres_uplink_next_group_(qres_uplink *up) {
+    up->next_sum = (uint8_t)((up->next_sum + 1) & 7);
     up->sequence++;
-    if (up->next_sum == 0 && up->sequence + 8 * up->in_group > 248) {
+    if (up->next_sum == 0 && up->sequence + 8 * (up->group + 1) > 256) {
         up->sequence = 0;
     }
     up->in_group = 0;
-    return size <= room ? size : 0;
+}
+
+/* ---- any frame ---------------------------------------------------------- */
+
+/* The caller holds the models, so that this stack frame is small. */
+static QRES_UPLINK_NOINLINE_ unsigned
+qres_uplink_frame_(qres_uplink *up, uint8_t *packet, uint16_t room,
+                   struct qres_uplink_model_ *models) {
+    struct qres_uplink_coder_ coder;
+    uint8_t check = (uint8_t)(up->hash >> 24);
+    unsigned size = 0;
+
+    coder.out = packet;
+    coder.room = room;
+    packet[0] = check != 0 ? check : 1;
+    packet[1] = up->sequence;
+    if (up->group != 0 && up->in_group == up->group) {
+        size = QRES_UPLINK_PARITY ? qres_uplink_take_sum_(up, packet, room) : 0;
+        qres_uplink_next_group_(up);
+    }
+    if (size == 0) {
+        packet[1] = up->sequence;
+        size = qres_uplink_data_(up, &coder, models);
+        if (size != 0 && up->group != 0) {
+            if (QRES_UPLINK_PARITY) {
+                qres_uplink_protect_(up, packet, size);
+            }
+            up->in_group++;
+            up->sequence++;
+        }
+    }
+    if (up->row_count == 0) {
+        up->is_hurried = 0;
+    }
+    return size;
 }
 
 /* ---- public functions --------------------------------------------------- */
@@ -208,14 +269,15 @@ static inline void qres_uplink_init(qres_uplink *up, const char *schema,
 }
 
 static inline void qres_uplink_add(qres_uplink *up, const int32_t *row) {
-    unsigned columns = qres_uplink_columns_(up->schema);
-
-    up->row_count++;
-    while (qres_uplink_is_full_(up, columns) ||
-           (columns == 0 && up->row_count != 0)) {
-        qres_uplink_drop_(up, columns);
+    if (up->columns == 0) {
+        qres_uplink_scan_(up);
     }
-    for (unsigned i = 0; i < columns; i++) {
+    up->row_count++;
+    while (qres_uplink_is_full_(up) ||
+           (up->columns == 0 && up->row_count != 0)) {
+        qres_uplink_drop_(up);
+    }
+    for (unsigned i = 0; i < up->columns; i++) {
         uint32_t code = qres_uplink_zigzag_((uint32_t)row[i] - up->newest[i]);
 
         up->newest[i] = (uint32_t)row[i];
@@ -228,35 +290,13 @@ static inline void qres_uplink_add(qres_uplink *up, const int32_t *row) {
 
 static inline uint16_t qres_uplink_poll(qres_uplink *up, uint8_t *packet,
                                         uint16_t room) {
-    struct qres_uplink_coder_ coder = {0, 0, packet, 0, room};
-    unsigned group = 0;
-    unsigned size = 0;
-    uint32_t hash = 0;
+    struct qres_uplink_model_ models[QRES_UPLINK_COLUMNS];
 
     if (room < 5) {
         return 0;
     }
-    coder.room = room < QRES_UPLINK_ROOM ? room : QRES_UPLINK_ROOM;
-    for (const char *at = up->schema; *at != '\0'; at++) {
-        hash = qres_uplink_mix_(hash, (uint8_t)*at);
-        group = *at == '+' ? (unsigned)at[1] & 15 : group;
-    }
-    packet[0] = (uint8_t)(hash >> 24 == 0 ? 1 : hash >> 24);
-    packet[1] = up->sequence;
-    if (group != 0 && up->in_group == group) {
-        size = qres_uplink_parity_(up, packet, coder.room);
-    }
-    if (size == 0) {
-        packet[1] = up->sequence;
-        size = qres_uplink_data_(up, &coder, group != 0 ? 3 : 2, hash);
-        if (size != 0 && group != 0) {
-            qres_uplink_protect_(up, packet, size, hash);
-        }
-    }
-    if (up->row_count == 0) {
-        up->is_hurried = 0;
-    }
-    return (uint16_t)size;
+    return (uint16_t)qres_uplink_frame_(
+        up, packet, room < QRES_UPLINK_ROOM ? room : QRES_UPLINK_ROOM, models);
 }
 
 static inline void qres_uplink_hurry(qres_uplink *up) {
