@@ -108,7 +108,9 @@ def models() -> Iterator[Scenario]:
     scenario.walk(60, 20)
     yield scenario
 
-    scenario = Scenario("priors and cross-column weights", DEFAULT, 15, f"60s {WEATHER}")
+    scenario = Scenario(
+        "priors and cross-column weights", DEFAULT, 15, f"60s {WEATHER}"
+    )
     for noise in (1, 4, 300, 2):
         scenario.walk(20, noise)
     yield scenario

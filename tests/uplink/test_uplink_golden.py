@@ -1,0 +1,87 @@
+#!/usr/bin/env python3
+"""test_uplink_golden.py: every CPU sends the golden frames, and they decode.
+
+Usage: test_uplink_golden.py DRIVER [--require-all]. Prints TAP. DRIVER is
+reference_uplink_driver, which contains the host's decoder.
+"""
+
+import subprocess
+import sys
+import tempfile
+from collections import defaultdict
+from functools import partial
+from pathlib import Path
+
+from uplink_cases import DEVICE, require, run_cases
+from uplink_targets import TOP, Avr, CortexM, Target
+
+TARGETS = {
+    "host as C99": Target("cc", ["-std=c99", "-O1"]),
+    "host as C++": Target("c++", ["-std=c++98", "-O1"]),
+    "Cortex-M0": CortexM("cortex-m0"),
+    "ATmega328P": Avr(),
+}
+GOLDEN = (TOP / "tests/golden/1.2/uplink.txt").read_text("ascii")
+LINES = [line for line in GOLDEN.splitlines() if line and line[0] != "#"]
+
+
+def scripts():
+    """Maps the limits of a sender to its input and its expected output."""
+    found = defaultdict(lambda: ([], []))
+    for line in LINES:
+        kind, *words = line.split()
+        if kind == "limits":
+            commands, results = found[tuple(words)]
+        elif kind in ("data", "parity"):
+            results.append(f"frame {words[0]}")
+        elif kind in ("datagram", "line", "dropped"):
+            results.append(line)
+        else:
+            commands.append(f"{line}\n")
+    return found
+
+
+def sends_golden_frames(target, limits, commands, results):
+    names = ("COLUMNS", "RING", "ROOM", "PARITY")
+    defines = [f"QRES_UPLINK_{n}={v}" for n, v in zip(names, limits, strict=True)]
+    with tempfile.TemporaryDirectory() as directory:
+        program = target.build(DEVICE, Path(directory, "device"), *defines)
+        lines = target.run(program, "".join(commands).encode()).splitlines()
+    for line, expected in zip(lines, results, strict=True):
+        found = line.rsplit(" ", 1)[0] if line.startswith("frame") else line
+        assert found == expected, f"expected {expected}, found {found}"
+
+
+def host_decodes_golden_frames():
+    commands, expected = [], []
+    for line in LINES:
+        kind, *words = line.split()
+        if kind == "boot":
+            rows = []
+            commands.append(f"s {' '.join(words)}\n")
+        elif kind == "row":
+            rows.append(words)
+        elif kind == "repeat":
+            rows += rows[-1:] * int(words[0])
+        elif kind == "data":
+            first, count, age = map(int, words[1:])
+            values = [value for row in rows[first : first + count] for value in row]
+            commands.append(f"d {words[0]}\n")
+            expected.append((first, [str(age), *values]))
+    output = subprocess.check_output(sys.argv[1], input="".join(commands), text=True)
+    assert expected
+    for line, (first, content) in zip(output.splitlines(), expected, strict=True):
+        number, bits, *found = line.split()
+        assert (int(number), found) == (first % 2 ** int(bits), content), line
+
+
+if __name__ == "__main__":
+    require(*TARGETS.values())
+    cases = {
+        f"{name}, limits {' '.join(limits)}": partial(
+            sends_golden_frames, target, limits, *script
+        )
+        for name, target in TARGETS.items()
+        for limits, script in scripts().items()
+    }
+    sys.exit(run_cases({**cases, "host decoder": host_decodes_golden_frames}))
