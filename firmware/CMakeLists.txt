@@ -4,11 +4,13 @@ find_package(Python3 COMPONENTS Interpreter)
 if(NOT Python3_FOUND OR CMAKE_CROSSCOMPILING OR QRES_SANITIZE)
   return()
 endif()
-set(report ${Python3_EXECUTABLE} tools/firmware_report.py
-  --build ${PROJECT_BINARY_DIR}/firmware)
+set(options --build ${PROJECT_BINARY_DIR}/firmware)
 if(QRES_REQUIRE_ALL)
-  list(APPEND report --require-all)
+  list(APPEND options --require-all)
 endif()
+set(report ${Python3_EXECUTABLE} tools/firmware_report.py ${options})
+qres_test(firmware.uplink LABELS firmware
+  COMMAND ${Python3_EXECUTABLE} tools/uplink_footprint.py ${options} check)
 # One CPU for every day; the others take the same code and three times as long.
 foreach(command gate exact check)
   qres_test(firmware.${command} LABELS firmware slow TIMEOUT 900

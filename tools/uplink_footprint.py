@@ -1,0 +1,142 @@
+#!/usr/bin/env python3
+"""uplink_footprint.py: measures qres_uplink.h on small CPUs.
+
+    uplink_footprint.py          print the table as Markdown
+    uplink_footprint.py check    check the limits and the documented table (TAP)
+
+The table is published in docs/reference/firmware-footprint.md; --write updates
+it. Exit status: 0 on success, 1 on failure, 77 if a tool is missing.
+"""
+
+import argparse
+import re
+import struct
+import sys
+from dataclasses import dataclass
+from pathlib import Path
+
+from platforms import Failure
+from uplink_targets import (
+    FIRMWARE,
+    SKIPPED,
+    TOP,
+    Avr,
+    CortexM,
+    Target,
+    execute,
+    weather_rows,
+)
+
+PAGE = TOP / "docs/reference/firmware-footprint.md"
+HEADER = (
+    "| Uplink CPU | Flash: `QRES_UPLINK` / `qres_uplink_init` | RAM | Stack "
+    "| Instructions per value |\n|---|---|---|---|---|\n"
+)
+SCHEMA = "10m+3 temp/100 hum/100 pressure/100 wind/100"
+ROW_COUNT = 500
+CPUS = {
+    "Cortex-M0+": CortexM("cortex-m0plus"),
+    "Cortex-M4": CortexM("cortex-m4"),
+    "ATmega328P": Avr(),
+}
+LIMITS = {
+    "Cortex-M0+": {"flash": 3500, "ram": 1000, "stack": 512},
+    "Cortex-M4": {"flash": 3500},
+    "ATmega328P": {"flash": 6144},
+}
+
+
+@dataclass
+class Footprint:
+    flash: int
+    flash_with_init: int
+    ram: int
+    stack: int
+    instructions: int  # 0: not counted
+
+
+def sizes(target: Target, sender: int, directory: Path) -> tuple[int, int]:
+    """Returns the flash and the static RAM of a linked image."""
+    source, program = FIRMWARE / "footprint_uplink.c", directory / f"sender{sender}"
+    target.build(source, program, f"SENDER={sender}")
+    report = execute([target.compiler.replace("gcc", "size"), program])
+    text, data, bss = map(int, report.splitlines()[1].split()[:3])
+    return text + data, data + bss
+
+
+def measure(target: Target, directory: Path) -> Footprint:
+    empty, macro, init = (sizes(target, sender, directory) for sender in range(3))
+    values = [value for row in weather_rows()[:ROW_COUNT] for value in row]
+    source = FIRMWARE / "measure_uplink.c"
+    program = target.build(source, directory / "measure", f'SCHEMA="{SCHEMA}"')
+    output = target.run(program, struct.pack(f"<{len(values)}i", *values))
+    stack, instructions = (int(word, 16) for word in output.split())
+    return Footprint(
+        flash=macro[0] - empty[0],
+        flash_with_init=init[0] - empty[0],
+        ram=macro[1] - empty[1],
+        stack=stack,
+        instructions=-(-instructions // len(values)),
+    )
+
+
+def table(footprints: dict[str, Footprint]) -> str:
+    return HEADER + "".join(
+        f"| {cpu} | {f.flash} / {f.flash_with_init} | {f.ram} | {f.stack} "
+        f"| {f.instructions or 'not counted'} |\n"
+        for cpu, f in footprints.items()
+    )
+
+
+def check(footprints: dict[str, Footprint]) -> int:
+    rows = [
+        (value <= limit, f"{cpu} {name}: {value}, limit {limit}")
+        for cpu, limits in LIMITS.items()
+        for name, limit in limits.items()
+        for value in [getattr(footprints[cpu], name)]
+    ]
+    is_current = table(footprints) in PAGE.read_text("utf-8")
+    rows.append(
+        (is_current, "the documented table is current (update it with --write)")
+    )
+    print(f"1..{len(rows)}")
+    for number, (is_good, text) in enumerate(rows, 1):
+        print(f"{'ok' if is_good else 'not ok'} {number} - {text}")
+    return int(not all(is_good for is_good, _ in rows))
+
+
+def main() -> int:
+    parser = argparse.ArgumentParser(
+        description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter
+    )
+    add = parser.add_argument
+    add("--build", type=Path, default=TOP / "build/firmware")
+    add("--require-all", action="store_true", help="fail if a tool is missing")
+    add("--write", action="store_true", help="update the table in the documentation")
+    add("command", nargs="?", default="table", choices=["table", "check"])
+    options = parser.parse_args()
+    if missing := [name for target in CPUS.values() for name in target.missing()]:
+        print(
+            f"uplink_footprint: {missing[0]} not found; run tools/install-packages test"
+        )
+        return 1 if options.require_all else SKIPPED
+    footprints = {
+        cpu: measure(target, options.build / f"uplink-{cpu}")
+        for cpu, target in CPUS.items()
+    }
+    if options.write:
+        old = re.escape(HEADER) + r"(\|.*\n)*"
+        PAGE.write_text(
+            re.sub(old, table(footprints), PAGE.read_text("utf-8")), "utf-8"
+        )
+    if options.command == "check":
+        return check(footprints)
+    print(table(footprints), end="")
+    return 0
+
+
+if __name__ == "__main__":
+    try:
+        sys.exit(main())
+    except Failure as failure:
+        sys.exit(str(failure))
