@@ -109,12 +109,28 @@ def a_followed_file_is_read_exactly_once(node):
         for i, frame in enumerate(bare)
     )
     words = "--follow", "x=log", *UPLINKS, "--uplink-port", "x=1", "--sync", "20ms"
-    for i in range(KILLS):
+    ends = [len(text) * i // (2 * KILLS) for i in range(2 * KILLS + 1)]
+
+    def append(part):
         with (node.folder / "log").open("a") as log:
-            log.write(text[len(text) * i // KILLS : len(text) * (i + 1) // KILLS])
+            log.write(text[ends[part] : ends[part + 1]])
+
+    def await_part(part):
+        """Until the complete lines of b so far are in the journal."""
+        seen = text[: text.rindex("\n", 0, ends[part + 1])].count("\nb ")
+        node.wait_for(lambda: devices(node).get("b", {}).get("frames", 0) >= seen)
+
+    for i in range(KILLS):
+        append(2 * i)
         process = node.start(*words)
-        time.sleep(rng.uniform(0.08, 0.5))
-        process.send_signal(rng.choice([9, 9, 9, 15]))
+        if i % 3 == 0:  # the saved position falls behind the journal
+            await_part(2 * i)
+            append(2 * i + 1)
+            await_part(2 * i + 1)
+        else:
+            append(2 * i + 1)
+            time.sleep(rng.uniform(0.08, 0.5))
+        process.send_signal(9 if i % 3 != 2 else rng.choice([9, 15]))
         node.end(process)
     process = node.start(*words)
     node.wait_for(lambda: devices(node).get("b", {}).get("frames", 0) >= len(bare))

@@ -281,7 +281,7 @@ def batches_and_repairs_raise_no_false_events(node):
         value = 2000 + (rng.randrange(40) if number < 600 else 0)
         for data in sender.send([rng.randrange(100), value]):
             frames.append(Frame("a", data, start_s + 60 * number))
-    process = serve(node, port)
+    process = serve(node, port, *UPLINKS, "--sync", "20ms")
     frames = lose_some(frames)
     for i in range(0, len(frames), 20):  # some repairs come in a later batch
         before = devices(node).get("a", {}).get("rows_received", 0)
