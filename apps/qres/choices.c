@@ -24,6 +24,7 @@ struct telemetry_choice choice_of_telemetry(const struct options *options) {
                                      .gene = options->gene,
                                      .store = options->store,
                                      .udp = options->udp,
+                                     .device = options->device,
                                      .heartbeat = options->heartbeat,
                                      .wait = options->wait,
                                      .pace = options->pace,

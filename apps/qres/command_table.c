@@ -187,7 +187,7 @@ const struct cli_command command_table[COMMAND_COUNT] = {
          "qres gene import level.gene\n"
          "qres gene list\n"},
     [COMMAND_STREAM] =
-        {"stream", "send|receive|simulate FILE",
+        {"stream", "send|receive|simulate|link FILE",
          "send or receive rows with predictive suppression",
          "The sender and the receiver keep the same model of each column. A "
          "row that the model predicts within the error bound is not sent. A "
@@ -200,10 +200,12 @@ const struct cli_command command_table[COMMAND_COUNT] = {
          "simulate\trun both ends on FILE over a link that loses frames in "
          "both directions, and report the traffic and the status of the "
          "samples. Exits with status 5 if a reported status is wrong\n"
+         "link\twrite only the link header for FILE to OUT, for qresd --link "
+         "or for firmware\n"
          "The receiver gives each sample a status: e (exact), c (confirmed "
          "within the error bound), p (provisional: predicted but not yet "
          "confirmed) or u (unknown because frames were lost). The options that "
-         "configure the model apply to send and simulate.",
+         "configure the model apply to send, simulate and link.",
          2, 2,
          "# Estimate the traffic with an error bound of 0.1 and 30 % frame "
          "loss\n"

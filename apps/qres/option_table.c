@@ -256,6 +256,10 @@ static const struct cli_option option_table[] = {
      "for send with --udp: write the link header, which the receiver requires, "
      "to FILE",
      FIELD(link), KNOWN_BY(STREAM), 0, OPTION_TEXT},
+    {"device", "NAME", NULL,
+     "for send with --udp: add this name to each datagram; qresd stores it as "
+     "the tag device (default: qresd uses the sender's IP address)",
+     FIELD(device), KNOWN_BY(STREAM), 0, OPTION_TEXT},
     {"pace", "MS", NULL,
      "for send with --udp: milliseconds between rows (default: 0)", FIELD(pace),
      KNOWN_BY(STREAM), 0, OPTION_NUMBER},

@@ -57,6 +57,7 @@ struct options {
     const char *period;
     const char *udp;
     const char *link;
+    const char *device;
     const char *header; /* a line, or none; NULL: to be found */
     const char *source; /* name of a column; NULL: none */
     const char *state;  /* folder of a recorder; NULL: the default */

@@ -20,6 +20,7 @@ struct telemetry_choice {
     const char *gene;   /* of the columns: its file or id; NULL: none */
     const char *store;  /* folder of genes; NULL: the default */
     const char *udp;    /* "HOST:PORT"; NULL: files */
+    const char *device; /* name in an envelope around each datagram; or NULL */
     uint32_t heartbeat; /* rows; 0: the default */
     uint32_t wait;      /* rows */
     uint32_t pace;      /* ms between rows */
@@ -48,6 +49,10 @@ void telemetry_link_free(struct telemetry_link *own);
 
 /* What one model integer of a column is worth; 0 if it is no number. */
 double telemetry_unit(const struct qres_column *column);
+/* The significant digits that restore a value of type F32 or F64. */
+int telemetry_digits(enum qres_type type, double wide);
+/* Bytes of memory for qres_stream_receiver_init(). */
+size_t telemetry_receiver_size(const struct telemetry_link *link);
 
 struct telemetry_ends {
     struct qres_stream_sender sender;

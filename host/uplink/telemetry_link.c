@@ -353,6 +353,14 @@ static int give_gene(struct telemetry_ends *ends, uint32_t columns,
     return outcome(fault, result);
 }
 
+size_t telemetry_receiver_size(const struct telemetry_link *link) {
+    uint32_t columns = link->packets.schema.column_count;
+    uint32_t genes = link->stream.genes != 0 ? columns : 0; /* at most */
+
+    return QRES_STREAM_RECEIVER_MEMORY(columns) +
+           QRES_STREAM_RECEIVER_GENES(genes);
+}
+
 int telemetry_ends_open(struct telemetry_ends *ends,
                         const struct telemetry_link *link,
                         const struct telemetry_choice *choice,
@@ -367,8 +375,7 @@ int telemetry_ends_open(struct telemetry_ends *ends,
     uint32_t genes = link->stream.genes != 0 ? columns : 0; /* at most */
     size_t sender_size = QRES_STREAM_SENDER_MEMORY(columns, TELEMETRY_BUFFER) +
                          QRES_STREAM_SENDER_GENES(genes);
-    size_t receiver_size = QRES_STREAM_RECEIVER_MEMORY(columns) +
-                           QRES_STREAM_RECEIVER_GENES(genes);
+    size_t receiver_size = telemetry_receiver_size(link);
     int result;
 
     memset(ends, 0, sizeof *ends);

@@ -9,6 +9,7 @@
 #include <sys/socket.h>
 #include <unistd.h>
 
+#include "qres_uplink.h"
 #include "telemetry.h"
 #include "udp_peer.h"
 
@@ -19,9 +20,22 @@
 
 /* ---- sender ------------------------------------------------------------- */
 
+static void send_frame(struct udp_peer *peer, const char *device,
+                       const uint8_t *frame, size_t size) {
+    uint8_t datagram[UDP_DATAGRAM];
+
+    if (device == NULL) {
+        udp_peer_send(peer, frame, size);
+    } else {
+        udp_peer_send(
+            peer, datagram,
+            qres_uplink_wrap(datagram, device, frame, (uint16_t)size));
+    }
+}
+
 /* Frames out, then what is asked for until `pace_ms` have passed. */
 static bool exchange(struct telemetry_ends *ends, struct udp_peer *peer,
-                     uint32_t pace_ms) {
+                     const char *device, uint32_t pace_ms) {
     int64_t until = udp_now_ms() + pace_ms;
     uint8_t frame[UDP_DATAGRAM];
     bool was_asked = false;
@@ -29,7 +43,7 @@ static bool exchange(struct telemetry_ends *ends, struct udp_peer *peer,
 
     do {
         while ((size = qres_stream_sender_pull(&ends->sender, frame)) != 0) {
-            udp_peer_send(peer, frame, size);
+            send_frame(peer, device, frame, size);
         }
         size = udp_peer_hear(peer, until, frame);
         was_asked |= size != 0 && qres_stream_sender_hear(&ends->sender, frame,
@@ -39,11 +53,12 @@ static bool exchange(struct telemetry_ends *ends, struct udp_peer *peer,
 }
 
 /* The last rows are told until nobody has asked for a while. */
-static void linger(struct telemetry_ends *ends, struct udp_peer *peer) {
+static void linger(struct telemetry_ends *ends, struct udp_peer *peer,
+                   const char *device) {
     peer->is_refused = false;
     for (int quiet = 0; quiet < LINGER_MS; quiet += BEAT_MS) {
         qres_stream_sender_flush(&ends->sender);
-        if (exchange(ends, peer, BEAT_MS)) {
+        if (exchange(ends, peer, device, BEAT_MS)) {
             quiet = 0;
         }
     }
@@ -64,15 +79,15 @@ int telemetry_send_udp(struct telemetry_ends *ends,
          row++) {
         qres_stream_sender_push(&ends->sender,
                                 set->samples + row * link->packets.row_size);
-        (void)exchange(ends, &peer, choice->pace);
+        (void)exchange(ends, &peer, choice->device, choice->pace);
     }
     if (!udp_peer_is_hopeless(&peer)) {
-        linger(ends, &peer);
+        linger(ends, &peer, choice->device);
     }
     if (peer.is_refused) {
         result = fault_set(fault, QRES_E_IO,
                            "no receiver at --udp %s, so rows were lost; start "
-                           "qres stream receive first",
+                           "qresd or qres stream receive first",
                            choice->udp);
     }
     for (int i = 0; i < FAREWELLS && result == QRES_OK; i++) {

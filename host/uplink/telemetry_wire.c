@@ -140,8 +140,7 @@ int telemetry_print_head(const struct telemetry_link *link, struct output *out,
     return result == QRES_OK ? output_print(out, fault, "\n") : result;
 }
 
-/* As many digits as it takes to read the number back. */
-static int digits_of(enum qres_type type, double wide) {
+int telemetry_digits(enum qres_type type, double wide) {
     int most = type == QRES_TYPE_F32 ? 9 : 17;
     char text[40];
 
@@ -190,7 +189,8 @@ static int print_cell(const struct qres_column *column, const uint8_t *sample,
                    qres_front_map_init(&map, type, &column->front) == QRES_OK &&
                    qres_front_map_forward(&map, cell, &x) /* no escape */
                ? output_print(out, fault, ",%.*f", column->front.places, wide)
-               : output_print(out, fault, ",%.*g", digits_of(type, wide), wide);
+               : output_print(out, fault, ",%.*g", telemetry_digits(type, wide),
+                              wide);
 }
 
 int telemetry_print_rows(struct telemetry_ends *ends,

@@ -10,12 +10,13 @@
 #include "stream_simulate.h"
 #include "telemetry.h"
 #include "sample_input.h"
+#include "uplink_message.h"
 
 /* The link by itself, for a receiver that gets datagrams. */
-static int write_link(const struct telemetry_link *link,
+static int write_link(const struct telemetry_link *link, const char *path,
                       const struct options *options, struct fault *fault) {
     struct output out = {.fd = -1};
-    int result = interrupt_open(&out, options->link, options->force, fault);
+    int result = interrupt_open(&out, path, options->force, fault);
 
     if (result == QRES_OK) {
         result = telemetry_link_write(link, &out, fault);
@@ -31,8 +32,11 @@ static int send_all(struct telemetry_ends *ends,
     struct output out = {.fd = -1};
     int result;
 
+    if (strcmp(options->operands[0], "link") == 0) {
+        return write_link(link, options->output, options, fault);
+    }
     if (options->udp != NULL) {
-        result = write_link(link, options, fault);
+        result = write_link(link, options->link, options, fault);
         return result == QRES_OK
                    ? telemetry_send_udp(ends, link, set, &choice, fault)
                    : result;
@@ -126,16 +130,39 @@ static enum exit_code receive_stream(const char *path,
                : fault_say(&fault, fault.is_output ? options->output : path);
 }
 
+static bool is_device_valid(const char *name) {
+    return uplink_device_is_valid(
+        (struct qres_cell){(const uint8_t *)name, strlen(name)});
+}
+
 enum exit_code run_stream(const struct options *options) {
     const char *action = options->operands[0];
     const char *path = options->operands[1];
 
+    if (options->device != NULL &&
+        (strcmp(action, "send") != 0 || options->udp == NULL)) {
+        return say_usage("stream", "--device applies only to send with --udp");
+    }
+    if (options->device != NULL && !is_device_valid(options->device)) {
+        return say_usage("stream",
+                         "invalid --device value '%.80s': expected 1 to 64 "
+                         "printable ASCII characters without a space",
+                         options->device);
+    }
+    if (strcmp(action, "link") == 0) {
+        return options->output != NULL
+                   ? send_stream(path, options)
+                   : say_usage(
+                         "stream",
+                         "stream link requires an output file; use -o OUT");
+    }
     if (strcmp(action, "simulate") == 0) {
         return stream_simulate(path, options);
     }
     if (strcmp(action, "send") != 0 && strcmp(action, "receive") != 0) {
         return say_usage(
-            "stream", "unknown action '%s': expected send, receive or simulate",
+            "stream",
+            "unknown action '%s': expected send, receive, simulate or link",
             action);
     }
     if (strcmp(action, "receive") == 0) {
