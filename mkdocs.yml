@@ -58,6 +58,7 @@ nav:
           - guides/lorawan-consoles.md
           - guides/radio-packets.md
           - guides/predictive-suppression.md
+          - guides/record-predictive-streams.md
           - guides/firmware-swarm.md
       - Swarms:
           - guides/run-a-swarm.md

@@ -9,6 +9,7 @@
 
 #include "cli_parse.h"
 #include "hook.h"
+#include "predictive_input.h"
 #include "presets.h"
 #include "setting_keys.h"
 #include "settings_address.h"
@@ -194,6 +195,10 @@ static const struct cli_option qresd_option_table[] = {
      "accept only the uplinks on this LoRaWAN port (default: any)", SETTING},
     {"max-devices", "STREAM=N", NULL,
      "limit on the devices that send uplinks to STREAM (default: 1000)",
+     SETTING},
+    {"link", "STREAM=PATH", NULL,
+     "the --udp source of STREAM receives predictive streams; PATH is the link "
+     "file from `qres stream`, or a directory of *.link files",
      SETTING},
     {"config", "FILE", NULL,
      "read options from FILE as KEY = VALUE lines, with one [stream NAME] "
@@ -453,6 +458,8 @@ static bool complete_settings(const struct qresd_options *options,
     }
     /* Maintenance opens no socket, and must work without a name server. */
     return settings_check(settings, reason) &&
+           predictive_input_check(settings, !options->tend && !options->show,
+                                  reason) &&
            (options->tend || settings_check_addresses(settings, reason)) &&
            (options->tend || options->show ||
             settings_mqtt_check_files(settings, reason));

@@ -477,6 +477,7 @@ def lists_all_settings() -> None:
         "stdin", "follow", "udp", "post", "by-name",  # of streams
         "key", "time", "time-zone", "topic",  # of streams
         "uplinks", "schema", "uplink-port", "max-devices",  # of streams
+        "link",  # of streams
         "privacy-delta", "privacy-releases", "privacy-bound", "privacy-days",  # nested
         "config", "show", "test", "tend", "help", "version"}, options
 

@@ -66,6 +66,12 @@ SECTIONS = {
             "one. Not available for parts.",
             "`UTC`",
         ),
+        "link": Key(
+            "path",
+            "The `udp` source receives "
+            "[predictive streams](../guides/record-predictive-streams.md) with this "
+            "link file, or with the `*.link` files in this directory.",
+        ),
     },
     "Uplink keys": {
         "uplinks": Key(

@@ -28,14 +28,16 @@ NAMED_METRIC = re.compile(r'(name\[\] = ("\w+");.*?metric_begin\( ?out, )name')
 EVENTS = {
     "Stream events": {
         "storm": "An anomaly has begun: at least a quarter of the columns, or of one "
-        "device's numeric series, are in the storm regime. The text names them.",
+        "device's numeric series, are in the storm regime. The text names them. "
+        "A predictive sender reports its own regime.",
         "calm": "The anomaly has ended: none of them is in the storm regime.",
         "still": "A column or series has repeated its value for longer than ever "
         "before. The text has its name and the value.",
         "moves": "That column or series has changed again.",
         "silent": "No input has arrived for over a minute, and for over ten times the "
         "longest earlier pause. This applies to a stream, and to a device while others "
-        "in its stream report.",
+        "in its stream report. A predictive sender is silent after a minute and two "
+        "heartbeats without a frame.",
         "back": "Input has resumed after `silent`.",
         "unwritten": "Writing has failed. Rows are buffered in memory, and the "
         "recorder retries every second. The text has the cause.",
@@ -146,7 +148,15 @@ def metric_rows(root: Path) -> Iterator[list[str]]:
         r"\1\2", read_code(serve / "web_streams.c") + read_code(serve / "web_metrics.c")
     )
     code += read_code(serve / "uplink_status.c")
+    code += read_code(serve / "web_predictive.c")
     labels = {
+        "qres_predictive_rows_total": [
+            "`stream`",
+            "`device`",
+            label("status", literals(initialiser(code, "statuses"))),
+        ],
+        "qres_predictive_bytes_total": ["`stream`", "`device`"],
+        "qres_predictive_rejected_total": ["`stream`"],
         "qres_regime": ["`stream`", "`column`"],
         "qres_members": [
             "`swarm`",

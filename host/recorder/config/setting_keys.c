@@ -275,6 +275,7 @@ const struct setting_key setting_keys[] = {
      .can_repeat = true},
     {"uplink-port", .put = uplink_settings_put_port, .is_of_stream = true},
     {"max-devices", STREAM_VALUE(put_count, uplinks.max_devices)},
+    {"link", STREAM_TEXT(link)},
     {.name = NULL}};
 
 _Static_assert(sizeof setting_keys / sizeof setting_keys[0] <= SETTING_KEYS,

@@ -44,6 +44,7 @@ struct stream_setting {
     char *key;       /* fields that are tags, as "model,id"; or NULL */
     char *time;      /* the field with the timestamp; or NULL */
     char *time_zone; /* of timestamps without one; or NULL */
+    char *link;      /* of predictive streams: a file or directory; or NULL */
     struct uplink_settings uplinks;
     bool was_truncated; /* its name, by release 0.3 */
     /* "home/north" is named home.north, and is part north of table home. */

@@ -41,6 +41,8 @@ static void check_stream(struct check *check, const char *stream,
         .now_s = check->tables.now_s,
         .memory_size = REVIEW_MEMORY_SIZE,
         .budget.max = series_max < NAME_NONE ? (uint32_t)series_max : NAME_NONE,
+        .is_predictive =
+            index < settings->count && settings->streams[index].link != NULL,
         .findings.clock = *clock};
     bool has_series = series_store_exists(check->state, stream);
     struct verdicts verdicts = {.stream = stream,

@@ -297,14 +297,18 @@ void series_monitor_put(struct series_monitor *monitor,
         return;
     }
     arrival.device = device_at(monitor, slot_at(monitor, numbers[0])->device);
-    if (hook != NULL) {
+    if (hook != NULL && !monitor->is_predictive) {
         note_stream_input(monitor, now_s);
         note_device_input(&arrival);
     }
     for (size_t i = 0; i < row->field_count; i++) {
-        check_value(&arrival, numbers[i], &row->fields[i].value);
+        if (i >= 64 || (monitor->approximate_fields >> i & 1) == 0) {
+            check_value(&arrival, numbers[i], &row->fields[i].value);
+        }
     }
-    check_storm(&arrival);
+    if (!monitor->is_predictive) {
+        check_storm(&arrival);
+    }
 }
 
 void series_monitor_tick(struct series_monitor *monitor, int64_t now_s,

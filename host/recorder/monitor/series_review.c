@@ -411,7 +411,8 @@ void series_review_report(const struct series_review *review,
         char name[SERIES_LABEL_SIZE];
         char key[SERIES_LABEL_SIZE];
 
-        if (!findings_is_certain(findings, finding)) {
+        if (!findings_is_certain(findings, finding) ||
+            (review->is_predictive && finding->kind == WATCH_STILL)) {
             continue;
         }
         label_series(review, finding->sensor, true, name);

@@ -22,6 +22,7 @@ struct series_review {
     size_t memory_size; /* for summaries; more are read in several passes */
     struct series_budget budget; /* further series are not checked */
     struct findings findings;    /* numbered as in `index` */
+    bool is_predictive; /* predicted values repeat, so none counts as stuck */
     struct series_index index;
     struct qres_buffer series; /* one entry for each in `index` */
 };

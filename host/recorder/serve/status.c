@@ -17,6 +17,7 @@
 #include "listening.h"
 #include "measurement_input.h"
 #include "monitor_sink.h"
+#include "predictive_status.h"
 #include "status_socket.h"
 #include "uplink_status.h"
 #include "wall_clock.h"
@@ -99,6 +100,7 @@ static void write_stream(const struct status *status,
     json_count(json, "time_outliers", stream->stats.time_outliers);
     write_series(source, json);
     uplink_status_write(source, json);
+    predictive_status_write(source->predictive, json);
     json_open(json, "events", '[');
     write_events(json, status->tending->lasting, stream->config.name);
     json_close(json, ']');

@@ -419,6 +419,7 @@ void web_metrics(struct web *web, const struct http_request *request,
         }
         web_write_stream_metrics(web->config.status->set, out);
         uplink_status_write_metrics(web->config.status->set, out);
+        web_write_predictive_metrics(web->config.status->set, out);
         if (web->config.status->membership != NULL) {
             write_membership(web->config.status->membership, asks, out);
         }

@@ -434,6 +434,7 @@ void web_write_settings(struct web *web, struct json *json) {
         json_text(json, "time", stream->time);
         json_text(json, "time-zone", stream->time_zone);
         write_uplink_settings(&stream->uplinks, json);
+        json_text(json, "link", stream->link);
         json_close(json, '}');
     }
     json_close(json, ']');

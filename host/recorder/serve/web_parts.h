@@ -60,6 +60,9 @@ web_writer web_write_settings;
 /* web_metrics.c */
 web_page web_metrics;
 
+/* web_predictive.c */
+void web_write_predictive_metrics(const struct source_set *set, FILE *out);
+
 /* web_streams.c */
 void web_write_stream_metrics(const struct source_set *set, FILE *out);
 

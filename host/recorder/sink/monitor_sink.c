@@ -23,6 +23,12 @@ static struct series_monitor *series_of(const struct sink *sink) {
 
     monitor->index = &sink->stream->series;
     monitor->stream = sink->stream->config.name;
+    monitor->is_predictive = sink->stream->config.is_predictive;
+    monitor->approximate_fields = sink->stream->approximate_fields;
+    if (monitor->is_predictive) {
+        monitor->counts.silent_devices = sink->stream->stats.silent_devices;
+        monitor->counts.storm_devices = sink->stream->stats.storm_devices;
+    }
     return monitor;
 }
 

@@ -10,6 +10,7 @@
 
 #include "measurement_input.h"
 #include "parts.h"
+#include "predictive_input.h"
 #include "text_input.h"
 #include "uplink_input.h"
 
@@ -81,6 +82,12 @@ int source_init(struct source *source, const struct stream_setting *setting,
     text_input_init(source, setting->by_name, setting->part != NULL);
     source->options.key = setting->key;
     source->options.time = setting->time;
+    if (setting->link != NULL) {
+        source->predictive = predictive_input_new(setting, &source->stream);
+        if (source->predictive == NULL) {
+            return QRES_E_MEMORY;
+        }
+    }
     source->state = state_size == 0 ? NULL : calloc(1, state_size);
     return source->state == NULL && state_size != 0
                ? QRES_E_MEMORY
@@ -152,6 +159,9 @@ void source_tick(struct source *source) {
     if (is_reading(source) && source->type->poll != NULL) {
         source->type->poll(source);
     }
+    if (is_reading(source) && source->predictive != NULL) {
+        predictive_input_tick(source->predictive);
+    }
     text_input_settle(source, false);
     if (!stream->is_history) {
         end_replay(source);
@@ -210,6 +220,7 @@ void source_free(struct source *source, bool has_time) {
     }
     measurement_input_free(source);
     uplink_input_free(source->uplinks);
+    predictive_input_free(source->predictive);
     parts_free(source->part);
     lines_free(&source->lines);
     source_time_free(source);

@@ -17,6 +17,7 @@
 
 struct measurement_input;
 struct part;
+struct predictive_input;
 struct source_set;
 struct uplink_input;
 
@@ -28,7 +29,8 @@ struct source {
     struct source_set *set;                 /* that it belongs to; or NULL */
     struct measurement_input *measurements; /* once it reads line protocol */
     const struct uplink_settings *uplink_settings; /* NULL: it carries rows */
-    struct uplink_input *uplinks; /* with those, once it is open */
+    struct uplink_input *uplinks;        /* with those, once it is open */
+    struct predictive_input *predictive; /* if its stream has a link */
     char *own_name; /* of the stream of a measurement; else NULL */
     struct message_options options; /* the stream's settings for its input */
     struct source_time time;

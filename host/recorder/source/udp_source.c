@@ -11,6 +11,7 @@
 #endif
 
 #include "listening.h"
+#include "predictive_input.h"
 #include "settings_address.h"
 #include "source.h"
 #include "source_table.h"
@@ -40,8 +41,14 @@ static bool resolve_address(const char *place, char reason[REASON_SIZE]) {
     return settings_resolve(SOCKET_OF_UDP, place, &endpoint, reason);
 }
 
-static void take_datagram(struct source *source, const char *bytes,
-                          size_t size) {
+static void take_datagram(struct source *source, const char *bytes, size_t size,
+                          const struct sockaddr *from) {
+    if (source->predictive != NULL) {
+        source->stream.stats.dropped += !predictive_input_put(
+            source->predictive,
+            (struct qres_cell){(const uint8_t *)bytes, size}, from);
+        return;
+    }
     if (size != 0 && !source_put_message(source, bytes, size)) {
         source->stream.stats.dropped++;
     }
@@ -53,7 +60,7 @@ static void on_datagram(uv_udp_t *udp, ssize_t size, const uv_buf_t *buffer,
     if (size < 0) {
         source_report(udp->data, "cannot receive on", (int)-size);
     } else if (from != NULL) {
-        take_datagram(udp->data, buffer->base, (size_t)size);
+        take_datagram(udp->data, buffer->base, (size_t)size, from);
     }
 }
 
@@ -66,6 +73,9 @@ static int open_udp(struct source *source) {
     reader->socket.data = source;
     if (result == 0) {
         result = listening_udp(&reader->socket, source->place);
+    }
+    if (result == 0 && source->predictive != NULL) {
+        result = predictive_input_open(source->predictive, &reader->socket);
     }
     return result == 0
                ? uv_udp_recv_start(&reader->socket, source_lend, on_datagram)
@@ -133,8 +143,13 @@ static void drain(struct source *source, uv_os_fd_t fd) {
     ssize_t size = 0;
 
     for (unsigned i = 0; i < DRAIN_MAX && size >= 0; i++) {
-        size = recv(fd, source_buffer, SOURCE_READ_SIZE, MSG_DONTWAIT);
-        take_datagram(source, source_buffer, size > 0 ? (size_t)size : 0);
+        struct net_endpoint from = {.size = sizeof from.v6};
+
+        size = recvfrom(fd, source_buffer, SOURCE_READ_SIZE, MSG_DONTWAIT,
+                        &from.any, &from.size);
+        if (size >= 0) {
+            take_datagram(source, source_buffer, (size_t)size, &from.any);
+        }
     }
     add_kernel_drops(source);
 }

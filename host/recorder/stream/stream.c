@@ -242,6 +242,7 @@ void stream_check_silence(struct stream *stream) {
     int64_t pause = wall_clock_s() - stats->last_input_s;
 
     if (!stats->is_silent && stats->last_input_s != 0 &&
+        !stream->config.is_predictive &&
         pauses_is_silence(&stream->pauses, pause)) {
         stats->is_silent = true;
         hook_tell(

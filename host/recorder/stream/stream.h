@@ -95,6 +95,7 @@ struct stream_config {
     bool is_test;                 /* print the first row and store nothing */
     bool is_ordered; /* write rows in order of arrival, also across days */
     bool is_lossy;   /* input cannot wait, so buffer more before dropping it */
+    bool is_predictive; /* the source reports silence and storms itself */
     const struct stream_checkpoint *checkpoint; /* or NULL */
     void *checkpoint_context;
     /* With one, the checkpoint counts its messages as rows, and no others. */
@@ -117,6 +118,8 @@ struct stream_stats {
     uint64_t time_outliers; /* rows with an implausible timestamp */
     int64_t last_input_s;   /* 0: never */
     bool is_silent;
+    uint32_t silent_devices; /* these two only if the stream is predictive */
+    uint32_t storm_devices;
 };
 
 struct row_buffer;
@@ -180,6 +183,7 @@ struct stream {
     bool is_history;      /* rows are from the past and raise no events */
     bool has_backlog;     /* more input is ready than the buffer holds */
     bool is_recovering;   /* it retries after stream_fail(), not the stream */
+    uint64_t approximate_fields; /* of the next series row, a bit for each */
 
     /* A table's worker also writes for its parts; see stream_add_part(). */
     struct stream *table;     /* of a part; otherwise NULL */

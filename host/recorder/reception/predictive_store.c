@@ -1,0 +1,226 @@
+/*
+ * predictive_store.c: keeps the devices' state files in step with their rows.
+ *
+ * Module: recorder/reception. Spec: spec/predictive.md 5.
+ */
+#include "predictive_store.h"
+
+#include <dirent.h>
+#include <errno.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "archive_paths.h"
+#include "predictive_state.h"
+
+static char *slot_path(const struct predictive_store *store, size_t slot) {
+    char name[24];
+
+    (void)snprintf(name, sizeof name, "%zu", slot);
+    return archive_join(store->directory, name);
+}
+
+/* ---- writing ------------------------------------------------------------ */
+
+static int write_slot(struct predictive_store *store, size_t slot,
+                      struct fault *fault) {
+    struct qres_buffer *image = &store->slots[slot].image;
+    char *path = slot_path(store, slot);
+    struct output out = {.fd = -1};
+    struct fault cause = {0};
+    int result = path == NULL || store->slots[slot].has_failed
+                     ? fault_code(&cause, QRES_E_MEMORY)
+                     : QRES_OK;
+
+    if (result == QRES_OK && !store->has_directory) {
+        result = archive_make_folder(store->directory, &cause);
+    }
+    if (result == QRES_OK) {
+        result = output_open(&out, path, true, &cause);
+    }
+    if (result == QRES_OK) {
+        out.skips_backup = true;
+        result = output_write(&out, image->data, image->size, &cause);
+    }
+    result = output_finish(&out, result, &cause);
+    store->has_directory = result == QRES_OK;
+    free(path);
+    if (result != QRES_OK) {
+        return fault_set(fault, result, "%s: %s", store->directory,
+                         cause.reason);
+    }
+    qres_buffer_free(image);
+    return QRES_OK;
+}
+
+static void pack_slot(struct predictive_store *store, size_t slot) {
+    store->slots[slot].has_failed =
+        predictive_state_pack(store->router->devices[slot],
+                              &store->slots[slot].image) != QRES_OK;
+}
+
+static void forget_durable_rows(struct predictive_store *store) {
+    for (size_t i = 0; store->is_committed && i < store->router->slot_count;
+         i++) {
+        if (store->slots[i].outbox_size != 0) {
+            predictive_device_forget(store->router->devices[i],
+                                     store->slots[i].outbox_size);
+            store->slots[i].outbox_size = 0;
+        }
+    }
+    store->is_committed = false;
+}
+
+void predictive_store_collect(struct predictive_store *store) {
+    if (store->stream != NULL && !store->stream->is_busy) {
+        forget_durable_rows(store);
+    }
+}
+
+static void on_prepare(void *context) {
+    struct predictive_store *store = context;
+
+    forget_durable_rows(store);
+    for (size_t i = 0; i < store->router->slot_count; i++) {
+        const struct predictive_device *device = store->router->devices[i];
+
+        if (device != NULL && device->outbox.size != 0) {
+            store->slots[i].outbox_size = device->delivered;
+            pack_slot(store, i);
+        }
+    }
+}
+
+static int on_before_append(void *context, enum stream_content content,
+                            const struct stream_file *file,
+                            struct fault *fault) {
+    struct predictive_store *store = context;
+    int result = QRES_OK;
+
+    (void)content;
+    (void)file;
+    for (size_t i = 0; i < PREDICTIVE_DEVICE_MAX && result == QRES_OK; i++) {
+        if (store->slots[i].image.size != 0 || store->slots[i].has_failed) {
+            result = write_slot(store, i, fault);
+        }
+    }
+    return result;
+}
+
+static void on_after_append(void *context, enum stream_content content,
+                            uint64_t row_count) {
+    (void)context;
+    (void)content;
+    (void)row_count;
+}
+
+static int on_commit(void *context, struct fault *fault) {
+    struct predictive_store *store = context;
+
+    (void)fault;
+    store->is_committed = true;
+    return QRES_OK;
+}
+
+/* Saves the held rows, and removes the stored ones from the files. */
+static void on_finish(void *context) {
+    struct predictive_store *store = context;
+    struct fault fault = {0};
+
+    for (size_t i = 0; i < store->router->slot_count; i++) {
+        struct predictive_device *device = store->router->devices[i];
+
+        if (device != NULL && device->is_unsaved) {
+            predictive_device_forget(device, device->delivered);
+            pack_slot(store, i);
+            (void)write_slot(store, i, &fault);
+        }
+    }
+    if (fault.result != QRES_OK) {
+        news("%s: cannot save the state of a device: %s; the next start will "
+             "request its latest frames again",
+             store->stream->config.name, fault.reason);
+    }
+}
+
+static const struct stream_checkpoint checkpoint = {
+    on_prepare, on_before_append, on_after_append, on_commit, on_finish};
+
+/* ---- reading ------------------------------------------------------------ */
+
+static void load_slot(struct predictive_store *store, size_t slot,
+                      int64_t now_us) {
+    struct predictive_router *router = store->router;
+    char *path = slot_path(store, slot);
+    struct fault fault = {0};
+    uint8_t *bytes = NULL;
+    size_t size = 0;
+
+    if (path == NULL) {
+        (void)fault_code(&fault, QRES_E_MEMORY);
+    } else if (input_read_all(path, &bytes, &size, &fault) == QRES_OK &&
+               predictive_state_unpack(
+                   &router->devices[slot], (struct qres_cell){bytes, size},
+                   router->catalog.time, now_us, &fault) == QRES_OK) {
+        router->held_size += router->devices[slot]->held.size;
+        router->slot_count =
+            slot < router->slot_count ? router->slot_count : slot + 1;
+    }
+    if (fault.result != QRES_OK) {
+        news("%s: cannot restore a device from %s/%zu: %s; it will continue "
+             "with its next key frame",
+             store->stream->config.name, store->directory, slot, fault.reason);
+    }
+    free(bytes);
+    free(path);
+}
+
+static void load_devices(struct predictive_store *store, int64_t now_us) {
+    struct dirent **entries = NULL;
+    int count = scandir(store->directory, &entries, NULL, NULL);
+
+    if (count < 0 && errno != ENOENT) {
+        news("%s: cannot list %s: %s; devices will continue with their next "
+             "key frame",
+             store->stream->config.name, store->directory, strerror(errno));
+    }
+    for (int i = 0; i < count; i++) {
+        const char *name = entries[i]->d_name;
+        unsigned long slot = strtoul(name, NULL, 10);
+
+        if (name[strspn(name, "0123456789")] == '\0' &&
+            slot < PREDICTIVE_DEVICE_MAX &&
+            store->router->devices[slot] == NULL) {
+            load_slot(store, slot, now_us);
+        }
+        free(entries[i]);
+    }
+    free((void *)entries);
+}
+
+int predictive_store_open(struct predictive_store *store,
+                          struct predictive_router *router,
+                          struct stream *stream, int64_t now_us) {
+    char *parent = archive_join(stream->config.state, "predictive");
+
+    store->directory =
+        parent == NULL ? NULL : archive_join(parent, stream->config.name);
+    free(parent);
+    if (store->directory == NULL) {
+        return QRES_E_MEMORY;
+    }
+    store->router = router;
+    store->stream = stream;
+    stream->config.checkpoint = &checkpoint;
+    stream->config.checkpoint_context = store;
+    load_devices(store, now_us);
+    return QRES_OK;
+}
+
+void predictive_store_free(struct predictive_store *store) {
+    for (size_t i = 0; i < PREDICTIVE_DEVICE_MAX; i++) {
+        qres_buffer_free(&store->slots[i].image);
+    }
+    free(store->directory);
+}
