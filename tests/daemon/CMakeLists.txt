@@ -17,6 +17,19 @@ foreach(name sources retention hours command_line input_formats device_input)
   qres_test(daemon.${name} LABELS cli COMMAND ${Python3_EXECUTABLE}
     ${CMAKE_CURRENT_SOURCE_DIR}/test_${name}.py ${PROJECT_BINARY_DIR})
 endforeach()
+qres_test(daemon.predictive LABELS cli COMMAND ${Python3_EXECUTABLE}
+  ${CMAKE_CURRENT_SOURCE_DIR}/test_predictive.py ${PROJECT_BINARY_DIR})
+if(NOT http_server)
+  set_property(TEST daemon.predictive APPEND PROPERTY ENVIRONMENT QRES_NO_HTTP=1)
+endif()
+if(NOT QRES_SANITIZE) # as for the other firmware examples
+  qres_test(daemon.predictive_firmware LABELS cli slow COMMAND
+    ${Python3_EXECUTABLE}
+    ${CMAKE_CURRENT_SOURCE_DIR}/test_predictive_firmware.py
+    ${PROJECT_BINARY_DIR})
+  set_tests_properties(daemon.predictive_firmware PROPERTIES
+    RESOURCE_LOCK board_library)
+endif()
 qres_test(daemon.shared_log LABELS cli COMMAND ${Python3_EXECUTABLE}
   ${CMAKE_CURRENT_SOURCE_DIR}/test_shared_log.py ${PROJECT_BINARY_DIR})
 qres_test(daemon.durability LABELS cli COMMAND ${Python3_EXECUTABLE}

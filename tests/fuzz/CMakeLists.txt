@@ -19,6 +19,7 @@ list(APPEND of_host uplink_message)
 list(APPEND of_host uplink_journal)
 list(APPEND of_host query_clock)
 list(APPEND of_host mqtt)
+list(APPEND of_host predictive)
 
 # link_target(program library)
 function(link_target program library)
