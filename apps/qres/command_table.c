@@ -100,18 +100,27 @@ const struct cli_command command_table[COMMAND_COUNT] = {
          "qres bench weather.csv --view text --peers zstd,xz\n"},
     [COMMAND_UPLINK] =
         {"uplink", "ACTION [ARGUMENT...]",
-         "work with the frames of a battery sensor",
+         "plan, simulate and decode the frames of a battery sensor",
+         "plan FILE\tpropose a schema for the sample data in FILE, replay the "
+         "data over a lossy link, and compare bytes, LoRa airtime, delay and "
+         "lost rows with CayenneLPP and a packed struct. FILE may be a .qres "
+         "file or a table that compress accepts\n"
          "send FILE\tsimulate a sensor that samples the rows of FILE, and "
          "print the frames that a lossy link delivers. They arrive at the "
          "times in FILE\n"
+         "decode [FILE]\tprint the rows of captured events or lines as CSV in "
+         "time order, and a summary of each device. Reads standard input by "
+         "default. Exits with status 1 if a line or frame could not be used\n"
          "formatter SCHEMA...\tprint a JavaScript payload formatter for The "
          "Things Stack and ChirpStack that decodes the frames of these "
          "schemas\n"
          "SCHEMA is exactly the text that the sensor passes to QRES_UPLINK().",
          1, SIZE_MAX,
+         "qres uplink plan weather.csv --payload 51 --loss 0.1\n"
          "# Simulate a sensor on The Things Network\n"
          "qres uplink send weather.csv --schema '10m+3 temp/100' --format ttn "
          ">up.jsonl\n"
+         "qres uplink decode up.jsonl --schema '10m+3 temp/100' >received.csv\n"
          "# Write a payload formatter for a LoRaWAN console\n"
          "qres uplink formatter '60s temp/100 hum' > formatter.js\n"},
     [COMMAND_PACKETS] =

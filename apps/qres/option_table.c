@@ -270,7 +270,9 @@ static const struct cli_option option_table[] = {
      KNOWN_BY(STREAM), 0, OPTION_NUMBER},
 
     /* Uplinks */
-    {"schema", "SCHEMA", NULL, "the sensor's schema; required for send",
+    {"schema", "SCHEMA", NULL,
+     "the sensor's schema; required for send and decode. plan measures it "
+     "instead of proposing one",
      FIELD(uplink.schema), KNOWN_BY(UPLINK), 0, OPTION_TEXT},
     {"columns", "A,B", NULL,
      "columns of FILE, by name or by index from 0 (default: those that the "
@@ -296,6 +298,35 @@ static const struct cli_option option_table[] = {
      FIELD(uplink.burst), KNOWN_BY(UPLINK), 0, OPTION_COUNT},
     {"seed", "N", NULL, "random seed of the losses (default: 0)", FIELD(seed),
      KNOWN_BY(UPLINK), 0, OPTION_NUMBER},
+    {"period", "SPAN", NULL,
+     "for plan: sampling period, such as 30s or 10m (default: from the "
+     "timestamps)",
+     FIELD(period), KNOWN_BY(UPLINK), 0, OPTION_TEXT},
+    {"step", "STEP", NULL,
+     "for plan: round values to multiples of STEP, which changes them by at "
+     "most half of it; set steps per column as in temp=0.1,rh=0.5 (default: "
+     "the resolution of the data)",
+     FIELD(uplink.step), KNOWN_BY(UPLINK), 0, OPTION_TEXT},
+    {"parity", "N", "8",
+     "for plan: send a parity frame after N data frames, from 1 to 8, or 0 for "
+     "none (default: the largest N that loses at most 0.05 % of the rows)",
+     FIELD(uplink.parity), KNOWN_BY(UPLINK), 0, OPTION_NUMBER},
+    {"sf", "N", NULL,
+     "for plan: LoRa spreading factor at 125 kHz, from 7 to 12 (default: 10 "
+     "for payloads up to 11 bytes, 12 up to 51, 9 up to 115, otherwise 7)",
+     FIELD(uplink.spreading_factor), KNOWN_BY(UPLINK), 0, OPTION_COUNT},
+    {"learn", "ROWS", NULL,
+     "for plan: fit the prior to the first ROWS rows, and measure on up to "
+     "20000 that follow (default: half of the file)",
+     FIELD(learn), KNOWN_BY(UPLINK), 0, OPTION_COUNT},
+    {"trials", "N", "100000",
+     "for plan: how often the rows cross the lossy link (default: enough for "
+     "20000 frames)",
+     FIELD(uplink.trials), KNOWN_BY(UPLINK), 0, OPTION_COUNT},
+    {"port", "N", "223",
+     "for decode: ignore events of other LoRaWAN ports (default: accept 1 to "
+     "223)",
+     FIELD(uplink.port), KNOWN_BY(UPLINK), 0, OPTION_COUNT},
     {"device", "NAME", NULL, "for send: name of the device (default: sensor)",
      FIELD(uplink.device), KNOWN_BY(UPLINK), 0, OPTION_TEXT},
     {"format", "FORMAT", "line=0 ttn=1 chirpstack=2 envelope=3",
@@ -492,6 +523,8 @@ static const struct cli_option option_table[] = {
      FIELD(json), KNOWN_BY(GENE), 0, OPTION_FLAG},
     {"json", NULL, NULL, "for simulate: print the report as JSON", FIELD(json),
      KNOWN_BY(STREAM), 0, OPTION_FLAG},
+    {"json", NULL, NULL, "for plan: print the report as JSON", FIELD(json),
+     KNOWN_BY(UPLINK), 0, OPTION_FLAG},
     {"json", NULL, NULL, "for status and peers: print the report as JSON",
      FIELD(json), KNOWN_BY(NODE), 0, OPTION_FLAG},
     {"json", NULL, NULL, "for average and model: print all fields as JSON",

@@ -8,7 +8,9 @@
 
 #include "options.h"
 
+enum exit_code run_uplink_plan(const struct options *options);
 enum exit_code run_uplink_send(const struct options *options);
+enum exit_code run_uplink_decode(const struct options *options);
 enum exit_code run_uplink_formatter(const struct options *options);
 
 #endif

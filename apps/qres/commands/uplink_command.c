@@ -7,15 +7,24 @@
 
 #include "uplink_actions.h"
 
+static const struct {
+    const char *name;
+    command_run *run;
+} actions[] = {{"plan", run_uplink_plan},
+               {"send", run_uplink_send},
+               {"decode", run_uplink_decode},
+               {"formatter", run_uplink_formatter}};
+
 enum exit_code run_uplink(const struct options *options) {
     const char *action = options->operands[0];
 
-    if (strcmp(action, "send") == 0) {
-        return run_uplink_send(options);
+    for (size_t i = 0; i < sizeof actions / sizeof *actions; i++) {
+        if (strcmp(action, actions[i].name) == 0) {
+            return actions[i].run(options);
+        }
     }
-    if (strcmp(action, "formatter") == 0) {
-        return run_uplink_formatter(options);
-    }
-    return say_usage("uplink",
-                     "unknown action '%s': expected send or formatter", action);
+    return say_usage(
+        "uplink",
+        "unknown action '%s': expected plan, send, decode or formatter",
+        action);
 }

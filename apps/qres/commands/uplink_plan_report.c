@@ -1,0 +1,391 @@
+/*
+ * uplink_plan_report.c: prints the result of `qres uplink plan`.
+ *
+ * Program: qres.
+ */
+#include "uplink_plan_report.h"
+
+#include <math.h>
+#include <stdarg.h>
+#include <stdio.h>
+#include <string.h>
+
+#include "json_writer.h"
+
+#define LINE_WIDTH    79
+#define DAY_S         86400
+#define DURATION_SIZE 24
+#define RING_UNIT     64 /* bytes, to which a proposed ring is rounded up */
+#define ROOM_MIN      8  /* of QRES_UPLINK_ROOM */
+
+static const struct {
+    const char *key;
+    const char *title;
+} formats[PLANNER_FORMAT_COUNT] = {
+    [PLANNER_UPLINK_PARITY] = {"uplink_parity", "Uplink, parity"},
+    [PLANNER_UPLINK] = {"uplink", "Uplink, no parity"},
+    [PLANNER_STRUCT_BATCH] = {"struct_batch", "Struct, batched"},
+    [PLANNER_STRUCT_ROW] = {"struct_row", "Struct, one row"},
+    [PLANNER_CAYENNE_BATCH] = {"cayenne_batch", "CayenneLPP, batched"},
+    [PLANNER_CAYENNE_ROW] = {"cayenne_row", "CayenneLPP, one row"}};
+
+/* The values that the firmware has to define, or their defaults. */
+struct sender_limits {
+    unsigned columns;
+    unsigned ring;
+    unsigned room;
+};
+
+static unsigned at_least(unsigned value, unsigned least) {
+    return value > least ? value : least;
+}
+
+static struct sender_limits find_limits(const struct plan_report *report) {
+    const struct planner_firmware *firmware = &report->request->firmware;
+    unsigned count = (unsigned)report->plan->schema.column_count;
+    unsigned needed = planner_plan_outcome(report->plan)->ring_needed;
+    struct sender_limits limits = {
+        .columns = at_least(count, PLANNER_DEFAULT_COLUMNS),
+        .ring = at_least((needed + RING_UNIT - 1) / RING_UNIT * RING_UNIT,
+                         PLANNER_DEFAULT_RING),
+        .room = at_least(firmware->payload, ROOM_MIN)};
+
+    if (firmware->ring != 0) {
+        /* The header requires a ring that suits QRES_UPLINK_COLUMNS. */
+        limits.ring = firmware->ring;
+        limits.columns = count;
+    }
+    limits.ring =
+        limits.ring < PLANNER_RING_MAX ? limits.ring : PLANNER_RING_MAX;
+    return limits;
+}
+
+static double period_s(const struct plan_report *report) {
+    return (double)report->plan->schema.period_ns / 1e9;
+}
+
+static double daily_airtime_s(const struct plan_report *report,
+                              const struct planner_outcome *outcome) {
+    return outcome->cost.airtime_ms / 1000 * DAY_S / period_s(report) *
+           (1 - outcome->dropped_share);
+}
+
+static double step_of(const struct uplink_column *column) {
+    return (double)column->multiplier / column->divisor;
+}
+
+static size_t first_format(const struct plan_report *report) {
+    return report->plan->schema.group != 0 ? PLANNER_UPLINK_PARITY
+                                           : PLANNER_UPLINK;
+}
+
+/* ---- text --------------------------------------------------------------- */
+
+static void print_paragraph(const char *format, ...) PRINTF_LIKE(1, 2);
+static void print_paragraph(const char *format, ...) {
+    char text[1024];
+    va_list arguments;
+
+    va_start(arguments, format);
+    /* NOLINTNEXTLINE(clang-analyzer-valist.Uninitialized): clang 14 errs */
+    (void)vsnprintf(text, sizeof text, format, arguments);
+    va_end(arguments);
+    for (const char *at = text; *at != '\0'; at += *at == ' ') {
+        size_t size = strlen(at);
+
+        if (size > LINE_WIDTH) {
+            for (size = LINE_WIDTH; size != 0 && at[size] != ' '; size--) {
+            }
+            size = size != 0 ? size : strcspn(at, " ");
+        }
+        (void)printf("%.*s\n", (int)size, at);
+        at += size;
+    }
+}
+
+static const char *format_duration(double seconds, char out[DURATION_SIZE]) {
+    static const struct {
+        const char *name;
+        double seconds;
+    } units[] = {
+        {"d", DAY_S}, {"h", 3600}, {"min", 60}, {"s", 1}, {"ms", 1e-3}};
+
+    for (size_t i = 0; i < sizeof units / sizeof *units; i++) {
+        double value = seconds / units[i].seconds;
+
+        if (value >= 1.5 || (seconds > 0 && units[i].seconds < 1)) {
+            (void)snprintf(out, DURATION_SIZE, "%.*f %s", value < 9.95, value,
+                           units[i].name);
+            return out;
+        }
+    }
+    return "0";
+}
+
+static void print_usage(const struct plan_report *report) {
+    const char *text = report->plan->schema.text;
+    struct sender_limits limits = find_limits(report);
+
+    (void)printf("In the sketch:\n");
+    if (limits.columns != PLANNER_DEFAULT_COLUMNS) {
+        (void)printf("  #define QRES_UPLINK_COLUMNS %u\n", limits.columns);
+    }
+    if (limits.ring != PLANNER_DEFAULT_RING) {
+        (void)printf("  #define QRES_UPLINK_RING %u\n", limits.ring);
+    }
+    if (limits.room != PLANNER_DEFAULT_ROOM) {
+        (void)printf("  #define QRES_UPLINK_ROOM %u\n", limits.room);
+    }
+    (void)printf("  #include <qres_uplink.h>\n"
+                 "  qres_uplink up = QRES_UPLINK(\"%s\", %u);\n\n"
+                 "Options of qresd, after those of its source:\n"
+                 "  --uplinks sensors --schema '%s'\n\n",
+                 text, report->request->firmware.wait, text);
+}
+
+static void print_column(const struct uplink_column *column,
+                         const struct planner_rounding *rounding, int width) {
+    char factor[32] = "value";
+    size_t size = strlen(factor);
+
+    if (column->divisor != 1) {
+        size += (size_t)snprintf(factor + size, sizeof factor - size, " * %u",
+                                 (unsigned)column->divisor);
+    }
+    if (column->multiplier != 1) {
+        (void)snprintf(factor + size, sizeof factor - size, " / %u",
+                       (unsigned)column->multiplier);
+    }
+    (void)printf("%-*.*s  %-18s %7zu  ", width, width, column->name, factor,
+                 rounding->missing_count);
+    if (rounding->rounded_count == 0) {
+        (void)printf("none\n");
+    } else {
+        (void)printf("%zu, by up to %.2g\n", rounding->rounded_count,
+                     rounding->max_error);
+    }
+}
+
+static void print_columns(const struct plan_report *report) {
+    const struct uplink_schema *schema = &report->plan->schema;
+    unsigned width = sizeof "Column" - 1;
+
+    for (size_t i = 0; i < schema->column_count; i++) {
+        width = at_least((unsigned)strlen(schema->columns[i].name), width);
+    }
+    width = width < 24 ? width : 24;
+    (void)printf("%-*s  %-18s %7s  %s\n", (int)width, "Column",
+                 "Integer to add", "Missing", "Values rounded");
+    for (size_t i = 0; i < schema->column_count; i++) {
+        print_column(&schema->columns[i], &report->plan->roundings[i],
+                     (int)width);
+    }
+    (void)printf("\n");
+}
+
+static void print_outcome(const struct plan_report *report, size_t format) {
+    const struct planner_outcome *outcome = &report->plan->outcomes[format];
+    double daily_s = daily_airtime_s(report, outcome);
+    char title[32];
+    char delay[DURATION_SIZE];
+
+    (void)snprintf(title, sizeof title, "%s", formats[format].title);
+    if (format == PLANNER_UPLINK_PARITY) {
+        (void)snprintf(title, sizeof title, "%s +%u", formats[format].title,
+                       (unsigned)report->plan->schema.group);
+    }
+    if (outcome->cost.bytes == 0) {
+        (void)printf("%-19s   a row does not fit\n", title);
+        return;
+    }
+    (void)printf("%-19s %7.2f %8.1f %8.*f %9s %8.2f %% %7.2f %%\n", title,
+                 outcome->cost.bytes, outcome->cost.airtime_ms, daily_s < 1000,
+                 daily_s,
+                 format_duration(
+                     outcome->independent.mean_delay * period_s(report), delay),
+                 100 * outcome->independent.lost_share,
+                 100 * outcome->bursts.lost_share);
+}
+
+static void print_table(const struct plan_report *report) {
+    const struct planner_request *request = report->request;
+
+    print_paragraph(
+        "LoRaWAN at SF%u, payloads of %u bytes plus %d of overhead, "
+        "%g %% of frames lost:",
+        request->spreading_factor, request->firmware.payload,
+        PLANNER_OVERHEAD_SIZE, 100 * request->loss);
+    (void)printf("%-19s %7s %17s %9s %20s\n", "", "Bytes", "Airtime    ",
+                 "Mean", "Rows lost");
+    (void)printf("%-19s %7s %8s %8s %9s %10s %9s\n", "", "per row", "ms/row",
+                 "s/day", "delay", "at random", "in bursts");
+    for (size_t i = first_format(report); i < PLANNER_FORMAT_COUNT; i++) {
+        print_outcome(report, i);
+    }
+    (void)printf("\n");
+}
+
+static void print_advice(const struct plan_report *report) {
+    const struct planner_outcome *outcome = planner_plan_outcome(report->plan);
+    const struct planner_request *request = report->request;
+    double share = daily_airtime_s(report, outcome) / PLANNER_FAIR_USE_S;
+    char duration[DURATION_SIZE];
+
+    if (share <= 1) {
+        print_paragraph("This schema uses %.0f %% of The Things Network's %d s "
+                        "of airtime per day.",
+                        ceil(100 * share), PLANNER_FAIR_USE_S);
+    } else {
+        print_paragraph("This schema needs %.1f times The Things Network's %d "
+                        "s of airtime per day; "
+                        "use a lower --sf, a larger --step or a longer period.",
+                        ceil(10 * share) / 10, PLANNER_FAIR_USE_S);
+    }
+    print_paragraph(
+        "The longest delay was %s; --wait limits the time to fill a frame.",
+        format_duration(outcome->independent.max_delay * period_s(report),
+                        duration));
+    if (outcome->dropped_share > 0) {
+        print_paragraph(
+            "%.2g %% of the rows do not fit in a frame and count as lost; "
+            "use a larger --payload or --step, or fewer --columns.",
+            100 * outcome->dropped_share);
+    }
+    if (request->schema == NULL && request->group == PLANNER_ANY_GROUP &&
+        outcome->independent.lost_share >
+            outcome->dropped_share + PLANNER_LOSS_TARGET) {
+        print_paragraph(
+            "At this loss, no parity keeps the lost rows below %g %%.",
+            100 * PLANNER_LOSS_TARGET);
+    }
+    if (request->firmware.ring != 0 &&
+        outcome->ring_needed > request->firmware.ring) {
+        print_paragraph(
+            "A full ring sent frames early; a larger --ring saves bytes.");
+    }
+}
+
+static void print_basis(const struct plan_report *report) {
+    const struct planner_table *table = report->table;
+    const struct planner_plan *plan = report->plan;
+    size_t first = plan->first_measured_row + 1;
+    size_t last = plan->first_measured_row + plan->measured_rows;
+
+    if (table->skipped.size != 0) {
+        print_paragraph("Columns without numbers were skipped: %.*s.",
+                        (int)table->skipped.size, table->skipped.data);
+    }
+    if (table->irregular_count != 0) {
+        print_paragraph(
+            "Irregular intervals were treated as one period: %zu of %zu.",
+            table->irregular_count, table->row_count - 1);
+    }
+    if (plan->fitted_rows == 0) {
+        print_paragraph("Measured on rows %zu to %zu.", first, last);
+    } else if (plan->first_measured_row != 0) {
+        print_paragraph("The prior was fitted to rows 1 to %zu and measured on "
+                        "rows %zu to %zu.",
+                        plan->fitted_rows, first, last);
+    } else {
+        print_paragraph("The prior was measured on the rows that it was fitted "
+                        "to (%zu), so expect "
+                        "more bytes in the field. A file of %d rows or more is "
+                        "split by default.",
+                        plan->fitted_rows, PLANNER_SPLIT_MIN);
+    }
+}
+
+void plan_report_text(const struct plan_report *report) {
+    print_usage(report);
+    print_columns(report);
+    print_table(report);
+    print_advice(report);
+    print_basis(report);
+}
+
+/* ---- JSON --------------------------------------------------------------- */
+
+static void write_columns(struct json *json, const struct plan_report *report) {
+    const struct planner_plan *plan = report->plan;
+
+    json_open(json, "columns", '[');
+    for (size_t i = 0; i < plan->schema.column_count; i++) {
+        json_open_compact(json, NULL, '{');
+        json_text(json, "name", plan->schema.columns[i].name);
+        json_text(json, "title", report->table->columns[i].title);
+        json_exact(json, "step", step_of(&plan->schema.columns[i]));
+        json_count(json, "missing", plan->roundings[i].missing_count);
+        json_count(json, "rounded", plan->roundings[i].rounded_count);
+        json_approximate(json, "max_error", plan->roundings[i].max_error);
+        json_close(json, '}');
+    }
+    json_close(json, ']');
+}
+
+static void write_delivery(struct json *json, const char *key,
+                           const struct planner_delivery *delivery,
+                           double period) {
+    json_open_compact(json, key, '{');
+    json_approximate(json, "lost", delivery->lost_share);
+    json_approximate(json, "mean_delay_s", delivery->mean_delay * period);
+    json_approximate(json, "max_delay_s", delivery->max_delay * period);
+    json_close(json, '}');
+}
+
+static void write_outcome(struct json *json, const struct plan_report *report,
+                          size_t format) {
+    const struct planner_outcome *outcome = &report->plan->outcomes[format];
+
+    if (outcome->cost.bytes == 0) {
+        json_null(json, formats[format].key);
+        return;
+    }
+    json_open(json, formats[format].key, '{');
+    json_approximate(json, "bytes_per_row", outcome->cost.bytes);
+    json_approximate(json, "airtime_ms_per_row", outcome->cost.airtime_ms);
+    json_approximate(json, "airtime_s_per_day",
+                     daily_airtime_s(report, outcome));
+    write_delivery(json, "independent", &outcome->independent,
+                   period_s(report));
+    write_delivery(json, "bursts", &outcome->bursts, period_s(report));
+    if (format <= PLANNER_UPLINK) {
+        json_approximate(json, "dropped", outcome->dropped_share);
+        json_count(json, "simulated_rows", outcome->simulated_rows);
+        json_count(json, "wrong_rows", outcome->wrong_rows);
+    }
+    json_close(json, '}');
+}
+
+void plan_report_json(const struct plan_report *report) {
+    const struct planner_request *request = report->request;
+    const struct planner_plan *plan = report->plan;
+    struct sender_limits limits = find_limits(report);
+    struct json json = {0};
+
+    json_open(&json, NULL, '{');
+    json_text(&json, "schema", plan->schema.text);
+    json_exact(&json, "period_s", period_s(report));
+    json_count(&json, "parity", plan->schema.group);
+    json_count(&json, "wait", request->firmware.wait);
+    json_open_compact(&json, "defines", '{');
+    json_count(&json, "QRES_UPLINK_COLUMNS", limits.columns);
+    json_count(&json, "QRES_UPLINK_RING", limits.ring);
+    json_count(&json, "QRES_UPLINK_ROOM", limits.room);
+    json_close(&json, '}');
+    json_count(&json, "payload", request->firmware.payload);
+    json_count(&json, "spreading_factor", request->spreading_factor);
+    json_exact(&json, "loss", request->loss);
+    json_count(&json, "burst", request->burst);
+    json_count(&json, "rows", report->table->row_count);
+    json_count(&json, "fitted_rows", plan->fitted_rows);
+    json_count(&json, "first_measured_row", plan->first_measured_row);
+    json_count(&json, "measured_rows", plan->measured_rows);
+    json_count(&json, "irregular_intervals", report->table->irregular_count);
+    write_columns(&json, report);
+    json_open(&json, "formats", '{');
+    for (size_t i = 0; i < PLANNER_FORMAT_COUNT; i++) {
+        write_outcome(&json, report, i);
+    }
+    json_close(&json, '}');
+    json_close(&json, '}');
+}

@@ -1,0 +1,217 @@
+/*
+ * planner_estimate.c: a first prior of a column, from robust statistics.
+ *
+ * Module: analysis/planner. Spec: spec/uplink.md 3.3.
+ */
+#include "planner_estimate.h"
+
+#include <math.h>
+#include <stdlib.h>
+
+#include "planner_schema.h"
+
+#define TERM_COUNT      3 /* two earlier changes, and that of another column */
+#define ITERATION_COUNT 8
+#define PART_COUNT      4 /* of the sample, whose medians show the drift */
+#define DRIFT_MIN       2
+
+/* A change of the column, and those from which it is predicted. */
+struct observation {
+    double change;
+    double terms[TERM_COUNT];
+    double importance;
+    size_t row;
+};
+
+/* NaN if either value is missing. */
+static double change_at(const struct planner_rows *rows, size_t row,
+                        size_t column) {
+    int32_t from = rows->values[(row - 1) * rows->width + column];
+    int32_t to = rows->values[row * rows->width + column];
+
+    return from == UPLINK_MISSING || to == UPLINK_MISSING ? (double)NAN
+                                                          : (double)to - from;
+}
+
+/*
+ * The cost of a residual is about the logarithm of its size, so an error counts
+ * relative to the changes around it. That also limits the effect of outliers.
+ */
+static size_t observe(const struct planner_rows *rows, size_t column,
+                      struct observation *out) {
+    size_t count = 0;
+    double activity = 0;
+
+    for (size_t row = 3; row < rows->count; row++) {
+        struct observation next = {.change = change_at(rows, row, column),
+                                   .terms = {change_at(rows, row - 1, column),
+                                             change_at(rows, row - 2, column)},
+                                   .row = row};
+        double size =
+            fabs(next.change) + fabs(next.terms[0]) + fabs(next.terms[1]);
+
+        if (!isnan(size)) {
+            activity += (size / 3 - activity) / (count == 0 ? 1 : 4);
+            next.importance = 1 / (1 + activity);
+            out[count++] = next;
+        }
+    }
+    return count;
+}
+
+static double residual_of(const struct observation *observation,
+                          const double weights[TERM_COUNT]) {
+    double residual = observation->change;
+
+    for (size_t i = 0; i < TERM_COUNT; i++) {
+        residual -= weights[i] * observation->terms[i];
+    }
+    return fabs(residual);
+}
+
+/* Gauss-Seidel, which also copes with terms that are constant or collinear. */
+static void solve(double equations[TERM_COUNT][TERM_COUNT + 1],
+                  double weights[TERM_COUNT]) {
+    for (size_t step = 0; step < (size_t)32 * TERM_COUNT; step++) {
+        size_t i = step % TERM_COUNT;
+        double rest = equations[i][TERM_COUNT];
+
+        for (size_t k = 0; k < TERM_COUNT; k++) {
+            rest -= k != i ? equations[i][k] * weights[k] : 0;
+        }
+        weights[i] = equations[i][i] > 0 ? rest / equations[i][i] : 0;
+    }
+}
+
+/* Least absolute error by reweighted least squares. Returns that error. */
+static double regress(const struct observation *observations, size_t count,
+                      double weights[TERM_COUNT]) {
+    double error = 0;
+
+    for (unsigned iteration = 0; iteration < ITERATION_COUNT; iteration++) {
+        double equations[TERM_COUNT][TERM_COUNT + 1] = {{0}};
+
+        error = 0;
+        for (const struct observation *at = observations;
+             at != observations + count; at++) {
+            double residual = residual_of(at, weights);
+            double share = at->importance / (residual + 0.5);
+
+            error += at->importance * residual;
+            for (size_t i = 0; i < TERM_COUNT; i++) {
+                for (size_t k = 0; k < TERM_COUNT; k++) {
+                    equations[i][k] += share * at->terms[i] * at->terms[k];
+                }
+                equations[i][TERM_COUNT] += share * at->terms[i] * at->change;
+            }
+        }
+        solve(equations, weights);
+    }
+    return error;
+}
+
+static int32_t to_weight(double weight) {
+    return (int32_t)lround(
+        fmax(-PLANNER_WEIGHT_MAX,
+             fmin(PLANNER_WEIGHT_MAX, weight * UPLINK_WEIGHT_ONE)));
+}
+
+/* Tries no other column, then each earlier one. */
+static void estimate_weights(const struct planner_rows *rows, size_t column,
+                             struct observation *observations, size_t count,
+                             struct uplink_prior *prior) {
+    double least = INFINITY;
+
+    for (size_t other = 0; other <= column; other++) {
+        double weights[TERM_COUNT] = {0};
+        double error;
+
+        for (size_t i = 0; other != 0 && i < count; i++) {
+            double change = change_at(rows, observations[i].row, other - 1);
+
+            observations[i].terms[2] = isnan(change) ? 0 : change;
+        }
+        error = regress(observations, count, weights);
+        if (error < least) {
+            least = error;
+            prior->weights[0] = to_weight(weights[0]);
+            prior->weights[1] = to_weight(weights[1]);
+            prior->other = other != 0 ? (int32_t)other - 1 : 0;
+            prior->other_weight = to_weight(weights[2]);
+        }
+    }
+}
+
+static int compare_numbers(const void *a, const void *b) {
+    double x = *(const double *)a;
+    double y = *(const double *)b;
+
+    return (x > y) - (x < y);
+}
+
+static double sort_for_median(double *numbers, size_t count) {
+    qsort(numbers, count, sizeof *numbers, compare_numbers);
+    return numbers[count / 2];
+}
+
+static int32_t to_scale(double magnitude) {
+    return (int32_t)lround(
+        fmin(UPLINK_SCALE_MAX, 2 * log2(magnitude + 0.25) + 10));
+}
+
+/* `values` are those that are present, in the order of their rows. */
+static void estimate_level(double *values, size_t count,
+                           struct planner_estimate *estimate) {
+    size_t part_size = count / PART_COUNT;
+    double lowest = INFINITY;
+    double highest = -INFINITY;
+    double centre;
+
+    for (size_t i = 0; i < PART_COUNT && part_size != 0; i++) {
+        double median = sort_for_median(values + i * part_size, part_size);
+
+        lowest = fmin(lowest, median);
+        highest = fmax(highest, median);
+    }
+    estimate->drift =
+        (int32_t)fmin(INT32_MAX, fmax(DRIFT_MIN, highest - lowest));
+    centre = sort_for_median(values, count);
+    for (size_t i = 0; i < count; i++) {
+        values[i] = fabs(values[i] - centre);
+    }
+    estimate->prior.centre = (int32_t)centre;
+    estimate->prior.reach =
+        to_scale(sort_for_median(values, count) + estimate->drift / 2.0);
+}
+
+int planner_estimate_column(const struct planner_rows *rows, size_t column,
+                            struct planner_estimate *estimate) {
+    struct observation *observations =
+        calloc(rows->count, sizeof *observations);
+    double *numbers = calloc(rows->count, sizeof *numbers);
+    int result =
+        observations != NULL && numbers != NULL ? QRES_OK : QRES_E_MEMORY;
+    size_t count = 0;
+
+    *estimate = (struct planner_estimate){.prior = PLANNER_NO_PRIOR};
+    for (size_t row = 0; row < rows->count && result == QRES_OK; row++) {
+        int32_t value = rows->values[row * rows->width + column];
+
+        numbers[count] = value;
+        count += value != UPLINK_MISSING;
+    }
+    if (count != 0) {
+        estimate_level(numbers, count, estimate);
+        count = observe(rows, column, observations);
+    }
+    if (count != 0) {
+        for (size_t i = 0; i < count; i++) {
+            numbers[i] = fabs(observations[i].change);
+        }
+        estimate->prior.scale = to_scale(sort_for_median(numbers, count));
+        estimate_weights(rows, column, observations, count, &estimate->prior);
+    }
+    free(numbers);
+    free(observations);
+    return result;
+}

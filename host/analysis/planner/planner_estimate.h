@@ -1,0 +1,22 @@
+/*
+ * planner_estimate.h: a first prior of a column, from robust statistics.
+ *
+ * Module: analysis/planner, internal. Spec: spec/uplink.md 3.3.
+ */
+#ifndef QRES_PLANNER_ESTIMATE_H
+#define QRES_PLANNER_ESTIMATE_H
+
+#include "planner_step.h"
+
+#define PLANNER_WEIGHT_MAX 1000000
+
+struct planner_estimate {
+    struct uplink_prior prior;
+    int32_t drift; /* how far later values may move from those in the sample */
+};
+
+/* Returns 0 or QRES_E_MEMORY. */
+int planner_estimate_column(const struct planner_rows *rows, size_t column,
+                            struct planner_estimate *estimate);
+
+#endif
