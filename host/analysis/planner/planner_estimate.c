@@ -184,26 +184,38 @@ static void estimate_level(double *values, size_t count,
         to_scale(sort_for_median(values, count) + estimate->drift / 2.0);
 }
 
+/* The other column's distance from its centre predicts a first value too. */
+static size_t collect_levels(const struct planner_rows *rows, size_t column,
+                             const struct planner_estimate *estimates,
+                             double *out) {
+    const struct uplink_prior *prior = &estimates[column].prior;
+    double other_centre = estimates[prior->other].prior.centre;
+    size_t count = 0;
+
+    for (size_t i = 0; i < rows->count; i++) {
+        const int32_t *row = &rows->values[i * rows->width];
+        double distance = row[prior->other] != UPLINK_MISSING
+                              ? row[prior->other] - other_centre
+                              : 0;
+        double level =
+            row[column] - distance * prior->other_weight / UPLINK_WEIGHT_ONE;
+
+        out[count] = fmax(-INT32_MAX, fmin(INT32_MAX, round(level)));
+        count += row[column] != UPLINK_MISSING;
+    }
+    return count;
+}
+
 int planner_estimate_column(const struct planner_rows *rows, size_t column,
-                            struct planner_estimate *estimate) {
+                            struct planner_estimate *estimates) {
+    struct planner_estimate *estimate = &estimates[column];
     struct observation *observations =
         calloc(rows->count, sizeof *observations);
     double *numbers = calloc(rows->count, sizeof *numbers);
-    int result =
-        observations != NULL && numbers != NULL ? QRES_OK : QRES_E_MEMORY;
-    size_t count = 0;
+    bool has_memory = observations != NULL && numbers != NULL;
+    size_t count = has_memory ? observe(rows, column, observations) : 0;
 
     *estimate = (struct planner_estimate){.prior = PLANNER_NO_PRIOR};
-    for (size_t row = 0; row < rows->count && result == QRES_OK; row++) {
-        int32_t value = rows->values[row * rows->width + column];
-
-        numbers[count] = value;
-        count += value != UPLINK_MISSING;
-    }
-    if (count != 0) {
-        estimate_level(numbers, count, estimate);
-        count = observe(rows, column, observations);
-    }
     if (count != 0) {
         for (size_t i = 0; i < count; i++) {
             numbers[i] = fabs(observations[i].change);
@@ -211,7 +223,11 @@ int planner_estimate_column(const struct planner_rows *rows, size_t column,
         estimate->prior.scale = to_scale(sort_for_median(numbers, count));
         estimate_weights(rows, column, observations, count, &estimate->prior);
     }
+    count = has_memory ? collect_levels(rows, column, estimates, numbers) : 0;
+    if (count != 0) {
+        estimate_level(numbers, count, estimate);
+    }
     free(numbers);
     free(observations);
-    return result;
+    return has_memory ? QRES_OK : QRES_E_MEMORY;
 }

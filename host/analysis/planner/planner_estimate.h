@@ -15,8 +15,11 @@ struct planner_estimate {
     int32_t drift; /* how far later values may move from those in the sample */
 };
 
-/* Returns 0 or QRES_E_MEMORY. */
+/*
+ * Sets `estimates[column]`, once those of the earlier columns are set. Returns 0
+ * or QRES_E_MEMORY.
+ */
 int planner_estimate_column(const struct planner_rows *rows, size_t column,
-                            struct planner_estimate *estimate);
+                            struct planner_estimate *estimates);
 
 #endif

@@ -18,8 +18,8 @@
 #define SAMPLE_ROWS   8192
 #define BLOCK_ROWS    256 /* consecutive rows in the sample of a longer table */
 #define MOVE_MAX      8   /* in one direction with one step size */
-#define TERM_GAIN_MIN 8   /* bytes that a weight must save, to exclude chance */
-#define TERM_SHARE    500 /* and one in so many of the column's bytes */
+#define TERM_GAIN_MIN 4   /* bytes that a weight must save, to exclude chance */
+#define TERM_SHARE    2000 /* and one in so many of the column's bytes */
 
 struct prior_fit {
     struct planner_rows rows;
@@ -205,6 +205,8 @@ static struct uplink_prior refine_column(struct prior_fit *fit, size_t column) {
     prune_weight(fit, &prior->other_weight);
     prune_weight(fit, &prior->weights[1]);
     prune_weight(fit, &prior->weights[0]);
+    refine_scale(fit, &prior->reach);
+    refine_scale(fit, &prior->scale);
     return *prior;
 }
 
@@ -214,7 +216,7 @@ static int fit_columns(struct prior_fit *fit, struct uplink_schema *schema,
     int result = QRES_OK;
 
     for (size_t i = 0; i < schema->column_count && result == QRES_OK; i++) {
-        result = planner_estimate_column(&fit->rows, i, &fit->estimates[i]);
+        result = planner_estimate_column(&fit->rows, i, fit->estimates);
         schema->columns[i].prior = fit->estimates[i].prior;
     }
     if (result == QRES_OK) {
