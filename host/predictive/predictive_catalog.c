@@ -11,9 +11,8 @@
 #include <string.h>
 #include <sys/stat.h>
 
-#define LOADS_PER_SECOND 10
-#define LINK_EXTENSION   ".link"
-#define PATH_SIZE        4096
+#define LINK_EXTENSION ".link"
+#define PATH_SIZE      4096
 
 static int add_link(struct predictive_catalog *catalog,
                     const struct telemetry_link *wire, struct fault *fault) {
@@ -107,12 +106,12 @@ int predictive_catalog_load(struct predictive_catalog *catalog) {
 }
 
 void predictive_catalog_refresh(struct predictive_catalog *catalog,
-                                int64_t now_us) {
+                                unsigned load_count_max, int64_t now_us) {
     if (catalog->loaded_s != now_us / 1000000) {
         catalog->loaded_s = now_us / 1000000;
         catalog->load_count = 0;
     }
-    if (catalog->path != NULL && catalog->load_count < LOADS_PER_SECOND) {
+    if (catalog->path != NULL && catalog->load_count < load_count_max) {
         catalog->load_count++;
         (void)predictive_catalog_load(catalog);
     }

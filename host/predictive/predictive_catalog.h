@@ -27,9 +27,9 @@ struct predictive_catalog {
  * which is also in `problem`; the other files are loaded in either case.
  */
 int predictive_catalog_load(struct predictive_catalog *catalog);
-/* The same, at most a few times per second and not without a path. */
+/* The same, unless it has no path or was loaded so often in this second. */
 void predictive_catalog_refresh(struct predictive_catalog *catalog,
-                                int64_t now_us);
+                                unsigned load_count_max, int64_t now_us);
 /* The link of a key frame or DIGEST frame, or NULL. */
 const struct predictive_link *
 predictive_catalog_find(const struct predictive_catalog *catalog,

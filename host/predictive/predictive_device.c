@@ -60,8 +60,9 @@ static size_t held_row_size(const struct predictive_device *device) {
 }
 
 size_t predictive_device_held_count(const struct predictive_device *device) {
-    return device->held.size == 0 ? 0
-                                  : device->held.size / held_row_size(device);
+    size_t row_size = device->held.size == 0 ? 0 : held_row_size(device);
+
+    return row_size == 0 ? 0 : device->held.size / row_size;
 }
 
 static uint8_t *held_at(const struct predictive_device *device, size_t number) {

@@ -15,6 +15,7 @@
 #define STALL_US          1000000 /* without a valid frame */
 #define DIGEST_ASK_US     60000000
 #define RETRY_MAX         5
+#define KEY_LOAD_MAX      10 /* searches per second for the link of a key frame */
 #define ENVELOPE_CRC_SIZE 2
 
 struct arrival {
@@ -153,7 +154,7 @@ static void request_key(const struct arrival *arrival) {
     struct qres_stream_receiver fresh = {.ask = 1};
     const struct predictive_link *link;
 
-    predictive_catalog_refresh(catalog, arrival->now_us);
+    predictive_catalog_refresh(catalog, 1, arrival->now_us);
     link = predictive_catalog_find(catalog, arrival->bytes);
     link = link != NULL ? link : predictive_catalog_next(catalog);
     if (link != NULL && (device == NULL || device->session.link == NULL ||
@@ -307,7 +308,7 @@ static bool take_key(struct arrival *arrival) {
         return true;
     }
     if (predictive_catalog_find(catalog, arrival->bytes) == NULL) {
-        predictive_catalog_refresh(catalog, arrival->now_us);
+        predictive_catalog_refresh(catalog, KEY_LOAD_MAX, arrival->now_us);
     }
     link = predictive_catalog_find(catalog, arrival->bytes);
     if (link == NULL) {
