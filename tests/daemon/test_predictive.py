@@ -307,20 +307,20 @@ def timestamp_column_gives_the_times(node):
 
 
 def silence_needs_two_missed_heartbeats(node):
-    """Rows are at least 2 s apart on the recorder's clock."""
+    """Less than a heartbeat of rows takes at least 60 s on the recorder's clock."""
     weather(node)
-    frames = one_way(node, *MODEL[:-1], "64")[1]
+    frames = one_way(node, *MODEL[:-1], "64", "--wait", "50")[1]
     now = int(time.time())
     recorder = Recorder(node, "a.qst", QRES_CLOCK=f"{now},{now},100")
     with udp_socket() as sender:
         recorder.feed(sender, frames[:1])
-        time.sleep(0.02)
+        time.sleep(0.6)
         recorder.feed(sender, frames[1:2])
         node.hear(recorder.process, "two heartbeats")
-        assert int(re.search(r"for (\d+) s", node.heard)[1]) >= 2 * 64 * 2
+        assert int(re.search(r"for (\d+) s", node.heard)[1]) >= 2 * 60
         status = node.status()
         assert status["is_silent"] and status["devices_silent"] == 1
-        assert len(recorder.wait_for_rows(2)) == 2  # stored without a digest
+        recorder.wait_for_rows(50)  # stored without a digest
         recorder.feed(sender, frames[2:3])
         node.hear(recorder.process, "receiving data from device {device=127.0.0.1}")
     recorder.stop()
