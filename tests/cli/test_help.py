@@ -42,7 +42,7 @@ PARSED_ONLY = {
     r"qres node |qres cert install |qres-sim soak |qres-sim run (agree$|.*--view)":
         "--help",
     r"qres swarm (average|model) ": "--help",
-    r"qresd --(follow|mqtt|http) ": "--show",
+    r"qresd --(follow|mqtt|http|udp) ": "--show",
 }
 
 # For each command with choices: a command line to which one is appended.
