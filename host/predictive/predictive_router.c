@@ -15,7 +15,7 @@
 #define STALL_US          1000000 /* without a valid frame */
 #define DIGEST_ASK_US     60000000
 #define RETRY_MAX         5
-#define KEY_LOAD_MAX      10 /* searches per second for the link of a key frame */
+#define KEY_LOAD_MAX      10 /* link searches per second */
 #define ENVELOPE_CRC_SIZE 2
 
 struct arrival {
