@@ -4,18 +4,12 @@
  * Module: protocol/frames. Spec: spec/uplink.md 7.2. A frame with more than one
  * plausible position is held until later frames rule out all but one.
  */
-#include <math.h>
-#include <stdlib.h>
-
-#include "uplink_boot.h"
+#include "uplink_arrival.h"
 
 #define HELD_COUNT_MAX   16
 #define HELD_AGE_MAX     64 /* valid frames of the device that arrive later */
-#define DELAY_FRAMES_MAX 16 /* by which the link may reorder a frame */
-#define GAP_FRAMES_MAX   4  /* that an unconfirmed, early frame may skip */
+#define NEAR_BOOTS       6  /* that are tried, from the one after the current */
 #define LONG_BOOT_FRAMES 32 /* more than a new boot plausibly loses at once */
-#define REFERENCE_COUNT  3
-#define INTERVAL_COUNT   8
 
 /* A frame that is being placed. */
 struct candidate {
@@ -35,115 +29,6 @@ struct candidate {
 
 enum verdict { HOLD, INSERT, INSERT_DELAYED, OPEN_BOOT };
 
-static bool is_confirmed(const struct uplink_entry *entry) {
-    return uplink_has(entry, UPLINK_PAIRED) ||
-           (uplink_has(entry, UPLINK_MARKED) &&
-            !uplink_has(entry, UPLINK_ECHO));
-}
-
-/* ---- time --------------------------------------------------------------- */
-
-/* The frames that arrived nearest in time; several, as one may be late. */
-static size_t find_references(const struct uplink_boot *boot, int64_t time_ns,
-                              const struct uplink_entry **found) {
-    size_t count = 0;
-
-    for (size_t i = boot->count; i-- != 0;) {
-        const struct uplink_entry *entry = boot->entries[i];
-        int64_t distance = llabs(entry->arrival_ns - time_ns);
-        size_t at = count;
-
-        if (!uplink_is_timed(entry)) {
-            continue;
-        }
-        for (; at != 0 && llabs(found[at - 1]->arrival_ns - time_ns) > distance;
-             at--) {
-            found[at] = found[at - 1];
-        }
-        found[at] = entry;
-        count += count < REFERENCE_COUNT;
-    }
-    return count;
-}
-
-/* The position at which the entry would have arrived exactly on time. */
-static double timely_row(const struct uplink_boot *boot,
-                         const struct uplink_entry *reference,
-                         const struct uplink_entry *entry) {
-    return (double)(uplink_sent_row(reference) + 1 - entry->count -
-                    entry->age) +
-           (double)(entry->arrival_ns - reference->arrival_ns) /
-               boot->period_ns;
-}
-
-static double tolerance_rows(const struct uplink_boot *boot,
-                             const struct uplink_fit *fit) {
-    return uplink_boot_tolerance(boot,
-                                 (double)(fit->row - fit->reference->row)) /
-           boot->period_ns;
-}
-
-/* After a long outage, many row numbers are on time; that confirms nothing. */
-static bool fit_on_time(const struct uplink_boot *boot,
-                        const struct uplink_entry *entry,
-                        struct uplink_fit *fit) {
-    const struct uplink_entry *references[REFERENCE_COUNT + 1];
-    size_t count = find_references(boot, entry->arrival_ns, references);
-
-    for (size_t i = 0; i < count; i++) {
-        double row = timely_row(boot, references[i], entry);
-
-        if (uplink_boot_fit(boot, entry, references[i], llround(row), fit) &&
-            fabs(row - (double)fit->row) <= tolerance_rows(boot, fit) &&
-            (is_confirmed(entry) ||
-             16 * tolerance_rows(boot, fit) <=
-                 (double)uplink_row_modulus(entry, references[i]))) {
-            return true;
-        }
-    }
-    return false;
-}
-
-/* The latest time at which the boot of a frame can have begun. */
-static double latest_start_ns(const struct uplink_entry *entry,
-                              double period_ns) {
-    return (double)entry->arrival_ns -
-           ((double)entry->number + entry->count - 1 + entry->age) * period_ns *
-               (1 - UPLINK_CLOCK_ERROR);
-}
-
-/* The first or last frame with a meaningful arrival time, if there is one. */
-static const struct uplink_entry *timed_edge(const struct uplink_boot *boot,
-                                             bool is_last) {
-    const struct uplink_entry *entry = boot->entries[0];
-
-    for (size_t i = 0; i < boot->count; i++) {
-        entry = boot->entries[is_last ? boot->count - 1 - i : i];
-        if (uplink_is_timed(entry)) {
-            break;
-        }
-    }
-    return entry;
-}
-
-/* When a boot's last frame was sent, allowing for delay of the last frames. */
-static double sent_tail_ns(const struct uplink_boot *boot) {
-    const struct uplink_entry *last = timed_edge(boot, true);
-    double time_ns = (double)last->arrival_ns;
-
-    for (size_t i = boot->count;
-         i-- != 0 && boot->count - i <= REFERENCE_COUNT + 1;) {
-        const struct uplink_entry *entry = boot->entries[i];
-        int64_t rows = uplink_sent_row(last) - uplink_sent_row(entry);
-
-        if (uplink_is_timed(entry) && rows > 0) {
-            time_ns = fmin(time_ns, (double)entry->arrival_ns +
-                                        (double)rows * boot->period_ns);
-        }
-    }
-    return time_ns;
-}
-
 static bool could_be_reboot(const struct candidate *candidate) {
     const struct uplink_boot *boot = &candidate->current;
     double period_ns = boot->schema == candidate->schema
@@ -151,28 +36,9 @@ static bool could_be_reboot(const struct candidate *candidate) {
                            : (double)candidate->schema->period_ns;
 
     return boot->count == 0 ||
-           latest_start_ns(candidate->entry, period_ns) + UPLINK_JITTER_NS >=
-               sent_tail_ns(boot);
-}
-
-/* False for a file or backlog, whose arrival times mean nothing. */
-static bool has_times(const struct candidate *candidate) {
-    const struct uplink_entry *later = NULL;
-    size_t count = 0;
-    size_t bursts = 0;
-
-    for (size_t i = candidate->current.begin + candidate->current.count;
-         i-- != 0 && count < INTERVAL_COUNT;) {
-        const struct uplink_entry *entry = candidate->placed->items[i];
-
-        if (uplink_is_timed(entry)) {
-            count += later != NULL;
-            bursts += later != NULL &&
-                      uplink_is_burst(candidate->schema, entry, later);
-            later = entry;
-        }
-    }
-    return 2 * bursts < count;
+           uplink_latest_start_ns(candidate->entry, period_ns) +
+                   UPLINK_JITTER_NS >=
+               uplink_sent_tail_ns(boot);
 }
 
 /* ---- evidence for a position -------------------------------------------- */
@@ -182,7 +48,7 @@ static bool precedes_next_boot(const struct candidate *candidate,
                                const struct uplink_boot *boot,
                                const struct uplink_fit *fit) {
     const struct uplink_entry *entry = candidate->entry;
-    const struct uplink_entry *last = timed_edge(boot, true);
+    const struct uplink_entry *last = uplink_timed_edge(boot, true);
     size_t end = boot->begin + boot->count;
     struct uplink_boot next;
     double rows;
@@ -194,25 +60,9 @@ static bool precedes_next_boot(const struct candidate *candidate,
     rows = (double)(fit->row + entry->count - 1 - uplink_sent_row(last));
     return (double)last->arrival_ns +
                (rows - 1) * boot->period_ns * (1 - UPLINK_CLOCK_ERROR) <=
-           latest_start_ns(timed_edge(&next, false), next.period_ns) +
+           uplink_latest_start_ns(uplink_timed_edge(&next, false),
+                                  next.period_ns) +
                UPLINK_JITTER_NS;
-}
-
-/* Later than its position predicts, but by no more than a link reorders. */
-static bool fit_delayed(const struct uplink_boot *boot,
-                        const struct uplink_entry *entry,
-                        struct uplink_fit *fit) {
-    const struct uplink_entry *last = timed_edge(boot, true);
-    double row = timely_row(boot, last, entry);
-    double delay;
-
-    if (!uplink_boot_fit(boot, entry, last, uplink_end_row(last), fit)) {
-        return false;
-    }
-    delay = row - (double)fit->row;
-    return delay > 0 &&
-           delay <= DELAY_FRAMES_MAX * fmax(entry->count, last->count) &&
-           fit->distance <= (int64_t)DELAY_FRAMES_MAX * entry->count;
 }
 
 typedef bool fit_function(const struct uplink_boot *boot,
@@ -222,10 +72,14 @@ typedef bool fit_function(const struct uplink_boot *boot,
 /* Returns the number of boots that fit, and selects the latest of them. */
 static size_t find_boots(struct candidate *candidate, fit_function *fits,
                          size_t count_max) {
+    size_t end = candidate->current.begin + candidate->current.count;
     size_t count = 0;
 
-    for (size_t end = candidate->placed->count;
-         end != 0 && count < count_max;) {
+    if (end != candidate->placed->count) {
+        end +=
+            uplink_boot_at(candidate->receiver, candidate->placed, end).count;
+    }
+    for (size_t i = 0; i < NEAR_BOOTS && end != 0 && count < count_max; i++) {
         struct uplink_boot boot =
             uplink_boot_at(candidate->receiver, candidate->placed, end - 1);
         struct uplink_fit fit;
@@ -249,7 +103,7 @@ static bool is_tail(const struct candidate *candidate) {
 static bool has_continued(const struct candidate *candidate) {
     return candidate->current.count != 0 &&
            uplink_arrived_before(candidate->entry,
-                                 timed_edge(&candidate->current, true));
+                                 uplink_timed_edge(&candidate->current, true));
 }
 
 /* Selects its position in the current boot by the numbers alone. */
@@ -262,10 +116,16 @@ static bool fit_by_numbers(struct candidate *candidate) {
     }
     tail = uplink_boot_tail(boot);
     candidate->boot = *boot;
-    return uplink_boot_fit(boot, candidate->entry, tail, uplink_end_row(tail),
-                           &candidate->fit) &&
-           4 * llabs(candidate->fit.row - tail->row) <=
-               uplink_row_modulus(candidate->entry, tail) + 4 * tail->count;
+    if (!uplink_boot_fit(boot, candidate->entry, tail, uplink_end_row(tail),
+                         &candidate->fit)) {
+        return false;
+    }
+    if (!is_tail(candidate) && !candidate->has_times) {
+        return tail->row - candidate->fit.row <=
+               (int64_t)UPLINK_DELAY_FRAMES_MAX * tail->count;
+    }
+    return candidate->fit.distance <=
+           uplink_row_modulus(candidate->entry, tail) / 4;
 }
 
 /* For the result of fit_by_numbers(). */
@@ -283,41 +143,9 @@ static bool is_enough(const struct candidate *candidate) {
          (uplink_has(entry, UPLINK_MARKED) && !has_continued(candidate)))) {
         return false;
     }
-    return is_confirmed(entry) ||
-           candidate->fit.distance <= (int64_t)GAP_FRAMES_MAX * entry->count;
-}
-
-/* How two frames without a position confirm each other. */
-enum relation { UNRELATED, ADJACENT, ON_TIME };
-
-static enum relation relate(const struct uplink_schema *schema,
-                            struct uplink_entry *first,
-                            const struct uplink_entry *second,
-                            bool has_doubts) {
-    const struct uplink_boot boot = {.entries = &first,
-                                     .count = 1,
-                                     .schema = schema,
-                                     .period_ns = (double)schema->period_ns};
-    struct uplink_fit fit;
-
-    if (first->bytes[0] != second->bytes[0]) {
-        return UNRELATED;
-    }
-    first->slot = 2 * (int64_t)uplink_sequence_count(schema) + first->bytes[1];
-    if (fit_on_time(&boot, second, &fit)) {
-        return fit.distance <= (has_doubts ? 0 : GAP_FRAMES_MAX * second->count)
-                   ? ON_TIME
-                   : UNRELATED;
-    }
-    if (uplink_has(first, UPLINK_ECHO) || uplink_has(second, UPLINK_ECHO) ||
-        !uplink_boot_fit(&boot, second, first, uplink_end_row(first), &fit) ||
-        fit.distance != 0) {
-        return UNRELATED;
-    }
-    /* In a burst, no frame is early or late. */
-    return uplink_is_burst(schema, first, second) ? ON_TIME
-           : has_doubts                           ? UNRELATED
-                                                  : ADJACENT;
+    return uplink_is_confirmed(entry) ||
+           candidate->fit.distance <=
+               (int64_t)UPLINK_GAP_FRAMES_MAX * entry->count;
 }
 
 /* ---- verdicts ----------------------------------------------------------- */
@@ -337,11 +165,11 @@ static enum verdict judge_new_boot(const struct candidate *candidate,
         needed = 3;
     }
     for (size_t i = 0; i < held->count && partners < needed; i++) {
-        partners +=
-            held->items[i] != entry &&
-            relate(candidate->schema, held->items[i], entry, false) == ON_TIME;
+        partners += held->items[i] != entry &&
+                    uplink_relate(candidate->schema, held->items[i], entry,
+                                  false) == UPLINK_ON_TIME;
     }
-    return is_confirmed(entry) && !has_continued(candidate) &&
+    return uplink_is_confirmed(entry) && !has_continued(candidate) &&
                    partners >= needed
                ? OPEN_BOOT
                : HOLD;
@@ -350,9 +178,8 @@ static enum verdict judge_new_boot(const struct candidate *candidate,
 /* A sensor with a constant reading repeats its frames after a reboot. */
 static enum verdict judge_echo(struct candidate *candidate) {
     if (candidate->is_on_time) {
-        return !is_tail(candidate) ||
-                       uplink_has(uplink_boot_tail(&candidate->boot),
-                                  UPLINK_ECHO)
+        return uplink_has(candidate->entry, UPLINK_PAIRED) ||
+                       uplink_has(candidate->fit.reference, UPLINK_ECHO)
                    ? INSERT
                    : HOLD;
     }
@@ -371,10 +198,22 @@ static enum verdict judge_delayed(const struct candidate *candidate) {
                : INSERT_DELAYED;
 }
 
+/* The tolerance for a long gap can exceed all that the boot had sent before. */
+static bool could_hide_reboot(const struct candidate *candidate) {
+    const struct uplink_entry *entry = candidate->entry;
+    const struct uplink_fit *fit = &candidate->fit;
+
+    return candidate->could_be_reboot && is_tail(candidate) &&
+           fit->distance > (int64_t)UPLINK_GAP_FRAMES_MAX * entry->count &&
+           fit->reference->number + (fit->row - fit->reference->row) ==
+               entry->number;
+}
+
 static enum verdict judge(struct candidate *candidate) {
     size_t delayed_count;
 
-    candidate->is_on_time = find_boots(candidate, fit_on_time, 1) != 0;
+    candidate->is_on_time = find_boots(candidate, uplink_fit_on_time, 1) != 0 &&
+                            !could_hide_reboot(candidate);
     if (uplink_has(candidate->entry, UPLINK_ECHO)) {
         return judge_echo(candidate);
     }
@@ -382,7 +221,7 @@ static enum verdict judge(struct candidate *candidate) {
         return INSERT;
     }
     delayed_count =
-        candidate->has_times ? find_boots(candidate, fit_delayed, 2) : 0;
+        candidate->has_times ? find_boots(candidate, uplink_fit_delayed, 2) : 0;
     if (delayed_count != 0 && !candidate->could_be_reboot) {
         return delayed_count > 1 ? HOLD : judge_delayed(candidate);
     }
@@ -393,31 +232,27 @@ static enum verdict judge(struct candidate *candidate) {
         if (!candidate->could_be_reboot) {
             return HOLD;
         }
-        delayed_count +=
-            fit_delayed(&candidate->boot, candidate->entry, &candidate->fit);
+        delayed_count += uplink_fit_delayed(&candidate->boot, candidate->entry,
+                                            &candidate->fit);
     }
     return judge_new_boot(candidate, delayed_count != 0);
 }
 
 /* Among foreign frames, about one in a hundred decodes by chance. */
 static bool is_beyond_doubt(const struct candidate *candidate) {
-    return is_confirmed(candidate->entry) ||
+    return uplink_is_confirmed(candidate->entry) ||
            (candidate->fit.distance == 0 &&
             (candidate->is_on_time || !candidate->has_times));
 }
 
 static void find_current_boot(struct candidate *candidate) {
-    for (size_t end = candidate->placed->count; end != 0;) {
-        struct uplink_boot boot =
-            uplink_boot_at(candidate->receiver, candidate->placed, end - 1);
+    const struct uplink_list *placed = candidate->placed;
 
-        for (size_t i = 0; i < boot.count; i++) {
-            if (boot.entries[i]->arrival_ns <= candidate->entry->arrival_ns) {
-                candidate->current = boot;
-                return;
-            }
+    for (size_t i = placed->count; i-- != 0;) {
+        if (placed->items[i]->arrival_ns <= candidate->entry->arrival_ns) {
+            candidate->current = uplink_boot_at(candidate->receiver, placed, i);
+            return;
         }
-        end = boot.begin;
     }
 }
 
@@ -436,7 +271,9 @@ static int try_held(const struct uplink_receiver *receiver,
 
     find_current_boot(&candidate);
     candidate.could_be_reboot = could_be_reboot(&candidate);
-    candidate.has_times = has_times(&candidate);
+    candidate.has_times =
+        uplink_has_times(candidate.schema, candidate.placed,
+                         candidate.current.begin + candidate.current.count);
     verdict = judge(&candidate);
     *is_placed =
         verdict != HOLD && (device->doubts == 0 || is_beyond_doubt(&candidate));
@@ -463,8 +300,8 @@ static void find_pairs(const struct uplink_schema *schema,
     bool is_paired = false;
 
     for (size_t i = 0; i < held->count - 1; i++) {
-        if (relate(schema, held->items[i], entry, device->doubts != 0) !=
-            UNRELATED) {
+        if (uplink_relate(schema, held->items[i], entry, device->doubts != 0) !=
+            UPLINK_UNRELATED) {
             held->items[i]->flags |= UPLINK_PAIRED;
             is_paired = true;
         }
@@ -508,7 +345,7 @@ static bool is_duplicate(const struct uplink_schema *schema,
     }
     entry->flags |= UPLINK_ECHO;
     return (double)(entry->arrival_ns - twin->arrival_ns) <= UPLINK_JITTER_NS ||
-           latest_start_ns(entry, (double)schema->period_ns) +
+           uplink_latest_start_ns(entry, (double)schema->period_ns) +
                    UPLINK_JITTER_NS <
                (double)twin->arrival_ns;
 }

@@ -142,7 +142,11 @@ static bool find_spacing(const struct uplink_device *device,
     if (spacing->last_ns < lower_ns + rows * least_ns) {
         spacing->last_ns = lower_ns + rows * least_ns;
     }
-    step_ns = (double)(spacing->last_ns - lower_ns) / (double)rows;
+    /* The rows before a boot's first frame may belong to what precedes it. */
+    step_ns =
+        (double)(spacing->last_ns - lower_ns) /
+        (double)(index == boot->begin && rows > entry->count ? entry->count + 1
+                                                             : rows);
     spacing->step_ns =
         step_ns <= boot->period_ns *
                        (1 + (index != boot->begin) * UPLINK_CLOCK_ERROR)

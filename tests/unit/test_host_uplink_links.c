@@ -1,0 +1,376 @@
+/*
+ * test_host_uplink_links.c: the receiver behind simulated lossy links.
+ *
+ * The first column numbers the rows across all boots, so each row that comes
+ * out is compared with the one that was sampled, and with its true time.
+ * UPLINK_SEEDS sets the number of seeds per case.
+ */
+#include <math.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "rows.h"
+#include "uplink_receiver.h"
+
+#define QRES_UPLINK_ROOM 222
+#include "qres_uplink.h"
+
+#define ROW_COUNT   6000
+#define FRAME_COUNT (6 * ROW_COUNT)
+#define PERIOD_NS   (60 * SERIES_SECOND_NS)
+#define START_NS    (INT64_C(1790000000) * SERIES_SECOND_NS)
+
+struct link_case {
+    const char *name;
+    unsigned group;
+    uint16_t wait;     /* 0: 1,000 */
+    uint16_t room;     /* 0: changes at random */
+    unsigned loss;     /* percent */
+    unsigned burst;    /* mean frames per loss; 0: independent */
+    unsigned repeats;  /* percent of frames that arrive twice */
+    unsigned reorder;  /* percent of frames that are late by up to 5 frames */
+    bool is_restamped; /* late frames have late arrival times */
+    unsigned reboot;   /* mean rows per boot; 0: one boot */
+    unsigned foreign;  /* random frames with the right check byte, percent */
+    unsigned batch;    /* frames per flush; 0: 1 */
+    bool has_no_times; /* all frames arrive at once */
+    double clock;      /* error of the device's clock */
+
+    double unused_max; /* percent of the delivered rows that are not stored */
+    double lost_max;   /* percent of all rows; 0: not checked */
+    double error_max;  /* of timestamps, in periods; 0: not checked */
+    bool may_disorder; /* a frame that is delayed across a reboot */
+};
+
+static const struct link_case cases[] = {
+    {"perfect link", .room = 51, .error_max = 0.05},
+    {"slow clock", .room = 51, .loss = 10, .clock = 0.03, .error_max = 1},
+    {"fast clock, +3", .group = 3, .room = 51, .loss = 10, .clock = -0.03,
+     .lost_max = 1, .error_max = 2},
+    {"+1 at 30 %", .group = 1, .room = 51, .loss = 30, .lost_max = 2,
+     .error_max = 0.1},
+    {"+8", .group = 8, .room = 51, .loss = 3, .lost_max = 2, .error_max = 0.1},
+    {"bursts", .group = 2, .room = 51, .loss = 30, .burst = 4,
+     .error_max = 0.1},
+    {"outages", .group = 3, .room = 11, .loss = 50, .burst = 300,
+     .unused_max = 1, .error_max = 0.1},
+    {"changing payload", .group = 3, .loss = 10, .error_max = 1},
+    {"one row per frame", .group = 2, .wait = 1, .room = 51, .loss = 10,
+     .lost_max = 0.5, .error_max = 0.1},
+    {"reordered events", .group = 3, .room = 51, .loss = 10, .repeats = 30,
+     .reorder = 20, .error_max = 0.1},
+    {"delayed frames", .group = 3, .room = 51, .loss = 10, .repeats = 30,
+     .reorder = 20, .is_restamped = true, .unused_max = 1},
+    {"reboots", .group = 3, .room = 51, .loss = 10, .reboot = 300,
+     .clock = 0.03, .unused_max = 1, .error_max = 2},
+    {"reboot loop", .group = 3, .wait = 15, .room = 51, .loss = 30,
+     .reboot = 70, .unused_max = 4, .error_max = 0.1},
+    {"reboot loop, +1, bursts", .group = 1, .wait = 7, .room = 51, .loss = 40,
+     .burst = 4, .reboot = 60, .unused_max = 3, .error_max = 0.1},
+    {"reboots and reordered events", .group = 3, .wait = 15, .room = 51,
+     .loss = 10, .repeats = 30, .reorder = 20, .reboot = 200, .unused_max = 1,
+     .error_max = 0.1},
+    {"reboots and delayed frames", .group = 3, .wait = 15, .room = 51,
+     .loss = 10, .repeats = 10, .reorder = 10, .is_restamped = true,
+     .reboot = 600, .unused_max = 1, .may_disorder = true},
+    {"foreign traffic", .group = 3, .room = 51, .loss = 10, .foreign = 200,
+     .unused_max = 3, .error_max = 0.1},
+    {"batches", .group = 3, .room = 51, .loss = 10, .reboot = 500, .batch = 100,
+     .unused_max = 1, .error_max = 0.1},
+    {"file without times", .group = 3, .room = 51, .loss = 10, .repeats = 10,
+     .reorder = 10, .batch = 4096, .has_no_times = true, .unused_max = 1},
+    {"slow file with reboots", .group = 3, .room = 51, .loss = 10,
+     .reboot = 700, .batch = 7, .has_no_times = true, .unused_max = 1}};
+
+struct sent_frame {
+    int64_t delivery_ns; /* decides the order */
+    int64_t arrival_ns;
+    int32_t first; /* row; -1 for parity and foreign frames */
+    int32_t count;
+    uint8_t size;
+    uint8_t bytes[QRES_UPLINK_ROOM];
+};
+
+static struct {
+    const struct link_case *link;
+    uint64_t random;
+    char schema[64];
+    struct uplink_schema parsed;
+    bool is_down;
+    size_t frame_count;
+    struct sent_frame frames[FRAME_COUNT];
+    int32_t values[ROW_COUNT];
+    int64_t true_ns[ROW_COUNT];
+    int64_t stored_ns[ROW_COUNT]; /* 0: not stored */
+    unsigned wrong;
+} run;
+
+static bool chance(double percent) {
+    return (double)(random_u64(&run.random) >> 40) < percent / 100 * (1 << 24);
+}
+
+static uint32_t below(uint32_t limit) {
+    return (uint32_t)(random_u64(&run.random) >> 32) % limit;
+}
+
+/* ---- sensor and link ---------------------------------------------------- */
+
+static bool is_lost(void) {
+    const struct link_case *link = run.link;
+
+    if (link->burst == 0) {
+        return chance(link->loss);
+    }
+    run.is_down ^=
+        chance(100.0 / link->burst *
+               (run.is_down ? 1 : link->loss / (100.0 - link->loss)));
+    return run.is_down;
+}
+
+static void deliver(struct sent_frame frame, int64_t span_ns) {
+    frame.delivery_ns +=
+        chance(run.link->reorder) ? span_ns * below(500) / 100 : 0;
+    frame.delivery_ns += below(500000000);
+    frame.arrival_ns =
+        run.link->is_restamped ? frame.delivery_ns : frame.arrival_ns;
+    assert_true(run.frame_count < FRAME_COUNT);
+    run.frames[run.frame_count++] = frame;
+}
+
+static void send_foreign(struct sent_frame frame) {
+    frame.first = -1;
+    frame.size = (uint8_t)(3 + below(40));
+    for (size_t i = 1; i < frame.size; i++) {
+        frame.bytes[i] = (uint8_t)below(256);
+    }
+
+    frame.arrival_ns = frame.delivery_ns += PERIOD_NS * below(15);
+    deliver(frame, 0);
+}
+
+static void send_frames(qres_uplink *up, int64_t now_ns) {
+    static const uint16_t rooms[] = {0, 11, 51, 51, 51, 51, 51, 115, 115, 222};
+    static struct uplink_rows rows;
+    uint16_t room = run.link->room != 0 ? run.link->room : rooms[below(10)];
+    struct sent_frame frame = {now_ns, now_ns, -1, 0, 0, {0}};
+
+    while ((frame.size = (uint8_t)qres_uplink_poll(up, frame.bytes, room))) {
+        struct qres_cell bytes = {frame.bytes, frame.size};
+        bool is_data = uplink_decode(&run.parsed, bytes, &rows) == QRES_OK;
+        int64_t span_ns = PERIOD_NS * (int64_t)rows.count;
+
+        frame.first = is_data ? rows.values[0] : -1;
+        frame.count = (int32_t)rows.count;
+        frame.arrival_ns = frame.delivery_ns += SERIES_SECOND_NS / 2;
+        if (!is_lost()) {
+            deliver(frame, span_ns);
+            if (chance(run.link->repeats)) {
+                deliver(frame, span_ns);
+            }
+        }
+        for (unsigned i = 0; i < run.link->foreign; i += 100) {
+            send_foreign(frame);
+        }
+    }
+}
+
+static void sample_rows(void) {
+    static qres_uplink up;
+    const struct link_case *link = run.link;
+    int64_t now_ns = START_NS;
+    int32_t value = 0;
+
+    for (int32_t i = 0; i < ROW_COUNT; i++) {
+        if (i == 0 || (link->reboot != 0 && below(link->reboot) == 0)) {
+            qres_uplink_init(&up, run.schema, link->wait ? link->wait : 1000);
+            now_ns += chance(70) ? 0 : PERIOD_NS * below(300);
+        }
+        now_ns += (int64_t)((double)PERIOD_NS * (1 + link->clock));
+        value += (int32_t)below(60001) - 30000;
+        run.values[i] = value;
+        run.true_ns[i] = now_ns;
+        qres_uplink_add(&up, (int32_t[]){i, value});
+        if (i == ROW_COUNT - 1) {
+            qres_uplink_hurry(&up);
+        }
+        send_frames(&up, now_ns);
+    }
+}
+
+static int compare_delivery(const void *a, const void *b) {
+    int64_t left = ((const struct sent_frame *)a)->delivery_ns;
+    int64_t right = ((const struct sent_frame *)b)->delivery_ns;
+
+    return (left > right) - (left < right);
+}
+
+/* ---- receiver ----------------------------------------------------------- */
+
+static int on_row(void *context, const struct series_row *row,
+                  struct fault *fault) {
+    int64_t index = row->fields[0].value.integer;
+
+    (void)context;
+    (void)fault;
+    if (row->fields[0].value.type != SERIES_INTEGER || index < 0 ||
+        index >= ROW_COUNT || run.stored_ns[index] != 0 ||
+        run.values[index] != row->fields[1].value.integer) {
+        run.wrong++;
+    } else {
+        run.stored_ns[index] = row->time_ns;
+    }
+    return QRES_OK;
+}
+
+static void on_discard(void *context, const struct uplink_frame *frame,
+                       const char *reason) {
+    (void)context;
+    (void)frame;
+    assert_true(strlen(reason) != 0);
+}
+
+static const struct uplink_receiver_config config = {on_row, on_discard, NULL};
+
+static struct uplink_receiver *restart(struct uplink_receiver *old) {
+    struct uplink_receiver *receiver = uplink_receiver_create(&config);
+    struct qres_buffer state = {0};
+    struct fault fault = {0};
+
+    assert_int_equal(uplink_receiver_save(old, &state), QRES_OK);
+    assert_int_equal(
+        uplink_receiver_load(
+            receiver, (struct qres_cell){state.data, state.size}, &fault),
+        QRES_OK);
+    uplink_receiver_destroy(old);
+    qres_buffer_free(&state);
+    return receiver;
+}
+
+static struct uplink_device_stats receive(bool restarts) {
+    struct uplink_receiver *receiver = uplink_receiver_create(&config);
+    const char *schema = run.schema;
+    struct uplink_device_stats stats = {0};
+    struct fault fault = {0};
+
+    memset(run.stored_ns, 0, sizeof run.stored_ns);
+    assert_int_equal(uplink_receiver_configure(receiver, &schema, 1, 0, &fault),
+                     QRES_OK);
+    for (size_t i = 0; i < run.frame_count; i++) {
+        const struct sent_frame *sent = &run.frames[i];
+        struct uplink_frame frame = {{(const uint8_t *)"a", 1},
+                                     {sent->bytes, sent->size},
+                                     run.link->has_no_times
+                                         ? START_NS + (int64_t)i / 5 * 1000000
+                                         : sent->arrival_ns};
+
+        assert_int_equal(uplink_receiver_put(receiver, &frame), QRES_OK);
+        if (run.link->batch == 0 || (i + 1) % run.link->batch == 0 ||
+            i + 1 == run.frame_count) {
+            assert_int_equal(uplink_receiver_flush(receiver, &fault), QRES_OK);
+        }
+        receiver = restarts && i % 37 == 0 ? restart(receiver) : receiver;
+        stats = uplink_receiver_stats(receiver, 0);
+    }
+    uplink_receiver_destroy(receiver);
+    return stats;
+}
+
+/* ---- comparison --------------------------------------------------------- */
+
+struct outcome {
+    double stored;
+    double delivered;
+    double unused;
+    double disordered;
+    double error;
+};
+
+static void compare(struct outcome *outcome,
+                    const struct uplink_device_stats *stats) {
+    static bool is_delivered[ROW_COUNT];
+    int64_t previous_ns = 0;
+    uint64_t count = 0;
+    size_t end = 0;
+
+    memset(is_delivered, 0, sizeof is_delivered);
+    for (size_t i = 0; i < run.frame_count; i++) {
+        for (int32_t k = 0; run.frames[i].first >= 0 && k < run.frames[i].count;
+             k++) {
+            is_delivered[run.frames[i].first + k] = true;
+        }
+    }
+    for (size_t i = 0; i < ROW_COUNT; i++) {
+        outcome->delivered += is_delivered[i];
+        outcome->unused += is_delivered[i] && run.stored_ns[i] == 0;
+        if (run.stored_ns[i] != 0) {
+            outcome->disordered += run.stored_ns[i] <= previous_ns;
+            outcome->error = fmax(
+                outcome->error,
+                fabs((double)(run.stored_ns[i] - run.true_ns[i])) / PERIOD_NS);
+            previous_ns = run.stored_ns[i];
+            count++;
+            end = i + 1;
+        }
+    }
+    outcome->stored += (double)count;
+    assert_int_equal(stats->received_rows + stats->repaired_rows, count);
+    if (run.link->reboot == 0 && run.link->burst < 100 && stats->boots == 1) {
+        assert_true(stats->lost_rows <= end - count);
+        assert_true(stats->lost_rows == end - count || run.stored_ns[0] == 0);
+    }
+}
+
+static void test_link(void **state) {
+    static int64_t first_ns[ROW_COUNT];
+    const char *seeds = getenv("UPLINK_SEEDS");
+    uint64_t count =
+        seeds != NULL ? strtoull(seeds, NULL, 10) : 1 + 2 / THINNED;
+    const struct link_case *link = run.link = *state;
+    struct outcome outcome = {0};
+    struct fault fault = {0};
+
+    (void)snprintf(run.schema, sizeof run.schema,
+                   link->group != 0 ? "60s+%u" : "60s", link->group);
+    (void)snprintf(strchr(run.schema, '\0'), 40, " i=0,34,2,1024 v=0,52,38");
+    assert_int_equal(uplink_schema_parse(run.schema, &run.parsed, &fault), 0);
+    for (uint64_t seed = 1; seed <= count; seed++) {
+        struct uplink_device_stats stats;
+
+        run.random = seed * UINT64_C(0x9e3779b97f4a7c15);
+        run.frame_count = run.wrong = 0;
+        run.is_down = false;
+        sample_rows();
+        qsort(run.frames, run.frame_count, sizeof *run.frames,
+              compare_delivery);
+        stats = receive(false);
+        if (run.wrong != 0) {
+            fail_msg("seed %u: %u rows are wrong or repeated", (unsigned)seed,
+                     run.wrong);
+        }
+        compare(&outcome, &stats);
+        if (outcome.disordered != 0 && !link->may_disorder) {
+            fail_msg("seed %u: rows are out of order", (unsigned)seed);
+        }
+        memcpy(first_ns, run.stored_ns, sizeof first_ns);
+        (void)receive(true);
+        assert_memory_equal(first_ns, run.stored_ns, sizeof first_ns);
+    }
+    printf("# %s: lost %.3f %%, unused %.3f %%, error %.2f periods, "
+           "%.0f out of order\n",
+           link->name, 100 - 100 * outcome.stored / (double)(count * ROW_COUNT),
+           100 * outcome.unused / outcome.delivered, outcome.error,
+           outcome.disordered);
+    assert_true(100 * outcome.unused <= link->unused_max * outcome.delivered);
+    assert_true(link->lost_max == 0 ||
+                100 * outcome.stored >=
+                    (100 - link->lost_max) * (double)(count * ROW_COUNT));
+    assert_true(link->error_max == 0 || outcome.error <= link->error_max);
+}
+
+int main(void) {
+    static struct rows rows;
+
+    ROWS_TABLE(&rows, test_link, cases);
+    return rows_run("uplink_links", &rows);
+}
