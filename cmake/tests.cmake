@@ -120,6 +120,8 @@ if(hosted AND NOT CMAKE_CROSSCOMPILING)
     foreach(source ${unit_tests})
       add_unit_test(${source})
     endforeach()
+    qres_test(long.uplink_links LABELS long:uplink TIMEOUT 3600 COMMAND
+      ${CMAKE_COMMAND} -E env UPLINK_SEEDS=100 $<TARGET_FILE:test_host_uplink_links>)
     target_sources(test_prior PRIVATE bench/share.c)
     target_include_directories(test_prior PRIVATE bench)
     # Once more, as a firmware may compile windows (qres/window.h).

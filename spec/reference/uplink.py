@@ -261,7 +261,9 @@ class Sender:
 
     def candidates(self, is_marked: bool) -> Iterator[bytes]:
         """Yields the frames with the first row, the first two, and so on."""
-        header = bytes([self.schema.check, self.sequence][: self.schema.header_size - 1])
+        header = bytes(
+            [self.schema.check, self.sequence][: self.schema.header_size - 1]
+        )
         header += bytes([self.number & 255])
         coder = Coder()
         models = [Model(column) for column in self.schema.columns]

@@ -49,7 +49,9 @@ def describe(schema, frame):
     except uplink.Invalid:
         return "invalid"
     values = [uplink.MISSING if v is None else v for row in content.rows for v in row]
-    return " ".join(map(str, [content.number, content.number_bits, content.age, *values]))
+    return " ".join(
+        map(str, [content.number, content.number_bits, content.age, *values])
+    )
 
 
 def damage(rng, frame):
@@ -77,7 +79,10 @@ def script(seed):
     for _ in range(1200 // max(len(row), 2)):
         rows.append(row := draw_row(rng, row, noise))
         sender.add(row)
-        yield "a " + " ".join(str(uplink.MISSING if v is None else v) for v in row), None
+        yield (
+            "a " + " ".join(str(uplink.MISSING if v is None else v) for v in row),
+            None,
+        )
         if rng.random() < 0.003:
             sender.hurry()
             yield "h", None

@@ -230,7 +230,7 @@ static void test_parity_of_two_boots(void **state) {
         send(30, true, true);
         assert_false(rig.is_misplaced);
         assert_int_equal(stats().boots, 2);
-        /* A lone frame that repeats one of the first boot counts as a duplicate. */
+        /* A lone frame that repeats one of the first boot is a duplicate. */
         assert_in_range(stats().received_rows / FRAME_ROWS,
                         before + 30 - (rig.step == 0), before + 30);
         if (rig.step != 0 && lost <= 3) {

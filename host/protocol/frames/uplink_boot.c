@@ -10,7 +10,7 @@
 
 #define INTERVAL_COUNT 14 /* from which the period is measured */
 #define PERIOD_FACTOR  16 /* by which it may differ from the schema's */
-#define NEAR_FRAMES    32 /* within which sequence numbers cannot have wrapped */
+#define NEAR_FRAMES    32 /* within which the sequence cannot wrap */
 #define FIRST_CYCLE    (INT64_C(1) << 32) /* keeps all slots positive */
 
 /* ---- time --------------------------------------------------------------- */
@@ -146,7 +146,7 @@ static bool is_in_sequence(const struct uplink_schema *schema,
            (rows > (int64_t)NEAR_FRAMES * entry->count && rows > fit->distance);
 }
 
-/* Across a long gap, the number of rows tells how often the sequence wrapped. */
+/* Across a long gap, the row count tells how often the sequence wrapped. */
 static int64_t unwrap_slot(const struct uplink_schema *schema,
                            const struct uplink_entry *neighbour,
                            const struct uplink_entry *entry,

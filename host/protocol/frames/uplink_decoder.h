@@ -31,7 +31,7 @@ bool uplink_is_parity(const struct uplink_schema *schema,
 
 /*
  * Returns 0, QRES_E_DATA if no sender produces this data frame for the schema,
- * or QRES_E_CHECKSUM if it is well formed and marked, but its checksum is wrong.
+ * or QRES_E_CHECKSUM if it is well formed but has a wrong checksum.
  */
 int uplink_decode(const struct uplink_schema *schema, struct qres_cell frame,
                   struct uplink_rows *rows);

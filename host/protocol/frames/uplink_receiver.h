@@ -28,7 +28,7 @@ struct uplink_frame {
 struct uplink_receiver_config {
     /* Receives each row once, with the tag `device` and its own time. */
     series_row_put *put_row;
-    /* Receives each frame that is given up, other than duplicates and parity. */
+    /* Receives each frame that is given up, except duplicates and parity. */
     void (*discard)(void *context, const struct uplink_frame *frame,
                     const char *reason);
     void *context;

@@ -135,7 +135,7 @@ static size_t find_unknown(struct system *system, int64_t slot) {
     return index;
 }
 
-/* Marks the parity as spent if it covers no missing frame, or a forgotten one. */
+/* The parity is spent if it covers no missing frame, or a forgotten one. */
 static void add_equation(struct system *system, struct uplink_entry *parity) {
     const struct uplink_boot *boot = &system->boot;
     int64_t step = boot->schema->group + 1;

@@ -1,5 +1,5 @@
 /*
- * uplink_schema.h: parses the schema text that a sensor and its receivers share.
+ * uplink_schema.h: parses the schema that a sensor and its receivers share.
  *
  * Module: protocol/frames. Spec: spec/uplink.md 1.
  */
