@@ -120,7 +120,7 @@ int uplink_journal_open(struct uplink_journal *journal, const char *state,
     if (journal->directory != NULL) {
         journal->path = archive_join(journal->directory, JOURNAL_NAME);
     }
-    if (journal->path == NULL) {
+    if (journal->directory == NULL || journal->path == NULL) {
         return fault_code(fault, QRES_E_MEMORY);
     }
     if (lock_directory(journal, fault) != QRES_OK) {
