@@ -297,6 +297,38 @@ static void test_old_frame_again(void **state) {
     assert_int_equal(rig.discard_count, 1);
 }
 
+/* It arrives just when the lost first frame of the next boot would have. */
+static void test_first_frame_again_after_a_reboot(void **state) {
+    uint8_t bytes[QRES_UPLINK_ROOM];
+    struct uplink_frame first;
+
+    (void)state;
+    start(PLAIN);
+    send(1, true, true);
+    first = rig.last;
+    first.bytes.text = memcpy(bytes, rig.packet, sizeof bytes);
+    send(5, true, true);
+    boot(PLAIN);
+    send(1, false, false);
+    first.time_ns = rig.now_ns;
+    put(&first);
+    send(3, false, false);
+    send(10, true, true);
+    expect_frames(16);
+}
+
+static void test_a_new_schema_ends_the_stricter_rule(void **state) {
+    (void)state;
+    start(PLAIN);
+    send(5, true, true);
+    boot(PARITY);
+    send(6, true, false);
+    send(1, false, false);
+    send(1, true, false);
+    configure(PLAIN, PARITY, 0);
+    expect_frames(12);
+}
+
 static void test_frames_wait_for_their_schema(void **state) {
     (void)state;
     start(PLAIN);
@@ -392,6 +424,8 @@ int main(void) {
     ROWS_TEST(&rows, test_first_contact_needs_two_frames);
     ROWS_TEST(&rows, test_constant_sensor);
     ROWS_TEST(&rows, test_old_frame_again);
+    ROWS_TEST(&rows, test_first_frame_again_after_a_reboot);
+    ROWS_TEST(&rows, test_a_new_schema_ends_the_stricter_rule);
     ROWS_TEST(&rows, test_frames_wait_for_their_schema);
     ROWS_TEST(&rows, test_unknown_schema_with_a_known_check);
     ROWS_TEST(&rows, test_waiting_frames_are_bounded);

@@ -153,7 +153,9 @@ enum uplink_relation uplink_relate(const struct uplink_schema *schema,
                                      .period_ns = (double)schema->period_ns};
     struct uplink_fit fit;
 
-    if (first->bytes[0] != second->bytes[0]) {
+    /* A new frame does not show that a repeated one is more than a copy. */
+    if (first->bytes[0] != second->bytes[0] ||
+        uplink_has(first, UPLINK_ECHO) != uplink_has(second, UPLINK_ECHO)) {
         return UPLINK_UNRELATED;
     }
     first->slot = 2 * (int64_t)uplink_sequence_count(schema) + first->bytes[1];
@@ -163,7 +165,7 @@ enum uplink_relation uplink_relate(const struct uplink_schema *schema,
                    ? UPLINK_ON_TIME
                    : UPLINK_UNRELATED;
     }
-    if (uplink_has(first, UPLINK_ECHO) || uplink_has(second, UPLINK_ECHO) ||
+    if (uplink_has(first, UPLINK_ECHO) ||
         !uplink_boot_fit(&boot, second, first, uplink_end_row(first), &fit) ||
         fit.distance != 0) {
         return UPLINK_UNRELATED;

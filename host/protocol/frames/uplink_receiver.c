@@ -289,8 +289,17 @@ static int release_frames(struct uplink_receiver *receiver,
                           struct uplink_device *device,
                           const bool is_changed[UPLINK_CHECK_COUNT]) {
     struct uplink_list *waiting = &device->lists[UPLINK_WAITING];
+    bool are_all_known = waiting->count != 0;
     int result = QRES_OK;
 
+    for (size_t i = 0; i < waiting->count; i++) {
+        uint8_t check = waiting->items[i]->bytes[0];
+
+        are_all_known &= is_changed[check] && receiver->schemas[check] != NULL;
+    }
+    if (are_all_known) { /* they were not foreign, unless they fail to decode */
+        device->doubts = 0;
+    }
     for (size_t i = 0, left = waiting->count; left != 0 && result == QRES_OK;
          left--) {
         uint8_t check = waiting->items[i]->bytes[0];
