@@ -49,6 +49,11 @@ if(mosquitto)
     qres_test(daemon.${name} LABELS cli COMMAND ${Python3_EXECUTABLE}
       ${CMAKE_CURRENT_SOURCE_DIR}/test_${name}.py ${PROJECT_BINARY_DIR})
   endforeach()
+  set(acceptance ${Python3_EXECUTABLE}
+      ${CMAKE_CURRENT_SOURCE_DIR}/test_uplink_acceptance.py ${PROJECT_BINARY_DIR})
+  qres_test(daemon.uplink_acceptance LABELS cli COMMAND ${acceptance} 2)
+  qres_test(long.uplink.acceptance LABELS long:uplink TIMEOUT 7200
+    COMMAND ${acceptance} 60)
   qres_test(long.mqtt LABELS long:mqtt TIMEOUT 7200
     COMMAND ${Python3_EXECUTABLE}
             ${CMAKE_CURRENT_SOURCE_DIR}/test_mqtt_delivery.py
