@@ -242,7 +242,7 @@ static void print_advice(const struct plan_report *report) {
                         ceil(10 * share) / 10, PLANNER_FAIR_USE_S);
     }
     print_paragraph(
-        "The longest delay was %s; --wait limits the time to fill a frame.",
+        "The longest delay was %s, including repairs; see --wait and --parity.",
         format_duration(outcome->independent.max_delay * period_s(report),
                         duration));
     if (outcome->dropped_share > 0) {
@@ -271,6 +271,14 @@ static void print_basis(const struct plan_report *report) {
     size_t first = plan->first_measured_row + 1;
     size_t last = plan->first_measured_row + plan->measured_rows;
 
+    for (size_t i = 0; i < plan->schema.column_count; i++) {
+        if (plan->roundings[i].excess_count != 0) {
+            print_paragraph("Values of %s that are too large for 32 bits count "
+                            "as missing: %zu.",
+                            plan->schema.columns[i].name,
+                            plan->roundings[i].excess_count);
+        }
+    }
     if (table->skipped.size != 0) {
         print_paragraph("Columns without numbers were skipped: %.*s.",
                         (int)table->skipped.size, table->skipped.data);
@@ -315,6 +323,7 @@ static void write_columns(struct json *json, const struct plan_report *report) {
         json_text(json, "title", report->table->columns[i].title);
         json_exact(json, "step", step_of(&plan->schema.columns[i]));
         json_count(json, "missing", plan->roundings[i].missing_count);
+        json_count(json, "too_large", plan->roundings[i].excess_count);
         json_count(json, "rounded", plan->roundings[i].rounded_count);
         json_approximate(json, "max_error", plan->roundings[i].max_error);
         json_close(json, '}');

@@ -13,6 +13,7 @@
 #define TERM_COUNT      3 /* two earlier changes, and that of another column */
 #define ITERATION_COUNT 8
 #define PART_COUNT      4 /* of the sample, whose medians show the drift */
+#define OUTLIER_FACTOR  200
 #define DRIFT_MIN       2
 
 /* A change of the column, and those from which it is predicted. */
@@ -83,19 +84,24 @@ static void solve(double equations[TERM_COUNT][TERM_COUNT + 1],
     }
 }
 
-/* Least absolute error by reweighted least squares. Returns that error. */
+/*
+ * Least absolute error by reweighted least squares. Returns that error. Smoothing
+ * keeps the rows that fit the initial weights exactly from pinning them.
+ */
 static double regress(const struct observation *observations, size_t count,
                       double weights[TERM_COUNT]) {
     double error = 0;
 
     for (unsigned iteration = 0; iteration < ITERATION_COUNT; iteration++) {
         double equations[TERM_COUNT][TERM_COUNT + 1] = {{0}};
+        double smoothing = ldexp(1, -(int)iteration);
 
         error = 0;
         for (const struct observation *at = observations;
              at != observations + count; at++) {
             double residual = residual_of(at, weights);
-            double share = at->importance / (residual + 0.5);
+            double share =
+                at->importance / (residual + smoothing / at->importance);
 
             error += at->importance * residual;
             for (size_t i = 0; i < TERM_COUNT; i++) {
@@ -116,6 +122,33 @@ static int32_t to_weight(double weight) {
              fmin(PLANNER_WEIGHT_MAX, weight * UPLINK_WEIGHT_ONE)));
 }
 
+/*
+ * A few huge changes of the other column would force its weight to 0. The usual
+ * size is a geometric mean, which they hardly affect.
+ */
+static void observe_other(const struct planner_rows *rows, size_t other,
+                          struct observation *observations, size_t count) {
+    double log_sum = 0;
+    double moves = 0;
+    double limit;
+
+    for (size_t i = 0; i < count; i++) {
+        double change = change_at(rows, observations[i].row, other);
+
+        observations[i].terms[2] = change;
+        if (fabs(change) > 0) {
+            log_sum += log(fabs(change));
+            moves++;
+        }
+    }
+    limit = OUTLIER_FACTOR * exp(log_sum / fmax(moves, 1));
+    for (size_t i = 0; i < count; i++) {
+        if (!(fabs(observations[i].terms[2]) <= limit)) {
+            observations[i].terms[2] = 0;
+        }
+    }
+}
+
 /* Tries no other column, then each earlier one. */
 static void estimate_weights(const struct planner_rows *rows, size_t column,
                              struct observation *observations, size_t count,
@@ -126,10 +159,8 @@ static void estimate_weights(const struct planner_rows *rows, size_t column,
         double weights[TERM_COUNT] = {0};
         double error;
 
-        for (size_t i = 0; other != 0 && i < count; i++) {
-            double change = change_at(rows, observations[i].row, other - 1);
-
-            observations[i].terms[2] = isnan(change) ? 0 : change;
+        if (other != 0) {
+            observe_other(rows, other - 1, observations, count);
         }
         error = regress(observations, count, weights);
         if (error < least) {

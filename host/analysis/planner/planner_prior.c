@@ -9,6 +9,7 @@
  */
 #include "planner_prior.h"
 
+#include <math.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -31,7 +32,8 @@ struct prior_fit {
     struct planner_estimate estimates[UPLINK_COLUMN_COUNT_MAX];
     struct uplink_prior prior; /* of `column`: the best so far */
     size_t size;               /* with `prior` */
-    int32_t values[];          /* of `rows` */
+    size_t noise;     /* of a size, because each frame is rounded to bytes */
+    int32_t values[]; /* of `rows` */
 };
 
 static void take_sample(const struct planner_rows *rows,
@@ -131,6 +133,7 @@ static size_t encode_column(struct prior_fit *fit,
             frame_count++;
         }
     }
+    fit->noise = (size_t)sqrt((double)frame_count / 6);
     return total;
 }
 
@@ -165,7 +168,7 @@ static bool move_weight(struct prior_fit *fit, int32_t *weight, int32_t step) {
     unsigned count = 0;
 
     while (count < MOVE_MAX && abs(*weight + step) <= PLANNER_WEIGHT_MAX &&
-           try_value(fit, weight, *weight + step, fit->size)) {
+           try_value(fit, weight, *weight + step, fit->size - fit->noise)) {
         count++;
     }
     return count != 0;

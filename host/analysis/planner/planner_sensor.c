@@ -163,6 +163,7 @@ int planner_sensor_run(const struct planner_sensor *sensor,
         counts->dropped_rows = planner_sender_dropped(run.sender);
         for (size_t i = 0; i < rows.width; i++) {
             counts->rounded_values += roundings[i].rounded_count;
+            counts->excess_values += roundings[i].excess_count;
         }
     }
     planner_sender_destroy(run.sender);

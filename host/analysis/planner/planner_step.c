@@ -93,12 +93,26 @@ static uint64_t find_multiplier(const double *values, size_t count,
         if (fabs(values[i]) * scale < 1e15 && is_multiple(values[i], scale)) {
             divisor = common_divisor(
                 divisor, (uint64_t)llround(fabs(values[i]) * scale));
+        } else if (scale == FACTOR_MAX && !isnan(values[i])) {
+            divisor = 1; /* the values have no resolution */
         }
     }
     return divisor != 0 && divisor <= FACTOR_MAX &&
                    has_distinct_values(values, count)
                ? divisor
                : 1;
+}
+
+/* Whether all values fit in 32 bits, apart from strays such as 9.9e37. */
+static bool fits(const double *values, size_t count, double scale) {
+    size_t present_count = 0;
+    size_t excess_count = 0;
+
+    for (size_t i = 0; i < count; i++) {
+        present_count += isnan(values[i]) ? 0u : 1u;
+        excess_count += fabs(round(values[i] * scale)) > INT32_MAX;
+    }
+    return excess_count <= present_count / STRAY_SHARE;
 }
 
 static void set_step(struct uplink_column *column, uint64_t multiplier,
@@ -111,7 +125,7 @@ static void set_step(struct uplink_column *column, uint64_t multiplier,
 
 /* Many sensors count in steps such as 1/256, which need many decimals. */
 static void prefer_binary_step(const double *values, size_t count,
-                               double largest, struct uplink_column *column) {
+                               struct uplink_column *column) {
     double limit = (double)column->divisor / column->multiplier;
     double scale = 1;
 
@@ -121,7 +135,7 @@ static void prefer_binary_step(const double *values, size_t count,
             scale *= 2;
         }
     }
-    if (scale < limit && largest * scale <= INT32_MAX &&
+    if (scale < limit && fits(values, count, scale) &&
         has_distinct_values(values, count)) {
         set_step(column, 1, (uint64_t)scale);
     }
@@ -131,22 +145,18 @@ void planner_step_choose(const double *values, size_t count,
                          struct uplink_column *column) {
     uint64_t divisor = 1;
     uint64_t multiplier;
-    double largest = 0;
 
     for (unsigned d = choose_decimals(values, count); d != 0; d--) {
         divisor *= 10;
     }
-    for (size_t i = 0; i < count; i++) {
-        largest = fmax(largest, fabs(values[i]));
-    }
     multiplier = find_multiplier(values, count, (double)divisor);
-    while (largest * (double)divisor / (double)multiplier > INT32_MAX &&
+    while (!fits(values, count, (double)divisor / (double)multiplier) &&
            (divisor > 1 || multiplier <= FACTOR_MAX / 10)) {
         multiplier = divisor > 1 ? 1 : multiplier * 10;
         divisor = divisor > 1 ? divisor / 10 : 1;
     }
     set_step(column, multiplier, divisor);
-    prefer_binary_step(values, count, largest, column);
+    prefer_binary_step(values, count, column);
 }
 
 static bool parse_step(const char *text, const char *end,
@@ -216,6 +226,8 @@ static int round_column(const double *values,
                         struct fault *fault) {
     double least = INT32_MAX;
     double most = -INT32_MAX;
+    bool does_fit =
+        fits(values, rows->count, (double)column->divisor / column->multiplier);
 
     memset(rounding, 0, sizeof *rounding);
     for (size_t i = 0; i < rows->count; i++) {
@@ -224,9 +236,10 @@ static int round_column(const double *values,
         double restored = integer * column->multiplier / column->divisor;
         int32_t *cell = &rows->values[i * rows->width + index];
 
-        if (isnan(integer)) {
+        if (isnan(integer) || (does_fit && fabs(integer) > INT32_MAX)) {
             *cell = UPLINK_MISSING;
             rounding->missing_count++;
+            rounding->excess_count += isnan(integer) ? 0u : 1u;
             continue;
         }
         if (fabs(integer) > INT32_MAX) {

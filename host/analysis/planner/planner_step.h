@@ -18,6 +18,7 @@ struct planner_rows {
 /* The effect of a step on a column. */
 struct planner_rounding {
     size_t missing_count;
+    size_t excess_count; /* of the missing values: too large for 32 bits */
     size_t rounded_count;
     double max_error;
     uint32_t range; /* the largest integer minus the smallest */
@@ -40,8 +41,8 @@ int planner_steps_parse(const char *text, const struct planner_table *table,
 
 /*
  * Rounds the table to the steps of its schema, with one `rounding` per column.
- * Returns 0, QRES_E_MEMORY, or QRES_E_RANGE if an integer exceeds 32 bits. Free
- * `rows->values` in either case.
+ * A few integers that exceed 32 bits become missing values. Returns 0,
+ * QRES_E_MEMORY, or QRES_E_RANGE if more do. Free `rows->values` in either case.
  */
 int planner_rows_make(const struct planner_table *table,
                       const struct uplink_schema *schema,
