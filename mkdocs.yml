@@ -54,6 +54,7 @@ nav:
           - guides/predictors-and-genes.md
       - Devices:
           - guides/firmware.md
+          - guides/plan-an-uplink.md
           - guides/uplink-firmware.md
           - guides/lorawan-consoles.md
           - guides/radio-packets.md
