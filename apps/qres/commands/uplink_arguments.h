@@ -21,8 +21,8 @@ enum exit_code uplink_argument_firmware(const struct options *options,
                                         size_t column_count,
                                         struct planner_firmware *firmware);
 /*
- * Reads the operand FILE into a zeroed table, with the columns of `schema` unless
- * that is NULL. Free the table in either case.
+ * Reads the operand FILE into a zeroed table, with the columns of `schema`
+ * unless that is NULL. Free the table in either case.
  */
 enum exit_code uplink_argument_table(const struct options *options,
                                      const struct uplink_schema *schema,

@@ -1,5 +1,6 @@
 /*
- * uplink_plan_command.c: `qres uplink plan FILE` proposes and measures a schema.
+ * uplink_plan_command.c: `qres uplink plan FILE` proposes and measures a
+ * schema.
  *
  * Program: qres.
  */

@@ -54,7 +54,9 @@ static struct planner_delivery summarise(const struct planner_tally *tally) {
         .max_delay = (double)tally->delay_max};
 }
 
-/* Leaves `outcome` zeroed if no row fits or the link loses more than `limit`. */
+/*
+ * Leaves `outcome` zeroed if no row fits or the link loses more than `limit`.
+ */
 static int evaluate(const struct evaluation *evaluation,
                     const struct uplink_schema *schema, double limit,
                     struct planner_outcome *outcome) {

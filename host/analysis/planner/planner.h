@@ -9,7 +9,7 @@
 #include "planner_replay.h"
 
 #define PLANNER_LOSS_TARGET 0.0005 /* share of rows, under independent loss */
-#define PLANNER_SPLIT_MIN   400 /* rows, to measure on others than were fitted */
+#define PLANNER_SPLIT_MIN   400    /* rows, to fit to one half only */
 #define PLANNER_ANY_GROUP   UINT32_MAX
 
 struct planner_request {

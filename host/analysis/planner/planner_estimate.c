@@ -70,6 +70,18 @@ static double residual_of(const struct observation *observation,
     return fabs(residual);
 }
 
+static void accumulate(double equations[TERM_COUNT][TERM_COUNT + 1],
+                       const struct observation *observation, double share) {
+    for (size_t i = 0; i < TERM_COUNT; i++) {
+        for (size_t k = 0; k < TERM_COUNT; k++) {
+            equations[i][k] +=
+                share * observation->terms[i] * observation->terms[k];
+        }
+        equations[i][TERM_COUNT] +=
+            share * observation->terms[i] * observation->change;
+    }
+}
+
 /* Gauss-Seidel, which also copes with terms that are constant or collinear. */
 static void solve(double equations[TERM_COUNT][TERM_COUNT + 1],
                   double weights[TERM_COUNT]) {
@@ -85,8 +97,9 @@ static void solve(double equations[TERM_COUNT][TERM_COUNT + 1],
 }
 
 /*
- * Least absolute error by reweighted least squares. Returns that error. Smoothing
- * keeps the rows that fit the initial weights exactly from pinning them.
+ * Least absolute error by reweighted least squares. Returns that error.
+ * Smoothing keeps the rows that fit the initial weights exactly from pinning
+ * them.
  */
 static double regress(const struct observation *observations, size_t count,
                       double weights[TERM_COUNT]) {
@@ -104,12 +117,7 @@ static double regress(const struct observation *observations, size_t count,
                 at->importance / (residual + smoothing / at->importance);
 
             error += at->importance * residual;
-            for (size_t i = 0; i < TERM_COUNT; i++) {
-                for (size_t k = 0; k < TERM_COUNT; k++) {
-                    equations[i][k] += share * at->terms[i] * at->terms[k];
-                }
-                equations[i][TERM_COUNT] += share * at->terms[i] * at->change;
-            }
+            accumulate(equations, at, share);
         }
         solve(equations, weights);
     }

@@ -16,8 +16,8 @@ struct planner_estimate {
 };
 
 /*
- * Sets `estimates[column]`, once those of the earlier columns are set. Returns 0
- * or QRES_E_MEMORY.
+ * Sets `estimates[column]`, once those of the earlier columns are set. Returns
+ * 0 or QRES_E_MEMORY.
  */
 int planner_estimate_column(const struct planner_rows *rows, size_t column,
                             struct planner_estimate *estimates);

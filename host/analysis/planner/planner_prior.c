@@ -48,7 +48,9 @@ static void take_sample(const struct planner_rows *rows,
     }
 }
 
-/* Frames are shorter where the signal is active, which favours larger scales. */
+/*
+ * Frames are shorter where the signal is active, which favours larger scales.
+ */
 static int find_frames(struct prior_fit *fit,
                        const struct uplink_schema *schema,
                        const struct planner_firmware *firmware) {
@@ -137,7 +139,10 @@ static size_t encode_column(struct prior_fit *fit,
     return total;
 }
 
-/* Keeps `value` in `number`, a member of fit->prior, if the size is below `limit`. */
+/*
+ * Keeps `value` in `number`, a member of fit->prior, if the size is below
+ * `limit`.
+ */
 static bool try_value(struct prior_fit *fit, int32_t *number, int32_t value,
                       size_t limit) {
     int32_t before = *number;

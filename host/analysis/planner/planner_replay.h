@@ -22,8 +22,8 @@ struct planner_replay {
 };
 
 /*
- * Records the frames of the sender. `schema` and `rows` must outlive the replay.
- * Returns 0 or QRES_E_MEMORY; free the replay in either case.
+ * Records the frames of the sender. `schema` and `rows` must outlive the
+ * replay. Returns 0 or QRES_E_MEMORY; free the replay in either case.
  */
 int planner_replay_record(struct planner_replay *replay,
                           const struct uplink_schema *schema,

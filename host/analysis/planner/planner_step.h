@@ -33,8 +33,8 @@ void planner_step_choose(const double *values, size_t count,
                          struct uplink_column *column);
 
 /*
- * Applies "0.1" to all columns, or "temp=0.1,hum=0.5" to those named. The schema
- * has the table's columns. Returns 0 or QRES_E_ARG.
+ * Applies "0.1" to all columns, or "temp=0.1,hum=0.5" to those named. The
+ * schema has the table's columns. Returns 0 or QRES_E_ARG.
  */
 int planner_steps_parse(const char *text, const struct planner_table *table,
                         struct uplink_schema *schema, struct fault *fault);
@@ -42,7 +42,8 @@ int planner_steps_parse(const char *text, const struct planner_table *table,
 /*
  * Rounds the table to the steps of its schema, with one `rounding` per column.
  * A few integers that exceed 32 bits become missing values. Returns 0,
- * QRES_E_MEMORY, or QRES_E_RANGE if more do. Free `rows->values` in either case.
+ * QRES_E_MEMORY, or QRES_E_RANGE if more do. Free `rows->values` in either
+ * case.
  */
 int planner_rows_make(const struct planner_table *table,
                       const struct uplink_schema *schema,

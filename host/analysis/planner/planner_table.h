@@ -1,5 +1,6 @@
 /*
- * planner_table.h: the numeric columns of a file, as a sensor would sample them.
+ * planner_table.h: the numeric columns of a file, as a sensor would sample
+ * them.
  *
  * Module: analysis/planner.
  */

@@ -12,7 +12,8 @@
 
 /*
  * Returns the timestamp columns of a text table, or else the typed timestamp
- * column with this name or index (NULL: the first). `count` is 0 if it has none.
+ * column with this name or index (NULL: the first). `count` is 0 if it has
+ * none.
  */
 struct time_key row_times_key(const struct qres_file *file, const char *name);
 
