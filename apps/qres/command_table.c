@@ -360,6 +360,31 @@ const struct cli_command command_table[COMMAND_COUNT] = {
                       "qres help bash > qres.bash\n"},
 };
 
+const char manual_description[] =
+    ".B qres\n"
+    "compresses sensor time series (CSV, JSON Lines, NumPy arrays and raw\n"
+    "samples) into .qres files and restores them byte for byte.\n"
+    "It also queries compressed files and recordings, detects faulty\n"
+    "sensors, and manages swarms of recorders.\n"
+    ".PP\n"
+    "The file name \\- means standard input or output.\n"
+    "Data goes to standard output and messages go to standard error.\n"
+    "Existing files are overwritten only with \\-f.\n"
+    "An output file receives its final name only when it is complete.\n";
+
+const char manual_tail[] =
+    ".SH EXIT STATUS\n"
+    ".TP\n0\nSuccess.\n"
+    ".TP\n1\nA check failed, or the result may be incomplete.\n"
+    ".TP\n2\nThe command line is invalid.\n"
+    ".TP\n3\nA file cannot be found, read or written, or already exists.\n"
+    ".TP\n4\nThe input is malformed or truncated.\n"
+    ".TP\n5\nInternal error, or a feature that this build does not "
+    "include.\n"
+    ".SH SEE ALSO\n"
+    ".BR qres\\-sim (1),\n"
+    ".BR qresd (8)\n";
+
 command_run *const command_runs[COMMAND_COUNT] = {
     [COMMAND_COMPRESS] = run_compress, [COMMAND_DECOMPRESS] = run_decompress,
     [COMMAND_APPEND] = run_append,     [COMMAND_INFO] = run_info,

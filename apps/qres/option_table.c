@@ -578,27 +578,6 @@ const struct cli_program qres_program = {
                    ".SH NAME\n"
                    "qres \\- lossless compressor for sensor time series\n"
                    ".SH SYNOPSIS\n",
-    .manual_description =
-        ".B qres\n"
-        "compresses sensor time series (CSV, JSON Lines, NumPy arrays and raw\n"
-        "samples) into .qres files and restores them byte for byte.\n"
-        "It also queries compressed files and recordings, detects faulty\n"
-        "sensors, and manages swarms of recorders.\n"
-        ".PP\n"
-        "The file name \\- means standard input or output.\n"
-        "Data goes to standard output and messages go to standard error.\n"
-        "Existing files are overwritten only with \\-f.\n"
-        "An output file receives its final name only when it is complete.\n",
-    .manual_tail =
-        ".SH EXIT STATUS\n"
-        ".TP\n0\nSuccess.\n"
-        ".TP\n1\nA check failed, or the result may be incomplete.\n"
-        ".TP\n2\nThe command line is invalid.\n"
-        ".TP\n3\nA file cannot be found, read or written, or already exists.\n"
-        ".TP\n4\nThe input is malformed or truncated.\n"
-        ".TP\n5\nInternal error, or a feature that this build does not "
-        "include.\n"
-        ".SH SEE ALSO\n"
-        ".BR qres\\-sim (1),\n"
-        ".BR qresd (8)\n",
+    .manual_description = manual_description,
+    .manual_tail = manual_tail,
 };

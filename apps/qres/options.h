@@ -155,6 +155,8 @@ typedef enum exit_code command_run(const struct options *options);
 
 extern const struct cli_program qres_program;
 extern const struct cli_command command_table[COMMAND_COUNT];
+extern const char manual_description[]; /* see struct cli_program */
+extern const char manual_tail[];
 extern command_run *const command_runs[COMMAND_COUNT];
 
 /* Reads the words behind the command's name; EXIT_CODE_DONE or _USAGE. */
