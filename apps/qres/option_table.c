@@ -321,7 +321,7 @@ static const struct cli_option option_table[] = {
      FIELD(learn), KNOWN_BY(UPLINK), 0, OPTION_COUNT},
     {"trials", "N", "100000",
      "for plan: how often the rows cross the lossy link (default: enough for "
-     "20000 frames)",
+     "20000 frames or a million rows)",
      FIELD(uplink.trials), KNOWN_BY(UPLINK), 0, OPTION_COUNT},
     {"port", "N", "223",
      "for decode: ignore events of other LoRaWAN ports (default: accept 1 to "

@@ -279,6 +279,11 @@ static void print_basis(const struct plan_report *report) {
                             plan->roundings[i].excess_count);
         }
     }
+    if (table->times_ns != NULL) {
+        print_paragraph(
+            "The column '%s' is not sent; the receiver reconstructs the times.",
+            table->time_title);
+    }
     if (table->skipped.size != 0) {
         print_paragraph("Columns without numbers were skipped: %.*s.",
                         (int)table->skipped.size, table->skipped.data);

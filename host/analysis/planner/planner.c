@@ -12,7 +12,8 @@
 #include "planner_schema.h"
 
 #define MEASURED_ROWS_MAX 20000
-#define TRIAL_FRAMES      20000 /* in all trials, by default */
+#define TRIAL_FRAMES      20000   /* in all trials, by default */
+#define TRIAL_ROWS        1000000 /* or until so many rows have been sent */
 
 struct evaluation {
     const struct planner_request *request;
@@ -20,14 +21,26 @@ struct evaluation {
     struct fault *fault;
 };
 
+static size_t count_trials(const struct planner_request *request,
+                           const struct planner_replay *replay) {
+    size_t by_frames = TRIAL_FRAMES / replay->frame_count;
+    size_t by_rows = TRIAL_ROWS / replay->row_count;
+
+    if (request->loss == 0) {
+        return 1;
+    }
+    if (request->trials != 0) {
+        return request->trials;
+    }
+    return 1 + (by_frames < by_rows ? by_frames : by_rows);
+}
+
 /* Stops early once the link has lost more than `limit` of the rows. */
 static int simulate_link(const struct evaluation *evaluation,
                          const struct planner_replay *replay, unsigned burst,
                          double limit, struct planner_tally *tally) {
     const struct planner_request *request = evaluation->request;
-    size_t trials = request->trials != 0
-                        ? request->trials
-                        : TRIAL_FRAMES / replay->frame_count + 1;
+    size_t trials = count_trials(request, replay);
     double allowed = limit * (double)trials * (double)replay->row_count;
     struct planner_link link;
     int result = QRES_OK;
@@ -40,7 +53,6 @@ static int simulate_link(const struct evaluation *evaluation,
         }
         result =
             planner_replay_deliver(replay, &link, tally, evaluation->fault);
-        trials = request->loss > 0 ? trials : 1;
     }
     return result;
 }

@@ -252,6 +252,9 @@ static int read_times(struct table_reader *reader) {
         row_times_read(reader->file, &reader->key, put_time, &times, NULL);
 
     table->times_ns = (void *)times.data;
+    (void)snprintf(
+        table->time_title, sizeof table->time_title, "%s",
+        qres_file_info(reader->file)->fields[reader->key.columns[0]].name);
     if (result == QRES_OK &&
         times.size != table->row_count * sizeof *table->times_ns) {
         return fault_set(reader->fault, QRES_E_DATA,

@@ -22,6 +22,7 @@ struct planner_table {
     struct planner_column *columns;
     size_t column_count;
     size_t row_count;
+    char time_title[PLANNER_TITLE_SIZE]; /* of the timestamp column, or "" */
     int64_t *times_ns;      /* [row_count] or ROW_TIME_NONE; NULL: no column */
     int64_t period_ns;      /* the usual interval; 0: unknown */
     size_t irregular_count; /* intervals that are half a period off, or more */
