@@ -22,6 +22,7 @@ nav:
       - tutorials/install.md
       - tutorials/compress-a-csv.md
       - tutorials/record-a-sensor.md
+      - tutorials/send-from-a-sensor.md
       - tutorials/use-python.md
   - Guides:
       - Files:

@@ -13,7 +13,9 @@ Usage: test_documents.py BUILD [--write] [PAGE...]. One TAP row per block:
                            commands above have made
 
 The commands of a document run one after another in a folder of their own,
-which has samples/. --write puts the real output into the documents.
+which has samples/; QRES_SOURCE names the source tree. A program that begins
+with the comment `/* NAME.c */` is saved there under that name. --write puts the
+real output into the documents.
 
 A command that contains `2>&1 &` starts a background process, such as a
 recorder, which is killed at the end of the document. From then on, each
@@ -56,6 +58,7 @@ class Runner:
             "stdout": subprocess.PIPE, "stderr": subprocess.STDOUT,
             "env": dict(os.environ, LC_ALL="C",
                         PATH=f"{build}:{os.environ['PATH']}",
+                        QRES_SOURCE=str(ROOT),
                         QRES_STATE=str(self.folder / "state"))}
 
     def run(self, *command):
@@ -156,6 +159,8 @@ def check_c(runner, block):
         found = any(block in path.read_text()
                     for path in sorted((ROOT / "examples").rglob("*.c")))
         return (None if found else "stands in no file of examples/"), block
+    if named := re.match(r"/\* (\w+\.c) \*/\n", block):
+        (runner.folder / named[1]).write_text(block)
     (runner.folder / "snippet.c").write_text(block)
     for command in (
             [os.environ.get("CC", "cc"), "-std=c11", "-Wall", "-Wextra",
