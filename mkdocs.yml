@@ -122,6 +122,7 @@ nav:
           - contributing/design-performance.md
           - contributing/design-storage.md
           - contributing/design-series.md
+          - contributing/design-uplink.md
           - contributing/design-nodes.md
           - contributing/design-swarm.md
           - contributing/design-learning.md
