@@ -317,6 +317,10 @@ def follow_with_kills(node, make_lines, *options):
         process.kill()
         process.communicate()
     with log.open("a") as file:
+        # Text in a followed file is held until the next line, so end with a row.
+        if "could not be read" in make_lines(count):
+            file.write(make_lines(count))
+            count += 1
         file.write(make_lines(count))
     process = node.start(*words)
     node.wait_for(lambda: node.query("x") and
