@@ -119,6 +119,10 @@ static void say_counts(const struct planner_sensor_counts *counts) {
         say("values rounded to the schema's steps: %zu",
             counts->rounded_values);
     }
+    if (counts->missing_values != 0) {
+        say("cells without a number that were sent as missing: %zu",
+            counts->missing_values);
+    }
     if (counts->excess_values != 0) {
         say("values too large for 32 bits that were sent as missing: %zu",
             counts->excess_values);

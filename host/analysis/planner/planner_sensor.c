@@ -79,30 +79,23 @@ static int bridge_gap(struct sensor_run *run, int64_t time_ns) {
     return result;
 }
 
-/* The time of row 0, from the first timestamp or else from the current time. */
+/* For a table without timestamps. Returns -1 if it would be before 1970. */
 static int64_t find_start_ns(const struct planner_sensor *sensor,
-                             const struct planner_table *table) {
+                             size_t row_count) {
     int64_t period_ns = sensor->schema->period_ns;
-    size_t row = table->times_ns != NULL ? 0 : table->row_count;
-    int64_t time_ns;
 
-    while (row < table->row_count && table->times_ns[row] == ROW_TIME_NONE) {
-        row++;
-    }
-    time_ns = row < table->row_count ? table->times_ns[row] : sensor->now_ns;
-    row -= row == table->row_count;
-    return time_ns >= 0 && (uint64_t)(time_ns / period_ns) >= row
-               ? time_ns - (int64_t)row * period_ns
+    return (uint64_t)(sensor->now_ns / period_ns) >= row_count
+               ? sensor->now_ns - (int64_t)(row_count - 1) * period_ns
                : -1;
 }
 
 static int send_rows(struct sensor_run *run, const struct planner_table *table,
                      const struct planner_rows *rows, struct fault *fault) {
-    int64_t time_ns = find_start_ns(run->sensor, table);
+    int64_t time_ns = find_start_ns(run->sensor, rows->count);
     int result = QRES_OK;
 
     for (size_t i = 0; i < rows->count && result == QRES_OK; i++) {
-        if (table->times_ns != NULL && table->times_ns[i] != ROW_TIME_NONE) {
+        if (table->times_ns != NULL) {
             time_ns = table->times_ns[i];
         }
         if (time_ns < 0 || time_ns > TIME_MAX_NS) {
@@ -163,6 +156,8 @@ int planner_sensor_run(const struct planner_sensor *sensor,
         counts->dropped_rows = planner_sender_dropped(run.sender);
         for (size_t i = 0; i < rows.width; i++) {
             counts->rounded_values += roundings[i].rounded_count;
+            counts->missing_values +=
+                roundings[i].missing_count - roundings[i].excess_count;
             counts->excess_values += roundings[i].excess_count;
         }
     }

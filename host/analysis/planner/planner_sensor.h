@@ -31,7 +31,8 @@ struct planner_sensor_counts {
     uint64_t lost_frames;
     uint64_t bytes;
     size_t rounded_values;
-    size_t excess_values; /* too large for 32 bits, and sent as missing */
+    size_t missing_values; /* cells without a number */
+    size_t excess_values;  /* too large for 32 bits, and sent as missing */
 };
 
 /*

@@ -187,14 +187,11 @@ static int put_time(void *context, int64_t time_ns,
     return qres_buffer_put(context, &time_ns, sizeof time_ns);
 }
 
-/* The time since the previous row, or NaN. */
+/* The time since the previous row. */
 static double interval_ns(const struct planner_table *table, size_t row) {
     int64_t from = table->times_ns[row - 1];
     int64_t to = table->times_ns[row];
 
-    if (from == ROW_TIME_NONE || to == ROW_TIME_NONE) {
-        return (double)NAN;
-    }
     return to >= from ? (double)((uint64_t)to - (uint64_t)from)
                       : -(double)((uint64_t)from - (uint64_t)to);
 }
@@ -245,6 +242,21 @@ static void find_period(struct planner_table *table) {
     table->period_ns = llround(fmin(period, 1e18));
 }
 
+/* Such rows are usually totals, units or separators. */
+static void drop_timeless_rows(struct planner_table *table) {
+    size_t kept = 0;
+
+    for (size_t row = 0; row < table->row_count; row++) {
+        table->times_ns[kept] = table->times_ns[row];
+        for (size_t i = 0; i < table->column_count; i++) {
+            table->columns[i].values[kept] = table->columns[i].values[row];
+        }
+        kept += table->times_ns[row] != ROW_TIME_NONE;
+    }
+    table->timeless_rows = table->row_count - kept;
+    table->row_count = kept;
+}
+
 static int read_times(struct table_reader *reader) {
     struct planner_table *table = reader->table;
     struct qres_buffer times = {0};
@@ -261,10 +273,15 @@ static int read_times(struct table_reader *reader) {
                          "file changed while it was being read; retry when it "
                          "is no longer being written");
     }
-    if (result == QRES_OK) {
-        find_period(table);
+    if (result != QRES_OK) {
+        return result;
     }
-    return result;
+    drop_timeless_rows(table);
+    find_period(table);
+    return table->row_count != 0 ? QRES_OK
+                                 : fault_set(reader->fault, QRES_E_ARG,
+                                             "no row has a valid timestamp; "
+                                             "check --time and --time-format");
 }
 
 /* ---- the table ---------------------------------------------------------- */

@@ -23,10 +23,11 @@ struct planner_table {
     size_t column_count;
     size_t row_count;
     char time_title[PLANNER_TITLE_SIZE]; /* of the timestamp column, or "" */
-    int64_t *times_ns;      /* [row_count] or ROW_TIME_NONE; NULL: no column */
-    int64_t period_ns;      /* the usual interval; 0: unknown */
-    size_t irregular_count; /* intervals that are half a period off, or more */
-    uint64_t malformed_rows;
+    int64_t *times_ns;                   /* [row_count]; NULL: no column */
+    int64_t period_ns;                   /* the usual interval; 0: unknown */
+    size_t irregular_count;  /* intervals that are half a period off, or more */
+    uint64_t malformed_rows; /* omitted */
+    size_t timeless_rows;    /* omitted */
     struct qres_buffer skipped; /* titles of columns without numbers: "a, b" */
 };
 
