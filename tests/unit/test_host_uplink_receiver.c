@@ -317,6 +317,17 @@ static void test_first_frame_again_after_a_reboot(void **state) {
     expect_frames(16);
 }
 
+/* The gap could hide a reboot, until parity closes it. */
+static void test_long_gap_after_the_first_frame(void **state) {
+    (void)state;
+    start(PARITY);
+    send(1, true, true);
+    send(7, false, false);
+    send(28, true, true);
+    expect_frames(36);
+    assert_int_equal(stats().lost_rows, 0);
+}
+
 static void test_a_new_schema_ends_the_stricter_rule(void **state) {
     (void)state;
     start(PLAIN);
@@ -425,6 +436,7 @@ int main(void) {
     ROWS_TEST(&rows, test_constant_sensor);
     ROWS_TEST(&rows, test_old_frame_again);
     ROWS_TEST(&rows, test_first_frame_again_after_a_reboot);
+    ROWS_TEST(&rows, test_long_gap_after_the_first_frame);
     ROWS_TEST(&rows, test_a_new_schema_ends_the_stricter_rule);
     ROWS_TEST(&rows, test_frames_wait_for_their_schema);
     ROWS_TEST(&rows, test_unknown_schema_with_a_known_check);

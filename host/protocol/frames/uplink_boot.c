@@ -216,6 +216,37 @@ static uint32_t leading_gap(const struct uplink_schema *schema,
     return is_near_start(schema, entry) ? entry->number : 0;
 }
 
+static double sent_number(const struct uplink_entry *entry) {
+    return (double)entry->number + entry->count + entry->age;
+}
+
+/*
+ * A long gap soon after a boot is taken for a reboot. If repairs then close it,
+ * and there was no time to send the first rows again, they are not missing.
+ */
+static bool continues_previous_boot(const struct uplink_device *device,
+                                    const struct uplink_boot *boot,
+                                    const struct uplink_entry *entry) {
+    const struct uplink_entry *tail =
+        device->lists[UPLINK_PLACED].items[boot->begin - (boot->begin != 0)];
+
+    if (boot->begin == 0 || tail->bytes[0] != entry->bytes[0] ||
+        !uplink_is_timed(tail) || tail->number + tail->count != entry->number) {
+        return false;
+    }
+    for (size_t i = 0; i < boot->count; i++) {
+        const struct uplink_entry *later = boot->entries[i];
+        double rows =
+            (double)(later->arrival_ns - tail->arrival_ns) / boot->period_ns;
+
+        if (uplink_is_timed(later)) {
+            return fabs(rows - (sent_number(later) - sent_number(tail))) <
+                   entry->number / 2.0;
+        }
+    }
+    return false;
+}
+
 static int add_placed(struct uplink_device *device, size_t index,
                       struct uplink_entry *entry) {
     device->has_new_rows = true;
@@ -242,6 +273,9 @@ int uplink_boot_insert(struct uplink_device *device,
     entry->gap = fit->index != 0
                      ? gap_between(boot->entries[fit->index - 1], entry)
                      : leading_gap(boot->schema, entry);
+    if (fit->index == 0 && continues_previous_boot(device, boot, entry)) {
+        entry->gap = 0;
+    }
     if (fit->index != boot->count) {
         boot->entries[fit->index]->gap =
             gap_between(entry, boot->entries[fit->index]);
