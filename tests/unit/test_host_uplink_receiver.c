@@ -423,6 +423,72 @@ static void test_sensor_pauses(void **state) {
     assert_int_equal(stats().lost_rows, 0);
 }
 
+/* Every frame is the first of a boot, and a constant reading repeats it. */
+static void test_sleep_loses_the_sender(void **state) {
+    (void)state;
+    start(PLAIN);
+    rig.step = 0;
+    for (unsigned i = 0; i < 100; i++) {
+        struct uplink_frame retry;
+
+        boot(PLAIN);
+        send(1, true, true);
+        retry = rig.last;
+        retry.time_ns += 10 * SERIES_SECOND_NS;
+        put(&retry);
+    }
+    expect_frames(100);
+    assert_int_equal(stats().boots, 100);
+}
+
+/* The rig samples once a minute, whatever the schema says. */
+static void test_slow_sensor_reboots(void **state) {
+    static const char *const schemas[] = {"46s v", "46s+3 v", "12s v"};
+
+    (void)state;
+    for (size_t i = 0; i < 3; i++) {
+        start(schemas[i]);
+        send(12, true, true);
+        for (unsigned boots = 0; boots < 9; boots++) {
+            boot(schemas[i]);
+            send(1, true, true);
+            send(1, false, false);
+            send(10, true, true);
+        }
+        /* Two frames may be discarded before the period is known. */
+        assert_in_range(stats().received_rows / FRAME_ROWS, 10 + 9 * 11,
+                        12 + 9 * 11);
+    }
+}
+
+static void test_slow_sensor_loses_its_second_frame(void **state) {
+    (void)state;
+    start("30s v");
+    send(1, true, true);
+    send(1, false, false);
+    send(10, true, true);
+    assert_int_equal(stats().received_rows, 11 * FRAME_ROWS);
+}
+
+/* Placed after its neighbours are forgotten, its rows would replace theirs. */
+static void test_held_frame_outlasts_its_neighbours(void **state) {
+    uint8_t bytes[QRES_UPLINK_ROOM];
+    struct uplink_frame stray;
+
+    (void)state;
+    start(PLAIN);
+    send(4, false, false);
+    stray = rig.last;
+    stray.bytes.text = memcpy(bytes, rig.packet, sizeof bytes);
+    boot(PLAIN);
+    send(30, true, true);
+    stray.time_ns = rig.now_ns;
+    put(&stray);
+    send(100, true, true);
+    expect_frames(130);
+    assert_int_equal(rig.discard_count, 1);
+}
+
 int main(void) {
     static struct rows rows;
     int result;
@@ -444,6 +510,10 @@ int main(void) {
     ROWS_TEST(&rows, test_devices_are_bounded);
     ROWS_TEST(&rows, test_clock_is_set_back);
     ROWS_TEST(&rows, test_sensor_pauses);
+    ROWS_TEST(&rows, test_sleep_loses_the_sender);
+    ROWS_TEST(&rows, test_slow_sensor_reboots);
+    ROWS_TEST(&rows, test_slow_sensor_loses_its_second_frame);
+    ROWS_TEST(&rows, test_held_frame_outlasts_its_neighbours);
     result = rows_run("uplink_receiver", &rows);
     uplink_receiver_destroy(rig.receiver);
     return result;

@@ -15,21 +15,36 @@
 
 /* ---- time --------------------------------------------------------------- */
 
-/* The median of the latest intervals between frames and the nominal period. */
-static double measure_period(const struct uplink_boot *boot) {
+/* A sensor that is much too slow seems to reboot between adjacent frames. */
+static bool is_interval(const struct uplink_entry *earlier,
+                        const struct uplink_entry *later) {
+    return uplink_sent_row(later) > uplink_sent_row(earlier) &&
+           (earlier->boot == later->boot ||
+            later->row == uplink_end_row(earlier));
+}
+
+/*
+ * The median of the latest intervals between frames and the nominal period.
+ * Earlier boots count too, because the same firmware has the same period.
+ */
+static double measure_period(const struct uplink_list *placed,
+                             const struct uplink_boot *boot) {
     double nominal = (double)boot->schema->period_ns;
     double sorted[INTERVAL_COUNT + 1] = {nominal};
     const struct uplink_entry *later = NULL;
     size_t count = 1;
 
-    for (size_t i = boot->count; i-- != 0 && count <= INTERVAL_COUNT;) {
-        const struct uplink_entry *entry = boot->entries[i];
+    for (size_t i = boot->begin + boot->count;
+         i-- != 0 && i + NEAR_FRAMES >= boot->begin &&
+         count <= INTERVAL_COUNT &&
+         placed->items[i]->bytes[0] == boot->schema->check;) {
+        const struct uplink_entry *entry = placed->items[i];
         double period = 0;
 
         if (!uplink_is_timed(entry)) {
             continue;
         }
-        if (later != NULL && uplink_sent_row(later) > uplink_sent_row(entry)) {
+        if (later != NULL && is_interval(entry, later)) {
             period = (double)(later->arrival_ns - entry->arrival_ns) /
                      (double)(uplink_sent_row(later) - uplink_sent_row(entry));
         }
@@ -66,7 +81,7 @@ struct uplink_boot uplink_boot_at(const struct uplink_receiver *receiver,
     }
     boot.entries = placed->items + boot.begin;
     boot.count = end - boot.begin;
-    boot.period_ns = boot.schema != NULL ? measure_period(&boot) : 0;
+    boot.period_ns = boot.schema != NULL ? measure_period(placed, &boot) : 0;
     return boot;
 }
 

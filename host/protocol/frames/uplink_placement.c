@@ -156,6 +156,7 @@ static enum verdict judge_new_boot(const struct candidate *candidate,
     const struct uplink_list *held = &candidate->device->lists[UPLINK_HELD];
     const struct uplink_entry *entry = candidate->entry;
     size_t partners = 0;
+    size_t neighbours = 0;
     size_t needed = 0;
 
     if (could_be_delayed) {
@@ -165,14 +166,54 @@ static enum verdict judge_new_boot(const struct candidate *candidate,
         needed = 3;
     }
     for (size_t i = 0; i < held->count && partners < needed; i++) {
-        partners += held->items[i] != entry &&
-                    uplink_relate(candidate->schema, held->items[i], entry,
-                                  false) == UPLINK_ON_TIME;
+        enum uplink_relation relation =
+            held->items[i] == entry
+                ? UPLINK_UNRELATED
+                : uplink_relate(candidate->schema, held->items[i], entry,
+                                false);
+
+        neighbours += relation == UPLINK_ADJACENT;
+        partners += relation == UPLINK_ON_TIME;
     }
+    /* If the period differs from the schema's, no frame is on time. */
+    partners += neighbours >= 2 ? 2 : 0;
     return uplink_is_confirmed(entry) && !has_continued(candidate) &&
                    partners >= needed
                ? OPEN_BOOT
                : HOLD;
+}
+
+static bool is_first_frame(const struct uplink_entry *entry) {
+    return uplink_has(entry, UPLINK_MARKED) && entry->number == 0;
+}
+
+/* Whether both begin a boot, with time for all rows of the later one. */
+static bool is_next_wake(const struct uplink_schema *schema,
+                         const struct uplink_entry *earlier,
+                         const struct uplink_entry *later) {
+    return is_first_frame(earlier) && is_first_frame(later) &&
+           (double)(later->arrival_ns - earlier->arrival_ns) >=
+               (double)later->count * (double)schema->period_ns / 2;
+}
+
+/* A sensor that loses its memory in sleep sends nothing but first frames. */
+static bool is_wake(const struct candidate *candidate) {
+    const struct uplink_list *held = &candidate->device->lists[UPLINK_HELD];
+    const struct uplink_boot *boot = &candidate->current;
+    const struct uplink_schema *schema = candidate->schema;
+    bool is_third;
+
+    if (boot->count != 1 ||
+        !is_next_wake(schema, boot->entries[0], candidate->entry)) {
+        return false;
+    }
+    is_third = boot->begin != 0 &&
+               is_next_wake(schema, candidate->placed->items[boot->begin - 1],
+                            boot->entries[0]);
+    for (size_t i = 0; i < held->count && !is_third; i++) {
+        is_third = is_next_wake(schema, candidate->entry, held->items[i]);
+    }
+    return is_third;
 }
 
 /* A sensor with a constant reading repeats its frames after a reboot. */
@@ -183,7 +224,10 @@ static enum verdict judge_echo(struct candidate *candidate) {
                    ? INSERT
                    : HOLD;
     }
-    return candidate->could_be_reboot ? judge_new_boot(candidate, true) : HOLD;
+    if (!candidate->could_be_reboot) {
+        return HOLD;
+    }
+    return is_wake(candidate) ? OPEN_BOOT : judge_new_boot(candidate, true);
 }
 
 /* A frame may also seem early for the current boot, if that was delayed. */
@@ -240,7 +284,7 @@ static enum verdict judge(struct candidate *candidate) {
 
 /* Among foreign frames, about one in a hundred decodes by chance. */
 static bool is_beyond_doubt(const struct candidate *candidate) {
-    return uplink_is_confirmed(candidate->entry) ||
+    return uplink_has(candidate->entry, UPLINK_MARKED | UPLINK_PAIRED) ||
            (candidate->fit.distance == 0 &&
             (candidate->is_on_time || !candidate->has_times));
 }
@@ -254,6 +298,19 @@ static void find_current_boot(struct candidate *candidate) {
             return;
         }
     }
+}
+
+/* Whether it may repeat a forgotten frame, or take the times of its rows. */
+static bool is_stale(const struct uplink_device *device,
+                     const struct uplink_entry *entry) {
+    const struct uplink_list *placed = &device->lists[UPLINK_PLACED];
+    bool is_older =
+        device->has_forgotten && !uplink_has(entry, UPLINK_RELEASED);
+
+    for (size_t i = 0; i < placed->count && is_older; i++) {
+        is_older = entry->arrival_ns < placed->items[i]->arrival_ns;
+    }
+    return is_older;
 }
 
 /* Places the held frame at `index` if it can, and then sets `is_placed`. */
@@ -274,7 +331,7 @@ static int try_held(const struct uplink_receiver *receiver,
     candidate.has_times =
         uplink_has_times(candidate.schema, candidate.placed,
                          candidate.current.begin + candidate.current.count);
-    verdict = judge(&candidate);
+    verdict = is_stale(device, entry) ? HOLD : judge(&candidate);
     *is_placed =
         verdict != HOLD && (device->doubts == 0 || is_beyond_doubt(&candidate));
     if (!*is_placed) {
@@ -348,19 +405,6 @@ static bool is_duplicate(const struct uplink_schema *schema,
            uplink_latest_start_ns(entry, (double)schema->period_ns) +
                    UPLINK_JITTER_NS <
                (double)twin->arrival_ns;
-}
-
-/* Whether it may be a duplicate of a frame that has been forgotten. */
-static bool is_stale(const struct uplink_device *device,
-                     const struct uplink_entry *entry) {
-    const struct uplink_list *placed = &device->lists[UPLINK_PLACED];
-    bool is_older =
-        device->has_forgotten && !uplink_has(entry, UPLINK_RELEASED);
-
-    for (size_t i = 0; i < placed->count && is_older; i++) {
-        is_older = entry->arrival_ns < placed->items[i]->arrival_ns;
-    }
-    return is_older;
 }
 
 int uplink_place(const struct uplink_receiver *receiver,
