@@ -55,6 +55,8 @@ static const struct link_case cases[] = {
      .error_max = 0.1},
     {"outages", .group = 3, .room = 11, .loss = 50, .burst = 300,
      .unused_max = 1, .error_max = 0.1},
+    {"sparse rows in one batch", .wait = 1, .room = 8, .loss = 85, .burst = 150,
+     .batch = 4096, .unused_max = 10, .error_max = 1},
     {"changing payload", .group = 3, .loss = 10, .error_max = 1},
     {"one row per frame", .group = 2, .wait = 1, .room = 51, .loss = 10,
      .lost_max = 0.5, .error_max = 0.1},

@@ -411,6 +411,24 @@ static void test_clock_is_set_back(void **state) {
                 (rig.now_ns + rig.clock_offset_ns) / MINUTE_NS);
 }
 
+/* A frame whose time is too early must not move the rows before it. */
+static void test_wrong_time_in_a_batch(void **state) {
+    struct fault fault = {0};
+
+    (void)state;
+    start(PLAIN);
+    for (unsigned i = 0; i < 40; i++) {
+        send(1, false, false);
+        rig.last.time_ns -= i == 39 ? 7 * MINUTE_NS : 0;
+        assert_int_equal(uplink_receiver_put(rig.receiver, &rig.last), QRES_OK);
+    }
+    assert_int_equal(uplink_receiver_flush(rig.receiver, &fault), QRES_OK);
+    assert_int_equal(rig.row_count, 40 * FRAME_ROWS);
+    for (int64_t i = 0; i < 39 * FRAME_ROWS; i++) {
+        assert_int_equal(rig.times_ns[i], START_NS + (i + 1) * MINUTE_NS);
+    }
+}
+
 static void test_sensor_pauses(void **state) {
     (void)state;
     start(PLAIN);
@@ -509,6 +527,7 @@ int main(void) {
     ROWS_TEST(&rows, test_waiting_frames_are_bounded);
     ROWS_TEST(&rows, test_devices_are_bounded);
     ROWS_TEST(&rows, test_clock_is_set_back);
+    ROWS_TEST(&rows, test_wrong_time_in_a_batch);
     ROWS_TEST(&rows, test_sensor_pauses);
     ROWS_TEST(&rows, test_sleep_loses_the_sender);
     ROWS_TEST(&rows, test_slow_sensor_reboots);

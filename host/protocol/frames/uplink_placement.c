@@ -133,6 +133,11 @@ static bool is_enough(const struct candidate *candidate) {
     const struct uplink_entry *entry = candidate->entry;
     const struct uplink_entry *tail = uplink_boot_tail(&candidate->boot);
 
+    if (is_tail(candidate) && candidate->has_times &&
+        (double)(tail->arrival_ns - entry->arrival_ns) >
+            UPLINK_DELAY_FRAMES_MAX * tail->count * candidate->boot.period_ns) {
+        return false; /* it was held until the numbers came round to it */
+    }
     if (candidate->could_be_reboot) { /* or else the device paused */
         return uplink_has(entry, UPLINK_PAIRED) && is_tail(candidate) &&
                candidate->fit.distance == 0 &&
@@ -249,8 +254,7 @@ static bool could_hide_reboot(const struct candidate *candidate) {
 
     return candidate->could_be_reboot && is_tail(candidate) &&
            fit->distance > (int64_t)UPLINK_GAP_FRAMES_MAX * entry->count &&
-           fit->reference->number + (fit->row - fit->reference->row) ==
-               entry->number;
+           fit->row == entry->number;
 }
 
 static enum verdict judge(struct candidate *candidate) {

@@ -14,7 +14,7 @@
 #define UNKNOWN_COUNT_MAX  128
 #define PAYLOAD_SIZE       (UPLINK_FRAME_MAX - 2)
 #define COVERED_MAX        (UPLINK_SUM_COUNT * UPLINK_GROUP_MAX)
-#define SPENT_COUNT_MAX    4 /* that are kept to recognise duplicates */
+#define SPENT_COUNT_MAX    24 /* that are kept to recognise duplicates */
 
 struct equation {
     uint8_t factors[UNKNOWN_COUNT_MAX];

@@ -56,16 +56,35 @@ static int64_t estimate_from_past(const struct uplink_boot *boot,
                : sampled_ns;
 }
 
-/* Delay only makes a frame later, so a later frame bounds the earlier ones. */
-static void bound_by_future(const struct uplink_boot *boot,
-                            struct uplink_entry *entry,
+/* Whether its arrival agrees with that of the frame before it. */
+static bool is_punctual(const struct uplink_boot *boot, size_t index) {
+    const struct uplink_entry *entry = boot->entries[index];
+    const struct uplink_entry *earlier = boot->entries[index - (index != 0)];
+    double rows = rows_apart(earlier, entry);
+
+    return uplink_is_timed(entry) &&
+           !uplink_is_burst(boot->schema, earlier, entry) &&
+           (double)(entry->last_ns - earlier->last_ns) <=
+               rows * boot->period_ns + uplink_boot_tolerance(boot, rows);
+}
+
+/*
+ * Delay only makes a frame later, so a later frame bounds the earlier ones.
+ * Punctual frames stay, or one wrong time would move all rows before it.
+ */
+static void bound_by_future(const struct uplink_boot *boot, size_t index,
                             const struct uplink_entry *later) {
+    struct uplink_entry *entry = boot->entries[index];
     bool is_same_boot = later->boot == entry->boot;
     double rows = is_same_boot ? rows_apart(entry, later)
                                : (double)later->gap + later->count;
     double excess_ns =
         (double)(entry->last_ns - later->last_ns) + rows * boot->period_ns;
 
+    if (is_punctual(boot, index) && uplink_is_timed(later) &&
+        !uplink_is_burst(boot->schema, entry, later)) {
+        return;
+    }
     if (excess_ns > uplink_boot_tolerance(boot, rows) ||
         excess_ns > rows * boot->period_ns / 2 ||
         (!uplink_is_timed(entry) && excess_ns > 0)) {
@@ -86,7 +105,7 @@ static void estimate(const struct uplink_receiver *receiver,
         for (; end != boot.begin; end--) {
             if (end != placed->count &&
                 !uplink_has(placed->items[end - 1], UPLINK_STORED)) {
-                bound_by_future(&boot, placed->items[end - 1],
+                bound_by_future(&boot, end - 1 - boot.begin,
                                 placed->items[end]);
             }
         }
