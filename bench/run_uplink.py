@@ -180,7 +180,8 @@ def report_sizes(names: list[str], sizes: dict[int, list[Sizes]]) -> str:
     ]
     return (
         "## Bytes per row\n\nGeometric means over the five datasets, with LoRaWAN's 13 "
-        "bytes of overhead. A format fits a\ndataset if it carries 99 % of the rows.\n\n"
+        "bytes of overhead. A format fits a\n"
+        "dataset if it carries 99 % of the rows.\n\n"
         + table(["Payload, bytes", *PAYLOADS], means)
         + "\n"
         + table(["With 51 bytes", *names], singles)
@@ -235,9 +236,11 @@ def report_unseen(unseen: dict[str, list[Sizes]]) -> str:
     ]
     return (
         "## Datasets that the table was not trained on\n\nBytes per row relative to "
-        "delta and Rice coding; `bench/uplink_unseen.py` selects the columns.\nThe prior is "
-        "fitted to the first third of the rows, and both formats are measured on the\nrest. "
-        'The number of files is in parentheses; "-" means that one format does not fit.\n\n'
+        "delta and Rice coding; `bench/uplink_unseen.py` selects the columns.\n"
+        "The prior is fitted to the first third of the rows, and both formats are "
+        'measured on the\nrest. The number of files is in parentheses; "-" means that '
+        "one format does not fit.\nThese datasets did motivate one feature of the "
+        "model, its flag for repeated values.\n\n"
         + table(["Payload, bytes", *means], rows)
     )
 

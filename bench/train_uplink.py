@@ -15,8 +15,10 @@ sys.path.insert(0, str(Path(__file__).resolve().parents[1] / "spec/reference"))
 import uplink
 
 ROWS = 4500  # of each dataset, so that none dominates
-PSEUDO_COUNT = 40
-TAIL = 4  # the exponent of the Lomax distribution that smooths the counts
+PSEUDO_COUNT = 150
+TAIL = 2  # the exponent of the Lomax distribution that smooths the counts
+ESCAPE_MAX = 102  # in the last column, so that an outlier costs few bits per octave
+SHIFTS = (-10, -5, 5, 10)  # of the scales, for signals that leave their prior
 PLAIN = [112, 224, 64, 64, 64, 64, 96, 96, 96, 96]
 # Least-absolute-error fits to the training parts.
 PRIORS = {
@@ -33,6 +35,8 @@ PRIORS = {
 
 def smooth(row: int, bucket: int) -> float:
     """Returns the probability that a Lomax variable ends in this bucket."""
+    if row == uplink.REPEATS:
+        return 0.9 if bucket else 0.05
     mean = 2 ** ((row % 9 + 3.5) / 2) / 16
     start = bucket if bucket < 6 else 4 + 2 ** (bucket - 5)
     end = start + 2 ** max(0, bucket - 5)
@@ -44,13 +48,21 @@ def estimate(counts: Counter[tuple[int, int, bool]]) -> list[list[int]]:
     def chance(row: int, bucket: int) -> int:
         ends = counts[row, bucket, True] + PSEUDO_COUNT * smooth(row, bucket)
         total = counts[row, bucket, True] + counts[row, bucket, False] + PSEUDO_COUNT
-        return min(255, max(4, round(256 * ends / total)))
+        most = ESCAPE_MAX if bucket == 9 and row != uplink.REPEATS else 255
+        return min(most, max(4, round(256 * ends / total)))
 
-    return [[chance(row, b) for b in range(10)] for row in range(27)] + [PLAIN]
+    return [[chance(row, b) for b in range(10)] for row in range(uplink.PLAIN)] + [
+        PLAIN
+    ]
 
 
-def count(text: str, rows: uplink_data.Table) -> Counter[tuple[int, int, bool]]:
+def count(
+    name: str, rows: uplink_data.Table, shift: int
+) -> Counter[tuple[int, int, bool]]:
+    text = "1s" + "".join(f" c={prior}" for prior in PRIORS[name].split())
     sender = uplink.Sender(text, wait=1000)
+    for column in sender.schema.columns:
+        column.prior[1:3] = [max(0, scale + shift) for scale in column.prior[1:3]]
     counts: Counter[tuple[int, int, bool]] = Counter()
     for index, row in enumerate(rows):
         sender.add(row)
@@ -67,11 +79,10 @@ def main() -> None:
         counts.clear()
         for dataset in datasets:
             rows = dataset.training[-ROWS:]
-            priors = PRIORS[dataset.name].split()
-            counts += count("1s" + "".join(f" c={prior}" for prior in priors), rows)
-            # Schemas without a prior use the same table after the first row.
-            plain = count("1s" + " c" * len(priors), rows[::-1][: ROWS // 4])
-            counts.update({key: n for key, n in plain.items() if key[0] >= 9})
+            counts += count(dataset.name, rows, 0)
+            for index, shift in enumerate(SHIFTS):
+                part = rows[index * len(rows) // len(SHIFTS) :][: ROWS // 40]
+                counts += count(dataset.name, part, shift)
     for index, row in enumerate(estimate(counts)):
         print(f"{index:7}:" + "".join(f"{chance:4}" for chance in row))
 

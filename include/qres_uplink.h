@@ -161,38 +161,31 @@ static inline uint16_t qres_uplink_wrap_line(char *out, const char *device,
 #define QRES_UPLINK_NOINLINE_ inline
 #endif
 
-enum { QRES_UPLINK_PLAIN_ROW_ = 27 }; /* for ages and row numbers */
+/* The table's rows for repeated values, and for ages and row numbers. */
+enum { QRES_UPLINK_REPEAT_ROW_ = 18, QRES_UPLINK_PLAIN_ROW_ = 19 };
 
 /* Returns a row of the probability table (spec/uplink.md 3.2). */
 static inline const uint8_t *qres_uplink_table_(unsigned row) {
-    static const uint8_t table[28][10] QRES_UPLINK_FLASH_ = {
-        {211, 180, 155, 135, 120, 108, 153, 191, 215, 228},
-        {202, 173, 149, 131, 117, 105, 150, 189, 214, 227},
-        {191, 163, 142, 125, 112, 101, 146, 186, 212, 226},
-        {111, 48, 85, 45, 40, 37, 54, 69, 80, 76},
-        {157, 137, 122, 109, 99, 90, 135, 177, 207, 223},
-        {136, 121, 108, 98, 90, 83, 126, 170, 202, 221},
-        {115, 103, 94, 86, 80, 74, 116, 161, 196, 218},
-        {87, 89, 91, 96, 73, 60, 68, 103, 166, 179},
-        {57, 64, 65, 75, 66, 67, 129, 162, 145, 157},
-        {235, 169, 164, 135, 120, 108, 153, 191, 215, 228},
-        {202, 173, 149, 131, 117, 105, 150, 189, 214, 227},
-        {191, 163, 142, 125, 112, 101, 146, 186, 212, 226},
-        {175, 151, 133, 118, 106, 96, 141, 182, 210, 225},
-        {157, 137, 122, 109, 99, 90, 135, 177, 207, 223},
-        {136, 121, 108, 98, 90, 83, 126, 170, 202, 221},
-        {141, 141, 74, 66, 61, 70, 106, 143, 207, 218},
-        {69, 52, 43, 35, 26, 22, 37, 54, 58, 105},
-        {76, 69, 66, 67, 58, 53, 84, 99, 110, 142},
-        {235, 113, 214, 83, 85, 64, 117, 131, 147, 144},
-        {193, 165, 178, 102, 88, 89, 119, 147, 174, 179},
-        {168, 202, 149, 107, 109, 91, 138, 167, 188, 188},
-        {150, 184, 139, 87, 99, 95, 136, 159, 187, 195},
-        {135, 134, 116, 102, 95, 86, 146, 144, 180, 177},
-        {103, 116, 106, 96, 99, 116, 133, 149, 163, 166},
-        {100, 86, 83, 85, 84, 91, 138, 145, 165, 178},
-        {78, 74, 84, 75, 75, 72, 116, 142, 156, 152},
-        {61, 52, 62, 55, 60, 61, 102, 142, 168, 166},
+    static const uint8_t table[20][10] QRES_UPLINK_FLASH_ = {
+        {215, 146, 123, 93, 80, 72, 104, 138, 161, 102},
+        {204, 147, 115, 93, 78, 69, 102, 132, 156, 102},
+        {190, 149, 116, 93, 81, 69, 102, 135, 160, 102},
+        {133, 83, 87, 59, 51, 44, 66, 88, 111, 99},
+        {180, 134, 106, 88, 75, 66, 99, 131, 157, 102},
+        {157, 121, 98, 82, 71, 64, 95, 129, 155, 102},
+        {132, 119, 78, 63, 59, 46, 79, 115, 147, 102},
+        {89, 82, 77, 72, 56, 48, 64, 89, 114, 102},
+        {71, 61, 64, 64, 53, 51, 90, 104, 98, 102},
+        {232, 122, 184, 81, 74, 65, 96, 120, 142, 102},
+        {191, 175, 152, 94, 85, 71, 103, 135, 158, 102},
+        {169, 198, 125, 89, 82, 65, 106, 131, 154, 102},
+        {142, 184, 121, 94, 88, 76, 100, 128, 156, 102},
+        {123, 136, 111, 95, 80, 73, 101, 122, 150, 102},
+        {106, 120, 90, 97, 81, 92, 116, 131, 151, 102},
+        {90, 92, 83, 78, 74, 74, 111, 120, 150, 102},
+        {77, 81, 88, 83, 77, 72, 117, 147, 157, 102},
+        {59, 56, 67, 61, 63, 63, 102, 148, 170, 102},
+        {14, 71, 137, 182, 215, 225, 228, 228, 231, 230},
         {112, 224, 64, 64, 64, 64, 96, 96, 96, 96}};
 
     return table[row];
@@ -224,6 +217,7 @@ enum {
 struct qres_uplink_model_ {
     uint8_t count; /* of its values in this frame */
     uint8_t was_missing;
+    uint8_t repeats; /* in a row, up to 9 */
     uint32_t numbers[QRES_UPLINK_PRIOR_COUNT_];
     uint32_t change; /* the last one */
 };
@@ -278,7 +272,7 @@ qres_uplink_parse_(const char *at, struct qres_uplink_model_ *next) {
 
         if (mark == ' ') {
             model = next++;
-            model->count = model->was_missing = 0;
+            model->count = model->was_missing = model->repeats = 0;
             for (index = QRES_UPLINK_PRIOR_COUNT_; index != 0;) {
                 model->numbers[--index] = 0;
             }
@@ -364,39 +358,54 @@ static inline void qres_uplink_number_(struct qres_uplink_coder_ *coder,
     qres_uplink_bits_(coder, number, width);
 }
 
-/* Encodes a residual, and adapts the model's mean to it. */
+/* Encodes a repeat, or a residual to which the model's mean then adapts. */
 static inline void qres_uplink_residual_(struct qres_uplink_coder_ *coder,
                                          struct qres_uplink_model_ *model,
                                          uint32_t code) {
-    uint32_t mean = model->numbers[QRES_UPLINK_MEAN_];
-    unsigned count = model->count;
-    /* 8, 6, 5, 4, 4 and then 3 sixteenths; the first value has no effect. */
-    unsigned rate = count < 2 ? 8 : count < 4 ? 8 - count : count < 6 ? 4 : 3;
+    uint32_t *mean = &model->numbers[QRES_UPLINK_MEAN_];
+    uint8_t count = model->count;
+    /* 10, 7, 6, 5, 4, 4 and then 3 sixteenths; the first value is ignored. */
+    uint8_t rate = (uint8_t)(count < 2   ? 10
+                             : count < 6 ? 9 - count
+                                         : 4 - (count > 6));
     unsigned width = 0;
     unsigned scale;
 
     if (count < 2) {
-        scale = (unsigned)model->numbers[QRES_UPLINK_MEAN_ + count];
+        /* The mask only matters for an invalid prior. */
+        scale = (unsigned)model->numbers[QRES_UPLINK_MEAN_ + count] & 63;
         model->numbers[QRES_UPLINK_MEAN_ + count] = 0;
-        mean = (uint32_t)(5 + 2 * (scale & 1)) << (scale >> 1 & 31) >> 2;
+        *mean = (uint32_t)(5 + 2 * (scale & 1)) << (scale >> 1) >> 2;
     } else {
-        uint32_t top = mean;
+        uint32_t top = *mean;
 
         for (scale = 2; top > 3; top >>= 1) {
             scale += 2;
         }
         scale += top == 3;
     }
-    model->numbers[QRES_UPLINK_MEAN_] =
-        (mean * (16 - rate) >> 4) +
-        (code > 0xffffffu ? (uint32_t)1 << 24 : code) * rate;
-    /* The limits on `width` and `scale` only matter for an invalid prior. */
-    for (; scale > 11 && width < 23; scale -= 2) {
+    if (count != 0 && scale >= 16) {
+        const uint8_t *chance =
+            qres_uplink_table_(QRES_UPLINK_REPEAT_ROW_) + model->repeats;
+        uint8_t is_repeat = model->change == 0;
+
+        qres_uplink_bit_(coder, is_repeat, 16u * QRES_UPLINK_LOAD_(chance));
+        if (is_repeat) {
+
+            if (model->repeats < 9) {
+                model->repeats++;
+            }
+            return;
+        }
+    }
+    model->repeats = 0;
+    *mean = (*mean * (uint8_t)(16 - rate) >> 4) +
+            (code > 0xffffffu ? (uint32_t)1 << 24 : code) * rate;
+    for (; scale > 11; scale -= 2) {
         width++;
     }
-    scale = scale < 3 ? 0 : scale > 11 ? 8 : scale - 3;
-    qres_uplink_number_(coder, code, 9 * (count < 2 ? count : 2) + scale,
-                        width);
+    scale = scale < 3 ? 0 : scale - 3;
+    qres_uplink_number_(coder, code, count < 2 ? scale : 9 + scale, width);
 }
 
 static QRES_UPLINK_NOINLINE_ void

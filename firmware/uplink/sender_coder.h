@@ -19,11 +19,12 @@
 #define QRES_UPLINK_NOINLINE_ inline
 #endif
 
-enum { QRES_UPLINK_PLAIN_ROW_ = 27 }; /* for ages and row numbers */
+/* The table's rows for repeated values, and for ages and row numbers. */
+enum { QRES_UPLINK_REPEAT_ROW_ = 18, QRES_UPLINK_PLAIN_ROW_ = 19 };
 
 /* Returns a row of the probability table (spec/uplink.md 3.2). */
 static inline const uint8_t *qres_uplink_table_(unsigned row) {
-    static const uint8_t table[28][10] QRES_UPLINK_FLASH_ = {TABLE_OF_THE_SPEC};
+    static const uint8_t table[20][10] QRES_UPLINK_FLASH_ = {TABLE_OF_THE_SPEC};
 
     return table[row];
 }
@@ -54,6 +55,7 @@ enum {
 struct qres_uplink_model_ {
     uint8_t count; /* of its values in this frame */
     uint8_t was_missing;
+    uint8_t repeats; /* in a row, up to 9 */
     uint32_t numbers[QRES_UPLINK_PRIOR_COUNT_];
     uint32_t change; /* the last one */
 };
@@ -108,7 +110,7 @@ qres_uplink_parse_(const char *at, struct qres_uplink_model_ *next) {
 
         if (mark == ' ') {
             model = next++;
-            model->count = model->was_missing = 0;
+            model->count = model->was_missing = model->repeats = 0;
             for (index = QRES_UPLINK_PRIOR_COUNT_; index != 0;) {
                 model->numbers[--index] = 0;
             }
@@ -194,39 +196,54 @@ static inline void qres_uplink_number_(struct qres_uplink_coder_ *coder,
     qres_uplink_bits_(coder, number, width);
 }
 
-/* Encodes a residual, and adapts the model's mean to it. */
+/* Encodes a repeat, or a residual to which the model's mean then adapts. */
 static inline void qres_uplink_residual_(struct qres_uplink_coder_ *coder,
                                          struct qres_uplink_model_ *model,
                                          uint32_t code) {
-    uint32_t mean = model->numbers[QRES_UPLINK_MEAN_];
-    unsigned count = model->count;
-    /* 8, 6, 5, 4, 4 and then 3 sixteenths; the first value has no effect. */
-    unsigned rate = count < 2 ? 8 : count < 4 ? 8 - count : count < 6 ? 4 : 3;
+    uint32_t *mean = &model->numbers[QRES_UPLINK_MEAN_];
+    uint8_t count = model->count;
+    /* 10, 7, 6, 5, 4, 4 and then 3 sixteenths; the first value is ignored. */
+    uint8_t rate = (uint8_t)(count < 2   ? 10
+                             : count < 6 ? 9 - count
+                                         : 4 - (count > 6));
     unsigned width = 0;
     unsigned scale;
 
     if (count < 2) {
-        scale = (unsigned)model->numbers[QRES_UPLINK_MEAN_ + count];
+        /* The mask only matters for an invalid prior. */
+        scale = (unsigned)model->numbers[QRES_UPLINK_MEAN_ + count] & 63;
         model->numbers[QRES_UPLINK_MEAN_ + count] = 0;
-        mean = (uint32_t)(5 + 2 * (scale & 1)) << (scale >> 1 & 31) >> 2;
+        *mean = (uint32_t)(5 + 2 * (scale & 1)) << (scale >> 1) >> 2;
     } else {
-        uint32_t top = mean;
+        uint32_t top = *mean;
 
         for (scale = 2; top > 3; top >>= 1) {
             scale += 2;
         }
         scale += top == 3;
     }
-    model->numbers[QRES_UPLINK_MEAN_] =
-        (mean * (16 - rate) >> 4) +
-        (code > 0xffffffu ? (uint32_t)1 << 24 : code) * rate;
-    /* The limits on `width` and `scale` only matter for an invalid prior. */
-    for (; scale > 11 && width < 23; scale -= 2) {
+    if (count != 0 && scale >= 16) {
+        const uint8_t *chance =
+            qres_uplink_table_(QRES_UPLINK_REPEAT_ROW_) + model->repeats;
+        uint8_t is_repeat = model->change == 0;
+
+        qres_uplink_bit_(coder, is_repeat, 16u * QRES_UPLINK_LOAD_(chance));
+        if (is_repeat) {
+
+            if (model->repeats < 9) {
+                model->repeats++;
+            }
+            return;
+        }
+    }
+    model->repeats = 0;
+    *mean = (*mean * (uint8_t)(16 - rate) >> 4) +
+            (code > 0xffffffu ? (uint32_t)1 << 24 : code) * rate;
+    for (; scale > 11; scale -= 2) {
         width++;
     }
-    scale = scale < 3 ? 0 : scale > 11 ? 8 : scale - 3;
-    qres_uplink_number_(coder, code, 9 * (count < 2 ? count : 2) + scale,
-                        width);
+    scale = scale < 3 ? 0 : scale - 3;
+    qres_uplink_number_(coder, code, count < 2 ? scale : 9 + scale, width);
 }
 
 static QRES_UPLINK_NOINLINE_ void

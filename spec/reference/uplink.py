@@ -12,8 +12,9 @@ Row = Sequence[int | None]
 
 MASK = 2**32 - 1
 MISSING = -(2**31)
-PLAIN = 27  # the table row for ages and row numbers
-RATES = (0, 8, 6, 5, 4, 4, 3)
+REPEATS = 18  # the table row for repeated values
+PLAIN = 19  # and for ages and row numbers
+RATES = (0, 10, 7, 6, 5, 4, 4, 3)
 UNITS = {"ms": 0.001, "s": 1, "m": 60, "h": 3600, "d": 86400}
 SPEC = (Path(__file__).parent.parent / "uplink.md").read_text("utf-8")
 TABLE = [
@@ -92,7 +93,7 @@ class Coder:
     low: int = 0
     high: int = 0xFEFFFFFF
     out: bytes = b""
-    # The table row, the table column and the bit of each bucket decision.
+    # The table row, the table column and the bit of each decision.
     decisions: list[tuple[int, int, bool]] = field(default_factory=list)
 
     def bit(self, bit: bool, chance: int) -> bool:
@@ -109,13 +110,15 @@ class Coder:
     def bits(self, number: int, count: int) -> int:
         return sum(self.bit(number >> i & 1 == 1, 2048) << i for i in range(count))
 
+    def decide(self, bit: bool, row: int, index: int) -> bool:
+        bit = self.bit(bit, 16 * TABLE[row][min(index, 9)])
+        self.decisions.append((row, min(index, 9), bit))
+        return bit
+
     def number(self, number: int, row: int, width: int = 0) -> int:
         base = bucket = 0
         while width < 32:
-            column = min(bucket, 9)
-            is_inside = self.bit(number < base + 2**width, 16 * TABLE[row][column])
-            self.decisions.append((row, column, is_inside))
-            if is_inside:
+            if self.decide(number < base + 2**width, row, bucket):
                 number = base + self.bits(number - base, width)
                 if number > MASK:
                     break
@@ -138,7 +141,7 @@ class Model:
     def __init__(self, column: Column) -> None:
         self.last, self.reach, self.scale, *self.weights = column.prior[:5]
         self.other, self.other_weight = column.prior[5:]
-        self.count = self.mean = self.change = 0
+        self.count = self.mean = self.change = self.repeats = 0
         self.changes = [0, 0]
         self.was_missing = False
 
@@ -148,35 +151,45 @@ class Model:
         self.was_missing = coder.bit(value is None, 3840 if self.was_missing else 8)
         if self.was_missing:
             return None
-        total = 512 + self.weights[0] * self.changes[0]
-        total += self.weights[1] * self.changes[1]
-        if earlier and earlier[self.other].count == self.count + 1:
-            total += self.other_weight * earlier[self.other].change
-        prediction = self.last + (signed(total) >> 10)
-        sign = -1 if total & 512 else 1
-        code = self.residual(coder, zigzag(signed(sign * ((value or 0) - prediction))))
-        value = signed(prediction + sign * (code >> 1 ^ -(code & 1)))
-        if value == MISSING:
-            raise Invalid("a value is -2^31")
+        scale = self.select_scale()
+        can_repeat = self.count > 0 and scale >= 16
+        if can_repeat and coder.decide(value == self.last, REPEATS, self.repeats):
+            value = self.last
+            self.repeats += 1
+        else:
+            value = self.residual(coder, value or 0, scale, earlier)
+            self.repeats = 0
+            if value == MISSING or (can_repeat and value == self.last):
+                raise Invalid("a value has another encoding")
         self.change, self.last = value - self.last, value
         if self.count > 0:
             self.changes = [self.change, self.changes[0]]
         self.count += 1
         return value
 
-    def residual(self, coder: Coder, code: int) -> int:
+    def select_scale(self) -> int:
         if self.count < 2:
             scale = self.scale if self.count else self.reach
             self.mean = (5 + 2 * (scale & 1)) << scale // 2 >> 2
-        else:
-            log = max(self.mean, 2).bit_length() - 1
-            scale = 2 * log + (max(self.mean, 2) >> log - 1 & 1)
+            return scale
+        log = max(self.mean, 2).bit_length() - 1
+        return 2 * log + (max(self.mean, 2) >> log - 1 & 1)
+
+    def residual(
+        self, coder: Coder, value: int, scale: int, earlier: list["Model"]
+    ) -> int:
+        total = 512 + self.weights[0] * self.changes[0]
+        total += self.weights[1] * self.changes[1]
+        if earlier and earlier[self.other].count == self.count + 1:
+            total += self.other_weight * earlier[self.other].change
+        prediction = self.last + (signed(total) >> 10)
+        sign = -1 if total & 512 else 1
         width = max(0, scale // 2 - 5)
-        row = 9 * min(self.count, 2) + max(3, scale - 2 * width) - 3
-        code = coder.number(code, row, width)
-        rate = RATES[min(self.count, 6)]
-        self.mean = (self.mean * (16 - rate) >> 4) + min(code, 2**24) * rate
-        return code
+        row = 9 * (self.count >= 2) + max(3, scale - 2 * width) - 3
+        code = coder.number(zigzag(signed(sign * (value - prediction))), row, width)
+        rate = RATES[min(self.count, 7)]
+        self.mean = ((self.mean * (16 - rate) & MASK) >> 4) + min(code, 2**24) * rate
+        return signed(prediction + sign * (code >> 1 ^ -(code & 1)))
 
 
 def code_row(coder: Coder, models: list[Model], row: Row) -> list[int | None]:

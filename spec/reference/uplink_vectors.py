@@ -132,6 +132,12 @@ def models() -> Iterator[Scenario]:
     scenario.walk(30, 40, 0.03)
     yield scenario
 
+    scenario = Scenario("repeated values", DEFAULT, 40, "1s a=0,30,20,500 b=0,56,56")
+    for repeats in (1, 0, 2, 14, 0, 3, 30):
+        scenario.walk(1, 900, 0.1)
+        scenario.send(scenario.values, repeats)
+    yield scenario
+
     scenario = Scenario("255 rows in a frame", LARGE, 65535, "1s level=7,6,0")
     scenario.set_room(0)
     scenario.send([7], 299)

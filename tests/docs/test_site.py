@@ -42,7 +42,8 @@ def undocumented_functions(site):
         code = re.sub(r"/\*.*?\*/", "", header.read_text(), flags=re.DOTALL)
         for function in re.findall(r"^(?!typedef)(?:\w[\w *]*)?\b(qres_\w+)\(", code,
                                    re.MULTILINE):
-            if f'id="{function}"' not in page:
+            # A header with its own implementation ends private names with "_".
+            if f'id="{function}"' not in page and not function.endswith("_"):
                 yield f"{header.name}: {function}"
 
 

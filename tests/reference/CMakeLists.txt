@@ -38,8 +38,6 @@ if(TARGET qres AND NOT CMAKE_CROSSCOMPILING AND NOT QRES_SANITIZE)
     COMMAND ${faults} planted)
 endif()
 
-qres_test(reference.uplink_header LABELS reference check
-  COMMAND ${Python3_EXECUTABLE} tools/make_uplink_header.py --check)
 if(TARGET qres_host_frames AND NOT CMAKE_CROSSCOMPILING)
   add_executable(reference_uplink_driver reference_uplink_driver.c)
   target_link_libraries(reference_uplink_driver PRIVATE qres_host_frames

@@ -118,15 +118,19 @@ def send(text, rows, room=255):
 
 
 def craft(schema, rows, age=0, high=None, code=None):
-    """Encodes what no sender would: `high` marks the frame, `code` is a cell's."""
+    """Encodes what no sender would: `high` marks the frame, `code` is the last."""
     coder, models = uplink.Coder(), [uplink.Model(c) for c in schema.columns]
     for count, row in enumerate(rows, 1):
         try:
-            if code is None:
+            if code is None or count < len(rows):
                 uplink.code_row(coder, models, row)
+            elif count == 1:
+                coder.bit(False, 8)
+                coder.number(code, 7, 23)
             else:
                 coder.bit(False, 8)
-                models[0].residual(coder, code)
+                coder.decide(False, uplink.REPEATS, 0)
+                coder.number(code, 7, 3)
         except uplink.Invalid:
             pass  # raised after the last bit was written
         coder.stop(count == len(rows), count)
@@ -152,7 +156,7 @@ def golden_suites():
 
 
 def limits_suite():
-    suite = Suite("each limit, from both sides", "1s a=0,56", "1s+2 a")
+    suite = Suite("each limit, from both sides", "1s a=0,56,16", "1s+2 a")
     plain, grouped = suite.schemas
     for valid, invalid in [
         (craft(plain, [[0]] * 255), craft(plain, [[0]] * 256)),
@@ -160,6 +164,7 @@ def limits_suite():
         (craft(plain, [[0]], high=2**24 - 1), craft(plain, [[0]], high=2**24)),
         (craft(plain, [[-LIMIT]]), craft(plain, [[-LIMIT - 1]])),
         (craft(plain, [[0]], code=2**32 - 2), craft(plain, [[0]], code=2**32)),
+        (craft(plain, [[0]] * 2, code=1), craft(plain, [[0]] * 2, code=0)),
         (bytes([grouped.check, 239, 1]), bytes([grouped.check, 242, 1])),
         (bytes([grouped.check, 2, 1]), bytes([grouped.check, 2])),
         (bytes([grouped.check, 2] + [1] * 253), bytes([grouped.check, 2] + [1] * 254)),
@@ -224,7 +229,8 @@ def random_suite(seed):
     suite = Suite(f"seed {seed}", text)
     [schema] = suite.schemas
     row, noise = [0] * len(schema.columns), rng.choice([0, 0.4, 5, 300, 1e9])
-    rows = [row := draw_row(rng, row, noise) for _ in range(600 // len(row))]
+    held = seed % 3 * 0.4
+    rows = [row := draw_row(rng, row, noise, held) for _ in range(600 // len(row))]
     for frame in send(text, rows, rng.choice([11, 51, 255]))[:20]:
         assert suite.add(frame)
         suite.add(damage(rng, frame))

@@ -33,11 +33,11 @@ def draw_schema(rng):
     return " ".join(entries)
 
 
-def draw_row(rng, row, noise):
+def draw_row(rng, row, noise, held):
     def draw(value):
         if rng.random() < 0.01:
             return rng.choice([None, None, LIMIT, -LIMIT, 0])
-        step = round(rng.gauss(0, noise))
+        step = 0 if rng.random() < held else round(rng.gauss(0, noise))
         return max(-LIMIT, min(LIMIT, (value or 0) + step))
 
     return [draw(value) for value in row]
@@ -73,11 +73,12 @@ def script(seed):
     sender = uplink.Sender(text, wait, room=255)
     schema, rows = sender.schema, []
     row, noise = [0] * len(schema.columns), rng.choice([0, 0.4, 5, 300, 1e9])
+    held = rng.choice([0, 0.3, 0.9])
     rooms = rng.choice([[51], [11], [255], [0, 4, 5, 11, 53, 53, 242]])
     chance = rng.choice([0.004, 0.05, 0.2]) if wait > 3 else 1
     yield f"s {wait} {text}", None
     for _ in range(1200 // max(len(row), 2)):
-        rows.append(row := draw_row(rng, row, noise))
+        rows.append(row := draw_row(rng, row, noise, held))
         sender.add(row)
         yield (
             "a " + " ".join(str(uplink.MISSING if v is None else v) for v in row),

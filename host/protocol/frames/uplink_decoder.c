@@ -8,10 +8,10 @@
 #include "qres_uplink.h"
 #include "uplink_hash.h"
 
-#define MARK      255
-#define MARK_SIZE 3
-#define PLAIN_ROW 27 /* of the table */
-#define AGE_MAX   65535
+#define MARK             255
+#define MARK_SIZE        3
+#define REPEAT_SCALE_MIN 16
+#define AGE_MAX          65535
 
 struct frame_reader {
     struct qres_cell body;
@@ -27,6 +27,7 @@ struct column_model {
     uint32_t changes[2];
     uint32_t mean;
     unsigned count;
+    unsigned repeats;
     bool is_missing;
 };
 
@@ -90,31 +91,53 @@ static unsigned floor_log2(uint32_t value) {
     return log;
 }
 
-static uint32_t read_residual(struct frame_reader *reader,
-                              const struct uplink_prior *prior,
-                              struct column_model *model) {
-    static const uint8_t rates[] = {0, 8, 6, 5, 4, 4, 3};
-    uint32_t rate = rates[model->count < 6 ? model->count : 6];
+static unsigned select_scale(const struct uplink_prior *prior,
+                             struct column_model *model) {
+    uint32_t mean = model->mean < 2 ? 2 : model->mean;
+    unsigned log = floor_log2(mean >> 1);
     unsigned scale =
         (unsigned)(model->count == 0 ? prior->reach : prior->scale);
-    unsigned context = model->count < 2 ? model->count : 2;
-    unsigned width;
-    uint32_t code;
 
-    if (model->count < 2) {
-        model->mean = (5 + 2 * (scale & 1)) << (scale >> 1) >> 2;
-    } else {
-        uint32_t mean = model->mean < 2 ? 2 : model->mean;
-        unsigned log = floor_log2(mean >> 1);
-
-        scale = 2 * (log + 1) + (mean >> log & 1);
+    if (model->count >= 2) {
+        return 2 * (log + 1) + (mean >> log & 1);
     }
-    width = scale < 10 ? 0 : scale / 2 - 5;
-    scale = scale < 3 ? 3 : scale - 2 * width;
-    code = read_number(reader, 9 * context + scale - 3, width);
+    model->mean = (5 + 2 * (scale & 1)) << (scale >> 1) >> 2;
+    return scale;
+}
+
+/* Returns the change. `sum` is its prediction in 1,024ths, plus one half. */
+static uint32_t read_residual(struct frame_reader *reader,
+                              struct column_model *model, unsigned scale,
+                              uint32_t sum) {
+    static const uint8_t rates[] = {0, 10, 7, 6, 5, 4, 4, 3};
+    uint32_t rate = rates[model->count < 7 ? model->count : 7];
+    unsigned width = scale < 10 ? 0 : scale / 2 - 5;
+    unsigned row = scale < 3 ? 0 : scale - 2 * width - 3;
+    uint32_t code =
+        read_number(reader, model->count < 2 ? row : 9 + row, width);
+    uint32_t residual = (code >> 1) ^ (0 - (code & 1));
+
     model->mean = (model->mean * (16 - rate) >> 4) +
                   (code < 1u << 24 ? code : 1u << 24) * rate;
-    return code;
+    return ((sum ^ 0x80000000u) >> 10) - 0x200000 +
+           ((sum & 512) != 0 ? 0 - residual : residual);
+}
+
+static uint32_t read_change(struct frame_reader *reader,
+                            struct column_model *model, unsigned scale,
+                            uint32_t sum) {
+    const uint8_t *chances = qres_uplink_table_(QRES_UPLINK_REPEAT_ROW_);
+    bool can_repeat = model->count != 0 && scale >= REPEAT_SCALE_MIN;
+    uint32_t change;
+
+    if (can_repeat && read_bit(reader, 16u * chances[model->repeats])) {
+        model->repeats += model->repeats < 9;
+        return 0;
+    }
+    model->repeats = 0;
+    change = read_residual(reader, model, scale, sum);
+    reader->is_invalid |= can_repeat && change == 0;
+    return change;
 }
 
 static int32_t to_signed(uint32_t value) {
@@ -128,7 +151,6 @@ static int32_t read_cell(struct frame_reader *reader,
     const struct column_model *other = &models[prior->other];
     uint32_t sum = 512 + (uint32_t)prior->weights[0] * model->changes[0] +
                    (uint32_t)prior->weights[1] * model->changes[1];
-    uint32_t residual;
 
     model->is_missing = read_bit(reader, model->is_missing ? 3840 : 8);
     if (model->is_missing) {
@@ -137,10 +159,7 @@ static int32_t read_cell(struct frame_reader *reader,
     if (column != 0 && other->count == model->count + 1) {
         sum += (uint32_t)prior->other_weight * other->change;
     }
-    residual = read_residual(reader, prior, model);
-    residual = (residual >> 1) ^ (0 - (residual & 1));
-    model->change = ((sum ^ 0x80000000u) >> 10) - 0x200000 +
-                    ((sum & 512) != 0 ? 0 - residual : residual);
+    model->change = read_change(reader, model, select_scale(prior, model), sum);
     model->last += model->change;
     if (model->count++ != 0) {
         model->changes[1] = model->changes[0];
@@ -174,9 +193,9 @@ static void read_trailer(struct frame_reader *reader, bool is_marked,
     unsigned bits = is_marked ? 24 : floor_log2((uint32_t)rows->count);
     uint32_t high;
 
-    rows->age = read_number(reader, PLAIN_ROW, 0);
-    high =
-        is_marked ? read_number(reader, PLAIN_ROW, 0) : read_bits(reader, bits);
+    rows->age = read_number(reader, QRES_UPLINK_PLAIN_ROW_, 0);
+    high = is_marked ? read_number(reader, QRES_UPLINK_PLAIN_ROW_, 0)
+                     : read_bits(reader, bits);
     rows->number |= high << 8;
     rows->number_bits = 8 + bits;
     reader->is_invalid |=

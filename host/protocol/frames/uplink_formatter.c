@@ -13,7 +13,7 @@
 #include "fault.h"
 #include "qres_uplink.h"
 
-#define TABLE_ROW_COUNT    28
+#define TABLE_ROW_COUNT    20
 #define TABLE_COLUMN_COUNT 10
 #define TITLE_MAX          40 /* bytes of a schema in an error message */
 

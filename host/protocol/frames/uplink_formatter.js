@@ -6,8 +6,9 @@ var QRES_FRAME_MAX = 255; // bytes
 var QRES_ROW_COUNT_MAX = 255;
 var QRES_MARK = 255;
 var QRES_MISSING = -2147483648;
-var QRES_PLAIN_ROW = 27; // of QRES_TABLE, for ages and row numbers
-var QRES_RATES = [0, 8, 6, 5, 4, 4, 3]; // sixteenths, by the values seen
+var QRES_REPEAT_ROW = 18; // of QRES_TABLE
+var QRES_PLAIN_ROW = 19; // for ages and row numbers
+var QRES_RATES = [0, 10, 7, 6, 5, 4, 4, 3]; // sixteenths, by the values seen
 
 function QresInvalid(problem) {
   this.problem = problem;
@@ -109,50 +110,63 @@ function QresModel(prior) {
   this.otherWeight = prior[6];
   this.count = 0;
   this.mean = 0;
+  this.repeats = 0;
   this.change = 0;
   this.history = [0, 0]; // without the first value's distance from the centre
   this.wasMissing = false;
 }
 
-QresModel.prototype.residual = function (coder) {
-  var rate = QRES_RATES[Math.min(this.count, 6)];
-  var scale, log, width, code;
+QresModel.prototype.selectScale = function () {
+  var scale, log;
 
   if (this.count < 2) {
     scale = this.scales[this.count];
     this.mean = ((5 + 2 * (scale & 1)) << (scale >> 1)) >>> 2;
-  } else {
-    log = qresLog2(Math.max(this.mean, 2));
-    scale = 2 * log + ((Math.max(this.mean, 2) >>> (log - 1)) & 1);
+    return scale;
   }
-  width = Math.max(0, (scale >> 1) - 5);
-  code = coder.number(
-    9 * Math.min(this.count, 2) + Math.max(3, scale - 2 * width) - 3,
-    width
-  );
+  log = qresLog2(Math.max(this.mean, 2));
+  return 2 * log + ((Math.max(this.mean, 2) >>> (log - 1)) & 1);
+};
+
+// Returns the value that the next residual stands for.
+QresModel.prototype.residual = function (coder, scale, other) {
+  var rate = QRES_RATES[Math.min(this.count, 7)];
+  var width = Math.max(0, (scale >> 1) - 5);
+  var row = (this.count < 2 ? 0 : 9) + Math.max(3, scale - 2 * width) - 3;
+  var code = coder.number(row, width);
+  var residual = (code >>> 1) ^ -(code & 1);
+  // Weights have 20 bits and changes 31, so the sum is exact.
+  var sum = 512 + this.weights[0] * this.history[0];
+
+  sum += this.weights[1] * this.history[1];
+  if (other.count === this.count + 1) {
+    sum += this.otherWeight * other.change;
+  }
   this.mean =
-    Math.floor((this.mean * (16 - rate)) / 16) +
-    Math.min(code, 0x1000000) * rate;
-  return (code >>> 1) ^ -(code & 1);
+    ((this.mean * (16 - rate)) >>> 4) + Math.min(code, 0x1000000) * rate;
+  return (this.last + (sum >> 10) + (sum & 512 ? -residual : residual)) | 0;
 };
 
 // Returns the next value, or null. `other` is the model of `this.other`.
 QresModel.prototype.cell = function (coder, other) {
-  var sum, value;
+  var chance = 16 * QRES_TABLE[QRES_REPEAT_ROW][Math.min(this.repeats, 9)];
+  var value = this.last;
+  var scale, canRepeat;
 
   this.wasMissing = coder.bit(this.wasMissing ? 3840 : 8);
   if (this.wasMissing) {
     return null;
   }
-  // Weights have 20 bits and changes 31, so the sum is exact.
-  sum = 512 + this.weights[0] * this.history[0];
-  sum += this.weights[1] * this.history[1];
-  if (other.count === this.count + 1) {
-    sum += this.otherWeight * other.change;
+  scale = this.selectScale();
+  canRepeat = this.count > 0 && scale >= 16;
+  if (canRepeat && coder.bit(chance)) {
+    this.repeats++;
+  } else {
+    value = this.residual(coder, scale, other);
+    this.repeats = 0;
+    qresRequire(value !== QRES_MISSING, "a value is -2^31");
+    qresRequire(!canRepeat || value !== this.last, "a repeat is a residual");
   }
-  value = this.residual(coder) * (sum & 512 ? -1 : 1);
-  value = (this.last + (sum >> 10) + value) | 0;
-  qresRequire(value !== QRES_MISSING, "a value is -2^31");
   this.change = (value - this.last) | 0;
   this.last = value;
   if (this.count++ > 0) {
