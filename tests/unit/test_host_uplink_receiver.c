@@ -404,7 +404,7 @@ static void test_clock_is_set_back(void **state) {
     (void)state;
     start(PLAIN);
     send(40, true, true);
-    rig.clock_offset_ns = -120 * MINUTE_NS;
+    rig.clock_offset_ns = -240 * MINUTE_NS;
     send(40, true, true);
     assert_int_equal(rig.row_count, 80 * FRAME_ROWS);
     assert_true(rig.times_ns[rig.row_count - 1] / MINUTE_NS ==

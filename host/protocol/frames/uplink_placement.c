@@ -9,6 +9,7 @@
 #define HELD_COUNT_MAX   16
 #define HELD_AGE_MAX     64 /* valid frames of the device that arrive later */
 #define NEAR_BOOTS       6  /* that are tried, from the one after the current */
+#define WAKE_COUNT_MIN   4  /* more than a few reboots and a duplicate */
 #define LONG_BOOT_FRAMES 32 /* more than a new boot plausibly loses at once */
 
 /* A frame that is being placed. */
@@ -164,13 +165,7 @@ static enum verdict judge_new_boot(const struct candidate *candidate,
     size_t neighbours = 0;
     size_t needed = 0;
 
-    if (could_be_delayed) {
-        needed = uplink_has(entry, UPLINK_MARKED) ? 1 : 2;
-    }
-    if (candidate->has_times && !candidate->could_be_reboot) {
-        needed = 3;
-    }
-    for (size_t i = 0; i < held->count && partners < needed; i++) {
+    for (size_t i = 0; i < held->count; i++) {
         enum uplink_relation relation =
             held->items[i] == entry
                 ? UPLINK_UNRELATED
@@ -179,6 +174,16 @@ static enum verdict judge_new_boot(const struct candidate *candidate,
 
         neighbours += relation == UPLINK_ADJACENT;
         partners += relation == UPLINK_ON_TIME;
+        /* It may be a late frame of the boot of an earlier one. */
+        could_be_delayed |= relation == UPLINK_ADJACENT &&
+                            uplink_arrived_before(held->items[i], entry) &&
+                            held->items[i]->number > entry->number;
+    }
+    if (could_be_delayed) {
+        needed = uplink_has(entry, UPLINK_MARKED) ? 1 : 2;
+    }
+    if (candidate->has_times && !candidate->could_be_reboot) {
+        needed = 3;
     }
     /* If the period differs from the schema's, no frame is on time. */
     partners += neighbours >= 2 ? 2 : 0;
@@ -206,19 +211,23 @@ static bool is_wake(const struct candidate *candidate) {
     const struct uplink_list *held = &candidate->device->lists[UPLINK_HELD];
     const struct uplink_boot *boot = &candidate->current;
     const struct uplink_schema *schema = candidate->schema;
-    bool is_third;
+    size_t count = 2; /* of first frames in succession */
 
     if (boot->count != 1 ||
         !is_next_wake(schema, boot->entries[0], candidate->entry)) {
         return false;
     }
-    is_third = boot->begin != 0 &&
-               is_next_wake(schema, candidate->placed->items[boot->begin - 1],
-                            boot->entries[0]);
-    for (size_t i = 0; i < held->count && !is_third; i++) {
-        is_third = is_next_wake(schema, candidate->entry, held->items[i]);
+    for (size_t i = boot->begin;
+         i != 0 && count < WAKE_COUNT_MIN &&
+         is_next_wake(schema, candidate->placed->items[i - 1],
+                      candidate->placed->items[i]);
+         i--) {
+        count++;
     }
-    return is_third;
+    for (size_t i = 0; i < held->count; i++) {
+        count += is_next_wake(schema, candidate->entry, held->items[i]);
+    }
+    return count >= WAKE_COUNT_MIN;
 }
 
 /* A sensor with a constant reading repeats its frames after a reboot. */

@@ -6,12 +6,12 @@
 #include <math.h>
 #include <string.h>
 
-#include "uplink_boot.h"
+#include "uplink_arrival.h"
 
 #define WINDOW_FRAMES 48 /* that are remembered, besides those of one parity */
 #define STEP_NS       1000 /* between rows that arrive faster than real time */
 #define RESERVED_MAX  1000000 /* missing rows for which time is left */
-#define CLOCK_STEP_NS (3600 * SERIES_SECOND_NS)
+#define CLOCK_STEP_NS 3600e9  /* beyond the time by which a link reorders */
 
 /* The timestamps of a frame's rows. */
 struct spacing {
@@ -146,7 +146,9 @@ static bool find_spacing(const struct uplink_device *device,
     double step_ns;
 
     *spacing = (struct spacing){.last_ns = entry->last_ns};
-    if (entry->arrival_ns < lower_ns - CLOCK_STEP_NS) {
+    if ((double)(lower_ns - entry->arrival_ns) >
+        CLOCK_STEP_NS +
+            UPLINK_DELAY_FRAMES_MAX * entry->count * boot->period_ns) {
         lower_ns = -1;
     }
     if (upper_ns - lower_ns < rows + later_rows) {
