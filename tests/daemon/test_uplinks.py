@@ -132,6 +132,7 @@ def webhooks_accept_all_events(node):
         assert status == 400 and reason in json.dumps(answer), answer
     expect(node.status()["uplinks"]["messages_ignored"], 2)
     stop(node, process)
+    expect(node.said.count("device a that is not on LoRaWAN port 1;"), 1)
     check_rows(node, range(60))
     expect(texts(node, "x"), ["noise", "hello"])
 
@@ -209,6 +210,25 @@ def foreign_traffic_gives_no_rows_and_few_log_lines(node):
     expect(len(rows(node, "x")), 200)
     assert "further messages about devices" in node.said, node.said
     assert node.said.count("\n") < 60, node.said
+
+
+def envelopes_without_the_uplinks_setting_get_a_warning(node):
+    frames, hint = simulate(20), "add --uplinks x and the firmware's --schema"
+    for stream, text, count in ("x", lines(frames), 1), ("y", frames[0].ttn(), 0):
+        words = [BUILD / "qresd", "--state", node.state, "--stdin", stream]
+        done = subprocess.run(
+            words, input=text, capture_output=True, text=True, check=True
+        )
+        expect(done.stderr.count("looks like uplink frames"), count)
+    port = free_ports(1)[0]
+    process = node.start("--udp", f"x={port}")
+    node.hear(process, "recording to")
+    with socket.socket(socket.AF_INET, socket.SOCK_DGRAM) as sender:
+        for data in b"booting\n", *map(Frame.datagram, frames):
+            sender.sendto(data, ("127.0.0.1", port))
+    node.hear(process, hint)
+    stop(node, process)
+    expect(node.said.count(hint), 1)
 
 
 def settings_are_checked_and_shown(node):
@@ -307,6 +327,7 @@ CASES = [
     frames_wait_for_a_schema,
     frames_beyond_the_device_limit_can_be_fed_again,
     foreign_traffic_gives_no_rows_and_few_log_lines,
+    envelopes_without_the_uplinks_setting_get_a_warning,
     settings_are_checked_and_shown,
     the_status_reports_each_device,
 ]

@@ -39,8 +39,9 @@ struct source {
     struct part *part;  /* if its rows are joined into a table; or NULL */
     /* Replayed rows that the archive has already. */
     uint64_t skip[STREAM_INPUT_COUNT];
-    int read_error;     /* the errno that was logged last; or 0 */
-    bool is_replayable; /* the next run reads what this one leaves */
+    unsigned probe_count; /* reads that were checked for uplink envelopes */
+    int read_error;       /* the errno that was logged last; or 0 */
+    bool is_replayable;   /* the next run reads what this one leaves */
     bool is_open;
     bool is_over; /* no more input follows */
     bool has_logged_wait;

@@ -11,9 +11,11 @@
 #include "parts.h"
 #include "source_set.h"
 #include "uplink_input.h"
+#include "uplink_message.h"
 #include "wall_clock.h"
 
 #define RECALLED_FILES 8 /* in which a column may have been numeric */
+#define PROBED_READS   8 /* so that a boot banner does not hide envelopes */
 #define DAY_S          86400
 
 static void note_columns(struct source *source) {
@@ -99,6 +101,42 @@ static bool put_whole_uplink(struct source *source, struct qres_cell message) {
     return true;
 }
 
+/* JSON events do not count: recording them as rows is a valid use. */
+static bool begins_with_envelope(const char *bytes, size_t size) {
+    const struct uplink_message_options options = {0};
+    struct qres_cell text = {(const uint8_t *)bytes, size};
+    struct uplink_message message;
+    struct fault ignored = {0};
+
+    if (memchr(bytes, '\0', size) == NULL) {
+        const char *end = memchr(bytes, '\n', size);
+
+        text.size = end != NULL ? (size_t)(end - bytes) : size;
+        if (memchr(bytes, '{', text.size) != NULL) {
+            return false;
+        }
+    }
+    return uplink_message_parse_datagram(text, &options, &message, &ignored) ==
+           QRES_OK;
+}
+
+static void suggest_uplinks(struct source *source, const char *bytes,
+                            size_t size) {
+    const char *name = source->stream.config.name;
+
+    if (source->uplink_settings != NULL || size == 0 ||
+        source->probe_count == PROBED_READS) {
+        return;
+    }
+    source->probe_count++;
+    if (begins_with_envelope(bytes, size)) {
+        source->probe_count = PROBED_READS;
+        news("%s: warning: the input looks like uplink frames, which are not "
+             "being decoded; add --uplinks %s and the firmware's --schema",
+             name, name);
+    }
+}
+
 bool source_is_full(const struct source *source) {
     return stream_is_full(&source->stream) ||
            (measurement_input_row_count(source) != 0 &&
@@ -111,6 +149,7 @@ void source_put_text(struct source *source, const char *bytes, size_t size) {
     if (source->is_over) {
         return;
     }
+    suggest_uplinks(source, bytes, size);
     wall_clock_text(now);
     source->lines.clock.now_s = wall_clock_s();
     stream_note_input(&source->stream);

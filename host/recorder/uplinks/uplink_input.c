@@ -47,6 +47,7 @@ struct uplink_input {
     uv_timer_t timer;
     uint64_t burst_start_ms;
     size_t unflushed_count; /* frames */
+    bool has_logged_port;
     bool is_closed;
 };
 
@@ -221,6 +222,23 @@ static void queue_message(struct uplink_input *input,
     }
 }
 
+/* Other ports are normal once a frame has arrived on the selected one. */
+static void log_other_port(struct uplink_input *input, struct qres_cell text) {
+    const struct uplink_message_options any_port = {0};
+    struct uplink_message message;
+    struct fault ignored = {0};
+
+    if (input->has_logged_port || input->tally.frames != 0 ||
+        uplink_message_parse(text, &any_port, &message, &ignored) != QRES_OK) {
+        return;
+    }
+    input->has_logged_port = true;
+    news("%s: ignoring an uplink of device %.*s that is not on LoRaWAN port "
+         "%u; if it carries a frame, correct or remove --uplink-port",
+         input->stream->config.name, (int)message.frame.device.size,
+         (const char *)message.device, input->settings->port);
+}
+
 static bool accept_message(struct uplink_input *input, struct qres_cell text,
                            struct fault *fault) {
     const struct uplink_message_options options = {
@@ -234,6 +252,9 @@ static bool accept_message(struct uplink_input *input, struct qres_cell text,
         return true;
     }
     result = uplink_message_parse_datagram(text, &options, &message, fault);
+    if (result == UPLINK_IGNORED && options.port != 0) {
+        log_other_port(input, text);
+    }
     if (result == QRES_OK) {
         record.kind = JOURNAL_PUT;
         record.frame = message.frame;
