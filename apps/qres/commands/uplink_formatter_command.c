@@ -13,6 +13,10 @@ enum exit_code run_uplink_formatter(const struct options *options) {
     struct fault fault = {0};
     int result;
 
+    if (options->uplink.schema != NULL) {
+        return say_usage("uplink", "formatter takes its schemas as arguments; "
+                                   "remove the word --schema");
+    }
     if (options->operand_count < 2) {
         return say_usage("uplink", "formatter requires at least one SCHEMA, "
                                    "such as '60s temp/100 hum'");

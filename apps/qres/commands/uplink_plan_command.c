@@ -80,7 +80,8 @@ static enum exit_code choose_period(const struct options *options,
     if (table->period_ns == 0) {
         (void)fault_set(&fault, QRES_E_ARG,
                         "no increasing timestamps found; give the sampling "
-                        "period, as in --period 60s");
+                        "period, as in --period 60s, or specify --time and "
+                        "--time-format");
     } else {
         (void)fault_set(
             &fault, QRES_E_ARG,

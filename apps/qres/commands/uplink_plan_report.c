@@ -136,11 +136,12 @@ static void print_usage(const struct plan_report *report) {
     if (limits.room != PLANNER_DEFAULT_ROOM) {
         (void)printf("  #define QRES_UPLINK_ROOM %u\n", limits.room);
     }
-    (void)printf("  #include <qres_uplink.h>\n"
-                 "  qres_uplink up = QRES_UPLINK(\"%s\", %u);\n\n"
-                 "Options of qresd, after those of its source:\n"
-                 "  --uplinks sensors --schema '%s'\n\n",
-                 text, report->request->firmware.wait, text);
+    (void)printf(
+        "  #include <qres_uplink.h>\n"
+        "  qres_uplink up = QRES_UPLINK(\"%s\", %u);\n\n"
+        "Options of qresd, after a source such as --udp sensors=5150:\n"
+        "  --uplinks sensors --schema '%s'\n\n",
+        text, report->request->firmware.wait, text);
 }
 
 static void print_column(const struct uplink_column *column,
@@ -290,7 +291,9 @@ static void print_basis(const struct plan_report *report) {
     }
     if (table->irregular_count != 0) {
         print_paragraph(
-            "Irregular intervals were treated as one period: %zu of %zu.",
+            "Irregular intervals were treated as one period: %zu of %zu. The "
+            "firmware must add a row in every period, or send its clock as a "
+            "column.",
             table->irregular_count, table->row_count - 1);
     }
     if (plan->fitted_rows == 0) {

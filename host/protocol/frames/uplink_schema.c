@@ -225,8 +225,8 @@ int uplink_schema_parse(const char *text, struct uplink_schema *schema,
     }
     if (result == QRES_OK && schema->column_count == 0) {
         return refuse(fault, text,
-                      "columns must follow the period, as in "
-                      "\"60s temp/100 hum\"");
+                      "columns must follow the period; in a shell, quote the "
+                      "whole schema, as in '60s temp/100 hum'");
     }
     memcpy(schema->text, text, size);
     schema->hash = uplink_hash(0, (const uint8_t *)text, size);
