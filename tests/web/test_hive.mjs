@@ -165,6 +165,28 @@ test("a thousand streams fit", () => {
   );
 });
 
+test("frames that wait for a schema need attention", () => {
+  const device = {
+    ...{ name: "barn", rows_received: 0, rows_repaired: 0, rows_lost: 0, boots: 0 },
+    ...{ frames: 3, frames_duplicate: 0, frames_waiting: 3, frames_held: 0 },
+    last_frame: "2026-01-02T03:04:05Z",
+  };
+  const stream = {
+    ...{ name: "field", columns: 0, rows_read: 0, rows_safe: 0, text_lines_safe: 0 },
+    ...{ silent_s: 0, is_silent: false, is_storm: false, writes: true, events: [] },
+    uplinks: { devices: [device] },
+  };
+  return open(
+    "hive",
+    async (page) => {
+      await shows(page.locator(".answer"), "field needs a schema");
+      await shows(page.locator(".reason"), "add the schema of device barn to the recorder");
+      await fits(page);
+    },
+    { route: told({ streams: [stream] }) },
+  );
+});
+
 const map = (page) => page.getByRole("listbox");
 const camera = async (page) =>
   (await map(page).getAttribute("data-camera")).split(" ").map(Number);

@@ -57,6 +57,10 @@ function streamMark(stream: Stream, model: Model | undefined): Mark {
     return mark("missing", "no data for longer than any earlier gap");
   }
   if (worst) return mark(worst.kind, worst.text);
+  const waiting = stream.uplinks?.devices.find((device) => device.frames_waiting > 0);
+  if (waiting && !stream.is_storm) {
+    return mark("undecoded", `add the schema of device ${waiting.name} to the recorder`);
+  }
   if (stream.silent_s === null) return mark("new", "no data received yet");
   const state = regimeOf(stream, columns);
   const odd = columns.filter((column) => column.regime === "storm");
