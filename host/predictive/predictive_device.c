@@ -15,6 +15,7 @@
 #define SILENCE_MIN_US INT64_C(60000000)
 #define PERIOD_MAX_US  (INT64_C(1) << 44) /* 200 days; keeps products small */
 #define STEP_NS        1000 /* between rows that would have the same time */
+#define SETBACK_MAX_NS (UINT64_C(3600) * 1000000000)
 #define SAMPLES_MAX    (8 * QRES_STREAM_COLUMNS_MAX)
 
 /* Offsets in a held row. Its time is 0 until it is known. */
@@ -180,7 +181,10 @@ static bool choose_time(struct predictive_device *device, size_t number,
 
     if (link->time_column == PREDICTIVE_NO_TIME) {
         *time_ns = time_at(device, number) / 1000 * 1000000;
-        is_taken = *time_ns <= clock->stored_ns;
+        /* A clock that was far ahead must not misdate all later rows. */
+        is_taken =
+            *time_ns <= clock->stored_ns &&
+            (uint64_t)clock->stored_ns - (uint64_t)*time_ns <= SETBACK_MAX_NS;
     } else if (predictive_link_time(
                    link, held_at(device, number) + PREDICTIVE_HEAD_SIZE,
                    time_ns)) {
@@ -263,6 +267,9 @@ static void release_rows(struct predictive_device *device, uint64_t end) {
         write_rows(device, count, keyed.key, &device->outbox);
         qres_store32(device->outbox.data + start,
                      (uint32_t)(device->outbox.size - start - 4));
+        if (device->outbox.size == start + 4) {
+            device->outbox.size = start; /* no commit would remove it */
+        }
         remove_front(&device->held, count * held_row_size(device));
     }
     series_builder_free(&builder);
@@ -366,7 +373,7 @@ static void accept_frame(struct predictive_device *device,
     }
     release_rows(device, receiver->checked + is_key);
     device->accepted_us = device->heard_us = now_us;
-    device->has_ended = false;
+    device->has_ended = device->is_out_of_step = false;
 }
 
 int predictive_device_put(struct predictive_device *device,
@@ -383,6 +390,7 @@ int predictive_device_put(struct predictive_device *device,
         accept_frame(device, &before, frame, now_us);
         return QRES_OK;
     }
+    device->is_out_of_step = true;
     hold_rows(device); /* takes the report of unknown rows */
     if (result == QRES_E_CHECKSUM && receiver->wants_key && !before.wants_key) {
         revoke_rows(device, receiver->checked);

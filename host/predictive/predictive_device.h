@@ -56,8 +56,9 @@ struct predictive_device {
     /* The caller reports and clears these two. */
     uint64_t untimed_count; /* rows lost to an invalid timestamp column */
     bool has_revoked;
-    bool has_ended; /* the sender announced the end of its stream */
-    bool is_silent; /* the caller maintains the last three */
+    bool is_out_of_step; /* the last frame was rejected */
+    bool has_ended;      /* the sender announced the end of its stream */
+    bool is_silent;      /* the caller maintains the last three */
     bool is_storm;
     bool is_unsaved;
 };

@@ -175,16 +175,23 @@ void predictive_router_retry(const struct predictive_router *router,
     }
 }
 
-/* Rows of an anomaly should not wait for the next heartbeat. */
+/*
+ * Rows of an anomaly should not wait for the next heartbeat. With a backlog,
+ * the request could name a frame that the sender has discarded, and the sender
+ * would then revoke valid rows.
+ */
 static void request_digest(const struct arrival *arrival) {
+    const struct predictive_router *router = arrival->router;
     struct predictive_device *device = arrival->device;
     const struct qres_stream_receiver *receiver = &device->session.receiver;
 
     if (receiver->twin.marks.regime == QRES_REGIME_STORM &&
         !receiver->is_lost && device->held.size != 0 &&
-        arrival->now_us - device->digest_asked_us >= DIGEST_ASK_US) {
+        arrival->now_us - device->digest_asked_us >= DIGEST_ASK_US &&
+        (router->has_backlog == NULL ||
+         !router->has_backlog(router->context))) {
         device->digest_asked_us = arrival->now_us;
-        force_request(arrival->router, device, arrival->from, false);
+        force_request(router, device, arrival->from, false);
     }
 }
 
@@ -351,10 +358,15 @@ static struct predictive_device *end_stream(const struct arrival *arrival) {
             latest = device;
         }
     }
-    if (latest != NULL) {
-        predictive_device_settle(latest, arrival->now_us);
-        latest->has_ended = true;
+    if (latest == NULL) {
+        return NULL;
     }
+    if (!latest->has_ended &&
+        (latest->session.receiver.is_lost || latest->is_out_of_step)) {
+        router->notify(router->context, NOTICE_INCOMPLETE, latest->name);
+    }
+    predictive_device_settle(latest, arrival->now_us);
+    latest->has_ended = true;
     return latest;
 }
 

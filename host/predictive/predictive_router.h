@@ -21,6 +21,7 @@ enum predictive_notice {
     NOTICE_INVALID,
     NOTICE_DEVICE_LIMIT,
     NOTICE_SHARED,
+    NOTICE_INCOMPLETE,
     NOTICE_MEMORY_LIMIT,
     NOTICE_COUNT
 };
@@ -34,6 +35,8 @@ struct predictive_router {
     void (*notify)(void *context, enum predictive_notice notice,
                    const char *sender);
     void *context;
+    /* Whether more datagrams are waiting to be read. May be NULL. */
+    bool (*has_backlog)(void *context);
     /* A device keeps its slot, unless a new one replaces it. NULL: free. */
     struct predictive_device *devices[PREDICTIVE_DEVICE_MAX];
     size_t slot_count; /* the rest is free */

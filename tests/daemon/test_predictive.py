@@ -10,7 +10,9 @@ import math
 import os
 import random
 import re
+import select
 import shutil
+import signal
 import sys
 import time
 import urllib.request
@@ -25,6 +27,7 @@ from predictive_peers import (
     check_rows,
     qres,
     read_stream,
+    read_varint,
     seal,
     udp_socket,
     wrap,
@@ -99,6 +102,24 @@ def overrun_loses_rows_but_no_order(node):
     numbers = [int(row["n"]) for row in found]
     assert numbers == sorted(set(numbers))
     check_rows(found, [source[n] for n in numbers], BOUNDS)
+
+
+def missing_end_is_logged(node):
+    """A frame 240 ahead of the expected one looks like a duplicate."""
+    weather(node, 300)
+    frames = one_way(node, "--view", "f64", "--heartbeat", "4000")[1]
+    recorder = Recorder(node, "a.qst")
+    for name, sent in (("whole", frames[:5] + frames[3:]),
+                       ("gap", frames[:5] + [frames[9]]),
+                       ("wrapped", frames[:5] + [frames[245]])):
+        with udp_socket() as sender:
+            recorder.feed(sender, [wrap(name, frame) for frame in sent])
+            sender.sendto(b"", recorder.address)
+        node.wait_for(lambda name=name: recorder.device(name)["state"] == "ended")
+        recorder.stop()
+        assert ("ended while frames were missing" in node.said) == (name != "whole")
+        recorder.start()
+    recorder.stop()
 
 
 def sender_runs_twice(node):
@@ -303,6 +324,36 @@ def timestamp_column_gives_the_times(node):
     assert "is not a Unix time" in node.said
 
 
+def corrected_clock_is_followed(node):
+    weather(node, 30)
+    frames = one_way(node)[1]
+    now = int(time.time())
+    recorder = Recorder(node, "a.qst", QRES_CLOCK=f"{now},{now + 86400},1")
+    with udp_socket() as sender:
+        recorder.feed(sender, frames[:1])
+        recorder.stop()
+        recorder.start()
+        recorder.feed(sender, frames[1:])
+    recorder.stop()
+    assert [row["n"] for row in recorder.rows() if seconds(row) > now + 80000] == [0]
+
+
+def invalid_times_leave_nothing_in_the_state(node):
+    write_table(node, "a.csv", [{"v": n * n % 97, "ts": 1748772000 if n == 29 else n}
+                                for n in range(30)])
+    frames = one_way(node, "--view", "f64", "--heartbeat", "4")[1]
+    recorder = Recorder(node, "a.qst", "--time", "x=ts")
+    with udp_socket() as sender:
+        recorder.feed(sender, frames)
+    recorder.wait_for_rows(1)
+    recorder.kill()
+    state, at = (node.state / "predictive/x/0").read_bytes(), len("qres predictive 1\n")
+    for _ in ("name", "numbers", "link", "held"):
+        at = sum(read_varint(state, at))
+    size, at = read_varint(state, at)
+    assert size == 4 + int.from_bytes(state[at:at + 4], "little")  # a single payload
+
+
 # ---- events -----------------------------------------------------------------
 
 
@@ -355,6 +406,31 @@ def storm_of_the_sender_is_reported(node):
     assert re.findall("anomaly detected by device {device=pump}|no longer reports",
                       node.said)[:2] == ["anomaly detected by device {device=pump}",
                                          "no longer reports"], node.said
+
+
+def digest_is_requested_only_without_a_backlog(node):
+    draws = random.Random(2)
+    write_table(node, "a.csv", [{"v": draws.randrange(9000 if 1200 < n < 1230 else 9)}
+                                for n in range(1500)])
+    frames = one_way(node, "--view", "f64", "--bound", "2", "--heartbeat", "4000",
+                     "--wait", "50")[1]
+    assert len(frames) < 100  # the socket's buffer holds them
+    recorder = Recorder(node, "a.qst")
+    with udp_socket() as late, udp_socket() as prompt:
+        recorder.process.send_signal(signal.SIGSTOP)
+        os.waitpid(recorder.process.pid, os.WUNTRACED)
+        for datagram in [wrap("late", frame) for frame in frames] + [b""]:
+            late.sendto(datagram, recorder.address)
+        recorder.process.send_signal(signal.SIGCONT)
+        node.wait_for(lambda: recorder.device("late").get("state") == "ended")
+        assert not select.select([late], [], [], 0)[0]
+        for frame in frames:
+            recorder.feed(prompt, [wrap("prompt", frame)])
+            if select.select([prompt], [], [], 0)[0]:
+                break
+        prompt.settimeout(PATIENCE_S)
+        assert prompt.recv(99)[0] == ASK
+    recorder.stop()
 
 
 def predicted_hours_are_not_frozen(node):
@@ -453,6 +529,7 @@ CASES = (
     silence_needs_two_missed_heartbeats,
     losses_are_repaired,
     overrun_loses_rows_but_no_order,
+    missing_end_is_logged,
     named_devices_share_a_port,
     second_unnamed_sender_gets_its_port,
     frames_of_release_0_3_are_recorded,
@@ -461,8 +538,11 @@ CASES = (
     digest_mismatch_drops_the_waiting_rows,
     late_rows_are_spread_over_the_gap,
     timestamp_column_gives_the_times,
+    corrected_clock_is_followed,
+    invalid_times_leave_nothing_in_the_state,
     predicted_values_are_not_stuck,
     storm_of_the_sender_is_reported,
+    digest_is_requested_only_without_a_backlog,
     predicted_hours_are_not_frozen,
     foreign_datagrams_are_counted,
     settings_are_checked,

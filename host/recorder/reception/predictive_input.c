@@ -5,6 +5,7 @@
  */
 #include "predictive_input.h"
 
+#include <poll.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -89,6 +90,9 @@ static const char *describe(enum predictive_notice notice) {
     case NOTICE_SHARED:
         return "another sender has the same address, so the name includes the "
                "port; name each sender with --device or qres_uplink_wrap()";
+    case NOTICE_INCOMPLETE:
+        return "its stream ended while frames were missing, so an unknown "
+               "number of its last rows is lost; send more slowly with --pace";
     case NOTICE_MEMORY_LIMIT:
     case NOTICE_COUNT:
     default:
@@ -205,6 +209,14 @@ static void on_send(void *context, const struct net_endpoint *to,
     (void)uv_udp_try_send(input->socket, &buffer, 1, &to->any);
 }
 
+static bool has_backlog(void *context) {
+    const struct predictive_input *input = context;
+    struct pollfd socket = {.events = POLLIN};
+
+    return uv_fileno((const uv_handle_t *)input->socket, &socket.fd) == 0 &&
+           poll(&socket, 1, 0) > 0;
+}
+
 bool predictive_input_put(struct predictive_input *input,
                           struct qres_cell datagram,
                           const struct sockaddr *from) {
@@ -285,6 +297,7 @@ predictive_input_new(const struct stream_setting *setting,
         input->router.catalog.time = setting->time;
         input->router.send = on_send;
         input->router.notify = on_notice;
+        input->router.has_backlog = has_backlog;
         input->router.context = input;
         stream->config.is_predictive = true;
     }
