@@ -1,6 +1,7 @@
 """predictive_peers.py: frames, a lossy proxy and checks for predictive streams."""
 
 import json
+import os
 import random
 import select
 import socket
@@ -141,6 +142,24 @@ def check_rows(found, source, bounds):
 # ---- the network ------------------------------------------------------------
 
 
+# The sender ends after a second without a request. While the file "keep" exists,
+# each of its beats waits for one, however long the proxy is delayed.
+PATIENT_POLL = """
+#include <poll.h>
+#include <unistd.h>
+
+int poll(struct pollfd *fds, nfds_t count, int ms) {
+    struct timespec wait = {ms / 1000, ms % 1000 * 1000000L};
+    int ready;
+
+    do {
+        ready = ppoll(fds, count, ms < 0 ? NULL : &wait, NULL);
+    } while (ready == 0 && ms > 80 && access("keep", F_OK) == 0);
+    return ready;
+}
+"""
+
+
 class Sender:
     """`qres stream send` behind a proxy that drops, repeats and reorders.
 
@@ -158,10 +177,19 @@ class Sender:
         self.peer = self.keepalive = self.delayed = None
         self.dropped = self.requests = 0
         self.is_kept = True
+        folder = recorder.node.folder
+        if not (folder / "patient.c").exists():
+            (folder / "patient.c").write_text(PATIENT_POLL)
+            recorder.node.load(folder / "patient.c")
+        self.keep = folder / "keep"
+        self.keep.touch()
         self.process = subprocess.Popen(
             [BUILD / "qres", "stream", "send", table, "-f", "--link", link, "--udp",
              f"127.0.0.1:{self.near.getsockname()[1]}", *options,
-             *(("--device", name) if name else ())], cwd=recorder.node.folder)
+             *(("--device", name) if name else ())], cwd=folder,
+            env=dict(os.environ, LD_PRELOAD=str(folder / "patient.so"),
+                     ASAN_OPTIONS=os.environ.get("ASAN_OPTIONS", "")
+                     + ":verify_asan_link_order=0"))
         self.thread = threading.Thread(target=self.relay)
         self.thread.start()
 
@@ -170,6 +198,7 @@ class Sender:
 
     def __exit__(self, kind, *_):
         self.is_kept = False
+        self.keep.unlink(missing_ok=True)
         if kind is not None:
             self.process.kill()
         self.thread.join(PATIENCE_S)

@@ -485,9 +485,10 @@ def devices_are_limited(node):
         "int fsync(int fd) { return 0 * fd; } int fdatasync(int fd) { return 0 * fd; }")
     recorder = Recorder(node, "a.qst", preload=node.load(node.folder / "fast.c"))
     with udp_socket() as sender, udp_socket() as last:
-        recorder.feed(sender, [wrap(f"d{n}", frame)
-                               for n in range(999) for frame in frames[:2]])
-        recorder.feed(last, [wrap("last", frame) for frame in frames[:2]])
+        # Each period spans a pass, so no device falls silent on a slow machine.
+        for frame in frames[:2]:
+            recorder.feed(sender, [wrap(f"d{n}", frame) for n in range(999)])
+            recorder.feed(last, [wrap("last", frame)])
         sender.sendto(wrap("new", frames[0]), recorder.address)
         node.hear(recorder.process, "has reached its limit of active devices")
         last.sendto(b"", recorder.address)
