@@ -9,10 +9,15 @@
 #include <math.h>
 #include <stdlib.h>
 
-#define QRES_UPLINK_COLUMNS UPLINK_COLUMN_COUNT_MAX
-#define QRES_UPLINK_RING    PLANNER_RING_MAX
-#define QRES_UPLINK_ROOM    UPLINK_FRAME_MAX
+#define QRES_UPLINK_COLUMNS 32
+#define QRES_UPLINK_RING    30000
+#define QRES_UPLINK_ROOM    255
 #include "qres_uplink.h"
+
+_Static_assert(QRES_UPLINK_COLUMNS == UPLINK_COLUMN_COUNT_MAX &&
+                   QRES_UPLINK_RING == PLANNER_RING_MAX &&
+                   QRES_UPLINK_ROOM == UPLINK_FRAME_MAX,
+               "the sender must accept whatever the planner does");
 
 #define VARINT_MAX 5 /* bytes of a value in the ring */
 
