@@ -123,8 +123,9 @@ def keeps_the_sync_interval(node):
         proxy = Proxy(broker)
         process = start(node, proxy.url, "x=a", options=RARE_SYNC)
         synced = {0}
-        for end in range(100, 600, 100):
-            broker.publish(numbers(end - 100, end))
+        # Equal batches would look like a broker that refills a small window.
+        for first, end in ((0, 5), (5, 40), (40, 120), (120, 270), (270, 500)):
+            broker.publish(numbers(first, end))
             await_received(node, end)
             assert proxy.acknowledged <= durable(node)
             synced.add(durable(node))
