@@ -331,14 +331,23 @@ def outliers_lose_reputation(swarm):
 
 def model_survives_a_crash(swarm):
     """A member without peers cannot confirm a model, so it must have saved it."""
-    model = swarm.average(around(7, 8, 9))
+    swarm.average(around(7, 8, 9))
+    for number in set(swarm.members) - {2}:  # a repeated update would replace the model
+        swarm.stop(number)
+    wait_until(lambda: not any(peer["linked"] for peer in swarm.node(2)["peers"]),
+               "the end of all links")
+    model = swarm.get(2, MODEL)
     local = swarm.get(2, f"{MODEL}?view=local")
-    wait_until(lambda: any(bytes.fromhex(model["digest"]) in path.read_bytes()
+    expect_near(model["weights"], [7, 8, 9], 0.5)
+
+    def is_saved(slot):
+        """The header is written last, after the body has been synced."""
+        return any(slot[:4]) and bytes.fromhex(model["digest"]) in slot
+
+    wait_until(lambda: any(is_saved(path.read_bytes())
                            for path in swarm.directory.glob("state2/**/model*")),
                "the saved model")
     swarm.kill(2)
-    for number in list(swarm.members):
-        swarm.stop(number)
     swarm.start(2)
     assert swarm.get(2, MODEL) == model
     assert swarm.get(2, f"{MODEL}?view=local") == local
