@@ -16,32 +16,11 @@
 
 #include "folder.h"
 #include "issued_nodes.h"
+#include "issuer.h"
 #include "qres/neighbourhood.h"
-
-enum { PATH_SIZE = 512 };
-
-/* A folder that is being filled. */
-struct nursery {
-    char folder[PATH_SIZE];
-    struct node_keys authority;
-    struct join_file join; /* of the next machine */
-    struct qres_swarm_policy policy;
-    uint8_t hardware[32]; /* the name of its kind: chance */
-    int digits;
-};
 
 int swarm_founding_digits(uint32_t nodes) {
     return nodes > 99 ? 3 : 2;
-}
-
-static void path_of(const struct nursery *nursery, uint32_t number, char *out) {
-    if (number == 0) {
-        (void)snprintf(out, PATH_SIZE + 32, "%s/authority.key",
-                       nursery->folder);
-    } else {
-        (void)snprintf(out, PATH_SIZE + 32, "%s/node-%0*u.join",
-                       nursery->folder, nursery->digits, (unsigned)number);
-    }
 }
 
 /*
@@ -120,7 +99,7 @@ int swarm_founding_policy(const struct swarm_founding *founding,
 }
 
 static int found_policy(const struct swarm_founding *founding,
-                        struct nursery *nursery) {
+                        struct issuer *nursery) {
     struct qres_signer signer = node_keys_signer(&nursery->authority);
     struct qres_swarm_policy *policy = &nursery->policy;
     int result = swarm_founding_policy(founding, policy);
@@ -132,38 +111,13 @@ static int found_policy(const struct swarm_founding *founding,
     return qres_policy_sign(policy, &signer, nursery->join.policy);
 }
 
-static int add_machine(struct nursery *nursery, uint32_t number) {
-    const uint64_t years = UINT64_C(31557600000000) * SWARM_YEARS;
-    struct qres_signer signer = node_keys_signer(&nursery->authority);
-    struct qres_certificate *certificate = &nursery->join.certificate;
-    char path[PATH_SIZE + 32];
-    struct node_keys keys;
-
-    node_keys_random(nursery->join.secret, sizeof nursery->join.secret);
-    node_keys_derive(&keys, nursery->join.secret);
-    *certificate = (struct qres_certificate){
-        .roles = QRES_ROLE_MEMBER,
-        .serial = number,
-        .last_epoch = years / nursery->policy.period_us / QRES_EPOCH_ROUNDS};
-    memcpy(certificate->swarm, nursery->policy.swarm, QRES_SWARM_ID_SIZE);
-    memcpy(certificate->key, keys.sign_public, QRES_KEY_SIZE);
-    memcpy(certificate->transport, keys.link_public, QRES_KEY_SIZE);
-    memcpy(certificate->hardware, nursery->hardware,
-           sizeof certificate->hardware);
-    qres_certificate_sign(certificate, &signer);
-    node_keys_forget(&keys);
-    path_of(nursery, number, path);
-    return join_file_write(&nursery->join, path);
-}
-
-static int fill(const struct swarm_founding *founding,
-                struct nursery *nursery) {
-    char path[PATH_SIZE + 32];
+static int fill(const struct swarm_founding *founding, struct issuer *nursery) {
+    char path[ISSUER_PATH_SIZE];
     uint32_t alike = 0;
     unsigned kind = 0;
     int result;
 
-    path_of(nursery, 0, path);
+    issuer_path(nursery, 0, path);
     result = node_keys_make(&nursery->authority, path);
     if (result == QRES_OK) {
         result = found_policy(founding, nursery);
@@ -175,13 +129,13 @@ static int fill(const struct swarm_founding *founding,
             kind += alike != 0;
         }
         alike -= alike != 0;
-        result = add_machine(nursery, i);
+        result = issuer_write_join(nursery, i);
     }
     return result;
 }
 
 /* The whole folder gets its name, unless there is one of that name. */
-static int give_name(struct nursery *nursery, const char *name) {
+static int give_name(struct issuer *nursery, const char *name) {
     struct stat status;
 
     if (lstat(name, &status) == 0) {
@@ -196,11 +150,11 @@ static int give_name(struct nursery *nursery, const char *name) {
 }
 
 static void clear(const struct swarm_founding *founding,
-                  const struct nursery *nursery) {
-    char path[PATH_SIZE + 32];
+                  const struct issuer *nursery) {
+    char path[ISSUER_PATH_SIZE];
 
     for (uint32_t i = 0; i <= founding->nodes; i++) {
-        path_of(nursery, i, path);
+        issuer_path(nursery, i, path);
         (void)unlink(path);
     }
     (void)snprintf(path, sizeof path, "%s/" ISSUED_NODES_NAME, nursery->folder);
@@ -209,7 +163,7 @@ static void clear(const struct swarm_founding *founding,
 }
 
 int swarm_found(const struct swarm_founding *founding, struct fault *fault) {
-    struct nursery nursery = {.digits = swarm_founding_digits(founding->nodes)};
+    struct issuer nursery = {.digits = swarm_founding_digits(founding->nodes)};
     int length = snprintf(nursery.folder, sizeof nursery.folder, "%s.XXXXXX",
                           founding->name);
     int result;
@@ -239,79 +193,6 @@ int swarm_found(const struct swarm_founding *founding, struct fault *fault) {
                                ? "a new swarm requires an unused directory name"
                                : "cannot write the files of the swarm");
         clear(founding, &nursery);
-    }
-    node_keys_forget(&nursery.authority);
-    sodium_memzero(&nursery.join, sizeof nursery.join);
-    return result;
-}
-
-/* ---- replacements ------------------------------------------------------- */
-
-/* The authority of the swarm that `nursery->join` is of, from its folder. */
-static int open_authority(struct nursery *nursery, struct fault *fault) {
-    char path[PATH_SIZE + 32];
-    int result;
-
-    path_of(nursery, 0, path);
-    result = node_keys_read(&nursery->authority, path);
-    if (result != QRES_OK) {
-        return result == QRES_E_FOUND || result == QRES_E_IO
-                   ? fault_system(fault, "cannot open authority.key in the "
-                                         "directory of the join file")
-                   : fault_set(fault, result,
-                               result == QRES_E_STATE
-                                   ? "other users can access authority.key; "
-                                     "run chmod 600 on it"
-                                   : "authority.key is corrupt; restore it "
-                                     "from a backup, or create a new swarm "
-                                     "with `qres swarm init`");
-    }
-    return memcmp(nursery->authority.sign_public, nursery->policy.authority,
-                  QRES_KEY_SIZE) == 0
-               ? QRES_OK
-               : fault_set(fault, QRES_E_DATA,
-                           "the join file and the authority.key beside it "
-                           "belong to different swarms; run the command in "
-                           "the directory that has the matching key");
-}
-
-int swarm_replace(const char *file, uint64_t *serial, struct fault *fault) {
-    struct nursery nursery = {.digits = 2};
-    const char *slash = strrchr(file, '/');
-    int result;
-
-    if (slash != NULL && (size_t)(slash - file) >= sizeof nursery.folder) {
-        return fault_set(fault, QRES_E_RANGE, "the path is too long");
-    }
-    (void)snprintf(nursery.folder, sizeof nursery.folder, "%.*s",
-                   slash == NULL ? 1 : (int)(slash - file),
-                   slash == NULL ? "." : file);
-    result = join_file_read(&nursery.join, &nursery.policy, file);
-    if (result != QRES_OK) {
-        return result == QRES_E_FOUND || result == QRES_E_IO
-                   ? fault_system(fault, "cannot read")
-                   : fault_set(fault, result,
-                               result == QRES_E_STATE
-                                   ? "other users can access this secret file; "
-                                     "run chmod 600 on it"
-                                   : "corrupt, or not a join file from `qres "
-                                     "swarm init`");
-    }
-    result = open_authority(&nursery, fault);
-    if (result == QRES_OK) {
-        *serial = nursery.join.certificate.serial + nursery.policy.fleet;
-        nursery.digits = swarm_founding_digits(nursery.policy.fleet);
-        memcpy(nursery.hardware, nursery.join.certificate.hardware,
-               sizeof nursery.hardware);
-        /* Listed first: a crash must not leave a file that is not listed. */
-        result = issued_nodes_record(nursery.folder, &nursery.policy, *serial,
-                                     fault);
-    }
-    if (result == QRES_OK) {
-        result = add_machine(&nursery, (uint32_t)*serial);
-        if (result != QRES_OK) {
-            (void)fault_system(fault, "cannot write the new join file");
-        }
     }
     node_keys_forget(&nursery.authority);
     sodium_memzero(&nursery.join, sizeof nursery.join);
