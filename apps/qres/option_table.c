@@ -3,14 +3,11 @@
  *
  * Program: qres.
  */
+#include "option_table.h"
+
 #include <stdio.h>
 
-#include "options.h"
-
 #include "qres/file.h"
-
-#define KNOWN_BY(command) (1u << COMMAND_##command)
-#define FIELD(name)       offsetof(struct options, name)
 
 #define CODERS    (KNOWN_BY(COMPRESS) | KNOWN_BY(APPEND) | KNOWN_BY(BENCH))
 #define SELECTORS (KNOWN_BY(CAT) | KNOWN_BY(QUERY))
@@ -341,127 +338,10 @@ static const struct cli_option option_table[] = {
      "for send: milliseconds between rows (default: 0, or the schema's period "
      "with --format envelope)",
      FIELD(uplink.pace), KNOWN_BY(UPLINK), 0, OPTION_NUMBER},
+};
 
-    /* Recorders and swarms */
-    {"state", "DIR", NULL,
-     "state directory of the recorder (default: $QRES_STATE, otherwise "
-     "/var/lib/qres for root and ~/.local/state/qres for other users)",
-     FIELD(state),
-     KNOWN_BY(FORECAST) | KNOWN_BY(QUERY) | KNOWN_BY(NODE) | KNOWN_BY(CERT), 0,
-     OPTION_TEXT},
-    {"nodes", "N", NULL,
-     "for init: number of nodes, from 1 to 999, or from 3 to 16 with "
-     "--neighbours (required). With --vector or --forecast, at most 64 "
-     "(default: 16)",
-     FIELD(nodes), KNOWN_BY(SWARM), 0, OPTION_COUNT},
-    {"contacts", "LIST", NULL,
-     "for init: up to 4 bootstrap addresses, as ADDRESS:PORT,... (default with "
-     "--vector or --forecast: 127.0.0.1:7300, for a trial on one machine)",
-     FIELD(contacts), KNOWN_BY(SWARM), 0, OPTION_TEXT},
-    {"network", "KIND", "wifi=1 radio=2 bad=3",
-     "for init: packet loss to tolerate: wifi (up to 50 %, default), radio (70 "
-     "%) or bad (90 %)",
-     FIELD(network), KNOWN_BY(SWARM), 0, OPTION_CHOICE},
-    {"round", "SECONDS", NULL,
-     "length of a round, at most 86400. For init, the default is 5, or 3600 "
-     "with --forecast or --neighbours; the latter requires whole hours. For "
-     "roster, it is the "
-     "interval between secure aggregations, at least 4 (default: 86400)",
-     FIELD(round), KNOWN_BY(SWARM), 0, OPTION_COUNT},
-    {"kinds", "LIST", NULL,
-     "for init: numbers of consecutive nodes with the same kind of sensor, "
-     "such as 6,2. Nodes evaluate only peers of their own kind (default: each "
-     "node is its own kind, which disables reputation)",
-     FIELD(kinds), KNOWN_BY(SWARM), 0, OPTION_TEXT},
-    {"neighbours", "LIST", NULL,
-     "for init: create a neighbourhood whose nodes check each other's columns, "
-     "given as NAME[:STEP[@MIDDLE]],... with the resolution STEP (default: "
-     "0.1) and the centre MIDDLE of the range of values (default: 0)",
-     FIELD(neighbours), KNOWN_BY(SWARM), 0, OPTION_TEXT},
-    {"vector", "N", NULL,
-     "for init: create a vector swarm, which averages N weights of your own "
-     "model, from 1 to 8192",
-     FIELD(vector), KNOWN_BY(SWARM), 0, OPTION_COUNT},
-    {"forecast", NULL, NULL,
-     "for init: create a vector swarm whose recorders share the weights for "
-     "`qres forecast`",
-     FIELD(forecast), KNOWN_BY(SWARM), 0, OPTION_FLAG},
-    {"norm", "X", NULL,
-     "for init with --vector: reject weights whose Euclidean norm exceeds X, "
-     "from 0.001 to 32767 (default: 1000)",
-     FIELD(norm), KNOWN_BY(SWARM), 0, OPTION_TEXT},
-    {"aggregation", "RULE", "clipped=2 trimmed=1 mean=3",
-     "for init: how updates are combined: clipped (mean of clipped offsets "
-     "around the median; default with --vector), trimmed (trimmed mean; "
-     "default otherwise) or mean (not robust)",
-     FIELD(aggregation), KNOWN_BY(SWARM), 0, OPTION_CHOICE},
-    {"no-freshness", NULL, NULL,
-     "for init: give old updates the same weight as new ones, as the trimmed "
-     "mean always does",
-     FIELD(no_freshness), KNOWN_BY(SWARM), 0, OPTION_FLAG},
-    {"short-storms", NULL, NULL,
-     "for init: let nodes in a storm (a period of high error) publish shorter, "
-     "less precise updates in Q8.8",
-     FIELD(short_storms), KNOWN_BY(SWARM), 0, OPTION_FLAG},
-    {"url", "URL", NULL,
-     "for average and model: HTTP address of the recorder (default: "
-     "http://localhost:7380)",
-     FIELD(url), KNOWN_BY(SWARM), 0, OPTION_TEXT},
-    {"token-file", "FILE", NULL,
-     "for average and model: file with the recorder's HTTP token",
-     FIELD(token_file), KNOWN_BY(SWARM), 0, OPTION_TEXT},
-    {"timeout", "SECONDS", NULL,
-     "for average: time to wait for the global model (default: eight training "
-     "steps, and at least 60)",
-     FIELD(timeout), KNOWN_BY(SWARM), 0, OPTION_TEXT},
-    {"error", "X", NULL,
-     "for average: the error of your model, from which the swarm detects "
-     "convergence",
-     FIELD(error), KNOWN_BY(SWARM), 0, OPTION_TEXT},
-    {"local", NULL, NULL,
-     "for model: print this node's reputation-weighted view instead",
-     FIELD(local), KNOWN_BY(SWARM), 0, OPTION_FLAG},
-    {"audit", "PERCENT", NULL,
-     "for roster: require norm proofs only for this share of the models, "
-     "selected at random after aggregation; 25 is typical (default: every "
-     "model includes a proof)",
-     FIELD(audit), KNOWN_BY(SWARM), 0, OPTION_COUNT},
-    {"nodes", "N", NULL,
-     "number of nodes that publish model updates (required)", FIELD(nodes),
-     KNOWN_BY(PRIVACY), 0, OPTION_COUNT},
-    {"rounds", "R", NULL,
-     "number of noised updates per node that share the budget (default: 4)",
-     FIELD(releases), KNOWN_BY(PRIVACY), 0, OPTION_COUNT},
-    {"epsilon", "E", NULL,
-     "privacy budget for all updates of a node, at most 1000 (default: 8)",
-     FIELD(epsilon), KNOWN_BY(PRIVACY), 0, OPTION_TEXT},
-    {"delta", "D", NULL,
-     "probability of exceeding the budget, at most 0.5 (default: 1e-6)",
-     FIELD(delta), KNOWN_BY(PRIVACY), 0, OPTION_TEXT},
-    {"bound", "C", NULL, "norm to which each update is clipped (default: 0.25)",
-     FIELD(bound), KNOWN_BY(PRIVACY), 0, OPTION_TEXT},
-    {"group", "G", NULL,
-     "assume secure aggregation in groups of G nodes that share the noise; "
-     "recorders do not currently share it",
-     FIELD(group), KNOWN_BY(PRIVACY), 0, OPTION_COUNT},
-    {"bound", "B", NULL, "maximum norm of the update (default: 1)",
-     FIELD(bound), KNOWN_BY(PROOF), 0, OPTION_TEXT},
-    {"parent", "FILE", NULL, "weights before the update (default: zeros)",
-     FIELD(parent), KNOWN_BY(PROOF), 0, OPTION_TEXT},
-    {"round", "N", NULL,
-     "round number to which the proof is bound (default: 0)", FIELD(round),
-     KNOWN_BY(PROOF), 0, OPTION_NUMBER},
-    {"sender", "NAME", NULL,
-     "name or key of the node that makes the proof; check then rejects other "
-     "senders",
-     FIELD(sender), KNOWN_BY(PROOF), 0, OPTION_TEXT},
-    {"opening", "FILE", NULL,
-     "secret file that reveals the update; make writes it and check reads it",
-     FIELD(opening), KNOWN_BY(PROOF), 0, OPTION_TEXT},
-    {"readings", "FILE", NULL,
-     "sensor readings from which the weights are learned; requires --opening",
-     FIELD(readings), KNOWN_BY(PROOF), 0, OPTION_TEXT},
-
+/* These follow swarm_options in the help. */
+static const struct cli_option last_option_table[] = {
     /* Analysis */
     {"peers", "LIST", NULL,
      "also measure every level and these codecs: a list from "
@@ -537,6 +417,12 @@ static const struct cli_option option_table[] = {
     {"help", NULL, NULL, "show this help", FIELD(help), ALL, 'h', OPTION_FLAG},
 };
 
+static const struct cli_option_group last_options = {
+    last_option_table, sizeof last_option_table / sizeof last_option_table[0]};
+
+static const struct cli_option_group *const option_groups[] = {&swarm_options,
+                                                               &last_options};
+
 static bool store_where(void *target, const struct cli_option *option,
                         const char *value, char message[CLI_MESSAGE_SIZE]) {
     struct options *options = target;
@@ -557,6 +443,8 @@ const struct cli_program qres_program = {
     .command_count = COMMAND_COUNT,
     .options = option_table,
     .option_count = sizeof option_table / sizeof option_table[0],
+    .groups = option_groups,
+    .group_count = sizeof option_groups / sizeof option_groups[0],
     .store = store_where,
     .help_head = "Usage: qres COMMAND [OPTION...] [ARGUMENT...]\n"
                  "\n"

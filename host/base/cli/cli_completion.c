@@ -32,14 +32,14 @@ static void print_choice_pattern(const struct cli_program *program,
 }
 
 static void print_choice_cases(const struct cli_program *program) {
-    for (size_t i = 0; i < program->option_count; i++) {
-        const char *choices = program->options[i].choices;
+    for (size_t i = 0; i < cli_option_count(program); i++) {
+        const char *choices = cli_option_at(program, i)->choices;
 
-        if (!cli_has_choices(&program->options[i])) {
+        if (!cli_has_choices(cli_option_at(program, i))) {
             continue;
         }
         (void)printf("        ");
-        print_choice_pattern(program, &program->options[i]);
+        print_choice_pattern(program, cli_option_at(program, i));
         (void)printf(") list='");
         for (const char *at = choices; *at != '\0'; at = cli_choice_next(at)) {
             (void)printf("%s%.*s", at == choices ? "" : " ",
@@ -54,9 +54,9 @@ static void print_option_names(const struct cli_program *program,
     const char *before = "";
 
     (void)printf("list='");
-    for (size_t i = 0; i < program->option_count; i++) {
-        if (cli_accepts(program, command, &program->options[i])) {
-            (void)printf("%s--%s", before, program->options[i].name);
+    for (size_t i = 0; i < cli_option_count(program); i++) {
+        if (cli_accepts(program, command, cli_option_at(program, i))) {
+            (void)printf("%s--%s", before, cli_option_at(program, i)->name);
             before = " ";
         }
     }

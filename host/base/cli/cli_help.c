@@ -78,23 +78,23 @@ static void print_option_list(const struct cli_program *program,
     bool has_letters = false;
     int width = 0;
 
-    for (size_t i = 0; i < program->option_count; i++) {
-        has_letters |= program->options[i].letter != 0;
+    for (size_t i = 0; i < cli_option_count(program); i++) {
+        has_letters |= cli_option_at(program, i)->letter != 0;
     }
-    for (size_t i = 0; i < program->option_count; i++) {
-        int size = write_head(&program->options[i], has_letters, head);
+    for (size_t i = 0; i < cli_option_count(program); i++) {
+        int size = write_head(cli_option_at(program, i), has_letters, head);
 
         if (size > width &&
-            cli_accepts(program, command, &program->options[i])) {
+            cli_accepts(program, command, cli_option_at(program, i))) {
             width = size;
         }
     }
     (void)printf("\nOptions:\n");
-    for (size_t i = 0; i < program->option_count; i++) {
-        if (cli_accepts(program, command, &program->options[i])) {
-            (void)write_head(&program->options[i], has_letters, head);
+    for (size_t i = 0; i < cli_option_count(program); i++) {
+        if (cli_accepts(program, command, cli_option_at(program, i))) {
+            (void)write_head(cli_option_at(program, i), has_letters, head);
             (void)printf("  %-*s  ", width, head);
-            print_wrapped(program->options[i].help, (size_t)width + 4);
+            print_wrapped(cli_option_at(program, i)->help, (size_t)width + 4);
         }
     }
 }

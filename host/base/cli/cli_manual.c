@@ -115,8 +115,8 @@ static void print_roff_command(const struct cli_program *program, unsigned id) {
     print_roff_usage(program, command);
     print_roff_sentence(command->purpose);
     print_roff_description(command->text);
-    for (size_t i = 0; i < program->option_count; i++) {
-        const struct cli_option *option = &program->options[i];
+    for (size_t i = 0; i < cli_option_count(program); i++) {
+        const struct cli_option *option = cli_option_at(program, i);
 
         if (cli_accepts(program, id, option) &&
             strcmp(option->name, "help") != 0) {
@@ -138,9 +138,9 @@ void cli_print_manual(const struct cli_program *program) {
     for (unsigned i = 0; i < program->command_count; i++) {
         print_roff_command(program, i);
     }
-    for (size_t i = 0; program->command_count == 0 && i < program->option_count;
-         i++) {
-        print_roff_option(&program->options[i]);
+    for (size_t i = 0;
+         program->command_count == 0 && i < cli_option_count(program); i++) {
+        print_roff_option(cli_option_at(program, i));
     }
     (void)fputs(".SH EXAMPLES\n", stdout);
     print_roff_examples(program->examples);

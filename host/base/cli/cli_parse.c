@@ -151,11 +151,12 @@ static bool reject_option(struct cli_line *line, const char *word,
     const struct cli_program *program = line->program;
     struct near_word meant = {.typed = word, .size = size};
 
-    for (size_t i = 0; i < program->option_count; i++) {
+    for (size_t i = 0; i < cli_option_count(program); i++) {
         char name[64];
 
-        if (cli_accepts(program, line->command, &program->options[i])) {
-            (void)snprintf(name, sizeof name, "--%s", program->options[i].name);
+        if (cli_accepts(program, line->command, cli_option_at(program, i))) {
+            (void)snprintf(name, sizeof name, "--%s",
+                           cli_option_at(program, i)->name);
             near_word_try(&meant, name);
         }
     }
@@ -179,8 +180,8 @@ static bool reject_prefix(struct cli_line *line, const char *prefix,
     const char *before = "; use one of";
 
     (void)complain(line, "ambiguous option --%.*s", (int)size, prefix);
-    for (size_t i = 0; i < line->program->option_count; i++) {
-        const struct cli_option *option = &line->program->options[i];
+    for (size_t i = 0; i < cli_option_count(line->program); i++) {
+        const struct cli_option *option = cli_option_at(line->program, i);
 
         if (has_prefix(line, option, prefix, size)) {
             (void)complain(line, "%s --%s", before, option->name);
@@ -198,8 +199,8 @@ static bool parse_long_option(struct cli_parser *parser, const char *word) {
     const struct cli_option *first = NULL;
     bool is_ambiguous = false;
 
-    for (size_t i = 0; i < program->option_count; i++) {
-        const struct cli_option *option = &program->options[i];
+    for (size_t i = 0; i < cli_option_count(program); i++) {
+        const struct cli_option *option = cli_option_at(program, i);
 
         if (!has_prefix(parser->line, option, name, size)) {
             continue;
@@ -219,8 +220,8 @@ static bool parse_long_option(struct cli_parser *parser, const char *word) {
 
 static const struct cli_option *find_letter(const struct cli_line *line,
                                             char letter) {
-    for (size_t i = 0; i < line->program->option_count; i++) {
-        const struct cli_option *option = &line->program->options[i];
+    for (size_t i = 0; i < cli_option_count(line->program); i++) {
+        const struct cli_option *option = cli_option_at(line->program, i);
 
         if (option->letter == letter &&
             cli_accepts(line->program, line->command, option)) {

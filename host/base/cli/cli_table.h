@@ -40,6 +40,12 @@ struct cli_option {
     uint8_t kind;
 };
 
+/* Options that a program defines in another source file. */
+struct cli_option_group {
+    const struct cli_option *options;
+    size_t count;
+};
+
 struct cli_command {
     const char *name;
     const char *operands; /* as in the usage line */
@@ -61,6 +67,8 @@ struct cli_program {
     unsigned command_count;
     const struct cli_option *options;
     size_t option_count;
+    const struct cli_option_group *const *groups; /* follow `options` */
+    size_t group_count;
 
     /* Stores an OPTION_CUSTOM, or writes a message and returns false. */
     bool (*store)(void *target, const struct cli_option *option,
@@ -80,6 +88,27 @@ struct cli_program {
     const char *manual_tail;        /* roff, follows commands and options */
     const char *operand_words; /* shell command that lists operands; or NULL */
 };
+
+static inline size_t cli_option_count(const struct cli_program *program) {
+    size_t count = program->option_count;
+
+    for (size_t i = 0; i < program->group_count; i++) {
+        count += program->groups[i]->count;
+    }
+    return count;
+}
+
+/* `index` is less than cli_option_count(). */
+static inline const struct cli_option *
+cli_option_at(const struct cli_program *program, size_t index) {
+    struct cli_option_group group = {program->options, program->option_count};
+
+    for (size_t i = 0; index >= group.count; i++) {
+        index -= group.count;
+        group = *program->groups[i];
+    }
+    return &group.options[index];
+}
 
 static inline bool cli_accepts(const struct cli_program *program,
                                unsigned command,
