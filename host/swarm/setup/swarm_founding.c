@@ -17,85 +17,9 @@
 #include "folder.h"
 #include "issued_nodes.h"
 #include "issuer.h"
-#include "qres/neighbourhood.h"
 
 int swarm_founding_digits(uint32_t nodes) {
     return nodes > 99 ? 3 : 2;
-}
-
-/*
- * All speak in each round, and what is two rounds old does not change any more:
- * an hour is long enough to spread, whatever the network loses.
- */
-static void be_neighbours(const struct swarm_founding *founding,
-                          struct qres_swarm_policy *policy) {
-    policy->period_us =
-        UINT64_C(1000000) *
-        (founding->period_s != 0 ? founding->period_s : SWARM_HOUR_S);
-    policy->start_us -= policy->start_us % QRES_HOUR_US;
-    policy->speakers = (uint16_t)founding->nodes;
-    policy->authors = (uint16_t)(founding->nodes < QRES_STATE_AUTHORS_MIN
-                                     ? QRES_STATE_AUTHORS_MIN
-                                     : founding->nodes);
-    policy->history = 16;
-    policy->ripening = 2;
-    policy->dimension = (uint16_t)(founding->column_count *
-                                   (policy->period_us < QRES_HOUR_US
-                                        ? 1
-                                        : policy->period_us / QRES_HOUR_US));
-    policy->norm = 0;
-}
-
-static void set_options(const struct swarm_founding *founding,
-                        struct qres_swarm_policy *policy) {
-    static const uint32_t rules[] = {
-        [SWARM_AGGREGATION_TRIMMED] = 0,
-        [SWARM_AGGREGATION_CLIPPED] =
-            QRES_POLICY_CLIPPED | QRES_POLICY_FRESHNESS,
-        [SWARM_AGGREGATION_MEAN] = QRES_POLICY_MEAN | QRES_POLICY_FRESHNESS};
-
-    if (founding->aggregation != SWARM_AGGREGATION_DEFAULT) {
-        policy->reserved &=
-            ~(QRES_POLICY_CLIPPED | QRES_POLICY_MEAN | QRES_POLICY_FRESHNESS);
-        policy->reserved |= rules[founding->aggregation];
-    }
-    if (founding->no_freshness) {
-        policy->reserved &= ~QRES_POLICY_FRESHNESS;
-    }
-    if (founding->short_storms) {
-        policy->reserved |= QRES_POLICY_SHORT_STORMS;
-    }
-    if (founding->norm != 0) {
-        policy->norm = founding->norm;
-    }
-}
-
-/*
- * Slots ripen for as long as they take to spread at the losses of the network,
- * in 255ths: spec/protocol.md 6.1.
- */
-int swarm_founding_policy(const struct swarm_founding *founding,
-                          struct qres_swarm_policy *policy) {
-    static const uint8_t losses[] = {128, 179, 230};
-
-    qres_policy_init(policy);
-    policy->start_us = founding->start_us;
-    policy->period_us =
-        UINT64_C(1000000) *
-        (founding->period_s != 0 ? founding->period_s : SWARM_PERIOD_S);
-    policy->fleet = founding->nodes;
-    policy->ripening = qres_policy_ripening(losses[founding->network]);
-    if (founding->column_count != 0) {
-        be_neighbours(founding, policy);
-        return qres_neighbourhood_size(policy) == 0 ? QRES_E_RANGE : QRES_OK;
-    }
-    if (founding->length != 0 &&
-        qres_policy_set_vector(policy, founding->length) != QRES_OK) {
-        return QRES_E_RANGE;
-    }
-    set_options(founding, policy);
-    policy->reserved |= founding->is_forecast ? QRES_POLICY_FORECAST : 0;
-    return QRES_OK;
 }
 
 static int found_policy(const struct swarm_founding *founding,
