@@ -66,6 +66,10 @@ static const struct cli_option swarm_option_table[] = {
      "for init: let nodes in a storm (a period of high error) publish shorter, "
      "less precise updates in Q8.8",
      FIELD(short_storms), KNOWN_BY(SWARM), 0, OPTION_FLAG},
+    {"publishers", "N|all", NULL,
+     "for init: expected number of nodes that publish an update per round, "
+     "from 1 to 64, or all in a swarm of up to 128 nodes (default: 16)",
+     FIELD(publishers), KNOWN_BY(SWARM), 0, OPTION_TEXT},
     {"url", "URL", NULL,
      "for average and model: HTTP address of the recorder (default: "
      "http://localhost:7380)",

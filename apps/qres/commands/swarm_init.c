@@ -253,6 +253,43 @@ static enum exit_code read_norm(struct swarm_founding *founding,
     return EXIT_CODE_DONE;
 }
 
+static enum exit_code read_publishers(struct swarm_founding *founding,
+                                      const char *text) {
+    unsigned long count;
+
+    if (text == NULL) {
+        return EXIT_CODE_DONE;
+    }
+    if (strcmp(text, "all") == 0) {
+        founding->publishers = SWARM_PUBLISHERS_ALL;
+        return founding->nodes <= SWARM_ALL_NODES_MAX
+                   ? EXIT_CODE_DONE
+                   : say_usage("swarm",
+                               "--publishers all supports at most %d nodes, "
+                               "not %u; give a number from 1 to %d",
+                               SWARM_ALL_NODES_MAX, (unsigned)founding->nodes,
+                               QRES_SPEAKERS_MAX);
+    }
+    count = strtoul(text, NULL, 10);
+    if (strspn(text, "0123456789") != strlen(text) || count == 0 ||
+        count > QRES_SPEAKERS_MAX) {
+        return say_usage("swarm",
+                         "invalid --publishers value '%s': expected 1 to %d, "
+                         "or all",
+                         text, QRES_SPEAKERS_MAX);
+    }
+    if ((founding->length != 0 || founding->column_count != 0) &&
+        count < founding->nodes) {
+        return say_usage(
+            "swarm",
+            "invalid --publishers value '%s': every node of a %s "
+            "publishes; omit the option",
+            text, founding->length != 0 ? "vector swarm" : "neighbourhood");
+    }
+    founding->publishers = (uint32_t)count;
+    return EXIT_CODE_DONE;
+}
+
 /* What can be told of a column, so that nobody finds out in ten days. */
 static void report_columns(const struct swarm_founding *founding) {
     for (unsigned i = 0; i < founding->column_count; i++) {
@@ -323,7 +360,8 @@ static void report(const struct swarm_founding *founding,
     if (policy->reserved != 0) {
         report_model(founding, policy);
     }
-    if (founding->period_s == SWARM_PERIOD_S && founding->length == 0) {
+    if (founding->period_s == SWARM_PERIOD_S && founding->length == 0 &&
+        founding->publishers == 0) {
         printf("each node sends up to %s KB/s at that loss rate\n",
                networks[founding->network].sent);
     }
@@ -395,6 +433,9 @@ enum exit_code run_swarm_init(const struct options *options) {
     }
     if (code == EXIT_CODE_DONE) {
         code = check_rounds(&founding);
+    }
+    if (code == EXIT_CODE_DONE) {
+        code = read_publishers(&founding, options->publishers);
     }
     if (code == EXIT_CODE_DONE) {
         code = read_kinds(&founding, options->kinds);

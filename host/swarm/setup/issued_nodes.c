@@ -11,6 +11,7 @@
 #include <string.h>
 
 #include "output.h"
+#include "swarm_founding.h"
 
 enum { PATH_SIZE = 4096 };
 
@@ -79,7 +80,8 @@ static bool take_join(void *context, const struct qres_swarm_policy *policy,
     const struct collector *collector = context;
 
     if (memcmp(policy->authority, collector->authority, QRES_KEY_SIZE) == 0) {
-        add_fleet(collector->nodes, policy->fleet, serial, collector->fault);
+        add_fleet(collector->nodes, swarm_policy_nodes(policy), serial,
+                  collector->fault);
     }
     return collector->fault->result == QRES_OK;
 }
@@ -153,7 +155,7 @@ int issued_nodes_record(const char *directory,
 
     if (issued_nodes_read(&nodes, directory, policy->authority, fault) ==
         QRES_OK) {
-        add_fleet(&nodes, policy->fleet, serial, fault);
+        add_fleet(&nodes, swarm_policy_nodes(policy), serial, fault);
     }
     if (fault->result == QRES_OK &&
         find_list(directory, path, fault) == QRES_OK) {

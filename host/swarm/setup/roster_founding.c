@@ -20,6 +20,7 @@
 #include "revocation_file.h"
 #include "sealing.h"
 #include "wall_clock.h"
+#include "swarm_founding.h"
 
 enum { PATH_SIZE = 4096, PARTIES_MAX = 1998 /* machines, and replacements */ };
 
@@ -172,7 +173,8 @@ static void drop_replaced(struct census *census) {
     for (unsigned i = 0; i < census->count; i++) {
         struct mask_party party = census->parties[i];
 
-        if (!is_listed(census, party.serial + census->policy.fleet)) {
+        if (!is_listed(census,
+                       party.serial + swarm_policy_nodes(&census->policy))) {
             census->parties[kept++] = party;
         }
     }

@@ -20,11 +20,14 @@ enum swarm_aggregation {
 
 enum {
     SWARM_NODES_MAX = 999,
+    SWARM_ALL_NODES_MAX = 2 * QRES_SPEAKERS_MAX, /* if all publish */
     SWARM_PERIOD_S = 5,
     SWARM_HOUR_S = 3600, /* neighbours speak each hour, or after some */
     SWARM_KINDS = 16,
     SWARM_YEARS = 20 /* certificates hold */
 };
+
+#define SWARM_PUBLISHERS_ALL UINT32_MAX
 
 struct swarm_founding {
     const char *name;  /* also of its folder, which is made */
@@ -49,6 +52,11 @@ struct swarm_founding {
     bool no_freshness;    /* old updates weigh as much as new ones */
     bool is_forecast;     /* the vector holds forecast weights */
     bool short_storms;    /* members in a storm publish in Q8.8 */
+    /*
+     * Updates per round of the built-in model: 1 to QRES_SPEAKERS_MAX, or
+     * SWARM_PUBLISHERS_ALL; 0: the default.
+     */
+    uint32_t publishers;
 };
 
 /*
@@ -57,6 +65,12 @@ struct swarm_founding {
  */
 QRES_MUST_CHECK int swarm_founding_policy(const struct swarm_founding *founding,
                                           struct qres_swarm_policy *policy);
+
+/*
+ * The number of nodes for which swarm_founding_policy() made `policy`. It
+ * exceeds policy->fleet if more than 64 nodes publish in every round.
+ */
+uint32_t swarm_policy_nodes(const struct qres_swarm_policy *policy);
 
 /* Digits of a machine's number in the names of files, 2 or more. */
 int swarm_founding_digits(uint32_t nodes);

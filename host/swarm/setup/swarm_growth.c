@@ -63,8 +63,10 @@ int swarm_replace(const char *file, uint64_t *serial, struct fault *fault) {
     }
     result = open_authority(&issuer, fault);
     if (result == QRES_OK) {
-        *serial = issuer.join.certificate.serial + issuer.policy.fleet;
-        issuer.digits = swarm_founding_digits(issuer.policy.fleet);
+        *serial =
+            issuer.join.certificate.serial + swarm_policy_nodes(&issuer.policy);
+        issuer.digits =
+            swarm_founding_digits(swarm_policy_nodes(&issuer.policy));
         memcpy(issuer.hardware, issuer.join.certificate.hardware,
                sizeof issuer.hardware);
         /* Listed first: a crash must not leave a file that is not listed. */

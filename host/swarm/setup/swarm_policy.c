@@ -55,6 +55,38 @@ static void set_options(const struct swarm_founding *founding,
 }
 
 /*
+ * A policy selects every member if K >= N. K is at most 64, so a larger swarm
+ * states N = 64 and keeps its size in M, which admits every update to the
+ * global model. The window holds 2 K updates per round, which is enough.
+ */
+static int set_publishers(const struct swarm_founding *founding,
+                          struct qres_swarm_policy *policy) {
+    if (founding->publishers != SWARM_PUBLISHERS_ALL) {
+        if (founding->publishers > QRES_SPEAKERS_MAX) {
+            return QRES_E_RANGE;
+        }
+        policy->speakers = (uint16_t)founding->publishers;
+    } else if (founding->nodes > SWARM_ALL_NODES_MAX) {
+        return QRES_E_RANGE;
+    } else if (founding->nodes > QRES_SPEAKERS_MAX) {
+        policy->speakers = QRES_SPEAKERS_MAX;
+        policy->fleet = QRES_SPEAKERS_MAX;
+        policy->authors = (uint16_t)founding->nodes;
+    } else if (founding->nodes > policy->speakers) {
+        policy->speakers = (uint16_t)founding->nodes;
+    }
+    return QRES_OK;
+}
+
+uint32_t swarm_policy_nodes(const struct qres_swarm_policy *policy) {
+    bool is_size_in_authors = policy->speakers == QRES_SPEAKERS_MAX &&
+                              policy->fleet == QRES_SPEAKERS_MAX &&
+                              policy->authors > QRES_SPEAKERS_MAX;
+
+    return is_size_in_authors ? policy->authors : policy->fleet;
+}
+
+/*
  * Slots ripen for as long as they take to spread at the losses of the network,
  * in 255ths: spec/protocol.md 6.1.
  */
@@ -75,6 +107,10 @@ int swarm_founding_policy(const struct swarm_founding *founding,
     }
     if (founding->length != 0 &&
         qres_policy_set_vector(policy, founding->length) != QRES_OK) {
+        return QRES_E_RANGE;
+    }
+    if (founding->length == 0 && founding->publishers != 0 &&
+        set_publishers(founding, policy) != QRES_OK) {
         return QRES_E_RANGE;
     }
     set_options(founding, policy);
