@@ -72,6 +72,12 @@ Row(n, event) ==
 
 Meets(actions, others) == actions \cap others # {}
 
+(* TLC passes arguments unevaluated and evaluates them again at each use, which
+   takes exponential time in the nested calls below. Each operator F therefore
+   binds its arguments to their values, as the elements of one-element sets,
+   and leaves the work to FOf. *)
+The(set) == CHOOSE x \in set : TRUE
+
 ------------------------------------------------------------------------------
 (* The window. Items are what a datagram brings: slots of honest authors, two
    in A and one in B, of the liars L and X, and the evidence E against X, which
@@ -104,7 +110,7 @@ Age(set) == {IF m.nonce = "new" THEN [m EXCEPT !.nonce = "old"] ELSE m :
              m \in set}
 
 (* Asks the next contact. *)
-Request(n, actions) ==
+RequestOf(n, actions) ==
     LET asks == "ASK" \in actions
         message == [nonce |-> IF asks THEN "new" ELSE "none",
                     pull |-> "PULL" \in actions]
@@ -114,8 +120,11 @@ Request(n, actions) ==
                   !.liarAsked = IF asks THEN n.liarNext ELSE n.liarAsked,
                   !.liarNext = ~n.liarNext]
 
+Request(n0, actions0) ==
+    The({RequestOf(n, actions) : n \in {n0}, actions \in {actions0}})
+
 (* The machine takes an event, and the node does what it says. *)
-Take(n, event) ==
+TakeOf(n, event) ==
     LET row == Row(n, event)
         does == row[4]
         next == [n EXCEPT
@@ -129,14 +138,18 @@ Take(n, event) ==
             !.told = (n.told \/ "ADOPT" \in does) /\ "DROP" \notin does]
     IN  IF Meets(does, {"ASK", "PULL"}) THEN Request(next, does) ELSE next
 
+Take(n0, event0) == The({TakeOf(n, event) : n \in {n0}, event \in {event0}})
+
 (* After news, and when a round has passed, it computes its state anew. *)
-Evaluate(n) ==
+EvaluateOf(n) ==
     IF n.state = "OFFLINE" THEN n
     ELSE Take(IF HasState(n.held) THEN Take(n, "COMPUTED") ELSE n,
               IF Majority(n.held) THEN "CONFIRMED" ELSE "CONTRADICTED")
 
+Evaluate(n0) == The({EvaluateOf(n) : n \in {n0}})
+
 (* An answer to an old nonce is a stranger's; a forged slot is dropped. *)
-Receive(n, m) ==
+ReceiveOf(n, m) ==
     LET event == IF m.nonce = "new" THEN "SUMMARY" ELSE "STRANGE"
         adopts == m.nonce # "none" /\ "ADOPT" \in Row(n, event)[4]
         heard == IF m.nonce = "none" THEN n ELSE Take(n, event)
@@ -147,6 +160,8 @@ Receive(n, m) ==
         ELSE IF news = {} THEN noted
         ELSE Evaluate([noted EXCEPT !.held = noted.held \cup news])
 
+Receive(n0, m0) == The({ReceiveOf(n, m) : n \in {n0}, m \in {m0}})
+
 ------------------------------------------------------------------------------
 (* The honest contact. *)
 
@@ -155,11 +170,13 @@ FirstMissing(held) ==
                                  /\ \A j \in 1..(k - 1) : Items[j] \in held
     IN  Items[i]
 
-Answer(n, m) ==
+AnswerOf(n, m) ==
     LET item == IF m.pull /\ n.held # All THEN FirstMissing(n.held) ELSE "none"
         answer == [nonce |-> m.nonce, item |-> item]
     IN  IF m.nonce = "none" /\ item = "none" THEN n
         ELSE [n EXCEPT !.down = n.down \cup {answer}]
+
+Answer(n0, m0) == The({AnswerOf(n, m) : n \in {n0}, m \in {m0}})
 
 ------------------------------------------------------------------------------
 (* What can happen. *)

@@ -35,4 +35,11 @@ if(NOT QRES_SANITIZE)
     qres_test(model.spin.${part} LABELS model COMMAND ${Python3_EXECUTABLE}
       tests/model/run_spin.py ${part} $<TARGET_FILE:explore_join>)
   endforeach()
+  set(in_venv ${PROJECT_SOURCE_DIR}/tests/support/in_venv.sh
+      ${Python3_EXECUTABLE})
+  set(run_tlc tests/model/tlc_package.txt tests/model/run_tlc.py)
+  qres_test(model.tlc LABELS model slow TIMEOUT 1200
+    COMMAND ${in_venv} ${PROJECT_BINARY_DIR}/tlc ${run_tlc})
+  qres_test(long.tlc LABELS long:tlc TIMEOUT 7200
+    COMMAND ${in_venv} ${PROJECT_BINARY_DIR}/tlc-long ${run_tlc} --full)
 endif()

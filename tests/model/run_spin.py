@@ -4,7 +4,7 @@
 Usage: run_spin.py PART [EXPLORE_JOIN], with PART one of
 
   joins    the join machine: assertions, and that SYNCED cannot be put off;
-           the number of worlds is that of the explorer in C and of the TLA+
+           the number of worlds is that of the explorer in C
   faults   six planted errors, which have to be found
   window   what nodes hold, likewise, with one planted error
 
@@ -65,17 +65,9 @@ def last_number(words, *command):
     return int(re.search(rf"(\d+) {words}", text)[1])
 
 
-def search_tla(name, *constants):
-    return last_number("worlds", sys.executable,
-                       Path(__file__).with_name("tla_search.py"),
-                       MODELS / name, *constants)
-
-
 def check_joins(report, explorer):
-    # losses, accidents, hasty timeouts; contrary liars; also in TLA+
-    for numbers, contrary, in_tla in (((1, 1, 1), 0, False),
-                                      ((1, 1, 0), 1, False),
-                                      ((0, 1, 0), 0, True)):
+    # losses, accidents, hasty timeouts; contrary liars
+    for numbers, contrary in (((1, 1, 1), 0), ((1, 1, 0), 1), ((0, 1, 0), 0)):
         defines = [f"{name}={number}" for name, number in
                    zip(("LOSSES", "ACCIDENTS", "HASTY"), numbers)]
         errors, worlds = search("MidFlightJoin.pml", defines +
@@ -85,11 +77,6 @@ def check_joins(report, explorer):
         same = last_number("worlds", explorer, *map(str, numbers), "1", "1",
                            str(contrary))
         report.row(worlds == same, f"{same} worlds around the C function, too")
-        if in_tla:
-            same = search_tla("MidFlightJoin.tla", *[
-                f"{name}={number}" for name, number in
-                zip(("Losses", "Accidents", "Hasty"), numbers)])
-            report.row(worlds == same, f"{same} worlds in TLA+, too")
     errors, _ = search("MidFlightJoin.pml", ["LOSSES=2", "HASTY=0"], True)
     report.row(errors == 0, "SYNCED cannot be put off for ever")
 
@@ -101,10 +88,8 @@ def check_faults(report):
 
 
 def check_window(report):
-    errors, worlds = search("Window.pml", [], False)
+    errors, _ = search("Window.pml", [], False)
     report.row(errors == 0, "nodes converge, whatever came first")
-    same = search_tla("Window.tla")
-    report.row(worlds == same, f"{same} worlds in TLA+, too")
     errors, _ = search("Window.pml", ["COMMUTES"], False)
     report.row(errors == 0, "the bounded set commutes with union")
     errors, _ = search("Window.pml", ["EVIDENCE"], False)
@@ -125,4 +110,5 @@ def main():
     return report.end()
 
 
-sys.exit(main())
+if __name__ == "__main__":
+    sys.exit(main())
