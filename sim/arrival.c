@@ -9,6 +9,7 @@
 #include <string.h>
 
 #include "invariants.h"
+#include "measurements.h"
 
 static int is_kind(const uint8_t *bytes, size_t size, enum wire_type type) {
     return size > WIRE_HEAD && bytes[WIRE_HEAD] == type; /* they come alone */
@@ -109,18 +110,18 @@ static void tell_times(struct sim_run *run, uint64_t *values) {
 
     measure(run, offsetof(struct sim_arrival, joined_us), values, &times);
     measure(run, offsetof(struct sim_arrival, questions), values, &questions);
-    watch_find(
-        run, 0,
+    sim_measure(
+        &run->verdict,
         "%u nodes joined: 50 %% within %.1f rounds, 99 %% within %.1f rounds",
         times.count, (double)times.half / period, (double)times.most / period);
-    watch_find(run, 0,
-               "join requests per node: median %llu, 99th percentile %llu (for "
-               "comparison, asking one central server at the same packet loss "
-               "would take %u and %u)",
-               (unsigned long long)questions.half,
-               (unsigned long long)questions.most,
-               count_attempts(run->scenario, 0.5),
-               count_attempts(run->scenario, 0.99));
+    sim_measure(
+        &run->verdict,
+        "join requests per node: median %llu, 99th percentile %llu (for "
+        "comparison, asking one central server at the same packet loss "
+        "would take %u and %u)",
+        (unsigned long long)questions.half, (unsigned long long)questions.most,
+        count_attempts(run->scenario, 0.5),
+        count_attempts(run->scenario, 0.99));
 }
 
 /* A replay is the slots of 1,000 rounds, each sent once and never lost. */
@@ -132,12 +133,12 @@ static void tell_bytes(struct sim_run *run, uint64_t *values) {
 
     measure(run, offsetof(struct sim_arrival, told), values, &told);
     measure(run, offsetof(struct sim_arrival, bytes), values, &all);
-    watch_find(run, 0,
-               "%u joining nodes received a provisional model for a median of "
-               "%llu bytes; median traffic until synchronised: %.0f KB (1,000 "
-               "rounds of updates: %.0f KB)",
-               told.count, (unsigned long long)told.half,
-               (double)all.half / 1000, (double)slot * swarm->speakers);
+    sim_measure(&run->verdict,
+                "%u joining nodes received a provisional model for a median of "
+                "%llu bytes; median traffic until synchronised: %.0f KB (1,000 "
+                "rounds of updates: %.0f KB)",
+                told.count, (unsigned long long)told.half,
+                (double)all.half / 1000, (double)slot * swarm->speakers);
 }
 
 int judges_arrivals(const struct sim_scenario *scenario) {

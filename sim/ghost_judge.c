@@ -5,6 +5,8 @@
  */
 #include "ghost_judge.h"
 
+#include "measurements.h"
+
 #include <stdarg.h>
 #include <stdio.h>
 
@@ -166,6 +168,9 @@ static void judge_audits(const struct ghost_counts *counts,
     }
 }
 
+#define TRAFFIC                                                                \
+    "a node sends at most %llu bytes of its own per round, or %llu per day"
+
 void ghost_judge(const struct ghost_counts *counts,
                  const struct mask_roster *roster,
                  const struct sim_scenario *scenario,
@@ -180,10 +185,11 @@ void ghost_judge(const struct ghost_counts *counts,
          counts->closed, counts->rounds, mask_roster_groups(roster),
          counts->wrong);
     if (counts->closed != counts->rounds) {
-        find(verdict, 0,
-             "rounds without a sum: %u lost too many nodes, %u lost the node "
-             "that collects the updates, %u were disrupted by an attacker",
-             counts->few, counts->deserted, counts->spoiled);
+        sim_measure(
+            verdict,
+            "rounds without a sum: %u lost too many nodes, %u lost the node "
+            "that collects the updates, %u were disrupted by an attacker",
+            counts->few, counts->deserted, counts->spoiled);
     }
     if (scenario->masks.audits != 0) {
         judge_audits(counts, verdict);
@@ -195,14 +201,19 @@ void ghost_judge(const struct ghost_counts *counts,
         find(verdict, counts->slandered != 0,
              "an honest node was blamed in %u rounds", counts->slandered);
     }
-    find(verdict, asked != 0 && day > asked,
-         "a node sends at most %llu bytes of its own per round, or %llu per "
-         "day (limit: %u)",
-         (unsigned long long)counts->own_most, (unsigned long long)day, asked);
+    if (asked != 0) {
+        find(verdict, day > asked, TRAFFIC " (limit: %u)",
+             (unsigned long long)counts->own_most, (unsigned long long)day,
+             asked);
+    } else {
+        sim_measure(verdict, TRAFFIC, (unsigned long long)counts->own_most,
+                    (unsigned long long)day);
+    }
     if (counts->told != 0) {
-        find(verdict, 0,
-             "the node that collects a group's updates forwards %llu bytes per "
-             "round on average",
-             (unsigned long long)(counts->passed_on / counts->told));
+        sim_measure(
+            verdict,
+            "the node that collects a group's updates forwards %llu bytes per "
+            "round on average",
+            (unsigned long long)(counts->passed_on / counts->told));
     }
 }

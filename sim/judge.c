@@ -10,6 +10,7 @@
 #include "burden.h"
 #include "files.h"
 #include "invariants.h"
+#include "measurements.h"
 
 #define DAY_US UINT64_C(86400000000)
 
@@ -54,7 +55,12 @@ static uint32_t settled_row(const struct sim_run *run) {
 
 static void judge_agreement(struct sim_run *run) {
     const struct sim_scenario *scenario = run->scenario;
-    uint32_t first = settled_row(run);
+    uint64_t period_us = scenario->swarm.period_us;
+    uint32_t first =
+        scenario->check.equal_from_us != 0
+            ? (uint32_t)((scenario->check.equal_from_us + period_us - 1) /
+                         period_us)
+            : settled_row(run);
     const struct sim_row *worst = NULL;
 
     if (scenario->check.equal == 0) {
@@ -69,9 +75,10 @@ static void judge_agreement(struct sim_run *run) {
         }
     }
     if (worst == NULL) {
-        watch_find(run, 1,
-                   "the run ended before agreement could be checked; increase "
-                   "world.time or reduce check.equal_after");
+        watch_find(
+            run, 1,
+            "the run ended before agreement could be checked; increase "
+            "world.time, or reduce check.equal_after or check.equal_from");
         return;
     }
     watch_find(run, share(worst->equal, worst->awake) < scenario->check.equal,
@@ -90,12 +97,13 @@ static void judge_ripening(struct sim_run *run) {
         qres_policy_ripening((unsigned)(scenario->links.loss >> 24));
 
     if (wanted > scenario->swarm.ripening && scenario->links.loss != 0) {
-        watch_find(run, 0,
-                   "note: model updates become final after %u rounds, but %.0f "
-                   "%% loss requires %u; raise swarm.ripening, or global "
-                   "models may differ",
-                   scenario->swarm.ripening,
-                   percent(scenario->links.loss, SIM_ALL), wanted);
+        sim_measure(
+            &run->verdict,
+            "note: model updates become final after %u rounds, but %.0f "
+            "%% loss requires %u; raise swarm.ripening, or global "
+            "models may differ",
+            scenario->swarm.ripening, percent(scenario->links.loss, SIM_ALL),
+            wanted);
     }
 }
 
@@ -211,9 +219,10 @@ static void judge_truth(struct sim_run *run) {
                    checked);
     }
     if (run->verdict.total.banned_us != 0) {
-        watch_find(run, 0, "the last ban for equivocation was in round %u",
-                   (unsigned)(run->verdict.total.banned_us /
-                              run->scenario->swarm.period_us));
+        sim_measure(&run->verdict,
+                    "the last ban for equivocation was in round %u",
+                    (unsigned)(run->verdict.total.banned_us /
+                               run->scenario->swarm.period_us));
     }
 }
 
@@ -292,19 +301,21 @@ static void judge_kept(struct sim_run *run) {
         watch_find(
             run, 1,
             "check.keeps has no baseline: joining nodes saved nothing in the "
-            "previous run; remove check.keeps or change that run");
+            "reference run; remove check.keeps or change check.reference");
     } else {
         double kept = 100 * run->verdict.saving / run->saving_before;
 
         watch_find(run, kept < asked,
                    "joining nodes keep %.0f %% of the saving measured in the "
-                   "previous run (required: %.0f %%)",
-                   kept, asked);
+                   "reference run, which is %.2f %% (required: %.0f %%)",
+                   kept, run->saving_before, asked);
     }
 }
 
 static void judge_gain(struct sim_run *run) {
-    double asked = percent(run->scenario->check.gain, SIM_ALL);
+    const struct sim_check_part *check = &run->scenario->check;
+    double asked = percent(check->gain, SIM_ALL);
+    double harm = check->harm != 0 ? percent(check->harm, SIM_ALL) : asked;
     double *savings = calloc(run->scenario->world.nodes, sizeof *savings);
     uint32_t count =
         savings != NULL ? list_savings(run, SIM_FIRST_ALL, savings) : 0;
@@ -322,19 +333,19 @@ static void judge_gain(struct sim_run *run) {
                    count, savings[middle], SIM_FIRST_SAMPLES, asked);
         run->verdict.saving = savings[middle];
         judge_kept(run);
-        watch_find(run, worst_column(run) < -asked,
+        watch_find(run, worst_column(run) < -harm,
                    "the mean saving on the worst sensor column is %.2f %% "
                    "(required: %.2f %%)",
-                   worst_column(run), -asked);
+                   worst_column(run), -harm);
         (void)list_savings(run, SIM_FIRST_EARLY, savings);
-        watch_find(run, 0,
-                   "the median saving on the first %d samples is %.2f %%",
-                   SIM_EARLY_SAMPLES, savings[middle]);
+        sim_measure(&run->verdict,
+                    "the median saving on the first %d samples is %.2f %%",
+                    SIM_EARLY_SAMPLES, savings[middle]);
         (void)list_savings(run, SIM_FIRSTS, savings);
-        watch_find(run, 0,
-                   "the best fixed weights, fitted to the same samples in "
-                   "advance, would save %.2f %%",
-                   savings[middle]);
+        sim_measure(&run->verdict,
+                    "the best fixed weights, fitted to the same samples in "
+                    "advance, would save %.2f %%",
+                    savings[middle]);
     }
     free(savings);
 }

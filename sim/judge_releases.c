@@ -6,6 +6,7 @@
  */
 #include "invariants.h"
 #include "lodging.h"
+#include "measurements.h"
 
 /* Words of a member's newest state that it would hold against their authors. */
 static uint32_t count_harm(const struct sim_members *members, uint32_t host,
@@ -47,8 +48,13 @@ void judge_releases(struct sim_run *run) {
     for (uint32_t i = 0; i < run->scenario->world.nodes; i++) {
         harmful += count_harm(run->members, i, run->faces[i].round, &judged);
     }
-    watch_find(run, judged == 0,
-               "in %u evaluations of noised updates, nodes without a privacy "
-               "budget would rate %.0f %% as harmful",
-               judged, judged == 0 ? 0 : 100.0 * harmful / judged);
+    if (judged == 0) {
+        watch_find(run, 1,
+                   "no noised update could be evaluated; increase world.time");
+        return;
+    }
+    sim_measure(&run->verdict,
+                "in %u evaluations of noised updates, nodes without a privacy "
+                "budget would rate %.0f %% as harmful",
+                judged, 100.0 * harmful / judged);
 }

@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "invariants.h"
+#include "measurements.h"
 
 #define FINE    16.0 /* words are in 1/16 of a sensor's step */
 #define JOINING 5    /* rounds until a new device is heard */
@@ -132,10 +133,20 @@ void stations_look(struct sim_run *run) {
 
 /* ---- at the end ---------------------------------------------------------- */
 
+/* 0: there is no limit. */
+static uint64_t detection_limit_us(const struct sim_scenario *scenario,
+                                   enum sim_mishap mishap) {
+    const struct sim_check_part *check = &scenario->check;
+
+    return mishap != MISHAP_DRIFT && check->found_sudden_us != 0
+               ? check->found_sudden_us
+               : check->found_us;
+}
+
 static void judge_mishap(struct sim_run *run, enum sim_mishap mishap) {
     const struct sim_scenario *scenario = run->scenario;
     uint64_t since = since_us(scenario, mishap);
-    uint64_t asked = scenario->check.found_us; /* 0: nothing is */
+    uint64_t asked = detection_limit_us(scenario, mishap);
     uint32_t members = 0;
     uint32_t known = 0;
     uint32_t least = 0;
@@ -155,13 +166,17 @@ static void judge_mishap(struct sim_run *run, enum sim_mishap mishap) {
         least = hours != 0 && (least == 0 || hours < least) ? hours : least;
         most = hours > most ? hours : most;
     }
-    watch_find(run,
-               asked != 0 && (known < members || most * QRES_HOUR_US > asked),
-               "sensor %u %s from hour %llu: %u of %u nodes detect it after "
-               "%u to %u h (required: within %llu h)",
-               mishaps[mishap].host, mishaps[mishap].what,
-               (unsigned long long)(since / QRES_HOUR_US), known, members,
-               least, most, (unsigned long long)(asked / QRES_HOUR_US));
+    sim_measure(&run->verdict,
+                "sensor %u %s from hour %llu: %u of %u nodes detect it after "
+                "%u to %u h",
+                mishaps[mishap].host, mishaps[mishap].what,
+                (unsigned long long)(since / QRES_HOUR_US), known, members,
+                least, most);
+    if (asked != 0) {
+        sim_require(run, known < members || most * QRES_HOUR_US > asked,
+                    "required: within %llu h",
+                    (unsigned long long)(asked / QRES_HOUR_US));
+    }
 }
 
 void judge_stations(struct sim_run *run) {
@@ -181,22 +196,33 @@ void judge_stations(struct sim_run *run) {
                (unsigned long long)stations->blamed,
                (unsigned long long)stations->looks,
                100.0 * (double)check->blamed / (double)SIM_ALL);
-    watch_find(run,
-               (stations->pairs - stations->apart) * SIM_ALL <
-                   check->verdicts * stations->pairs,
-               "nodes agree on the status of all sensors in %llu of %llu "
-               "comparisons (required: %.0f %%)",
-               (unsigned long long)(stations->pairs - stations->apart),
-               (unsigned long long)stations->pairs,
-               100.0 * (double)check->verdicts / (double)SIM_ALL);
+    sim_measure(&run->verdict,
+                "nodes agree on the status of all sensors in %llu of %llu "
+                "comparisons",
+                (unsigned long long)(stations->pairs - stations->apart),
+                (unsigned long long)stations->pairs);
+    if (check->verdicts != 0) {
+        sim_require(run,
+                    (stations->pairs - stations->apart) * SIM_ALL <
+                        check->verdicts * stations->pairs,
+                    "required: %.0f %%",
+                    100.0 * (double)check->verdicts / (double)SIM_ALL);
+    }
     if (stations->guesses != 0) {
         double off =
             (double)stations->missed / FINE / (double)stations->guesses;
 
-        watch_find(run, check->estimate != 0 && off * 100 > check->estimate,
-                   "%llu estimates for the offline station have a mean error "
-                   "of %.1f sensor steps (limit: %.1f)",
-                   (unsigned long long)stations->guesses, off,
-                   check->estimate / 100.0);
+        sim_measure(&run->verdict,
+                    "%llu estimates for the offline station have a mean error "
+                    "of %.1f sensor steps",
+                    (unsigned long long)stations->guesses, off);
+        if (check->estimate != 0) {
+            sim_require(run, off * 100 > check->estimate, "limit: %.1f",
+                        check->estimate / 100.0);
+        }
+    } else if (check->estimate != 0 && since_us(run->scenario, MISHAP_DEATH) <
+                                           sim_world_now(run->world)) {
+        watch_find(run, 1,
+                   "no node estimated the readings of the offline station");
     }
 }

@@ -6,6 +6,7 @@
 #include <stdlib.h>
 
 #include "invariants.h"
+#include "measurements.h"
 
 #define WORDS_ENOUGH 4 /* of a liar, until it should be found out */
 
@@ -37,7 +38,9 @@ static void count_trust(const struct sim_run *run, uint32_t judge,
 }
 
 void trust_look(struct sim_run *run) {
-    struct sim_trust trust = {.row = run->trust.row, .words = run->trust.words};
+    struct sim_trust trust = {.row = run->trust.row,
+                              .words = run->trust.words,
+                              .lost_max = run->trust.lost_max};
 
     for (uint32_t i = 0; i < run->scenario->world.nodes; i++) {
         if (run->scenario->swarm.judges != 0 &&
@@ -47,6 +50,9 @@ void trust_look(struct sim_run *run) {
     }
     if (trust.liars_lost != run->trust.liars_lost) {
         trust.row = run->row_count;
+    }
+    if (trust.liars_lost > trust.lost_max) {
+        trust.lost_max = trust.liars_lost;
     }
     run->trust = trust;
 }
@@ -58,14 +64,37 @@ static int compare(const void *a, const void *b) {
     return (*left > *right) - (*left < *right);
 }
 
+static double to_percent(uint64_t share) {
+    return 100.0 * (double)share / (double)SIM_ALL;
+}
+
+/* `error` is the median over honest nodes, in thousandths of that of zero weights. */
+static void judge_global_error(struct sim_run *run, uint32_t error) {
+    const struct sim_check_part *check = &run->scenario->check;
+    int is_high = check->merged != 0 && error > check->merged * 1000 / SIM_ALL;
+    int is_low = error < check->merged_min * 1000 / SIM_ALL;
+
+    sim_measure(&run->verdict,
+                "median prediction error with the global model: %.1f %% of "
+                "that of an untrained model",
+                0.1 * error);
+    if (check->merged != 0 && check->merged_min != 0) {
+        sim_require(run, is_high || is_low, "required: %.0f to %.0f %%",
+                    to_percent(check->merged_min), to_percent(check->merged));
+    } else if (check->merged != 0) {
+        sim_require(run, is_high, "limit: %.0f %%", to_percent(check->merged));
+    } else if (check->merged_min != 0) {
+        sim_require(run, is_low,
+                    "required in this control run: at least %.0f %%",
+                    to_percent(check->merged_min));
+    }
+}
+
 /* What weights cost honest nodes, in thousandths of no weights at all. */
 static void judge_costs(struct sim_run *run) {
     uint32_t nodes = run->scenario->world.nodes;
     uint32_t *own = calloc(2 * (size_t)nodes, sizeof *own);
     uint32_t *merged = own != NULL ? own + nodes : NULL;
-    uint64_t most = run->scenario->check.merged;
-    uint32_t middle;
-    uint32_t merged_middle;
     uint32_t count = 0;
 
     for (uint32_t i = 0; i < nodes && own != NULL; i++) {
@@ -78,15 +107,18 @@ static void judge_costs(struct sim_run *run) {
     if (count != 0) {
         qsort(own, count, sizeof *own, compare);
         qsort(merged, count, sizeof *merged, compare);
-        middle = own[count / 2];
-        merged_middle = merged[count / 2];
-        watch_find(run,
-                   middle > 1000 ||
-                       (most != 0 && merged_middle > most * 1000 / SIM_ALL),
-                   "median prediction error of %u honest nodes, relative to "
-                   "an untrained model: %.1f %% with their own weights, "
-                   "%.1f %% with the global model",
-                   count, 0.1 * (double)middle, 0.1 * (double)merged_middle);
+        watch_find(
+            run, own[count / 2] > 1000,
+            "median prediction error of %u honest nodes with their own "
+            "weights: %.1f %% of that of an untrained model (limit: 100 %%)",
+            count, 0.1 * own[count / 2]);
+        judge_global_error(run, merged[count / 2]);
+    } else if (run->scenario->check.merged != 0 ||
+               run->scenario->check.merged_min != 0) {
+        watch_find(run, 1,
+                   "no honest node has a global model and samples to "
+                   "measure its error on; set swarm.learns = yes or increase "
+                   "world.time");
     }
     free(own);
 }
@@ -108,43 +140,89 @@ void judge_drift(struct sim_run *run) {
             worst = drift.merged > worst.merged ? drift : worst;
         }
     }
+    if (broken) {
+        watch_find(run, 1,
+                   "attackers move the global model outside the range of the "
+                   "honest updates");
+    }
     if (worst.merged >= 0) {
-        watch_find(
-            run, broken || (most != 0 && 100 * worst.merged > most),
+        sim_measure(
+            &run->verdict,
             "attackers move the global model by %.2f standard deviations of "
-            "the honest updates (with Krum aggregation: %.2f)",
+            "the honest updates; with Krum aggregation, by %.2f",
             worst.merged, worst.krum);
+        if (most != 0) {
+            sim_require(run, 100 * worst.merged > most, "limit: %.2f",
+                        most / 100.0);
+        }
+    } else if (most != 0) {
+        watch_find(run, 1,
+                   "check.drift requires a global model with updates from both "
+                   "attackers and honest nodes");
+    }
+}
+
+static void judge_distrust(struct sim_run *run) {
+    const struct sim_trust *trust = &run->trust;
+    uint64_t asked = run->scenario->check.distrusted;
+
+    if (trust->honest != 0) {
+        watch_find(
+            run, trust->honest_lost != 0,
+            "%u of %u reputation scores between honest nodes are below the "
+            "trust threshold (limit: 0)",
+            trust->honest_lost, trust->honest);
+    }
+    if (trust->liars == 0 && asked == 0) {
+        return;
+    }
+    sim_measure(&run->verdict,
+                "in %u of %u cases, a node distrusts an attacker after "
+                "evaluating %d or more of its updates; last change in round %u",
+                trust->liars_lost, trust->liars, WORDS_ENOUGH, trust->row);
+    if (asked != 0) {
+        sim_require(run,
+                    trust->liars == 0 ||
+                        trust->liars_lost * SIM_ALL / trust->liars < asked,
+                    "required: %.0f %%", to_percent(asked));
+    }
+}
+
+/* Trust that was never lost does not count as regained. */
+static void judge_regained(struct sim_run *run) {
+    const struct sim_trust *trust = &run->trust;
+    uint64_t asked = run->scenario->check.regained;
+
+    if (asked != 0 && trust->lost_max == 0) {
+        watch_find(run, 1,
+                   "no attacker lost trust, so none could regain it; "
+                   "strengthen the attack or remove check.regained");
+    } else if (asked != 0) {
+        watch_find(run,
+                   trust->liars == 0 ||
+                       trust->regained * SIM_ALL / trust->liars < asked,
+                   "in %u of %u cases, a former attacker has regained trust; "
+                   "up to %u were distrusted at once "
+                   "(required: %.0f %%)",
+                   trust->regained, trust->liars, trust->lost_max,
+                   to_percent(asked));
     }
 }
 
 void judge_trust(struct sim_run *run) {
     const struct sim_trust *trust = &run->trust;
-    uint64_t asked = run->scenario->check.distrusted;
-    uint64_t regained = run->scenario->check.regained;
     uint32_t words = run->scenario->check.words;
 
     if (run->scenario->swarm.judges == 0) {
         if (run->scenario->attack.kind != 0 ||
             run->scenario->check.merged != 0 ||
+            run->scenario->check.merged_min != 0 ||
             run->scenario->privacy.epsilon != 0) {
             judge_costs(run);
         }
         return;
     }
-    watch_find(run, trust->honest_lost != 0,
-               "%u of %u reputation scores between honest nodes are below the "
-               "trust threshold (limit: 0)",
-               trust->honest_lost, trust->honest);
-    if (trust->liars != 0 || asked != 0) {
-        watch_find(run,
-                   trust->liars == 0 ||
-                       trust->liars_lost * SIM_ALL / trust->liars < asked,
-                   "in %u of %u cases, a node distrusts an attacker after "
-                   "evaluating %d or more of its updates (required: %.0f %%; "
-                   "last change in round %u)",
-                   trust->liars_lost, trust->liars, WORDS_ENOUGH,
-                   100.0 * (double)asked / (double)SIM_ALL, trust->row);
-    }
+    judge_distrust(run);
     if (words != 0 && trust->liars == 0) {
         watch_find(run, 1,
                    "cannot measure how long an attacker is trusted: no node "
@@ -155,14 +233,6 @@ void judge_trust(struct sim_run *run) {
                    "(required: fewer than %u)",
                    trust->words, words);
     }
-    if (regained != 0) {
-        watch_find(run,
-                   trust->liars == 0 ||
-                       trust->regained * SIM_ALL / trust->liars < regained,
-                   "in %u of %u cases, a former attacker has regained trust "
-                   "(required: %.0f %%)",
-                   trust->regained, trust->liars,
-                   100.0 * (double)regained / (double)SIM_ALL);
-    }
+    judge_regained(run);
     judge_costs(run);
 }

@@ -38,10 +38,12 @@ struct sim_trust {
     uint32_t row;      /* in which the last of them lost it */
     uint32_t words;    /* most of a liar that left it trusted, in all looks */
     uint32_t regained; /* liars that said more that does no harm */
+    uint32_t lost_max; /* the largest liars_lost in any round */
 };
 
-#define SIM_FINDINGS_MAX 16
-#define SIM_FINDING_SIZE 256
+#define SIM_FINDINGS_MAX     24
+#define SIM_MEASUREMENTS_MAX 24
+#define SIM_FINDING_SIZE     256
 
 /* What came of the season that the zone adds. */
 struct sim_season {
@@ -70,6 +72,8 @@ struct sim_verdict {
     uint32_t count;
     uint32_t violations;
     struct sim_finding findings[SIM_FINDINGS_MAX];
+    uint32_t measurement_count; /* figures without a requirement */
+    char measurements[SIM_MEASUREMENTS_MAX][SIM_FINDING_SIZE];
     uint8_t digest[QRES_BLAKE3_SIZE]; /* of all that happened */
     uint64_t bytes_mean; /* that a node sent a day, from check.bytes_from on */
     uint64_t bytes_worst;

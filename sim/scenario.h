@@ -162,11 +162,12 @@ struct sim_privacy_part {
 
 /* Exact claims, judged behind the run; zero means it is not asked. */
 struct sim_check_part {
-    uint64_t equal;       /* least share of equal states, */
-    uint32_t equal_after; /* from so many rounds behind the last fault on */
-    uint64_t changed;     /* least share of rounds with another state */
-    uint32_t joined;      /* 1: all are SYNCED at the end */
-    uint32_t bytes_day;   /* most that nodes send in the mean, */
+    uint64_t equal;         /* least share of equal states, */
+    uint32_t equal_after;   /* from so many rounds behind the last fault on */
+    uint64_t equal_from_us; /* or, if not 0, from this time on */
+    uint64_t changed;       /* least share of rounds with another state */
+    uint32_t joined;        /* 1: all are SYNCED at the end */
+    uint32_t bytes_day;     /* most that nodes send in the mean, */
     uint32_t bytes_second;
     uint32_t busiest_day; /* and the busiest of them */
     uint32_t busiest_second;
@@ -175,10 +176,13 @@ struct sim_check_part {
     uint32_t words;    /* of a liar, with the last of which nobody trusts it */
     uint64_t regained; /* least share of these whom all trust again */
     uint64_t merged;   /* most that merged weights cost, of none */
-    uint64_t keeps;    /* least saving, of that in the run before */
-    uint64_t gain;     /* least saving of newcomers against another run: */
-    uint32_t drift;    /* most that attackers move the merged model, percent */
-    char against[SIM_TEXT_SIZE]; /* its name; "": the one before */
+    uint64_t merged_min; /* the minimum of the same, for control runs */
+    uint64_t harm;       /* maximum mean loss on any column; 0: `gain` */
+    uint64_t keeps;      /* minimum saving, relative to the reference run */
+    uint64_t gain;       /* least saving of newcomers against another run: */
+    uint32_t drift; /* most that attackers move the merged model, percent */
+    char against[SIM_TEXT_SIZE];   /* its name; "": the one before */
+    char reference[SIM_TEXT_SIZE]; /* for `keeps`; "": the previous run */
     uint64_t healed; /* least share of the stormed that are near calm again */
     uint64_t healed_after_us; /* so long after the zone reached them */
     uint64_t sick;            /* least share that is not, for control runs */
@@ -188,9 +192,10 @@ struct sim_check_part {
     uint64_t burden;   /* most that neighbours of a wrong clock send above the
                         mean of the run without one */
     uint64_t found_us; /* longest until each member knows of a mishap */
-    uint32_t estimate; /* most that their guesses are off, hundredths */
-    uint64_t blamed;   /* most verdicts against stations that are well */
-    uint64_t verdicts; /* least share of members that know the same */
+    uint64_t found_sudden_us; /* the same for stuck and offline sensors */
+    uint32_t estimate;        /* most that their guesses are off, hundredths */
+    uint64_t blamed;          /* most verdicts against stations that are well */
+    uint64_t verdicts;        /* least share of members that know the same */
 };
 
 /* Groups that add up updates which nobody sees: ghost.h. */

@@ -32,6 +32,7 @@ static const char style[] =
     "li b{display:inline-block;min-width:44px;text-align:center;color:#fff;"
     "border-radius:5px;font-size:12px;margin-right:10px}\n"
     ".yes{background:#1a8a5a}.no{background:#c8352b}"
+    ".info{background:#5b6b7b}"
     "code{background:var(--page);border:1px solid var(--line);"
     "border-radius:6px;padding:3px 8px;font-size:13px;"
     "overflow-wrap:anywhere}\n"
@@ -146,6 +147,11 @@ static void put_outcome(FILE *file, const struct session *session,
         (void)fprintf(file, "<li><b class=%s>%s</b>", broken ? "no" : "yes",
                       broken ? "FAIL" : "ok");
         put_text(file, verdict->findings[i].text);
+        (void)fputs("</li>\n", file);
+    }
+    for (uint32_t i = 0; i < verdict->measurement_count; i++) {
+        (void)fputs("<li><b class=info>info</b>", file);
+        put_text(file, verdict->measurements[i]);
         (void)fputs("</li>\n", file);
     }
     (void)fputs("</ul>\n<div class=figures>\n", file);

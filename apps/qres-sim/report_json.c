@@ -23,6 +23,13 @@ static void put_findings(struct json *json, const struct sim_verdict *verdict) {
         json_close(json, '}');
     }
     json_close(json, ']');
+    json_open(json, "measurements", '[');
+    for (uint32_t i = 0; i < verdict->measurement_count; i++) {
+        json_open_compact(json, NULL, '{');
+        json_text(json, "text", verdict->measurements[i]);
+        json_close(json, '}');
+    }
+    json_close(json, ']');
 }
 
 static void put_rows(struct json *json, const struct outcome *outcome) {

@@ -82,14 +82,37 @@ static int is_named(const struct sim_scenario *run, const char *name) {
     return slash != NULL && strcmp(slash + 1, name) == 0;
 }
 
+/* The first run with this name, or `end` if none of those before it has. */
+static uint32_t find_run(const struct sim_scenarios *scenarios,
+                         const char *name, uint32_t end) {
+    uint32_t i = 0;
+
+    while (i < end && !is_named(&scenarios->runs[i], name)) {
+        i++;
+    }
+    return i;
+}
+
+/* The run that check.keeps refers to; `i` itself if there is none. */
+static uint32_t find_reference(const struct sim_scenarios *scenarios,
+                               uint32_t i) {
+    const struct sim_check_part *check = &scenarios->runs[i].check;
+
+    if (i == 0 || check->keeps == 0) {
+        return i;
+    }
+    return check->reference[0] != '\0'
+               ? find_run(scenarios, check->reference, i)
+               : i - 1;
+}
+
 /* The run that run `i` is compared with; `i` itself if there is none. */
 static uint32_t find_other(const struct sim_scenarios *scenarios, uint32_t i) {
     const struct sim_check_part *check = &scenarios->runs[i].check;
+    uint32_t named = find_run(scenarios, check->against, i);
 
-    for (uint32_t k = 0; k < i && check->against[0] != '\0'; k++) {
-        if (is_named(&scenarios->runs[k], check->against)) {
-            return k;
-        }
+    if (check->against[0] != '\0' && named != i) {
+        return named;
     }
     if (check->burden != 0) {
         return 0;
@@ -100,11 +123,8 @@ static uint32_t find_other(const struct sim_scenarios *scenarios, uint32_t i) {
 /* Leaves the run that was asked for, and those that it is compared with. */
 static enum exit_code pick(struct sim_scenarios *scenarios, const char *only) {
     bool is_wanted[SIM_RUNS_MAX] = {false};
-    uint32_t last = 0;
+    uint32_t last = find_run(scenarios, only, scenarios->count);
 
-    while (last < scenarios->count && !is_named(&scenarios->runs[last], only)) {
-        last++;
-    }
     if (last == scenarios->count) {
         return say(EXIT_CODE_USAGE,
                    "invalid --only value '%s': the scenario has no such [run "
@@ -115,7 +135,7 @@ static enum exit_code pick(struct sim_scenarios *scenarios, const char *only) {
     for (uint32_t i = last; i != 0; i--) {
         if (is_wanted[i]) {
             is_wanted[find_other(scenarios, i)] = true;
-            is_wanted[i - 1] |= scenarios->runs[i].check.keeps != 0;
+            is_wanted[find_reference(scenarios, i)] = true;
         }
     }
     scenarios->count = 0;
@@ -184,6 +204,21 @@ static enum exit_code make_changes(struct sim_scenario *scenario,
                : say(EXIT_CODE_USAGE, "%s", error);
 }
 
+static enum exit_code check_references(const struct sim_scenarios *scenarios) {
+    for (uint32_t i = 0; i < scenarios->count; i++) {
+        const struct sim_scenario *run = &scenarios->runs[i];
+
+        if (run->check.keeps != 0 && run->check.reference[0] != '\0' &&
+            find_reference(scenarios, i) == i) {
+            return say(EXIT_CODE_USAGE,
+                       "%s: invalid check.reference '%s': expected the name of "
+                       "an earlier run",
+                       run->name, run->check.reference);
+        }
+    }
+    return EXIT_CODE_DONE;
+}
+
 enum exit_code session_open(struct session *session,
                             const struct sim_options *options,
                             const char *name) {
@@ -206,6 +241,9 @@ enum exit_code session_open(struct session *session,
     for (uint32_t i = 0; i < session->scenarios.count && code == EXIT_CODE_DONE;
          i++) {
         code = make_changes(&session->scenarios.runs[i], options);
+    }
+    if (code == EXIT_CODE_DONE) {
+        code = check_references(&session->scenarios);
     }
     for (uint32_t i = 0; i < session->scenarios.count && code == EXIT_CODE_DONE;
          i++) {
@@ -354,11 +392,15 @@ enum exit_code session_run(struct session *session) {
            !(session->options->check && session->violations != 0)) {
         struct outcome *outcome = &session->outcomes[session->count];
         uint32_t other = find_other(&session->scenarios, session->count);
+        uint32_t reference =
+            find_reference(&session->scenarios, session->count);
 
         code = outcome_make(
             outcome, &session->scenarios.runs[session->count], session->options,
             other != session->count ? &session->outcomes[other] : NULL,
-            session->count != 0 ? outcome[-1].verdict.saving : 0);
+            reference != session->count
+                ? session->outcomes[reference].verdict.saving
+                : 0);
         if (code == EXIT_CODE_DONE) {
             session->count++;
             session->violations += outcome->verdict.violations;

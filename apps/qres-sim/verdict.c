@@ -76,6 +76,9 @@ void print_verdict(const struct outcome *outcome,
                          finding->broken ? "FAIL" : "ok  ",
                          colours ? "\033[0m" : "", finding->text);
         }
+        for (uint32_t i = 0; i < verdict->measurement_count; i++) {
+            (void)printf("  info  %s\n", verdict->measurements[i]);
+        }
         print_figures(outcome);
         (void)fflush(stdout);
     }

@@ -58,6 +58,26 @@ static int is_found(const struct sim_run *run, const char *part) {
     return 0;
 }
 
+/* Returns the number of checks, passed or failed, that contain this text. */
+static uint32_t count_checks(const struct sim_run *run, const char *part) {
+    uint32_t count = 0;
+
+    for (uint32_t i = 0; i < run->verdict.count; i++) {
+        count += strstr(run->verdict.findings[i].text, part) != NULL;
+    }
+    return count;
+}
+
+static uint32_t count_measurements(const struct sim_run *run,
+                                   const char *part) {
+    uint32_t count = 0;
+
+    for (uint32_t i = 0; i < run->verdict.measurement_count; i++) {
+        count += strstr(run->verdict.measurements[i], part) != NULL;
+    }
+    return count;
+}
+
 static void run_with(const char *text,
                      void (*step)(void *, uint32_t, uint32_t,
                                   const struct qres_node_event *,
@@ -211,6 +231,17 @@ static void attackers_are_counted_out(void **state) {
     "[sensors]\nstream = data\ndata = jena\ncolumns = 2\n"                     \
     "[attack]\nkind = shift\nshare = 25 %\nexact = yes\n"
 
+static void run_with_data(const char *text, struct sim_scenarios *scenarios,
+                          struct sim_run *run) {
+    char error[SIM_ERROR_SIZE];
+
+    assert_int_equal(sim_scenario_read(scenarios, "test", text, NULL, error),
+                     QRES_OK);
+    assert_int_equal(sim_files_open(&scenarios->runs[0], error), QRES_OK);
+    assert_int_equal(sim_run_open(run, &scenarios->runs[0], NULL), QRES_OK);
+    finish(run);
+}
+
 /* The fourth word that does harm ends trust, unless nobody judges it. */
 static void late_distrust_is_noticed(void **state) {
     static const struct {
@@ -220,24 +251,81 @@ static void late_distrust_is_noticed(void **state) {
                 {JUDGED "[check]\nwords = 3\n", 1},
                 {JUDGED "open = yes\n[check]\nwords = 4\n", 1}};
     static struct sim_scenarios scenarios;
-    char error[SIM_ERROR_SIZE];
     struct sim_run run;
 
     (void)state;
     for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {
         struct sim_scenario *scenario = &scenarios.runs[0];
 
-        assert_int_equal(
-            sim_scenario_read(&scenarios, "test", rows[i].text, NULL, error),
-            QRES_OK);
-        assert_int_equal(sim_files_open(scenario, error), QRES_OK);
-        assert_int_equal(sim_run_open(&run, scenario, NULL), QRES_OK);
-        finish(&run);
+        run_with_data(rows[i].text, &scenarios, &run);
         assert_int_equal(is_found(&run, "attacker is trusted"),
                          rows[i].is_broken);
         assert_int_equal(run.trust.liars, scenario->attack.open ? 0 : 9 * 3);
         sim_run_close(&run);
         sim_files_close(scenario);
+    }
+}
+
+static void a_figure_is_a_check_only_with_a_requirement(void **state) {
+    static const char *const figures[] = {"a node distrusts an attacker",
+                                          "error with the global model",
+                                          "attackers move the global model"};
+    static const struct {
+        const char *text;
+        uint32_t is_check;
+        uint32_t violations;
+    } rows[] = {{JUDGED, 0, 0},
+                {JUDGED
+                 "[check]\ndistrusted = 90 %\nmerged = 100 %\ndrift = 900\n",
+                 1, 0},
+                {JUDGED "shift = 0\n[check]\ndistrusted = 90 %\nmerged_min = "
+                        "95 %\ndrift = 1\n",
+                 1, 3}};
+    static struct sim_scenarios scenarios;
+    struct sim_run run;
+
+    (void)state;
+    for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {
+        run_with_data(rows[i].text, &scenarios, &run);
+        for (size_t k = 0; k < sizeof figures / sizeof figures[0]; k++) {
+            assert_int_equal(count_checks(&run, figures[k]), rows[i].is_check);
+            assert_int_equal(count_measurements(&run, figures[k]),
+                             !rows[i].is_check);
+        }
+        assert_int_equal(run.verdict.violations, rows[i].violations);
+        sim_run_close(&run);
+        sim_files_close(&scenarios.runs[0]);
+    }
+}
+
+static void trust_that_was_never_lost_is_not_regained(void **state) {
+    static struct sim_scenarios scenarios;
+    struct sim_run run;
+
+    (void)state;
+    run_with_data(JUDGED "shift = 0\n[check]\nregained = 100 %\n", &scenarios,
+                  &run);
+    assert_true(run.trust.liars != 0 && run.trust.regained == run.trust.liars);
+    assert_true(is_found(&run, "no attacker lost trust"));
+    sim_run_close(&run);
+    sim_files_close(&scenarios.runs[0]);
+}
+
+#define PARTITIONED                                                            \
+    "[world]\nnodes = 20\ntime = 24 rounds\n"                                  \
+    "[faults]\nfrom = 8 rounds\nuntil = 20 rounds\npartitions = "              \
+    "2\n[check]\nequal = 100 %\n"
+
+static void agreement_can_be_required_during_a_fault(void **state) {
+    struct fault fault = {0};
+    struct sim_run run;
+
+    (void)state;
+    for (int during = 0; during < 2; during++) {
+        run_with(during ? PARTITIONED "equal_from = 16 rounds\n" : PARTITIONED,
+                 NULL, &fault, &run);
+        assert_int_equal(is_found(&run, "hold the same global model"), during);
+        sim_run_close(&run);
     }
 }
 
@@ -438,6 +526,9 @@ int main(void) {
         cmocka_unit_test(drift_is_noticed),
         cmocka_unit_test(attackers_are_counted_out),
         cmocka_unit_test(late_distrust_is_noticed),
+        cmocka_unit_test(a_figure_is_a_check_only_with_a_requirement),
+        cmocka_unit_test(trust_that_was_never_lost_is_not_regained),
+        cmocka_unit_test(agreement_can_be_required_during_a_fault),
         cmocka_unit_test(a_wrong_rule_is_noticed),
         cmocka_unit_test(forgery_is_noticed),
         cmocka_unit_test(time_that_goes_back_is_noticed),

@@ -475,3 +475,14 @@ EXPORT("is_broken")
 uint32_t simulation_is_broken(const struct simulation *own, uint32_t index) {
     return own->run.verdict.findings[index].broken;
 }
+
+EXPORT("measurements")
+uint32_t simulation_measurements(const struct simulation *own) {
+    return own->run.verdict.measurement_count;
+}
+
+EXPORT("measurement")
+const char *simulation_measurement(const struct simulation *own,
+                                   uint32_t index) {
+    return own->run.verdict.measurements[index];
+}

@@ -34,6 +34,7 @@ export interface RemoteSimulation {
   deeds(): Promise<string>;
   digest(): Promise<string>;
   findings(): Promise<Finding[]>;
+  measurements(): Promise<string[]>;
   close(): Promise<void>;
 }
 
@@ -69,6 +70,7 @@ export async function connectSimulator(
         deeds: () => ask("deeds"),
         digest: () => ask("digest"),
         findings: () => ask("findings"),
+        measurements: () => ask("measurements"),
         close: () => ask("close"),
       };
     },

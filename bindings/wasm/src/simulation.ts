@@ -144,6 +144,8 @@ export interface Simulation {
   digest(): string;
   /** Returns the results of the expectations; empty until the run ends. */
   findings(): Finding[];
+  /** Returns the figures that have no requirement; empty until the run ends. */
+  measurements(): string[];
   /** Frees the simulation. Arrays that it returned remain valid. */
   close(): void;
 }
@@ -178,6 +180,8 @@ interface Exports extends Basics {
   findings(run: number): number;
   finding(run: number, index: number): number;
   is_broken(run: number, index: number): number;
+  measurements(run: number): number;
+  measurement(run: number, index: number): number;
 }
 
 /** enum qres_note */
@@ -289,6 +293,15 @@ class OpenSimulation extends Opened<Exports> implements Simulation {
       text: this.#memory.string(call.finding(at, i)),
       holds: call.is_broken(at, i) === 0,
     }));
+  }
+
+  measurements(): string[] {
+    const { call } = this.#memory;
+    const at = this.at;
+
+    return Array.from({ length: call.measurements(at) }, (_, i) =>
+      this.#memory.string(call.measurement(at, i)),
+    );
   }
 }
 

@@ -38,6 +38,7 @@ async function load(source: string) {
         deeds: () => run.deeds(),
         digest: () => run.digest(),
         findings: () => run.findings(),
+        measurements: () => run.measurements(),
         close: () => {
           run.close();
         },
