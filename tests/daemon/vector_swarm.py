@@ -18,6 +18,7 @@ from typing import Any, TypeVar
 sys.path.insert(0, str(Path(__file__).resolve().parents[1] / "support"))
 
 from free_ports import free_ports
+from instant_disk import instant_disk
 
 PATIENCE_S = 120  # on a loaded machine, with sanitizers
 MODEL = "/api/v1/model"
@@ -47,6 +48,8 @@ class Swarm:
         self.members: dict[int, subprocess.Popen[str]] = {}
         now = int(time.time())
         self.environment = {**os.environ, "QRES_CLOCK": f"{now},{now},{speed}"}
+        if speed > 1:
+            self.environment |= instant_disk(directory)
         contacts = ",".join(f"127.0.0.1:{port}" for port in self.udp[:2])
         self.run("qres", "swarm", "init", "fleet", "--nodes", str(nodes),
                  "--round", "1", "--contacts", contacts, *options, check=True)
