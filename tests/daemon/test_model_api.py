@@ -262,7 +262,8 @@ def reports_convergence(swarm):
         pass
     listener.close()
     assert event["stream"] == "fleet" and event["text"] in swarm.log(1), event
-    wait_until(lambda: "converged fleet\n" in (swarm.directory / "hook").read_text(),
+    hook = swarm.directory / "hook"
+    wait_until(lambda: hook.exists() and "converged fleet\n" in hook.read_text(),
                "the hook")
     assert swarm.log(1).count("has converged") == 1
     for name, value in ("converged", 1), ("error", 2**-8), ("contributors", 6):
