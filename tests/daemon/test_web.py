@@ -321,12 +321,10 @@ def tells_events() -> None:
 
 def leaves_a_swarm_and_joins_it() -> None:
     with tempfile.TemporaryDirectory() as folder:
+        place, absent = (f"127.0.0.1:{port}" for port in free_ports(2))
         subprocess.run([BUILD / "qres", "swarm", "init", "fleet", "--nodes", "5",
-                        "--contacts", "127.0.0.1:9"], cwd=folder, check=True,
+                        "--contacts", absent], cwd=folder, check=True,
                        capture_output=True)
-        with socket.socket(socket.AF_INET, socket.SOCK_DGRAM) as free:
-            free.bind(("127.0.0.1", 0))
-            place = f"127.0.0.1:{free.getsockname()[1]}"
         with recorder("--stdin", "x", "--join", f"{folder}/fleet/node-01.join",
                       "--listen", place) as it:
             for verb, status in (("start", 409), ("stop", 202), ("stop", 409),
@@ -617,8 +615,9 @@ def tells_that_a_day_is_damaged() -> None:
         it.say(ROWS)
         it.wait_for("/api/stats", lambda said: said["stats"]["rows_safe"] == 200)
         day = it.state / "archive/x/2026-12-20.qres"
+        log = day.with_suffix(".qres-tail")  # has the same rows until it is emptied
         end = time.monotonic() + PATIENCE_S
-        while not day.exists():
+        while not day.exists() or log.read_bytes():
             assert time.monotonic() < end
             time.sleep(0.05)
         day.write_bytes(day.read_bytes()[:20] + b"damaged")
