@@ -21,6 +21,7 @@ from typing import Any
 sys.path.insert(0, str(Path(__file__).resolve().parents[1] / "support"))
 
 from free_ports import free_ports
+from vector_swarm import wait_until
 
 BUILD = Path(sys.argv[1]).resolve()
 NODES = 9  # four links fewer than there are members
@@ -110,6 +111,7 @@ def far_from_first(node: dict[str, Any]) -> int:
 def all_are_known(fleet: Fleet) -> None:
     for number in range(1, NODES + 1):
         fleet.start(number)
+    wait_until(lambda: "recording to" in fleet.log(1).read_text(), "the first node")
     node = fleet.wait_for(lambda node: sum(
         each["sent_bytes"] is not None for each in node["members"]) == NODES)
     assert node["fleet"]["members"] == node["fleet"]["calm"] == NODES, node
