@@ -68,6 +68,7 @@ nav:
           - guides/first-estimate.md
           - guides/forecast.md
           - guides/neighbour-checks.md
+          - guides/grow-and-renew.md
           - guides/revoke-a-node.md
           - guides/swarm-privacy.md
           - guides/secure-aggregation.md

@@ -285,6 +285,9 @@ const struct cli_command command_table[COMMAND_COUNT] = {
          "authority and one join file per node. A join file contains the "
          "node's secret key and the swarm's policy. The policy cannot be "
          "changed later; create a new swarm instead\n"
+         "add\twrite the next join file in FOLDER, the directory that init "
+         "created. Running nodes accept the new node without a restart. Exits "
+         "with status 1 if the swarm cannot grow\n"
          "average\tsubmit the weights in FILE or on standard input to a "
          "recorder, wait for the global model that includes them, and print "
          "it, one weight per line. Accepts numbers separated by commas or "
@@ -300,6 +303,7 @@ const struct cli_command command_table[COMMAND_COUNT] = {
          "FILE",
          1, 2,
          "qres swarm init greenhouse --nodes 8 --contacts 192.0.2.7:7300\n"
+         "qres swarm add greenhouse --nodes 2\n"
          "qres swarm roster greenhouse\n"
          "# Create a neighbourhood, whose nodes check each other's column "
          "temp\n"
@@ -311,17 +315,23 @@ const struct cli_command command_table[COMMAND_COUNT] = {
          "qres swarm average weights.npy --error 0.2 > global.txt\n"
          "qres swarm model --json\n"},
     [COMMAND_CERT] =
-        {"cert", "revoke FOLDER NUMBER... | install FILE...",
-         "revoke the certificates of swarm nodes",
+        {"cert", "revoke|renew FOLDER NUMBER... | install FILE...",
+         "revoke or renew the certificates of swarm nodes",
          "revoke\tsign a revocation for each node NUMBER with the authority "
          "key in FOLDER, the directory that swarm init created. Writes one "
          "small file per node, which is not secret. Exits with status 1 if a "
          "number was never issued\n"
-         "install\tpass revocation files to the nodes on this machine. One "
-         "machine is enough, because nodes forward revocations. Exits with "
+         "renew\twrite a certificate file, which is not secret, for each node "
+         "NUMBER, or for all nodes if none is given. NUMBER may also be the "
+         "path of a node's certificate. Exits with status 1 if a node is "
+         "revoked, replaced or unknown\n"
+         "install\tpass revocation and certificate files to the nodes on this "
+         "machine. Install a certificate on its own node, and a revocation on "
+         "any node, because nodes forward revocations. Exits with "
          "status 1 if the state directory contains no node of that swarm\n"
          "A revocation cannot be undone.",
          2, SIZE_MAX,
+         "qres cert renew greenhouse 1 2 --validity 365d\n"
          "qres cert revoke greenhouse 3\n"
          "# On any machine of the swarm\n"
          "qres cert install greenhouse/node-03.revoked\n"},

@@ -101,7 +101,10 @@ struct options {
     const char *url;        /* of a recorder; NULL: the default */
     const char *token_file;
     const char *timeout;
-    const char *error; /* of a submitted model; NULL: unknown */
+    const char *error;    /* of a submitted model; NULL: unknown */
+    const char *validity; /* of certificates; NULL: the default */
+    uint32_t like;        /* node whose sensor kind is shared; 0: not given */
+    bool check;
     struct uplink_options uplink;
     bool local;
     bool no_freshness;

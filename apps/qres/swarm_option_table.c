@@ -15,7 +15,7 @@ static const struct cli_option swarm_option_table[] = {
     {"nodes", "N", NULL,
      "for init: number of nodes, from 1 to 999, or from 3 to 16 with "
      "--neighbours (required). With --vector or --forecast, at most 64 "
-     "(default: 16)",
+     "(default: 16). For add: number of new nodes (default: 1)",
      FIELD(nodes), KNOWN_BY(SWARM), 0, OPTION_COUNT},
     {"contacts", "LIST", NULL,
      "for init: up to 4 bootstrap addresses, as ADDRESS:PORT,... (default with "
@@ -93,6 +93,27 @@ static const struct cli_option swarm_option_table[] = {
      "selected at random after aggregation; 25 is typical (default: every "
      "model includes a proof)",
      FIELD(audit), KNOWN_BY(SWARM), 0, OPTION_COUNT},
+    {"validity", "SPAN", NULL,
+     "for init, add and replace: validity of the certificates, such as 365d or "
+     "12h, rounded up to 64 rounds (default: 20 years, or the value given to "
+     "init)",
+     FIELD(validity), KNOWN_BY(SWARM), 0, OPTION_TEXT},
+    {"like", "NUMBER", NULL,
+     "for add: give the new nodes the sensor kind of this node (default: the "
+     "most common kind)",
+     FIELD(like), KNOWN_BY(SWARM), 0, OPTION_COUNT},
+    {"force", NULL, NULL,
+     "for replace: if the node was replaced before, replace its successor",
+     FIELD(force), KNOWN_BY(SWARM), 0, OPTION_FLAG},
+    {"validity", "SPAN", NULL,
+     "for renew: time to add after the current expiry, or after now if that "
+     "has passed, such as 365d (default: as for swarm init)",
+     FIELD(validity), KNOWN_BY(CERT), 0, OPTION_TEXT},
+    {"check", NULL, NULL,
+     "for status: print only the state of each swarm node. Exit with status 0 "
+     "if all are healthy, 1 if one is not or there is none, and 3 if a "
+     "recorder cannot be reached or none is running",
+     FIELD(check), KNOWN_BY(NODE), 0, OPTION_FLAG},
     {"nodes", "N", NULL,
      "number of nodes that publish model updates (required)", FIELD(nodes),
      KNOWN_BY(PRIVACY), 0, OPTION_COUNT},

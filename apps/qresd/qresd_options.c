@@ -58,6 +58,7 @@ static const struct cli_option qresd_option_table[] = {
      "one of "
      "storm, calm, still, moves, silent, back, unwritten, written, new-file, "
      "suspect, frozen, missing, healthy, replaced, joined, banned, healed, "
+     "expiring, expired, renewed, revoked, "
      "converged",
      SETTING},
     {"join", "FILE", NULL,

@@ -73,6 +73,24 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "{{ $labels.instance }}: no peer in swarm {{ $labels.swarm }} is reachable"
+      - alert: QresNodeUnhealthy
+        expr: qres_node_healthy == 0 and qres_peers > 0 and qres_model_step
+        for: 1h
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }}: the node of swarm {{ $labels.swarm }} is not healthy"
+          description: "Run `qres node status --check` on it."
+      - alert: QresNodeRevoked
+        expr: qres_node_revoked == 1
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }}: the node of swarm {{ $labels.swarm }} is revoked"
+      - alert: QresCertificateExpiring
+        expr: qres_certificate_expiry_timestamp_seconds - time() < 28 * 86400
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }}: the certificate for swarm {{ $labels.swarm }} expires within four weeks, or has expired"
+          description: "Renew it with `qres cert renew`."
       - alert: QresMemberBanned
         expr: increase(qres_bans_total[1h]) > 0
         labels: {severity: warning}

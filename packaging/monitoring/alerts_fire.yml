@@ -79,3 +79,19 @@ tests:
           - {labels: '{alertname="QresRowsRejected"}', value: 1}
           - {labels: '{alertname="QresDevicesSilent", stream="plugs"}', value: 1}
           - {labels: '{alertname="QresNearLimit"}', value: 1}
+  - interval: 1m
+    input_series:
+      - {series: 'qres_certificate_expiry_timestamp_seconds{instance="hut", swarm="hill"}', values: '2420400x99'}
+      - {series: 'qres_node_revoked{instance="hut", swarm="hill"}', values: '0x20 1x79'}
+      - {series: 'qres_node_healthy{instance="hut", swarm="dale"}', values: '0x99'}
+      - {series: 'qres_peers{instance="hut", swarm="dale"}', values: '3x99'}
+      - {series: 'qres_model_step{instance="hut", swarm="dale"}', values: '0+1x99'}
+    promql_expr_test:
+      - expr: 'count(ALERTS{alertstate="firing"}) by (alertname)'
+        eval_time: 10m
+      - expr: 'count(ALERTS{alertstate="firing"}) by (alertname)'
+        eval_time: 70m
+        exp_samples:
+          - {labels: '{alertname="QresCertificateExpiring"}', value: 1}
+          - {labels: '{alertname="QresNodeRevoked"}', value: 1}
+          - {labels: '{alertname="QresNodeUnhealthy"}', value: 1}

@@ -10,6 +10,7 @@ endif()
 # Those that read what only host knows; the others need core alone.
 set(of_host census csv estimate events http lines link masking model_request
             npy proof response restore rewrite settings shape table typed)
+list(APPEND of_host certificates)
 list(APPEND of_host hours)
 list(APPEND of_host series)
 list(APPEND of_host shared_log)
@@ -42,7 +43,7 @@ if(NOT http_server)
 endif()
 if(NOT TARGET qres_host_link)
   list(FILTER targets EXCLUDE
-       REGEX "/fuzz_(census|events|link|masking|proof)\\.c$")
+       REGEX "/fuzz_(census|certificates|events|link|masking|proof)\\.c$")
 endif()
 add_library(replay OBJECT replay.c)
 link_target(replay libqres)

@@ -327,6 +327,8 @@ static inline void clear(const char *swarm) {
     }
     path_of(swarm, "/authority.key", path);
     assert_int_equal(unlink(path), 0);
+    path_of(swarm, "/.ledger", path);
+    assert_int_equal(unlink(path), 0);
     path_of(swarm, "/.issued", path);
     assert_int_equal(unlink(path), 0);
     path_of(swarm, "", path);

@@ -74,7 +74,7 @@ static void revocation_spreads(void **state) {
     }
     assert_int_equal(ends[2].revoked, 1); /* its host was told */
     assert_int_equal(ends[2].reason, LINK_DROPPED);
-    assert_int_equal(is_revoked(links, 3, 3), 0);
+    assert_true(weather->loss != 0 || is_revoked(links, 3, 3));
     links->loss = 0;
     for (unsigned kind = 0; kind < 2; kind++) { /* as caller, as answerer */
         unsigned heard = ends[3].heard + ends[2].heard;
@@ -101,6 +101,76 @@ static void known_ones_cost_nothing(void **state) {
     assert_int_equal(notices, 2 * (5 + 9)); /* each is told and confirmed */
     chat(links, 12);
     assert_int_equal(links->kinds[LINK_NOTICE - LINK_CALL], notices);
+    free(links);
+}
+
+struct direction {
+    const char *name;
+    unsigned caller;
+    unsigned responder;
+};
+
+static const struct direction directions[] = {
+    {"a revoked initiator is notified and stops", 3, 0},
+    {"a revoked responder is notified and stops", 0, 3},
+};
+
+static void revoked_member_is_notified(void **state) {
+    const struct direction *direction = *state;
+    struct made_links *links = made_links(1);
+    uint64_t sent;
+
+    revoke(links, 0, 3, QRES_OK);
+    made_say(links, direction->caller, direction->responder, 'a');
+    made_run(links, 31 * SECOND_US);
+    assert_true(link_session_is_revoked(&links->ends[3].session));
+    assert_int_equal(links->ends[3].revoked, 1);
+    assert_int_equal(links->ends[0].heard + links->ends[3].heard, 0);
+    assert_null(link_peers_of(&links->ends[0].session.peers, 103));
+    sent = links->sent;
+    made_say(links, 3, 1, 'b');
+    made_run(links, 31 * SECOND_US);
+    assert_int_equal(links->sent, sent);
+    free(links);
+}
+
+static void forged_own_revocation_is_ignored(void **state) {
+    struct made_links *links = made_links(1);
+
+    (void)state;
+    revoke(links, 0, 3, QRES_OK);
+    links->ends[0].session.revoked[0][REVOCATION_SIZE - 1] ^= 1;
+    made_say(links, 3, 0, 'a');
+    made_say(links, 3, 1, 'a');
+    made_run(links, SECOND_US);
+    assert_true(links->ends[3].session.counts.forged != 0);
+    assert_false(link_session_is_revoked(&links->ends[3].session));
+    assert_true(made_is_linked(links, 3, 1));
+    free(links);
+}
+
+static void forged_certificate_gets_no_notice(void **state) {
+    struct made_links *links = made_links(1);
+
+    (void)state;
+    revoke(links, 0, 3, QRES_OK);
+    links->ends[3].certificate.signature[0] ^= 1;
+    made_say(links, 3, 0, 'a');
+    made_run(links, 31 * SECOND_US);
+    assert_true(links->ends[0].session.counts.refused != 0);
+    assert_int_equal(links->kinds[LINK_NOTICE - LINK_CALL], 0);
+    free(links);
+}
+
+/* The revocation was installed only on the revoked member itself. */
+static void own_revocation_is_forwarded(void **state) {
+    struct made_links *links = made_links(1);
+
+    (void)state;
+    revoke(links, 3, 3, QRES_OK);
+    made_say(links, 3, 0, 'a');
+    made_run(links, SECOND_US);
+    assert_int_equal(is_revoked(links, 0, 3), 1);
     free(links);
 }
 
@@ -157,6 +227,10 @@ int main(void) {
 
     ROWS_TABLE(&rows, revocation_spreads, weathers);
     ROWS_TEST(&rows, known_ones_cost_nothing);
+    ROWS_TABLE(&rows, revoked_member_is_notified, directions);
+    ROWS_TEST(&rows, forged_own_revocation_is_ignored);
+    ROWS_TEST(&rows, forged_certificate_gets_no_notice);
+    ROWS_TEST(&rows, own_revocation_is_forwarded);
     ROWS_TEST(&rows, forged_ones_are_refused);
     ROWS_TEST(&rows, kinds_are_told_apart);
     ROWS_TEST(&rows, full_list_refuses_more);

@@ -54,6 +54,7 @@ static void clear(void) {
     }
     assert_int_equal(unlink(file_of("authority.key")), 0);
     assert_int_equal(unlink(file_of(".issued")), 0);
+    assert_int_equal(unlink(file_of(".ledger")), 0);
     assert_int_equal(rmdir(name), 0); /* there was nothing else in it */
 }
 
@@ -176,10 +177,11 @@ static void failed_founding_leaves_nothing(void **state) {
         assert_int_equal(access(name, F_OK), -1);
     }
     fails_at = 0;
-    assert_int_equal(count, 3 * 2 + 1); /* each file and its name, the folder */
+    assert_int_equal(count, 4 * 2 + 1); /* each file and its name, the folder */
     assert_int_equal(unlink(machine(1)), 0);
     assert_int_equal(unlink(file_of("authority.key")), 0);
     assert_int_equal(unlink(file_of(".issued")), 0);
+    assert_int_equal(unlink(file_of(".ledger")), 0);
     assert_int_equal(rmdir(name), 0);
 }
 

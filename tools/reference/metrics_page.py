@@ -63,6 +63,11 @@ EVENTS = {
         "converged": "The global error has fallen below 0.01. In a vector swarm, this "
         "is the error that the training code reports. With the built-in model, it is "
         "the relative prediction error, for 256 consecutive rounds.",
+        "expiring": "The node's certificate expires within four weeks. Repeats weekly, "
+        "and daily in the last week.",
+        "expired": "The node's certificate has expired. Recording continues.",
+        "renewed": "The node has accepted a renewed certificate.",
+        "revoked": "This node is revoked and has stopped contacting the swarm.",
         "replaced": "A replacement device has taken the place of a node in the "
         "neighbourhood.",
     },

@@ -1,5 +1,5 @@
 /*
- * cert_command.c: qres cert: ends the membership of a machine.
+ * cert_command.c: qres cert: revokes nodes and installs files.
  *
  * Program: qres.
  */
@@ -13,9 +13,11 @@
 
 #ifdef QRES_HAVE_SODIUM
 
-#include "issued_nodes.h"
+#include "cert_renew.h"
+#include "issuer.h"
 #include "member_search.h"
 #include "node_keys.h"
+#include "node_number.h"
 #include "revocation_file.h"
 #include "state_folder.h"
 
@@ -68,7 +70,7 @@ static enum exit_code check_issued(const char *folder,
     }
     for (size_t i = 0; code == EXIT_CODE_DONE && i < count; i++) {
         if (issued.count != 0 &&
-            !issued_nodes_has(&issued, read_serial(numbers[i]))) {
+            !issued_nodes_has(&issued, node_number(read_serial(numbers[i])))) {
             (void)fprintf(stderr,
                           "qres: %s: no node %s; the issued numbers are ",
                           folder, numbers[i]);
@@ -79,6 +81,35 @@ static enum exit_code check_issued(const char *folder,
     }
     issued_nodes_free(&issued);
     return code;
+}
+
+/*
+ * The revocation files may leave the directory, so the ledger records them too.
+ * A directory without records can still revoke.
+ */
+static void record_revoked(const char *folder, const char *const *numbers,
+                           size_t count) {
+    struct issuer issuer = {0};
+    struct fault fault = {0};
+    int result = issuer_open(&issuer, folder, &fault);
+
+    for (size_t i = 0; result == QRES_OK && i < count; i++) {
+        struct ledger_entry *entry =
+            ledger_newest(&issuer.ledger, node_number(read_serial(numbers[i])));
+
+        if (entry != NULL) {
+            entry->is_revoked = true;
+        }
+    }
+    if (result == QRES_OK) {
+        result = ledger_write(&issuer.ledger, folder, &fault);
+    }
+    if (result != QRES_OK && result != QRES_E_FOUND) {
+        say("%s: warning: the revocation is not recorded: %s; keep its file in "
+            "the directory",
+            folder, fault.reason);
+    }
+    issuer_close(&issuer);
 }
 
 static enum exit_code revoke(const char *folder, const char *const *numbers,
@@ -120,6 +151,9 @@ static enum exit_code revoke(const char *folder, const char *const *numbers,
                 path);
         }
     }
+    if (code == EXIT_CODE_DONE) {
+        record_revoked(folder, numbers, count);
+    }
     node_keys_forget(&keys);
     return code;
 }
@@ -129,7 +163,8 @@ static enum exit_code revoke(const char *folder, const char *const *numbers,
 struct installation {
     uint8_t revocation[REVOCATION_SIZE];
     struct member_search members;
-    bool is_new; /* neither stored nor named before */
+    struct renewal_target renewal; /* used instead if its file is not empty */
+    bool is_new;                   /* neither stored nor named before */
 };
 
 /* The other revocations that the members have to hold beside `own`. */
@@ -172,8 +207,12 @@ static enum exit_code prepare(const char *state, const char *file,
     struct fault fault = {0};
     char copy[PATH_SIZE];
 
+    if (result == QRES_E_DATA &&
+        certificate_file_read(&own->renewal.file, file) == QRES_OK) {
+        return renewal_prepare(state, file, &own->renewal);
+    }
     if (result != QRES_OK) {
-        return complain(result, file, "revocation file");
+        return complain(result, file, "revocation or certificate file");
     }
     (void)snprintf(copy, sizeof copy, "%s", file);
     if (member_search(&own->members, state, own->revocation, dirname(copy),
@@ -237,7 +276,10 @@ static enum exit_code install(const char *state, const char *const *files,
     for (size_t i = 0; code == EXIT_CODE_DONE && i < count; i++) {
         struct fault fault = {0};
 
-        if (revocation_keep(state, all[i].revocation, &fault) != QRES_OK) {
+        if (all[i].renewal.file.count != 0) {
+            code = renewal_install(&all[i].renewal, is_quiet);
+        } else if (revocation_keep(state, all[i].revocation, &fault) !=
+                   QRES_OK) {
             code = fault_say(&fault, state);
         } else {
             report(state, &all[i], is_quiet);
@@ -253,12 +295,18 @@ enum exit_code run_cert(const struct options *options) {
     enum exit_code code;
     char *state;
 
+    if (strcmp(words[0], "renew") == 0) {
+        return run_cert_renew(options);
+    }
+    if (options->validity != NULL) {
+        return say_usage("cert", "--validity applies only to renew; omit it");
+    }
     if (strcmp(words[0], "revoke") == 0 && count >= 3) {
         return revoke(words[1], words + 2, count - 2, options);
     }
     if (strcmp(words[0], "install") != 0) {
-        return say_usage(
-            "cert", "expected `revoke DIR NUMBER...` or `install FILE...`");
+        return say_usage("cert", "expected `revoke DIR NUMBER...`, `renew DIR "
+                                 "[NUMBER...]` or `install FILE...`");
     }
     state = state_folder(options->state);
     if (state == NULL) {

@@ -43,6 +43,12 @@ static bool explain(const char *path, int error) {
         return true;
     }
     if (error == ECONNREFUSED && is_dead(path)) {
+        char *check_path = status_socket_check_path(path);
+
+        if (check_path != NULL) {
+            (void)unlink(check_path);
+        }
+        free(check_path);
         (void)unlink(path);
     }
     if (error == ECONNREFUSED || error == ENOENT || error == ENOTSOCK) {
@@ -52,17 +58,11 @@ static bool explain(const char *path, int error) {
     return true;
 }
 
-/* False: nobody answers, or was killed meanwhile. */
-static bool ask(const char *path, struct qres_buffer *answer,
-                bool *is_explained) {
-    int fd = status_socket_connect(path, true);
+/* Closes `fd`. False if the recorder was killed meanwhile. */
+static bool read_answer(int fd, struct qres_buffer *answer) {
     char piece[16384];
     ssize_t got;
 
-    if (fd < 0) {
-        *is_explained |= explain(path, errno);
-        return false;
-    }
     answer->size = 0;
     while ((got = read(fd, piece, sizeof piece)) > 0 &&
            qres_buffer_put(answer, piece, (size_t)got) == QRES_OK) {
@@ -73,6 +73,28 @@ static bool ask(const char *path, struct qres_buffer *answer,
     }
     return answer->size != 0 && answer->data[answer->size - 1] == '}' &&
            qres_buffer_put(answer, "", 1) == QRES_OK;
+}
+
+static bool ask(const char *path, struct qres_buffer *answer,
+                bool *is_explained) {
+    int fd = status_socket_connect(path, true);
+
+    if (fd < 0) {
+        *is_explained |= explain(path, errno);
+        return false;
+    }
+    return read_answer(fd, answer);
+}
+
+/* Recorders of release 0.3, and those without a swarm, have only `path`. */
+static bool ask_without_census(const char *path, struct qres_buffer *answer,
+                               bool *is_explained) {
+    char *check_path = status_socket_check_path(path);
+    int fd = check_path == NULL ? -1 : status_socket_connect(check_path, true);
+
+    free(check_path);
+    return (fd >= 0 && read_answer(fd, answer)) ||
+           ask(path, answer, is_explained);
 }
 
 /* The members of its swarm answer within some seconds. */
@@ -125,34 +147,52 @@ static bool tell(const char *answer, unsigned action) {
     return true;
 }
 
-/* `is_explained`: a reason was reported why a recorder cannot be reached. */
-static size_t ask_all(const char *folder, unsigned action, bool is_json,
-                      bool *is_explained) {
+struct survey {
+    const struct options *options;
+    unsigned action;
+    size_t count;            /* recorders that the action applied to */
+    struct node_tally nodes; /* of --check */
+    bool is_explained;       /* why a recorder cannot be reached was reported */
+};
+
+static void ask_one(struct survey *survey, const char *path,
+                    struct qres_buffer *text) {
+    const struct options *options = survey->options;
+    const char *answer;
+
+    if (!(options->check ? ask_without_census(path, text, &survey->is_explained)
+          : options->json || survey->action != STATUS
+              ? ask(path, text, &survey->is_explained)
+              : ask_for_all(path, text, &survey->is_explained))) {
+        return;
+    }
+    answer = (const char *)text->data;
+    if (options->check) {
+        node_check(answer, !options->json && !options->quiet, &survey->nodes);
+    }
+    if (options->json) {
+        (void)printf("%s%s", survey->count == 0 ? "[" : ",\n ", answer);
+    }
+    survey->count +=
+        options->json || options->check || tell(answer, survey->action);
+}
+
+static void ask_all(struct survey *survey, const char *folder) {
     struct qres_buffer text = {0};
     DIR *sockets = opendir(folder);
     const struct dirent *entry;
-    size_t count = 0;
 
     if (sockets == NULL && errno != ENOENT) {
         say("%s: cannot look for recorders: %s", folder, strerror(errno));
-        *is_explained = true;
+        survey->is_explained = true;
     }
     while (sockets != NULL && (entry = readdir(sockets)) != NULL) {
         char *path = entry->d_name[0] == '.'
                          ? NULL
                          : archive_join(folder, entry->d_name);
 
-        if (path != NULL && (is_json || action != STATUS
-                                 ? ask(path, &text, is_explained)
-                                 : ask_for_all(path, &text, is_explained))) {
-            const char *answer = (const char *)text.data;
-
-            if (is_json) {
-                (void)printf("%s%s", count == 0 ? "[" : ",\n ", answer);
-                count++;
-            } else {
-                count += tell(answer, action);
-            }
+        if (path != NULL) {
+            ask_one(survey, path, &text);
         }
         free(path);
     }
@@ -160,15 +200,26 @@ static size_t ask_all(const char *folder, unsigned action, bool is_json,
         (void)closedir(sockets);
     }
     qres_buffer_free(&text);
-    return count;
+}
+
+static enum exit_code judge_check(const struct survey *survey) {
+    if (survey->count == 0 || survey->is_explained) {
+        return EXIT_CODE_IO;
+    }
+    if (survey->nodes.count == 0) {
+        say("the recorder is not in a swarm; start it with --join, or restart "
+            "it if it has left");
+    }
+    return survey->nodes.count == 0 || survey->nodes.unhealthy != 0
+               ? EXIT_CODE_NO
+               : EXIT_CODE_DONE;
 }
 
 enum exit_code run_node(const struct options *options) {
     char *state;
     char *folder;
     unsigned action = 0;
-    bool is_explained = false;
-    size_t count;
+    struct survey survey = {.options = options};
 
     while (action < ACTIONS &&
            strcmp(options->operands[0], actions[action]) != 0) {
@@ -182,21 +233,29 @@ enum exit_code run_node(const struct options *options) {
                          "unknown action '%s': expected status, peers or leave",
                          options->operands[0]);
     }
+    if (options->check && action != STATUS) {
+        return say_usage("node", "--check applies only to status; omit it");
+    }
+    survey.action = action;
     state = state_folder(options->state);
     folder = state == NULL ? NULL : archive_join(state, "run");
-    count = folder == NULL
-                ? 0
-                : ask_all(folder, action, options->json, &is_explained);
+    if (folder != NULL) {
+        ask_all(&survey, folder);
+    }
     if (options->json) {
-        (void)printf("%s]\n", count == 0 ? "[" : "");
-    } else if (count == 0 && !is_explained) {
+        (void)printf("%s]\n", survey.count == 0 ? "[" : "");
+    } else if (survey.count == 0 && !survey.is_explained) {
         say("no %s is running with the state directory %s; use --state to "
             "select another",
             action == STATUS ? "recorder" : "swarm node", state);
     }
     free(folder);
     free(state);
+    if (options->check) {
+        return judge_check(&survey);
+    }
     /* A member that was not reached may not have left. */
-    return count == 0 || (action == LEAVE && is_explained) ? EXIT_CODE_NO
-                                                           : EXIT_CODE_DONE;
+    return survey.count == 0 || (action == LEAVE && survey.is_explained)
+               ? EXIT_CODE_NO
+               : EXIT_CODE_DONE;
 }

@@ -192,6 +192,16 @@ static void print_trouble(const char *node, const char *title) {
     }
 }
 
+static void print_expiry(const char *node) {
+    const char *expires =
+        json_member(json_member(node, "certificate"), "expires");
+
+    if (expires != NULL) {
+        (void)printf("  certificate valid until %.10s %.5s UTC\n", expires + 1,
+                     expires + 12);
+    }
+}
+
 /* Machines that are members no more. */
 static void print_revoked(const char *node) {
     const char *revoked = json_member(node, "revoked");
@@ -362,15 +372,21 @@ static void print_node(const char *node) {
     if (vector != NULL) {
         print_vector(vector, !json_is(json_member(node, "trouble"), "null"));
     } else if (!json_is(model, "null")) {
-        (void)printf(
-            ", global model %.8s, identical on %lld of %lld publishers\n",
-            model + 1, json_number(node, "same"), json_number(node, "shown"));
+        (void)printf(", global model %.8s", model + 1);
+        if (json_number(node, "shown") != 0) {
+            (void)printf(", identical on %lld of %lld publishers",
+                         json_number(node, "same"), json_number(node, "shown"));
+        }
+        (void)putchar('\n');
     } else {
         (void)putchar('\n');
     }
     print_fleet(node);
     print_healer(node);
-    print_trouble(node, vector != NULL ? "isolated" : "no global model");
+    print_trouble(node, vector != NULL           ? "isolated"
+                        : json_is(model, "null") ? "no global model"
+                                                 : "warning");
+    print_expiry(node);
     print_revoked(node);
     print_privacy(node);
     print_masked(node);
@@ -420,6 +436,7 @@ static void print_neighbourhood(const char *node) {
         (void)printf(": %u of %u sensors healthy\n", well, heard);
     }
     print_trouble(node, "isolated");
+    print_expiry(node);
     print_revoked(node);
     for (const char *place = json_next(places, NULL); place != NULL;
          place = json_next(places, place)) {
@@ -451,6 +468,43 @@ void node_print_swarms(const char *answer, bool with_peers) {
     }
     if (with_peers) {
         print_peers(neighbourhood);
+    }
+}
+
+/* A recorder of release 0.3 reports no state, only its trouble. */
+static bool check_node(const char *node, bool is_printed) {
+    const char *state = json_member(node, "state");
+    const char *trouble = json_member(node, "trouble");
+    bool has_trouble = !json_is(trouble, "null");
+    bool is_healthy = state != NULL ? json_is(state, "healthy") : !has_trouble;
+
+    if (!is_printed) {
+        return is_healthy;
+    }
+    print_name(node);
+    (void)printf(": ");
+    if (state != NULL) {
+        json_print(state, stdout);
+    } else {
+        (void)printf(is_healthy ? "healthy" : "unhealthy");
+    }
+    if (has_trouble) {
+        (void)printf(": ");
+        json_print(trouble, stdout);
+    }
+    (void)putchar('\n');
+    return is_healthy;
+}
+
+void node_check(const char *answer, bool is_printed, struct node_tally *tally) {
+    const char *const nodes[] = {json_member(answer, "node"),
+                                 json_member(answer, "neighbourhood")};
+
+    for (unsigned i = 0; i < 2; i++) {
+        if (nodes[i] != NULL) {
+            tally->count++;
+            tally->unhealthy += !check_node(nodes[i], is_printed);
+        }
     }
 }
 

@@ -8,6 +8,14 @@
 
 #include <stdbool.h>
 
+struct node_tally {
+    unsigned count;
+    unsigned unhealthy;
+};
+
+/* Counts the swarm nodes of a recorder, and prints the state of each. */
+void node_check(const char *answer, bool is_printed, struct node_tally *tally);
+
 /* Whether the recorder is a node of a swarm, or of neighbours. */
 bool node_is_member(const char *answer);
 /* Whether more members of its swarm will have answered in a moment. */

@@ -11,7 +11,15 @@
 enum exit_code run_swarm_average(const struct options *options);
 enum exit_code run_swarm_model(const struct options *options);
 
-/* Exists only in a build with libsodium. */
+/* These exist only in a build with libsodium. */
 enum exit_code run_swarm_init(const struct options *options);
+enum exit_code run_swarm_add(const struct options *options);
+enum exit_code run_swarm_replace(const struct options *options);
+
+/* Parses --validity of `command`; sets 0 seconds if it is not given. */
+enum exit_code read_validity(const char *command, const struct options *options,
+                             uint64_t *seconds);
+/* Reports a fault of swarm_growth.h; a refusal has exit code 1. */
+enum exit_code say_issuer_fault(const struct fault *fault, const char *name);
 
 #endif

@@ -1,9 +1,8 @@
 /*
- * swarm_command.c: qres swarm: selects the action; replace and roster.
+ * swarm_command.c: qres swarm: selects the action; roster.
  *
  * Program: qres.
  */
-#include <inttypes.h>
 #include <stdio.h>
 #include <string.h>
 
@@ -12,25 +11,6 @@
 #ifdef QRES_HAVE_SODIUM
 
 #include "roster_founding.h"
-#include "swarm_founding.h"
-
-static enum exit_code replace(const struct options *options) {
-    const char *file = options->operands[1];
-    const char *slash = strrchr(file, '/');
-    int folder = slash == NULL ? 0 : (int)(slash - file) + 1;
-    struct fault fault = {0};
-    uint64_t serial;
-
-    if (swarm_replace(file, &serial, &fault) != QRES_OK) {
-        return fault_say(&fault, file);
-    }
-    if (!options->quiet) {
-        printf("%.*snode-%02" PRIu64
-               ".join: join file for the replacement, node %" PRIu64 "\n",
-               folder, file, serial, serial);
-    }
-    return EXIT_CODE_DONE;
-}
 
 /* "day", "12 h", "300 s" */
 static void write_span(uint32_t seconds, char out[16]) {
@@ -86,7 +66,7 @@ static enum exit_code make_roster(const struct options *options) {
 #define WITH_SODIUM(run) NULL
 #endif
 
-enum { INIT = 1, REPLACE = 2, ROSTER = 4, AVERAGE = 8, MODEL = 16 };
+enum { INIT = 1, REPLACE = 2, ROSTER = 4, AVERAGE = 8, MODEL = 16, ADD = 32 };
 
 struct action {
     const char *name;
@@ -104,7 +84,7 @@ static enum exit_code check_options(const struct options *options,
         unsigned actions;
         bool is_released; /* 0.3 ignored it, so scripts may still pass it */
     } uses[] = {
-        {"nodes", options->nodes != 0, INIT, true},
+        {"nodes", options->nodes != 0, INIT | ADD, true},
         {"contacts", options->contacts != NULL, INIT, true},
         {"network", options->network != 0, INIT, true},
         {"round", options->round != 0, INIT | ROSTER, true},
@@ -123,6 +103,9 @@ static enum exit_code check_options(const struct options *options,
         {"json", options->json, AVERAGE | MODEL, false},
         {"timeout", options->timeout != NULL, AVERAGE, false},
         {"error", options->error != NULL, AVERAGE, false},
+        {"validity", options->validity != NULL, INIT | ADD | REPLACE, false},
+        {"like", options->like != 0, ADD, false},
+        {"force", options->force, REPLACE, false},
         {"local", options->local, MODEL, false},
     };
 
@@ -130,7 +113,8 @@ static enum exit_code check_options(const struct options *options,
         if (!uses[i].is_given || (uses[i].actions & action->bit) != 0) {
             continue;
         }
-        if (!uses[i].is_released || (action->bit & (AVERAGE | MODEL)) != 0) {
+        if (!uses[i].is_released ||
+            (action->bit & (AVERAGE | MODEL | ADD)) != 0) {
             return say_usage("swarm", "--%s does not apply to %s; omit it",
                              uses[i].name, action->name);
         }
@@ -165,7 +149,8 @@ static enum exit_code run_action(const struct options *options,
 enum exit_code run_swarm(const struct options *options) {
     static const struct action actions[] = {
         {"init", INIT, "NAME", WITH_SODIUM(run_swarm_init)},
-        {"replace", REPLACE, "FILE", WITH_SODIUM(replace)},
+        {"add", ADD, "FOLDER", WITH_SODIUM(run_swarm_add)},
+        {"replace", REPLACE, "FILE", WITH_SODIUM(run_swarm_replace)},
         {"roster", ROSTER, "FOLDER", WITH_SODIUM(make_roster)},
         {"average", AVERAGE, NULL, run_swarm_average},
         {"model", MODEL, NULL, run_swarm_model},
@@ -176,8 +161,8 @@ enum exit_code run_swarm(const struct options *options) {
             return run_action(options, &actions[i]);
         }
     }
-    return say_usage(
-        "swarm",
-        "unknown action '%s': expected init, average, model, replace or roster",
-        options->operands[0]);
+    return say_usage("swarm",
+                     "unknown action '%s': expected init, add, average, model, "
+                     "replace or roster",
+                     options->operands[0]);
 }

@@ -426,6 +426,9 @@ enum exit_code run_swarm_init(const struct options *options) {
     }
     code = check_model_options(&founding, options);
     if (code == EXIT_CODE_DONE) {
+        code = read_validity("swarm", options, &founding.validity_s);
+    }
+    if (code == EXIT_CODE_DONE) {
         code = read_norm(&founding, options->norm);
     }
     if (code == EXIT_CODE_DONE) {

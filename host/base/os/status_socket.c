@@ -84,6 +84,18 @@ int status_socket_connect(const char *path, bool may_block) {
     return open_socket(path, false, may_block);
 }
 
+char *status_socket_check_path(const char *path) {
+    const char *slash = strrchr(path, '/');
+    const char *name = slash == NULL ? path : slash + 1;
+    size_t size = strlen(path) + 2;
+    char *hidden = malloc(size);
+
+    if (hidden != NULL) {
+        (void)snprintf(hidden, size, "%.*s.%s", (int)(name - path), path, name);
+    }
+    return hidden;
+}
+
 int status_socket_write_failure(const char *path, const char *reason) {
     struct flock lock = {.l_type = F_WRLCK, .l_whence = SEEK_SET};
     int fd;

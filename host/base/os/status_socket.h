@@ -19,6 +19,12 @@ int status_socket_bind(const char *path);
 int status_socket_connect(const char *path, bool may_block);
 
 /*
+ * For STATE/run/PID, returns the allocated path STATE/run/.PID, or NULL.
+ * A swarm node answers there without starting a census.
+ */
+char *status_socket_check_path(const char *path);
+
+/*
  * Writes the file with the reason. Returns a descriptor that must stay open
  * while the recorder runs, or -1.
  */

@@ -14,6 +14,7 @@
 #include "archive_paths.h"
 #include "link_address.h"
 #include "member_words.h"
+#include "membership.h"
 #include "node_host.h"
 #include "wall_clock.h"
 
@@ -28,7 +29,7 @@ static uint64_t seconds_since(uint64_t then_us) {
 /* ---- the node itself ---------------------------------------------------- */
 
 static struct fleet_member *find_own(struct node_host *host) {
-    return fleet_view_meet(&host->fleet.view, host->file.certificate.serial);
+    return fleet_view_meet(&host->fleet.view, host->number);
 }
 
 /* Something of it is new: who has asked is told. */
@@ -72,10 +73,10 @@ bool fleet_note(struct node_host *host, const struct qres_notice *notice) {
     if (own != NULL && notice->note == QRES_NOTE_REGIME) {
         take_regime(host, own, (uint8_t)notice->value);
     } else if (own != NULL && notice->note == QRES_NOTE_CURED) {
-        if (notice->author != 0 && own->healer == notice->author) {
+        if (notice->author != 0 && own->healer == node_number(notice->author)) {
             return false;
         }
-        own->healer = notice->author;
+        own->healer = node_number(notice->author);
         tell(host, own);
     }
     return true;
@@ -84,9 +85,7 @@ bool fleet_note(struct node_host *host, const struct qres_notice *notice) {
 static void look_at_own(struct node_host *host,
                         const struct member_status *status) {
     struct fleet_member *own = find_own(host);
-    uint8_t trouble = status->trouble == MEMBER_WELL && host->is_failing
-                          ? FLEET_UNWRITTEN
-                          : (uint8_t)status->trouble;
+    uint8_t trouble = (uint8_t)node_host_trouble(host, status);
 
     if (own != NULL) {
         own->heard_us = link_udp_now();
@@ -165,7 +164,7 @@ void fleet_begin(struct node_host *host) {
     }
     fleet->terms = (struct census_config){
         .policy = &host->policy,
-        .certificate = &host->file.certificate,
+        .certificate = link->certificate,
         .signer = link->signer,
         .view = &fleet->view,
         .speed = wall_clock_speed(),
@@ -205,7 +204,8 @@ void fleet_ask(struct node_host *host) {
 static uint8_t regime_by_link(const struct qres_report *report,
                               uint64_t serial) {
     for (unsigned i = 0; i < report->link_count; i++) {
-        if (report->links[i].is_open && report->links[i].serial == serial) {
+        if (report->links[i].is_open &&
+            node_number(report->links[i].serial) == serial) {
             return report->links[i].regime;
         }
     }
@@ -268,7 +268,7 @@ void fleet_look(struct node_host *host, const struct member_status *status) {
     for (uint32_t i = 0; i < host->link.session.revoked_count; i++) {
         uint64_t serial = qres_load64(host->link.session.revoked[i]);
 
-        if (serial != host->file.certificate.serial) {
+        if (node_number(serial) != host->number) {
             fleet_view_forget(view, serial);
         }
     }
@@ -327,7 +327,9 @@ void fleet_write(struct node_host *host, uint64_t stamp, struct json *json) {
     uint32_t changed;
     uint32_t listed;
 
-    fleet_ask(host);
+    if (stamp != MEMBERSHIP_NO_CENSUS) {
+        fleet_ask(host);
+    }
     fleet_count(host, &counts);
     own = find_own(host);
     changed = fleet_view_changed(view, stamp > view->stamp ? 0 : stamp, list,

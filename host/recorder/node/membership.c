@@ -177,6 +177,9 @@ bool membership_count(struct membership *membership, size_t number,
                                          .within = delivery->within,
                                          .bound_count = DELIVERY_BOUNDS,
                                          .sum_s = delivery->sum_s};
+    counts->expires_s = (double)node_validity_expiry_s(node);
+    counts->is_healthy = node_host_trouble(node, &status) == MEMBER_WELL;
+    counts->is_revoked = status.trouble == MEMBER_REVOKED;
     count_model(node, counts);
     if (node->blurring.is_on) {
         counts->epsilon = blurring_epsilon(&node->blurring);

@@ -33,8 +33,10 @@ void membership_series(struct membership *membership,
                        const struct series_row *row, bool is_live);
 /*
  * Adds "node" and "neighbourhood" to the open JSON object. They list the
- * members of the swarm that changed after `stamp`.
+ * members of the swarm that changed after `stamp`, and start a census unless it
+ * is MEMBERSHIP_NO_CENSUS.
  */
+#define MEMBERSHIP_NO_CENSUS UINT64_MAX
 void membership_write(struct membership *membership, uint64_t stamp,
                       struct json *json);
 
@@ -53,7 +55,10 @@ struct membership_counts {
     uint64_t round;
     uint64_t sent; /* bytes, without what the link adds */
     uint64_t heard;
-    unsigned peers;       /* linked now */
+    unsigned peers;   /* linked now */
+    double expires_s; /* of its certificate, since 1970 */
+    bool is_healthy;
+    bool is_revoked;
     unsigned bans;        /* in this run */
     double epsilon;       /* of all that it said; NAN: it has no budget */
     double releases_left; /* the same */

@@ -208,7 +208,8 @@ static bool read_built_in(struct node_host *host, enum swarm_view view,
     }
     if (view == SWARM_VIEW_LOCAL) {
         qres_state_view(&state, window, member_reputation(host->member),
-                        host->file.certificate.serial, local);
+                        member_link_config(host->member)->certificate->serial,
+                        local);
     }
     set_weights(host, view == SWARM_VIEW_LOCAL ? local : state.values, 16,
                 model);
@@ -230,6 +231,9 @@ bool model_host_read(struct node_host *host, enum swarm_view view,
         return false;
     }
     model->swarm = host->file.name;
+    for (uint32_t i = 0; i < model->members; i++) {
+        model->contributors[i] = node_number(model->contributors[i]);
+    }
     qsort(model->contributors, model->members, sizeof model->contributors[0],
           compare_serials);
     return true;

@@ -24,7 +24,7 @@ static void write_peer(const struct node_host *host,
 
     link_address_write(&link->peer, address);
     json_open(json, NULL, '{');
-    json_count(json, "serial", link->serial);
+    json_count(json, "serial", node_number(link->serial));
     json_text(json, "address", address);
     json_bool(json, "linked", link->is_open);
     json_real(
@@ -130,7 +130,7 @@ static void write_speakers(const struct node_host *host, struct json *json) {
     json_open(json, "speakers", '[');
     while (member_next_speaker(host->member, &slot, &speaker)) {
         json_open(json, NULL, '{');
-        json_count(json, "serial", speaker.author);
+        json_count(json, "serial", node_number(speaker.author));
         json_count(json, "round", speaker.round);
         json_close(json, '}');
     }
@@ -180,6 +180,13 @@ static void write_vector(struct node_host *host, uint64_t round,
     json_close(json, '}');
 }
 
+unsigned node_host_trouble(const struct node_host *host,
+                           const struct member_status *status) {
+    return status->trouble == MEMBER_WELL && host->is_failing
+               ? FLEET_UNWRITTEN
+               : (unsigned)status->trouble;
+}
+
 void node_host_write(struct node_host *host, uint64_t stamp,
                      struct json *json) {
     struct member_status status;
@@ -187,7 +194,7 @@ void node_host_write(struct node_host *host, uint64_t stamp,
     char words[MEMBER_WORDS_SIZE];
 
     node_host_look(host, &status);
-    json_count(json, "serial", host->file.certificate.serial);
+    json_count(json, "serial", host->number);
     write_own(host, json);
     json_text(json, "swarm", host->file.name);
     json_count(json, "round", report->round);
@@ -204,6 +211,9 @@ void node_host_write(struct node_host *host, uint64_t stamp,
         member_words(&status, &host->file, words);
         json_text(json, "trouble", words);
     }
+    json_text(json, "state",
+              member_state_name(node_host_trouble(host, &status)));
+    node_validity_write(host, json);
     json_open(json, "peers", '[');
     for (unsigned i = 0; i < report->link_count; i++) {
         write_peer(host, &report->links[i], json);

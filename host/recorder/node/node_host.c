@@ -22,6 +22,7 @@
 #include "folder.h"
 #include "lines.h"
 #include "link_address.h"
+#include "member_renewals.h"
 #include "member_search.h"
 #include "member_words.h"
 #include "reputation_file.h"
@@ -41,6 +42,7 @@ static void set_timer(struct node_host *host) {
     uint64_t census_us = census_due(&host->fleet.census);
 
     due_us = census_us < due_us ? census_us : due_us;
+    due_us = host->validity.due_us < due_us ? host->validity.due_us : due_us;
     if (host->is_open) {
         uv_update_time(host->timer.loop);
         (void)uv_timer_start(&host->timer, is_due, wall_clock_wait_ms(due_us),
@@ -152,6 +154,9 @@ static void say(void *context, const struct qres_address *to,
                 const uint8_t *bytes, size_t size) {
     struct node_host *host = context;
 
+    if (host->validity.is_expired) {
+        return; /* every peer would refuse it */
+    }
     host->sent += size;
     link_udp_send(&host->link, to, bytes, size);
 }
@@ -163,7 +168,7 @@ static void drop(void *context, const struct qres_drop *peer) {
         news("node %" PRIu64
              " is distrusted for now: its model updates make predictions on "
              "this node worse; check its sensor if this persists",
-             peer->serial);
+             node_number(peer->serial));
     }
     link_udp_drop(&host->link, peer->serial);
 }
@@ -176,9 +181,13 @@ static void store(void *context, const uint8_t *bytes, uint32_t size) {
     use_worker(host);
 }
 
-static void tell_revoked(const struct node_host *host, uint64_t serial) {
+static void tell_revoked(struct node_host *host, uint64_t serial) {
+    if (node_number(serial) == host->number) {
+        node_validity_tell_revoked(host);
+        return;
+    }
     news("node %" PRIu64 " of swarm %s is revoked; its messages are ignored",
-         serial, host->file.name);
+         node_number(serial), host->file.name);
 }
 
 /* A file of the folder; those that are known, or of other swarms, are none. */
@@ -197,9 +206,12 @@ static void is_told(void *context, const struct link_effect *effect) {
     struct fault fault = {0};
 
     if (effect->kind == LINK_DATAGRAM) {
+        struct link_effect by_number = *effect; /* as rosters list nodes */
+
+        by_number.serial = node_number(effect->serial);
         host->heard += effect->size;
         if (estimate_host_receive(host, effect) ||
-            masked_hear(&host->masked, effect)) {
+            masked_hear(&host->masked, &by_number)) {
             return;
         }
         if (census_hear(&host->fleet.census, link_udp_now(), &effect->address,
@@ -223,13 +235,23 @@ static void is_told(void *context, const struct link_effect *effect) {
 static int is_refused(void *context, uint64_t serial) {
     const struct node_host *host = context;
 
-    return member_refuses(host->member, serial);
+    return member_refuses(host->member, serial) ||
+           member_is_banned_before(host->folder, serial);
 }
 
 /* ---- how it is doing ---------------------------------------------------- */
 
 void node_host_look(struct node_host *host, struct member_status *status) {
     member_look(host->member, &host->link.session.counts, status);
+    if (link_session_is_revoked(&host->link.session)) {
+        status->trouble = MEMBER_REVOKED;
+    } else if (host->validity.is_banned) {
+        status->trouble = MEMBER_BANNED;
+    }
+    if (status->trouble == MEMBER_REVOKED) { /* its links only time out */
+        status->report.link_count = 0;
+        status->report.open_count = 0;
+    }
 }
 
 /* The log has it once, when it lasts. */
@@ -245,11 +267,12 @@ static void tell_trouble(struct node_host *host, uint64_t now_ms) {
     } else if (!host->is_alone && now_ms - host->joined_ms >= ALONE_MS) {
         host->is_alone = true;
         member_words(&status, &host->file, words);
-        news("node %" PRIu64 " of swarm %s %s: %s",
-             host->file.certificate.serial, host->file.name,
-             host->neighbours == NULL && qres_policy_length(&host->policy) == 0
-                 ? "has no global model"
-                 : "is isolated",
+        news("node %" PRIu64 " of swarm %s %s: %s", host->number,
+             host->file.name,
+             host->neighbours != NULL || qres_policy_length(&host->policy) != 0
+                 ? "is isolated"
+             : status.report.authors == 0 ? "has no global model"
+                                          : "is not healthy",
              words);
     }
 }
@@ -271,12 +294,15 @@ static void is_due(uv_timer_t *timer) {
     uint64_t now_us = link_udp_now();
     uint64_t now_ms = uv_now(timer->loop);
 
+    node_validity_tend(host, now_us);
     if (member_due(host->member) <= now_us) {
         member_tick(host->member, now_us);
     }
     census_tick(&host->fleet.census, now_us);
     save_now_and_then(host, now_ms);
-    blurring_tend(&host->blurring, now_us);
+    if (node_validity_can_publish(host)) { /* else keep the budget */
+        blurring_tend(&host->blurring, now_us);
+    }
     if (now_ms - host->looked_ms >= LOOK_MS) {
         host->looked_ms = now_ms;
         tell_trouble(host, now_ms);
@@ -340,15 +366,6 @@ static bool lock_file(struct node_host *host, const char *path) {
     return true;
 }
 
-/* For `qres cert install`; the node itself runs without it. */
-static void store_policy(const struct node_host *host, const char *folder) {
-    struct fault fault = {0};
-
-    if (member_policy_store(folder, host->file.policy, &fault) != QRES_OK) {
-        news("%s/policy: %s", folder, fault.reason);
-    }
-}
-
 static bool open_disk(struct node_host *host, const char *state) {
     struct fault fault = {0};
     char name[MEMBER_DIRECTORY_SIZE];
@@ -356,7 +373,7 @@ static bool open_disk(struct node_host *host, const char *state) {
     char *folder;
 
     /* Several recorders may share the state folder. */
-    member_directory_name(&host->policy, host->file.certificate.serial, name);
+    member_directory_name(&host->policy, host->number, name);
     folder = top == NULL ? NULL : archive_join(top, name);
     if (folder == NULL) {
         news("out of memory");
@@ -371,8 +388,6 @@ static bool open_disk(struct node_host *host, const char *state) {
         (qres_policy_length(&host->policy) != 0 &&
          member_disk_open_model(&host->disk, folder, &fault) != QRES_OK)) {
         news("%s: %s", folder, fault.reason);
-    } else {
-        store_policy(host, folder);
     }
     host->reputation = archive_join(folder, "reputation.json");
     host->blurring.path = archive_join(folder, "budget");
@@ -417,6 +432,7 @@ static bool read_file(struct node_host *host, const char *path) {
     int result = join_file_read(&host->file, &host->policy, path);
 
     if (result == QRES_OK) {
+        host->number = node_number(host->file.certificate.serial);
         return lock_file(host, path);
     }
     news("%s: %s", path,
@@ -518,11 +534,12 @@ bool node_host_open(struct node_host *host, const char *file,
     host->looked_ms = host->saved_ms;
     host->joined_ms = host->saved_ms;
     revocation_each(state, take_revocation, host);
+    node_validity_start(host);
     member_disk_past(&host->disk, &past);
     host->is_started = true;
     fleet_begin(host);
-    news("node %" PRIu64 " of swarm %s: listening on UDP %s",
-         host->file.certificate.serial, host->file.name, text);
+    news("node %" PRIu64 " of swarm %s: listening on UDP %s", host->number,
+         host->file.name, text);
     member_start(host->member, link_udp_now(), &past);
     masked_start(&host->masked, hook->loop);
     set_timer(host);

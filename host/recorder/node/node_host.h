@@ -19,6 +19,8 @@
 #include "member_disk.h"
 #include "model_host.h"
 #include "neighbour_news.h"
+#include "node_number.h"
+#include "node_validity.h"
 #include "settings.h"
 #include "speaker.h"
 #include "net_address.h"
@@ -37,6 +39,8 @@ struct node_host {
     struct masked_rounds masked; /* or in which sums it says that */
     struct join_file file;
     struct qres_swarm_policy policy;
+    uint64_t number; /* of this node, whichever certificate it uses */
+    struct node_validity validity;
     struct speaker speaker;
     const char *state;             /* its folder */
     struct neighbours *neighbours; /* of a neighbourhood; or NULL */
@@ -111,6 +115,9 @@ void node_host_note(void *context, const struct qres_notice *notice);
 /* node_answer.c: where it is reached; false: it is closed. */
 bool node_host_address(const struct node_host *host,
                        struct qres_address *address);
+/* status->trouble, or FLEET_UNWRITTEN if only its disk fails. */
+unsigned node_host_trouble(const struct node_host *host,
+                           const struct member_status *status);
 /* Fills the open JSON object; lists members that changed after `stamp`. */
 void node_host_write(struct node_host *host, uint64_t stamp, struct json *json);
 

@@ -38,7 +38,7 @@ void node_host_write_reputation(struct node_host *host, struct json *json) {
         unsigned wait = qres_reputation_wait(all, all->authors[i]);
 
         open_list_item(host, json);
-        json_count(json, "author", all->authors[i]);
+        json_count(json, "author", node_number(all->authors[i]));
         json_real(json, "points", all->points[i] / (double)QRES_POINTS_MOST, 2);
         json_count(json, "words", all->words[i]);
         json_bool(json, "trusted", wait == 0);

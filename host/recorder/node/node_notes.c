@@ -35,11 +35,11 @@ static void tell_cure(struct node_host *host, uint64_t healer) {
     char text[HOOK_TEXT_SIZE];
 
     if (healer != 0) {
-        (void)snprintf(name, sizeof name, "node %" PRIu64, healer);
+        (void)snprintf(name, sizeof name, "node %" PRIu64, node_number(healer));
     }
     (void)snprintf(text, sizeof text,
                    "node %" PRIu64 " adopted a gene (predictor) from %s",
-                   host->file.certificate.serial, name);
+                   host->number, name);
     tell(host, "healed", text);
 }
 
@@ -51,21 +51,22 @@ void node_host_note(void *context, const struct qres_notice *notice) {
         return;
     }
     if (notice->note == QRES_NOTE_JOINED && host->neighbours == NULL) {
-        (void)snprintf(
-            text, sizeof text,
-            "node %" PRIu64 " joined swarm %s; the global model aggregates "
-            "updates from %" PRIu32 " nodes",
-            host->file.certificate.serial, host->file.name, notice->value);
+        (void)snprintf(text, sizeof text,
+                       "node %" PRIu64
+                       " joined swarm %s; the global model aggregates "
+                       "updates from %" PRIu32 " nodes",
+                       host->number, host->file.name, notice->value);
         tell(host, "joined", text);
     } else if (notice->note == QRES_NOTE_BAN) {
         host->bans++;
+        node_validity_note_ban(host, notice->author);
         (void)snprintf(
             text, sizeof text,
             "node %" PRIu64
             " is banned: it signed conflicting model updates in round %" PRIu64
             "; its updates are ignored; check whether two machines use its "
             "join file",
-            notice->author, notice->round);
+            node_number(notice->author), notice->round);
         tell(host, "banned", text);
     } else if (notice->note == QRES_NOTE_CURED) {
         tell_cure(host, notice->author);

@@ -205,7 +205,10 @@ static void is_asked(uv_stream_t *socket, int result) {
         return;
     }
     answer->pipe.data = answer;
-    answer->text = status_text(status, 0);
+    answer->text =
+        status_text(status, socket == (uv_stream_t *)&status->check_socket
+                                ? MEMBERSHIP_NO_CENSUS
+                                : 0);
     if (uv_accept(socket, (uv_stream_t *)&answer->pipe) != 0 ||
         answer->text == NULL) {
         uv_close((uv_handle_t *)&answer->pipe, is_closed);
@@ -215,6 +218,28 @@ static void is_asked(uv_stream_t *socket, int result) {
     if (uv_write(&answer->write, (uv_stream_t *)&answer->pipe, &buffer, 1,
                  is_said) != 0) {
         uv_close((uv_handle_t *)&answer->pipe, is_closed);
+    }
+}
+
+/* If this fails, `qres node status --check` uses the main socket. */
+static void open_check_socket(struct status *status, uv_loop_t *loop) {
+    int fd;
+
+    status->check_path = status_socket_check_path(status->path);
+    if (status->check_path == NULL ||
+        uv_pipe_init(loop, &status->check_socket, 0) != 0) {
+        free(status->check_path);
+        status->check_path = NULL;
+        return;
+    }
+    status->check_socket.data = status;
+    (void)unlink(status->check_path);
+    fd = status_socket_bind(status->check_path);
+    if (fd >= 0 && uv_pipe_open(&status->check_socket, fd) != 0) {
+        (void)close(fd);
+    } else if (fd >= 0) {
+        (void)uv_listen((uv_stream_t *)&status->check_socket, WAITING,
+                        is_asked);
     }
 }
 
@@ -243,6 +268,9 @@ void status_open(struct status *status, uv_loop_t *loop, const char *state) {
     if (result == 0) {
         result = uv_listen((uv_stream_t *)&status->socket, WAITING, is_asked);
     }
+    if (result == 0 && status->set->settings->join_count != 0) {
+        open_check_socket(status, loop);
+    }
     if (result != 0) {
         news("cannot create the status socket in %s/run: %s; recording "
              "continues, but `qres node` will not work",
@@ -258,6 +286,12 @@ void status_open(struct status *status, uv_loop_t *loop, const char *state) {
 void status_close(struct status *status, bool is_again) {
     uv_handle_t *socket = (uv_handle_t *)&status->socket;
 
+    if (status->check_path != NULL) {
+        uv_close((uv_handle_t *)&status->check_socket, NULL);
+        (void)unlink(status->check_path);
+        free(status->check_path);
+        status->check_path = NULL;
+    }
     if (status->has_failure) {
         status->has_failure = false;
         (void)close(status->failure);

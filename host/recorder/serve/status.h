@@ -27,6 +27,8 @@ struct status {
     struct process_load load;
     uv_pipe_t socket;
     char *path;
+    uv_pipe_t check_socket; /* answers without a census */
+    char *check_path;       /* NULL: there is none */
     bool is_open;
     bool has_failure; /* `path` is a file with the reason instead */
     int failure;      /* its descriptor */

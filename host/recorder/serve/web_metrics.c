@@ -64,6 +64,24 @@ static double proofs_of(const struct membership_counts *counts,
     return counts->proofs[which];
 }
 
+static double expiry_of(const struct membership_counts *counts,
+                        unsigned which) {
+    (void)which;
+    return counts->expires_s;
+}
+
+static double healthy_of(const struct membership_counts *counts,
+                         unsigned which) {
+    (void)which;
+    return counts->is_healthy;
+}
+
+static double revoked_of(const struct membership_counts *counts,
+                         unsigned which) {
+    (void)which;
+    return counts->is_revoked;
+}
+
 static double owing_of(const struct membership_counts *counts, unsigned which) {
     (void)which;
     return counts->owing;
@@ -137,6 +155,24 @@ static const struct swarm_metric {
      NULL,
      {""},
      peers_of},
+    {"qres_node_healthy",
+     "gauge",
+     "1 if the state of this node is healthy, else 0.",
+     NULL,
+     {""},
+     healthy_of},
+    {"qres_node_revoked",
+     "gauge",
+     "1 if this node has received its own revocation, else 0.",
+     NULL,
+     {""},
+     revoked_of},
+    {"qres_certificate_expiry_timestamp_seconds",
+     "gauge",
+     "Unix time at which the certificate expires, including renewals.",
+     NULL,
+     {""},
+     expiry_of},
     {"qres_bans_total",
      "counter",
      "Nodes banned for signing conflicting model updates.",

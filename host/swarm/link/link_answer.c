@@ -178,6 +178,13 @@ static int read_proof(struct link_session *session,
             .serial = reason == LINK_FORGED ? 0 : certificate.serial};
 
         session->counts.refused++;
+        if (reason == LINK_DROPPED &&
+            link_is_revoked(session, certificate.serial)) {
+            link_seal_revocation(session, &answer->noise, 0, certificate.serial,
+                                 answer->message);
+            answer->size = LINK_REFUSAL_SIZE;
+            link_say(session, answer);
+        }
         finish_answer(answer);
         answer->reason = effect.reason;
         link_tell(session, &effect);
@@ -198,8 +205,14 @@ void link_proof_hear(struct link_session *session,
     for (unsigned i = 0; i < LINK_ANSWERS; i++) {
         struct link_handshake *answer = &session->answers[i];
 
-        if (!link_is_at(answer, from) || answer->reason != LINK_SILENT ||
+        if (!link_is_at(answer, from) ||
             answer->noise.their_ephemeral[0] != bytes[1]) {
+            continue;
+        }
+        if (answer->size == LINK_REFUSAL_SIZE) { /* one for each proof */
+            link_say(session, answer);
+        }
+        if (answer->reason != LINK_SILENT) {
             continue;
         }
         if (answer->is_done) { /* the caller has not heard it */

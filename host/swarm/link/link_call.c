@@ -122,6 +122,30 @@ void link_call_release(const struct link_session *session,
 }
 
 /*
+ * Completes a copy of the handshake only to send the revoked responder its
+ * revocation. The keys are not kept.
+ */
+static void tell_revoked_responder(const struct link_session *session,
+                                   const struct link_handshake *handshake,
+                                   struct noise *noise, uint64_t serial) {
+    const struct link_config *config = session->config;
+    uint8_t payload[LINK_CERTIFICATE_SIZE];
+    uint8_t proof[LINK_PROOF_SIZE];
+    uint8_t notice[LINK_REFUSAL_SIZE];
+
+    link_certificate_pack(config->certificate, payload);
+    if (noise_write_third(noise, &config->pair, payload, sizeof payload,
+                          proof + LINK_BODY) == 0) {
+        link_message_mark(proof, sizeof proof, LINK_PROOF,
+                          handshake->noise.ephemeral.key[0],
+                          config->policy->swarm);
+        link_seal_revocation(session, noise, 1, serial, notice);
+        link_put(session, &handshake->address, proof, sizeof proof);
+        link_put(session, &handshake->address, notice, sizeof notice);
+    }
+}
+
+/*
  * Reads the answer to a call and writes the proof. Returns 0, or why not; then
  * nothing has changed, as another answer may be the right one.
  */
@@ -142,6 +166,10 @@ static int read_answer(struct link_session *session, struct link_call *call,
         return reason;
     }
     reason = link_certificate_read(session, &next, payload, certificate);
+    if (reason == LINK_DROPPED && handshake->reason != LINK_DROPPED &&
+        link_is_revoked(session, certificate->serial)) {
+        tell_revoked_responder(session, handshake, &next, certificate->serial);
+    }
     if (reason != 0) {
         handshake->reason = (enum link_reason)reason;
         session->counts.refused++;
@@ -186,6 +214,9 @@ void link_answer_hear(struct link_session *session,
     if (call->waiting != 0) {
         memcpy(waiting, call->bytes, call->waiting);
         link_call_tell(session, call, peer, waiting, call->waiting);
+    }
+    if (link_session_is_revoked(session)) { /* it may not send again in time */
+        link_notice_tell(session, peer);
     }
     if (is_new) {
         link_tell_opened(session, peer, &certificate);

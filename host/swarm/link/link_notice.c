@@ -5,7 +5,10 @@
  */
 #include "link_parts.h"
 
+#include <stdbool.h>
 #include <string.h>
+
+#include "node_number.h"
 
 enum { NOTICES = 4 }; /* in a round, to each peer */
 
@@ -20,8 +23,61 @@ static uint32_t place_of(const struct link_session *session, uint64_t serial) {
     return place;
 }
 
-int link_is_revoked(const struct link_session *session, uint64_t serial) {
+static bool is_held(const struct link_session *session, uint64_t serial) {
     return place_of(session, serial) != session->revoked_count;
+}
+
+const uint8_t *link_find_revocation(const struct link_session *session,
+                                    uint64_t serial) {
+    for (uint32_t i = 0; i < session->revoked_count; i++) {
+        if (node_number(qres_load64(session->revoked[i])) ==
+            node_number(serial)) {
+            return session->revoked[i];
+        }
+    }
+    return NULL;
+}
+
+int link_is_revoked(const struct link_session *session, uint64_t serial) {
+    return link_find_revocation(session, serial) != NULL;
+}
+
+static void put(const struct link_session *session, struct link_peer *peer,
+                const uint8_t *bytes, size_t size) {
+    uint8_t sealed[REVOCATION_SIZE + LINK_SEALED_ADDS];
+
+    link_keys_seal_notice(link_peer_keys(peer), bytes, size, sealed);
+    link_put(session, &peer->address, sealed, size + LINK_SEALED_ADDS);
+}
+
+/* A member that is revoked itself has a short time to pass that on. */
+static void announce_own(struct link_session *session,
+                         const uint8_t *revocation) {
+    if (session->silent_us == 0) {
+        session->silent_us = session->now_us + LINK_PATIENCE_US;
+    }
+    for (uint32_t i = 0; i < session->peers.count; i++) {
+        if (session->peers.list[i].is_used) {
+            put(session, &session->peers.list[i], revocation, REVOCATION_SIZE);
+        }
+    }
+}
+
+static bool is_own_serial(const struct link_session *session, uint64_t serial) {
+    return node_number(serial) ==
+           node_number(session->config->certificate->serial);
+}
+
+void link_seal_revocation(const struct link_session *session,
+                          const struct noise *noise, int is_caller,
+                          uint64_t serial, uint8_t out[LINK_REFUSAL_SIZE]) {
+    struct link_peers none = {0};
+    struct link_peer peer = {0};
+
+    link_keys_seal_notice(
+        link_peer_renew(&none, &peer, noise, is_caller, session->epoch),
+        link_find_revocation(session, serial), REVOCATION_SIZE, out);
+    link_peer_forget(&peer);
 }
 
 int link_revoke(struct link_session *session, const uint8_t *revocation) {
@@ -29,7 +85,7 @@ int link_revoke(struct link_session *session, const uint8_t *revocation) {
     uint64_t serial = qres_load64(revocation);
     struct link_peer *peer = link_peers_of(&session->peers, serial);
 
-    if (link_is_revoked(session, serial)) {
+    if (is_held(session, serial)) {
         return QRES_OK;
     }
     if (!revocation_check(revocation, config->policy->authority,
@@ -42,24 +98,15 @@ int link_revoke(struct link_session *session, const uint8_t *revocation) {
     memcpy(session->revoked[session->revoked_count++], revocation,
            REVOCATION_SIZE);
     if (peer != NULL) {
+        put(session, peer, revocation, REVOCATION_SIZE);
         link_close_peer(session, peer, LINK_DROPPED);
+    } else if (is_own_serial(session, serial)) {
+        announce_own(session, revocation);
     }
     return QRES_OK;
 }
 
 /* ---- telling it --------------------------------------------------------- */
-
-static void put(const struct link_session *session, struct link_peer *peer,
-                const uint8_t *bytes, size_t size) {
-    uint8_t sealed[REVOCATION_SIZE + LINK_SEALED_ADDS];
-    struct link_effect effect = {.kind = LINK_SEND,
-                                 .address = peer->address,
-                                 .bytes = sealed,
-                                 .size = size + LINK_SEALED_ADDS};
-
-    link_keys_seal_notice(link_peer_keys(peer), bytes, size, sealed);
-    link_tell(session, &effect);
-}
 
 static int knows(const struct link_peer *peer, uint32_t place) {
     return peer->knows[place / 8] >> place % 8 & 1;
@@ -104,8 +151,7 @@ void link_notice_hear(struct link_session *session, struct link_peer *peer,
                                  .serial = qres_load64(bytes),
                                  .bytes = bytes,
                                  .size = REVOCATION_SIZE};
-    int is_news =
-        size == REVOCATION_SIZE && !link_is_revoked(session, effect.serial);
+    int is_news = size == REVOCATION_SIZE && !is_held(session, effect.serial);
     int result = is_news ? link_revoke(session, bytes) : QRES_OK;
 
     if (result == QRES_E_CHECKSUM) {
@@ -114,6 +160,10 @@ void link_notice_hear(struct link_session *session, struct link_peer *peer,
     }
     if (is_news && result == QRES_OK) {
         link_tell(session, &effect);
+    }
+    if (is_own_serial(session, effect.serial) &&
+        is_held(session, effect.serial)) {
+        session->silent_us = session->now_us; /* the swarm has it */
     }
     if (peer->is_used) { /* it was not itself that is revoked */
         note_known(session, peer, effect.serial);

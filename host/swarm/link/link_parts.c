@@ -8,6 +8,8 @@
 #include <sodium.h>
 #include <string.h>
 
+#include "node_number.h"
+
 #define SLOW_US  UINT64_C(60000000) /* a round that leaves time for a call */
 #define HASTE_US UINT64_C(50000)    /* the first wait where most is lost */
 
@@ -175,7 +177,9 @@ struct link_peer *link_settle(struct link_session *session,
         link_peers_of(&session->peers, certificate->serial);
 
     *is_new = there == NULL || there != peer;
-    if (!*is_new) {
+    if (!*is_new) { /* possibly with another of its certificates */
+        peer->serial = certificate->serial;
+        peer->last_epoch = certificate->last_epoch;
         return peer;
     }
     if (there != NULL) { /* the call to this address has found the new one */
@@ -215,16 +219,23 @@ int link_certificate_read(const struct link_session *session,
                                 noise->their_static, payload) != QRES_OK) {
         return LINK_FORGED;
     }
+    if (node_number(certificate->serial) ==
+        node_number(config->certificate->serial)) {
+        return LINK_ITSELF;
+    }
+    /* Only the holder of a genuine certificate is sent its revocation. */
+    if (link_is_revoked(session, certificate->serial)) {
+        return qres_certificate_check(certificate, config->policy,
+                                      &config->signer)
+                   ? LINK_DROPPED
+                   : LINK_FORGED;
+    }
     if (session->epoch < certificate->first_epoch ||
         session->epoch > certificate->last_epoch) {
         return LINK_EXPIRED;
     }
-    if (certificate->serial == config->certificate->serial) {
-        return LINK_ITSELF;
-    }
-    if (link_is_revoked(session, certificate->serial) ||
-        (config->is_refused != NULL &&
-         config->is_refused(config->context, certificate->serial))) {
+    if (config->is_refused != NULL &&
+        config->is_refused(config->context, certificate->serial)) {
         return LINK_DROPPED;
     }
     return qres_certificate_check(certificate, config->policy, &config->signer)

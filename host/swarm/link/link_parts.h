@@ -88,7 +88,17 @@ void link_close_peer(struct link_session *session, struct link_peer *peer,
 
 /* ---- revocations: link_notice.c ----------------------------------------- */
 
+enum { LINK_REFUSAL_SIZE = REVOCATION_SIZE + LINK_SEALED_ADDS };
+
+/* A revocation of any certificate of the same node, or NULL. */
+const uint8_t *link_find_revocation(const struct link_session *session,
+                                    uint64_t serial);
 int link_is_revoked(const struct link_session *session, uint64_t serial);
+
+/* The notice for a revoked `serial`, under the keys of a complete handshake. */
+void link_seal_revocation(const struct link_session *session,
+                          const struct noise *noise, int is_caller,
+                          uint64_t serial, uint8_t out[LINK_REFUSAL_SIZE]);
 
 /* link_session_revoke() */
 int link_revoke(struct link_session *session, const uint8_t *revocation);

@@ -8,6 +8,8 @@
 #include <sodium.h>
 #include <string.h>
 
+#include "node_number.h"
+
 enum { WINDOW = 64 };
 
 struct link_peer *link_peers_at(const struct link_peers *peers,
@@ -26,7 +28,8 @@ struct link_peer *link_peers_at(const struct link_peers *peers,
 struct link_peer *link_peers_of(const struct link_peers *peers,
                                 uint64_t serial) {
     for (uint32_t i = 0; i < peers->count; i++) {
-        if (peers->list[i].is_used && peers->list[i].serial == serial) {
+        if (peers->list[i].is_used &&
+            node_number(peers->list[i].serial) == node_number(serial)) {
             return &peers->list[i];
         }
     }

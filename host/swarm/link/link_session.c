@@ -89,8 +89,16 @@ static void advance(struct link_session *session, uint64_t host_us) {
     }
 }
 
+/* A revoked member neither sends nor answers: spec 10. */
+static int is_silenced(const struct link_session *session) {
+    return session->silent_us != 0 && session->now_us >= session->silent_us;
+}
+
 void link_session_tick(struct link_session *session, uint64_t now_us) {
     advance(session, now_us);
+    if (is_silenced(session)) {
+        link_session_restart(session);
+    }
     for (unsigned i = 0; i < LINK_CALLS; i++) {
         struct link_call *call = &session->calls[i];
 
@@ -147,6 +155,9 @@ void link_session_send(struct link_session *session, uint64_t now_us,
 
     QRES_ASSERT(size >= 1 && size <= QRES_DATAGRAM_MAX);
     advance(session, now_us);
+    if (is_silenced(session)) {
+        return;
+    }
     peer = link_peers_at(&session->peers, to);
     call = link_call_at(session, to);
     if (peer == NULL) {
@@ -216,6 +227,9 @@ void link_session_hear(struct link_session *session, uint64_t now_us,
                        const struct qres_address *from, const uint8_t *bytes,
                        size_t size) {
     advance(session, now_us);
+    if (is_silenced(session)) {
+        return;
+    }
     if (!link_message_fits(bytes, size)) {
         session->counts.shapeless++;
     } else if (bytes[0] == LINK_SEALED || bytes[0] == LINK_NOTICE) {
@@ -244,6 +258,17 @@ void link_session_begin(struct link_session *session,
     session->host_us = now_us;
     session->now_us = 1; /* 0 is never */
     advance(session, now_us);
+}
+
+void link_session_restart(struct link_session *session) {
+    sodium_memzero(session->peers.list,
+                   session->peers.count * sizeof *session->peers.list);
+    sodium_memzero(session->calls, sizeof session->calls);
+    sodium_memzero(session->answers, sizeof session->answers);
+}
+
+int link_session_is_revoked(const struct link_session *session) {
+    return session->silent_us != 0;
 }
 
 void link_session_end(struct link_session *session) {

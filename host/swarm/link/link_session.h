@@ -111,6 +111,7 @@ struct link_session {
     struct link_handshake answers[LINK_ANSWERS];
     uint64_t kept_bytes; /* that only kept mappings alive, with UDP and IP */
     uint8_t is_hidden;   /* link_session_hide() */
+    uint64_t silent_us;  /* this member is revoked and stops then; or 0 */
     uint32_t revoked_count;
     uint8_t revoked[REVOCATIONS_MAX][REVOCATION_SIZE];
 };
@@ -122,6 +123,15 @@ struct link_session {
  */
 void link_session_begin(struct link_session *session,
                         const struct link_config *config, uint64_t now_us);
+
+/*
+ * Forgets all peers and handshakes without an effect, after the certificate of
+ * this member has changed. Revocations are kept.
+ */
+void link_session_restart(struct link_session *session);
+
+/* 1 if this member holds its own revocation. */
+int link_session_is_revoked(const struct link_session *session);
 
 /* Overwrites all keys. Nobody is told. */
 void link_session_end(struct link_session *session);

@@ -8,6 +8,7 @@
 #include <string.h>
 
 #include "link_address.h"
+#include "node_number.h"
 #include "link_message.h"
 
 enum census_kind {
@@ -75,8 +76,9 @@ static void put_for_others(struct census *census, uint64_t now_us,
                            const struct qres_address *to, const uint8_t *bytes,
                            size_t size) {
     uint64_t cost = link_address_cost(to, size + LINK_SEALED_ADDS);
-    uint64_t most =
-        BUDGET + BUDGET_EACH * (uint64_t)census->config->policy->fleet;
+    uint64_t planned = census->config->policy->fleet;
+    uint64_t known = census->config->view->count;
+    uint64_t most = BUDGET + BUDGET_EACH * (known > planned ? known : planned);
 
     if (now_us - census->minute_us >= span(census, MINUTE_US)) {
         census->minute_us = now_us;
@@ -388,11 +390,11 @@ static void take_answer(struct census *census, uint64_t now_us, uint64_t name,
     struct fleet_member *member = fleet_view_find(config->view, serial);
     struct qres_certificate certificate;
     struct census_answer said;
-    int is_known = member != NULL && member->has_key;
+    int is_known = member != NULL && member->has_key &&
+                   epoch_of(config->policy, now_us) <= member->last_epoch;
 
-    if (serial == config->certificate->serial ||
-        (is_known && (is_late(census, member, name) ||
-                      epoch_of(config->policy, now_us) > member->last_epoch)) ||
+    if (node_number(serial) == node_number(config->certificate->serial) ||
+        (is_known && is_late(census, member, name)) ||
         (!is_known && !read_certificate(census, now_us, bytes, &certificate))) {
         return;
     }

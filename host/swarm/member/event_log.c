@@ -16,6 +16,9 @@
 
 #include "event_memory.h"
 
+/* Offset in the body of a NODE record: spec 2. */
+enum { EVENT_NODE_CERTIFICATE = 2 + QRES_POLICY_SIZE };
+
 #define AGAIN_US UINT64_C(60000000) /* between two tries of a disk that fails */
 
 struct piece {
@@ -265,6 +268,20 @@ void event_log_begin(struct event_log *log, uint64_t now_us, uint64_t seed,
                                {begin.window, begin.window_size}},
         4);
     log->last_us = now_us;
+}
+
+void event_log_renew(struct event_log *log,
+                     const struct qres_certificate *certificate) {
+    if (log == NULL) {
+        return;
+    }
+    qres_certificate_pack(certificate, log->node + EVENT_NODE_CERTIFICATE);
+    if (log->last_us != 0) {
+        uint8_t is_paused = log->is_paused;
+
+        put_memory(log);
+        log->is_paused = is_paused;
+    }
 }
 
 void event_log_pause(struct event_log *log) {

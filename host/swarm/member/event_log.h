@@ -41,6 +41,9 @@ struct qres_signer event_log_attach(struct event_log *log,
 void event_log_begin(struct event_log *log, uint64_t now_us, uint64_t seed,
                      const struct member_past *past);
 /* The mind was told that samples are missing. */
+/* The certificate has changed; a running node continues from a snapshot. */
+void event_log_renew(struct event_log *log,
+                     const struct qres_certificate *certificate);
 void event_log_pause(struct event_log *log);
 /* Around qres_node_handle(). */
 void event_log_event(struct event_log *log, const struct qres_node_event *event,

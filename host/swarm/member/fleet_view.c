@@ -8,6 +8,8 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "node_number.h"
+
 enum {
     FIRST_ROOM = 64,
     MONTH = 30 * 288, /* as often as a member may be silent */
@@ -77,7 +79,7 @@ static int grow(struct fleet_view *view) {
 
 struct fleet_member *fleet_view_find(const struct fleet_view *view,
                                      uint64_t serial) {
-    uint32_t place = view->room == 0 ? 0 : *place_of(view, serial);
+    uint32_t place = view->room == 0 ? 0 : *place_of(view, node_number(serial));
 
     return place == 0 ? NULL : &view->members[place - 1];
 }
@@ -131,6 +133,7 @@ struct fleet_member *fleet_view_meet(struct fleet_view *view, uint64_t serial) {
     if (member != NULL) {
         return member;
     }
+    serial = node_number(serial);
     if (view->count == FLEET_MEMBERS_MAX) {
         make_way(view);
     }

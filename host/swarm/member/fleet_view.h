@@ -19,7 +19,7 @@ enum {
 #define FLEET_SILENT_US UINT64_C(300000000)
 
 struct fleet_member {
-    uint64_t serial;             /* of its certificate */
+    uint64_t serial;             /* its node number */
     uint64_t heard_us;           /* when it said something last */
     uint64_t since_us;           /* when its regime began; 0: not known */
     uint64_t sent_bytes;         /* since its start; if it has answered */

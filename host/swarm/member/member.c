@@ -11,6 +11,7 @@
 
 #include "event_log.h"
 #include "member_state.h"
+#include "node_number.h"
 #include "reputation_pack.h"
 
 #define SAMPLES_LEAST 64 /* before its weights are worth saying */
@@ -177,6 +178,14 @@ uint64_t member_due(const struct member *member) {
     return member->gone_count != 0 || member->is_parked ? 0 : member->due_us;
 }
 
+/*
+ * A peer whose certificate has just expired keeps its link until a call to it
+ * fails. Otherwise a swarm that is renewed at once would lose its overlay.
+ */
+static bool may_be_renewed(const struct link_effect *effect) {
+    return effect->reason == LINK_EXPIRED && effect->serial != 0;
+}
+
 /* The session may not be called while it tells that an address is gone. */
 void member_link(struct member *member, uint64_t now_us,
                  const struct link_effect *effect) {
@@ -197,7 +206,8 @@ void member_link(struct member *member, uint64_t now_us,
     if (effect->kind == LINK_DATAGRAM) {
         tell_gone(member, now_us);
         step(member, &event, now_us);
-    } else if (effect->kind == LINK_CLOSED && member->gone_count < GONE) {
+    } else if (effect->kind == LINK_CLOSED && member->gone_count < GONE &&
+               !may_be_renewed(effect)) {
         member->gone[member->gone_count++] = effect->address;
     }
 }
@@ -243,7 +253,8 @@ int member_refuses(const struct member *member, uint64_t serial) {
     for (unsigned i = 0; i < DROPPED; i++) {
         const struct qres_drop *each = &member->dropped[i];
 
-        if (each->reason != 0 && each->serial == serial &&
+        if (each->reason != 0 &&
+            node_number(each->serial) == node_number(serial) &&
             (each->until_us == 0 || each->until_us > member->now_us)) {
             return 1;
         }
@@ -253,6 +264,19 @@ int member_refuses(const struct member *member, uint64_t serial) {
 
 struct link_config *member_link_config(struct member *member) {
     return &member->link;
+}
+
+/* The old certificate stays in the roster: the window has its updates. */
+void member_renew(struct member *member,
+                  const struct qres_certificate *certificate) {
+    const struct qres_certificate old = member->config.certificate;
+
+    member->config.certificate = *certificate;
+    member->roster.entries[0].certificate = *certificate;
+    if (member->now_us != 0) {
+        member->parts.directory.put(member->parts.directory.context, &old);
+    }
+    event_log_renew(member->log, certificate);
 }
 
 struct member_inside member_inside(struct member *member) {
@@ -358,60 +382,6 @@ size_t member_gene(struct member *member, uint8_t out[QRES_GENE_SIZE_MAX],
                : 0;
 }
 
-/* Its own clock minus that of the nearest peer; 0 if one is in its round. */
-static int64_t clock_off(const struct member *member,
-                         const struct qres_report *report) {
-    int64_t nearest = INT64_MAX;
-
-    for (unsigned i = 0; i < report->link_count; i++) {
-        int64_t ahead = report->links[i].ahead;
-
-        if (report->links[i].is_open && qres_abs64(ahead) <= 1) {
-            return 0;
-        }
-        if (report->links[i].is_open &&
-            qres_abs64(ahead) < qres_abs64(nearest)) {
-            nearest = ahead;
-        }
-    }
-    return nearest == INT64_MAX
-               ? 0
-               : -nearest * (int64_t)member->config.policy.period_us;
-}
-
-static enum member_trouble find_trouble(const struct member *member,
-                                        const struct link_counts *counts,
-                                        const struct member_status *status) {
-    const struct qres_certificate *own = &member->config.certificate;
-    uint64_t epoch = status->report.round / QRES_EPOCH_ROUNDS;
-
-    if (epoch < own->first_epoch || epoch > own->last_epoch) {
-        return MEMBER_EXPIRED;
-    }
-    if (status->report.open_count == 0) {
-        return counts->foreign != member->foreign ? MEMBER_FOREIGN
-               : member->own_contacts + 1u == 1u << member->config.contact_count
-                   ? MEMBER_NO_CONTACT
-                   : MEMBER_NO_ANSWER;
-    }
-    if (status->clock_us != 0) {
-        return MEMBER_CLOCK;
-    }
-    if (member->neighbours != NULL) {
-        return MEMBER_WELL; /* each judges by what it hears */
-    }
-    if (member->vector.averager != NULL) {
-        return MEMBER_WELL; /* it is idle until weights are submitted */
-    }
-    if (status->report.authors == 0 &&
-        status->authors < QRES_STATE_AUTHORS_MIN) {
-        return MEMBER_FEW;
-    }
-    return status->report.authors == 0               ? MEMBER_YOUNG
-           : status->report.join == QRES_JOIN_SYNCED ? MEMBER_WELL
-                                                     : MEMBER_UNCONFIRMED;
-}
-
 /* Readings until there is something to say. */
 static uint32_t wanted(const struct member *member) {
     uint32_t seen = member->is_blurred ? member->mind.seen : member->samples;
@@ -427,12 +397,11 @@ void member_look(struct member *member, const struct link_counts *counts,
         member->foreign = counts->foreign;
     }
     status->own_contacts = member->own_contacts;
-    status->clock_us = clock_off(member, &status->report);
     status->authors = qres_window_authors(member->parts.window);
     status->wanted = member->has_sensor && member->vector.averager == NULL
                          ? wanted(member)
                          : 0;
-    status->trouble = find_trouble(member, counts, status);
+    member_diagnose(member, counts, status);
 }
 
 /* ---- open and close ----------------------------------------------------- */

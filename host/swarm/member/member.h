@@ -89,6 +89,13 @@ int member_models(struct member *member, int32_t *own, int32_t *common);
 struct link_config *member_link_config(struct member *member);
 int member_refuses(const struct member *member, uint64_t serial);
 
+/*
+ * Continues under a later certificate of the same node, with all of its state.
+ * The host then calls link_session_restart().
+ */
+void member_renew(struct member *member,
+                  const struct qres_certificate *certificate);
+
 /* Where a log of events and its replay find the node. */
 struct member_inside {
     struct qres_node *node;
@@ -180,14 +187,18 @@ size_t member_gene(struct member *member, uint8_t out[QRES_GENE_SIZE_MAX],
 /* Why a node has no model to share. */
 enum member_trouble {
     MEMBER_WELL,
-    MEMBER_EXPIRED,    /* its certificate does not hold in this epoch */
-    MEMBER_NO_CONTACT, /* it knows no address but its own, and nobody called */
-    MEMBER_NO_ANSWER,  /* from its contacts */
-    MEMBER_FOREIGN,    /* only members of other swarms have called */
-    MEMBER_CLOCK,      /* it is not in the round of its peers: clock_us */
-    MEMBER_FEW,        /* authors of the 5 that a model takes have spoken */
-    MEMBER_YOUNG,      /* what was said has to spread first */
-    MEMBER_UNCONFIRMED /* it has a model that few others have shown */
+    MEMBER_EXPIRED,     /* its certificate does not hold in this epoch */
+    MEMBER_NO_CONTACT,  /* it knows no address but its own, and nobody called */
+    MEMBER_NO_ANSWER,   /* from its contacts */
+    MEMBER_FOREIGN,     /* only members of other swarms have called */
+    MEMBER_CLOCK,       /* it is not in the round of its peers: clock_us */
+    MEMBER_FEW,         /* authors of the 5 that a model takes have spoken */
+    MEMBER_YOUNG,       /* what was said has to spread first */
+    MEMBER_UNCONFIRMED, /* it has a model that few others have shown */
+    /* These values are sent in a census, where 9 is FLEET_UNWRITTEN. */
+    MEMBER_REVOKED = 10, /* set by the host */
+    MEMBER_BANNED,
+    MEMBER_DISAGREES /* most publishers report another model */
 };
 
 struct member_status {

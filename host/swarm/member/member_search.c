@@ -15,6 +15,7 @@
 #include <unistd.h>
 
 #include "join_file.h"
+#include "node_number.h"
 #include "output.h"
 #include "revocation_file.h"
 
@@ -31,7 +32,7 @@ struct candidate {
 void member_directory_name(const struct qres_swarm_policy *policy,
                            uint64_t serial, char name[MEMBER_DIRECTORY_SIZE]) {
     (void)snprintf(name, MEMBER_DIRECTORY_SIZE, "%08" PRIx32 "-%" PRIu64,
-                   qres_load32(policy->swarm), serial);
+                   qres_load32(policy->swarm), node_number(serial));
 }
 
 /* False, with errno, if the path does not fit. */
@@ -87,14 +88,15 @@ int member_policy_store(const char *directory,
  * that issued the revocation. Returns true while another one is needed.
  */
 static bool judge(void *context, const struct qres_swarm_policy *policy,
-                  uint64_t serial) {
+                  const struct join_file *join) {
     struct candidate *candidate = context;
     bool is_issuer =
         revocation_is_from(candidate->revocation, policy->authority);
     char name[MEMBER_DIRECTORY_SIZE];
     bool is_own;
 
-    member_directory_name(policy, serial, name);
+    (void)join;
+    member_directory_name(policy, 0, name);
     is_own = strncmp(name, candidate->name, ID_DIGITS) == 0;
     if (is_own && is_issuer) {
         candidate->verdict = MATCHING;
@@ -105,14 +107,20 @@ static bool judge(void *context, const struct qres_swarm_policy *policy,
     return candidate->verdict == UNKNOWN;
 }
 
-static void judge_stored(struct candidate *candidate, const char *directory) {
+bool member_policy_read(const char *directory,
+                        struct qres_swarm_policy *policy) {
     struct qres_signer verifier = node_keys_signer(NULL);
     uint8_t stored[QRES_POLICY_SIZE];
+
+    return sodium_init() >= 0 && load_policy(directory, stored) &&
+           qres_policy_read(policy, &verifier, stored) == QRES_OK;
+}
+
+static void judge_stored(struct candidate *candidate, const char *directory) {
     struct qres_swarm_policy policy;
 
-    if (load_policy(directory, stored) &&
-        qres_policy_read(&policy, &verifier, stored) == QRES_OK) {
-        (void)judge(candidate, &policy, 0);
+    if (member_policy_read(directory, &policy)) {
+        (void)judge(candidate, &policy, NULL);
     }
 }
 

@@ -21,6 +21,10 @@ QRES_MUST_CHECK int member_policy_store(const char *directory,
                                         const uint8_t policy[QRES_POLICY_SIZE],
                                         struct fault *fault);
 
+/* False if the stored policy is missing or invalid. */
+bool member_policy_read(const char *directory,
+                        struct qres_swarm_policy *policy);
+
 /* Numbers of members in a state directory. */
 struct member_search {
     unsigned matching; /* of the swarm that issued the revocation */

@@ -60,4 +60,9 @@ struct member {
     struct qres_drop drops[QRES_DROPS_MAX];
 };
 
+/* Sets `clock_us` and `trouble` from the other fields of `status`. */
+void member_diagnose(const struct member *member,
+                     const struct link_counts *counts,
+                     struct member_status *status);
+
 #endif

@@ -28,9 +28,9 @@ static void name_contacts(const struct member_status *status,
         }
     }
     if (size < MEMBER_WORDS_SIZE) {
-        (void)snprintf(
-            out + size, MEMBER_WORDS_SIZE - size,
-            "; check that qresd runs there and that its UDP port is open");
+        (void)snprintf(out + size, MEMBER_WORDS_SIZE - size,
+                       "; check that qresd runs there, that its UDP port is "
+                       "open and that this node is not revoked");
     }
 }
 
@@ -48,6 +48,15 @@ static void add_next_step(const struct member_status *status, char *out) {
                    status->wanted, status->wanted == 1 ? "" : "s");
 }
 
+static void explain_exclusion(const struct member_status *status, char *out) {
+    (void)snprintf(out, MEMBER_WORDS_SIZE,
+                   "this node is %s; to rejoin, it needs a new join file from "
+                   "`qres swarm replace`",
+                   status->trouble == MEMBER_REVOKED
+                       ? "revoked"
+                       : "banned for signing conflicting model updates");
+}
+
 void member_words(const struct member_status *status,
                   const struct join_file *file, char out[MEMBER_WORDS_SIZE]) {
     int64_t clock_s = status->clock_us / 1000000;
@@ -57,9 +66,20 @@ void member_words(const struct member_status *status,
     case MEMBER_WELL:
         break;
     case MEMBER_EXPIRED:
-        (void)snprintf(
-            out, MEMBER_WORDS_SIZE,
-            "the certificate is expired or not yet valid; check the clock");
+        (void)snprintf(out, MEMBER_WORDS_SIZE,
+                       "the certificate is expired or not yet valid; check the "
+                       "clock, or renew it with `qres cert renew`");
+        break;
+    case MEMBER_REVOKED:
+    case MEMBER_BANNED:
+        explain_exclusion(status, out);
+        break;
+    case MEMBER_DISAGREES:
+        (void)snprintf(out, MEMBER_WORDS_SIZE,
+                       "only %u of %u publishers report the same model; if "
+                       "this persists, check the links with `qres node peers`",
+                       (unsigned)status->report.same,
+                       (unsigned)status->report.shown);
         break;
     case MEMBER_NO_CONTACT:
         (void)snprintf(out, MEMBER_WORDS_SIZE,
@@ -121,9 +141,32 @@ const char *member_trouble_words(unsigned trouble) {
         [MEMBER_YOUNG] = "waiting for its first global model",
         [MEMBER_UNCONFIRMED] =
             "too few nodes confirm its model; check `qres node peers` on it",
-        [FLEET_UNWRITTEN] = "cannot write to its disk; check its free space"};
+        [FLEET_UNWRITTEN] = "cannot write to its disk; check its free space",
+        [MEMBER_REVOKED] = "revoked; it needs a new join file",
+        [MEMBER_BANNED] = "banned; it needs a new join file",
+        [MEMBER_DISAGREES] =
+            "most nodes report another model; check `qres node peers` on it"};
 
     return trouble < sizeof words / sizeof words[0]
                ? words[trouble]
                : "unknown problem; run `qres node status` on that node";
+}
+
+const char *member_state_name(unsigned trouble) {
+    static const char *const names[] = {[MEMBER_WELL] = "healthy",
+                                        [MEMBER_EXPIRED] = "expired",
+                                        [MEMBER_NO_CONTACT] = "disconnected",
+                                        [MEMBER_NO_ANSWER] = "disconnected",
+                                        [MEMBER_FOREIGN] = "disconnected",
+                                        [MEMBER_CLOCK] = "clock_skew",
+                                        [MEMBER_FEW] = "no_model",
+                                        [MEMBER_YOUNG] = "no_model",
+                                        [MEMBER_UNCONFIRMED] = "unconfirmed",
+                                        [FLEET_UNWRITTEN] = "cannot_write",
+                                        [MEMBER_REVOKED] = "revoked",
+                                        [MEMBER_BANNED] = "banned",
+                                        [MEMBER_DISAGREES] = "disagreeing"};
+
+    QRES_ASSERT(trouble < sizeof names / sizeof names[0]);
+    return names[trouble];
 }

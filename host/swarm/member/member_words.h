@@ -16,4 +16,7 @@ void member_words(const struct member_status *status,
 /* The same in a few words, for whoever hears of it from afar. */
 const char *member_trouble_words(unsigned trouble);
 
+/* The stable name of a trouble in the status, such as "disconnected". */
+const char *member_state_name(unsigned trouble);
+
 #endif

@@ -7,6 +7,8 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "node_number.h"
+
 #include "neighbouring_parts.h"
 
 #define MILLION      1000000
@@ -216,7 +218,7 @@ static void tell(struct neighbours *neighbours, uint32_t place, uint32_t column,
         qres_neighbourhood_look(neighbours->hood, place, known);
     const struct told *told = told_of(neighbours, place, known);
     struct neighbour_event event = {
-        .author = neighbours->authors[place],
+        .author = node_number(neighbours->authors[place]),
         .column = column,
         .state = told->state,
         .was = was,
@@ -303,10 +305,10 @@ static void find_authors(struct neighbours *neighbours,
         qres_window_slot(window, i, &slot);
         author = &neighbours->authors[slot.author % neighbours->policy.fleet];
         if (slot.author > *author) {
-            event.author = slot.author;
-            event.before = *author;
+            event.author = node_number(slot.author);
+            event.before = node_number(*author);
             *author = slot.author;
-            if (event.before != 0) {
+            if (event.before != 0 && event.before != event.author) {
                 neighbours->port.event(neighbours->port.context, &event);
             }
         }
@@ -353,7 +355,7 @@ void neighbours_look(const struct neighbours *neighbours, uint32_t place,
         qres_neighbourhood_look(neighbours->hood, place, column);
 
     *view = (struct neighbour_view){
-        .author = neighbours->authors[place],
+        .author = node_number(neighbours->authors[place]),
         .state = state_of(neighbours, place, column),
         .value = value_of(neighbours, column, sensor->value),
         .expected = value_of(neighbours, column, sensor->expected),

@@ -10,6 +10,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "node_number.h"
 #include "output.h"
 #include "swarm_founding.h"
 
@@ -19,6 +20,7 @@ struct collector {
     struct issued_nodes *nodes;
     const uint8_t *authority;
     struct fault *fault;
+    bool has_list;
 };
 
 /* The index of the first number that is not below `serial`. */
@@ -44,8 +46,8 @@ bool issued_nodes_has(const struct issued_nodes *nodes, uint64_t serial) {
     return place < nodes->count && nodes->serials[place] == serial;
 }
 
-static void add(struct issued_nodes *nodes, uint64_t serial,
-                struct fault *fault) {
+void issued_nodes_add(struct issued_nodes *nodes, uint64_t serial,
+                      struct fault *fault) {
     size_t place = find_place(nodes, serial);
     uint64_t *serials;
 
@@ -64,24 +66,28 @@ static void add(struct issued_nodes *nodes, uint64_t serial,
     nodes->count++;
 }
 
-/* Node N + fleet replaces node N, so that one was issued as well. */
+/* In release 0.3, node N + fleet replaces node N, so that was issued too. */
 static void add_fleet(struct issued_nodes *nodes, uint32_t fleet,
                       uint64_t serial, struct fault *fault) {
     for (uint64_t first = 1; first <= fleet; first++) {
-        add(nodes, first, fault);
+        issued_nodes_add(nodes, first, fault);
     }
     for (; fleet != 0 && serial > fleet; serial -= fleet) {
-        add(nodes, serial, fault);
+        issued_nodes_add(nodes, serial, fault);
     }
 }
 
 static bool take_join(void *context, const struct qres_swarm_policy *policy,
-                      uint64_t serial) {
+                      const struct join_file *join) {
     const struct collector *collector = context;
+    uint64_t serial = node_number(join->certificate.serial);
 
     if (memcmp(policy->authority, collector->authority, QRES_KEY_SIZE) == 0) {
-        add_fleet(collector->nodes, swarm_policy_nodes(policy), serial,
-                  collector->fault);
+        issued_nodes_add(collector->nodes, serial, collector->fault);
+        if (!collector->has_list) {
+            add_fleet(collector->nodes, swarm_policy_nodes(policy), serial,
+                      collector->fault);
+        }
     }
     return collector->fault->result == QRES_OK;
 }
@@ -113,7 +119,7 @@ static void read_list(struct issued_nodes *nodes, const char *path,
                             ISSUED_NODES_NAME
                             " is corrupt: expected one node number per line");
         } else {
-            add(nodes, strtoull(line, NULL, 10), fault);
+            issued_nodes_add(nodes, strtoull(line, NULL, 10), fault);
         }
     }
     if (ferror(file)) {
@@ -125,44 +131,32 @@ static void read_list(struct issued_nodes *nodes, const char *path,
 int issued_nodes_read(struct issued_nodes *nodes, const char *directory,
                       const uint8_t authority[QRES_KEY_SIZE],
                       struct fault *fault) {
-    struct collector collector = {nodes, authority, fault};
+    struct collector collector = {nodes, authority, fault, false};
     char path[PATH_SIZE];
 
     if (find_list(directory, path, fault) == QRES_OK) {
         read_list(nodes, path, fault);
+        collector.has_list = nodes->count != 0;
         join_file_each(directory, take_join, &collector);
     }
     return fault->result;
 }
 
-static int write_list(const struct issued_nodes *nodes, const char *path,
-                      struct fault *fault) {
+int issued_nodes_write(const struct issued_nodes *nodes, const char *directory,
+                       struct fault *fault) {
     struct output output;
-    int result = output_open(&output, path, true, fault);
+    char path[PATH_SIZE];
+    int result = find_list(directory, path, fault);
 
+    if (result != QRES_OK) {
+        return result;
+    }
+    result = output_open(&output, path, true, fault);
     for (size_t i = 0; result == QRES_OK && i < nodes->count; i++) {
         result =
             output_print(&output, fault, "%" PRIu64 "\n", nodes->serials[i]);
     }
     return output_finish(&output, result, fault);
-}
-
-int issued_nodes_record(const char *directory,
-                        const struct qres_swarm_policy *policy, uint64_t serial,
-                        struct fault *fault) {
-    struct issued_nodes nodes = {0};
-    char path[PATH_SIZE];
-
-    if (issued_nodes_read(&nodes, directory, policy->authority, fault) ==
-        QRES_OK) {
-        add_fleet(&nodes, swarm_policy_nodes(policy), serial, fault);
-    }
-    if (fault->result == QRES_OK &&
-        find_list(directory, path, fault) == QRES_OK) {
-        (void)write_list(&nodes, path, fault);
-    }
-    issued_nodes_free(&nodes);
-    return fault->result;
 }
 
 void issued_nodes_print(const struct issued_nodes *nodes, FILE *out) {

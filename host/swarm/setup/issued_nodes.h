@@ -31,14 +31,14 @@ QRES_MUST_CHECK int issued_nodes_read(struct issued_nodes *nodes,
                                       const uint8_t authority[QRES_KEY_SIZE],
                                       struct fault *fault);
 
-/*
- * Replaces the list with those numbers, 1 to the fleet size of `policy`, and
- * `serial`. Returns 0, or an error with `fault`; then the old list remains.
- */
-QRES_MUST_CHECK int issued_nodes_record(const char *directory,
-                                        const struct qres_swarm_policy *policy,
-                                        uint64_t serial, struct fault *fault);
+/* Returns 0, or an error with `fault`; then the old list remains. */
+QRES_MUST_CHECK int issued_nodes_write(const struct issued_nodes *nodes,
+                                       const char *directory,
+                                       struct fault *fault);
 
+/* Sets `fault` if memory runs out. */
+void issued_nodes_add(struct issued_nodes *nodes, uint64_t serial,
+                      struct fault *fault);
 bool issued_nodes_has(const struct issued_nodes *nodes, uint64_t serial);
 /* As ranges: "1 to 8, 16". */
 void issued_nodes_print(const struct issued_nodes *nodes, FILE *out);

@@ -40,14 +40,16 @@ static void unpack_column(struct join_column *column, const uint8_t *in) {
     column->middle = (int64_t)qres_load64(in + JOIN_NAME_SIZE + 4);
 }
 
-int join_file_write(const struct join_file *join, const char *path) {
-    uint8_t bytes[JOIN_FILE_SIZE_MAX] = "QRJ1";
+size_t join_file_pack(const struct join_file *join,
+                      uint8_t bytes[JOIN_FILE_SIZE_MAX]) {
+    static const uint8_t magic[] = {'Q', 'R', 'J', '1'};
     size_t size = size_of(join->contact_count, join->column_count);
     uint8_t *columns = bytes + size_of(join->contact_count, 0) - 4;
-    int result;
 
     QRES_ASSERT(join->contact_count <= JOIN_CONTACTS &&
                 join->column_count <= JOIN_COLUMNS);
+    memset(bytes, 0, size);
+    memcpy(bytes, magic, sizeof magic);
     bytes[4] = join->column_count == 0 ? 1 : 2;
     bytes[6] = join->contact_count;
     bytes[7] = join->column_count;
@@ -61,7 +63,13 @@ int join_file_write(const struct join_file *join, const char *path) {
         pack_column(&join->columns[i], columns + (size_t)i * JOIN_COLUMN_SIZE);
     }
     qres_store32(bytes + size - 4, qres_crc32c(0, bytes, size - 4));
-    result = secret_file_write(path, bytes, size);
+    return size;
+}
+
+int join_file_write(const struct join_file *join, const char *path) {
+    uint8_t bytes[JOIN_FILE_SIZE_MAX];
+    int result = secret_file_write(path, bytes, join_file_pack(join, bytes));
+
     sodium_memzero(bytes, sizeof bytes);
     return result;
 }
@@ -102,29 +110,31 @@ static int check_columns(const struct join_file *join,
             policy->dimension == join->column_count * (hours < 1 ? 1 : hours));
 }
 
-static int check_parts(const struct join_file *join,
-                       struct qres_swarm_policy *policy) {
-    struct qres_swarm_policy found;
+static int check_public(const struct join_file *join,
+                        struct qres_swarm_policy *policy) {
+    struct qres_signer verifier = node_keys_signer(NULL);
+    int result = qres_policy_read(policy, &verifier, join->policy);
+
+    if (result != QRES_OK) {
+        return result;
+    }
+    if (!qres_certificate_check(&join->certificate, policy, &verifier)) {
+        return QRES_E_CHECKSUM;
+    }
+    return check_columns(join, policy) ? QRES_OK : QRES_E_DATA;
+}
+
+static bool has_own_secret(const struct join_file *join) {
     struct node_keys keys;
-    struct qres_signer signer = node_keys_signer(&keys);
-    int result;
+    bool is_own;
 
     node_keys_derive(&keys, join->secret);
-    result = qres_policy_read(&found, &signer, join->policy);
-    if (result == QRES_OK &&
-        (!qres_certificate_check(&join->certificate, &found, &signer) ||
-         memcmp(keys.sign_public, join->certificate.key, QRES_KEY_SIZE) != 0 ||
-         memcmp(keys.link_public, join->certificate.transport, QRES_KEY_SIZE) !=
-             0)) {
-        result = QRES_E_CHECKSUM;
-    } else if (result == QRES_OK && !check_columns(join, &found)) {
-        result = QRES_E_DATA;
-    }
-    if (result == QRES_OK) {
-        *policy = found;
-    }
+    is_own =
+        memcmp(keys.sign_public, join->certificate.key, QRES_KEY_SIZE) == 0 &&
+        memcmp(keys.link_public, join->certificate.transport, QRES_KEY_SIZE) ==
+            0;
     node_keys_forget(&keys);
-    return result;
+    return is_own;
 }
 
 static int unpack(struct join_file *join, const uint8_t *bytes) {
@@ -145,28 +155,34 @@ static int unpack(struct join_file *join, const uint8_t *bytes) {
     return qres_certificate_unpack(&join->certificate, bytes + CERTIFICATE);
 }
 
+int join_file_parse_public(struct join_file *join,
+                           struct qres_swarm_policy *policy,
+                           const uint8_t *bytes, size_t size) {
+    int result = sodium_init() < 0 ? QRES_E_IO : check_form(bytes, size);
+
+    if (result == QRES_OK) {
+        result = unpack(join, bytes);
+    }
+    return result == QRES_OK ? check_public(join, policy) : result;
+}
+
 int join_file_read(struct join_file *join, struct qres_swarm_policy *policy,
                    const char *path) {
     uint8_t bytes[JOIN_FILE_SIZE_MAX];
+    struct qres_swarm_policy rules;
     struct join_file found;
     size_t size;
-    int result;
+    int result = secret_file_read(path, bytes, sizeof bytes, &size);
 
-    if (sodium_init() < 0) {
-        return QRES_E_IO;
-    }
-    result = secret_file_read(path, bytes, sizeof bytes, &size);
     if (result == QRES_OK) {
-        result = check_form(bytes, size);
+        result = join_file_parse_public(&found, &rules, bytes, size);
     }
-    if (result == QRES_OK) {
-        result = unpack(&found, bytes);
-    }
-    if (result == QRES_OK) {
-        result = check_parts(&found, policy);
+    if (result == QRES_OK && !has_own_secret(&found)) {
+        result = QRES_E_CHECKSUM;
     }
     if (result == QRES_OK) {
         *join = found;
+        *policy = rules;
     }
     sodium_memzero(bytes, sizeof bytes);
     sodium_memzero(&found, sizeof found);
@@ -176,7 +192,7 @@ int join_file_read(struct join_file *join, struct qres_swarm_policy *policy,
 void join_file_each(const char *directory,
                     bool (*take)(void *context,
                                  const struct qres_swarm_policy *policy,
-                                 uint64_t serial),
+                                 const struct join_file *join),
                     void *context) {
     DIR *files = opendir(directory);
     const struct dirent *entry;
@@ -195,7 +211,7 @@ void join_file_each(const char *directory,
             (size_t)snprintf(path, sizeof path, "%s/%s", directory,
                              entry->d_name) < sizeof path &&
             join_file_read(&join, &policy, path) == QRES_OK) {
-            is_wanted = take(context, &policy, join.certificate.serial);
+            is_wanted = take(context, &policy, &join);
             sodium_memzero(&join, sizeof join);
         }
     }

@@ -38,6 +38,14 @@ struct join_file {
     struct join_column columns[JOIN_COLUMNS];
 };
 
+/* Returns the size. */
+size_t join_file_pack(const struct join_file *join,
+                      uint8_t bytes[JOIN_FILE_SIZE_MAX]);
+/* Parses a join file and verifies its signatures, but ignores its secret. */
+QRES_MUST_CHECK int join_file_parse_public(struct join_file *join,
+                                           struct qres_swarm_policy *policy,
+                                           const uint8_t *bytes, size_t size);
+
 /* Writes a new file; results as of secret_file_write(). */
 QRES_MUST_CHECK int join_file_write(const struct join_file *join,
                                     const char *path);
@@ -58,7 +66,7 @@ QRES_MUST_CHECK int join_file_read(struct join_file *join,
 void join_file_each(const char *directory,
                     bool (*take)(void *context,
                                  const struct qres_swarm_policy *policy,
-                                 uint64_t serial),
+                                 const struct join_file *join),
                     void *context);
 
 #endif

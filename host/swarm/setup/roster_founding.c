@@ -14,6 +14,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "authority_ledger.h"
 #include "join_file.h"
 #include "norm_proof.h"
 #include "output.h"
@@ -166,19 +167,28 @@ static int take_before(struct census *census, struct fault *fault) {
     return QRES_OK;
 }
 
-/* Device N is replaced by N + fleet: spec/protocol.md 14.1. */
-static void drop_replaced(struct census *census) {
+/* Without a ledger, node N + fleet is the replacement of node N. */
+static int drop_replaced(struct census *census, struct fault *fault) {
+    struct ledger ledger = {0};
+    int result = ledger_read(&ledger, census->folder, fault);
+    uint32_t nodes = swarm_policy_nodes(&census->policy);
     uint16_t kept = 0;
 
     for (unsigned i = 0; i < census->count; i++) {
         struct mask_party party = census->parties[i];
+        const struct ledger_entry *entry = ledger_newest(&ledger, party.serial);
+        bool is_replaced =
+            ledger_successor(&ledger, party.serial) != 0 ||
+            (ledger_newest(&ledger, party.serial + nodes) == NULL &&
+             is_listed(census, party.serial + nodes));
 
-        if (!is_listed(census,
-                       party.serial + swarm_policy_nodes(&census->policy))) {
+        if (!is_replaced && (entry == NULL || !entry->is_revoked)) {
             census->parties[kept++] = party;
         }
     }
     census->count = kept;
+    ledger_free(&ledger);
+    return result == QRES_E_FOUND ? QRES_OK : result;
 }
 
 /* ---- the next one -------------------------------------------------------- */
@@ -280,7 +290,9 @@ int roster_found(const struct roster_founding *founding,
         result = take_before(&census, fault);
     }
     if (result == QRES_OK) {
-        drop_replaced(&census);
+        result = drop_replaced(&census, fault);
+    }
+    if (result == QRES_OK) {
         result = make(&census, founding, summary, fault);
     }
     mask_roster_close(&census.before);

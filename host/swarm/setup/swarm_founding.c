@@ -7,7 +7,6 @@
 #include "swarm_founding.h"
 
 #include <errno.h>
-#include <sodium.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -15,7 +14,6 @@
 #include <unistd.h>
 
 #include "folder.h"
-#include "issued_nodes.h"
 #include "issuer.h"
 
 int swarm_founding_digits(uint32_t nodes) {
@@ -31,6 +29,10 @@ static int found_policy(const struct swarm_founding *founding,
     if (result != QRES_OK) {
         return result;
     }
+    nursery->ledger.validity_s =
+        founding->validity_s != 0 ? founding->validity_s : ISSUER_VALIDITY_S;
+    nursery->expiry_us =
+        founding->start_us + nursery->ledger.validity_s * 1000000;
     memcpy(policy->authority, nursery->authority.sign_public, QRES_KEY_SIZE);
     return qres_policy_sign(policy, &signer, nursery->join.policy);
 }
@@ -83,6 +85,8 @@ static void clear(const struct swarm_founding *founding,
     }
     (void)snprintf(path, sizeof path, "%s/" ISSUED_NODES_NAME, nursery->folder);
     (void)unlink(path);
+    (void)snprintf(path, sizeof path, "%s/" LEDGER_NAME, nursery->folder);
+    (void)unlink(path);
     (void)rmdir(nursery->folder);
 }
 
@@ -105,8 +109,7 @@ int swarm_found(const struct swarm_founding *founding, struct fault *fault) {
            strnlen(founding->name, JOIN_NAME_SIZE));
     result = fill(founding, &nursery);
     if (result == QRES_OK) {
-        result = issued_nodes_record(nursery.folder, &nursery.policy,
-                                     founding->nodes, fault);
+        result = issuer_save(&nursery, fault);
     }
     if (result == QRES_OK) {
         result = give_name(&nursery, founding->name);
@@ -118,7 +121,6 @@ int swarm_found(const struct swarm_founding *founding, struct fault *fault) {
                                : "cannot write the files of the swarm");
         clear(founding, &nursery);
     }
-    node_keys_forget(&nursery.authority);
-    sodium_memzero(&nursery.join, sizeof nursery.join);
+    issuer_close(&nursery);
     return result;
 }

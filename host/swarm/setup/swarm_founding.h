@@ -23,8 +23,7 @@ enum {
     SWARM_ALL_NODES_MAX = 2 * QRES_SPEAKERS_MAX, /* if all publish */
     SWARM_PERIOD_S = 5,
     SWARM_HOUR_S = 3600, /* neighbours speak each hour, or after some */
-    SWARM_KINDS = 16,
-    SWARM_YEARS = 20 /* certificates hold */
+    SWARM_KINDS = 16
 };
 
 #define SWARM_PUBLISHERS_ALL UINT32_MAX
@@ -37,6 +36,7 @@ struct swarm_founding {
                           SWARM_HOUR_S */
     uint64_t start_us; /* of round 0, microseconds since 1970; neighbours begin
                           with the hour in which that is */
+    uint64_t validity_s;  /* of the certificates; 0: ISSUER_VALIDITY_S */
     uint8_t column_count; /* not 0: a neighbourhood, of 3 to 16 nodes */
     struct join_column columns[JOIN_COLUMNS];
     /*
@@ -76,23 +76,11 @@ uint32_t swarm_policy_nodes(const struct qres_swarm_policy *policy);
 int swarm_founding_digits(uint32_t nodes);
 
 /*
- * Makes NAME/authority.key, NAME/node-01.join and on, and their list
- * (issued_nodes.h). Returns 0, or an error with `fault`; then there is nothing.
+ * Makes NAME/authority.key, NAME/node-01.join and on, and their records
+ * (issuer.h). Returns 0, or an error with `fault`; then there is nothing.
  * QRES_E_EXISTS: NAME is there.
  */
 QRES_MUST_CHECK int swarm_found(const struct swarm_founding *founding,
                                 struct fault *fault);
-
-/*
- * A file for the device that replaces another, which goes on under a greater
- * number: of neighbours it has the same place (spec/protocol.md 14.1).
- *
- *   file    in   of the one that is replaced, beside authority.key
- *   serial  out  the new number, by which its file is called
- *
- * Returns 0, or an error with `fault`. QRES_E_EXISTS: it was replaced before.
- */
-QRES_MUST_CHECK int swarm_replace(const char *file, uint64_t *serial,
-                                  struct fault *fault);
 
 #endif

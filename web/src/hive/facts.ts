@@ -100,7 +100,7 @@ function ofMember(known: Known, node: Node, now: number): Facts["rows"] {
   if (sent_bytes !== null) rows.push(["Sent", some(sent_bytes, "byte")]);
   if (healed_by !== null) rows.push(["Gene from", `node ${healed_by}`]);
   if (storm_s !== null) rows.push(["Last storm", `lasted ${lasted(storm_s)}`]);
-  if (trouble !== null) rows.push(["Global model", `none: ${trouble}`]);
+  if (trouble !== null) rows.push(["Problem", trouble]);
   if (peer) rows.push(["Packet loss", percent(peer.loss, 0)]);
   // Large fleets are not told whole each time.
   if (now > told) rows.push(["As of", `${lasted((now - told) / 1000)} ago`]);

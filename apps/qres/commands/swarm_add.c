@@ -1,0 +1,204 @@
+/*
+ * swarm_add.c: qres swarm add and replace: join files for an existing swarm.
+ *
+ * Program: qres.
+ */
+#include "swarm_actions.h"
+
+#ifdef QRES_HAVE_SODIUM
+
+#include <inttypes.h>
+#include <sodium.h>
+#include <stdio.h>
+#include <string.h>
+#include <unistd.h>
+
+#include "mask_roster_file.h"
+#include "query_time.h"
+#include "swarm_founding.h"
+#include "swarm_growth.h"
+#include "wall_clock.h"
+
+enum exit_code read_validity(const char *command, const struct options *options,
+                             uint64_t *seconds) {
+    *seconds = options->validity == NULL
+                   ? 0
+                   : (uint64_t)query_time_duration(options->validity);
+    if (options->validity != NULL &&
+        (*seconds == 0 || *seconds > LEDGER_VALIDITY_MAX_S)) {
+        return say_usage(command,
+                         "invalid --validity value '%s': expected a number "
+                         "with the unit s, m, h or d, at most 36525d",
+                         options->validity);
+    }
+    return EXIT_CODE_DONE;
+}
+
+enum exit_code say_issuer_fault(const struct fault *fault, const char *name) {
+    if (fault->result != QRES_E_CANCEL) {
+        return fault_say(fault, name);
+    }
+    say("%s: %s", name, fault->reason);
+    return EXIT_CODE_NO;
+}
+
+/* Nodes are selected with a fixed probability, so updates grow with nodes. */
+static void warn_if_outgrown(const struct issuer *issuer) {
+    const struct qres_swarm_policy *policy = &issuer->policy;
+    uint32_t planned = swarm_policy_nodes(policy);
+    uint32_t active = swarm_active_nodes(issuer);
+    uint32_t updates = policy->speakers >= policy->fleet
+                           ? active
+                           : active * policy->speakers / policy->fleet;
+
+    if (active <= planned) {
+        return;
+    }
+    say("warning: the swarm has %" PRIu32 " nodes, but its policy is for "
+        "%" PRIu32 ". They publish %" PRIu32 " %% more updates, so each node "
+        "sends more than `swarm init` reported and may exceed its daily "
+        "budget. Only a new swarm can have another policy",
+        active, planned, (100 * (active - planned) + planned / 2) / planned);
+    if (active > policy->authors) {
+        say("warning: a global model includes the newest updates of at most "
+            "%u of the %" PRIu32 " nodes",
+            (unsigned)policy->authors, active);
+    }
+    if (updates > 2u * policy->speakers) {
+        say("warning: about %" PRIu32 " nodes publish per round, but only %u "
+            "updates per round are kept",
+            updates, 2u * policy->speakers);
+    }
+}
+
+static void remind_of_roster(const struct issuer *issuer) {
+    char path[ISSUER_PATH_SIZE];
+
+    (void)snprintf(path, sizeof path, "%s/" MASK_ROSTER_NAME, issuer->folder);
+    if (access(path, F_OK) == 0) {
+        printf("for secure aggregation, run `qres swarm roster %s` before you "
+               "move the join file, and copy the roster to every node\n",
+               issuer->folder);
+    }
+}
+
+static void report_added(const struct swarm_issuance *added, uint64_t model) {
+    char day[16];
+
+    (void)wall_clock_format((int64_t)(added->expires_us / 1000000),
+                            WALL_CLOCK_DAY, day, sizeof day);
+    printf("%s: join file for node %" PRIu64 ", ", added->path, added->number);
+    if (model != 0) {
+        printf("sensor kind of node %" PRIu64, model);
+    } else {
+        printf("own sensor kind");
+    }
+    printf(", expires %s\n", day);
+    if (added->number == SWARM_SAFE_NUMBER) {
+        printf("lower numbers are skipped: the directory has no complete "
+               "record of the numbers in use\n");
+    }
+}
+
+static int add_nodes(struct issuer *issuer, const struct options *options,
+                     struct swarm_issuance *issuance, struct fault *fault) {
+    uint32_t count = options->nodes != 0 ? options->nodes : 1;
+    uint64_t model = 0;
+    int result = swarm_plan_growth(issuer, count, options->like, &model, fault);
+
+    for (uint32_t i = 0; result == QRES_OK && i < count; i++) {
+        result = swarm_add(issuer, model, issuance, fault);
+        if (result == QRES_OK && !options->quiet) {
+            report_added(issuance, model);
+        }
+    }
+    if (result == QRES_OK && !options->quiet) {
+        remind_of_roster(issuer);
+    }
+    if (result == QRES_OK) {
+        (void)fflush(stdout);
+        warn_if_outgrown(issuer);
+    }
+    return result;
+}
+
+enum exit_code run_swarm_add(const struct options *options) {
+    const char *folder = options->operands[1];
+    struct swarm_issuance issuance = {.now_us = wall_clock_us()};
+    enum exit_code code = read_validity("swarm", options, &issuance.validity_s);
+    struct issuer issuer = {0};
+    struct fault fault = {0};
+
+    if (code != EXIT_CODE_DONE) {
+        return code;
+    }
+    if (options->nodes > SWARM_NODES_MAX) {
+        return say_usage("swarm",
+                         "invalid --nodes value '%u': expected 1 to %d",
+                         (unsigned)options->nodes, SWARM_NODES_MAX);
+    }
+    if (issuer_open(&issuer, folder, &fault) != QRES_OK ||
+        add_nodes(&issuer, options, &issuance, &fault) != QRES_OK) {
+        code = say_issuer_fault(&fault, folder);
+    }
+    issuer_close(&issuer);
+    return code;
+}
+
+static int read_replaced(const char *file, struct qres_certificate *certificate,
+                         struct fault *fault) {
+    struct qres_swarm_policy policy;
+    struct join_file join;
+    int result = join_file_read(&join, &policy, file);
+
+    if (result == QRES_E_FOUND || result == QRES_E_IO) {
+        return fault_system(fault, "cannot read");
+    }
+    if (result != QRES_OK) {
+        return fault_set(fault, result,
+                         result == QRES_E_STATE
+                             ? "other users can access this secret file; run "
+                               "chmod 600 on it"
+                             : "corrupt, or not a join file from `qres swarm "
+                               "init`");
+    }
+    *certificate = join.certificate;
+    sodium_memzero(&join, sizeof join);
+    return QRES_OK;
+}
+
+enum exit_code run_swarm_replace(const struct options *options) {
+    const char *file = options->operands[1];
+    const char *slash = strrchr(file, '/');
+    struct swarm_issuance issuance = {.now_us = wall_clock_us()};
+    enum exit_code code = read_validity("swarm", options, &issuance.validity_s);
+    struct qres_certificate old = {0};
+    struct issuer issuer = {0};
+    struct fault fault = {0};
+    char folder[ISSUER_PATH_SIZE];
+    uint64_t replaced = 0;
+
+    if (code != EXIT_CODE_DONE) {
+        return code;
+    }
+    (void)snprintf(folder, sizeof folder, "%.*s",
+                   slash == NULL ? 1 : (int)(slash - file),
+                   slash == NULL ? "." : file);
+    if (read_replaced(file, &old, &fault) != QRES_OK ||
+        issuer_open(&issuer, folder, &fault) != QRES_OK ||
+        swarm_replace(&issuer, &old, options->force, &replaced, &issuance,
+                      &fault) != QRES_OK) {
+        code = say_issuer_fault(&fault, file);
+    } else if (!options->quiet) {
+        printf("%s: join file for the replacement, node %" PRIu64 "\n",
+               issuance.path + (slash == NULL ? 2 : 0), issuance.number);
+        if (options->force) {
+            printf("it replaces node %" PRIu64 "\n", replaced);
+        }
+        remind_of_roster(&issuer);
+    }
+    issuer_close(&issuer);
+    return code;
+}
+
+#endif
