@@ -13,7 +13,8 @@ from pathlib import Path
 
 sys.path.insert(0, str(Path(__file__).resolve().parents[1] / "daemon"))
 
-from vector_swarm import Swarm, calm_readings, post_rows, wait_until
+from test_operations import STRIDE, expiry_s, install, set_clock, start_learning
+from vector_swarm import Swarm, calm_readings, free_ports, post_rows, wait_until
 
 BUILD = Path(sys.argv[1]).resolve()
 ROOT = Path(__file__).resolve().parents[2]
@@ -59,6 +60,29 @@ def versions_agree(work, old):
         wait_until(count_agreement, "equal digests")
 
 
+def old_peers_accept_added_and_renewed_nodes(work, old):
+    with Swarm(BUILD, work / "renewed", NODES - 1, speed=1) as swarm:
+        swarm.run("qres", "swarm", "add", "fleet", "--validity", "1d", check=True)
+        swarm.run("qres", "cert", "renew", "fleet", str(NODES), check=True)
+        swarm.udp += free_ports(1)
+        swarm.start(NODES)
+        expiry = expiry_s(swarm.node(NODES))
+        assert install(swarm, NODES).returncode == 0
+        set_clock(swarm, expiry - 15, 1)
+        numbers = range(1, NODES + 1)
+        for number in numbers:
+            start_learning(swarm, number, qresd=old if number < NODES else None)
+
+        def agree_on_the_renewal():
+            nodes = [swarm.node(number) for number in numbers]
+            assert not any(node["banned"] for node in nodes), nodes
+            authors = {each["serial"] for each in nodes[0]["speakers"]}
+            return (NODES + STRIDE in authors and nodes[0]["authors"] == len(authors)
+                    and len({(node["round"], node["model"]) for node in nodes}) == 1)
+
+        wait_until(agree_on_the_renewal, "equal digests")
+
+
 def old_recorder_refuses_new_options(work, old):
     for index, options in enumerate((
             "--vector 170", "--vector 8 --aggregation trimmed", "--aggregation clipped",
@@ -70,7 +94,8 @@ def old_recorder_refuses_new_options(work, old):
 
 
 def main():
-    cases = versions_agree, old_recorder_refuses_new_options
+    cases = (versions_agree, old_peers_accept_added_and_renewed_nodes,
+             old_recorder_refuses_new_options)
     with tempfile.TemporaryDirectory() as top:
         work = Path(top)
         old = Path(sys.argv[2]).resolve() if sys.argv[2:] else build_old_recorder(work)

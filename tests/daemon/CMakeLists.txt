@@ -122,6 +122,9 @@ if(sodium AND http_server)
   qres_test(daemon.operations LABELS cli TIMEOUT 600
     COMMAND ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/test_operations.py
             ${PROJECT_BINARY_DIR})
+  qres_test(long.operations LABELS long:member TIMEOUT 1800
+    COMMAND ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/test_operations.py
+            ${PROJECT_BINARY_DIR} long)
   qres_test(long.model_api LABELS long:member TIMEOUT 1800
     COMMAND ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/test_model_api.py
             ${PROJECT_BINARY_DIR} slow)

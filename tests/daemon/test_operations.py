@@ -1,8 +1,8 @@
 #!/usr/bin/env python3
 """test_operations.py: adding, renewing and revoking the nodes of real swarms.
 
-Usage: test_operations.py BUILD [CASE...]. Prints TAP. The clock is set between runs
-of the recorders, so no case depends on finishing a step before a certificate expires.
+Usage: test_operations.py BUILD [long | CASE...]. Prints TAP. The clock is set between
+runs of the recorders, so no step has to finish before a certificate expires.
 """
 
 import json
@@ -262,13 +262,74 @@ def idle_vector_swarm_is_checked_without_a_census(work):
         wait_until(lambda: check(swarm, 1) == (1, None), "the node to leave")
 
 
+def renew_all(swarm, *options):
+    """Installs a renewal on every node, and returns the old expiry."""
+    qres(swarm, "cert", "renew", "fleet")
+    for number in swarm.numbers:
+        swarm.start(number, *options)
+    status = swarm.get(1, "/api/status")
+    expiry = expiry_s(status.get("node") or status["neighbourhood"])
+    for number in swarm.numbers:
+        assert install(swarm, number).returncode == 0
+    return expiry
+
+
+def renewed_nodes_stay_in_their_roster(work):
+    with Swarm(BUILD, work, 5, "--validity", "60d") as swarm:
+        set_clock(swarm, renew_all(swarm) + 100, 2)
+        qres(swarm, "swarm", "roster", "fleet", "--round", "20", "--audit", "25")
+        for number in swarm.numbers:
+            swarm.start(number, "--post", "x", "--masked", "yes")
+            post_rows(swarm, number, calm_readings(number, 1100))
+        wait_until(lambda: swarm.node(1)["masked"]["updates"] == 5, "a sum of all")
+        assert swarm.node(1)["certificate"]["serial"] == 1 + STRIDE
+
+
+def renewed_nodes_keep_their_places(work):
+    with Swarm(BUILD, work, 3, "--validity", "60d", "--neighbours", "value",
+               "--round", "3600") as swarm:
+        expiry = renew_all(swarm)
+        set_clock(swarm, expiry - 8 * 3600, 7200)
+        for number in swarm.numbers:
+            start_learning(swarm, number)
+
+        def has_renewed_neighbours():
+            node = swarm.get(1, "/api/status")["neighbourhood"]
+            return (node["certificate"]["serial"] == 1 + STRIDE
+                    and len(node["speakers"]) > 3 and node["state"] == "healthy"
+                    and [each["place"] for each in node["places"]] == [1, 2, 3])
+
+        wait_until(has_renewed_neighbours, "updates under new certificates")
+        assert "has replaced" not in swarm.log(1), swarm.log(1)
+
+
+def vector_swarm_averages_across_a_renewal(work):
+    with Swarm(BUILD, work, 5, "--validity", "60d", "--vector", "2") as swarm:
+        set_clock(swarm, renew_all(swarm) - 60)
+        for number in swarm.numbers:
+            swarm.start(number, "--record-events", f"node{number}.events")
+        for step in range(1000):
+            is_renewed = swarm.node(1)["certificate"]["serial"] == 1 + STRIDE
+            weights = [step % 8, 1]
+            model = swarm.average(dict.fromkeys(swarm.numbers, weights))
+            assert model["weights"] == weights, model
+            if is_renewed:
+                break
+        assert is_renewed
+        swarm.stop(1)
+        swarm.run("qres-sim", "replay", "node1.events", "--trust", check=True)
+
+
+LONG_CASES = [renewed_nodes_stay_in_their_roster, renewed_nodes_keep_their_places,
+              vector_swarm_averages_across_a_renewal]
 CASES = [ninth_node_joins_and_nodes_are_revoked, renews_before_and_after_expiry,
          renewal_keeps_the_budget_and_bans, warnings_repeat,
          idle_vector_swarm_is_checked_without_a_census]
 
 
 def main():
-    cases = [case for case in CASES if case.__name__ in sys.argv[2:]] or CASES
+    named = [case for case in CASES + LONG_CASES if case.__name__ in sys.argv[2:]]
+    cases = LONG_CASES if sys.argv[2:] == ["long"] else named or CASES
     print(f"1..{len(cases)}")
     with tempfile.TemporaryDirectory() as top, ThreadPoolExecutor(3) as pool:
         runs = [pool.submit(case, Path(top) / str(n)) for n, case in enumerate(cases)]

@@ -132,8 +132,9 @@ static void it_says_why_it_is_alone(void **state) {
     power_off(&world.hosts[0]);
     power_on(&world.hosts[1]);
     live(4 * SECOND_US);
-    assert_words(1, "no answer from 192.0.2.1:7; check that qresd runs there "
-                    "and that its UDP port is open");
+    assert_words(1, "no answer from 192.0.2.1:7; check that qresd runs there, "
+                    "that its UDP port is open and that this node is not "
+                    "revoked");
     power_on(&world.hosts[0]);
     power_on(&world.hosts[2]);
     live(12 * SECOND_US);
