@@ -74,7 +74,7 @@ groups:
         annotations:
           summary: "{{ $labels.instance }}: no peer in swarm {{ $labels.swarm }} is reachable"
       - alert: QresNodeUnhealthy
-        expr: qres_node_healthy == 0 and qres_peers > 0 and qres_model_step
+        expr: qres_node_healthy == 0 and qres_peers > 0
         for: 1h
         labels: {severity: warning}
         annotations:

@@ -85,7 +85,6 @@ tests:
       - {series: 'qres_node_revoked{instance="hut", swarm="hill"}', values: '0x20 1x79'}
       - {series: 'qres_node_healthy{instance="hut", swarm="dale"}', values: '0x99'}
       - {series: 'qres_peers{instance="hut", swarm="dale"}', values: '3x99'}
-      - {series: 'qres_model_step{instance="hut", swarm="dale"}', values: '0+1x99'}
     promql_expr_test:
       - expr: 'count(ALERTS{alertstate="firing"}) by (alertname)'
         eval_time: 10m

@@ -6,6 +6,7 @@ runs of the recorders, so no step has to finish before a certificate expires.
 """
 
 import json
+import signal
 import sys
 import tempfile
 import time
@@ -320,7 +321,19 @@ def vector_swarm_averages_across_a_renewal(work):
         swarm.run("qres-sim", "replay", "node1.events", "--trust", check=True)
 
 
-LONG_CASES = [renewed_nodes_stay_in_their_roster, renewed_nodes_keep_their_places,
+def check_reports_a_hung_recorder(work):
+    with Swarm(BUILD, work, 1) as swarm:
+        swarm.start(1)
+        swarm.members[1].send_signal(signal.SIGSTOP)
+        try:
+            assert check(swarm, 1) == (3, None)
+        finally:
+            swarm.members[1].send_signal(signal.SIGCONT)
+        assert check(swarm, 1) == (1, "disconnected")
+
+
+LONG_CASES = [check_reports_a_hung_recorder,
+              renewed_nodes_stay_in_their_roster, renewed_nodes_keep_their_places,
               vector_swarm_averages_across_a_renewal]
 CASES = [ninth_node_joins_and_nodes_are_revoked, renews_before_and_after_expiry,
          renewal_keeps_the_budget_and_bans, warnings_repeat,

@@ -5,10 +5,13 @@
  */
 #include <dirent.h>
 #include <errno.h>
+#include <fcntl.h>
 #include <signal.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/socket.h>
+#include <sys/time.h>
 #include <time.h>
 #include <unistd.h>
 
@@ -19,6 +22,8 @@
 #include "options.h"
 #include "state_folder.h"
 #include "status_socket.h"
+
+enum { CHECK_TIMEOUT_S = 30 };
 
 /*
  * A socket that refuses is one of a process that was killed, or of one that is
@@ -86,15 +91,31 @@ static bool ask(const char *path, struct qres_buffer *answer,
     return read_answer(fd, answer);
 }
 
-/* Recorders of release 0.3, and those without a swarm, have only `path`. */
-static bool ask_without_census(const char *path, struct qres_buffer *answer,
-                               bool *is_explained) {
+/*
+ * Recorders of release 0.3, and those without a swarm, have only `path`. A
+ * check must also return if the recorder hangs.
+ */
+static bool ask_for_check(const char *path, struct qres_buffer *answer,
+                          bool *is_explained) {
+    const struct timeval limit = {.tv_sec = CHECK_TIMEOUT_S};
     char *check_path = status_socket_check_path(path);
-    int fd = check_path == NULL ? -1 : status_socket_connect(check_path, true);
+    int fd = check_path == NULL ? -1 : status_socket_connect(check_path, false);
 
     free(check_path);
-    return (fd >= 0 && read_answer(fd, answer)) ||
-           ask(path, answer, is_explained);
+    fd = fd >= 0 ? fd : status_socket_connect(path, false);
+    if (fd < 0) {
+        *is_explained |= explain(path, errno);
+        return false;
+    }
+    (void)fcntl(fd, F_SETFL, 0);
+    (void)setsockopt(fd, SOL_SOCKET, SO_RCVTIMEO, &limit, sizeof limit);
+    if (read_answer(fd, answer)) {
+        return true;
+    }
+    say("%s: the recorder stopped or did not answer within %d s; check its log",
+        path, CHECK_TIMEOUT_S);
+    *is_explained = true;
+    return false;
 }
 
 /* The members of its swarm answer within some seconds. */
@@ -160,7 +181,7 @@ static void ask_one(struct survey *survey, const char *path,
     const struct options *options = survey->options;
     const char *answer;
 
-    if (!(options->check ? ask_without_census(path, text, &survey->is_explained)
+    if (!(options->check ? ask_for_check(path, text, &survey->is_explained)
           : options->json || survey->action != STATUS
               ? ask(path, text, &survey->is_explained)
               : ask_for_all(path, text, &survey->is_explained))) {

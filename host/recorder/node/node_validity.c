@@ -47,8 +47,8 @@ int64_t node_validity_expiry_s(const struct node_host *host) {
 }
 
 /* Raises the event "the certificate of node N BEFORE EXPIRY AFTER". */
-static void tell_expiry(struct node_host *host, const char *kind,
-                        const char *before, const char *after) {
+static void tell(struct node_host *host, const char *kind, const char *before,
+                 const char *after) {
     char expiry[32];
 
     (void)wall_clock_format(node_validity_expiry_s(host), WALL_CLOCK_MINUTE,
@@ -148,16 +148,16 @@ static void watch_expiry(struct node_host *host, uint64_t now_us) {
         return; /* renewal would not help */
     }
     if (validity->is_expired && !was_expired) {
-        tell_expiry(host, "expired", "expired on",
-                    "; the node is out of the swarm until it is renewed with "
-                    "`qres cert renew`; recording continues");
+        tell(host, "expired", "expired on",
+             "; the node is out of the swarm until it is renewed with "
+             "`qres cert renew`; recording continues");
     } else if (!validity->is_expired && left_us <= WARNING_US &&
                (validity->warned_us == 0 ||
                 now_us - validity->warned_us >=
                     (left_us <= WEEK_US ? DAY_US : WEEK_US))) {
         validity->warned_us = now_us;
-        tell_expiry(host, "expiring", "expires on",
-                    "; renew it with `qres cert renew`");
+        tell(host, "expiring", "expires on",
+             "; renew it with `qres cert renew`");
     }
 }
 
@@ -173,7 +173,7 @@ void node_validity_tend(struct node_host *host, uint64_t now_us) {
     is_renewed = read_renewals(host);
     select_certificate(host, now_us);
     if (is_renewed && !validity->is_banned) {
-        tell_expiry(host, "renewed", "is renewed until", "");
+        tell(host, "renewed", "is renewed until", "");
     }
     watch_expiry(host, now_us);
     switch_us = end_us(host, current(host));
