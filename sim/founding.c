@@ -21,8 +21,9 @@ static void make_policy(const struct sim_scenario *scenario,
     memcpy(policy->authority, authority, QRES_KEY_SIZE);
     policy->start_us = SIM_EPOCH_US - SIM_FIRST_ROUND * swarm->period_us;
     policy->period_us = swarm->period_us;
-    policy->fleet = scenario->swarm.hourly != 0 ? station_places(scenario)
-                                                : scenario->world.nodes;
+    policy->fleet = swarm->hourly != 0  ? station_places(scenario)
+                    : swarm->fleet != 0 ? swarm->fleet
+                                        : scenario->world.nodes;
     policy->speakers = (uint16_t)swarm->speakers;
     policy->history = (uint16_t)swarm->history;
     policy->authors = (uint16_t)swarm->authors;
@@ -55,7 +56,11 @@ void sim_found_card(const struct sim_card_sources *sources, uint32_t host,
 
     sim_source_derive(&sources->key, host, card->key);
     sim_source_derive(&sources->transport, host, card->transport);
-    if (scenario->swarm.judges && !is_own_kind) {
+    if (scenario->swarm.judges == SIM_JUDGES_ANY && !is_own_kind) {
+        static const char unspecified[32] = QRES_KIND_UNSPECIFIED;
+
+        memcpy(card->hardware, unspecified, sizeof card->hardware);
+    } else if (scenario->swarm.judges && !is_own_kind) {
         sim_source_derive(&sources->kind, sim_sensor_kind(scenario, host),
                           card->hardware);
     } else {

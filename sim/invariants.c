@@ -213,6 +213,7 @@ void watch_look(struct sim_run *run) {
         seasons_look(run);
     }
     trust_look(run);
+    exclusion_look(run);
     burden_look(run);
     stations_look(run);
     count_votes(run, row);

@@ -465,6 +465,7 @@ void sim_run_judge(struct sim_run *run) {
     judge_cures(run);
     judge_season(run);
     judge_trust(run);
+    judge_exclusion(run);
     judge_releases(run);
     if (run->scenario->attack.kind != 0) {
         judge_drift(run);

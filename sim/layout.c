@@ -3,6 +3,7 @@
  *
  * Simulator.
  */
+#include "adversary.h"
 #include "files.h"
 #include "world.h"
 
@@ -84,7 +85,9 @@ uint32_t sim_layout_contacts(const struct sim_scenario *scenario, uint32_t host,
     uint32_t nodes = scenario->world.nodes;
     uint32_t width = grid_width(scenario);
     uint32_t count = 0;
+    int needs_honest = scenario->attack.spares_contact != 0;
     struct qres_rng rng;
+    struct qres_rng unused;
 
     qres_rng_init(&rng, scenario->world.seed, STREAM_ASKED | host);
     for (uint32_t i = 0; i < CONTACT_TRIES && count < max; i++) {
@@ -95,6 +98,10 @@ uint32_t sim_layout_contacts(const struct sim_scenario *scenario, uint32_t host,
 
         for (uint32_t k = 0; k < count; k++) {
             known |= contacts[k] == other;
+        }
+        if (!known && needs_honest) {
+            needs_honest = attack_recruits(scenario, other, &unused);
+            known = needs_honest && count + 1 == max;
         }
         if (!known) {
             contacts[count++] = other;

@@ -87,7 +87,11 @@ static void gather_parts(struct sim_members *members, struct shelf *shelf,
         parts->mind = &members->minds[host];
         parts->cures = &members->cures[host];
         parts->desk = &bench->desk;
-        parts->judge = members->judges != NULL ? &members->judges[host] : NULL;
+        parts->judge = members->judges == NULL ||
+                               (members->scenario->attack.colludes != 0 &&
+                                sim_members_attacks(members, host))
+                           ? NULL
+                           : &members->judges[host];
     }
     if (members->assemblies != NULL) {
         parts->assemblies = &members->assemblies[host * ASSEMBLIES];

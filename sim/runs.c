@@ -18,6 +18,7 @@ void sim_run_close(struct sim_run *run) {
     free(run->sent_before);
     free(run->burden.sent);
     free(run->stormed_us);
+    free(run->exclusions);
     memset(run, 0, sizeof *run);
 }
 
@@ -36,6 +37,7 @@ int sim_run_open(struct sim_run *run, const struct sim_scenario *scenario,
     run->sent_before = calloc(nodes, sizeof *run->sent_before);
     run->burden.sent = calloc(nodes, sizeof *run->burden.sent);
     run->stormed_us = calloc(nodes, sizeof *run->stormed_us);
+    run->exclusions = calloc(nodes, sizeof *run->exclusions);
     run->members = sim_members_open(scenario, workers);
     if (run->members != NULL) {
         run->program = sim_members_program(run->members);
@@ -43,7 +45,7 @@ int sim_run_open(struct sim_run *run, const struct sim_scenario *scenario,
     }
     if (run->rows == NULL || run->faces == NULL || run->sent_before == NULL ||
         run->burden.sent == NULL || run->stormed_us == NULL ||
-        run->world == NULL) {
+        run->exclusions == NULL || run->world == NULL) {
         sim_run_close(run);
         return QRES_E_MEMORY;
     }

@@ -41,6 +41,12 @@ struct sim_trust {
     uint32_t lost_max; /* the largest liars_lost in any round */
 };
 
+/* The progress of one node towards distrusting all attackers. */
+struct sim_exclusion {
+    uint32_t rounds; /* from its first evaluation of one, inclusive */
+    uint8_t is_complete;
+};
+
 #define SIM_FINDINGS_MAX     24
 #define SIM_MEASUREMENTS_MAX 24
 #define SIM_FINDING_SIZE     256
@@ -94,7 +100,8 @@ struct sim_run {
     /* [nodes], costs of their first samples alone */
     uint32_t (*solo)[SIM_FIRSTS];
     struct sim_season season;
-    struct sim_trust trust; /* of the last look */
+    struct sim_trust trust;           /* of the last look */
+    struct sim_exclusion *exclusions; /* [nodes] */
     uint32_t row_count;
     uint32_t row_max;
     uint32_t deed_count; /* of the scenario's deeds, that were done */

@@ -261,6 +261,9 @@ static const char *find_problem(const struct sim_scenario *scenario) {
     if (scenario->check.keeps != 0 && scenario->check.gain == 0) {
         return "check.keeps requires check.gain";
     }
+    if (scenario->check.excluded != 0 && swarm->judges == 0) {
+        return "check.excluded requires swarm.judges = yes or any";
+    }
     if (scenario->check.words != 0 && swarm->judges == 0) {
         return "check.words requires swarm.judges = yes";
     }

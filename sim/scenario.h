@@ -57,8 +57,11 @@ enum sim_evolves {
     SIM_EVOLVES_ONE  /* in the middle, all the time */
 };
 
+enum { SIM_JUDGES_ANY = 2 }; /* the kind of sensor is unspecified */
+
 struct sim_swarm_part {
     uint64_t period_us;
+    uint32_t fleet; /* 0: all nodes */
     uint32_t speakers;
     uint32_t history;
     uint32_t authors;
@@ -135,7 +138,9 @@ struct sim_attack_part {
     uint64_t share; /* of the nodes */
     uint32_t shift; /* thousandths that are added to each weight */
     uint32_t exact; /* 1: `share` is that of the nodes, and no chance of each */
-    uint32_t open;  /* 1: they choose what their certificates say */
+    uint32_t colludes; /* 1: they evaluate nobody, and so stay connected */
+    uint32_t spares_contact; /* 1: each node has an honest contact */
+    uint32_t open;           /* 1: they choose what their certificates say */
 };
 
 struct sim_join_part {
@@ -174,6 +179,7 @@ struct sim_check_part {
     uint64_t bytes_from_us; /* counted from here on */
     uint64_t distrusted;    /* least share of judged liars whom nobody trusts */
     uint32_t words;    /* of a liar, with the last of which nobody trusts it */
+    uint32_t excluded; /* rounds until a node distrusts all attackers */
     uint64_t regained; /* least share of these whom all trust again */
     uint64_t merged;   /* most that merged weights cost, of none */
     uint64_t merged_min; /* the minimum of the same, for control runs */

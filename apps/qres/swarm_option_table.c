@@ -33,8 +33,9 @@ static const struct cli_option swarm_option_table[] = {
      FIELD(round), KNOWN_BY(SWARM), 0, OPTION_COUNT},
     {"kinds", "LIST", NULL,
      "for init: numbers of consecutive nodes with the same kind of sensor, "
-     "such as 6,2. Nodes evaluate only peers of their own kind (default: each "
-     "node is its own kind, which disables reputation)",
+     "such as 6,2. Nodes then evaluate only peers of their own kind, and more "
+     "strictly; none disables reputation (default: nodes evaluate all peers, "
+     "and tolerate weights that suit another sensor)",
      FIELD(kinds), KNOWN_BY(SWARM), 0, OPTION_TEXT},
     {"neighbours", "LIST", NULL,
      "for init: create a neighbourhood whose nodes check each other's columns, "

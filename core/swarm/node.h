@@ -30,6 +30,11 @@
 
 #define NEVER UINT64_MAX
 
+/* Indexes into qres_node.reserved. */
+enum {
+    NODE_DISTRUST_ROUNDS /* for which links to distrusted peers were kept */
+};
+
 /* A step under way: everything that its functions work with. */
 struct step {
     struct qres_node *node;
@@ -374,7 +379,7 @@ void qres_judge_slot(struct step *step, const struct qres_slot *slot,
 int qres_judge_trusts(const struct step *step, uint64_t author);
 /* When an author that is not trusted is heard again, by the node's clock. */
 uint64_t qres_judge_until(const struct step *step, uint64_t author);
-/* A round began: distrust may have ended. */
+/* A round began: ends expired distrust, and drops distrusted peers. */
 void qres_judge_advance(struct step *step);
 /* Learns from the words in a state that help on one's own samples. */
 void qres_judge_state(struct step *step, const struct qres_state *state);
@@ -382,6 +387,9 @@ void qres_judge_state(struct step *step, const struct qres_state *state);
 void qres_judge_guess(struct step *step, const int32_t *weights);
 /* What this node is to say of its weights: zeros if it can't vouch for them. */
 void qres_judge_own(struct step *step, int32_t weights[QRES_LAG_COUNT]);
+/* Makes an update harmless to its author if the kind of sensor is unknown. */
+void qres_judge_stabilise(const struct step *step,
+                          struct qres_statement *statement);
 
 /* ---- model exchange ----------------------------------------------------- */
 

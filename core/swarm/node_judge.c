@@ -9,6 +9,7 @@
  */
 #include "held.h"
 #include "node.h"
+#include "stability.h"
 
 static int is_kin(const struct step *step,
                   const struct qres_certificate *author) {
@@ -16,6 +17,14 @@ static int is_kin(const struct step *step,
 
     return author->serial != own->serial &&
            memcmp(author->hardware, own->hardware, sizeof own->hardware) == 0;
+}
+
+/* The other nodes of this node's kind may have any sensor. */
+static int has_unspecified_kind(const struct step *step) {
+    static const char unspecified[32] = QRES_KIND_UNSPECIFIED;
+
+    return memcmp(step->parts->config->certificate.hardware, unspecified,
+                  sizeof unspecified) == 0;
 }
 
 static int is_judge(const struct step *step) {
@@ -36,18 +45,49 @@ static void read_word(const uint8_t *slot, int32_t weights[QRES_LAG_COUNT]) {
     }
 }
 
+static void rate_update(struct step *step, uint64_t author,
+                        const uint8_t *update) {
+    struct qres_judge *judge = step->parts->judge;
+    int32_t weights[QRES_LAG_COUNT];
+    enum qres_verdict verdict;
+
+    read_word(update, weights);
+    verdict = qres_measure_verdict(&judge->measure, weights);
+    if (verdict != QRES_VERDICT_GOOD && has_unspecified_kind(step) &&
+        qres_weights_are_stable(weights)) {
+        verdict = QRES_VERDICT_GOOD;
+    }
+    qres_reputation_note(&judge->reputation, author, verdict);
+}
+
+static int is_rated(const struct qres_reputation *reputation, uint64_t author) {
+    for (uint32_t i = 0; i < reputation->count; i++) {
+        if (reputation->authors[i] == author) {
+            return 1;
+        }
+    }
+    return 0;
+}
+
 void qres_judge_slot(struct step *step, const struct qres_slot *slot,
                      const struct qres_certificate *author) {
-    int32_t weights[QRES_LAG_COUNT];
+    const struct qres_window *window = step->window;
 
-    if (is_judge(step) && is_kin(step, author) && take_measure(step) &&
-        step->parts->judge->measure.moved >= QRES_MEASURE_VERDICT) {
-        read_word(slot->bytes, weights);
-        qres_reputation_note(
-            &step->parts->judge->reputation, slot->author,
-            qres_measure_verdict(&step->parts->judge->measure, weights));
-        if (!qres_judge_trusts(step, slot->author)) {
-            qres_links_ban(step, slot->author, QRES_DROP_DISTRUSTED);
+    if (!is_judge(step) || !is_kin(step, author) || !take_measure(step) ||
+        step->parts->judge->measure.moved < QRES_MEASURE_VERDICT) {
+        return;
+    }
+    if (is_rated(&step->parts->judge->reputation, slot->author)) {
+        rate_update(step, slot->author, slot->bytes);
+        return;
+    }
+    /* Includes those that arrived before the node had enough samples. */
+    for (uint32_t i = 0; i < window->count; i++) {
+        const struct qres_held *held = &held_list(window)[i];
+
+        if (held_author(window, held) == slot->author) {
+            rate_update(step, slot->author,
+                        qres_window_bytes(window, held->place));
         }
     }
 }
@@ -58,13 +98,52 @@ int qres_judge_trusts(const struct step *step, uint64_t author) {
                QRES_POINTS_LEAST;
 }
 
+/* Whether an author that is still trusted has recently been harmful. */
+static int has_suspects(const struct qres_reputation *reputation) {
+    for (uint32_t i = 0; i < reputation->count; i++) {
+        if (reputation->points[i] >= QRES_POINTS_LEAST &&
+            reputation->points[i] < QRES_POINTS_START) {
+            return 1;
+        }
+    }
+    return 0;
+}
+
+/*
+ * A distrusted peer may be the node's only source of its accomplices' updates.
+ * Its link is therefore closed between rounds, and up to G rounds late.
+ */
+static void drop_distrusted(struct step *step) {
+    uint8_t *waited = &step->node->reserved[NODE_DISTRUST_ROUNDS];
+    int may_wait = *waited + 1u < step->policy->ripening &&
+                   has_suspects(&step->parts->judge->reputation);
+    int is_waiting = 0;
+
+    for (unsigned i = 0; i < QRES_ACTIVE_MAX; i++) {
+        const struct qres_gossip_link *link = &step->node->links[i];
+
+        if (link->state != LINK_OPEN || qres_judge_trusts(step, link->serial)) {
+            continue;
+        }
+        if (may_wait) {
+            is_waiting = 1;
+        } else {
+            qres_links_ban(step, link->serial, QRES_DROP_DISTRUSTED);
+        }
+    }
+    *waited = is_waiting ? (uint8_t)(*waited + 1) : 0;
+}
+
 void qres_judge_advance(struct step *step) {
     uint64_t window = step->node->round / step->policy->history;
 
-    if (is_judge(step) &&
-        qres_reputation_advance(&step->parts->judge->reputation, window) != 0) {
+    if (!is_judge(step)) {
+        return;
+    }
+    if (qres_reputation_advance(&step->parts->judge->reputation, window) != 0) {
         step->node->dropped_count = 0; /* they may be asked again */
     }
+    drop_distrusted(step);
 }
 
 uint64_t qres_judge_until(const struct step *step, uint64_t author) {
@@ -142,5 +221,17 @@ void qres_judge_own(struct step *step, int32_t weights[QRES_LAG_COUNT]) {
     if (is_judge(step)) {
         (void)take_measure(step);
         (void)qres_measure_vouch(&step->parts->judge->measure, weights);
+    }
+}
+
+void qres_judge_stabilise(const struct step *step,
+                          struct qres_statement *statement) {
+    const struct qres_swarm_policy *policy = step->policy;
+    int is_short = statement->is_short &&
+                   (policy->reserved & QRES_POLICY_SHORT_STORMS) != 0;
+
+    if (has_unspecified_kind(step) && !is_vector_swarm(step) &&
+        policy->dimension == QRES_LAG_COUNT) {
+        qres_weights_stabilise(statement->values, policy->norm, is_short);
     }
 }

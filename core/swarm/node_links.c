@@ -226,9 +226,12 @@ void qres_links_drop(struct step *step, struct qres_gossip_link *link,
 
 int qres_links_shun(struct step *step, const struct qres_node_event *event) {
     const struct qres_window *window = step->window;
+    const struct qres_gossip_link *link = qres_links_find(step, &event->from);
     uint32_t i = 0;
 
-    if (!qres_judge_trusts(step, event->peer)) {
+    /* qres_judge_advance() closes the links that the peer already has. */
+    if (!qres_judge_trusts(step, event->peer) &&
+        (link == NULL || link->serial != event->peer)) {
         drop_peer(step, &event->from, event->peer, QRES_DROP_DISTRUSTED);
         return 1;
     }

@@ -73,6 +73,7 @@ static void make_statement(struct step *step,
                step->policy->dimension * sizeof *parts->model);
         statement->error = parts->model_error;
     }
+    qres_judge_stabilise(step, statement);
     for (uint64_t back = 0; back < QRES_DIGESTS; back++) {
         uint64_t round = step->node->round - back;
         const uint8_t *digest =

@@ -174,6 +174,12 @@ qres_policy_read(struct qres_swarm_policy *policy,
 
 enum qres_role { QRES_ROLE_MEMBER = 1, QRES_ROLE_GATEWAY = 2 };
 
+/*
+ * The hardware identifier, padded with zeros, of nodes that evaluate each other
+ * although their sensors may differ (spec/protocol.md 13).
+ */
+#define QRES_KIND_UNSPECIFIED "qres/1/any-kind"
+
 struct qres_certificate {
     uint16_t roles;
     uint8_t swarm[QRES_SWARM_ID_SIZE];

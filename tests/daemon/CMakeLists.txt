@@ -85,6 +85,18 @@ if(sodium)
   qres_test(daemon.masked LABELS cli
     COMMAND ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/test_masked.py
             ${PROJECT_BINARY_DIR})
+  add_executable(qresd_sybil sybil_weights.c $<TARGET_OBJECTS:qresd>)
+  target_link_libraries(qresd_sybil PRIVATE $<TARGET_PROPERTY:qresd,LINK_LIBRARIES>)
+  set_target_properties(qresd_sybil PROPERTIES
+    RUNTIME_OUTPUT_DIRECTORY ${PROJECT_BINARY_DIR})
+  target_link_options(qresd_sybil PRIVATE LINKER:--wrap=qres_slot_write
+                      LINKER:--wrap=qres_judge_slot)
+  qres_test(daemon.reputation LABELS cli
+    COMMAND ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/test_reputation.py
+            ${PROJECT_BINARY_DIR})
+  qres_test(long.sybils LABELS long:sybils TIMEOUT 900
+    COMMAND ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/test_reputation.py
+            ${PROJECT_BINARY_DIR} long)
   qres_test(daemon.links LABELS cli
     COMMAND ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/test_links.py
              ${PROJECT_BINARY_DIR})

@@ -87,6 +87,28 @@ static void judge_its_own_kind(void **state) {
     }
 }
 
+/* Returns how many peers member 0 drops when the round begins. */
+static unsigned enter_round(struct court *own, uint64_t round) {
+    struct qres_node_event tick = {.kind = QRES_EVENT_TICK};
+
+    own->net.now_us = net_round_us(&own->net, round);
+    net_step(&own->net, 0, &tick);
+    return own->net.effects.drop_count;
+}
+
+static unsigned points_of(const struct court *own, unsigned author) {
+    return qres_reputation_points(&own->judge.reputation, 100 + author);
+}
+
+static void forget_kind(struct court *own) {
+    static const char unspecified[32] = QRES_KIND_UNSPECIFIED;
+
+    for (unsigned i = 0; i < NET_NODES; i++) {
+        memcpy(own->net.members[i].config.certificate.hardware, unspecified,
+               sizeof unspecified);
+    }
+}
+
 /* 50 - 4 x 8 are fewer than 20 points. */
 static void drop_who_does_harm_four_times(void **state) {
     struct court *own = begin(SAMPLES);
@@ -94,8 +116,10 @@ static void drop_who_does_harm_four_times(void **state) {
     (void)state;
     for (unsigned word = 1; word <= 4; word++) {
         say(own, 3, 5 + word, HARMFUL);
-        assert_int_equal(own->net.effects.drop_count, word == 4);
+        assert_int_equal(points_of(own, 3) < QRES_POINTS_LEAST, word == 4);
+        assert_int_equal(own->net.effects.drop_count, 0);
     }
+    assert_int_equal(enter_round(own, 11), 1);
     assert_int_equal(own->net.effects.drops[0].serial, 103);
     assert_int_equal(own->net.effects.drops[0].reason, QRES_DROP_DISTRUSTED);
     free(own);
@@ -108,13 +132,14 @@ static void drop_who_does_harm_four_times(void **state) {
 static void hear_it_again_after_nine_windows(void **state) {
     struct court *own = begin(SAMPLES);
     uint64_t history = own->net.policy.history;
-    uint64_t again = (9 / history + 9) * history;
+    uint64_t again = (10 / history + 9) * history;
     struct qres_node_event greeting = {.kind = QRES_EVENT_TICK};
 
     (void)state;
     for (unsigned word = 1; word <= 4; word++) {
         say(own, 3, 5 + word, HARMFUL);
     }
+    assert_int_equal(enter_round(own, 11), 1);
     assert_true(own->net.effects.drops[0].until_us ==
                 net_round_us(&own->net, again));
     own->net.now_us = net_round_us(&own->net, again) - 1;
@@ -127,8 +152,82 @@ static void hear_it_again_after_nine_windows(void **state) {
     assert_int_equal(qres_reputation_points(&own->judge.reputation, 103),
                      QRES_POINTS_LEAST + QRES_POINTS_GOOD);
     say(own, 3, again + 1, HARMFUL);
-    assert_int_equal(own->net.effects.drop_count, 1);
+    assert_int_equal(enter_round(own, again + 1), 1);
     free(own);
+}
+
+/* The distrusted peer may be relaying the suspect, but gains only G rounds. */
+static void keep_a_link_while_there_is_a_suspect(void **state) {
+    struct court *own = begin(SAMPLES);
+    uint64_t last = 10 + own->net.policy.ripening;
+
+    (void)state;
+    say(own, 2, 9, HARMFUL);
+    for (unsigned word = 1; word <= 4; word++) {
+        say(own, 3, 5 + word, HARMFUL);
+    }
+    assert_true(last > 11);
+    for (uint64_t round = 11; round <= last; round++) {
+        assert_int_equal(enter_round(own, round), round == last);
+    }
+    assert_int_equal(own->net.effects.drops[0].serial, 103);
+    free(own);
+}
+
+static void rate_earlier_updates_once(void **state) {
+    struct court *own = begin(1);
+
+    (void)state;
+    say(own, 3, 9, HARMFUL);
+    assert_int_equal(points_of(own, 3), QRES_POINTS_START);
+    for (unsigned i = 1; i < SAMPLES; i++) {
+        (void)qres_mind_push(&own->mind, &own->desk, i % 2 * 100);
+    }
+    say(own, 3, 10, HARMFUL);
+    assert_int_equal(points_of(own, 3),
+                     QRES_POINTS_START - 2 * QRES_POINTS_HARM);
+    say(own, 3, 11, HARMFUL);
+    assert_int_equal(points_of(own, 3),
+                     QRES_POINTS_START - 3 * QRES_POINTS_HARM);
+    free(own);
+}
+
+/* HARMFUL is the best predictor of a ramp; 1.5 times that predicts nothing. */
+static void tolerate_other_sensors_of_an_unspecified_kind(void **state) {
+    struct court *own = begin(SAMPLES);
+
+    (void)state;
+    forget_kind(own);
+    say(own, 1, 9, HARMFUL);
+    say(own, 2, 9, HARMFUL / 2 * 3);
+    assert_int_equal(points_of(own, 1), QRES_POINTS_START + QRES_POINTS_GOOD);
+    assert_int_equal(points_of(own, 2), QRES_POINTS_START - QRES_POINTS_HARM);
+    free(own);
+}
+
+/* This is the way of a noised update, or of the mean of a masked sum. */
+static void stabilise_a_model_of_the_host(void **state) {
+    (void)state;
+    for (int is_unspecified = 0; is_unspecified < 2; is_unspecified++) {
+        struct court *own = begin(1);
+        struct net_member *member = &own->net.members[0];
+
+        member->parts.mind = NULL;
+        memset(member->model, 0, sizeof member->model);
+        member->model[0] = ONE / 8 * 9;
+        for (unsigned k = 1; k < NET_NODES; k++) {
+            net_start(&own->net, k, 0);
+        }
+        net_run(&own->net, net_round_us(&own->net, 20) + 50000);
+        if (is_unspecified) {
+            forget_kind(own);
+        }
+        net_run(&own->net, own->net.now_us + 100000);
+        assert_int_equal(member->node.spoken, 21);
+        assert_int_equal(qres_slot_value(member->stored + 8, 0),
+                         is_unspecified ? ONE / 128 * 135 : ONE / 8 * 9);
+        free(own);
+    }
 }
 
 /*
@@ -267,6 +366,10 @@ int main(void) {
         cmocka_unit_test(judge_its_own_kind),
         cmocka_unit_test(drop_who_does_harm_four_times),
         cmocka_unit_test(hear_it_again_after_nine_windows),
+        cmocka_unit_test(keep_a_link_while_there_is_a_suspect),
+        cmocka_unit_test(rate_earlier_updates_once),
+        cmocka_unit_test(tolerate_other_sensors_of_an_unspecified_kind),
+        cmocka_unit_test(stabilise_a_model_of_the_host),
         cmocka_unit_test(learn_from_words_that_help),
         cmocka_unit_test(guess_modest_weights_alone),
         cmocka_unit_test(guess_what_it_is_told),

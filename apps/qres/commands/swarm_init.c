@@ -135,12 +135,15 @@ static enum exit_code read_neighbours(struct swarm_founding *founding,
     return EXIT_CODE_DONE;
 }
 
-/* "6,2" */
+/* "6,2" or "none" */
 static enum exit_code read_kinds(struct swarm_founding *founding,
                                  const char *list) {
     const char *all = list;
     uint32_t machines = 0;
 
+    if (list != NULL && strcmp(list, "none") == 0) {
+        list = "1"; /* each node that is not listed is a kind of its own */
+    }
     for (unsigned i = 0; list != NULL && *list != '\0'; i++) {
         size_t size = strcspn(list, ",");
         unsigned long count = strtoul(list, NULL, 10);
@@ -150,7 +153,7 @@ static enum exit_code read_kinds(struct swarm_founding *founding,
             return say_usage(
                 "swarm",
                 "invalid --kinds value '%s': expected up to %d node counts "
-                "whose sum is at most --nodes, as in 6,2",
+                "whose sum is at most --nodes, as in 6,2, or none",
                 all, SWARM_KINDS);
         }
         founding->kinds[i] = (uint32_t)count;

@@ -37,7 +37,15 @@ static int found_policy(const struct swarm_founding *founding,
     return qres_policy_sign(policy, &signer, nursery->join.policy);
 }
 
+/* Only nodes that share the built-in model evaluate each other. */
+static bool has_unspecified_kind(const struct swarm_founding *founding) {
+    return founding->kinds[0] == 0 && founding->length == 0 &&
+           founding->column_count == 0;
+}
+
 static int fill(const struct swarm_founding *founding, struct issuer *nursery) {
+    static const char unspecified[sizeof nursery->hardware] =
+        QRES_KIND_UNSPECIFIED;
     char path[ISSUER_PATH_SIZE];
     uint32_t alike = 0;
     unsigned kind = 0;
@@ -49,7 +57,9 @@ static int fill(const struct swarm_founding *founding, struct issuer *nursery) {
         result = found_policy(founding, nursery);
     }
     for (uint32_t i = 1; result == QRES_OK && i <= founding->nodes; i++) {
-        if (alike == 0) { /* the first of its kind */
+        if (has_unspecified_kind(founding)) {
+            memcpy(nursery->hardware, unspecified, sizeof unspecified);
+        } else if (alike == 0) { /* the first of its kind */
             node_keys_random(nursery->hardware, sizeof nursery->hardware);
             alike = founding->kinds[kind];
             kind += alike != 0;

@@ -41,7 +41,8 @@ struct swarm_founding {
     struct join_column columns[JOIN_COLUMNS];
     /*
      * Machines whose sensors are of one kind: the first ones, the next ones.
-     * Their members judge each other's weights. 0 ends the list.
+     * Their members judge each other's weights. 0 ends the list. If it is
+     * empty, all nodes have the kind QRES_KIND_UNSPECIFIED.
      */
     uint32_t kinds[SWARM_KINDS];
     uint8_t contact_count;

@@ -1,0 +1,161 @@
+#!/usr/bin/env python3
+"""test_reputation.py: reputation in swarms of qresd processes with default settings.
+
+Usage: test_reputation.py BUILD [long]. Prints TAP. With `long`, 15 honest nodes face
+50 Sybils, and the test waits until the Sybils' updates have left the global model.
+"""
+
+from __future__ import annotations
+
+import csv
+import math
+import os
+import random
+import sys
+import tempfile
+import traceback
+from concurrent.futures import ThreadPoolExecutor
+from pathlib import Path
+
+from vector_swarm import MODEL, Swarm, post_rows, wait_until
+
+BUILD = Path(sys.argv[1]).resolve()
+IS_LONG = sys.argv[2:] == ["long"]
+ROWS = 2000
+# A node skips rounds while its disk is busy with the syncs of another test.
+MEMORY = "/dev/shm" if os.access("/dev/shm", os.W_OK) else None
+
+with (Path(__file__).resolve().parents[2] / "samples/jena.csv").open() as table:
+    WEATHER = [[float(cell) for cell in column[1:]]
+               for column in list(zip(*csv.reader(table)))[1:]]
+PRESSURE, TEMPERATURE, HUMIDITY, WIND_DIRECTION = (WEATHER[i] for i in (0, 1, 4, 13))
+
+
+def scores(swarm, number):
+    return {each["author"]: each
+            for each in swarm.get(number, "/api/v1/reputation")["reputation"]}
+
+
+def distrusted(swarm, number):
+    return {author for author, each in scores(swarm, number).items()
+            if not each["trusted"]}
+
+
+def peers(swarm, number):
+    return {peer["serial"] for peer in swarm.node(number)["peers"] if peer["linked"]}
+
+
+def bans_sybils_within_four_rounds(directory):
+    """The Sybils are the majority and publish before any honest node can judge."""
+    honest_count, sybil_count, period = (15, 50, "2") if IS_LONG else (5, 11, "1")
+    with Swarm(BUILD, directory, honest_count + sybil_count, "--publishers", "all",
+               "--round", period, speed=1) as swarm:
+        honest = set(swarm.numbers[:honest_count])
+        sybils = set(swarm.numbers[honest_count:])
+        for number in swarm.numbers:
+            swarm.start(number, "--post", "x",
+                        qresd=BUILD / "qresd_sybil" if number in sybils else None)
+        for number in sybils:
+            post_rows(swarm, number, TEMPERATURE[:300])
+        wait_until(lambda: all(swarm.node(number)["authors"] == sybil_count
+                               for number in honest), "a model of the Sybils")
+        assert min(swarm.get(1, MODEL)["weights"]) > 0.5
+        assert not any(scores(swarm, number) for number in honest)
+
+        def rounds_to_ban(number):
+            post_rows(swarm, number, TEMPERATURE[20 * number:][:300])
+            first = swarm.node(number)["round"]
+            wait_until(lambda: distrusted(swarm, number) == sybils, "the bans")
+            return swarm.node(number)["round"] - first
+
+        with ThreadPoolExecutor(honest_count) as pool:
+            rounds = max(pool.map(rounds_to_ban, honest))
+        print(f"# {honest_count} nodes banned {sybil_count} Sybils in {rounds} rounds")
+        assert rounds <= 4, rounds
+        wait_until(lambda: not any(peers(swarm, number) & sybils for number in honest),
+                   "the end of all links to Sybils")
+        assert any("is distrusted" in swarm.log(number) for number in honest)
+        wait_until(lambda: all(set(scores(swarm, number)) >= honest - {number}
+                               for number in honest), "ratings of the honest nodes")
+        assert all(distrusted(swarm, number) == sybils for number in honest)
+        if IS_LONG:
+            cut_off = swarm.node(1)["round"]
+            wait_until(lambda: swarm.node(1)["round"] >= cut_off + 32, "half a window")
+            wait_until(lambda: all(swarm.get(number, MODEL)["contributors"]
+                                   == sorted(honest) for number in honest),
+                       "a model of the honest nodes")
+            print(f"# clean model {swarm.node(1)['round'] - cut_off} rounds later")
+
+
+def unlike_sensors():
+    draws = random.Random(1)
+    return [PRESSURE[:ROWS], TEMPERATURE[:ROWS], HUMIDITY[:ROWS], WIND_DIRECTION[:ROWS],
+            [10 * (t % 5) for t in range(ROWS)],  # a machine cycle
+            [300 * math.sin(t * 0.6) for t in range(ROWS)],  # a vibration
+            [draws.gauss(0, 5) for _ in range(ROWS)],
+            [t + draws.random() / 10 for t in range(ROWS)]]  # a meter
+
+
+def rate_unlike_sensors(directory, *options):
+    """Returns the pairs of judge and author with distrust, after ten updates each."""
+    sensors = unlike_sensors()
+    with Swarm(BUILD, directory, len(sensors), *options, speed=4) as swarm:
+        for number, readings in zip(swarm.numbers, sensors):
+            swarm.start(number, "--post", "x")
+            post_rows(swarm, number, readings)
+
+        def find_pairs():
+            return {(number, author) for number in swarm.numbers
+                    for author in distrusted(swarm, number)}
+
+        wait_until(lambda: find_pairs() or all(
+            sum(each["words"] >= 10 for each in scores(swarm, number).values())
+            == len(sensors) - 1 for number in swarm.numbers), "ratings of all peers")
+        return find_pairs()
+
+
+def trusts_unlike_sensors(directory):
+    assert rate_unlike_sensors(directory) == set()
+
+
+def distrusts_them_if_declared_alike(directory):
+    """The control: these sensors' weights do harm each other."""
+    assert rate_unlike_sensors(directory, "--kinds", "8") != set()
+
+
+def kinds_none_rates_nobody(directory):
+    with Swarm(BUILD, directory, 5, "--kinds", "none", speed=4) as swarm:
+        for number in swarm.numbers:
+            swarm.start(number, "--post", "x")
+            post_rows(swarm, number, TEMPERATURE[20 * number:][:300])
+        wait_until(lambda: all(swarm.node(number)["authors"] == 5
+                               for number in swarm.numbers), "a global model")
+        assert not any(scores(swarm, number) for number in swarm.numbers)
+
+
+def run_case(case):
+    try:
+        with tempfile.TemporaryDirectory(dir=MEMORY) as top:
+            case(Path(top) / "swarm")
+    except Exception:
+        return traceback.format_exc()
+    return None
+
+
+def main():
+    cases = [bans_sybils_within_four_rounds]
+    if not IS_LONG:
+        cases += [trusts_unlike_sensors, distrusts_them_if_declared_alike,
+                  kinds_none_rates_nobody]
+    with ThreadPoolExecutor(2) as pool:
+        failures = list(pool.map(run_case, cases))
+    print(f"1..{len(cases)}")
+    for number, (case, failure) in enumerate(zip(cases, failures), 1):
+        print(f"{'not ok' if failure else 'ok'} {number} - {case.__name__}")
+        if failure:
+            print("# " + failure.replace("\n", "\n# "))
+    return int(any(failures))
+
+
+if __name__ == "__main__":
+    sys.exit(main())
