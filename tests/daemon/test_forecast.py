@@ -163,7 +163,8 @@ def main():
         cases = [peers_share_weights_unasked, joiner_forecasts_with_the_fleet,
                  joiner_only_listens, other_columns_do_not_get_untested_weights,
                  weights_survive_a_crash_without_peers]
-        options, speed = [], 10
+        # With freshness decay, one late member would change the weights of a step.
+        options, speed = ["--no-freshness"], 10
     print(f"1..{len(cases)}")
     with tempfile.TemporaryDirectory() as top, Swarm(
             BUILD, Path(top) / "swarm", 6, "--forecast", *options,
