@@ -66,9 +66,13 @@ def refuses_unusable_genes(swarm: Swarm) -> None:
 
 
 def serves_an_estimate(swarm: Swarm) -> None:
-    model = swarm.get(1, MODEL)
-    wait_until(lambda: all(swarm.node(number)["round"] > model["round"] + 131
-                           for number in FOUNDERS), "the updates to expire")
+    def find_expired() -> dict | None:
+        """A member that confirmed late repeats its update, which renews the model."""
+        oldest = min(swarm.node(number)["round"] for number in FOUNDERS)
+        model = swarm.get(1, MODEL)
+        return model if oldest > model["round"] + 131 else None
+
+    model = wait_until(find_expired, "the updates to expire")
     swarm.start(WITHOUT_GENE)
     swarm.start(OTHER_GENE, "--first-estimate", "other.gene")
     for number in (WITHOUT_GENE, OTHER_GENE):
