@@ -116,6 +116,12 @@ def is_there(number: int, nodes: dict[int, dict[str, Any]]) -> bool:
     return number in nodes
 
 
+def has_stored(number: int, spoken: int, nodes: dict[int, dict[str, Any]]) -> bool:
+    """A node lists its own update once it has been synced."""
+    return any(each["serial"] == number and each["round"] >= spoken
+               for each in nodes[number]["speakers"])
+
+
 def speaks_again(number: int, before: int, nodes: dict[int, dict[str, Any]]) -> bool:
     return agree(nodes) and nodes[number]["spoken"] > before
 
@@ -138,10 +144,15 @@ def members_agree(swarm: Swarm) -> None:
     later = swarm.wait_for(lambda nodes: agree(nodes)
                            and nodes[1]["round"] > first["round"])[1]
     assert later["model"] != first["model"]  # it goes on
-    words = swarm.qres("node", "peers", "--state", "state").splitlines()
-    assert sum(line.startswith("node ") and "identical on 8 of 8" in line
-               for line in words) == NODES, words
-    assert any("loss 0 %" in line for line in words), words
+
+    def is_confirmed(_: object) -> bool:
+        """Updates show the digest of an earlier round, so they agree later."""
+        words = swarm.qres("node", "peers", "--state", "state").splitlines()
+        return (sum(line.startswith("node ") and "identical on 8 of 8" in line
+                    for line in words) == NODES
+                and any("loss 0 %" in line for line in words))
+
+    swarm.wait_for(is_confirmed)
 
 
 def killed_member_is_back(swarm: Swarm) -> None:
@@ -151,12 +162,12 @@ def killed_member_is_back(swarm: Swarm) -> None:
     for _ in range(KILLS):
         number = draws.randrange(1, NODES + 1)
         before = swarm.look()[number]["spoken"]
+        swarm.wait_for(partial(has_stored, number, before))
         time.sleep(draws.random())  # anywhere in a round
         swarm.kill(number)
         swarm.start(number)
         again = swarm.wait_for(partial(is_there, number))
-        # What was signed last may not have been on the disk yet.
-        assert (again[number]["spoken"] or 0) >= before - 1, again[number]
+        assert (again[number]["spoken"] or 0) >= before, again[number]
         nodes = swarm.wait_for(partial(speaks_again, number, before))
         assert all(node["banned"] == 0 for node in nodes.values()), nodes
 
