@@ -22,6 +22,7 @@ from vector_swarm import MODEL, Swarm, post_rows, wait_until
 BUILD = Path(sys.argv[1]).resolve()
 IS_LONG = sys.argv[2:] == ["long"]
 ROWS = 2000
+EXACT, NOISED = range(1, 9), range(9, 12)
 # A node skips rounds while its disk is busy with the syncs of another test.
 MEMORY = "/dev/shm" if os.access("/dev/shm", os.W_OK) else None
 
@@ -74,6 +75,10 @@ def bans_sybils_within_four_rounds(directory):
         assert rounds <= 4, rounds
         wait_until(lambda: not any(peers(swarm, number) & sybils for number in honest),
                    "the end of all links to Sybils")
+        assert set(swarm.node(1)["distrusted"]) == sybils
+        assert swarm.metric(1, "qres_distrusted_nodes") == sybil_count
+        status = swarm.run("qres", "node", "status", "--state", "state1", check=True)
+        assert "  distrusted for harmful updates: " in status.stdout, status
         assert any("is distrusted" in swarm.log(number) for number in honest)
         wait_until(lambda: all(set(scores(swarm, number)) >= honest - {number}
                                for number in honest), "ratings of the honest nodes")
@@ -96,31 +101,35 @@ def unlike_sensors():
             [t + draws.random() / 10 for t in range(ROWS)]]  # a meter
 
 
-def rate_unlike_sensors(directory, *options):
-    """Returns the pairs of judge and author with distrust, after ten updates each."""
-    sensors = unlike_sensors()
-    with Swarm(BUILD, directory, len(sensors), *options, speed=4) as swarm:
-        for number, readings in zip(swarm.numbers, sensors):
-            swarm.start(number, "--post", "x")
-            post_rows(swarm, number, readings)
-
-        def find_pairs():
-            return {(number, author) for number in swarm.numbers
-                    for author in distrusted(swarm, number)}
-
-        wait_until(lambda: find_pairs() or all(
-            sum(each["words"] >= 10 for each in scores(swarm, number).values())
-            == len(sensors) - 1 for number in swarm.numbers), "ratings of all peers")
-        return find_pairs()
+def start_unlike_sensors(swarm):
+    """Starts eight nodes with exact updates and three with very noisy ones."""
+    for number, readings in enumerate(unlike_sensors(), 1):
+        swarm.start(number, "--post", "x")
+        post_rows(swarm, number, readings)
+    for number in NOISED:
+        swarm.start(number, "--post", "x", "--privacy", "1")
+        post_rows(swarm, number, TEMPERATURE[:ROWS])
 
 
-def trusts_unlike_sensors(directory):
-    assert rate_unlike_sensors(directory) == set()
+def trusts_unlike_sensors_and_noised_updates(directory):
+    with Swarm(BUILD, directory, NOISED[-1], speed=4) as swarm:
+        start_unlike_sensors(swarm)
+        for number in EXACT:
+            wait_until(lambda number=number: sum(
+                each["words"] >= 10 for each in scores(swarm, number).values())
+                == NOISED[-1] - 1, "ten ratings of every peer")
+            assert all(each["points"] == min(50 + 2 * each["words"], 100) / 100
+                       for each in scores(swarm, number).values())
 
 
 def distrusts_them_if_declared_alike(directory):
-    """The control: these sensors' weights do harm each other."""
-    assert rate_unlike_sensors(directory, "--kinds", "8") != set()
+    """The control: these weights do harm on other nodes."""
+    with Swarm(BUILD, directory, NOISED[-1], "--kinds", str(NOISED[-1]),
+               speed=4) as swarm:
+        start_unlike_sensors(swarm)
+        for authors in EXACT, NOISED:
+            wait_until(lambda authors=authors: any(
+                distrusted(swarm, number) & set(authors) for number in EXACT), "distrust")
 
 
 def kinds_none_rates_nobody(directory):
@@ -145,8 +154,8 @@ def run_case(case):
 def main():
     cases = [bans_sybils_within_four_rounds]
     if not IS_LONG:
-        cases += [trusts_unlike_sensors, distrusts_them_if_declared_alike,
-                  kinds_none_rates_nobody]
+        cases += [trusts_unlike_sensors_and_noised_updates,
+                  distrusts_them_if_declared_alike, kinds_none_rates_nobody]
     with ThreadPoolExecutor(2) as pool:
         failures = list(pool.map(run_case, cases))
     print(f"1..{len(cases)}")

@@ -202,19 +202,22 @@ static void print_expiry(const char *node) {
     }
 }
 
-/* Machines that are members no more. */
-static void print_revoked(const char *node) {
-    const char *revoked = json_member(node, "revoked");
-    const char *before = "  revoked nodes: ";
-
-    for (const char *serial = json_next(revoked, NULL); serial != NULL;
-         serial = json_next(revoked, serial)) {
+/* Prints nothing if the array of node numbers is empty or absent. */
+static void print_numbers(const char *numbers, const char *before) {
+    for (const char *serial = json_next(numbers, NULL); serial != NULL;
+         serial = json_next(numbers, serial)) {
         (void)printf("%s%lld", before, strtoll(serial, NULL, 10));
         before = ", ";
     }
     if (*before == ',') {
         (void)putchar('\n');
     }
+}
+
+static void print_excluded(const char *node) {
+    print_numbers(json_member(node, "revoked"), "  revoked nodes: ");
+    print_numbers(json_member(node, "distrusted"),
+                  "  distrusted for harmful updates: ");
 }
 
 /* What is left of its privacy budget. */
@@ -387,7 +390,7 @@ static void print_node(const char *node) {
                         : json_is(model, "null") ? "no global model"
                                                  : "warning");
     print_expiry(node);
-    print_revoked(node);
+    print_excluded(node);
     print_privacy(node);
     print_masked(node);
     if (alive != 0) { /* routers forget who was spoken with */
@@ -437,7 +440,7 @@ static void print_neighbourhood(const char *node) {
     }
     print_trouble(node, "isolated");
     print_expiry(node);
-    print_revoked(node);
+    print_excluded(node);
     for (const char *place = json_next(places, NULL); place != NULL;
          place = json_next(places, place)) {
         const char *state = json_member(place, "state");

@@ -180,6 +180,7 @@ bool membership_count(struct membership *membership, size_t number,
     counts->expires_s = (double)node_validity_expiry_s(node);
     counts->is_healthy = node_host_trouble(node, &status) == MEMBER_WELL;
     counts->is_revoked = status.trouble == MEMBER_REVOKED;
+    counts->distrusted = node_host_count_distrusted(node);
     count_model(node, counts);
     if (node->blurring.is_on) {
         counts->epsilon = blurring_epsilon(&node->blurring);

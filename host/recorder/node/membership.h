@@ -59,6 +59,7 @@ struct membership_counts {
     double expires_s; /* of its certificate, since 1970 */
     bool is_healthy;
     bool is_revoked;
+    unsigned distrusted;
     unsigned bans;        /* in this run */
     double epsilon;       /* of all that it said; NAN: it has no budget */
     double releases_left; /* the same */

@@ -228,6 +228,7 @@ void node_host_write(struct node_host *host, uint64_t stamp,
         json_count(json, NULL, qres_load64(host->link.session.revoked[i]));
     }
     json_close(json, ']');
+    node_host_write_distrusted(host, json);
     blurring_write(&host->blurring, json, "privacy");
     masked_write(&host->masked, json, "masked");
     if (qres_policy_length(&host->policy) != 0) {

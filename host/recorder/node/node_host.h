@@ -126,5 +126,9 @@ typedef void node_list(struct node_host *host, struct json *json);
 node_list node_host_write_rounds;
 node_list node_host_write_reputation;
 node_list node_host_write_genes;
+/* Adds the array `distrusted` to the open JSON object. */
+void node_host_write_distrusted(const struct node_host *host,
+                                struct json *json);
+unsigned node_host_count_distrusted(const struct node_host *host);
 
 #endif

@@ -47,6 +47,29 @@ void node_host_write_reputation(struct node_host *host, struct json *json) {
     }
 }
 
+void node_host_write_distrusted(const struct node_host *host,
+                                struct json *json) {
+    const struct qres_reputation *all = member_reputation(host->member);
+
+    json_open(json, "distrusted", '[');
+    for (uint32_t i = 0; all != NULL && i < all->count; i++) {
+        if (all->points[i] < QRES_POINTS_LEAST) {
+            json_count(json, NULL, node_number(all->authors[i]));
+        }
+    }
+    json_close(json, ']');
+}
+
+unsigned node_host_count_distrusted(const struct node_host *host) {
+    const struct qres_reputation *all = member_reputation(host->member);
+    unsigned count = 0;
+
+    for (uint32_t i = 0; all != NULL && i < all->count; i++) {
+        count += all->points[i] < QRES_POINTS_LEAST;
+    }
+    return count;
+}
+
 void node_host_write_genes(struct node_host *host, struct json *json) {
     static const uint8_t orphan[QRES_GENE_PARENT_SIZE];
     uint8_t bytes[QRES_GENE_SIZE_MAX];

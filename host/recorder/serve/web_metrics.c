@@ -82,6 +82,12 @@ static double revoked_of(const struct membership_counts *counts,
     return counts->is_revoked;
 }
 
+static double distrusted_of(const struct membership_counts *counts,
+                            unsigned which) {
+    (void)which;
+    return counts->distrusted;
+}
+
 static double owing_of(const struct membership_counts *counts, unsigned which) {
     (void)which;
     return counts->owing;
@@ -167,6 +173,12 @@ static const struct swarm_metric {
      NULL,
      {""},
      revoked_of},
+    {"qres_distrusted_nodes",
+     "gauge",
+     "Nodes whose reputation on this node is below 0.2.",
+     NULL,
+     {""},
+     distrusted_of},
     {"qres_certificate_expiry_timestamp_seconds",
      "gauge",
      "Unix time at which the certificate expires, including renewals.",
