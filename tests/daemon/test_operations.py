@@ -28,7 +28,8 @@ def qres(swarm, *words):
 def check(swarm, number):
     """Returns the exit code of --check and the state that it prints."""
     done = swarm.run("qres", "node", "status", "--check", "--state", f"state{number}")
-    return done.returncode, (done.stdout.split(": ")[1].strip() if done.stdout else None)
+    state = done.stdout.split(": ")[1].strip() if done.stdout else None
+    return done.returncode, state
 
 
 def wait_for_state(swarm, number, state):
