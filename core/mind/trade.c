@@ -33,6 +33,26 @@ int qres_mind_export_gene(const struct qres_mind *mind,
     return result;
 }
 
+int qres_mind_start_gene(struct qres_mind *mind, struct qres_mind_desk *desk,
+                         const uint8_t *gene, size_t size) {
+    struct qres_gene read;
+    uint8_t id[QRES_BLAKE3_SIZE];
+    int result =
+        mind->seen != 0 ? QRES_E_STATE : qres_gene_unpack(&read, gene, size);
+
+    if (result == QRES_OK) {
+        result = qres_gene_program(&read, &desk->program);
+    }
+    if (result != QRES_OK) {
+        return result;
+    }
+    qres_mind_restart(mind, &desk->program, 0, 0);
+    qres_gene_id(&desk->work.hash, gene, size, id);
+    memcpy(mind->parent, id, sizeof mind->parent);
+    mind->is_proven = 1;
+    return QRES_OK;
+}
+
 void qres_mind_request(const struct qres_mind *mind,
                        struct qres_mind_desk *desk,
                        struct qres_cure_request *request) {

@@ -171,6 +171,20 @@ qres_mind_export_gene(const struct qres_mind *mind, struct qres_mind_desk *desk,
                       uint8_t *out, size_t out_size, size_t *out_written,
                       uint8_t *id);
 
+/*
+ * Makes a gene the initial program of a learner that has seen no sample. The
+ * caller vouches for it, so it counts as proven and is offered to peers.
+ *
+ *   gene  in  [size]
+ *
+ * Returns 0, or with the learner unchanged QRES_E_STATE if it has seen a
+ * sample, or the error of qres_gene_unpack or qres_gene_program.
+ */
+QRES_MUST_CHECK QRES_API int qres_mind_start_gene(struct qres_mind *mind,
+                                                  struct qres_mind_desk *desk,
+                                                  const uint8_t *gene,
+                                                  size_t size);
+
 /* What to ask the neighbours for. */
 QRES_API void qres_mind_request(const struct qres_mind *mind,
                                 struct qres_mind_desk *desk,

@@ -80,5 +80,6 @@ void conform_join(struct conform *c);
 void conform_neighbourhood(struct conform *c);
 void conform_privacy(struct conform *c);
 void conform_vector(struct conform *c);
+void conform_start_gene(struct conform *c);
 
 #endif

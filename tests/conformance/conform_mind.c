@@ -142,6 +142,27 @@ static void fold_small_mind(struct conform *c) {
     }
 }
 
+/* A learner that starts with the gene of another one. */
+void conform_start_gene(struct conform *c) {
+    struct world *world = (struct world *)(void *)conform_scratch;
+    const struct qres_mind_config config = {.seed = 5, .chance = 40000};
+    uint8_t id[QRES_BLAKE3_SIZE];
+    size_t size = 0;
+
+    conform_section(c, "mind.start");
+    qres_mind_init(&world->minds[0], &config);
+    qres_mind_init(&world->minds[1], &config);
+    fold_life(c, world, &world->minds[0], 1);
+    conform_i32(c, qres_mind_export_gene(&world->minds[0], &world->desk,
+                                         world->gene, sizeof world->gene, &size,
+                                         id));
+    for (unsigned i = 0; i < 3; i++) { /* too late, truncated, and valid */
+        conform_i32(c, qres_mind_start_gene(&world->minds[i != 0], &world->desk,
+                                            world->gene, size - (i == 1)));
+    }
+    fold_life(c, world, &world->minds[1], 1);
+}
+
 void conform_mind(struct conform *c) {
     struct world *world = (struct world *)(void *)conform_scratch;
     struct qres_mind_config config = {.seed = 5, .chance = 40000};

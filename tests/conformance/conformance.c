@@ -135,6 +135,7 @@ int main(void) {
     conform_neighbourhood(&c);
     conform_privacy(&c);
     conform_vector(&c);
+    conform_start_gene(&c);
     conform_section(&c, NULL);
     return 0;
 }
