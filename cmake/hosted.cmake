@@ -145,6 +145,10 @@ foreach(line ${host_layers})
   endif()
 endforeach()
 
+if(TARGET qres_host_monitor)
+  target_link_libraries(qres_host_monitor PUBLIC ${CMAKE_DL_LIBS})
+endif()
+
 # The script that `qres uplink formatter` prints, as a string in C.
 set(script host/protocol/frames/uplink_formatter.js)
 set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS ${script})

@@ -39,7 +39,8 @@ static bool check_settings(const struct recorder *recorder) {
         return false;
     }
     is_valid =
-        qresd_options_parse(&next, recorder->word_count, recorder->words);
+        qresd_options_parse(&next, recorder->word_count, recorder->words) &&
+        learner_set_check(next.settings);
     settings_free(next.settings);
     free(next.settings);
     return is_valid;

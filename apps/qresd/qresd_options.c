@@ -201,6 +201,10 @@ static const struct cli_option qresd_option_table[] = {
      "the --udp source of STREAM receives predictive streams; PATH is the link "
      "file from `qres stream`, or a directory of *.link files",
      SETTING},
+    {"predictor", "STREAM:COLUMN=FILE", NULL,
+     "detect anomalies in COLUMN, or in FIELD{TAG=VALUE}, with the gene or "
+     "shared library FILE; may be repeated",
+     SETTING},
     {"config", "FILE", NULL,
      "read options from FILE as KEY = VALUE lines, with one [stream NAME] "
      "section per stream",

@@ -64,6 +64,14 @@ struct qres_neuron_ops {
     uint16_t (*digest)(const void *self, uint16_t sum);
 };
 
+/*
+ * The version of that table. A shared library for `qresd --predictor` exports
+ *
+ *     const uint32_t qres_predictor_abi = QRES_NEURON_ABI;
+ *     const struct qres_neuron_ops qres_predictor = {...};
+ */
+#define QRES_NEURON_ABI 1
+
 /* The linear neuron: its state is a struct qres_model. */
 QRES_API extern const struct qres_neuron_ops qres_neuron_linear;
 

@@ -128,6 +128,9 @@ if(sodium)
             ${PROJECT_BINARY_DIR} 1000)
 endif()
 if(sodium AND http_server)
+  qres_test(daemon.learner LABELS cli
+    COMMAND ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/test_learner.py
+            ${PROJECT_BINARY_DIR} ${CMAKE_C_COMPILER})
   qres_test(daemon.model_api LABELS cli TIMEOUT 600
     COMMAND ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/test_model_api.py
             ${PROJECT_BINARY_DIR})

@@ -409,6 +409,8 @@ def seed_recorder():
     put("settings", "whole", b"# all\nkeep-days = 9\nkeep-size = 2G\n"
         b"exec = a b\nstate = c\n[stream x]\nstdin = yes\n[stream y]\n"
         b"udp = 5140\n[stream z]\nfollow = /d\n")
+    put("settings", "predictor", b"predictor = x:v=a.gene\n  m:v{d=a}=b.so\n"
+        b"[stream x]\nudp = 5140\n")
     put("settings", "wrong", b"kep-days = 9\n[stream a/b]\nudp = 1\n[x\n=\n")
 
 

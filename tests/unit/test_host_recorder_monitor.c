@@ -10,7 +10,6 @@
 #include "gauges.h"
 #include "rows.h"
 #include "series_monitor.h"
-#include "speaker.h"
 
 #define START_S INT64_C(1797724800) /* 2026-12-20 */
 
@@ -258,34 +257,97 @@ static void detectors_follow_their_series_through_a_sweep(void **state) {
     end();
 }
 
+/* Stands in for a swarm node, and counts what it receives. */
+static struct trainee {
+    struct qres_mind mind;
+    unsigned samples;
+    unsigned pauses;
+    int64_t last;
+} trainee;
+
+static void on_restore(void *context, const uint8_t *packed, size_t size) {
+    (void)context;
+    (void)packed;
+    (void)size;
+}
+
+static void on_push(void *context, int64_t sample, bool is_apart) {
+    (void)context;
+    trainee.samples++;
+    trainee.pauses += is_apart;
+    trainee.last = sample;
+}
+
+static void on_show(void *context, enum qres_regime regime) {
+    (void)context;
+    assert_int_equal(regime, QRES_REGIME_CALM);
+}
+
+static void attach_trainee(struct learner_set *set, char *speaks) {
+    static struct settings settings = {.influx = true};
+    const struct learner_node node = {&trainee.mind, on_restore, on_push,
+                                      on_show, NULL};
+
+    trainee = (struct trainee){0};
+    qres_mind_init(&trainee.mind, NULL);
+    settings.speaks = speaks;
+    *set = (struct learner_set){.settings = &settings};
+    learner_set_attach(set, &node);
+}
+
 static void node_learns_one_series(void **state) {
     static const struct {
         const char *key;
         int64_t time_ns;
-        int64_t sample; /* 0: none */
-    } rows[] = {{"d=ab", 1, 0}, {"d=a", 1, 215}, {"", 2, 0},
-                {"d=a", 1, 0},  {"d=b", 2, 0},   {"d=a", 2, 215}};
+        unsigned samples; /* so far */
+    } rows[] = {{"d=ab", 1, 0}, {"d=a", 1, 1}, {"", 2, 1},
+                {"d=a", 1, 1},  {"d=b", 2, 1}, {"d=a", 2, 2}};
     const struct series_field fields[] = {{cell_of("hum"), real(40)},
                                           {cell_of("temp"), real(21.5)}};
-    char column[] = "temp{d=a}";
-    struct speaker speaker = {.column = column, .decimals = 1};
+    char speaks[] = "x:temp{d=a}";
+    struct learner_set set;
 
     (void)state;
+    begin();
+    attach_trainee(&set, speaks);
+    own.monitor.learners = &set;
     for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {
         const struct series_row row = {.time_ns = rows[i].time_ns,
                                        .key = cell_of(rows[i].key),
                                        .has_own_time = true,
                                        .fields = fields,
                                        .field_count = 2};
-        bool is_apart = false;
-        int64_t sample = 0;
+        struct fault fault = {0};
+        const uint32_t *numbers;
 
         assert_int_equal(
-            speaker_read_series(&speaker, &row, &sample, &is_apart),
-            rows[i].sample != 0);
-        assert_int_equal(sample, rows[i].sample);
-        assert_false(is_apart);
+            series_index_add(&own.index, NULL, &row, &numbers, &fault), 0);
+        series_monitor_put(&own.monitor, &row, numbers, own.now_s, &own.hook);
+        assert_int_equal(trainee.samples, rows[i].samples);
     }
+    assert_int_equal(trainee.last, 215);
+    assert_int_equal(trainee.pauses, 0);
+    end();
+    learner_set_close(&set);
+}
+
+static void sparse_column_pauses_only_after_a_run(void **state) {
+    char speaks[] = "x";
+    struct learner_set set;
+    struct gauges gauges = {.learners = &set};
+
+    (void)state;
+    attach_trainee(&set, speaks);
+    for (unsigned i = 0; i < 60; i++) {
+        gauges_row(&gauges, cell_of("t,word,a,a"),
+                   cell_of(i < 20 || i % 2 != 0 ? "0,on,7,8" : "0,on,,8"),
+                   START_S, NULL, "x");
+    }
+    assert_int_equal(trainee.samples, 40);
+    assert_int_equal(trainee.pauses, 1);
+    assert_int_equal(trainee.last, 7);
+    gauges_free(&gauges);
+    learner_set_close(&set);
 }
 
 /* ---- tables ------------------------------------------------------------- */
@@ -374,6 +436,7 @@ int main(void) {
     ROWS_TEST(&rows, many_streams_share_one_limit);
     ROWS_TEST(&rows, detectors_follow_their_series_through_a_sweep);
     ROWS_TEST(&rows, node_learns_one_series);
+    ROWS_TEST(&rows, sparse_column_pauses_only_after_a_run);
     ROWS_TEST(&rows, columns_keep_their_state_by_name);
     ROWS_TABLE(&rows, value_becomes_reading, conversions);
     ROWS_TEST(&rows, labels_are_printable_and_short);

@@ -224,6 +224,12 @@ SECTIONS = {
             "`climate:temp{device=a}`; the stream can then be a measurement.",
             "the first stream",
         ),
+        "predictor": Key(
+            "`STREAM:COLUMN=FILE`",
+            "A gene or shared library that predicts the column for anomaly "
+            "detection, with or without a swarm. The column is written as for "
+            "`speaks`. Repeat the key for up to 64 columns.",
+        ),
         "first-estimate": Key(
             "path",
             "A gene from `qres gene train-bottleneck`, with which the nodes of a "

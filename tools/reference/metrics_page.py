@@ -28,7 +28,9 @@ NAMED_METRIC = re.compile(r'(name\[\] = ("\w+");.*?metric_begin\( ?out, )name')
 EVENTS = {
     "Stream events": {
         "storm": "An anomaly has begun: at least a quarter of the columns, or of one "
-        "device's numeric series, are in the storm regime. The text names them. "
+        "device's numeric series, are in the storm regime, or one that trains the "
+        "swarm node or has a custom predictor. The text names them. While such a "
+        "column stays in a storm, further anomalies raise further events. "
         "A predictive sender reports its own regime.",
         "calm": "The anomaly has ended: none of them is in the storm regime.",
         "still": "A column or series has repeated its value for longer than ever "
@@ -59,7 +61,7 @@ EVENTS = {
         "banned": "A node is banned for equivocation: it signed conflicting model "
         "updates in one round.",
         "healed": "During a storm, the node adopted a gene (serialised predictor) from "
-        "another node. This does not affect the archive or other events.",
+        "another node. `calm` follows if the gene predicts the column well enough.",
         "converged": "The global error has fallen below 0.01. In a vector swarm, this "
         "is the error that the training code reports. With the built-in model, it is "
         "the relative prediction error, for 256 consecutive rounds.",

@@ -66,6 +66,30 @@ static void print_uplinks(const char *uplinks) {
     }
 }
 
+static void print_predictors(const char *list) {
+    for (const char *each = list != NULL ? json_next(list, NULL) : NULL;
+         each != NULL; each = json_next(list, each)) {
+        (void)printf("  column ");
+        json_print(json_member(each, "column"), stdout);
+        (void)printf(": ");
+        json_print(json_member(each, "regime"), stdout);
+        (void)printf(", ");
+        json_print(json_member(each, "kind"), stdout);
+        (void)putchar(' ');
+        if (json_is(json_member(each, "file"), "null")) {
+            (void)printf("predictor");
+        } else {
+            json_print(json_member(each, "file"), stdout);
+        }
+        (void)printf("%s%s\n",
+                     json_is(json_member(each, "trains_node"), "true")
+                         ? ", trains the node"
+                         : "",
+                     json_number(each, "samples") == 0 ? ", no samples yet"
+                                                       : "");
+    }
+}
+
 static void print_stream(const char *stream) {
     const char *events = json_member(stream, "events");
     const char *name = json_member(stream, "name");
@@ -112,6 +136,7 @@ static void print_stream(const char *stream) {
         json_print(json_member(event, "text"), stdout);
         (void)putchar('\n');
     }
+    print_predictors(json_member(stream, "predictors"));
     print_uplinks(json_member(stream, "uplinks"));
 }
 

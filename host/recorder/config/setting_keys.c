@@ -10,6 +10,7 @@
 #include <string.h>
 
 #include "input_settings.h"
+#include "predictor_settings.h"
 #include "presets.h"
 #include "settings_address.h"
 #include "settings_mqtt.h"
@@ -266,6 +267,7 @@ const struct setting_key setting_keys[] = {
     {"max-body", VALUE(put_body_size, max_body)},
     {"max-rate", VALUE(put_count, max_rate)},
     {"http-hosts", TEXT(http_hosts), .check = check_hosts},
+    {"predictor", .put = predictor_settings_put, .can_repeat = true},
     {"by-name", STREAM_VALUE(put_by_name, by_name)},
     {"key", STREAM_TEXT(key), .check = input_settings_check_key},
     {"time", STREAM_TEXT(time), .check = input_settings_check_time},

@@ -11,6 +11,7 @@
 
 #include "archive.h"
 #include "near_word.h"
+#include "predictor_settings.h"
 #include "setting_keys.h"
 
 #define WATCH_DAYS 56 /* four weeks to know neighbours by, four to judge */
@@ -245,8 +246,9 @@ const char *settings_idle(const struct settings *settings) {
 
 /* ---- the node ------------------------------------------------------------ */
 
-size_t settings_speaker(const struct settings *settings, const char **column) {
-    const char *speaks = settings->speaks == NULL ? "" : settings->speaks;
+static size_t find_target(const struct settings *settings, const char *target,
+                          const char **column) {
+    const char *speaks = target == NULL ? "" : target;
     size_t size = strcspn(speaks, ":");
     size_t by_old_name = settings->count;
 
@@ -268,10 +270,19 @@ size_t settings_speaker(const struct settings *settings, const char **column) {
     return by_old_name;
 }
 
+size_t settings_speaker(const struct settings *settings, const char **column) {
+    return find_target(settings, settings->speaks, column);
+}
+
 bool settings_speaker_name(const struct settings *settings,
                            char name[STREAM_NAME_SIZE]) {
+    return settings_target_stream(settings, settings->speaks, name);
+}
+
+bool settings_target_stream(const struct settings *settings, const char *target,
+                            char name[STREAM_NAME_SIZE]) {
     const char *column;
-    size_t index = settings_speaker(settings, &column);
+    size_t index = find_target(settings, target, &column);
     char typed[STREAM_NAME_SIZE];
 
     if (index != settings->count) {
@@ -279,13 +290,12 @@ bool settings_speaker_name(const struct settings *settings,
                        settings->streams[index].name);
         return true;
     }
-    if (settings->speaks == NULL ||
-        !(settings->influx ||
-          (column != NULL && strchr(column, '{') != NULL))) {
+    if (target == NULL || !(settings->influx ||
+                            (column != NULL && strchr(column, '{') != NULL))) {
         return false;
     }
-    (void)snprintf(typed, sizeof typed, "%.*s",
-                   (int)strcspn(settings->speaks, ":"), settings->speaks);
+    (void)snprintf(typed, sizeof typed, "%.*s", (int)strcspn(target, ":"),
+                   target);
     return stream_name_resolve(typed, name);
 }
 
@@ -373,6 +383,7 @@ void settings_free(struct settings *settings) {
     for (size_t i = 0; i < settings->join_count; i++) {
         free(settings->joins[i]);
     }
+    predictor_settings_free(settings);
     setting_keys_free(settings, false);
     *settings = (struct settings){.source_types = settings->source_types};
 }

@@ -21,6 +21,8 @@
 #define STREAMS_MOST 1000 /* in the configuration */
 #define JOINS_MOST   2    /* a swarm, and a neighbourhood */
 
+#define PREDICTORS_MAX 64
+
 #define SYNC_DEFAULT        "1s"
 #define MAX_STREAMS_DEFAULT 1000 /* that measurements create */
 #define MAX_SERIES_DEFAULT  100000
@@ -50,6 +52,12 @@ struct stream_setting {
     /* "home/north" is named home.north, and is part north of table home. */
     const char *part; /* in `name`; or NULL */
     size_t table;     /* its index, where there is a part */
+};
+
+struct predictor_setting {
+    char *text;       /* STREAM:COLUMN=FILE */
+    char *target;     /* STREAM:COLUMN */
+    const char *path; /* in `text` */
 };
 
 /* Each is NULL unless it was set. */
@@ -104,6 +112,8 @@ struct settings {
     bool http_read_only; /* and changes nothing */
     bool influx;         /* HTTP accepts InfluxDB writes */
     struct mqtt_settings mqtt;
+    struct predictor_setting predictors[PREDICTORS_MAX];
+    size_t predictor_count;
     uint64_t keep_size;
     unsigned keep_days;
     unsigned watch_days;          /* see settings_watch_days */
@@ -156,6 +166,9 @@ size_t settings_speaker(const struct settings *settings, const char **column);
  */
 bool settings_speaker_name(const struct settings *settings,
                            char name[STREAM_NAME_SIZE]);
+/* The same for any STREAM:COLUMN; NULL selects the first stream. */
+bool settings_target_stream(const struct settings *settings, const char *target,
+                            char name[STREAM_NAME_SIZE]);
 /* The same test, with `column` as for settings_speaker(). */
 bool settings_has_speaker(const struct settings *settings, const char **column);
 /* Whether they go together; call it when all were taken. */

@@ -6,6 +6,7 @@
 #include <stdio.h>
 
 #include "input_settings.h"
+#include "predictor_settings.h"
 #include "settings.h"
 #include "settings_mqtt.h"
 
@@ -65,7 +66,8 @@ static bool check_streams(const struct settings *settings,
             settings->speaks);
         return false;
     }
-    return uplink_settings_check(settings, reason) &&
+    return predictor_settings_check(settings, reason) &&
+           uplink_settings_check(settings, reason) &&
            input_settings_check(settings, reason);
 }
 

@@ -91,6 +91,10 @@ static void show_members(const struct shown *shown) {
                   settings->listen == NULL ? LISTEN_PORT : settings->listen);
     }
     show_text(shown, "speaks", "speaks", settings->speaks);
+    for (size_t i = 0; i < settings->predictor_count; i++) {
+        show_text(shown, "predictor", "predictor",
+                  settings->predictors[i].text);
+    }
     show_text(shown, "first-estimate", "first-estimate",
               settings->first_estimate);
     show_text(shown, "record-events", "record-events", settings->record_events);

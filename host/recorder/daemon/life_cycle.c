@@ -49,6 +49,7 @@ void recorder_leave_swarm(struct recorder *recorder) {
         return;
     }
     news("leaving the swarm until the next start");
+    learner_set_attach(&recorder->learners, NULL);
     recorder->sink_context.membership = NULL;
     recorder->status.membership = NULL;
     membership_end(recorder->membership);
@@ -60,7 +61,11 @@ void recorder_leave_swarm(struct recorder *recorder) {
 static bool join_swarm(struct recorder *recorder) {
     bool is_right = membership_open(&recorder->membership, &recorder->settings,
                                     recorder->state, &recorder->hook);
+    struct learner_node node;
 
+    if (is_right && membership_learner(recorder->membership, &node)) {
+        learner_set_attach(&recorder->learners, &node);
+    }
     recorder->sink_context.membership = is_right ? recorder->membership : NULL;
     recorder->status.membership = recorder->membership;
     return is_right;
@@ -128,6 +133,7 @@ static void is_second(uv_timer_t *timer) {
         tending_trim(&recorder->tending, &recorder->settings, recorder->state);
     }
     source_set_tick(&recorder->set);
+    learner_set_tick(&recorder->learners, &recorder->loop);
     group_commit_tick(&recorder->group);
     for (size_t i = 0; i < recorder->set.count; i++) {
         was_busy |= recorder->set.sources[i].stream.is_busy;
@@ -216,6 +222,10 @@ int recorder_open(struct recorder *recorder) {
     recorder->tending.hook = &recorder->hook;
     recorder->tending.words = recorder->words;
     recorder->sink_context.settings = &recorder->settings;
+    recorder->sink_context.learners = &recorder->learners;
+    recorder->status.learners = &recorder->learners;
+    recorder->learners.settings = &recorder->settings;
+    recorder->learners.state = recorder->is_test ? NULL : recorder->state;
     recorder->group = (struct group_commit){
         .state = recorder->state,
         .hook = &recorder->hook,
@@ -223,7 +233,7 @@ int recorder_open(struct recorder *recorder) {
     if (!recorder->is_test) {
         group_commit_open(&recorder->group);
     }
-    bad = !init_sources(recorder);
+    bad = !init_sources(recorder) || !learner_set_open(&recorder->learners);
     for (size_t i = 0; i < recorder->settings.count && bad == 0; i++) {
         bad = source_open(&recorder->set.sources[i]);
     }
@@ -253,6 +263,7 @@ void recorder_close(struct recorder *recorder) {
     source_set_free(&recorder->set, !recorder->is_stopped);
     mqtt_link_free(recorder->mqtt);
     group_commit_close(&recorder->group);
+    learner_set_close(&recorder->learners);
     membership_free(recorder->membership);
     web_free(recorder->web);
     (void)uv_loop_close(&recorder->loop);

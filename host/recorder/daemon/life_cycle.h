@@ -23,6 +23,7 @@ struct recorder {
     struct status status;
     struct hook hook;
     struct sink_context sink_context;
+    struct learner_set learners;
     struct tending tending;
     char *state;
     unsigned last_ticks; /* in vain, since all sources are over */

@@ -5,6 +5,44 @@
  */
 #include "gauge.h"
 
+struct gauge_view gauge_view(const struct gauge *gauge) {
+    static const struct qres_neuron none;
+    const struct qres_mind *mind;
+
+    if (!gauge->has_learner) {
+        return (struct gauge_view){&gauge->detector, &gauge->model.neuron,
+                                   gauge->model.last,
+                                   qres_model_predict(&gauge->model)};
+    }
+    mind = learner_mind(gauge->learner);
+    return (struct gauge_view){learner_detector(gauge->learner),
+                               mind != NULL ? &mind->model.neuron : &none,
+                               gauge->learner->last,
+                               learner_predict(gauge->learner)};
+}
+
+void gauge_bind(struct gauge *gauge, struct learner *learner) {
+    gauge->is_matched = true;
+    if (learner != NULL) {
+        gauge->has_learner = true;
+        gauge->learner = learner;
+        /* A restored learner keeps its unit, even if 20.5 follows 20.55. */
+        gauge_set_decimals(gauge, learner->decimals);
+    }
+}
+
+void gauge_unbind(struct gauge *gauge) {
+    if (gauge->has_learner) {
+        learner_unbind(gauge->learner);
+    }
+}
+
+void gauge_skip(struct gauge *gauge) {
+    if (gauge->has_learner) {
+        learner_skip(gauge->learner);
+    }
+}
+
 void gauge_set_decimals(struct gauge *gauge, uint32_t decimals) {
     if (decimals != gauge->decimals) {
         gauge->still = (struct qres_still){0};
@@ -21,7 +59,12 @@ static void start_model(struct gauge *gauge, int64_t sample) {
 }
 
 bool gauge_step(struct gauge *gauge, int64_t sample) {
-    if (gauge_has_model(gauge)) {
+    if (gauge->has_learner) {
+        if (gauge->seen < GAUGE_FIRST) {
+            gauge->seen++;
+        }
+        learner_step(gauge->learner, sample, gauge->decimals);
+    } else if (gauge_has_model(gauge)) {
         struct qres_model *model = &gauge->model;
 
         (void)qres_detector_step(

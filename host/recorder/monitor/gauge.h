@@ -1,13 +1,15 @@
 /*
  * gauge.h: the anomaly and stuck-value detectors of one column or series.
  *
- * Module: recorder/monitor.
+ * Module: recorder/monitor. A gauge has a compact model of its own, or else
+ * refers to a learner. Either way the column has one model and one regime.
  */
 #ifndef QRESD_GAUGE_H
 #define QRESD_GAUGE_H
 
 #include <stdbool.h>
 
+#include "column_learner.h"
 #include "qres/model.h"
 #include "qres/regime.h"
 #include "qres/still.h"
@@ -22,28 +24,81 @@ struct gauge {
             struct qres_model model;
             struct qres_detector detector;
         };
+        struct learner *learner; /* if `has_learner` */
     };
     struct qres_still still;
     uint8_t seen;     /* up to GAUGE_FIRST */
     uint8_t decimals; /* of a sample's unit */
     bool was_still;   /* as last reported; the caller sets it */
+    bool has_learner;
+    bool is_matched; /* the caller has looked for a learner */
 };
 
 static inline bool gauge_has_model(const struct gauge *gauge) {
-    return gauge->seen == GAUGE_FIRST;
+    return gauge->seen == GAUGE_FIRST || gauge->has_learner;
+}
+
+static inline enum qres_regime gauge_regime(const struct gauge *gauge) {
+    return gauge->has_learner       ? learner_regime(gauge->learner)
+           : gauge_has_model(gauge) ? (enum qres_regime)gauge->detector.regime
+                                    : QRES_REGIME_CALM;
 }
 
 static inline bool gauge_is_storm(const struct gauge *gauge) {
-    return gauge_has_model(gauge) &&
-           gauge->detector.regime == QRES_REGIME_STORM;
+    return gauge_regime(gauge) == QRES_REGIME_STORM;
 }
 
-/* A table or device is in a storm until none of its gauges is. */
+/*
+ * A table or device enters a storm with a quarter of its gauges, and stays in
+ * it until none is left. One learner is enough: pass `was_storm` for it.
+ */
 static inline bool gauge_group_is_storm(bool was_storm, size_t storm_count,
                                         size_t count) {
     return storm_count != 0 && (was_storm || 4 * storm_count >= count);
 }
 
+/*
+ * A learner's storm can last for thousands of rows, and must not hide other
+ * anomalies. Call this for each row of such a storm, with whether the other
+ * gauges would start one. `quiet` counts rows since they last would have, or
+ * since the storm began. Returns whether to report a further anomaly.
+ */
+static inline bool gauge_group_is_new(uint8_t *quiet, bool would_start) {
+    bool is_due = *quiet == UINT8_MAX;
+
+    *quiet = (uint8_t)(would_start ? 0 : is_due ? *quiet : *quiet + 1);
+    return would_start && is_due;
+}
+
+/* The gauges of a table or device that have a learner and are in a storm. */
+struct learner_storms {
+    size_t count;
+    bool has_unreported;
+};
+
+static inline void learner_storms_add(struct learner_storms *storms,
+                                      const struct gauge *gauge) {
+    if (gauge->has_learner && gauge_is_storm(gauge)) {
+        storms->count++;
+        storms->has_unreported |= !gauge->learner->is_reported;
+    }
+}
+
+/* What the HTTP API shows of a gauge that has a model. */
+struct gauge_view {
+    const struct qres_detector *detector;
+    const struct qres_neuron *nlms; /* zeroed if a library predicts */
+    int64_t last;
+    int64_t expected;
+};
+struct gauge_view gauge_view(const struct gauge *gauge);
+
+/* Replaces the compact model with a learner, unless that is NULL. */
+void gauge_bind(struct gauge *gauge, struct learner *learner);
+/* The gauge is about to be discarded, because its column is gone. */
+void gauge_unbind(struct gauge *gauge);
+/* A row has no number for the column. */
+void gauge_skip(struct gauge *gauge);
 /* Restarts the detectors if the unit of the samples has changed. */
 void gauge_set_decimals(struct gauge *gauge, uint32_t decimals);
 /* Adds a sample. Returns whether the value is stuck. */

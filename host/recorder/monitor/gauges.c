@@ -65,7 +65,7 @@ static bool stands_for_nothing(struct column_gauge *column, int64_t sample) {
     absent_look(&column->absent, &value, 1);
     column->absent.has_low = false;
     column->absent.has_high = false;
-    if (gauge_has_model(&column->gauge)) {
+    if (column->gauge.seen == GAUGE_FIRST) {
         absent_decide(&column->absent, 1);
     }
     return absent_is(&column->absent, value);
@@ -89,6 +89,20 @@ void gauges_end_hour(struct gauges *gauges) {
 
 /* ---- cells -------------------------------------------------------------- */
 
+/* Once for each column, at its first number. */
+static void match_column(struct gauges *gauges, struct gauge *gauge,
+                         struct qres_cell name, struct qres_cell cell,
+                         const char *stream) {
+    uint32_t decimals = 0;
+    int64_t sample;
+
+    if (gauges_number(cell, &decimals, &sample)) {
+        gauge_bind(gauge,
+                   learner_set_bind(gauges->learners, stream, name, false));
+        gauges->is_storm |= gauge->has_learner && gauge->learner->is_reported;
+    }
+}
+
 static void take_cell(struct column_gauge *column, struct qres_cell name,
                       struct qres_cell cell, uint32_t second, struct hook *hook,
                       const char *stream) {
@@ -98,6 +112,7 @@ static void take_cell(struct column_gauge *column, struct qres_cell name,
     bool is_still;
 
     if (!gauges_number(cell, &decimals, &sample)) {
+        gauge_skip(gauge);
         return;
     }
     gauge_set_decimals(gauge, decimals);
@@ -120,6 +135,8 @@ static void say_regime(struct gauges *gauges, struct qres_cell head,
     char names[200] = "";
     size_t size = 0;
     size_t storms = 0;
+    struct learner_storms learners = {0};
+    bool is_new = false;
     struct qres_cell name;
 
     for (size_t i = 0;
@@ -128,21 +145,38 @@ static void say_regime(struct gauges *gauges, struct qres_cell head,
             continue;
         }
         storms++;
+        learner_storms_add(&learners, &gauges->columns[i].gauge);
         if (size + name.size + 3 < sizeof names) {
             size += (size_t)snprintf(names + size, sizeof names - size,
                                      "%s%.*s", size == 0 ? "" : ", ",
                                      (int)name.size, (const char *)name.text);
         }
     }
-    if (!gauges->is_storm &&
-        gauge_group_is_storm(false, storms, gauges->count - 1)) {
+    if (!gauges->is_storm) {
+        is_new = gauge_group_is_storm(learners.count != 0, storms,
+                                      gauges->count - 1);
+    } else if (learners.count != 0) {
+        is_new = gauge_group_is_new(
+            &gauges->quiet,
+            learners.has_unreported ||
+                gauge_group_is_storm(false, storms - learners.count,
+                                     gauges->count - 1));
+    }
+    if (is_new) {
         gauges->is_storm = true;
+        gauges->quiet = 0;
         hook_tell(hook, "storm", stream, "anomaly detected in column%s %s",
                   storms == 1 ? "" : "s", names);
     } else if (gauges->is_storm && storms == 0) {
         gauges->is_storm = false;
         hook_tell(hook, "calm", stream,
                   "anomaly ended; no column is anomalous");
+    }
+    for (size_t i = 0; gauges->learners != NULL && i < gauges->count; i++) {
+        if (gauges->columns[i].gauge.has_learner) {
+            learner_note_event(gauges->columns[i].gauge.learner,
+                               gauges->is_storm);
+        }
     }
 }
 
@@ -181,6 +215,7 @@ static void move_columns(struct gauges *gauges, struct qres_cell head,
         if (number != NAME_NONE && first[number] != 0) {
             columns[first[number]] = gauges->columns[i];
             gauges->columns[i].summary = (struct hour_summary){0};
+            gauges->columns[i].gauge.has_learner = false;
             first[number] = next[first[number]];
         }
     }
@@ -198,6 +233,9 @@ static void change_head(struct gauges *gauges, struct qres_cell head,
     } else if (columns != NULL) {
         move_columns(gauges, head, columns, count);
         gauges_end_hour(gauges); /* of the columns that are gone */
+    }
+    for (size_t i = 0; gauges->columns != NULL && i < gauges->count; i++) {
+        gauge_unbind(&gauges->columns[i].gauge);
     }
     free(gauges->columns);
     gauges->columns = columns;
@@ -238,15 +276,25 @@ void gauges_row(struct gauges *gauges, struct qres_cell head,
 
     if (gauges->columns == NULL || sum != gauges->head) {
         change_head(gauges, head, sum);
+        if (gauges->learners != NULL) {
+            gauges->is_storm |=
+                learner_set_note_header(gauges->learners, stream, head);
+        }
     }
     second = is_of_hour(gauges, hour) ? second : NO_SECOND;
     for (size_t i = 0;
          i < gauges->count && qres_row_next_cell(&names, ',', &name) &&
          qres_row_next_cell(&row, ',', &cell);
          i++) {
-        if (i != 0) { /* the time */
-            take_cell(&gauges->columns[i], name, cell, second, hook, stream);
+        struct column_gauge *column = &gauges->columns[i];
+
+        if (i == 0) { /* the time */
+            continue;
         }
+        if (gauges->learners != NULL && !column->gauge.is_matched) {
+            match_column(gauges, &column->gauge, name, cell, stream);
+        }
+        take_cell(column, name, cell, second, hook, stream);
     }
     if (gauges->count > 1 && hook != NULL) {
         say_regime(gauges, head, hook, stream);

@@ -2,7 +2,8 @@
  * gauges.h: what the models of its columns make of a stream.
  *
  * Program: qresd. A column that leaves its own past alone is often chance: the
- * stream is in a storm when a quarter of its columns are.
+ * stream is in a storm when a quarter of its columns are, or one that has a
+ * learner.
  */
 #ifndef QRESD_GAUGES_H
 #define QRESD_GAUGES_H
@@ -11,6 +12,7 @@
 #include "hook.h"
 #include "hour_batch.h"
 #include "hour_summary.h"
+#include "learner_set.h"
 #include "table.h"
 #include "watch_absent.h"
 
@@ -22,11 +24,13 @@ struct column_gauge {
 
 /* Zeroed is a start. */
 struct gauges {
+    struct learner_set *learners; /* NULL: no column has one */
     struct column_gauge *columns;
     size_t count;
     uint32_t head; /* checksum of their names */
     struct qres_buffer names;
     bool is_storm;
+    uint8_t quiet; /* see gauge_group_is_new() */
     int64_t hour;  /* since 1970; INT64_MIN: no row came */
     unsigned late; /* rows of earlier hours, without another between them */
     struct hour_batch past; /* hours that are over, for the caller to take */

@@ -72,6 +72,7 @@ static void link_gauge(struct device *device, struct series_gauge *own,
     device->first = number;
     device->gauge_count++;
     device->storm_count += gauge_is_storm(&own->gauge);
+    device->has_learner |= own->gauge.has_learner;
 }
 
 bool series_monitor_label(const struct series_monitor *monitor, uint32_t number,
@@ -131,32 +132,83 @@ bool series_is_next(int64_t *last_ns, const struct series_row *row,
     return true;
 }
 
-static void check_value(const struct arrival *arrival, uint32_t number,
-                        const struct series_value *value) {
-    struct series_slot *slot = slot_at(arrival->monitor, number);
-    uint32_t decimals = slot->gauge != NULL ? slot->gauge->gauge.decimals : 0;
-    struct gauge *gauge;
-    int64_t sample;
-    bool is_still;
+/* Once for each series, at its first number. */
+static void match_learner(const struct arrival *arrival, struct gauge *gauge,
+                          struct qres_cell field) {
+    struct series_monitor *monitor = arrival->monitor;
+    struct device *device = arrival->device;
+    uint8_t text[SERIES_FULL_NAME_SIZE];
+    struct qres_cell name = series_name_join(field, arrival->row->key, text);
 
-    if (!reading_from_value(value, &decimals, &sample)) {
-        return;
+    device->storm_count -= gauge_is_storm(gauge);
+    gauge_bind(gauge, learner_set_bind(monitor->learners, monitor->stream, name,
+                                       true));
+    device->storm_count += gauge_is_storm(gauge);
+    device->has_learner |= gauge->has_learner;
+    if (gauge->has_learner && gauge->learner->is_reported &&
+        !device->is_storm && !monitor->is_predictive) {
+        device->is_storm = true;
+        monitor->counts.storm_devices++;
+    }
+}
+
+/* NULL if the series has had no number yet, or without memory. */
+static struct series_gauge *find_gauge(const struct arrival *arrival,
+                                       uint32_t number,
+                                       const struct series_field *field) {
+    struct series_slot *slot = slot_at(arrival->monitor, number);
+    bool has_learners = arrival->monitor->learners != NULL;
+    uint32_t decimals = 0;
+    int64_t sample;
+
+    if ((slot->gauge != NULL &&
+         (!has_learners || slot->gauge->gauge.is_matched)) ||
+        !reading_from_value(&field->value, &decimals, &sample)) {
+        return slot->gauge;
     }
     if (slot->gauge == NULL) {
         slot->gauge = calloc(1, sizeof *slot->gauge);
         if (slot->gauge == NULL) {
-            return;
+            return NULL;
         }
         slot->gauge->last_ns = INT64_MIN;
         link_gauge(arrival->device, slot->gauge, number);
     }
-    if (!series_is_next(&slot->gauge->last_ns, arrival->row, arrival->now_s)) {
+    if (has_learners) {
+        match_learner(arrival, &slot->gauge->gauge, field->name);
+    }
+    return slot->gauge;
+}
+
+/* A learner also learns approximate values, but they cannot count as stuck. */
+static void check_value(const struct arrival *arrival, uint32_t number,
+                        const struct series_field *field, bool is_exact) {
+    struct series_gauge *own = find_gauge(arrival, number, field);
+    struct gauge *gauge;
+    uint32_t decimals;
+    int64_t sample;
+    bool is_still;
+
+    if (own == NULL || !(is_exact || own->gauge.has_learner)) {
         return;
     }
-    gauge = &slot->gauge->gauge;
+    gauge = &own->gauge;
+    decimals = gauge->decimals;
+    if (!reading_from_value(&field->value, &decimals, &sample)) {
+        gauge_skip(gauge);
+        return;
+    }
+    if (!series_is_next(&own->last_ns, arrival->row, arrival->now_s)) {
+        return;
+    }
+    is_still = gauge->was_still;
     arrival->device->storm_count -= gauge_is_storm(gauge);
     gauge_set_decimals(gauge, decimals);
-    is_still = gauge_step(gauge, sample);
+    if (is_exact) {
+        is_still = gauge_step(gauge, sample);
+    } else {
+        learner_step(gauge->learner, sample, decimals);
+    }
     arrival->device->storm_count += gauge_is_storm(gauge);
     if (arrival->hook != NULL && is_still != gauge->was_still) {
         arrival->monitor->counts.stuck_series -= gauge->was_still;
@@ -193,15 +245,49 @@ static void report_storm(const struct arrival *arrival) {
               "anomaly detected in series %s%s", names, left != 0 ? name : "");
 }
 
+static struct learner_storms
+find_learner_storms(const struct arrival *arrival) {
+    struct learner_storms storms = {0};
+
+    for (uint32_t i = arrival->device->first;
+         arrival->device->has_learner && i != NAME_NONE;
+         i = slot_at(arrival->monitor, i)->gauge->next) {
+        learner_storms_add(&storms,
+                           &slot_at(arrival->monitor, i)->gauge->gauge);
+    }
+    return storms;
+}
+
+static void note_device_event(const struct arrival *arrival) {
+    for (uint32_t i = arrival->device->first; i != NAME_NONE;
+         i = slot_at(arrival->monitor, i)->gauge->next) {
+        const struct gauge *gauge = &slot_at(arrival->monitor, i)->gauge->gauge;
+
+        if (gauge->has_learner) {
+            learner_note_event(gauge->learner, arrival->device->is_storm);
+        }
+    }
+}
+
 static void check_storm(const struct arrival *arrival) {
     struct device *device = arrival->device;
-    bool is_storm = gauge_group_is_storm(device->is_storm, device->storm_count,
-                                         device->gauge_count);
+    const struct learner_storms learners = find_learner_storms(arrival);
+    bool is_storm =
+        gauge_group_is_storm(device->is_storm || learners.count != 0,
+                             device->storm_count, device->gauge_count);
+    bool is_new =
+        device->is_storm && learners.count != 0 &&
+        gauge_group_is_new(&device->quiet,
+                           learners.has_unreported ||
+                               gauge_group_is_storm(
+                                   false, device->storm_count - learners.count,
+                                   device->gauge_count));
     char name[SERIES_LABEL_SIZE];
 
-    if (arrival->hook == NULL || is_storm == device->is_storm) {
+    if (arrival->hook == NULL || (is_storm == device->is_storm && !is_new)) {
         return;
     }
+    device->quiet = 0;
     arrival->monitor->counts.storm_devices -= device->is_storm;
     arrival->monitor->counts.storm_devices += is_storm;
     device->is_storm = is_storm;
@@ -302,12 +388,20 @@ void series_monitor_put(struct series_monitor *monitor,
         note_device_input(&arrival);
     }
     for (size_t i = 0; i < row->field_count; i++) {
-        if (i >= 64 || (monitor->approximate_fields >> i & 1) == 0) {
-            check_value(&arrival, numbers[i], &row->fields[i].value);
+        bool is_exact = i >= 64 || (monitor->approximate_fields >> i & 1) == 0;
+
+        if (is_exact || monitor->learners != NULL) {
+            check_value(&arrival, numbers[i], &row->fields[i], is_exact);
         }
     }
     if (!monitor->is_predictive) {
         check_storm(&arrival);
+    }
+    if (arrival.device->has_learner && hook != NULL) {
+        note_device_event(&arrival);
+    }
+    if (monitor->learners != NULL) {
+        learner_set_note_series(monitor->learners, monitor->stream, now_s);
     }
 }
 
@@ -355,6 +449,11 @@ void series_monitor_renumber(struct series_monitor *monitor,
                 move_series(monitor, moved[i], slot,
                             device_at(&old, slot->device));
             }
+        }
+    }
+    for (uint32_t i = 0; i < count_slots(&old); i++) {
+        if (slot_at(&old, i)->gauge != NULL) {
+            gauge_unbind(&slot_at(&old, i)->gauge->gauge);
         }
     }
     series_monitor_free(&old);

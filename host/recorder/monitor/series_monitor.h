@@ -2,13 +2,15 @@
  * series_monitor.h: live detectors for each series and device of a stream.
  *
  * Module: recorder/monitor. A device is a key. A series can be stuck; a device
- * can be silent, or in a storm when a quarter of its numeric series are.
+ * can be silent, or in a storm when a quarter of its numeric series are, or
+ * one that has a learner.
  */
 #ifndef QRESD_SERIES_MONITOR_H
 #define QRESD_SERIES_MONITOR_H
 
 #include "event_limit.h"
 #include "gauge.h"
+#include "learner_set.h"
 #include "series_index.h"
 #include "series_name.h"
 #include "pauses.h"
@@ -28,6 +30,8 @@ struct device {
     uint32_t storm_count; /* of its gauges */
     bool is_storm;
     bool is_silent;
+    bool has_learner; /* in one of its gauges */
+    uint8_t quiet;    /* see gauge_group_is_new() */
 };
 
 struct monitor_counts {
@@ -40,8 +44,9 @@ struct monitor_counts {
 struct series_monitor {
     const struct series_index *index;
     const char *stream;
-    bool is_predictive;          /* then only stuck values are reported */
-    uint64_t approximate_fields; /* of the next row; they are not checked */
+    struct learner_set *learners; /* NULL: no series has one */
+    bool is_predictive;           /* then only stuck values are reported */
+    uint64_t approximate_fields;  /* of the next row; they are not checked */
     struct qres_buffer series;  /* struct series_slot, numbered as in `index` */
     struct qres_buffer devices; /* struct device, numbered like the keys */
     struct monitor_counts counts;

@@ -35,7 +35,10 @@ static struct fleet_member *find_own(struct node_host *host) {
 /* Something of it is new: who has asked is told. */
 static void tell(struct node_host *host, struct fleet_member *own) {
     fleet_view_touch(&host->fleet.view, own);
-    census_change(&host->fleet.census);
+    /* Even the timing of a private node's datagrams must reveal no regime. */
+    if (!host->blurring.is_on && !host->blurring.is_masked) {
+        census_change(&host->fleet.census);
+    }
 }
 
 /* A storm that is back within a minute is the same one. */
@@ -67,12 +70,18 @@ static void take_regime(struct node_host *host, struct fleet_member *own,
     tell(host, own);
 }
 
+void fleet_note_regime(struct node_host *host) {
+    struct fleet_member *own = find_own(host);
+
+    if (own != NULL) {
+        take_regime(host, own, host->regime);
+    }
+}
+
 bool fleet_note(struct node_host *host, const struct qres_notice *notice) {
     struct fleet_member *own = find_own(host);
 
-    if (own != NULL && notice->note == QRES_NOTE_REGIME) {
-        take_regime(host, own, (uint8_t)notice->value);
-    } else if (own != NULL && notice->note == QRES_NOTE_CURED) {
+    if (own != NULL && notice->note == QRES_NOTE_CURED) {
         if (notice->author != 0 && own->healer == node_number(notice->author)) {
             return false;
         }

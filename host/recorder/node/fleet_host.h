@@ -33,6 +33,8 @@ void fleet_end(struct node_host *host);
  * member has helped in this storm before.
  */
 bool fleet_note(struct node_host *host, const struct qres_notice *notice);
+/* host->regime has changed. */
+void fleet_note_regime(struct node_host *host);
 /* Copies what outlives the process, and writes that: the worker's. */
 void fleet_take(struct node_host *host);
 int fleet_save(struct node_host *host, struct fault *fault);

@@ -85,18 +85,22 @@ struct node_host *membership_swarm_node(struct membership *membership) {
 }
 
 void membership_row(struct membership *membership, const struct gauges *gauges,
-                    struct qres_cell head, struct qres_cell row, int64_t time_s,
-                    bool is_live) {
+                    struct qres_cell head, struct qres_cell row,
+                    int64_t time_s) {
     for (size_t i = 0; i < membership->count; i++) {
-        node_host_row(&membership->nodes[i], gauges, head, row, time_s,
-                      is_live);
+        if (membership->nodes[i].neighbours != NULL) {
+            node_host_tell_neighbours(&membership->nodes[i], gauges, head, row,
+                                      time_s);
+        }
     }
 }
 
 void membership_series(struct membership *membership,
-                       const struct series_row *row, bool is_live) {
+                       const struct series_row *row) {
     for (size_t i = 0; i < membership->count; i++) {
-        node_host_series(&membership->nodes[i], row, is_live);
+        if (membership->nodes[i].neighbours != NULL) {
+            node_host_share_series(&membership->nodes[i], row);
+        }
     }
 }
 
@@ -257,21 +261,19 @@ bool membership_open(struct membership **membership,
 }
 
 void membership_row(struct membership *membership, const struct gauges *gauges,
-                    struct qres_cell head, struct qres_cell row, int64_t time_s,
-                    bool is_live) {
+                    struct qres_cell head, struct qres_cell row,
+                    int64_t time_s) {
     (void)membership;
     (void)gauges;
     (void)head;
     (void)row;
     (void)time_s;
-    (void)is_live;
 }
 
 void membership_series(struct membership *membership,
-                       const struct series_row *row, bool is_live) {
+                       const struct series_row *row) {
     (void)membership;
     (void)row;
-    (void)is_live;
 }
 
 void membership_write(struct membership *membership, uint64_t stamp,

@@ -22,15 +22,18 @@ bool membership_open(struct membership **membership,
                      const struct settings *settings, const char *state,
                      struct hook *hook);
 /*
- * A row of the stream that speaks for the node, below its head, when `gauges`
- * has seen it. What a file tells of the past is not `is_live`.
+ * Passes a row of the stream that `speaks` names to a neighbourhood, after
+ * `gauges` has seen it.
  */
 void membership_row(struct membership *membership, const struct gauges *gauges,
-                    struct qres_cell head, struct qres_cell row, int64_t time_s,
-                    bool is_live);
+                    struct qres_cell head, struct qres_cell row,
+                    int64_t time_s);
 /* The same for a row of series. */
 void membership_series(struct membership *membership,
-                       const struct series_row *row, bool is_live);
+                       const struct series_row *row);
+/* Fills in `node` for learner_set_attach(); false: there is no swarm node. */
+bool membership_learner(struct membership *membership,
+                        struct learner_node *node);
 /*
  * Adds "node" and "neighbourhood" to the open JSON object. They list the
  * members of the swarm that changed after `stamp`, and start a census unless it

@@ -243,6 +243,7 @@ static int is_refused(void *context, uint64_t serial) {
 
 void node_host_look(struct node_host *host, struct member_status *status) {
     member_look(host->member, &host->link.session.counts, status);
+    status->report.regime = host->regime;
     if (link_session_is_revoked(&host->link.session)) {
         status->trouble = MEMBER_REVOKED;
     } else if (host->validity.is_banned) {
@@ -314,41 +315,13 @@ static void is_due(uv_timer_t *timer) {
 
 /* ---- samples ------------------------------------------------------------ */
 
-static void learn_sample(struct node_host *host, int64_t sample,
-                         bool is_apart) {
+void node_host_learn(struct node_host *host, int64_t sample, bool is_apart) {
     if (is_apart) {
         member_pause(host->member);
     }
     member_sample(host->member, link_udp_now(), sample);
     masked_read(&host->masked);
     set_timer(host);
-}
-
-void node_host_row(struct node_host *host, const struct gauges *gauges,
-                   struct qres_cell head, struct qres_cell row, int64_t time_s,
-                   bool is_live) {
-    bool is_apart = false;
-    int64_t sample;
-
-    if (host->neighbours != NULL) {
-        node_host_tell_neighbours(host, gauges, head, row, time_s);
-    } else if (is_live &&
-               speaker_read(&host->speaker, head, row, &sample, &is_apart)) {
-        learn_sample(host, sample, is_apart);
-    }
-}
-
-void node_host_series(struct node_host *host, const struct series_row *row,
-                      bool is_live) {
-    bool is_apart = false;
-    int64_t sample;
-
-    if (host->neighbours != NULL) {
-        node_host_share_series(host, row);
-    } else if (is_live &&
-               speaker_read_series(&host->speaker, row, &sample, &is_apart)) {
-        learn_sample(host, sample, is_apart);
-    }
 }
 
 /* ---- open and close ----------------------------------------------------- */
@@ -487,7 +460,7 @@ static bool open_member(struct node_host *host, const struct settings *settings,
     const char *column;
     bool has_sensor = settings_has_speaker(settings, &column);
 
-    host->speaker.column = column == NULL ? NULL : strdup(column);
+    host->column = column;
     host->member = member_open(&host->file, &host->policy, has_sensor, &port);
     if (host->member != NULL && host->file.column_count != 0) {
         const struct neighbours_port news_port =
@@ -521,7 +494,6 @@ bool node_host_open(struct node_host *host, const char *file,
     net_address_format(place, text);
     host->work.data = host;
     host->state = state;
-    host->speaker = (struct speaker){.column = NULL};
     if (!read_file(host, file) || !open_disk(host, state) ||
         !open_member(host, settings, state, hook) ||
         !open_masks(host, settings, file) || !open_log(host, settings) ||
@@ -587,7 +559,6 @@ void node_host_free(struct node_host *host) {
     model_host_free(host);
     free(host->folder);
     free(host->reputation);
-    free(host->speaker.column);
 }
 
 #endif

@@ -22,7 +22,6 @@
 #include "node_number.h"
 #include "node_validity.h"
 #include "settings.h"
-#include "speaker.h"
 #include "net_address.h"
 #include "json_writer.h"
 
@@ -41,7 +40,8 @@ struct node_host {
     struct qres_swarm_policy policy;
     uint64_t number; /* of this node, whichever certificate it uses */
     struct node_validity validity;
-    struct speaker speaker;
+    const char *column;            /* that `speaks` names; or NULL */
+    uint8_t regime;                /* of the column on which it trains */
     const char *state;             /* its folder */
     struct neighbours *neighbours; /* of a neighbourhood; or NULL */
     struct neighbour_news news;    /* of that */
@@ -86,22 +86,15 @@ bool node_host_open(struct node_host *host, const char *file,
                     const struct net_address *place,
                     const struct settings *settings, const char *state,
                     struct hook *hook);
-/*
- * A row below its head. What a file tells of the past is not `is_live`, and
- * nothing that a model learns.
- */
-void node_host_row(struct node_host *host, const struct gauges *gauges,
-                   struct qres_cell head, struct qres_cell row, int64_t time_s,
-                   bool is_live);
-void node_host_series(struct node_host *host, const struct series_row *row,
-                      bool is_live);
+/* Trains the node on a sample, after a pause if `is_apart`. */
+void node_host_learn(struct node_host *host, int64_t sample, bool is_apart);
 void node_host_look(struct node_host *host, struct member_status *status);
 /* Says goodbye and closes its handles. */
 void node_host_end(struct node_host *host);
 /* The loop is over: what it holds is kept. */
 void node_host_free(struct node_host *host);
 
-/* node_readings.c: node_host_row() for a node of a neighbourhood. */
+/* node_readings.c: passes a row to a node of a neighbourhood. */
 void node_host_tell_neighbours(struct node_host *host,
                                const struct gauges *gauges,
                                struct qres_cell head, struct qres_cell row,

@@ -54,8 +54,7 @@ void node_host_tell_neighbours(struct node_host *host,
                                const struct gauges *gauges,
                                struct qres_cell head, struct qres_cell row,
                                int64_t time_s) {
-    const char *own =
-        host->file.column_count == 1 ? host->speaker.column : NULL;
+    const char *own = host->file.column_count == 1 ? host->column : NULL;
 
     for (uint32_t i = 0; i < host->file.column_count; i++) {
         struct qres_cell cell;
@@ -78,8 +77,7 @@ void node_host_tell_neighbours(struct node_host *host,
 static const struct series_value *find_value(const struct node_host *host,
                                              uint32_t column,
                                              const struct series_row *row) {
-    const char *own =
-        host->file.column_count == 1 ? host->speaker.column : NULL;
+    const char *own = host->file.column_count == 1 ? host->column : NULL;
 
     for (size_t i = 0; i < row->field_count; i++) {
         struct qres_cell field = row->fields[i].name;
@@ -96,7 +94,7 @@ static const struct series_value *find_value(const struct node_host *host,
 /* All columns come from the device of the series that `speaks` names. */
 void node_host_share_series(struct node_host *host,
                             const struct series_row *row) {
-    const char *named = host->speaker.column;
+    const char *named = host->column;
 
     if (named == NULL && row->key.size != 0) {
         say_once(host, 0,

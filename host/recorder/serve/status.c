@@ -94,13 +94,15 @@ static void write_stream(const struct status *status,
     json_bool(json, "is_silent", stream->stats.is_silent);
     json_bool(json, "is_storm",
               monitor_sink_gauges(stream)->is_storm ||
-                  monitor_sink_series(stream)->counts.storm_devices != 0);
+                  monitor_sink_series(stream)->counts.storm_devices != 0 ||
+                  learner_set_is_storm(status->learners, stream->config.name));
     json_bool(json, "writes", !stream->is_failing);
     json_count(json, "datagrams_dropped", stream->stats.dropped);
     json_count(json, "time_outliers", stream->stats.time_outliers);
     write_series(source, json);
     uplink_status_write(source, json);
     predictive_status_write(source->predictive, json);
+    learner_set_write(status->learners, stream->config.name, json);
     json_open(json, "events", '[');
     write_events(json, status->tending->lasting, stream->config.name);
     json_close(json, ']');

@@ -22,6 +22,7 @@ struct status {
     const char *state; /* folder */
     struct source_set *set;
     const struct tending *tending;
+    const struct learner_set *learners;
     struct membership *membership; /* or NULL */
     const struct mqtt_link *mqtt;  /* or NULL */
     struct process_load load;

@@ -286,17 +286,14 @@ static void write_models(struct web *web, gauge_writer *write,
 }
 
 static void write_regime(const struct gauge *gauge, struct json *json) {
+    const struct gauge_view view = gauge_view(gauge);
     double unit = pow(10, gauge->decimals);
 
-    json_text(
-        json, "regime",
-        qres_regime_policy((enum qres_regime)gauge->detector.regime)->name);
-    json_real(json, "alarm", qres_detector_alarm(&gauge->detector) / 256.0, 3);
+    json_text(json, "regime", qres_regime_policy(gauge_regime(gauge))->name);
+    json_real(json, "alarm", qres_detector_alarm(view.detector) / 256.0, 3);
     json_bool(json, "is_still", gauge->was_still);
-    json_real(json, "value", (double)gauge->model.last / unit,
-              (int)gauge->decimals);
-    json_real(json, "expected",
-              (double)qres_model_predict(&gauge->model) / unit,
+    json_real(json, "value", (double)view.last / unit, (int)gauge->decimals);
+    json_real(json, "expected", (double)view.expected / unit,
               (int)gauge->decimals);
 }
 
@@ -306,11 +303,12 @@ void web_write_analytics(struct web *web, struct json *json) {
 
 /* As integers: pages in a browser compute with the same bits. */
 static void write_model(const struct gauge *gauge, struct json *json) {
-    const struct qres_neuron *neuron = &gauge->model.neuron;
+    const struct gauge_view view = gauge_view(gauge);
+    const struct qres_neuron *neuron = view.nlms;
 
     json_count(json, "decimals", gauge->decimals);
-    json_integer(json, "last", gauge->model.last);
-    json_integer(json, "expected", qres_model_predict(&gauge->model));
+    json_integer(json, "last", view.last);
+    json_integer(json, "expected", view.expected);
     json_count(json, "shift", neuron->shift);
     json_open(json, "weights", '[');
     for (unsigned i = 0; i < QRES_LAG_COUNT; i++) {
@@ -342,6 +340,11 @@ static void write_membership(const struct settings *settings,
               : settings->join_count != 0 ? LISTEN_PORT
                                           : NULL);
     json_text(json, "speaks", settings->speaks);
+    json_open(json, "predictor", '[');
+    for (size_t i = 0; i < settings->predictor_count; i++) {
+        json_text(json, NULL, settings->predictors[i].text);
+    }
+    json_close(json, ']');
     json_text(json, "first-estimate", settings->first_estimate);
     json_text(json, "record-events", settings->record_events);
     json_count(json, "events-size",

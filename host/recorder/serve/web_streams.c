@@ -183,7 +183,7 @@ static void put_regime(const struct regime_output *output, const void *column,
     const struct metric_label labels[] = {output->stream,
                                           {"column", column, size}};
 
-    metric_put(output->out, "qres_regime", labels, 2, gauge->detector.regime);
+    metric_put(output->out, "qres_regime", labels, 2, gauge_regime(gauge));
 }
 
 static void put_series_regime(void *context, const char *label,

@@ -32,6 +32,14 @@ static struct series_monitor *series_of(const struct sink *sink) {
     return monitor;
 }
 
+static struct learner_set *learners_of(const struct sink *sink) {
+    struct learner_set *set = sink->context->learners;
+
+    return set != NULL && learner_set_covers(set, sink->stream->config.name)
+               ? set
+               : NULL;
+}
+
 static void store_hours(struct sink *sink) {
     struct hour_batch *past = &table_of(sink)->past;
 
@@ -54,6 +62,7 @@ static void store_hours(struct sink *sink) {
 static void put_row(struct sink *sink, const struct stream_row *row) {
     const struct stream *stream = sink->stream;
 
+    table_of(sink)->learners = learners_of(sink);
     gauges_row(table_of(sink), row->header, row->cells, row->time_s,
                stream->is_history ? NULL : stream->config.hook,
                stream->config.name);
@@ -63,8 +72,10 @@ static void put_row(struct sink *sink, const struct stream_row *row) {
 static void put_series(struct sink *sink, const struct series_row *row,
                        const uint32_t *numbers) {
     const struct stream *stream = sink->stream;
+    struct series_monitor *monitor = series_of(sink);
 
-    series_monitor_put(series_of(sink), row, numbers, wall_clock_s(),
+    monitor->learners = learners_of(sink);
+    series_monitor_put(monitor, row, numbers, wall_clock_s(),
                        stream->is_history ? NULL : stream->config.hook);
 }
 

@@ -1,5 +1,5 @@
 /*
- * node_sink.c: passes the rows of one stream to the swarm node.
+ * node_sink.c: passes the rows of one stream to the node of a neighbourhood.
  *
  * Module: recorder/sink.
  */
@@ -23,8 +23,7 @@ static void put_row(struct sink *sink, const struct stream_row *row) {
 
     if (membership != NULL) {
         membership_row(membership, monitor_sink_gauges(sink->stream),
-                       row->header, row->cells, row->time_s,
-                       !sink->stream->is_history);
+                       row->header, row->cells, row->time_s);
     }
 }
 
@@ -32,8 +31,7 @@ static void put_series(struct sink *sink, const struct series_row *row,
                        const uint32_t *numbers) {
     (void)numbers;
     if (sink->context->membership != NULL) {
-        membership_series(sink->context->membership, row,
-                          !sink->stream->is_history);
+        membership_series(sink->context->membership, row);
     }
 }
 

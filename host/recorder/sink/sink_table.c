@@ -8,7 +8,7 @@
 /* Each row goes to the sinks in this order. */
 static const struct sink_type *const sink_table[] = {
     &monitor_sink, /* detects anomalies and summarises each hour */
-    &node_sink,    /* trains the swarm node; uses the monitor's results */
+    &node_sink,    /* informs a neighbourhood; uses the monitor's results */
     NULL};
 
 int sink_table_attach(struct stream *stream,

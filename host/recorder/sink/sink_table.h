@@ -13,6 +13,7 @@
 /* The recorder owns this and keeps it up to date. */
 struct sink_context {
     const struct settings *settings;
+    struct learner_set *learners;
     struct membership *membership; /* NULL while it is in no swarm */
 };
 

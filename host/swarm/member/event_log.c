@@ -284,6 +284,13 @@ void event_log_renew(struct event_log *log,
     }
 }
 
+void event_log_learner(struct event_log *log, const uint8_t *packed,
+                       size_t size) {
+    if (log != NULL) {
+        put(log, EVENT_RECORD_LEARNER, &(struct piece){packed, size}, 1);
+    }
+}
+
 void event_log_pause(struct event_log *log) {
     if (log != NULL) {
         log->is_paused = 1;

@@ -45,6 +45,9 @@ void event_log_begin(struct event_log *log, uint64_t now_us, uint64_t seed,
 void event_log_renew(struct event_log *log,
                      const struct qres_certificate *certificate);
 void event_log_pause(struct event_log *log);
+/* The stream learner was replaced with this packed one. */
+void event_log_learner(struct event_log *log, const uint8_t *packed,
+                       size_t size);
 /* Around qres_node_handle(). */
 void event_log_event(struct event_log *log, const struct qres_node_event *event,
                      struct qres_outlet *outlet);

@@ -23,7 +23,8 @@ enum event_record_kind {
     EVENT_RECORD_BEGIN,    /* the node is made anew */
     EVENT_RECORD_MEMORY,   /* it goes on from here, as it lies in memory */
     EVENT_RECORD_EVENT,
-    EVENT_RECORD_EFFECTS /* of the event above */
+    EVENT_RECORD_EFFECTS, /* of the event above */
+    EVENT_RECORD_LEARNER  /* the host replaced the stream learner */
 };
 
 struct event_record {

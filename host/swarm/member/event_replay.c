@@ -224,6 +224,11 @@ enum event_look event_replay_look(struct event_replay *replay) {
             result = begin(replay, &record);
         } else if (record.kind == EVENT_RECORD_MEMORY) {
             result = remember(replay, &record);
+        } else if (record.kind == EVENT_RECORD_LEARNER) {
+            result = member_restore_learner(replay->member, record.body,
+                                            record.size) == QRES_OK
+                         ? QRES_OK
+                         : QRES_E_DATA;
         } else if (record.kind == EVENT_RECORD_EVENT) {
             result = take_event(replay, &record);
             if (result == QRES_OK) {

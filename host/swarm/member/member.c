@@ -14,8 +14,7 @@
 #include "node_number.h"
 #include "reputation_pack.h"
 
-#define SAMPLES_LEAST 64 /* before its weights are worth saying */
-/* The same where they are said once in months. */
+/* Samples before its weights are worth saying once in months. */
 #define RELEASE_LEAST 1024
 #define NEVER         UINT64_MAX
 

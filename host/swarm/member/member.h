@@ -129,6 +129,15 @@ void member_stored(struct member *member, uint64_t now_us, int result);
 
 /* ---- what it holds ------------------------------------------------------ */
 
+/* Its stream learner, also if that is private. Valid until member_close(). */
+const struct qres_mind *member_learner(const struct member *member);
+/*
+ * Replaces the learner of a started member with the result of qres_mind_pack().
+ * Returns 0, or the error of qres_mind_unpack() with the member unchanged.
+ */
+int member_restore_learner(struct member *member, const uint8_t *packed,
+                           size_t size);
+
 /* Returns the size; 0: there is nothing to keep yet. */
 size_t member_pack_mind(const struct member *member,
                         uint8_t out[QRES_MIND_PACKED_MAX]);

@@ -10,6 +10,8 @@
 #include "member.h"
 #include "qres/roster.h"
 
+#define SAMPLES_LEAST 64u /* before its weights are worth publishing */
+
 enum {
     PEERS = 64,   /* that have keys: 5 links, and who asks for one */
     GONE = 16,    /* addresses out of reach that the node is to be told */
