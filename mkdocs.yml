@@ -53,6 +53,7 @@ nav:
       - Faults and anomalies:
           - guides/faulty-sensors.md
           - guides/predictors-and-genes.md
+          - guides/custom-predictors.md
       - Devices:
           - guides/firmware.md
           - guides/plan-an-uplink.md
