@@ -297,18 +297,18 @@ static void judge_kept(struct sim_run *run) {
     if (asked == 0) {
         return;
     }
-    if (run->saving_before <= 0) {
+    if (run->reference == NULL || run->reference->saving <= 0) {
         watch_find(
             run, 1,
             "check.keeps has no baseline: joining nodes saved nothing in the "
             "reference run; remove check.keeps or change check.reference");
     } else {
-        double kept = 100 * run->verdict.saving / run->saving_before;
+        double kept = 100 * run->verdict.saving / run->reference->saving;
 
         watch_find(run, kept < asked,
                    "joining nodes keep %.0f %% of the saving measured in the "
                    "reference run, which is %.2f %% (required: %.0f %%)",
-                   kept, run->saving_before, asked);
+                   kept, run->reference->saving, asked);
     }
 }
 

@@ -68,7 +68,7 @@ static double to_percent(uint64_t share) {
     return 100.0 * (double)share / (double)SIM_ALL;
 }
 
-/* `error` is the median over honest nodes, in thousandths of that of zero weights. */
+/* `error` is in thousandths of the error with zero weights. */
 static void judge_global_error(struct sim_run *run, uint32_t error) {
     const struct sim_check_part *check = &run->scenario->check;
     int is_high = check->merged != 0 && error > check->merged * 1000 / SIM_ALL;
@@ -88,6 +88,27 @@ static void judge_global_error(struct sim_run *run, uint32_t error) {
                     "required in this control run: at least %.0f %%",
                     to_percent(check->merged_min));
     }
+}
+
+static void judge_excess_error(struct sim_run *run) {
+    double limit = to_percent(run->scenario->check.merged_excess);
+    double excess;
+
+    if (limit == 0) {
+        return;
+    }
+    if (run->reference == NULL || run->reference->global_error == 0) {
+        watch_find(run, 1,
+                   "check.merged_excess requires an earlier run with "
+                   "check.merged; set check.reference to its name");
+        return;
+    }
+    excess = 0.1 *
+             ((double)run->verdict.global_error - run->reference->global_error);
+    watch_find(run, excess > limit,
+               "the error of the global model exceeds that in the reference "
+               "run by %.1f percentage points (limit: %.1f)",
+               excess, limit);
 }
 
 /* What weights cost honest nodes, in thousandths of no weights at all. */
@@ -112,7 +133,9 @@ static void judge_costs(struct sim_run *run) {
             "median prediction error of %u honest nodes with their own "
             "weights: %.1f %% of that of an untrained model (limit: 100 %%)",
             count, 0.1 * own[count / 2]);
+        run->verdict.global_error = merged[count / 2];
         judge_global_error(run, merged[count / 2]);
+        judge_excess_error(run);
     } else if (run->scenario->check.merged != 0 ||
                run->scenario->check.merged_min != 0) {
         watch_find(run, 1,

@@ -85,6 +85,8 @@ struct sim_verdict {
     uint64_t bytes_worst;
     uint64_t received_mean;
     double saving; /* of newcomers, percent in the median; 0: not asked */
+    uint32_t
+        global_error; /* in thousandths of that of zero weights; 0: unknown */
     struct sim_tally total;
 };
 
@@ -109,7 +111,7 @@ struct sim_run {
     uint64_t sent_total; /* bytes, at the last look */
     struct sim_burden burden;
     uint64_t bytes_without; /* that a node sent a day without wrong clocks */
-    double saving_before;   /* of the verdict of the run before */
+    const struct sim_verdict *reference; /* of check.reference, or NULL */
     struct sim_verdict verdict;
     struct sim_stations stations;
 };

@@ -208,6 +208,22 @@ static int has_faults(const struct sim_scenario *scenario) {
            (scenario->attack.kind != 0 && scenario->attack.share != 0);
 }
 
+static const char *check_problem(const struct sim_scenario *scenario) {
+    if (scenario->check.keeps != 0 && scenario->check.gain == 0) {
+        return "check.keeps requires check.gain";
+    }
+    if (scenario->check.excluded != 0 && scenario->swarm.judges == 0) {
+        return "check.excluded requires swarm.judges = yes or any";
+    }
+    if (scenario->check.merged_excess != 0 && scenario->check.merged == 0) {
+        return "check.merged_excess requires check.merged";
+    }
+    if (scenario->check.words != 0 && scenario->swarm.judges == 0) {
+        return "check.words requires swarm.judges = yes";
+    }
+    return NULL;
+}
+
 static const char *mask_problem(const struct sim_scenario *scenario) {
     const struct sim_swarm_part *swarm = &scenario->swarm;
 
@@ -258,14 +274,8 @@ static const char *find_problem(const struct sim_scenario *scenario) {
     if (scenario->join.from_us > scenario->join.until_us) {
         return "join.from must not be later than join.until";
     }
-    if (scenario->check.keeps != 0 && scenario->check.gain == 0) {
-        return "check.keeps requires check.gain";
-    }
-    if (scenario->check.excluded != 0 && swarm->judges == 0) {
-        return "check.excluded requires swarm.judges = yes or any";
-    }
-    if (scenario->check.words != 0 && swarm->judges == 0) {
-        return "check.words requires swarm.judges = yes";
+    if (check_problem(scenario) != NULL) {
+        return check_problem(scenario);
     }
     if (has_faults(scenario) &&
         scenario->faults.until_us <= scenario->faults.from_us) {

@@ -182,13 +182,14 @@ struct sim_check_part {
     uint32_t excluded; /* rounds until a node distrusts all attackers */
     uint64_t regained; /* least share of these whom all trust again */
     uint64_t merged;   /* most that merged weights cost, of none */
-    uint64_t merged_min; /* the minimum of the same, for control runs */
-    uint64_t harm;       /* maximum mean loss on any column; 0: `gain` */
-    uint64_t keeps;      /* minimum saving, relative to the reference run */
-    uint64_t gain;       /* least saving of newcomers against another run: */
+    uint64_t merged_min;    /* the minimum of the same, for control runs */
+    uint64_t merged_excess; /* maximum above that of the reference run */
+    uint64_t harm;          /* maximum mean loss on any column; 0: `gain` */
+    uint64_t keeps;         /* minimum saving, relative to the reference run */
+    uint64_t gain;          /* least saving of newcomers against another run: */
     uint32_t drift; /* most that attackers move the merged model, percent */
     char against[SIM_TEXT_SIZE];   /* its name; "": the one before */
-    char reference[SIM_TEXT_SIZE]; /* for `keeps`; "": the previous run */
+    char reference[SIM_TEXT_SIZE]; /* a run; "": the previous one */
     uint64_t healed; /* least share of the stormed that are near calm again */
     uint64_t healed_after_us; /* so long after the zone reached them */
     uint64_t sick;            /* least share that is not, for control runs */

@@ -253,6 +253,10 @@ const struct scenario_key scenario_keys[] = {
     {"check", "merged_min", "0 %", NULL,
      "minimum error of the global model, for control runs",
      IN(check.merged_min), KEY_SHARE},
+    {"check", "merged_excess", "0 %", NULL,
+     "maximum error of the global model above that in the reference run, in "
+     "percentage points",
+     IN(check.merged_excess), KEY_SHARE},
     {"check", "drift", "0", NULL,
      "maximum shift of the global model, in % of the honest standard deviation",
      IN(check.drift), KEY_COUNT},
@@ -270,7 +274,8 @@ const struct scenario_key scenario_keys[] = {
      "minimum saving, relative to the saving in the reference run",
      IN(check.keeps), KEY_SHARE},
     {"check", "reference", "", NULL,
-     "reference run for check.keeps; empty: the previous run",
+     "reference run for check.keeps and check.merged_excess; empty: the "
+     "previous run",
      IN(check.reference), KEY_TEXT},
     {"check", "healed", "0 %", NULL,
      "minimum share of nodes in the storm that recover", IN(check.healed),

@@ -51,13 +51,14 @@ void session_close(struct session *session);
 
 /*
  * One run, without a word. `before` is the outcome of an earlier run, with
- * which it may be compared; NULL: there is none. `saving_before` is what
- * newcomers saved in the run right before it, percent.
+ * which it may be compared; NULL: there is none. `reference` is the verdict of
+ * the run that check.reference selects, or NULL.
  */
 enum exit_code outcome_make(struct outcome *outcome,
                             const struct sim_scenario *scenario,
                             const struct sim_options *options,
-                            const struct outcome *before, double saving_before);
+                            const struct outcome *before,
+                            const struct sim_verdict *reference);
 /* The same, where groups add up masked updates. */
 enum exit_code outcome_mask(struct outcome *outcome,
                             const struct sim_scenario *scenario,

@@ -93,12 +93,16 @@ static uint32_t find_run(const struct sim_scenarios *scenarios,
     return i;
 }
 
-/* The run that check.keeps refers to; `i` itself if there is none. */
+static bool needs_reference(const struct sim_check_part *check) {
+    return check->keeps != 0 || check->merged_excess != 0;
+}
+
+/* The reference run of run `i`; `i` itself if there is none. */
 static uint32_t find_reference(const struct sim_scenarios *scenarios,
                                uint32_t i) {
     const struct sim_check_part *check = &scenarios->runs[i].check;
 
-    if (i == 0 || check->keeps == 0) {
+    if (i == 0 || !needs_reference(check)) {
         return i;
     }
     return check->reference[0] != '\0'
@@ -208,7 +212,7 @@ static enum exit_code check_references(const struct sim_scenarios *scenarios) {
     for (uint32_t i = 0; i < scenarios->count; i++) {
         const struct sim_scenario *run = &scenarios->runs[i];
 
-        if (run->check.keeps != 0 && run->check.reference[0] != '\0' &&
+        if (needs_reference(&run->check) && run->check.reference[0] != '\0' &&
             find_reference(scenarios, i) == i) {
             return say(EXIT_CODE_USAGE,
                        "%s: invalid check.reference '%s': expected the name of "
@@ -338,7 +342,7 @@ enum exit_code outcome_make(struct outcome *outcome,
                             const struct sim_scenario *scenario,
                             const struct sim_options *options,
                             const struct outcome *before,
-                            double saving_before) {
+                            const struct sim_verdict *reference) {
     struct sim_crew crew;
     struct sim_run run;
     double begun = real_seconds();
@@ -364,7 +368,7 @@ enum exit_code outcome_make(struct outcome *outcome,
                            ? before->first_costs
                            : NULL;
             run.bytes_without = before != NULL ? before->bytes_without : 0;
-            run.saving_before = saving_before;
+            run.reference = reference;
             result = move_on(&run, &crew, options);
             sim_run_judge(&run);
             if (options->reputation != NULL) {
@@ -398,9 +402,8 @@ enum exit_code session_run(struct session *session) {
         code = outcome_make(
             outcome, &session->scenarios.runs[session->count], session->options,
             other != session->count ? &session->outcomes[other] : NULL,
-            reference != session->count
-                ? session->outcomes[reference].verdict.saving
-                : 0);
+            reference != session->count ? &session->outcomes[reference].verdict
+                                        : NULL);
         if (code == EXIT_CODE_DONE) {
             session->count++;
             session->violations += outcome->verdict.violations;

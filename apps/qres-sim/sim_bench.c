@@ -30,8 +30,8 @@ static enum exit_code measure(const struct sim_options *options,
                         own.operand != NULL ? own.operand : "partition-heal");
     if (code == EXIT_CODE_DONE) {
         outcome = &session->outcomes[0];
-        code =
-            outcome_make(outcome, &session->scenarios.runs[0], &own, NULL, 0);
+        code = outcome_make(outcome, &session->scenarios.runs[0], &own, NULL,
+                            NULL);
     }
     if (code == EXIT_CODE_DONE) {
         (void)getrusage(RUSAGE_SELF, &usage);

@@ -51,6 +51,19 @@ check() {
     fi
 }
 
+# control NAME TEXT ARGUMENT...: a run in which the check with this text fails.
+control() {
+    [ "$size" != small ] || return 0
+    control=$1
+    text=$2
+    shift 2
+    check "control-$control" 1 run "$@"
+    if ! grep -q "^check failed: .*$text" err; then
+        echo "# $control: no failed check contains '$text'"
+        failed=1
+    fi
+}
+
 check agree 0 run agree --nodes 40 --only loss-0
 check agree-loss-50 0 run agree --nodes 40 --only loss-50
 check agree-loss-90 0 run agree --only loss-90 --seed 3
@@ -60,9 +73,12 @@ if [ "$size" = small ]; then
         --set 'join.share=60 %' --set 'links.loss=50 %' \
         --set swarm.ripening=10 --set 'join.from=30 rounds' \
         --set 'join.until=40 rounds' --set 'faults.until=60 rounds' \
-        --set check.gain=0% --set check.merged=0%
+        --set check.gain=0% --set check.merged=0% --set check.keeps=0% \
+        --only together
 else
-    check join 0 run join-90-loss --nodes 45 --set 'join.share=60 %'
+    # The median of 27 joining nodes varies too much to compare two runs.
+    check join 0 run join-90-loss --nodes 45 --set 'join.share=60 %' \
+        --only together --set check.keeps=0%
 fi
 check power-cuts 0 run power-cuts --nodes 30 --time '120 rounds' \
     --set 'faults.until=100 rounds'
@@ -107,6 +123,56 @@ check byzantine-plain-mean 1 run inlier-bias --nodes 40 --only two-fifths-clippe
 check eclipse 0 run eclipse --nodes 40
 check byzantine-grid 0 run byzantine-grid --nodes 40 --only extreme-60
 check flood 0 run flood --nodes 30
+# Without the defence, or with too little bandwidth, the requirements fail.
+control plain-mean 'error with the global model' byzantine-grid --nodes 30 \
+    --only shift-20 --set swarm.aggregation=mean
+control no-evaluation 'joining nodes keep' byzantine-grid --nodes 30 \
+    --only extreme-60 --set swarm.judges=no
+control starved-flood 'joining nodes keep' flood --nodes 30 --set links.rate=150
+control poisoned-join 'joining nodes keep' join-90-loss --nodes 24 \
+    --time '100 rounds' --set 'faults.until=100 rounds' \
+    --set 'links.loss=50 %' --set swarm.ripening=10 --set 'join.share=60 %' \
+    --set 'join.from=50 rounds' --set 'join.until=60 rounds' \
+    --set attack.kind=shift --set attack.exact=yes \
+    --set swarm.aggregation=mean --set swarm.judges=no
+control unshared-learning 'joining nodes save' learn --nodes 14 \
+    --set swarm.gossips=no
+control harmless-attack 'no attacker lost trust' mended --nodes 20 \
+    --set attack.shift=0
+control slow-detection 'sensor 4 is offline' neighbours --only honest \
+    --set 'check.found_sudden=8 h'
+cat >excess.ini <<END
+[swarm]
+period = 60 s
+learns = yes
+aggregation = mean
+[world]
+nodes = 12
+time = 12 rounds
+[faults]
+until = 12 rounds
+[check]
+merged = 100 %
+[run honest]
+check.joined = yes
+[run attacked]
+attack.kind = shift
+attack.share = 25 %
+attack.exact = yes
+check.merged_excess = 1 %
+END
+control excess-error 'exceeds that in the reference run' excess.ini
+check unknown-reference 2 run excess.ini --set check.reference=nothing
+# No report shows a figure without a requirement as a passed check.
+check measurements 0 run plain.ini --json m.json --html m.html
+figure='attackers move the global model'
+if ! grep -q "^  info  $figure" out ||
+    ! grep -q ">info</b>$figure" m.html ||
+    ! grep -q "{\"text\": \"$figure" m.json ||
+    grep -q "holds.*$figure" m.json; then
+    echo "# a report does not list '$figure' as a measurement"
+    failed=1
+fi
 # A liar that wins is a violation.
 check won 1 run framing --nodes 40 --set attack.kind=shift \
     --set 'attack.share=60 %' --set swarm.judges=no

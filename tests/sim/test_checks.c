@@ -483,6 +483,9 @@ static int asks_what_they_cost(const struct sim_scenario *run) {
     if (run->swarm.hourly != 0) {
         return check->found_us != 0 && check->estimate != 0;
     }
+    if (run->join.share == 0) { /* no joining nodes, so no saving */
+        return check->merged != 0 && check->excluded != 0;
+    }
     return check->gain != 0 && run->swarm.judges != 0;
 }
 

@@ -42,7 +42,8 @@ The `[run NAME]` sections come last. Without any, the file defines a single run.
 
 ## Keys
 
-In `[check]`, a limit of 0 turns the check off, except for `blamed`. The `[stations]`
+In `[check]`, a limit of 0 turns the check off, except for `blamed`; a figure that is
+still measured is printed as `info`. The `[stations]`
 keys apply with `swarm.hourly = yes`; stations are numbered from 0.
 """
 
