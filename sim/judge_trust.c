@@ -126,15 +126,17 @@ static void judge_costs(struct sim_run *run) {
         }
     }
     if (count != 0) {
+        uint32_t middle = count / 2;
+
         qsort(own, count, sizeof *own, compare);
         qsort(merged, count, sizeof *merged, compare);
         watch_find(
-            run, own[count / 2] > 1000,
+            run, own[middle] > 1000,
             "median prediction error of %u honest nodes with their own "
             "weights: %.1f %% of that of an untrained model (limit: 100 %%)",
-            count, 0.1 * own[count / 2]);
-        run->verdict.global_error = merged[count / 2];
-        judge_global_error(run, merged[count / 2]);
+            count, 0.1 * own[middle]);
+        run->verdict.global_error = merged[middle];
+        judge_global_error(run, merged[middle]);
         judge_excess_error(run);
     } else if (run->scenario->check.merged != 0 ||
                run->scenario->check.merged_min != 0) {
