@@ -221,6 +221,23 @@ const deeds = [
   "join 20 s",
 ];
 
+{
+  const keys = ["world.nodes=12", "world.time=14 rounds", "faults.until=14 rounds"];
+  const attack = ["attack.kind=extreme", "attack.share=25 %", "attack.exact=yes"];
+  const run = sim.open(lend("agree"), lend("loss-0"), lend([...keys, ...attack].join("\n")));
+  const has = (count, text) =>
+    Array.from({ length: count(run) }, (_, i) => string(sim, text(run, i))).some((line) =>
+      line.startsWith("attackers move the global model"),
+    );
+
+  while (sim.step(run, 1e9) > 0);
+  check(
+    "qres-sim: a figure without a requirement is a measurement",
+    has(sim.measurements, sim.measurement) && !has(sim.findings, sim.finding),
+  );
+  sim.close(run);
+}
+
 /** A page acts on a world while it runs; the command has it all from the start. */
 for (const gossips of ["yes", "no"]) {
   const keys = Object.entries({ ...changes, "swarm.gossips": gossips }).map((pair) => pair.join("="));
