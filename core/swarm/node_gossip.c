@@ -42,9 +42,9 @@ static int is_new_author(const struct step *step, uint64_t author) {
 /* It asked for this certificate, or for all; or it can hardly have it yet. */
 static int lacks_author(const struct step *step,
                         const struct qres_gossip_link *link, uint64_t author) {
-    int is_likely =
-        (link->flags & LINK_CERTIFICATES) != 0 ||
-        (link->loss_out >= LOSS_HIGH && is_new_author(step, author));
+    int is_likely = (link->flags & LINK_CERTIFICATES) != 0 ||
+                    ((link->loss_out >= LOSS_HIGH || is_calm(step)) &&
+                     is_new_author(step, author));
     uint64_t needed = link->needed[author % QRES_LACKING_MAX];
 
     return needed == author || (is_likely && needed != ~author &&

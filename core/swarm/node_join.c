@@ -21,10 +21,10 @@ static int is_told(const struct step *step) {
            !is_vector_swarm(step);
 }
 
-/* What a link showed last is a state of this node's, or both have none. */
+/* What a link showed last is a state of this node's, or it has none. */
 static int is_level(const struct step *step,
                     const struct qres_gossip_link *link) {
-    int is_same = link->shown == 0 && step->node->authors == 0;
+    int is_same = link->shown == 0;
 
     for (uint64_t back = 0; back < QRES_DIGESTS; back++) {
         const uint8_t *own = qres_node_digest(step, step->node->round - back);
