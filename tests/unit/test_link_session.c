@@ -338,6 +338,7 @@ static void nobody_links_to_itself(void **state) {
         made_run(links, 31 * SECOND_US);
         assert_int_equal(ends[0].closed, 1);
         assert_int_equal(ends[0].reason, LINK_ITSELF);
+        assert_in_range(links->sent, 1, 10); /* not for all 30 s */
         assert_int_equal(ends[0].opened + ends[1].opened, 0);
         free(links);
     }

@@ -68,7 +68,9 @@ void link_call_tick(struct link_session *session, struct link_call *call) {
         give_up(session, call, call->handshake.begun_us);
         return;
     }
-    if (call->left == 0) {
+    if (call->handshake.reason == LINK_ITSELF && !call->handshake.is_done) {
+        link_wait(session, &call->handshake); /* a copy would fare the same */
+    } else if (call->left == 0) {
         link_say(session, &call->handshake);
     }
     if (call->sealed != 0) {
