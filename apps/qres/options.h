@@ -90,15 +90,16 @@ struct options {
     uint32_t pace;   /* ms */
     uint32_t format; /* lowest version that must read the output; 0: any */
     uint32_t nodes;
-    uint32_t network;       /* enum swarm_network + 1; 0: not given */
-    uint32_t round;         /* seconds */
-    uint32_t audit;         /* percent */
-    uint32_t releases;      /* of a member; 0: default */
-    const char *norm;       /* limit of a vector swarm; NULL: the default */
-    uint32_t vector;        /* weights; 0: not a vector swarm */
-    uint32_t aggregation;   /* enum swarm_aggregation */
-    const char *publishers; /* per round, or "all"; NULL: the default */
-    const char *url;        /* of a recorder; NULL: the default */
+    uint32_t network;        /* enum swarm_network + 1; 0: not given */
+    uint32_t round;          /* seconds */
+    uint32_t audit;          /* percent */
+    uint32_t releases;       /* of a member; 0: default */
+    const char *norm;        /* limit of a vector swarm; NULL: the default */
+    uint32_t vector;         /* weights; 0: not a vector swarm */
+    uint32_t aggregation;    /* enum swarm_aggregation */
+    const char *publishers;  /* per round, or "all"; NULL: the default */
+    const char *daily_bytes; /* traffic budget of a node; NULL: none */
+    const char *url;         /* of a recorder; NULL: the default */
     const char *token_file;
     const char *timeout;
     const char *error;    /* of a submitted model; NULL: unknown */

@@ -13,7 +13,7 @@ static const struct cli_option swarm_option_table[] = {
      KNOWN_BY(FORECAST) | KNOWN_BY(QUERY) | KNOWN_BY(NODE) | KNOWN_BY(CERT), 0,
      OPTION_TEXT},
     {"nodes", "N", NULL,
-     "for init: number of nodes, from 1 to 999, or from 3 to 16 with "
+     "for init: number of nodes, from 1 to 1000, or from 3 to 16 with "
      "--neighbours (required). With --vector or --forecast, at most 64 "
      "(default: 16). For add: number of new nodes (default: 1)",
      FIELD(nodes), KNOWN_BY(SWARM), 0, OPTION_COUNT},
@@ -71,6 +71,11 @@ static const struct cli_option swarm_option_table[] = {
      "for init: expected number of nodes that publish an update per round, "
      "from 1 to 64, or all in a swarm of up to 128 nodes (default: 16)",
      FIELD(publishers), KNOWN_BY(SWARM), 0, OPTION_TEXT},
+    {"daily-bytes", "SIZE", NULL,
+     "for init: choose the round length and the publishers so that each node "
+     "sends at most SIZE bytes on a calm day, as in 8000 or 1M. Tolerates 5 % "
+     "packet loss unless --network is given",
+     FIELD(daily_bytes), KNOWN_BY(SWARM), 0, OPTION_TEXT},
     {"url", "URL", NULL,
      "for average and model: HTTP address of the recorder (default: "
      "http://localhost:7380)",

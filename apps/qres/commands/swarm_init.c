@@ -17,6 +17,7 @@
 #include "link_address.h"
 #include "qres/neighbourhood.h"
 #include "swarm_founding.h"
+#include "swarm_traffic.h"
 #include "wall_clock.h"
 
 #define STEP_USUAL 100000 /* millionths */
@@ -25,14 +26,8 @@
 #define VECTOR_NODES   16
 #define VECTOR_CONTACT "127.0.0.1:7300"
 
-/*
- * By enum swarm_network. What a node sends is that of 8 to 100 nodes in
- * `qres-sim run agree`, with the headers of IP and UDP, in rounds of 5 s.
- */
-static const struct {
-    const char *losses;
-    const char *sent; /* KB/s */
-} networks[] = {{"50 %", "3.5"}, {"70 %", "5"}, {"90 %", "15"}};
+/* By enum swarm_network. */
+static const char *const losses[] = {"50 %", "70 %", "90 %", "5 %"};
 
 /* "192.0.2.7:7300,[2001:db8::1]:7300" */
 static enum exit_code read_contacts(struct swarm_founding *founding,
@@ -256,43 +251,6 @@ static enum exit_code read_norm(struct swarm_founding *founding,
     return EXIT_CODE_DONE;
 }
 
-static enum exit_code read_publishers(struct swarm_founding *founding,
-                                      const char *text) {
-    unsigned long count;
-
-    if (text == NULL) {
-        return EXIT_CODE_DONE;
-    }
-    if (strcmp(text, "all") == 0) {
-        founding->publishers = SWARM_PUBLISHERS_ALL;
-        return founding->nodes <= SWARM_ALL_NODES_MAX
-                   ? EXIT_CODE_DONE
-                   : say_usage("swarm",
-                               "--publishers all supports at most %d nodes, "
-                               "not %u; give a number from 1 to %d",
-                               SWARM_ALL_NODES_MAX, (unsigned)founding->nodes,
-                               QRES_SPEAKERS_MAX);
-    }
-    count = strtoul(text, NULL, 10);
-    if (strspn(text, "0123456789") != strlen(text) || count == 0 ||
-        count > QRES_SPEAKERS_MAX) {
-        return say_usage("swarm",
-                         "invalid --publishers value '%s': expected 1 to %d, "
-                         "or all",
-                         text, QRES_SPEAKERS_MAX);
-    }
-    if ((founding->length != 0 || founding->column_count != 0) &&
-        count < founding->nodes) {
-        return say_usage(
-            "swarm",
-            "invalid --publishers value '%s': every node of a %s "
-            "publishes; omit the option",
-            text, founding->length != 0 ? "vector swarm" : "neighbourhood");
-    }
-    founding->publishers = (uint32_t)count;
-    return EXIT_CODE_DONE;
-}
-
 /* What can be told of a column, so that nobody finds out in ten days. */
 static void report_columns(const struct swarm_founding *founding) {
     for (unsigned i = 0; i < founding->column_count; i++) {
@@ -358,16 +316,12 @@ static void report(const struct swarm_founding *founding,
                "%s\n",
                founding->name, (unsigned)founding->nodes,
                founding->nodes == 1 ? "" : "s", (unsigned)founding->period_s,
-               networks[founding->network].losses);
+               losses[founding->network]);
     }
     if (policy->reserved != 0) {
         report_model(founding, policy);
     }
-    if (founding->period_s == SWARM_PERIOD_S && founding->length == 0 &&
-        founding->publishers == 0) {
-        printf("each node sends up to %s KB/s at that loss rate\n",
-               networks[founding->network].sent);
-    }
+    report_traffic(founding, policy);
     if (founding->column_count == 0 && founding->nodes < 5) {
         printf("warning: a global model requires at least 5 nodes; create the "
                "swarm with --nodes 5 or more to get one\n");
@@ -441,7 +395,7 @@ enum exit_code run_swarm_init(const struct options *options) {
         code = check_rounds(&founding);
     }
     if (code == EXIT_CODE_DONE) {
-        code = read_publishers(&founding, options->publishers);
+        code = read_traffic_options(&founding, options);
     }
     if (code == EXIT_CODE_DONE) {
         code = read_kinds(&founding, options->kinds);

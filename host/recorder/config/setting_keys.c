@@ -9,6 +9,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "byte_size.h"
 #include "input_settings.h"
 #include "predictor_settings.h"
 #include "presets.h"
@@ -84,23 +85,8 @@ static bool parse_days(unsigned *days, const char *key, const char *value,
 
 static bool put_size(const struct setting_key *key, void *target,
                      const char *value, char reason[REASON_SIZE]) {
-    uint64_t *number = member_of(key, target);
-    static const char units[] = "KMG";
-    char *end;
-    const char *unit;
-    uint64_t count;
-
-    errno = 0;
-    count = strtoull(value, &end, 10);
-    unit = *end == '\0' || end[1] != '\0' ? NULL : strchr(units, *end);
-    if (errno != 0 || end == value || *value == '-' || count == 0 ||
-        count >> 33 != 0 || (*end != '\0' && unit == NULL)) {
-        return refuse_value(
-            reason, key->name, value,
-            "expected a size in bytes with an optional K, M or G, as in 500M");
-    }
-    *number = count << (unit == NULL ? 0 : 10 * (unit - units + 1));
-    return true;
+    return byte_size_read(value, member_of(key, target)) ||
+           refuse_value(reason, key->name, value, BYTE_SIZE_EXPECTED);
 }
 
 static bool put_count(const struct setting_key *key, void *target,

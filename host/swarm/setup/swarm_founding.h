@@ -9,7 +9,7 @@
 #include "fault.h"
 #include "join_file.h"
 
-enum swarm_network { SWARM_WIFI, SWARM_RADIO, SWARM_BAD };
+enum swarm_network { SWARM_WIFI, SWARM_RADIO, SWARM_BAD, SWARM_RELIABLE };
 
 enum swarm_aggregation {
     SWARM_AGGREGATION_DEFAULT, /* clipped for a vector, otherwise trimmed */
@@ -19,7 +19,7 @@ enum swarm_aggregation {
 };
 
 enum {
-    SWARM_NODES_MAX = 999,
+    SWARM_NODES_MAX = 1000,
     SWARM_ALL_NODES_MAX = 2 * QRES_SPEAKERS_MAX, /* if all publish */
     SWARM_PERIOD_S = 5,
     SWARM_HOUR_S = 3600, /* neighbours speak each hour, or after some */

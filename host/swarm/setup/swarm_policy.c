@@ -6,6 +6,7 @@
 #include "swarm_founding.h"
 
 #include "qres/neighbourhood.h"
+#include "traffic_model.h"
 
 /*
  * All speak in each round, and what is two rounds old does not change any more:
@@ -54,6 +55,18 @@ static void set_options(const struct swarm_founding *founding,
     }
 }
 
+/* With few publishers, the window must still contain five distinct authors. */
+static void widen_window(const struct swarm_founding *founding,
+                         struct qres_swarm_policy *policy) {
+    uint32_t rounds = policy->ripening + traffic_rounds_to_quorum(
+                                             policy, founding->nodes, 1 - 1e-9);
+
+    if (rounds > policy->history) {
+        policy->history =
+            (uint16_t)(rounds < QRES_HISTORY_MAX ? rounds : QRES_HISTORY_MAX);
+    }
+}
+
 /*
  * A policy selects every member if K >= N. K is at most 64, so a larger swarm
  * states N = 64 and keeps its size in M, which admits every update to the
@@ -66,6 +79,7 @@ static int set_publishers(const struct swarm_founding *founding,
             return QRES_E_RANGE;
         }
         policy->speakers = (uint16_t)founding->publishers;
+        widen_window(founding, policy);
     } else if (founding->nodes > SWARM_ALL_NODES_MAX) {
         return QRES_E_RANGE;
     } else if (founding->nodes > QRES_SPEAKERS_MAX) {
@@ -92,7 +106,7 @@ uint32_t swarm_policy_nodes(const struct qres_swarm_policy *policy) {
  */
 int swarm_founding_policy(const struct swarm_founding *founding,
                           struct qres_swarm_policy *policy) {
-    static const uint8_t losses[] = {128, 179, 230};
+    static const uint8_t losses[] = {128, 179, 230, 13};
 
     qres_policy_init(policy);
     policy->start_us = founding->start_us;

@@ -1,0 +1,24 @@
+/*
+ * swarm_traffic.h: the traffic options and estimates of qres swarm init.
+ *
+ * Program: qres.
+ */
+#ifndef SWARM_TRAFFIC_H
+#define SWARM_TRAFFIC_H
+
+#include "swarm_actions.h"
+
+#ifdef QRES_HAVE_SODIUM
+
+#include "swarm_founding.h"
+
+/* Applies --publishers or --daily-bytes to an otherwise valid `founding`. */
+enum exit_code read_traffic_options(struct swarm_founding *founding,
+                                    const struct options *options);
+
+/* Prints the daily traffic per node and the time to the first model. */
+void report_traffic(const struct swarm_founding *founding,
+                    const struct qres_swarm_policy *policy);
+
+#endif
+#endif

@@ -1,0 +1,27 @@
+/*
+ * byte_size.c: reads sizes such as 500M.
+ *
+ * Host module: cli.
+ */
+#include "byte_size.h"
+
+#include <errno.h>
+#include <stdlib.h>
+#include <string.h>
+
+bool byte_size_read(const char *text, uint64_t *bytes) {
+    static const char units[] = "KMG";
+    char *end;
+    const char *unit;
+    uint64_t count;
+
+    errno = 0;
+    count = strtoull(text, &end, 10);
+    unit = *end == '\0' || end[1] != '\0' ? NULL : strchr(units, *end);
+    if (errno != 0 || end == text || *text == '-' || count == 0 ||
+        count >> 33 != 0 || (*end != '\0' && unit == NULL)) {
+        return false;
+    }
+    *bytes = count << (unit == NULL ? 0 : 10 * (unit - units + 1));
+    return true;
+}
