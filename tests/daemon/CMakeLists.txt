@@ -131,6 +131,11 @@ if(sodium AND http_server)
   qres_test(daemon.learner LABELS cli
     COMMAND ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/test_learner.py
             ${PROJECT_BINARY_DIR} ${CMAKE_C_COMPILER})
+  set(traffic ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/test_traffic.py
+      ${PROJECT_BINARY_DIR})
+  qres_test(daemon.traffic LABELS cli TIMEOUT 600 COMMAND ${traffic})
+  qres_test(long.traffic LABELS long:traffic TIMEOUT 7200
+    COMMAND ${traffic} sweep)
   qres_test(daemon.model_api LABELS cli TIMEOUT 600
     COMMAND ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/test_model_api.py
             ${PROJECT_BINARY_DIR})

@@ -93,13 +93,20 @@ check small-frames 0 run mtu-127 --nodes 36 --time '24 rounds' \
 # Their old slots take two datagrams to name.
 check old-names-in-parts 0 run partition-heal --nodes 90 --time '90 rounds' \
     --set swarm.datagram=100 --set links.mtu=100
+check calm-budget 0 run calm-day --nodes 100
+# Shorter and fuller rounds than those of a budget of 8 KB.
+hourly='--time 18rounds --set swarm.period=4h --set swarm.genesis=yes
+    --set sensors.interval=1min --set check.bytes_from=24h
+    --set check.bytes_day=0 --set check.busiest_day=0'
 # At this loss slots ripen for 3 rounds: spec/protocol.md 6.1.
+# shellcheck disable=SC2086
 check calm-loss 0 run calm-day --nodes 200 --set 'links.loss=20 %' \
     --set swarm.ripening=3 --set check.equal_after=10 \
-    --set check.bytes_day=0 --set check.busiest_day=0
+    --set swarm.speakers=2 $hourly
 # One digest a round would find some losses a round too late.
+# shellcheck disable=SC2086
 check calm-crowd 0 run calm-day --nodes 300 --set swarm.speakers=16 \
-    --set check.bytes_day=0 --set check.busiest_day=0
+    --set check.equal_after=9 $hourly
 check wrong-clocks 0 run wrong-clocks --nodes $nodes --time '60 rounds'
 check private 0 run private --only private --time '45 rounds'
 check liars 0 run liars --nodes 84 --only liars-60

@@ -22,10 +22,10 @@ from pathlib import Path
 FOREVER = 2**31 - 1
 
 
-def build_library(directory):
-    """Compiles disk_faults.c and returns the path of the library."""
-    library = Path(directory) / "disk_faults.so"
-    source = Path(__file__).parent / "preload" / "disk_faults.c"
+def build_library(directory, name="disk_faults"):
+    """Compiles preload/NAME.c and returns the path of the library."""
+    library = Path(directory) / f"{name}.so"
+    source = Path(__file__).parent / "preload" / f"{name}.c"
     subprocess.run(
         ["cc", "-O1", "-D_GNU_SOURCE", "-shared", "-fPIC", source, "-o", library],
         check=True,

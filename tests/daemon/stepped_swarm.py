@@ -1,0 +1,184 @@
+"""stepped_swarm.py: qresd processes on loopback whose clock the test advances.
+
+QRES_CLOCK alone is not enough to measure days of traffic: a process that stalls for a
+second would miss hours, and its peers would replace their links. With stepped_clock.c,
+time passes only while all processes are idle. The same library reports each datagram
+that they pass to the kernel.
+"""
+
+from __future__ import annotations
+
+import heapq
+import mmap
+import os
+import re
+import socket
+import struct
+import subprocess
+import sys
+import time
+from collections import Counter
+from collections.abc import Iterable
+from contextlib import closing, suppress
+from pathlib import Path
+from typing import NamedTuple
+
+from faulty_network import HEADERS
+from vector_swarm import PATIENCE_S, Swarm, calm_readings
+
+sys.path.insert(0, str(Path(__file__).resolve().parents[1] / "support"))
+
+from faulty_disk import build_library
+from free_ports import free_ports
+
+DAY_S = 86400
+UNITS_S = {"s": 1, "min": 60, "h": 3600, "days": DAY_S}
+UNITS_BYTES = {"bytes": 1, "KB": 10**3, "MB": 10**6, "GB": 10**9}
+
+
+class Policy(NamedTuple):
+    """Bytes 80 to 99 of spec/protocol.md 1."""
+
+    round_us: int
+    fleet: int
+    publishers: int
+    history: int
+    authors: int
+    ripening: int
+
+
+class SteppedSwarm(Swarm):
+    """Creates a swarm in `directory`. Times are simulated seconds since its creation."""
+
+    @staticmethod
+    def create(build: Path, directory: Path, nodes: int,
+               *options: str) -> tuple[str, Policy]:
+        """Returns what `swarm init` printed, and the policy that it chose."""
+        report = subprocess.run(
+            [build / "qres", "swarm", "init", "fleet", "--nodes", str(nodes), *options],
+            cwd=directory, text=True, capture_output=True, check=True).stdout
+        policy = next(directory.glob("fleet/*.join")).read_bytes().partition(b"QRP1")[2]
+        return report, Policy(*struct.unpack_from("<QI4H", policy, 76))
+
+    def __init__(self, build: Path, directory: Path, nodes: int, *options: str) -> None:
+        directory.mkdir()
+        self.build = build
+        self.directory = directory
+        self.numbers = range(1, nodes + 1)
+        self.udp = free_ports(nodes)
+        self.http = {}
+        self.members = {}
+        self.environment = dict(os.environ)
+        self.report, self.policy = self.create(build, directory, nodes, "--contacts",
+                                               f"127.0.0.1:{self.udp[0]}", *options)
+        self.round_s = self.policy.round_us / 1e6
+        # Timers have a resolution of `speed` ms, and a lower speed costs more steps.
+        self.speed = speed = int(2 * self.round_s)
+        self.by_port = dict(zip(self.udp, self.numbers))
+        self.sent: list[tuple[float, int, int, int]] = []  # time, node, bytes, kind
+        self.controls: dict[int, socket.socket] = {}
+        self.timers: dict[int, int] = {}
+        self.queue: list[tuple[int, int]] = []
+        self.readings = {number: calm_readings(number, 4000) for number in self.numbers}
+        start_us = int(time.time()) * 10**6
+        self.start_us = self.now_us = start_us
+        (directory / "clock").write_bytes(struct.pack("q", start_us))
+        with (directory / "clock").open("r+b") as file:
+            self.clock = mmap.mmap(file.fileno(), 8)
+        self.listener = socket.socket(socket.AF_UNIX, socket.SOCK_SEQPACKET)
+        self.listener.bind(str(directory / "control"))
+        self.listener.listen()
+        self.environment.update(
+            QRES_CLOCK=f"{start_us // 10**6},{start_us // 10**6},{speed}",
+            LD_PRELOAD=str(build_library(directory, "stepped_clock")),
+            STEPPED_CLOCK=str(directory),
+            ASAN_OPTIONS=os.environ.get("ASAN_OPTIONS", "") + ":verify_asan_link_order=0")
+
+    def __exit__(self, kind: object, *rest: object) -> None:
+        """A recorder may wait for a timer before it exits."""
+        for member in self.members.values():
+            member.terminate()
+        end = time.monotonic() + PATIENCE_S
+        while (running := [n for n, each in self.members.items() if each.poll() is None]):
+            assert time.monotonic() < end, self.log(running[0])
+            self.now_us += 20000
+            struct.pack_into("q", self.clock, 0, self.now_us)
+            for number in self.controls.keys() & running:
+                with suppress(OSError):
+                    self.controls[number].send(b"?", socket.MSG_DONTWAIT)
+            time.sleep(0.02)
+        for number, member in self.members.items():
+            assert member.returncode == 0 or kind is not None, self.log(number)
+
+    def arguments(self, number: int) -> list[str]:
+        words = super().arguments(number)
+        words[3] = f"fleet/node-{number:0{3 if len(self.numbers) > 99 else 2}}.join"
+        return words
+
+    @property
+    def now_s(self) -> float:
+        return (self.now_us - self.start_us) * self.speed / 1e6
+
+    def printed(self, pattern: str, units: dict[str, int]) -> float:
+        """The quantity that `swarm init` printed in place of the % in `pattern`."""
+        found = re.search(pattern.replace("%", r"([\d.]+) (\w+)"), self.report)
+        assert found, self.report
+        return float(found[1]) * units[found[2]]
+
+    def start_all(self, *options: str) -> None:
+        for number in self.numbers:
+            self.start(number, "--post", "x", *options)
+            self.controls[number] = self.listener.accept()[0]
+            self.controls[number].settimeout(PATIENCE_S)
+            self.settle([number])
+
+    def feed(self, rows: int) -> None:
+        """Gives each node further readings of a calm sensor.
+
+        The responses are not awaited, because they may depend on a timer.
+        """
+        for number, readings in self.readings.items():
+            assert len(readings) >= rows
+            text = "value\n" + "".join(f"{value:.2f}\n" for value in readings[:rows])
+            del readings[:rows]
+            with closing(self.send(number, "/api/v1/streams/x/samples", text,
+                                   **{"Content-Type": "text/csv"})):
+                self.settle([number])
+
+    def settle(self, numbers: Iterable[int]) -> None:
+        """Waits until these nodes, and all that they send to, are idle."""
+        busy = set(numbers)
+        while busy:
+            asked, busy = busy, set()
+            for number in asked:
+                self.controls[number].send(b"?")
+            for number in asked:
+                report = self.controls[number].recv(1 << 17)
+                assert report, self.log(number)
+                self.timers[number] = struct.unpack_from("q", report)[0]
+                heapq.heappush(self.queue, (self.timers[number], number))
+                for port, size, kind in struct.iter_unpack("HHH", report[8:]):
+                    self.sent.append((self.now_s, number, size + HEADERS, kind))
+                    busy.add(self.by_port[port])
+            busy &= self.controls.keys()
+
+    def advance(self, until_s: float) -> None:
+        """Runs every timer up to that time."""
+        end_us = self.start_us + int(until_s * 1000 / self.speed) * 1000
+        while self.now_us < end_us:
+            self.now_us = min(end_us, self.queue[0][0])
+            struct.pack_into("q", self.clock, 0, self.now_us)
+            due = set()
+            while self.queue and self.queue[0][0] <= self.now_us:
+                timer_us, number = heapq.heappop(self.queue)
+                if self.timers[number] == timer_us:
+                    due.add(number)
+            self.settle(due)
+
+    def bytes_sent(self, from_s: float, until_s: float) -> Counter[int]:
+        """Per node, with the headers of IPv4 and UDP."""
+        totals = Counter(dict.fromkeys(self.numbers, 0))
+        for time_s, number, size, _ in self.sent:
+            if from_s <= time_s < until_s:
+                totals[number] += size
+        return totals

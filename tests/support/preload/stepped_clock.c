@@ -1,0 +1,190 @@
+/*
+ * stepped_clock.c: lets a test advance the time of a libuv program, and
+ * reports every UDP datagram that the program sends.
+ *
+ * Loaded with LD_PRELOAD; tests/daemon/stepped_swarm.py drives it. In the
+ * directory STEPPED_CLOCK, the file `clock` holds the time in microseconds and
+ * `control` is a socket. The program answers each packet on that socket as soon
+ * as it is idle, with a struct report. The test advances the time only when all
+ * programs are idle, so a slow machine does not change what they do.
+ */
+#include <dlfcn.h>
+#include <fcntl.h>
+#include <netinet/in.h>
+#include <poll.h>
+#include <stddef.h>
+#include <stdint.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <sys/epoll.h>
+#include <sys/mman.h>
+#include <sys/socket.h>
+#include <sys/time.h>
+#include <sys/un.h>
+#include <time.h>
+#include <unistd.h>
+#include <uv.h>
+
+#define NEXT(name) (__extension__(__typeof__(name) *) dlsym(RTLD_NEXT, #name))
+
+enum { DATAGRAMS_MAX = 16384, JOBS_MAX = 64 };
+
+static struct report {
+    int64_t timer_us; /* of the program's next timer */
+    struct {
+        uint16_t port;
+        uint16_t size;
+        uint16_t first_byte;
+    } sent[DATAGRAMS_MAX]; /* since the previous report */
+} report;
+static size_t sent_count;
+
+/* Jobs in the thread pool: the program is not idle until they are done. */
+static struct {
+    uv_work_t *work;
+    uv_after_work_cb after;
+} jobs[JOBS_MAX];
+static size_t job_count;
+
+static const volatile int64_t *clock_us;
+static int control;
+static int is_report_due;
+static __thread int is_main_thread;
+
+__attribute__((constructor)) static void connect_to_test(void) {
+    const char *directory = getenv("STEPPED_CLOCK");
+    struct sockaddr_un address = {.sun_family = AF_UNIX};
+    char path[4096];
+
+    (void)snprintf(path, sizeof path, "%s/clock", directory);
+    (void)snprintf(address.sun_path, sizeof address.sun_path, "%s/control",
+                   directory);
+    clock_us = mmap(NULL, sizeof *clock_us, PROT_READ, MAP_SHARED,
+                    open(path, O_RDONLY | O_CLOEXEC), 0);
+    control = socket(AF_UNIX, SOCK_SEQPACKET | SOCK_CLOEXEC, 0);
+    if (clock_us == MAP_FAILED ||
+        connect(control, (struct sockaddr *)&address, sizeof address) != 0) {
+        abort();
+    }
+    is_main_thread = 1;
+    (void)unsetenv("LD_PRELOAD"); /* for child processes */
+}
+
+/* Each reading is later than the last, or a loop that waits would not end. */
+int gettimeofday(struct timeval *restrict now, void *restrict zone) {
+    static __thread int64_t last_us;
+
+    if (clock_us == NULL) {
+        return NEXT(gettimeofday)(now, zone);
+    }
+    last_us = *clock_us > last_us ? *clock_us : last_us + 1;
+    *now = (struct timeval){last_us / 1000000, last_us % 1000000};
+    return 0;
+}
+
+int clock_gettime(clockid_t id, struct timespec *now) {
+    if (!is_main_thread ||
+        (id != CLOCK_MONOTONIC && id != CLOCK_MONOTONIC_COARSE)) {
+        return NEXT(clock_gettime)(id, now);
+    }
+    *now = (struct timespec){*clock_us / 1000000, *clock_us % 1000000 * 1000};
+    return 0;
+}
+
+/* Syncs would only slow the test down. */
+int fsync(int fd) {
+    (void)fd;
+    return 0;
+}
+
+int fdatasync(int fd) {
+    return fsync(fd);
+}
+
+ssize_t sendmsg(int fd, const struct msghdr *message, int flags) {
+    const struct sockaddr_in *to = message->msg_name;
+    ssize_t size = NEXT(sendmsg)(fd, message, flags);
+
+    if (size > 0 && to != NULL && to->sin_family == AF_INET) {
+        if (sent_count == DATAGRAMS_MAX) {
+            abort();
+        }
+        report.sent[sent_count].port = ntohs(to->sin_port);
+        report.sent[sent_count].size = (uint16_t)size;
+        report.sent[sent_count++].first_byte =
+            *(const uint8_t *)message->msg_iov->iov_base;
+    }
+    return size;
+}
+
+static void on_job_done(uv_work_t *work, int status) {
+    uv_after_work_cb after;
+    size_t i = 0;
+
+    while (jobs[i].work != work) {
+        i++;
+    }
+    after = jobs[i].after;
+    jobs[i] = jobs[--job_count];
+    if (after != NULL) {
+        after(work, status);
+    }
+}
+
+int uv_queue_work(uv_loop_t *loop, uv_work_t *work, uv_work_cb run,
+                  uv_after_work_cb after) {
+    if (job_count == JOBS_MAX) {
+        abort();
+    }
+    jobs[job_count].work = work;
+    jobs[job_count++].after = after;
+    return NEXT(uv_queue_work)(loop, work, run, on_job_done);
+}
+
+/* Maintenance would not follow the clock. The caller closes the handle. */
+int uv_spawn(uv_loop_t *loop, uv_process_t *process,
+             const uv_process_options_t *options) {
+    _Static_assert(sizeof(uv_idle_t) <= sizeof *process, "the handle fits");
+
+    (void)options;
+    (void)uv_idle_init(loop, (uv_idle_t *)process);
+    return UV_ENOSYS;
+}
+
+static void send_report(int64_t timer_us) {
+    report.timer_us = timer_us;
+    (void)send(control, &report,
+               offsetof(struct report, sent) + sent_count * sizeof *report.sent,
+               MSG_NOSIGNAL);
+    sent_count = 0;
+    is_report_due = 0;
+}
+
+int epoll_pwait(int fd, struct epoll_event *events, int limit, int timeout_ms,
+                const sigset_t *mask) {
+    int64_t timer_us =
+        timeout_ms < 0 ? INT64_MAX : *clock_us + timeout_ms * INT64_C(1000);
+
+    for (;;) {
+        struct pollfd ready[] = {{fd, POLLIN, 0}, {control, POLLIN, 0}};
+        int count = NEXT(epoll_pwait)(fd, events, limit, 0, mask);
+        char request;
+
+        if (count != 0 || *clock_us >= timer_us) {
+            return count;
+        }
+        if (is_report_due && job_count == 0) {
+            send_report(timer_us);
+        }
+        if (poll(ready, 2, -1) > 0 && ready[1].revents != 0) {
+            if (read(control, &request, 1) != 1) {
+                _exit(1); /* the test has ended */
+            }
+            is_report_due = 1;
+        }
+    }
+}
+
+int epoll_wait(int fd, struct epoll_event *events, int limit, int timeout_ms) {
+    return epoll_pwait(fd, events, limit, timeout_ms, NULL);
+}
