@@ -65,6 +65,7 @@ nav:
           - guides/firmware-swarm.md
       - Swarms:
           - guides/run-a-swarm.md
+          - guides/limit-swarm-traffic.md
           - guides/train-your-own-model.md
           - guides/first-estimate.md
           - guides/forecast.md
