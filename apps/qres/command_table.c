@@ -297,7 +297,8 @@ const struct cli_command command_table[COMMAND_COUNT] = {
          "if there is none yet\n"
          "roster\twrite FOLDER/masked.roster, which assigns the nodes to "
          "groups for secure aggregation. Copy it to every node, and create it "
-         "again when nodes join or leave\n"
+         "again when nodes join or leave. With --epsilon, each group shares "
+         "the noise for differential privacy\n"
          "replace\tcreate a join file for a device that replaces the node with "
          "the join file FILE. authority.key must be in the same directory as "
          "FILE",

@@ -75,6 +75,7 @@ struct options {
     bool has_level;         /* it was given */
     const char *epsilon;
     const char *delta;
+    const char *days; /* between two sums with shared noise */
     uint32_t group;
     uint32_t skip;     /* lines */
     uint32_t threads;  /* 0: a thread a processor */

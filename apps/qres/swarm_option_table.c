@@ -120,6 +120,31 @@ static const struct cli_option swarm_option_table[] = {
      "if all are healthy, 1 if one is not or there is none, and 3 if a "
      "recorder cannot be reached or none is running",
      FIELD(check), KNOWN_BY(NODE), 0, OPTION_FLAG},
+    {"epsilon", "E|off", NULL,
+     "for roster: make each group share the noise for this privacy budget, at "
+     "most 20. Later rosters keep it, and the next five options, until you "
+     "change them (default: off)",
+     FIELD(epsilon), KNOWN_BY(SWARM), 0, OPTION_TEXT},
+    {"delta", "D", NULL,
+     "for roster: probability of exceeding the budget, from 1e-9 to 0.5 "
+     "(default: 1e-6)",
+     FIELD(delta), KNOWN_BY(SWARM), 0, OPTION_TEXT},
+    {"releases", "N", NULL,
+     "for roster: number of sums that share the budget, at most 1000 (default: "
+     "4)",
+     FIELD(releases), KNOWN_BY(SWARM), 0, OPTION_COUNT},
+    {"bound", "C", NULL,
+     "for roster: maximum distance of a node's weights from the global model, "
+     "before noise (default: 0.25)",
+     FIELD(bound), KNOWN_BY(SWARM), 0, OPTION_TEXT},
+    {"days", "N", NULL,
+     "for roster: days from one sum with shared noise to the next (default: "
+     "91)",
+     FIELD(days), KNOWN_BY(SWARM), 0, OPTION_TEXT},
+    {"group", "G", NULL,
+     "for roster: maximum size of a group, from 9 to 32 (default: 32 with "
+     "shared noise, otherwise 17)",
+     FIELD(group), KNOWN_BY(SWARM), 0, OPTION_COUNT},
     {"nodes", "N", NULL,
      "number of nodes that publish model updates (required)", FIELD(nodes),
      KNOWN_BY(PRIVACY), 0, OPTION_COUNT},
@@ -135,8 +160,9 @@ static const struct cli_option swarm_option_table[] = {
     {"bound", "C", NULL, "norm to which each update is clipped (default: 0.25)",
      FIELD(bound), KNOWN_BY(PRIVACY), 0, OPTION_TEXT},
     {"group", "G", NULL,
-     "assume secure aggregation in groups of G nodes that share the noise; "
-     "recorders do not currently share it",
+     "plan for secure aggregation in groups of up to G nodes that share the "
+     "noise, as with `qres swarm roster --epsilon`, whose default is 32 "
+     "(default: each node adds the full noise)",
      FIELD(group), KNOWN_BY(PRIVACY), 0, OPTION_COUNT},
     {"bound", "B", NULL, "maximum norm of the update (default: 1)",
      FIELD(bound), KNOWN_BY(PROOF), 0, OPTION_TEXT},

@@ -97,6 +97,10 @@ if(sodium)
   qres_test(long.sybils LABELS long:sybils TIMEOUT 900
     COMMAND ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/test_reputation.py
             ${PROJECT_BINARY_DIR} long)
+  qres_test(daemon.shared_noise LABELS cli
+    COMMAND ${Python3_EXECUTABLE}
+            ${CMAKE_CURRENT_SOURCE_DIR}/test_shared_noise.py
+            ${PROJECT_BINARY_DIR})
   qres_test(daemon.links LABELS cli
     COMMAND ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/test_links.py
              ${PROJECT_BINARY_DIR})

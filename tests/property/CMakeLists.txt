@@ -316,10 +316,14 @@ qres_test(long.stream LABELS long:stream TIMEOUT 14400
   COMMAND ${long_stream} 10000 --results bench/results/stream.md)
 
 add_executable(privacy_audit privacy_audit.c)
-target_link_libraries(privacy_audit PRIVATE libqres qres_flags m)
+target_link_libraries(privacy_audit PRIVATE qres_host_privacy qres_flags m)
 target_include_directories(privacy_audit PRIVATE
   ${PROJECT_SOURCE_DIR}/tests/support)
 qres_test(property.privacy_audit LABELS property COMMAND privacy_audit 4000)
+qres_test(property.shared_noise_audit LABELS property
+  COMMAND privacy_audit 4000 shared)
+qres_test(property.shared_noise_audit_halved LABELS property
+  COMMAND privacy_audit 4000 shared-halved)
 qres_test(long.privacy_audit LABELS long:privacy_audit TIMEOUT 3600
   COMMAND privacy_audit 100000)
 

@@ -3,7 +3,7 @@
  *
  * Tests: property of room privacy. Spec: spec/privacy.md 1.
  *
- * usage: privacy_audit COUNT
+ * usage: privacy_audit COUNT [shared|shared-halved]
  *
  * A device with samples and one without make COUNT releases each. A listener
  * who knows everything but the noise tells them apart by the best test there
@@ -11,13 +11,19 @@
  * Pearson's bounds on how often it is right give an epsilon that the truth is
  * not below (but once in 1,000 audits). It has to be below the claim, and
  * above it when the noise is halved on purpose, or else the audit is blind.
+ *
+ * With "shared", the listener sees the sum of a group in the worst case: all
+ * members that may drop out do, and all that may collude subtract their
+ * updates. It also knows the models of the remaining honest members.
+ * "shared-halved" is the negative control, which must refute every claim.
  */
 #include <inttypes.h>
 #include <math.h>
 #include <stdio.h>
 #include <stdlib.h>
+#include <string.h>
 
-#include "qres/privacy.h"
+#include "noise_share.h"
 #include "rows.h"
 
 enum { COORDINATES = 8, CUTS = 40 };
@@ -29,12 +35,13 @@ enum { COORDINATES = 8, CUTS = 40 };
 struct claim {
     const char *name;
     double epsilon;
-    uint64_t odds; /* delta is 1 in these */
+    uint64_t odds;  /* delta is 1 in these */
+    uint32_t group; /* for shared noise */
 };
 
-static const struct claim claims[] = {{"epsilon 0.5, delta 1/10", 0.5, 10},
-                                      {"epsilon 1.7, delta 1/10", 1.7, 10},
-                                      {"epsilon 2.5, delta 1/50", 2.5, 50}};
+static const struct claim claims[] = {{"epsilon 0.5, delta 1/10", 0.5, 10, 32},
+                                      {"epsilon 1.7, delta 1/10", 1.7, 10, 16},
+                                      {"epsilon 2.5, delta 1/50", 2.5, 50, 5}};
 
 static int pour(void *context, uint8_t *out, size_t size) {
     for (size_t i = 0; i < size; i++) {
@@ -43,22 +50,77 @@ static int pour(void *context, uint8_t *out, size_t size) {
     return QRES_OK;
 }
 
+/* Either of the two ways in which recorders add noise. */
+struct mechanism {
+    struct qres_release alone;
+    struct noise_rules shared;
+    uint32_t group; /* 0: alone */
+};
+
+static struct mechanism make_mechanism(const struct claim *claim,
+                                       bool is_shared, unsigned thinner) {
+    const struct privacy_terms terms = {.epsilon = claim->epsilon,
+                                        .delta = 1.0 / (double)claim->odds,
+                                        .bound = (double)BOUND / QRES_Q16_ONE,
+                                        .releases = 1,
+                                        .dimension = COORDINATES,
+                                        .standing_s = 1};
+    struct mechanism mechanism = {.group = is_shared ? claim->group : 0};
+    struct privacy_price price;
+
+    if (privacy_price(&price, &terms) != QRES_OK ||
+        noise_rules_make(&mechanism.shared, &terms) != QRES_OK) {
+        abort();
+    }
+    mechanism.alone = price.release;
+    mechanism.alone.variance /= thinner;
+    mechanism.shared.variance /= thinner;
+    return mechanism;
+}
+
+/* Turns the model of the device into what the listener sees. */
+static int observe(const struct mechanism *mechanism, int32_t *values,
+                   const struct qres_random *random) {
+    const int32_t common[COORDINATES] = {0};
+    const struct noise_group group = {noise_honest(mechanism->group),
+                                      2 * QRES_Q16_ONE, COORDINATES};
+    uint32_t threshold = 2 * mechanism->group / 3 + 1;
+    uint32_t colluders = 2 * threshold - mechanism->group - 1;
+    int result;
+
+    if (mechanism->group == 0) {
+        return qres_release_make(&mechanism->alone, values, common, COORDINATES,
+                                 random);
+    }
+    result =
+        noise_share_draw(&mechanism->shared, &group, values, common, random);
+    for (uint32_t i = 1; i < threshold - colluders && result == QRES_OK; i++) {
+        int32_t other[COORDINATES] = {0};
+
+        result =
+            noise_share_draw(&mechanism->shared, &group, other, common, random);
+        for (unsigned k = 0; k < COORDINATES; k++) {
+            values[k] += other[k];
+        }
+    }
+    return result;
+}
+
 /* How far releases lie in the direction of `own`, in units of the bound. */
-static void release(const struct qres_release *terms, int has_samples,
+static void release(const struct mechanism *mechanism, int has_samples,
                     uint64_t *seed, double *out, unsigned count) {
     static const int32_t own[COORDINATES] = {90000, -90000, 90000,  90000,
                                              90000, 90000,  -90000, 90000};
     const struct qres_random random = {pour, seed};
 
     for (unsigned i = 0; i < count; i++) {
-        const int32_t common[COORDINATES] = {0};
         int32_t said[COORDINATES] = {0};
         double sum = 0;
 
         for (unsigned k = 0; k < COORDINATES && has_samples; k++) {
             said[k] = own[k];
         }
-        if (qres_release_make(terms, said, common, COORDINATES, &random) != 0) {
+        if (observe(mechanism, said, &random) != 0) {
             abort();
         }
         for (unsigned k = 0; k < COORDINATES; k++) {
@@ -107,24 +169,21 @@ static unsigned count_above(const double *values, unsigned count, double cut) {
     return above;
 }
 
-static double audit(const struct claim *claim, unsigned thinner,
+static double audit(const struct claim *claim, bool is_shared, unsigned thinner,
                     unsigned count) {
     double *with = calloc(count, sizeof *with);
     double *without = calloc(count, sizeof *without);
-    uint64_t loss = qres_loss_allowed(
-        (uint64_t)(claim->epsilon * (double)QRES_LOSS_ONE), claim->odds);
-    struct qres_release terms = {.variance = qres_loss_variance(BOUND, loss),
-                                 .bound = BOUND};
-    double deviation = sqrt((double)terms.variance / thinner) / BOUND;
+    const struct mechanism mechanism =
+        make_mechanism(claim, is_shared, thinner);
+    double deviation = sqrt((double)mechanism.alone.variance) / BOUND;
     uint64_t seed = 19;
     double best = 0;
 
     if (with == NULL || without == NULL) {
         abort();
     }
-    terms.variance /= thinner;
-    release(&terms, 1, &seed, with, count);
-    release(&terms, 0, &seed, without, count);
+    release(&mechanism, 1, &seed, with, count);
+    release(&mechanism, 0, &seed, without, count);
     for (unsigned i = 0; i < CUTS; i++) {
         double cut = deviation * (i / 10.0 - 0.5);
         double seldom = 1 - upper(count - count_above(with, count, cut), count);
@@ -140,20 +199,45 @@ static double audit(const struct claim *claim, unsigned thinner,
     return best;
 }
 
+static bool check_alone(size_t number, unsigned count) {
+    const struct claim *claim = &claims[number];
+    double found = audit(claim, false, 1, count);
+    double halved = audit(claim, false, HALVED, count);
+    bool is_good = found <= claim->epsilon && halved > claim->epsilon;
+
+    printf("%s %zu - %s: at least %.2f, with half the noise %.2f\n",
+           is_good ? "ok" : "not ok", number + 1, claim->name, found, halved);
+    return is_good;
+}
+
+static bool check_shared(size_t number, unsigned count, bool is_halved) {
+    const struct claim *claim = &claims[number];
+    double found = audit(claim, true, is_halved ? HALVED : 1, count);
+    bool passes = found <= claim->epsilon;
+
+    printf("%s %zu - %s, group of %" PRIu32 "%s: at least %.2f, the audit %s\n",
+           passes != is_halved ? "ok" : "not ok", number + 1, claim->name,
+           claim->group, is_halved ? ", half the noise" : "", found,
+           passes ? "passes" : "fails");
+    return passes != is_halved;
+}
+
 int main(int argc, char **argv) {
-    unsigned count = argc == 2 ? (unsigned)strtoul(argv[1], NULL, 10) : 0;
+    unsigned count = argc >= 2 ? (unsigned)strtoul(argv[1], NULL, 10) : 0;
     size_t claim_count = sizeof claims / sizeof claims[0];
-    int failed = count == 0;
+    bool is_halved = argc == 3 && strcmp(argv[2], "shared-halved") == 0;
+    bool is_shared = is_halved || (argc == 3 && strcmp(argv[2], "shared") == 0);
+    int failed = 0;
 
+    if (count == 0 || argc != 2 + is_shared) {
+        (void)fputs("usage: privacy_audit COUNT [shared|shared-halved]\n",
+                    stderr);
+        return 2;
+    }
     printf("1..%zu\n", claim_count);
-    for (size_t i = 0; i < claim_count && count != 0; i++) {
-        double found = audit(&claims[i], 1, count);
-        double halved = audit(&claims[i], HALVED, count);
-        int is_good = found <= claims[i].epsilon && halved > claims[i].epsilon;
-
-        printf("%s %zu - %s: at least %.2f, with half the noise %.2f\n",
-               is_good ? "ok" : "not ok", i + 1, claims[i].name, found, halved);
-        failed |= !is_good;
+    for (size_t i = 0; i < claim_count; i++) {
+        failed |= !(is_shared ? check_shared(i, count, is_halved)
+                              : check_alone(i, count));
     }
     return failed;
 }

@@ -57,8 +57,7 @@ struct made_masks {
     struct made_swarm swarm;
     struct mask_prover prover;
     struct generators generators;
-    uint8_t roster_bytes[MASK_ROSTER_SIZE(MADE_MASKS) + MASK_ROSTER_TIME +
-                         MASK_ROSTER_SHARE];
+    uint8_t roster_bytes[MASK_ROSTER_SIZE(MADE_MASKS) + MASK_ROSTER_TAIL_MAX];
     struct mask_roster roster;
     struct mask_round round;
     struct made_masker members[MADE_MASKS];
@@ -243,7 +242,7 @@ static inline void made_found(struct made_masks *masks, unsigned count,
 static inline void made_masks_open(struct made_masks *masks, unsigned count,
                                    uint8_t dimension) {
     const struct mask_rules rules = {
-        1, UINT64_C(1) << 40, MADE_PROOF, 17, dimension, 0, 0};
+        1, UINT64_C(1) << 40, MADE_PROOF, 17, dimension, 0, 0, {0}};
     const struct mask_prover prover = {made_prove, made_verify, NULL};
 
     *made_masks_now() = masks;

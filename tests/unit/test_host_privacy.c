@@ -6,7 +6,6 @@
 #include "rows.h"
 
 #include "privacy_budget.h"
-#include "privacy_plan.h"
 
 #include <fcntl.h>
 #include <math.h>
@@ -345,78 +344,26 @@ static void refuses_terms_without_sense(void **state) {
     }
 }
 
-/* ---- plans -------------------------------------------------------------- */
-
-struct merged {
-    const char *name;
-    uint32_t nodes;
-    uint32_t group;
-    uint32_t releases;
-    double epsilon;
-    double noise; /* of a weight, in bounds */
-};
-
-/* Masked sums, by hand: deviation / sqrt((t - c) n). */
-static const struct merged merged[] = {
-    {"64 nodes, 1 release", 64, 16, 1, 1, 0.207},
-    {"64 nodes, 100 releases", 64, 16, 100, 1, 2.07},
-    {"64 nodes, epsilon 8", 64, 16, 100, 8, 0.33},
-    {"1024 nodes, 100 releases", 1024, 16, 100, 1, 0.52},
-    {"10000 nodes, 1 release", 10000, 16, 1, 1, 0.0165},
-    {"10000 nodes in groups of 64", 10000, 64, 100, 8, 0.0138}};
-
-static void plans_as_by_hand(void **state) {
-    const struct merged *row = *state;
-    struct privacy_fleet fleet = {.terms = terms,
-                                  .nodes = row->nodes,
-                                  .group = row->group,
-                                  .authors = 64,
-                                  .norm = 2};
-    struct privacy_plan plan;
-
-    fleet.terms.delta = 1e-5;
-    fleet.terms.epsilon = row->epsilon;
-    fleet.terms.releases = row->releases;
-    assert_int_equal(privacy_plan(&plan, &fleet), QRES_OK);
-    assert_true(fabs(plan.noise / fleet.terms.bound / row->noise - 1) < 0.015);
-}
-
-/* Without groups: the middle of 16 words. What is advised is what it takes. */
-static void advice_is_exact(void **state) {
-    struct privacy_fleet fleet = {
-        .terms = terms, .nodes = 16, .authors = 64, .norm = 2};
-    struct privacy_plan plan;
-    struct privacy_plan other;
+static void a_share_is_charged_but_not_stored(void **state) {
+    const int32_t nothing[8] = {0};
+    struct privacy_budget budget;
+    struct fault fault = {0};
 
     (void)state;
-    assert_int_equal(privacy_plan(&plan, &fleet), QRES_OK);
-    assert_true(fabs(plan.noise - plan.deviation * 1.2533 / 4) < 1e-4);
-    assert_false(plan.is_cut);
-    assert_true(plan.releases_most >= 1);
-    fleet.terms.releases = plan.releases_most;
-    assert_int_equal(privacy_plan(&other, &fleet), QRES_OK);
-    assert_true(other.harm <= PRIVACY_HARM_MOST);
-    fleet.terms.releases = plan.releases_most + 1;
-    assert_int_equal(privacy_plan(&other, &fleet), QRES_OK);
-    assert_true(other.harm > PRIVACY_HARM_MOST);
-    fleet.terms = terms;
-    fleet.terms.epsilon = plan.epsilon_least;
-    assert_int_equal(privacy_plan(&other, &fleet), QRES_OK);
-    assert_true(fabs(other.harm / PRIVACY_HARM_MOST - 1) < 0.01);
-}
-
-/* As simulated: who says more noise than the rules let through says nothing. */
-static void long_noise_is_useless(void **state) {
-    struct privacy_fleet fleet = {
-        .terms = terms, .nodes = 64, .authors = 64, .norm = 2};
-    struct privacy_plan plan;
-
-    (void)state;
-    fleet.terms.epsilon = 2;
-    assert_int_equal(privacy_plan(&plan, &fleet), QRES_OK);
-    assert_true(plan.is_cut && plan.length > 2);
-    assert_int_equal(privacy_verdict(&plan), PRIVACY_USELESS);
-    assert_true(fabs(plan.noise - 2 / sqrt(8) * 1.2533 / 8) < 1e-4);
+    make_path("share");
+    open_budget(&budget);
+    assert_int_equal(release(&budget, DAY_US), QRES_OK);
+    step_count = 0;
+    assert_int_equal(privacy_budget_charge(&budget, &fault), QRES_OK);
+    assert_string_equal(steps, "srF");
+    open_budget(&budget);
+    assert_int_equal(privacy_budget_left(&budget), 2);
+    assert_false(privacy_budget_stands(&budget, DAY_US));
+    assert_memory_equal(budget.said, nothing, sizeof nothing);
+    assert_int_equal(privacy_budget_charge(&budget, &fault), QRES_OK);
+    assert_int_equal(privacy_budget_charge(&budget, &fault), QRES_OK);
+    assert_int_equal(privacy_budget_charge(&budget, &fault), QRES_E_LIMIT);
+    assert_int_equal(unlink(path), 0);
 }
 
 int main(void) {
@@ -430,8 +377,6 @@ int main(void) {
     ROWS_TEST(&rows, copies_never_cost_less);
     ROWS_TEST(&rows, a_failed_draw_costs_nothing);
     ROWS_TEST(&rows, refuses_terms_without_sense);
-    ROWS_TABLE(&rows, plans_as_by_hand, merged);
-    ROWS_TEST(&rows, advice_is_exact);
-    ROWS_TEST(&rows, long_noise_is_useless);
+    ROWS_TEST(&rows, a_share_is_charged_but_not_stored);
     return rows_run("host_privacy", &rows);
 }

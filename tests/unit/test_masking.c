@@ -257,10 +257,11 @@ static void rosters_say_when_rounds_are(void **state) {
     made_masks_open(&masks, MADE_COUNT, MADE_DIMENSION);
     authority = modelled_signer_port(&masks.swarm.authority);
     for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {
-        const struct mask_draft draft = {{1, 1, 0, 17, 8, rows[i].period_us, 0},
-                                         masks.swarm.policy.swarm,
-                                         masks.round.parties,
-                                         MADE_COUNT};
+        const struct mask_draft draft = {
+            {1, 1, 0, 17, 8, rows[i].period_us, 0, {0}},
+            masks.swarm.policy.swarm,
+            masks.round.parties,
+            MADE_COUNT};
 
         assert_int_equal(mask_roster_write(&draft, random, &authority, bytes),
                          rows[i].result);
@@ -294,8 +295,10 @@ static void rosters_are_cut_into_groups(void **state) {
         parties[i].serial = i;
     }
     for (uint16_t count = 5; count <= 400; count = (uint16_t)(count * 2 - 3)) {
-        const struct mask_draft draft = {
-            {1, 1, 0, 17, 8, 0, 0}, masks.swarm.policy.swarm, parties, count};
+        const struct mask_draft draft = {{1, 1, 0, 17, 8, 0, 0, {0}},
+                                         masks.swarm.policy.swarm,
+                                         parties,
+                                         count};
         struct mask_roster roster;
         struct mask_round round;
         unsigned members = 0;
@@ -354,11 +357,17 @@ static void rosters_ask_for_proofs_later(void **state) {
     made_masks_open(&masks, MADE_COUNT, MADE_DIMENSION);
     authority = modelled_signer_port(&masks.swarm.authority);
     for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {
-        const struct mask_draft draft = {
-            {1, 1, rows[i].proof_size, 17, 8, rows[i].period_us, rows[i].share},
-            masks.swarm.policy.swarm,
-            masks.round.parties,
-            MADE_COUNT};
+        const struct mask_draft draft = {{1,
+                                          1,
+                                          rows[i].proof_size,
+                                          17,
+                                          8,
+                                          rows[i].period_us,
+                                          rows[i].share,
+                                          {0}},
+                                         masks.swarm.policy.swarm,
+                                         masks.round.parties,
+                                         MADE_COUNT};
 
         assert_int_equal(mask_roster_write(&draft, random, &authority, bytes),
                          rows[i].result);

@@ -287,7 +287,9 @@ part of the argument, as in `--stdin cpu` or `--udp hut=5140`.""",
     "MQTT keys": "See [Record MQTT topics](../guides/mqtt.md).",
     "Swarm keys": "See [Run a swarm](../guides/run-a-swarm.md).",
     "Privacy keys": """\
-The `privacy-*` keys require `privacy`. See
+The `privacy-*` keys require `privacy`. With `masked` and a roster that shares the
+noise, the roster's parameters apply, which `privacy` and `privacy-delta` only limit.
+See
 [Swarm privacy](../guides/swarm-privacy.md).""",
 }
 

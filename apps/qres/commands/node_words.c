@@ -245,6 +245,28 @@ static void print_excluded(const char *node) {
                   "  distrusted for harmful updates: ");
 }
 
+static void print_noise(const char *privacy) {
+    const char *shared = json_member(privacy, "shared_noise");
+    const char *warning = json_member(privacy, "warning");
+
+    if (shared != NULL && !json_is(shared, "null")) {
+        if (json_is(json_member(shared, "takes_part"), "true")) {
+            (void)printf("  shared noise: each sum must contain %lld honest "
+                         "nodes; at most %lld of the group may collude\n",
+                         json_number(shared, "honest_min"),
+                         json_number(shared, "colluders_max"));
+        } else {
+            (void)puts("  shared noise: not taking part; the roster's budget "
+                       "exceeds this node's `privacy`");
+        }
+    }
+    if (warning != NULL && !json_is(warning, "null")) {
+        (void)fputs("  warning: ", stdout);
+        json_print(warning, stdout);
+        (void)putchar('\n');
+    }
+}
+
 /* What is left of its privacy budget. */
 static void print_privacy(const char *node) {
     const char *privacy = json_member(node, "privacy");
@@ -261,6 +283,7 @@ static void print_privacy(const char *node) {
                      speaks      ? ""
                      : left == 0 ? "; no longer publishing"
                                  : "; not publishing yet");
+        print_noise(privacy);
     }
 }
 

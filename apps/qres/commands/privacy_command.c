@@ -3,35 +3,38 @@
  *
  * Program: qres.
  */
-#include <math.h>
 #include <stdio.h>
-#include <stdlib.h>
 #include <string.h>
 
 #include "json_writer.h"
-#include "options.h"
-#include "privacy_plan.h"
+#include "privacy_options.h"
 
 static const char *const verdicts[] = {"useful", "weak", "useless"};
 static const char *const verdict_texts[] = {
-    "useful: noise removes at most half of the model's expected gain",
-    "weak: noise removes more than half of the model's expected gain",
+    "useful: noise and clipping remove at most half of the model's expected "
+    "gain",
+    "weak: noise and clipping remove more than half of the model's expected "
+    "gain",
     "useless: noise outweighs the model's expected gain"};
 
-/* A number above 0; NULL leaves `value` as it is. */
-static bool read_amount(const char *text, double *value) {
-    char *end = NULL;
+/* Writes the command for a useful roster, if the plan calls for another. */
+static bool suggest(const struct privacy_fleet *fleet,
+                    const struct privacy_plan *plan,
+                    char command[PRIVACY_TEXT_SIZE]) {
+    struct privacy_fleet better;
 
-    if (text != NULL) {
-        *value = strtod(text, &end);
+    if (privacy_verdict(plan) == PRIVACY_USEFUL ||
+        !privacy_suggest(&better, fleet)) {
+        return false;
     }
-    return text == NULL ||
-           (end != text && *end == '\0' && isfinite(*value) && *value > 0);
+    privacy_format_roster(&better, command);
+    return true;
 }
 
 static void write_json(const struct privacy_fleet *fleet,
                        const struct privacy_plan *plan) {
     struct json json = {0};
+    char command[PRIVACY_TEXT_SIZE];
 
     json_open(&json, NULL, '{');
     json_count(&json, "nodes", fleet->nodes);
@@ -49,21 +52,30 @@ static void write_json(const struct privacy_fleet *fleet,
     json_count(&json, "releases_most", plan->releases_most);
     json_real(&json, "epsilon_least", plan->epsilon_least, 6);
     json_count(&json, "nodes_least", plan->nodes_least);
+    json_count(&json, "groups", plan->groups);
+    json_count(&json, "honest_min", plan->honest);
+    json_real(&json, "noise_share", plan->share, 6);
+    json_text(&json, "suggestion",
+              suggest(fleet, plan, command) ? command : NULL);
     json_close(&json, '}');
 }
 
 static void say_advice(const struct privacy_fleet *fleet,
                        const struct privacy_plan *plan) {
-    (void)printf(
-        "%s, changing one setting at a time:\n  epsilon %.3g or more\n",
-        privacy_verdict(plan) == PRIVACY_USEFUL
-            ? "the model stays useful with"
-            : "the model would be useful with",
-        plan->epsilon_least);
-    if (plan->releases_most == 0) {
-        (void)printf("  (fewer noised updates are not enough)\n");
+    (void)printf("%s, changing one setting at a time:\n",
+                 privacy_verdict(plan) == PRIVACY_USEFUL
+                     ? "the model stays useful with"
+                     : "the model would be useful with");
+    if (plan->epsilon_least > 0) {
+        (void)printf("  epsilon %.3g or more\n", plan->epsilon_least);
     } else {
-        (void)printf("  %u noised updates or fewer\n", plan->releases_most);
+        (void)printf(
+            "  (a larger epsilon is not enough: raise --bound or --rounds)\n");
+    }
+    if (plan->releases_most == 0) {
+        (void)printf("  (no number of noised updates is enough)\n");
+    } else {
+        (void)printf("  up to %u noised updates\n", plan->releases_most);
     }
     if (plan->nodes_least == 0) {
         (void)printf("  (more nodes are not enough: a global model aggregates "
@@ -74,20 +86,48 @@ static void say_advice(const struct privacy_fleet *fleet,
     }
 }
 
+static void say_groups(const struct privacy_fleet *fleet,
+                       const struct privacy_plan *plan) {
+    struct noise_rules rules;
+    char command[PRIVACY_TEXT_SIZE];
+
+    (void)printf("  noise shared in %u group%s of %u%s\n", plan->groups,
+                 plan->groups == 1 ? "" : "s", plan->members,
+                 fleet->nodes % plan->groups == 0 ? "" : " or more");
+    privacy_print_honest(plan->members);
+    if (fleet->nodes < PRIVACY_NODES_MIN || fleet->group > PRIVACY_GROUP_MAX ||
+        (fleet->group < PRIVACY_GROUP_MIN && plan->groups > 1) ||
+        noise_rules_make(&rules, &fleet->terms) != QRES_OK) {
+        (void)printf("  recorders cannot run this plan: a roster requires at "
+                     "least %d nodes, groups of %d to %d, epsilon up to %d, "
+                     "delta of at least %g and up to %d updates\n",
+                     PRIVACY_NODES_MIN, PRIVACY_GROUP_MIN, PRIVACY_GROUP_MAX,
+                     NOISE_EPSILON_MAX, 1.0 / NOISE_ODDS_MAX,
+                     NOISE_RELEASES_MAX);
+        return;
+    }
+    privacy_format_roster(fleet, command);
+    (void)printf("  requires `masked = yes` and `%s`\n", command);
+}
+
 static void say_plan(const struct privacy_fleet *fleet,
                      const struct privacy_plan *plan) {
     const struct privacy_terms *terms = &fleet->terms;
     enum privacy_verdict verdict = privacy_verdict(plan);
+    char command[PRIVACY_TEXT_SIZE];
 
     (void)printf(
         "%u nodes, %u noised updates each, total epsilon %g, delta %g\n",
         fleet->nodes, terms->releases, terms->epsilon, terms->delta);
+    if (plan->groups != 0) {
+        say_groups(fleet, plan);
+    }
     (void)printf("  noise per weight in an update:     +/-%.3g (added after "
                  "clipping to norm %g)\n",
-                 plan->deviation, terms->bound);
-    (void)printf("  noise per weight in the aggregate: +/-%.3g (adds %.3g %% "
-                 "to the squared error)\n",
-                 plan->noise, 100 * plan->harm);
+                 plan->share, terms->bound);
+    (void)printf("  noise per weight in the aggregate: +/-%.3g\n", plan->noise);
+    (void)printf("  noise and clipping add %.3g %% to the squared error\n",
+                 100 * plan->harm);
     (void)printf("  epsilon between two devices with different samples: %.3g\n",
                  plan->epsilon_between);
     if (plan->is_cut) {
@@ -97,31 +137,22 @@ static void say_plan(const struct privacy_fleet *fleet,
     }
     (void)printf("%s\n", verdict_texts[verdict]);
     say_advice(fleet, plan);
-}
-
-static enum exit_code reject(const char *option, const char *value,
-                             const char *expected) {
-    return say_usage("privacy", "invalid --%s value '%s': expected %s", option,
-                     value, expected);
+    if (suggest(fleet, plan, command)) {
+        (void)printf("it would also be useful with `masked = yes` and noise "
+                     "shared by this roster:\n  %s\n",
+                     command);
+    }
 }
 
 /* Reads the numeric options, and reports the first invalid one. */
 static enum exit_code read_terms(const struct options *options,
                                  struct privacy_fleet *fleet) {
-    struct privacy_terms *terms = &fleet->terms;
+    enum exit_code code = privacy_options_read(options, false, &fleet->terms);
 
-    if (!read_amount(options->epsilon, &terms->epsilon) ||
-        terms->epsilon > 1000) {
-        return reject("epsilon", options->epsilon,
-                      "a number above 0 and at most 1000");
+    if (code != EXIT_CODE_DONE) {
+        return code;
     }
-    if (!read_amount(options->delta, &terms->delta) || terms->delta > 0.5) {
-        return reject("delta", options->delta,
-                      "a number above 0 and at most 0.5");
-    }
-    if (!read_amount(options->bound, &terms->bound)) {
-        return reject("bound", options->bound, "a number above 0");
-    }
+    privacy_terms_complete(&fleet->terms);
     if (fleet->nodes > 1000000) {
         return say_usage("privacy",
                          "invalid --nodes value '%u': expected 1 to 1000000",
@@ -139,13 +170,7 @@ static enum exit_code read_terms(const struct options *options,
 enum exit_code run_privacy(const struct options *options) {
     struct qres_swarm_policy policy;
     struct privacy_fleet fleet = {
-        .terms = {.epsilon = 8,
-                  .delta = 1e-6,
-                  .bound = 0.25,
-                  .releases = options->releases != 0 ? options->releases : 4,
-                  .standing_s = 1},
-        .nodes = options->nodes,
-        .group = options->group};
+        .terms.epsilon = 8, .nodes = options->nodes, .group = options->group};
     struct privacy_plan plan;
     enum exit_code code;
 

@@ -10,6 +10,7 @@
 
 #ifdef QRES_HAVE_SODIUM
 
+#include "privacy_options.h"
 #include "roster_founding.h"
 
 /* "day", "12 h", "300 s" */
@@ -23,8 +24,54 @@ static void write_span(uint32_t seconds, char out[16]) {
     }
 }
 
+static enum exit_code read_noise(const struct options *options,
+                                 struct roster_founding *founding) {
+    struct options own = *options;
+
+    if (options->group != 0 && (options->group < PRIVACY_GROUP_MIN ||
+                                options->group > PRIVACY_GROUP_MAX)) {
+        return say_usage("swarm",
+                         "invalid --group value '%u': expected %d to %d",
+                         options->group, PRIVACY_GROUP_MIN, PRIVACY_GROUP_MAX);
+    }
+    founding->most = (uint8_t)options->group;
+    if (options->epsilon != NULL && strcmp(options->epsilon, "off") == 0) {
+        founding->removes_noise = true;
+        own.epsilon = NULL;
+    }
+    return privacy_options_read(&own, true, &founding->noise);
+}
+
+static void print_noise(const struct roster_summary *summary, bool is_quiet) {
+    const struct privacy_terms *terms = &summary->fleet.terms;
+    char warning[PRIVACY_TEXT_SIZE];
+
+    if (!(terms->epsilon > 0)) {
+        if (!is_quiet) {
+            puts("  no shared noise; add --epsilon E for differential privacy "
+                 "at a lower cost");
+        }
+        return;
+    }
+    if (!is_quiet) {
+        printf("  shared noise: epsilon %g and delta %g cover %u sum%s, one "
+               "every %g days\n",
+               terms->epsilon, terms->delta, terms->releases,
+               terms->releases == 1 ? "" : "s",
+               (double)terms->standing_s / 86400);
+        privacy_print_honest(summary->least);
+        if (summary->members % summary->groups != 0) {
+            privacy_print_honest(summary->least + 1u);
+        }
+    }
+    privacy_format_warning(&summary->fleet, warning);
+    if (warning[0] != '\0') {
+        say("warning: %s", warning);
+    }
+}
+
 static enum exit_code make_roster(const struct options *options) {
-    const struct roster_founding founding = {
+    struct roster_founding founding = {
         .folder = options->operands[1],
         .period_s = options->round != 0 ? options->round : ROSTER_PERIOD_S,
         .share = (uint16_t)((options->audit * 256 + 50) / 100)};
@@ -44,6 +91,9 @@ static enum exit_code make_roster(const struct options *options) {
             "invalid --audit value '%u': expected a percentage of at most 100",
             (unsigned)options->audit);
     }
+    if (read_noise(options, &founding) != EXIT_CODE_DONE) {
+        return EXIT_CODE_USAGE;
+    }
     if (roster_found(&founding, &summary, &fault) != QRES_OK) {
         return fault_say(&fault, founding.folder);
     }
@@ -54,6 +104,9 @@ static enum exit_code make_roster(const struct options *options) {
             founding.folder, summary.members, summary.groups,
             summary.groups == 1 ? "" : "s", summary.least,
             summary.members % summary.groups == 0 ? "" : " or more", span);
+    }
+    print_noise(&summary, options->quiet);
+    if (!options->quiet) {
         printf("%s/" MASK_ROSTER_NAME
                ": copy it next to the join file on each node\n",
                founding.folder);
@@ -99,6 +152,12 @@ static enum exit_code check_options(const struct options *options,
         {"publishers", options->publishers != NULL, INIT, false},
         {"daily-bytes", options->daily_bytes != NULL, INIT, false},
         {"audit", options->audit != 0, ROSTER, true},
+        {"epsilon", options->epsilon != NULL, ROSTER, false},
+        {"delta", options->delta != NULL, ROSTER, false},
+        {"releases", options->releases != 0, ROSTER, false},
+        {"bound", options->bound != NULL, ROSTER, false},
+        {"days", options->days != NULL, ROSTER, false},
+        {"group", options->group != 0, ROSTER, false},
         {"url", options->url != NULL, AVERAGE | MODEL, false},
         {"token-file", options->token_file != NULL, AVERAGE | MODEL, false},
         {"json", options->json, AVERAGE | MODEL, false},

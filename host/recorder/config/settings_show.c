@@ -64,7 +64,7 @@ static void show_privacy(const struct shown *shown) {
 
     (void)fputs("\n[privacy]\n", shown->out);
     if (terms.epsilon > 0) {
-        terms_complete(&terms);
+        privacy_terms_complete(&terms);
         show_number(shown, "privacy", "epsilon", terms.epsilon);
         show_number(shown, "privacy-releases", "releases", terms.releases);
         show_number(shown, "privacy-days", "days",

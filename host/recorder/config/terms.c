@@ -66,10 +66,3 @@ bool terms_are_idle(const struct privacy_terms *terms) {
            (terms->delta > 0 || terms->releases != 0 || terms->bound > 0 ||
             terms->standing_s != 0);
 }
-
-void terms_complete(struct privacy_terms *terms) {
-    terms->delta = terms->delta > 0 ? terms->delta : 1e-6;
-    terms->bound = terms->bound > 0 ? terms->bound : 0.25;
-    terms->releases = terms->releases != 0 ? terms->releases : 4;
-    terms->standing_s = terms->standing_s != 0 ? terms->standing_s : 91 * DAY_S;
-}

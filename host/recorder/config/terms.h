@@ -23,7 +23,5 @@ bool terms_put(struct privacy_terms *terms, enum terms_key key,
                const char *value, char reason[REASON_SIZE]);
 /* Whether they say how to be private, but not that the node is to be. */
 bool terms_are_idle(const struct privacy_terms *terms);
-/* What was not said, but for epsilon: without that there is no privacy. */
-void terms_complete(struct privacy_terms *terms);
 
 #endif

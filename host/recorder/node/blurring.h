@@ -9,14 +9,34 @@
 #include <uv.h>
 
 #include "member.h"
-#include "privacy_budget.h"
+#include "privacy_plan.h"
 #include "settings.h"
 #include "json_writer.h"
+
+enum blurring_mode {
+    BLURRING_ALONE,    /* the node adds the full noise to its updates */
+    BLURRING_SHARED,   /* it adds a share: masked_noise.c */
+    BLURRING_SUSPENDED /* it makes no updates */
+};
+
+/* What a roster means for the budget. */
+struct blurring_group {
+    struct noise_rules noise;
+    uint32_t nodes;   /* in the roster */
+    uint32_t most;    /* the maximum size of a group */
+    uint32_t members; /* in the group of this node */
+};
 
 /* Zeroed: the node says what its model is. */
 struct blurring {
     struct privacy_budget budget;
-    struct privacy_budget next; /* the worker's: to be kept, then said */
+    struct privacy_budget next;  /* the worker's: to be kept, then said */
+    struct privacy_terms own;    /* from the settings; epsilon 0: none */
+    struct blurring_group group; /* zeroed without a roster */
+    enum blurring_mode mode;
+    const struct qres_swarm_policy *policy;
+    uint8_t name[16];                /* of the member, in the budget file */
+    char warning[PRIVACY_TEXT_SIZE]; /* if the settings are useless */
     uv_work_t work;
     uv_loop_t *loop;
     struct member *member;
@@ -28,16 +48,26 @@ struct blurring {
     bool is_busy;    /* the worker is */
     bool is_failing; /* that was said */
     bool is_spent;   /* the same */
+    bool has_sum;    /* the node publishes the mean of its group */
     bool has_ended;
 };
 
-/*
- * Reads the budget and blurs the member, before it starts; false: the node
- * cannot be private, which is said. `path` was set.
- */
-bool blurring_open(struct blurring *blurring, const struct settings *settings,
+/* Takes the settings; `path` was set. blurring_apply() must follow. */
+void blurring_open(struct blurring *blurring, const struct settings *settings,
                    struct member *member, const struct join_file *file,
                    uv_loop_t *loop);
+/*
+ * Reads the budget under the terms of the settings and of the roster, before
+ * the member starts and whenever there may be a new roster. `group` is NULL
+ * without secure aggregation. Must not be called while the worker is busy.
+ * Returns false after logging an error; the node then makes no updates.
+ */
+bool blurring_apply(struct blurring *blurring,
+                    const struct blurring_group *group);
+/* Instead of that, for a node that cannot take part in any sum. */
+bool blurring_suspend(struct blurring *blurring);
+/* Whether the budget allows another update; logs once if it does not. */
+bool blurring_can_spend(struct blurring *blurring);
 /* Now and then: makes the next release when it is time. */
 void blurring_tend(struct blurring *blurring, uint64_t now_us);
 /* The release that stands; NULL: there is none. */

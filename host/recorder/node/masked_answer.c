@@ -1,5 +1,5 @@
 /*
- * masked_answer.c: how masked rounds go, as JSON.
+ * masked_answer.c: how masked rounds go, in the log and as JSON.
  *
  * Program: qresd.
  */
@@ -7,6 +7,7 @@
 
 #include "masked_rounds.h"
 
+#include <inttypes.h>
 #include <stdlib.h>
 #include <unistd.h>
 
@@ -18,6 +19,43 @@ static const char *const reasons[MASKED_REASONS] = {
     [MASK_FEW_SHARES] = "few shares", [MASK_BAD_SHARES] = "bad shares",
     [MASK_WRONG_SUM] = "wrong sum",   [MASK_NO_AGGREGATOR] = "no aggregator",
     [MASK_LEFT_OUT] = "left out"};
+
+const char *masked_reason(enum mask_reason reason) {
+    return reasons[reason];
+}
+
+void masked_report_blame(const struct masked_rounds *masked, uint8_t who,
+                         enum mask_fault fault) {
+    static const char *const faults[] = {
+        [MASK_FAULT_KEYS] = "sent encryption keys that anyone can guess",
+        [MASK_FAULT_PROOF] = "submitted a model update without a valid proof "
+                             "that its norm is within the limit",
+        [MASK_FAULT_SHARE] =
+            "revealed a key share that differs from the one it received",
+        [MASK_FAULT_DEALT] =
+            "distributed key shares that do not reconstruct its secret key",
+        [MASK_FAULT_TWICE] = "sent conflicting messages",
+        [MASK_FAULT_LIST] = "was collecting the group's updates and sent out a "
+                            "list with invalid or too few entries",
+        [MASK_FAULT_SUM] =
+            "published a sum that does not match the submitted updates",
+        [MASK_FAULT_COMPLAINT] = "falsely accused another node"};
+
+    if (fault == MASK_FAULT_OWES) {
+        news("node %" PRIu64 " sent no proof that its update is within the "
+             "norm limit in secure aggregation round %" PRIu32
+             "; it is excluded until it does or masked.roster is replaced; to "
+             "exclude it permanently, run `qres cert revoke`",
+             masked->round.parties[who].serial, masked->round.number);
+        return;
+    }
+    news("node %" PRIu64
+         " violated the protocol in secure aggregation round %" PRIu32
+         ": it %s; to exclude it, run `qres cert revoke`, then `qres swarm "
+         "roster`, and distribute the new roster",
+         masked->round.parties[who].serial, masked->round.number,
+         faults[fault]);
+}
 
 uint64_t masked_void(const struct masked_rounds *masked) {
     uint64_t count = 0;

@@ -224,41 +224,11 @@ static void say_mean(struct masked_rounds *masked) {
         mean[i] = shown->sums[i] / shown->count;
     }
     if (shown->count != 0) {
+        /* With shared noise, the updates in a sum may exceed the limit. */
+        qres_clip(mean, QRES_LAG_COUNT, masked->policy->norm);
+        masked->blurring->has_sum = true;
         member_say(masked->member, mean);
     }
-}
-
-static void tell_blame(const struct masked_rounds *masked, uint8_t who,
-                       enum mask_fault fault) {
-    static const char *const faults[] = {
-        [MASK_FAULT_KEYS] = "sent encryption keys that anyone can guess",
-        [MASK_FAULT_PROOF] = "submitted a model update without a valid proof "
-                             "that its norm is within the limit",
-        [MASK_FAULT_SHARE] =
-            "revealed a key share that differs from the one it received",
-        [MASK_FAULT_DEALT] =
-            "distributed key shares that do not reconstruct its secret key",
-        [MASK_FAULT_TWICE] = "sent conflicting messages",
-        [MASK_FAULT_LIST] = "was collecting the group's updates and sent out a "
-                            "list with invalid entries",
-        [MASK_FAULT_SUM] =
-            "published a sum that does not match the submitted updates",
-        [MASK_FAULT_COMPLAINT] = "falsely accused another node"};
-
-    if (fault == MASK_FAULT_OWES) {
-        news("node %" PRIu64 " sent no proof that its update is within the "
-             "norm limit in secure aggregation round %" PRIu32
-             "; it is excluded until it does or masked.roster is replaced; to "
-             "exclude it permanently, run `qres cert revoke`",
-             masked->round.parties[who].serial, masked->round.number);
-        return;
-    }
-    news("node %" PRIu64
-         " violated the protocol in secure aggregation round %" PRIu32
-         ": it %s; to exclude it, run `qres cert revoke`, then `qres swarm "
-         "roster`, and distribute the new roster",
-         masked->round.parties[who].serial, masked->round.number,
-         faults[fault]);
 }
 
 static void take_outcome(struct masked_rounds *masked) {
@@ -270,28 +240,36 @@ static void take_outcome(struct masked_rounds *masked) {
     if (is_spent) {
         masked->readings = 0;
     }
+    if (masked_shares_noise(masked)) {
+        masked_settle_share(masked);
+    }
     masked->proofs[0] += outcome->proved;
     for (unsigned i = 0; i < outcome->blame_count; i++) {
-        tell_blame(masked, outcome->blames[i].who, outcome->blames[i].fault);
+        masked_report_blame(masked, outcome->blames[i].who,
+                            outcome->blames[i].fault);
         masked->proofs[1] += outcome->blames[i].fault == MASK_FAULT_PROOF;
     }
     if (outcome->is_failing != masked->is_failing) {
         masked->is_failing = outcome->is_failing;
         news("%s: %s", masked->memory_path,
              outcome->is_failing
-                 ? "cannot write the file; secure aggregation is suspended "
-                   "until it is writable; check the free space and permissions"
+                 ? "cannot write the file or the privacy budget; secure "
+                   "aggregation is suspended "
+                   "until they are writable; check the free space and "
+                   "permissions"
                  : "the file is writable again; secure aggregation resumes");
     }
     if (outcome->has_sum) {
         masked->done++;
         masked->last_round = masked->round.number + 1;
-        masked->is_in = outcome->is_in;
+        masked->is_in = outcome->is_in && !masked_shares_noise(masked);
         if (masked->round.rules.share == 0) {
             masked->proofs[0] +=
                 masked->memory.count - (unsigned)outcome->is_in;
         }
-        memcpy(masked->own, masked->values, sizeof masked->own);
+        if (masked->is_in) {
+            memcpy(masked->own, masked->values, sizeof masked->own);
+        }
         say_mean(masked);
     } else if (outcome->is_over) {
         masked->voids[outcome->reason]++;
@@ -450,15 +428,23 @@ static void renew_roster(struct masked_rounds *masked) {
              masked->roster_path, fault.reason);
     }
     masked->is_stale = is_stale;
+    if (!is_stale) {
+        (void)masked_apply_roster(masked); /* on error it submits nothing */
+    }
 }
 
 static void begin_round(struct masked_rounds *masked, uint32_t number) {
     masked->passed = 0;
     masked->turn = 0;
     if (find_seat(masked, number)) {
+        enum masked_part part = masked_shares_noise(masked)
+                                    ? masked_draw_share(masked)
+                                : take_values(masked) ? MASKED_SUBMITS
+                                                      : MASKED_COLLECTS;
+
         mask_post_open(&masked->post, number);
         memset(masked->heard, 0, sizeof masked->heard);
-        give_worker(masked, MASKED_BEGIN, take_values(masked), NULL, 0);
+        give_worker(masked, MASKED_BEGIN, (uint8_t)part, NULL, 0);
     }
 }
 
@@ -471,7 +457,9 @@ static void is_due(uv_timer_t *timer) {
     if (number != masked->round.number && masked->passed >= STEPS) {
         /* The worker has the round that is over until it is done with it. */
         if (!masked->is_busy && masked->waiting == NULL && steps == 0) {
-            renew_roster(masked);
+            if (!masked->blurring->is_busy) { /* it is writing the budget */
+                renew_roster(masked);
+            }
             past_us = since(masked, &number); /* its rounds may be longer */
             if (past_us < step_us(masked)) {
                 begin_round(masked, number);
@@ -518,7 +506,7 @@ bool masked_open(struct masked_rounds *masked,
         terms->settings->masked && terms->file->column_count == 0;
     if (!terms->blurring->is_masked) {
         masked_left(terms->folder);
-        return true;
+        return blurring_apply(terms->blurring, NULL);
     }
     masked->member = terms->member;
     masked->link = terms->link;
@@ -542,19 +530,21 @@ bool masked_open(struct masked_rounds *masked,
         news("out of memory");
         return false;
     }
-    if (!masked->blurring->is_on) {
-        member_blur(masked->member);
-    }
+    member_blur(masked->member);
     if (mask_memory_read(&masked->memory, masked->memory_path, &fault) !=
         QRES_OK) {
         news("%s: %s; the node publishes no model updates", masked->memory_path,
              fault.reason);
-        return true; /* it records, and tells no model */
+        /* It records, but neither publishes nor spends its budget. */
+        return blurring_suspend(masked->blurring);
     }
     if (!read_roster(masked, &fault)) {
         news("masked: %s: %s; run `qres swarm roster` to list the "
              "participating nodes, and copy its masked.roster to this path",
              masked->roster_path, fault.reason);
+        return false;
+    }
+    if (!masked_apply_roster(masked)) {
         return false;
     }
     masked->shown = masked->memory;
@@ -591,6 +581,7 @@ void masked_free(struct masked_rounds *masked) {
     mask_roster_close(&masked->roster);
     node_keys_forget(&masked->keys);
     ristretto_wipe(masked->secret, sizeof masked->secret);
+    ristretto_wipe(masked->values, sizeof masked->values);
     free(masked->places);
     free(masked->roster_path);
     free(masked->memory_path);

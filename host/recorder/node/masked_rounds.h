@@ -34,12 +34,20 @@ struct masked_note {
 
 enum masked_kind { MASKED_BEGIN = 1, MASKED_HEAR, MASKED_PASS };
 
+/* The node's part in a round. */
+enum masked_part {
+    MASKED_COLLECTS, /* it has no update, but aggregates if it is its turn */
+    MASKED_SUBMITS,
+    MASKED_RESTS /* no sum with shared noise is due */
+};
+
 /* What came of a round, or of several steps of it. */
 struct masked_outcome {
     bool is_over;
     bool has_sum;
     bool is_in; /* its own update is in the sum */
     bool is_gathering;
+    bool is_charged; /* the budget, for an update with shared noise */
     bool is_failing; /* the disk */
     bool is_waiting; /* it goes on when `out` has left */
     enum mask_reason reason;
@@ -79,11 +87,13 @@ struct masked_rounds {
     uint8_t turn;
     uint8_t passed; /* steps of the round whose time is over */
     bool is_on;
-    bool is_open;       /* its timer is */
-    bool is_busy;       /* the worker is */
-    bool is_stale;      /* the roster, that was said */
-    bool proofs_always; /* as in the settings */
-    bool is_failing;    /* that was said */
+    bool is_open;              /* its timer is */
+    bool is_busy;              /* the worker is */
+    bool is_stale;             /* the roster, that was said */
+    bool proofs_always;        /* as in the settings */
+    bool is_failing;           /* that was said */
+    bool is_charged;           /* the budget, in this round */
+    enum mask_reason reported; /* why the previous round had no sum */
     /* What is told of it. */
     uint64_t done;
     uint64_t voids[MASKED_REASONS];
@@ -108,6 +118,9 @@ struct masked_rounds {
     struct masked_outcome outcome;
     int32_t values[MASK_DIMENSION_MAX];
     bool is_release; /* `values`: with noise of their own */
+    /* With shared noise: */
+    struct privacy_budget budget;       /* a copy of that in `blurring` */
+    int32_t period[MASK_DIMENSION_MAX]; /* in which it enters one sum */
 };
 
 /* What a node has that takes part. */
@@ -147,11 +160,29 @@ void masked_left(const char *folder);
 
 /* masked_answer.c: rounds without a sum. */
 uint64_t masked_void(const struct masked_rounds *masked);
+/* The name of a reason in the status. */
+const char *masked_reason(enum mask_reason reason);
+/* Logs the fault of the member at a position. */
+void masked_report_blame(const struct masked_rounds *masked, uint8_t who,
+                         enum mask_fault fault);
 /* Members that owe the proof of an update. */
 unsigned masked_owing(const struct masked_rounds *masked);
 /* A JSON object, or null. */
 void masked_write(const struct masked_rounds *masked, struct json *json,
                   const char *key);
+
+/* ---- masked_noise.c ------------------------------------------------------ */
+
+/* Whether the roster of the current round has shared noise. */
+bool masked_shares_noise(const struct masked_rounds *masked);
+/* Passes the roster to blurring_apply(), and returns its result. */
+bool masked_apply_roster(struct masked_rounds *masked);
+/* At the start of such a round: sets `period`, and `values` if it submits. */
+enum masked_part masked_draw_share(struct masked_rounds *masked);
+/* In the worker: UPLOAD may be sent only if this returns 0. */
+QRES_MUST_CHECK int masked_charge_share(struct masked_rounds *masked);
+/* After the worker: adopts the charge, and logs a round without a sum. */
+void masked_settle_share(struct masked_rounds *masked);
 
 /* ---- masked_work.c ------------------------------------------------------- */
 

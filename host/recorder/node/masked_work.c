@@ -63,14 +63,25 @@ static int keep(struct masked_rounds *masked) {
 }
 
 /* An update is spent before anybody can have it. */
+static int spend(struct masked_rounds *masked) {
+    bool is_share = masked_shares_noise(masked);
+    int result = is_share ? masked_charge_share(masked) : QRES_OK;
+
+    if (result != QRES_OK) {
+        return result;
+    }
+    mask_memory_spend(&masked->memory, &masked->round,
+                      is_share ? masked->period : masked->values);
+    return keep(masked);
+}
+
 static int give_out(struct masked_rounds *masked,
                     const struct mask_effect *effect) {
     struct masked_note *note;
     int result = QRES_OK;
 
     if (effect->bytes[0] == MASK_UPLOAD) {
-        mask_memory_spend(&masked->memory, &masked->round, masked->values);
-        result = keep(masked);
+        result = spend(masked);
     }
     if (result != QRES_OK || effect->to == masked->sitter.position) {
         return result;
@@ -130,14 +141,14 @@ static int do_effect(void *context, const struct mask_effect *effect) {
  * turn. After a restart in the middle of a round it does not even that, as it
  * could say two things.
  */
-static void begin(struct masked_rounds *masked, bool has_values) {
+static void begin(struct masked_rounds *masked, enum masked_part part) {
     const struct mask_seat_port port = {do_effect, masked};
     uint8_t fresh[32];
     const struct mask_event event = {.kind = MASK_BEGIN,
                                      .values = masked->values,
                                      .fresh = fresh,
                                      .mark = masked->memory.mark};
-    bool speaks = has_values &&
+    bool speaks = part == MASKED_SUBMITS &&
                   mask_memory_check(
                       &masked->memory, &masked->round,
                       masked->is_release ? NULL : masked->values) == QRES_OK;
@@ -148,7 +159,8 @@ static void begin(struct masked_rounds *masked, bool has_values) {
         /* Other groups: nobody is known by its position any more. */
         memset(&masked->memory.debts, 0, sizeof masked->memory.debts);
     }
-    if (mask_memory_check(&masked->memory, &masked->round, NULL) != QRES_OK ||
+    if (part == MASKED_RESTS ||
+        mask_memory_check(&masked->memory, &masked->round, NULL) != QRES_OK ||
         (!speaks && masked->round.aggregator != masked->sitter.position)) {
         return;
     }
@@ -189,7 +201,10 @@ void masked_work(struct masked_rounds *masked) {
     for (const struct masked_note *note = masked->taken; note != NULL;
          note = note->next) {
         if (note->kind == MASKED_BEGIN) {
-            begin(masked, note->to != 0);
+            begin(masked, (enum masked_part)note->to);
+            if (masked_shares_noise(masked)) { /* the seat has its own copy */
+                ristretto_wipe(masked->values, sizeof masked->values);
+            }
         } else if (masked->seat != NULL && note->kind == MASKED_HEAR) {
             hear(masked, note);
         } else if (masked->seat != NULL) {

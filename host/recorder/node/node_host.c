@@ -479,9 +479,12 @@ static bool open_member(struct node_host *host, const struct settings *settings,
     if (host->member == NULL) {
         news("out of memory");
     }
-    return host->member != NULL && model_host_open(host, settings) &&
-           blurring_open(&host->blurring, settings, host->member, &host->file,
-                         hook->loop);
+    if (host->member == NULL || !model_host_open(host, settings)) {
+        return false;
+    }
+    blurring_open(&host->blurring, settings, host->member, &host->file,
+                  hook->loop);
+    return true;
 }
 
 bool node_host_open(struct node_host *host, const char *file,

@@ -355,7 +355,7 @@ static void write_membership(const struct settings *settings,
 static void write_privacy(const struct settings *settings, struct json *json) {
     struct privacy_terms terms = settings->privacy;
 
-    terms_complete(&terms);
+    privacy_terms_complete(&terms);
     if (!(terms.epsilon > 0)) {
         json_null(json, "privacy");
         return;

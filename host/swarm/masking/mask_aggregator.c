@@ -289,7 +289,9 @@ static int close_phase(struct mask_aggregator *aggregator) {
         send_partners(aggregator);
         return QRES_OK;
     case MASK_COLLECTS_UPLOADS:
-        if (count_members(aggregator->uploaded) < least) {
+        if (count_members(aggregator->uploaded) <
+            mask_round_uploads_min(aggregator->round,
+                                   count_members(aggregator->keyed))) {
             send_void(aggregator, MASK_FEW_UPLOADS);
             return QRES_OK;
         }

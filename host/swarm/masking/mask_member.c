@@ -243,6 +243,7 @@ static int read_partners(struct mask_member *member,
     }
     mask_partners_hash(hashes[0], member->partners, round,
                        member->partners_hash);
+    member->partner_count = (uint8_t)count;
     return count >= round->threshold ? QRES_OK : QRES_E_DATA;
 }
 
@@ -318,7 +319,8 @@ static uint32_t read_manifest(struct mask_member *member,
         total->commitments =
             point_add(&total->commitments, &upload->commitment);
     }
-    return total->count >= round->threshold &&
+    return total->count >=
+                       mask_round_uploads_min(round, member->partner_count) &&
                    mask_upload_prove(uploads, total->count, round,
                                      &member->ports->prover) == QRES_OK
                ? listed

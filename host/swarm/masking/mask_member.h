@@ -26,6 +26,7 @@ struct mask_member {
     uint8_t position;
     uint8_t phase; /* enum mask_phase */
     uint8_t is_in; /* the manifest has its update */
+    uint8_t partner_count;
     struct scalar sealing;
     uint8_t secret[32];
     struct mask_secrets secrets;

@@ -9,8 +9,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#define SIZE_MOST                                                              \
-    (MASK_ROSTER_SIZE(UINT16_MAX) + MASK_ROSTER_TIME + MASK_ROSTER_SHARE)
+#define SIZE_MOST (MASK_ROSTER_SIZE(UINT16_MAX) + MASK_ROSTER_TAIL_MAX)
 
 /* A foreign roster is told from a damaged one: the owner does another thing. */
 static int explain(int result, const struct qres_swarm_policy *policy,

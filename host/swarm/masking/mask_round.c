@@ -23,6 +23,12 @@ static void name_roster(const uint8_t *bytes, size_t size,
               MASK_HASH_SIZE);
 }
 
+static bool is_noise_valid(const struct mask_rules *rules) {
+    return !noise_is_shared(&rules->noise) ||
+           (noise_rules_are_valid(&rules->noise) && rules->period_us != 0 &&
+            rules->dimension <= NOISE_DIMENSION_MAX);
+}
+
 static int check_rules(const struct mask_rules *rules, unsigned count) {
     return rules->number != 0 && rules->most >= MOST_MIN &&
                    rules->most <= MASK_GROUP_MAX && rules->dimension != 0 &&
@@ -33,7 +39,7 @@ static int check_rules(const struct mask_rules *rules, unsigned count) {
                    (rules->share == 0 ||
                     (rules->share <= SHARE_MAX && rules->proof_size == 0 &&
                      rules->period_us != 0)) &&
-                   count >= MEMBERS_MIN
+                   count >= MEMBERS_MIN && is_noise_valid(rules)
                ? QRES_OK
                : QRES_E_RANGE;
 }
@@ -41,10 +47,14 @@ static int check_rules(const struct mask_rules *rules, unsigned count) {
 /* What stands between the members and the signature. */
 static size_t tail_size(unsigned version) {
     return (version >= 2 ? (size_t)MASK_ROSTER_TIME : 0) +
-           (version == 3 ? (size_t)MASK_ROSTER_SHARE : 0);
+           (version >= 3 ? (size_t)MASK_ROSTER_SHARE : 0) +
+           (version == 4 ? (size_t)NOISE_RULES_SIZE : 0);
 }
 
 static unsigned find_version(const struct mask_rules *rules) {
+    if (noise_is_shared(&rules->noise)) {
+        return 4;
+    }
     return rules->share != 0 ? 3 : rules->period_us != 0 ? 2 : 1;
 }
 
@@ -107,8 +117,12 @@ int mask_roster_write(const struct mask_draft *draft, const uint8_t random[32],
     if (version >= 2) {
         qres_store64(tail, draft->rules.period_us);
     }
-    if (version == 3) {
+    if (version >= 3) {
         qres_store16(tail + MASK_ROSTER_TIME, draft->rules.share);
+    }
+    if (version == 4) {
+        noise_rules_store(&draft->rules.noise,
+                          tail + MASK_ROSTER_TIME + MASK_ROSTER_SHARE);
     }
     name_roster(out, size, signed_bytes);
     authority->sign(authority->context, signed_bytes, sizeof signed_bytes,
@@ -117,6 +131,22 @@ int mask_roster_write(const struct mask_draft *draft, const uint8_t random[32],
 }
 
 /* ---- reading ------------------------------------------------------------- */
+
+/* Whether the norm bound leaves room for the noise in the smallest group. */
+static bool fits_noise(const struct mask_roster *roster,
+                       const struct qres_swarm_policy *policy) {
+    const struct mask_rules *rules = &roster->rules;
+    const struct noise_group group = {
+        noise_honest(roster->count / mask_roster_groups(roster)), policy->norm,
+        rules->dimension};
+    uint64_t norm;
+
+    if (!noise_is_shared(&rules->noise)) {
+        return true;
+    }
+    norm = noise_share_norm(&rules->noise, &group);
+    return norm <= UINT32_MAX && norm * norm <= rules->bound;
+}
 
 int mask_roster_read(struct mask_roster *roster,
                      const struct qres_swarm_policy *policy,
@@ -132,7 +162,7 @@ int mask_roster_read(struct mask_roster *roster,
         return QRES_E_DATA;
     }
     version = qres_load16(bytes + 4);
-    if (version < 1 || version > 3) {
+    if (version < 1 || version > 4) {
         return QRES_E_VERSION;
     }
     own.rules.most = bytes[6];
@@ -147,9 +177,13 @@ int mask_roster_read(struct mask_roster *roster,
     tail = bytes + size - QRES_SIGNATURE_SIZE - tail_size(version);
     own.rules.period_us = version >= 2 ? qres_load64(tail) : 0;
     own.rules.share =
-        version == 3 ? qres_load16(tail + MASK_ROSTER_TIME) : UINT16_C(0);
+        version >= 3 ? qres_load16(tail + MASK_ROSTER_TIME) : UINT16_C(0);
+    if (version == 4) {
+        own.rules.noise =
+            noise_rules_load(tail + MASK_ROSTER_TIME + MASK_ROSTER_SHARE);
+    }
     if (check_rules(&own.rules, own.count) != QRES_OK ||
-        find_version(&own.rules) != version) {
+        find_version(&own.rules) != version || !fits_noise(&own, policy)) {
         return QRES_E_RANGE;
     }
     name_roster(bytes, size, signed_bytes);
@@ -192,6 +226,36 @@ int mask_roster_find(const struct mask_roster *roster, uint64_t serial,
         }
     }
     return QRES_E_FOUND;
+}
+
+uint8_t mask_roster_group_size(const struct mask_roster *roster,
+                               uint64_t serial) {
+    uint8_t position;
+    int group = mask_roster_find(roster, serial, &position);
+
+    return group < 0 ? 0
+                     : (uint8_t)(find_start(roster, (uint32_t)group + 1) -
+                                 find_start(roster, (uint32_t)group));
+}
+
+/*
+ * An aggregator can send each member a different manifest. It unmasks an honest
+ * partner once h honest members have seen manifests without that partner. So if
+ * a manifest may omit x of p partners, it can remove (p - c) x / h of the p - c
+ * honest ones from the sum. Shared noise requires that h = t - c remain.
+ */
+unsigned mask_round_uploads_min(const struct mask_round *round,
+                                unsigned partners) {
+    unsigned honest = noise_honest(round->count);
+    unsigned spare = partners - round->threshold;
+    unsigned omitted = spare;
+
+    QRES_ASSERT(partners >= round->threshold);
+    while (noise_is_shared(&round->rules.noise) &&
+           (honest + spare) * omitted / honest > spare) {
+        omitted--;
+    }
+    return partners - omitted;
 }
 
 static void name_round(struct mask_round *round) {

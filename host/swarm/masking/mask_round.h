@@ -7,6 +7,7 @@
 #define MASK_ROUND_H
 
 #include "mask_hash.h"
+#include "noise_share.h"
 #include "qres/trust.h"
 #include "ristretto.h"
 
@@ -20,6 +21,8 @@
 #define MASK_ROSTER_ENTRY 72
 #define MASK_ROSTER_TIME  8 /* more bytes where it says when rounds are, */
 #define MASK_ROSTER_SHARE 2 /* and how many updates are proved on demand */
+#define MASK_ROSTER_TAIL_MAX                                                   \
+    (MASK_ROSTER_TIME + MASK_ROSTER_SHARE + NOISE_RULES_SIZE)
 #define MASK_ROSTER_SIZE(members)                                              \
     (MASK_ROSTER_HEAD + MASK_ROSTER_ENTRY * (size_t)(members) +                \
      QRES_SIGNATURE_SIZE)
@@ -41,6 +44,7 @@ struct mask_rules {
     /* Of 256 updates, so many have to be proved when the sum is known; 0: they
      * come with their proofs, or the host knows. */
     uint16_t share;
+    struct noise_rules noise; /* if the members of a group share the noise */
 };
 
 struct mask_roster {
@@ -87,6 +91,9 @@ QRES_MUST_CHECK int mask_roster_read(struct mask_roster *roster,
                                      const uint8_t *bytes, size_t size);
 
 uint16_t mask_roster_groups(const struct mask_roster *roster);
+/* The size of a member's group; 0 if the roster does not list it. */
+uint8_t mask_roster_group_size(const struct mask_roster *roster,
+                               uint64_t serial);
 
 /* One round of one group: what all of its members agree on. */
 struct mask_round {
@@ -111,6 +118,13 @@ QRES_MUST_CHECK int mask_round_init(struct mask_round *round,
                                     const struct mask_roster *roster,
                                     uint16_t group, uint32_t number,
                                     const uint8_t parent[MASK_HASH_SIZE]);
+
+/*
+ * The fewest uploads that a manifest must list, given the number of partners,
+ * which is at least the threshold.
+ */
+unsigned mask_round_uploads_min(const struct mask_round *round,
+                                unsigned partners);
 
 /* The same group in another round of the same roster. */
 void mask_round_move(struct mask_round *round, uint32_t number);

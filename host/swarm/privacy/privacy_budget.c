@@ -23,6 +23,14 @@ enum {
 
 /* ---- terms -------------------------------------------------------------- */
 
+void privacy_terms_complete(struct privacy_terms *terms) {
+    terms->delta = terms->delta > 0 ? terms->delta : 1e-6;
+    terms->bound = terms->bound > 0 ? terms->bound : 0.25;
+    terms->releases = terms->releases != 0 ? terms->releases : 4;
+    terms->standing_s =
+        terms->standing_s != 0 ? terms->standing_s : 91 * UINT64_C(86400);
+}
+
 int privacy_price(struct privacy_price *price,
                   const struct privacy_terms *terms) {
     double bound = floor(terms->bound * QRES_Q16_ONE);
@@ -118,10 +126,6 @@ int privacy_budget_open(struct privacy_budget *budget, const char *path,
                         const struct privacy_terms *terms,
                         const uint8_t member[16], uint32_t speed,
                         struct fault *fault) {
-    uint8_t bytes[FILE_MAX + 1];
-    struct input input;
-    struct stat status;
-    size_t size = 0;
     int result;
 
     *budget = (struct privacy_budget){.path = path, .terms = *terms};
@@ -133,10 +137,21 @@ int privacy_budget_open(struct privacy_budget *budget, const char *path,
                          "increase the epsilon in `privacy`, or reduce "
                          "`privacy-releases`");
     }
-    if (stat(path, &status) != 0 && errno == ENOENT) {
+    return privacy_budget_read(budget, speed, fault);
+}
+
+int privacy_budget_read(struct privacy_budget *budget, uint32_t speed,
+                        struct fault *fault) {
+    uint8_t bytes[FILE_MAX + 1];
+    struct input input;
+    struct stat status;
+    size_t size = 0;
+    int result;
+
+    if (stat(budget->path, &status) != 0 && errno == ENOENT) {
         return QRES_OK;
     }
-    result = input_open(&input, path, fault);
+    result = input_open(&input, budget->path, fault);
     if (result != QRES_OK) {
         return result;
     }
@@ -183,7 +198,7 @@ int privacy_budget_keep(const struct privacy_budget *budget,
 
 bool privacy_budget_stands(const struct privacy_budget *budget,
                            uint64_t now_us) {
-    return budget->made != 0 &&
+    return budget->made_us != 0 &&
            now_us < budget->made_us + budget->terms.standing_s * 1000000;
 }
 
@@ -212,6 +227,25 @@ int privacy_budget_draw(struct privacy_budget *budget, uint64_t now_us,
         budget->made++;
         budget->made_us = now_us;
         budget->missing = 0;
+    }
+    return result;
+}
+
+int privacy_budget_charge(struct privacy_budget *budget, struct fault *fault) {
+    struct privacy_budget next = *budget;
+    int result;
+
+    if (privacy_budget_left(budget) == 0) {
+        return fault_set(fault, QRES_E_LIMIT, "the privacy budget is spent");
+    }
+    memset(next.said, 0, sizeof next.said);
+    next.spent += next.price.loss;
+    next.made++;
+    next.made_us = 0;
+    next.missing = 0;
+    result = privacy_budget_keep(&next, fault);
+    if (result == QRES_OK) {
+        *budget = next;
     }
     return result;
 }

@@ -24,6 +24,9 @@ struct privacy_terms {
     uint64_t standing_s; /* for how long a release is said, 1 or more */
 };
 
+/* Fills in the defaults, except for epsilon and the dimension. */
+void privacy_terms_complete(struct privacy_terms *terms);
+
 /* The same in integers, each rounded against the claim. */
 struct privacy_price {
     uint64_t allowed; /* loss of all releases */
@@ -43,7 +46,7 @@ struct privacy_budget {
     uint8_t member[16]; /* of the swarm's id, and its serial */
     uint64_t spent;
     uint64_t made;    /* releases */
-    uint64_t made_us; /* the last one, by the node's clock */
+    uint64_t made_us; /* the last one, by the node's clock; 0: it was a share */
     uint64_t missing; /* releases that a file from a backup had forgotten */
     int32_t said[QRES_DIMENSION_MAX]; /* the last one */
 };
@@ -61,6 +64,10 @@ QRES_MUST_CHECK int privacy_budget_open(struct privacy_budget *budget,
                                         const char *path,
                                         const struct privacy_terms *terms,
                                         const uint8_t member[16],
+                                        uint32_t speed, struct fault *fault);
+
+/* The same for a budget whose path, terms, price and member are set. */
+QRES_MUST_CHECK int privacy_budget_read(struct privacy_budget *budget,
                                         uint32_t speed, struct fault *fault);
 
 /* Whether the last release is still to be said. */
@@ -84,6 +91,14 @@ QRES_MUST_CHECK int privacy_budget_draw(struct privacy_budget *budget,
 /* Writes it; safe when this returns 0, else the member does not say it. */
 QRES_MUST_CHECK int privacy_budget_keep(const struct privacy_budget *budget,
                                         struct fault *fault);
+
+/*
+ * Charges one update with shared noise and syncs the file, which then contains
+ * no update that could be published. Returns 0, QRES_E_LIMIT if the budget is
+ * spent, or an error of the file; on error `budget` is unchanged.
+ */
+QRES_MUST_CHECK int privacy_budget_charge(struct privacy_budget *budget,
+                                          struct fault *fault);
 
 /* The system's source: fails rather than waits or repeats. */
 int privacy_random(void *context, uint8_t *out, size_t size);

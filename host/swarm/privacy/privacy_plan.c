@@ -6,24 +6,69 @@
 #include "privacy_plan.h"
 
 #include <math.h>
+#include <stdio.h>
 
-/* sqrt(pi / 2): of a median of normal values, which trims more than we do. */
-#define MIDDLE 1.2533141
+/* pi / 2: the variance of the median of n normal values, times n. */
+#define MEDIAN 1.5707963
+/* The squared distance of a member's weights from those of the fleet. */
+#define SPREAD 0.25
 
-#define NODES_MOST 1000000u
+#define NODES_MOST    1000000u
+#define RELEASES_MOST (1u << 24)
+#define STEPS_MOST    4096u /* after which the model has settled */
 
-/* How many independent noises there are in the mean, in effect. */
-static double count_noises(const struct privacy_fleet *fleet) {
-    uint32_t words =
-        fleet->nodes < fleet->authors ? fleet->nodes : fleet->authors;
+/* ---- the estimate -------------------------------------------------------- */
 
-    if (fleet->group != 0) {
-        /* Those who do not vanish and do not tell: t - c of the design. */
-        uint32_t threshold = 2 * fleet->group / 3 + 1;
+static bool is_shared(const struct privacy_fleet *fleet) {
+    return fleet->group != 0 && !fleet->is_unshared;
+}
 
-        return (double)(fleet->group - threshold + 1) * fleet->nodes;
+/*
+ * The variance of the global model, relative to that of a published update.
+ * The members of a group all publish the same mean, so the trimmed mean is
+ * close to the median of the groups, of which it sees a sample of M members.
+ */
+static double find_reduction(const struct privacy_fleet *fleet,
+                             uint32_t groups) {
+    bool is_sampled = fleet->nodes > fleet->authors;
+    double sampling =
+        is_sampled ? 1.0 / fleet->authors - 1.0 / fleet->nodes : 0;
+
+    if (groups == 0) {
+        return MEDIAN / (is_sampled ? fleet->authors : fleet->nodes);
     }
-    return words / (MIDDLE * MIDDLE);
+    if (groups == 1) {
+        return 1;
+    }
+    /* For an even number of groups, it averages the middle two. */
+    return MEDIAN *
+           (1 / (groups + (groups % 2 == 0 && !is_sampled ? 1.3 : 0.5)) +
+            sampling);
+}
+
+/*
+ * The squared distance of the global model from the fleet's weights after all
+ * updates. It starts at zero weights. Each update removes as much of the
+ * distance as the clipping bound allows, and adds its noise.
+ */
+static double find_distance(const struct privacy_terms *terms, double noise) {
+    double square = PRIVACY_GAIN;
+
+    for (uint32_t i = 0; i < terms->releases && i < STEPS_MOST; i++) {
+        double rest = fmax(0, 1 - terms->bound / sqrt(square + SPREAD));
+
+        square = square * rest * rest + noise * noise * terms->dimension;
+    }
+    return square;
+}
+
+static void find_groups(const struct privacy_fleet *fleet,
+                        struct privacy_plan *plan) {
+    plan->groups = fleet->group == 0
+                       ? 0
+                       : (fleet->nodes + fleet->group - 1) / fleet->group;
+    plan->members = plan->groups == 0 ? 1 : fleet->nodes / plan->groups;
+    plan->honest = is_shared(fleet) ? noise_honest(plan->members) : 1;
 }
 
 static int find_noise(const struct privacy_fleet *fleet,
@@ -31,59 +76,84 @@ static int find_noise(const struct privacy_fleet *fleet,
     struct privacy_price price;
     int result = privacy_price(&price, &fleet->terms);
 
-    if (result == QRES_OK) {
-        plan->deviation = sqrt((double)price.release.variance) / QRES_Q16_ONE;
-        plan->length = plan->deviation * sqrt(fleet->terms.dimension);
-        plan->is_cut = fleet->group == 0 && plan->length > fleet->norm;
-        plan->noise = plan->deviation / sqrt(count_noises(fleet));
-        if (plan->is_cut) {
-            plan->noise *= fleet->norm / plan->length;
-        }
-        plan->harm = plan->noise * plan->noise * fleet->terms.dimension +
-                     (plan->is_cut ? PRIVACY_GAIN : 0);
+    if (result != QRES_OK) {
+        return result;
     }
-    return result;
+    find_groups(fleet, plan);
+    plan->deviation = sqrt((double)price.release.variance) / QRES_Q16_ONE;
+    plan->share = plan->deviation / sqrt(plan->honest);
+    /* A share is not clipped, but the mean of its group is. */
+    plan->length = plan->share * sqrt((double)fleet->terms.dimension /
+                                      (is_shared(fleet) ? plan->members : 1));
+    plan->is_cut = plan->length > fleet->norm;
+    plan->noise =
+        plan->share * sqrt(find_reduction(fleet, plan->groups) / plan->members);
+    if (plan->is_cut) {
+        plan->noise *= fleet->norm / plan->length;
+        plan->harm =
+            plan->noise * plan->noise * fleet->terms.dimension + PRIVACY_GAIN;
+    } else {
+        plan->harm = find_distance(&fleet->terms, plan->noise);
+    }
+    return QRES_OK;
+}
+
+static double find_harm(const struct privacy_fleet *fleet) {
+    struct privacy_plan plan;
+
+    return find_noise(fleet, &plan) == QRES_OK ? plan.harm : HUGE_VAL;
 }
 
 static bool is_useful(const struct privacy_fleet *fleet) {
-    struct privacy_plan plan;
-
-    return find_noise(fleet, &plan) == QRES_OK &&
-           plan.harm <= PRIVACY_HARM_MOST;
+    return find_harm(fleet) <= PRIVACY_HARM_MOST;
 }
 
-/* The greatest number of releases that is useful; 0: none. */
-static uint32_t find_releases(struct privacy_fleet fleet) {
-    uint32_t low = 0;
-    uint32_t high = 1u << 24;
+/* ---- one setting at a time ----------------------------------------------- */
 
-    while (high - low > 1) {
+/* Too few updates fail as well as too many, so it first finds a useful one. */
+static uint32_t find_releases(struct privacy_fleet fleet) {
+    uint32_t low = is_useful(&fleet) ? fleet.terms.releases : 0;
+    uint32_t high = RELEASES_MOST;
+
+    for (uint32_t i = 1; low == 0 && i <= STEPS_MOST; i += 1 + i / 4) {
+        fleet.terms.releases = i;
+        low = is_useful(&fleet) ? i : 0;
+    }
+    while (low != 0 && high > low + 1) {
         fleet.terms.releases = low + (high - low) / 2;
         *(is_useful(&fleet) ? &low : &high) = fleet.terms.releases;
     }
     return low;
 }
 
+/* With secure aggregation, it counts whole groups. */
 static uint32_t find_nodes(struct privacy_fleet fleet) {
-    uint32_t low = fleet.group > 1 ? fleet.group - 1 : 0;
-    uint32_t high = NODES_MOST;
+    uint32_t unit = fleet.group != 0 ? fleet.group : 1;
+    uint32_t low = 0;
+    uint32_t high = NODES_MOST / unit;
 
-    fleet.nodes = high;
+    fleet.nodes = high * unit;
     if (!is_useful(&fleet)) {
         return 0;
     }
     while (high - low > 1) {
-        fleet.nodes = low + (high - low) / 2;
-        *(is_useful(&fleet) ? &high : &low) = fleet.nodes;
+        uint32_t middle = low + (high - low) / 2;
+
+        fleet.nodes = middle * unit;
+        *(is_useful(&fleet) ? &high : &low) = middle;
     }
-    return high;
+    return high * unit;
 }
 
 static double find_epsilon(struct privacy_fleet fleet) {
     double low = 0;
     double high = 1000;
 
-    for (unsigned i = 0; i < 40; i++) {
+    fleet.terms.epsilon = high;
+    if (!is_useful(&fleet)) {
+        return 0;
+    }
+    for (unsigned i = 0; i < 32; i++) {
         fleet.terms.epsilon = (low + high) / 2;
         *(is_useful(&fleet) ? &high : &low) = fleet.terms.epsilon;
     }
@@ -113,4 +183,98 @@ enum privacy_verdict privacy_verdict(const struct privacy_plan *plan) {
     return plan->harm <= PRIVACY_HARM_MOST ? PRIVACY_USEFUL
            : plan->harm <= PRIVACY_GAIN    ? PRIVACY_WEAK
                                            : PRIVACY_USELESS;
+}
+
+/* ---- suggestions --------------------------------------------------------- */
+
+static double round_up(double epsilon) {
+    return ceil(10 * epsilon) / 10;
+}
+
+static bool suits_roster(const struct privacy_fleet *fleet) {
+    struct noise_rules rules;
+
+    return noise_rules_make(&rules, &fleet->terms) == QRES_OK &&
+           is_useful(fleet);
+}
+
+bool privacy_suggest(struct privacy_fleet *better,
+                     const struct privacy_fleet *fleet) {
+    /* The default suits most fleets; smaller steps average out more noise. */
+    static const struct {
+        uint32_t releases;
+        double bound;
+    } choices[] = {{4, 0.25}, {2, 0.25}, {4, 0.125}};
+    struct privacy_fleet each = *fleet;
+    double least = HUGE_VAL;
+
+    if (fleet->nodes < PRIVACY_NODES_MIN) {
+        return false;
+    }
+    each.is_unshared = false;
+    each.group =
+        fleet->nodes < PRIVACY_GROUP_MAX ? fleet->nodes : PRIVACY_GROUP_MAX;
+    if (suits_roster(&each)) {
+        *better = each;
+        return true;
+    }
+    for (size_t i = 0; i < sizeof choices / sizeof choices[0]; i++) {
+        each.terms.releases = choices[i].releases;
+        each.terms.bound = choices[i].bound;
+        each.terms.epsilon = fmax(fmin(fleet->terms.epsilon, NOISE_EPSILON_MAX),
+                                  round_up(find_epsilon(each)));
+        if (each.terms.epsilon < least && suits_roster(&each)) {
+            least = each.terms.epsilon;
+            *better = each;
+        }
+    }
+    return least < HUGE_VAL;
+}
+
+void privacy_format_roster(const struct privacy_fleet *fleet,
+                           char text[PRIVACY_TEXT_SIZE]) {
+    const struct privacy_terms *terms = &fleet->terms;
+    char delta[32] = "";
+    char group[32] = "";
+
+    if (terms->delta != 1e-6) {
+        (void)snprintf(delta, sizeof delta, " --delta %g", terms->delta);
+    }
+    if (fleet->nodes > PRIVACY_GROUP_MIN) {
+        (void)snprintf(group, sizeof group, " --group %u", fleet->group);
+    }
+    (void)snprintf(text, PRIVACY_TEXT_SIZE,
+                   "qres swarm roster DIR --epsilon %g --releases %u --bound "
+                   "%g%s%s",
+                   terms->epsilon, terms->releases, terms->bound, delta, group);
+}
+
+void privacy_format_warning(const struct privacy_fleet *fleet,
+                            char text[PRIVACY_TEXT_SIZE]) {
+    double harm = find_harm(fleet);
+    struct privacy_fleet better;
+    char command[PRIVACY_TEXT_SIZE];
+    char shared[200] = "";
+    char raise[48] = "";
+    double epsilon;
+
+    text[0] = '\0';
+    if (harm <= PRIVACY_GAIN) {
+        return;
+    }
+    if (privacy_suggest(&better, fleet)) {
+        privacy_format_roster(&better, command);
+        (void)snprintf(shared, sizeof shared,
+                       "share the noise with `%.140s` and `masked = yes`, or ",
+                       command);
+    }
+    epsilon = is_shared(fleet) ? 0 : find_epsilon(*fleet);
+    if (epsilon > 0) {
+        (void)snprintf(raise, sizeof raise, "set `privacy = %g`, or ",
+                       round_up(epsilon));
+    }
+    (void)snprintf(text, PRIVACY_TEXT_SIZE,
+                   "with %u nodes and epsilon %g, the noise makes the global "
+                   "model useless; %s%ssee `qres privacy plan`",
+                   fleet->nodes, fleet->terms.epsilon, shared, raise);
 }

@@ -224,21 +224,93 @@ static int write_roster(const struct census *census,
     return result;
 }
 
+/*
+ * A roster is renewed for many reasons, and none of them may silently end the
+ * noise: what the caller does not set is taken from the previous one.
+ */
+static struct privacy_terms
+inherit_noise(const struct census *census,
+              const struct roster_founding *founding) {
+    const struct noise_rules *before = &census->before.roster.rules.noise;
+    struct privacy_terms terms = founding->noise;
+
+    if (noise_is_shared(before) && !founding->removes_noise) {
+        const struct privacy_terms old = noise_rules_terms(before, 0);
+
+        terms.epsilon = terms.epsilon > 0 ? terms.epsilon : old.epsilon;
+        terms.delta = terms.delta > 0 ? terms.delta : old.delta;
+        terms.bound = terms.bound > 0 ? terms.bound : old.bound;
+        terms.releases = terms.releases != 0 ? terms.releases : old.releases;
+        terms.standing_s =
+            terms.standing_s != 0 ? terms.standing_s : old.standing_s;
+    }
+    terms.dimension = census->policy.dimension;
+    return terms;
+}
+
+/* Larger groups need less noise per member. */
+static uint8_t choose_most(const struct census *census,
+                           const struct roster_founding *founding,
+                           bool has_noise) {
+    const struct mask_rules *before = &census->before.roster.rules;
+
+    if (founding->most != 0) {
+        return founding->most;
+    }
+    if (!has_noise) {
+        return ROSTER_GROUP;
+    }
+    return noise_is_shared(&before->noise) ? before->most : MASK_GROUP_MAX;
+}
+
+/* Adds shared noise to the rules, and raises their norm bound to fit it. */
+static int add_noise(const struct census *census, struct mask_rules *rules,
+                     struct roster_summary *summary, struct fault *fault) {
+    struct privacy_terms *terms = &summary->fleet.terms;
+    const struct noise_group group = {noise_honest(summary->least),
+                                      census->policy.norm, rules->dimension};
+    uint64_t norm = UINT64_MAX;
+
+    if (!(terms->epsilon > 0)) {
+        return terms->delta > 0 || terms->bound > 0 || terms->releases != 0 ||
+                       terms->standing_s != 0
+                   ? fault_set(fault, QRES_E_RANGE,
+                               "--delta, --releases, --bound and --days apply "
+                               "to shared noise; add --epsilon E or omit them")
+                   : QRES_OK;
+    }
+    privacy_terms_complete(terms);
+    if (noise_rules_make(&rules->noise, terms) == QRES_OK) {
+        norm = noise_share_norm(&rules->noise, &group);
+    }
+    if (norm > UINT32_MAX || norm * norm > MASK_BOUND_MAX) {
+        return fault_set(fault, QRES_E_RANGE,
+                         "the noise for epsilon %g, %u sums and bound %g is "
+                         "out of range; raise --epsilon, lower --releases, or "
+                         "choose a --bound nearer to 0.25",
+                         terms->epsilon, terms->releases, terms->bound);
+    }
+    rules->bound = norm * norm;
+    return QRES_OK;
+}
+
 /* A swarm's own limit is what an update may be long: words are cut to it. */
 static int make(struct census *census, const struct roster_founding *founding,
                 struct roster_summary *summary, struct fault *fault) {
     const struct qres_swarm_policy *policy = &census->policy;
     uint64_t now_s = (uint64_t)wall_clock_s();
     uint64_t last = census->before.roster.rules.number;
-    struct mask_rules rules = {.number = now_s > last ? now_s : last + 1,
-                               .bound = (uint64_t)policy->norm * policy->norm,
-                               .most = ROSTER_GROUP,
-                               .dimension = (uint8_t)policy->dimension,
-                               .period_us =
-                                   UINT64_C(1000000) * (founding->period_s != 0
-                                                            ? founding->period_s
-                                                            : ROSTER_PERIOD_S),
-                               .share = founding->share};
+    const struct privacy_terms terms = inherit_noise(census, founding);
+    struct mask_rules rules = {
+        .number = now_s > last ? now_s : last + 1,
+        .bound = (uint64_t)policy->norm * policy->norm,
+        .most = choose_most(census, founding, terms.epsilon > 0),
+        .dimension = (uint8_t)policy->dimension,
+        .period_us =
+            UINT64_C(1000000) *
+            (founding->period_s != 0 ? founding->period_s : ROSTER_PERIOD_S),
+        .share = founding->share};
+    int result;
 
     if (census->count < 5) {
         return fault_set(fault, QRES_E_RANGE,
@@ -247,14 +319,23 @@ static int make(struct census *census, const struct roster_founding *founding,
                          "file for each node, and revoked nodes do not count",
                          census->count);
     }
+    summary->members = census->count;
+    summary->groups = (uint16_t)((census->count + rules.most - 1) / rules.most);
+    summary->least = census->count / summary->groups;
+    summary->fleet = (struct privacy_fleet){
+        .terms = terms,
+        .nodes = census->count,
+        .authors = policy->authors,
+        .norm = (double)policy->norm / QRES_Q16_ONE,
+        .group = rules.most < census->count ? rules.most : census->count};
+    result = add_noise(census, &rules, summary, fault);
+    if (result != QRES_OK) {
+        return result;
+    }
     if (rules.share == 0) {
         rules.proof_size =
             (uint16_t)norm_proof_size(rules.dimension, rules.bound);
     }
-    summary->members = census->count;
-    summary->groups =
-        (uint16_t)((census->count + ROSTER_GROUP - 1) / ROSTER_GROUP);
-    summary->least = census->count / summary->groups;
     return write_roster(census, &rules, fault);
 }
 

@@ -8,6 +8,7 @@
 
 #include "fault.h"
 #include "mask_roster_file.h"
+#include "privacy_plan.h"
 
 enum { ROSTER_PERIOD_S = 86400, ROSTER_GROUP = 17 };
 
@@ -16,13 +17,19 @@ struct roster_founding {
     uint32_t period_s;  /* length of a masked round; 0: ROSTER_PERIOD_S */
     uint16_t share;     /* of 256 updates are proved on demand; 0: each comes
                            with its proof */
+    /* Of shared noise. A field that is 0 keeps the value of the previous
+     * roster, or has its default; the default epsilon is none. */
+    struct privacy_terms noise;
+    bool removes_noise;
+    uint8_t most; /* members of a group; 0: the same rule as for `noise` */
 };
 
 /* What came of it. */
 struct roster_summary {
     uint16_t members;
     uint16_t groups;
-    uint16_t least; /* members of the smallest group */
+    uint16_t least;             /* members of the smallest group */
+    struct privacy_fleet fleet; /* its epsilon is 0 without shared noise */
 };
 
 /*
