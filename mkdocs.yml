@@ -74,6 +74,7 @@ nav:
           - guides/revoke-a-node.md
           - guides/swarm-privacy.md
           - guides/secure-aggregation.md
+          - guides/share-the-noise.md
           - guides/norm-proofs.md
           - guides/debug-a-swarm.md
           - guides/simulate.md
