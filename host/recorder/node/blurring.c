@@ -17,6 +17,7 @@
 
 #include "link_udp.h"
 #include "hook.h"
+#include "swarm_founding.h"
 #include "wall_clock.h"
 
 /* ---- terms --------------------------------------------------------------- */
@@ -118,7 +119,8 @@ static void warn_if_useless(struct blurring *blurring) {
     const struct blurring_group *group = &blurring->group;
     const struct privacy_fleet fleet = {
         .terms = blurring->budget.terms,
-        .nodes = group->nodes != 0 ? group->nodes : blurring->policy->fleet,
+        .nodes = group->nodes != 0 ? group->nodes
+                                   : swarm_policy_nodes(blurring->policy),
         .authors = blurring->policy->authors,
         .norm = (double)blurring->policy->norm / QRES_Q16_ONE,
         .group = group->most < group->nodes ? group->most : group->nodes,
