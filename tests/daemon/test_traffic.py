@@ -104,8 +104,8 @@ def calm_day_has_a_policy_from_init():
         policy = SteppedSwarm.create(BUILD, Path(directory), int(keys["nodes"]),
                                      "--daily-bytes", "8000")[1]
     assert policy.round_us == int(keys["period"]) * 3600 * 10**6, policy
-    assert policy[1:] == tuple(int(keys[name]) for name in
-                               ("nodes", "speakers", "history", "authors", "ripening")), policy
+    names = ("nodes", "speakers", "history", "authors", "ripening")
+    assert policy[1:] == tuple(int(keys[name]) for name in names), policy
 
 
 def simulate(swarm, first, last):
@@ -116,8 +116,9 @@ def simulate(swarm, first, last):
             "swarm.learns": "no", "sensors.stream": "none", "links.loss": "0 %",
             "check.bytes_from": f"{first * swarm.round_s:.0f} s"}
     output = subprocess.run(
-        [BUILD / "qres-sim", "run", "calm-day", "--nodes", str(len(swarm.numbers)), "--time",
-         f"{last} rounds", *(f"--set={key}={value}" for key, value in keys.items())],
+        [BUILD / "qres-sim", "run", "calm-day", "--nodes", str(len(swarm.numbers)),
+         "--time", f"{last} rounds",
+         *(f"--set={key}={value}" for key, value in keys.items())],
         capture_output=True, text=True, check=False).stdout
     return int(re.search(r"a node sends (\d+)", output)[1])
 

@@ -40,7 +40,7 @@ enum {
 /* The cost of a day on which links change, in calls: a + b log2(nodes). */
 #define SEARCH_CALLS          4.0
 #define SEARCH_CALLS_DOUBLING 0.28
-/* Standard deviations by which a busy day exceeds the mean number of updates. */
+/* Standard deviations by which a busy day has more updates than the mean. */
 #define BUSY_DEVIATIONS 3.0
 
 struct gossip {
@@ -75,13 +75,14 @@ static struct swarm describe(const struct qres_swarm_policy *policy,
                              uint32_t nodes) {
     double round_s = (double)policy->period_us / 1e6;
     bool is_calm = round_s >= HOUR_S;
+    size_t update = 1 + QRES_SLOT_SIZE(policy->dimension, 0);
     struct swarm swarm = {
         .gossip = is_calm ? &calm_gossip : &fast_gossip,
         .is_calm = is_calm,
         .nodes = nodes,
         .rounds = DAY_S / round_s,
         .selection = selection_of(policy),
-        .update = 1.0 + (double)QRES_SLOT_SIZE(policy->dimension, 0),
+        .update = (double)update,
         .digest = DATAGRAM_HEADERS + 9 + 4.0 * (policy->ripening + 1),
         /* A calm swarm sends digests in the second half of a round only. */
         .idle = DAY_S / fmin(round_s / 4, HOUR_S) / (is_calm ? 2 : 1)};
