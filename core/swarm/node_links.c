@@ -182,6 +182,11 @@ void qres_links_close(struct step *step, struct qres_gossip_link *link) {
         wait = has_links ? wait << node->sought
                          : ask_us(step) * ASK_TRIES << node->sought;
         wait = has_links || wait < idle_us(step) ? wait : idle_us(step);
+        /* Each new peer costs a handshake, and this node is served already. */
+        if (is_calm(step) && node->authors != 0 && qres_links_company(step) &&
+            wait < step->policy->period_us / 2) {
+            wait = step->policy->period_us / 2;
+        }
     }
     link->state = LINK_FREE;
     node->tend_us = step->now_us + wait;
