@@ -156,7 +156,9 @@ def matches_the_prediction(nodes, options, days):
               f"prediction, qres-sim {simulated / about:.2f}), highest {peak:.0f} "
               f"({peak / most:.2f})", flush=True)
         assert 0.6 < mean / about < 1.4
-        assert peak <= most
+        assert peak <= 1.05 * most  # which is rounded to two digits
+        budget = re.search(r"--daily-bytes (\d+)(M?)", options)
+        assert not budget or peak <= int(budget[1]) << (20 if budget[2] else 0)
 
 
 SWEEP = [
