@@ -48,7 +48,7 @@ class Policy(NamedTuple):
 
 
 class SteppedSwarm(Swarm):
-    """Creates a swarm in `directory`. Times are simulated seconds since its creation."""
+    """Creates a swarm in `directory`. Times are simulated seconds since then."""
 
     @staticmethod
     def create(build: Path, directory: Path, nodes: int,
@@ -92,14 +92,15 @@ class SteppedSwarm(Swarm):
             QRES_CLOCK=f"{start_us // 10**6},{start_us // 10**6},{speed}",
             LD_PRELOAD=str(build_library(directory, "stepped_clock")),
             STEPPED_CLOCK=str(directory),
-            ASAN_OPTIONS=os.environ.get("ASAN_OPTIONS", "") + ":verify_asan_link_order=0")
+            ASAN_OPTIONS=os.environ.get("ASAN_OPTIONS", "")
+            + ":verify_asan_link_order=0")
 
     def __exit__(self, kind: object, *rest: object) -> None:
         """A recorder may wait for a timer before it exits."""
         for member in self.members.values():
             member.terminate()
         end = time.monotonic() + PATIENCE_S
-        while (running := [n for n, each in self.members.items() if each.poll() is None]):
+        while running := [n for n, p in self.members.items() if p.poll() is None]:
             assert time.monotonic() < end, self.log(running[0])
             self.now_us += 20000
             struct.pack_into("q", self.clock, 0, self.now_us)

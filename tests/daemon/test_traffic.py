@@ -111,7 +111,8 @@ def calm_day_has_a_policy_from_init():
 def simulate(swarm, first, last):
     """Bytes per node and day between those rounds, in qres-sim with the same policy."""
     policy = swarm.policy
-    keys = {"swarm.period": f"{swarm.round_s:.0f} s", "swarm.speakers": policy.publishers,
+    keys = {"swarm.period": f"{swarm.round_s:.0f} s",
+            "swarm.speakers": policy.publishers,
             "swarm.history": policy.history, "swarm.ripening": policy.ripening,
             "swarm.learns": "no", "sensors.stream": "none", "links.loss": "0 %",
             "check.bytes_from": f"{first * swarm.round_s:.0f} s"}
@@ -143,7 +144,8 @@ def matches_the_prediction(nodes, options, days):
             each_round(is_first=True)
         reach_first_model(swarm)
         if vector:
-            assert all(swarm.request(n, "/api/v1/model")[0] == 200 for n in swarm.numbers)
+            for number in swarm.numbers:
+                swarm.get(number, "/api/v1/model")
         elif "--neighbours" not in options:
             assert agrees(swarm)
         first = round(swarm.now_s / swarm.round_s)
