@@ -129,7 +129,8 @@ def distrusts_them_if_declared_alike(directory):
         start_unlike_sensors(swarm)
         for authors in EXACT, NOISED:
             wait_until(lambda authors=authors: any(
-                distrusted(swarm, number) & set(authors) for number in EXACT), "distrust")
+                distrusted(swarm, number) & set(authors) for number in EXACT),
+                "distrust")
 
 
 def kinds_none_rates_nobody(directory):
