@@ -1,7 +1,7 @@
 /*
  * fleet_view.h: what a node knows of each member of its swarm.
  *
- * Host room: member. Whoever learns something of a member writes it down here,
+ * Module: swarm/census. Whoever learns something of a member writes it down here,
  * and says when that was so. Times are microseconds since 1970.
  */
 #ifndef FLEET_VIEW_H

@@ -1,7 +1,7 @@
 /*
  * census_answer.h: how a member is, in its own words.
  *
- * Host room: member. Spec: spec/census.md 1 and 3.
+ * Module: swarm/census. Spec: spec/census.md 1 and 3.
  */
 #ifndef CENSUS_ANSWER_H
 #define CENSUS_ANSWER_H

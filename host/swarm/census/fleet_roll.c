@@ -1,7 +1,7 @@
 /*
  * fleet_roll.c: who is a member, over restarts.
  *
- * Host room: member.
+ * Module: swarm/census.
  */
 #include "fleet_roll.h"
 

@@ -1,7 +1,7 @@
 /*
  * fleet_view.c: what a node knows of each member of its swarm.
  *
- * Host room: member.
+ * Module: swarm/census.
  */
 #include "fleet_view.h"
 

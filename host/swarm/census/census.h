@@ -1,7 +1,7 @@
 /*
  * census.h: asks all members of a swarm how they are, and hands on answers.
  *
- * Host room: member. Spec: spec/census.md.
+ * Module: swarm/census. Spec: spec/census.md.
  *
  * No socket and no clock: a host says what came and what time it is. Answers
  * go into a fleet_view, checked.

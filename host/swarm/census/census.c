@@ -1,7 +1,7 @@
 /*
  * census.c: questions go to all members, answers back by the way they came.
  *
- * Host room: member. Spec: spec/census.md.
+ * Module: swarm/census. Spec: spec/census.md.
  */
 #include "census.h"
 
