@@ -3,6 +3,7 @@
  *
  * Program: qres.
  */
+#include <math.h>
 #include <stdio.h>
 #include <string.h>
 
@@ -60,6 +61,13 @@ static void write_json(const struct privacy_fleet *fleet,
     json_close(&json, '}');
 }
 
+/* Rounds up to three digits, so that the printed minimum is sufficient. */
+static double round_up_for_print(double value) {
+    double unit = pow(10, floor(log10(value)) - 2);
+
+    return ceil(value / unit) * unit;
+}
+
 static void say_advice(const struct privacy_fleet *fleet,
                        const struct privacy_plan *plan) {
     (void)printf("%s, changing one setting at a time:\n",
@@ -67,13 +75,18 @@ static void say_advice(const struct privacy_fleet *fleet,
                      ? "the model stays useful with"
                      : "the model would be useful with");
     if (plan->epsilon_least > 0) {
-        (void)printf("  epsilon %.3g or more\n", plan->epsilon_least);
+        (void)printf("  epsilon %.3g or more\n",
+                     round_up_for_print(plan->epsilon_least));
     } else {
         (void)printf(
             "  (a larger epsilon is not enough: raise --bound or --rounds)\n");
     }
     if (plan->releases_most == 0) {
         (void)printf("  (no number of noised updates is enough)\n");
+    } else if (privacy_verdict(plan) != PRIVACY_USEFUL &&
+               plan->releases_most > fleet->terms.releases) {
+        /* Too few updates cannot move the clipped weights far enough. */
+        (void)printf("  %u noised updates\n", plan->releases_most);
     } else {
         (void)printf("  up to %u noised updates\n", plan->releases_most);
     }
@@ -117,8 +130,9 @@ static void say_plan(const struct privacy_fleet *fleet,
     char command[PRIVACY_TEXT_SIZE];
 
     (void)printf(
-        "%u nodes, %u noised updates each, total epsilon %g, delta %g\n",
-        fleet->nodes, terms->releases, terms->epsilon, terms->delta);
+        "%u nodes, %u noised update%s each, total epsilon %g, delta %g\n",
+        fleet->nodes, terms->releases, terms->releases == 1 ? "" : "s",
+        terms->epsilon, terms->delta);
     if (plan->groups != 0) {
         say_groups(fleet, plan);
     }
