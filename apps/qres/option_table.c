@@ -413,7 +413,9 @@ static const struct cli_option last_option_table[] = {
      "suppress status messages and reports, but not errors", FIELD(quiet),
      ALL & ~(REPORTERS | KNOWN_BY(HELP)), 'q', OPTION_FLAG},
     {"quiet", NULL, NULL, "has no effect on this command", FIELD(quiet),
-     REPORTERS, 'q', OPTION_FLAG},
+     REPORTERS & ~KNOWN_BY(NODE), 'q', OPTION_FLAG},
+    {"quiet", NULL, NULL, "with --check: print nothing", FIELD(quiet),
+     KNOWN_BY(NODE), 'q', OPTION_FLAG},
     {"help", NULL, NULL, "show this help", FIELD(help), ALL, 'h', OPTION_FLAG},
 };
 

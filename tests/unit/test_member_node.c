@@ -127,7 +127,7 @@ static void it_says_why_it_is_alone(void **state) {
     begin(0);
     power_on(&world.hosts[0]); /* the one that is to be called first */
     live(35 * SECOND_US);
-    assert_words(0, "no node has connected yet, and the join file lists no "
+    assert_words(0, "no other node is connected, and the join file lists no "
                     "other node's address; start the other nodes");
     power_off(&world.hosts[0]);
     power_on(&world.hosts[1]);

@@ -83,7 +83,7 @@ void member_words(const struct member_status *status,
         break;
     case MEMBER_NO_CONTACT:
         (void)snprintf(out, MEMBER_WORDS_SIZE,
-                       "no node has connected yet, and the join file lists no "
+                       "no other node is connected, and the join file lists no "
                        "other node's address; start the other nodes");
         break;
     case MEMBER_NO_ANSWER:

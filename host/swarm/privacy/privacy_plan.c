@@ -264,9 +264,12 @@ void privacy_format_warning(const struct privacy_fleet *fleet,
     }
     if (privacy_suggest(&better, fleet)) {
         privacy_format_roster(&better, command);
-        (void)snprintf(shared, sizeof shared,
-                       "share the noise with `%.140s` and `masked = yes`, or ",
-                       command);
+        (void)snprintf(
+            shared, sizeof shared,
+            is_shared(fleet)
+                ? "run `%.140s`, or "
+                : "share the noise with `%.140s` and `masked = yes`, or ",
+            command);
     }
     epsilon = is_shared(fleet) ? 0 : find_epsilon(*fleet);
     if (epsilon > 0) {

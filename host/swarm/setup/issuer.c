@@ -97,7 +97,8 @@ static int open_authority(struct issuer *issuer, struct fault *fault) {
     issuer_path(issuer, 0, path);
     result = node_keys_read(&issuer->authority, path);
     if (result == QRES_E_FOUND || result == QRES_E_IO) {
-        return fault_system(fault, "cannot open authority.key");
+        return fault_system(fault, "cannot open authority.key, which `qres "
+                                   "swarm init` writes beside the join files");
     }
     if (result != QRES_OK) {
         return fault_set(fault, result,

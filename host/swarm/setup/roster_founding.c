@@ -349,7 +349,9 @@ int roster_found(const struct roster_founding *founding,
     result = node_keys_read(&census.authority, path);
     if (result != QRES_OK) {
         return result == QRES_E_FOUND || result == QRES_E_IO
-                   ? fault_system(fault, "cannot open authority.key")
+                   ? fault_system(fault,
+                                  "cannot open authority.key, which `qres "
+                                  "swarm init` writes beside the join files")
                    : fault_set(fault, result,
                                result == QRES_E_STATE
                                    ? "other users can access authority.key; "

@@ -125,10 +125,10 @@ int swarm_found(const struct swarm_founding *founding, struct fault *fault) {
         result = give_name(&nursery, founding->name);
     }
     if (result != QRES_OK) {
-        (void)fault_system(fault,
-                           errno == EEXIST
-                               ? "a new swarm requires an unused directory name"
-                               : "cannot write the files of the swarm");
+        (void)fault_system(
+            fault, errno == EEXIST ? "use `qres swarm add` to add nodes; a new "
+                                     "swarm requires an unused directory name"
+                                   : "cannot write the files of the swarm");
         clear(founding, &nursery);
     }
     issuer_close(&nursery);
