@@ -162,6 +162,9 @@ void qres_node_advance(struct step *step) {
         (void)qres_node_notice(step, QRES_NOTE_SINGULAR);
     }
     see_if_founded_well(step);
+    if (ahead == 1) {
+        qres_split_check(step);
+    }
     announce_step(step);
     qres_speak_plan(step);
 }

@@ -32,7 +32,8 @@
 
 /* Indexes into qres_node.reserved. */
 enum {
-    NODE_DISTRUST_ROUNDS /* for which links to distrusted peers were kept */
+    NODE_DISTRUST_ROUNDS, /* for which links to distrusted peers were kept */
+    NODE_SPLIT_ROUNDS     /* consecutive rounds with missing updates */
 };
 
 /* A step under way: everything that its functions work with. */
@@ -164,6 +165,10 @@ int qres_links_shun(struct step *step, const struct qres_node_event *event);
 void qres_links_ban(struct step *step, uint64_t author,
                     enum qres_drop_reason reason);
 void qres_links_tend(struct step *step);
+/* A peer to ask next: one that is known and is no link yet. */
+int qres_links_draw(struct step *step, struct qres_address *peer);
+/* A round began: looks for other nodes if many updates are missing. */
+void qres_split_check(struct step *step);
 /* The host found a peer, or knows that one is gone. */
 void qres_links_found(struct step *step, const struct qres_address *peer);
 void qres_links_gone(struct step *step, const struct qres_address *peer);

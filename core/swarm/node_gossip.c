@@ -181,7 +181,8 @@ static uint8_t is_urgent(const struct step *step) {
 
 static void put_hello(struct step *step, struct qres_gossip_link *link,
                       struct qres_writer *out) {
-    uint8_t urgent = is_urgent(step);
+    /* qres_split_check() marks its request as that of a guest. */
+    uint8_t urgent = is_urgent(step) || link->guest_us != 0;
 
     if (urgent && qres_address_is_sought(step)) {
         urgent = HELLO_ADDRESS;

@@ -471,8 +471,7 @@ int qres_links_hello(struct step *step, const struct qres_address *peer,
     return QRES_OK;
 }
 
-/* A peer to ask next: one that is known and is no link yet. */
-static int draw_peer(struct step *step, struct qres_address *peer) {
+int qres_links_draw(struct step *step, struct qres_address *peer) {
     const struct qres_node_config *config = step->parts->config;
     unsigned known = step->node->passive_count + config->contact_count;
 
@@ -558,7 +557,7 @@ void qres_links_tend(struct step *step) {
     }
     mix_links(step);
     for (unsigned i = 0; i < link_limit(step); i++) {
-        if (node->links[i].state == LINK_FREE && draw_peer(step, &peer)) {
+        if (node->links[i].state == LINK_FREE && qres_links_draw(step, &peer)) {
             (void)link_begin(step, &peer, LINK_ASKED);
             sooner(&node->tend_us, step->now_us + ASK_TRIES * ask_us(step));
         }
