@@ -133,7 +133,7 @@ def gene_of_a_neighbour_ends_a_storm(directory: Path) -> str:
         values = take(with_cycles(1), CALM + 8192)
         swarm.rows(isolated, values)
         assert swarm.regime(isolated) == "storm"
-        assert swarm.events(isolated) == ["detected"]
+        assert set(swarm.events(isolated)) == {"detected"}  # mutations can add some
         swarm.stop(isolated)
 
         # The compact model of other columns accepts any change after 256 rows.
@@ -252,6 +252,55 @@ def long_storm_hides_no_other_anomaly(directory: Path) -> None:
         for number in 1, 2:
             named = re.findall(r"anomaly detected in \w+ (.*)", swarm.log(number))
             assert [sorted(each.split(", ")) for each in named] == [["v"], ["a", "v"]]
+
+
+def long_storm_hides_no_anomaly_of_its_own_column(directory: Path) -> None:
+    """A sensor becomes noisy for good, and much later its level jumps."""
+    draws = random.Random(3)
+    values = take(walk(1), CALM) + [draws.randint(-300, 300) for _ in range(2000)]
+    later = [9000 + draws.randint(-300, 300) for _ in range(100)]
+    with Recorders(directory) as swarm:
+        swarm.start(1)
+        swarm.rows(1, values)
+        assert swarm.regime(1) == "storm"
+        assert swarm.events(1) == ["detected"]
+        swarm.rows(1, later)
+        assert swarm.events(1) == ["detected", "detected"]
+
+
+def another_column_inherits_no_storm(directory: Path) -> None:
+    with Recorders(directory) as swarm:
+        text = "v,a\n" + "".join(f"{v},{100 * v}\n" for v in take(walk(1), CALM))
+        swarm.start(1)
+        swarm.write(1, text)
+        swarm.restart(1, "--speaks", "x:a")
+        swarm.write(1, text)
+        assert swarm.regime(1, "a") == "calm"
+        assert swarm.events(1) == []
+
+
+def learner_of_an_earlier_release_continues(directory: Path) -> None:
+    """Release 0.3 saved only the node's learner, and not its unit."""
+    with Recorders(directory) as swarm:
+        values = with_cycles(1)
+        swarm.start(1)
+        swarm.rows(1, take(values, CALM + 64))
+        swarm.stop(1)
+        shutil.rmtree(directory / "state1" / "learners")
+        swarm.start(1)
+        swarm.write(1, "v\n20.5\n")
+        swarm.rows(1, take(values, 32))
+        assert swarm.regime(1) == "storm"
+
+
+def samples_cannot_delay_a_private_update(directory: Path) -> None:
+    """The 1,000th of the 1,024 necessary readings restarts the learner."""
+    with Recorders(directory) as swarm:
+        swarm.start(1, "--privacy", "8")
+        swarm.rows(1, take(walk(1), 999))
+        swarm.write(1, "v\n1.505\n")
+        swarm.rows(1, take(walk(1), 24))
+        wait_until(lambda: swarm.node(1)["privacy"]["releases"], "the update")
 
 
 def private_node_shows_its_storm_to_its_owner_only(directory: Path) -> None:
@@ -409,6 +458,9 @@ def wrong_predictors_are_refused(directory: Path) -> None:
 CASES = (gene_of_a_neighbour_ends_a_storm, storm_outlives_restart_and_leaving,
          storm_outlives_a_crash_but_not_its_predictor,
          long_storm_hides_no_other_anomaly,
+         long_storm_hides_no_anomaly_of_its_own_column,
+         another_column_inherits_no_storm, learner_of_an_earlier_release_continues,
+         samples_cannot_delay_a_private_update,
          private_node_shows_its_storm_to_its_owner_only,
          one_series_of_a_device_has_the_learner, history_trains_without_events,
          own_gene_prevents_alarms, own_neuron_prevents_alarms,

@@ -13,6 +13,8 @@
 #define SAVED_VERSION 1
 /* A pause costs a sample, so a sparse column must not pause at every gap. */
 #define RUN_BEFORE_PAUSE 16
+/* Samples in which an inherited learner finds its unit: 20.5, then 20.55. */
+#define UNIT_SAMPLES 16
 
 enum { AT_VERSION = 2, AT_REPORTED, AT_DECIMALS, AT_ID };
 
@@ -122,6 +124,17 @@ void learner_free(struct learner *learner) {
     free(learner);
 }
 
+void learner_take_weights(struct learner *learner,
+                          const struct qres_mind *other) {
+    int32_t weights[QRES_LAG_COUNT];
+
+    if (other != NULL) {
+        qres_mind_weights(other, weights);
+        (void)qres_mind_install_weights(&learner->mind, learner->desk, weights);
+    }
+    learner->is_blank = false;
+}
+
 void learner_move(struct learner *learner, const struct learner_node *node) {
     if (learner->node != NULL && learner->file.neuron == NULL) {
         learner->mind = *learner->node->mind;
@@ -129,6 +142,8 @@ void learner_move(struct learner *learner, const struct learner_node *node) {
     learner->node = node;
     if (node != NULL && !learner->is_blank) {
         hand_over(learner);
+    } else if (node != NULL) {
+        learner->is_inherited = node->mind->seen != 0;
     }
     show_regime(learner);
 }
@@ -169,10 +184,27 @@ static void step_neuron(struct learner_neuron *own,
     ops->learn(own->state, sample);
 }
 
-void learner_step(struct learner *learner, int64_t sample, uint32_t decimals) {
-    if (decimals != learner->decimals && !learner->is_blank) {
+static void change_unit(struct learner *learner) {
+    if (learner->is_inherited && learner->samples < UNIT_SAMPLES) {
+        learner->is_apart = true;
+    } else if (!learner->is_blank) {
         restart(learner);
     }
+}
+
+static bool is_detector_in_storm(const struct learner *learner) {
+    return learner_detector(learner)->regime == QRES_REGIME_STORM;
+}
+
+void learner_step(struct learner *learner, int64_t sample, uint32_t decimals) {
+    bool is_lingering;
+
+    if (decimals != learner->decimals) {
+        change_unit(learner);
+    }
+    /* The storm outlasts the detector's for as long as errors remain high. */
+    is_lingering = learner_regime(learner) == QRES_REGIME_STORM &&
+                   !is_detector_in_storm(learner);
     if (learner->file.neuron != NULL) {
         step_neuron(&learner->neuron, learner->file.neuron, sample);
     } else if (learner->node != NULL) {
@@ -183,6 +215,7 @@ void learner_step(struct learner *learner, int64_t sample, uint32_t decimals) {
         }
         (void)qres_mind_push(&learner->mind, learner->desk, sample);
     }
+    learner->has_new_anomaly |= is_lingering && is_detector_in_storm(learner);
     learner->decimals = (uint8_t)decimals;
     learner->last = sample;
     learner->samples++;
@@ -216,6 +249,7 @@ void learner_note_event(struct learner *learner, bool is_storm) {
         is_storm &&
         (was_reported || learner_regime(learner) == QRES_REGIME_STORM);
     learner->is_unsaved |= learner->is_reported != was_reported;
+    learner->has_new_anomaly = false;
 }
 
 /* ---- saved form --------------------------------------------------------- */

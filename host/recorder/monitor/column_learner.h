@@ -56,12 +56,14 @@ struct learner {
     int64_t awaited_s; /* the stream's first series row; 0: none yet */
     uint32_t run;      /* samples since the last gap, saturating */
     uint8_t decimals;
-    bool is_blank; /* it has learned nothing, so a node's state is better */
-    bool is_apart; /* a pause precedes the next sample */
-    bool is_bound; /* a gauge refers to it */
+    bool is_blank;     /* it has learned nothing, so a node's state is better */
+    bool is_inherited; /* from a node, which did not save the unit */
+    bool is_apart;     /* a pause precedes the next sample */
+    bool is_bound;     /* a gauge refers to it */
     bool is_trained;
     bool is_reported; /* it was part of a `storm` event that has no `calm` */
     bool is_unsaved;  /* `is_reported` has changed, or a save failed */
+    bool has_new_anomaly; /* within its storm, since learner_note_event() */
     bool has_logged_absence;
 };
 
@@ -70,6 +72,9 @@ int learner_begin(struct learner *learner, uint64_t seed);
 /* Frees the learner and what it points to, except its desk. */
 void learner_free(struct learner *learner);
 
+/* A blank learner takes only the weights of `other`, which may be NULL. */
+void learner_take_weights(struct learner *learner,
+                          const struct qres_mind *other);
 /* Moves the state into a node, or with NULL out of the one that has it. */
 void learner_move(struct learner *learner, const struct learner_node *node);
 

@@ -80,7 +80,8 @@ static inline void learner_storms_add(struct learner_storms *storms,
                                       const struct gauge *gauge) {
     if (gauge->has_learner && gauge_is_storm(gauge)) {
         storms->count++;
-        storms->has_unreported |= !gauge->learner->is_reported;
+        storms->has_unreported |=
+            !gauge->learner->is_reported || gauge->learner->has_new_anomaly;
     }
 }
 

@@ -91,6 +91,8 @@ static bool open_predictor(struct predictor_file *file, const char *path) {
 }
 
 bool learner_set_open(struct learner_set *set) {
+    set->has_saved_state =
+        set->state != NULL && learner_store_exists(set->state);
     for (size_t i = 0; i < set->settings->predictor_count; i++) {
         const struct predictor_setting *own = &set->settings->predictors[i];
         char stream[STREAM_NAME_SIZE] = "";
@@ -131,6 +133,10 @@ static void choose_trained(struct learner_set *set, struct qres_cell name) {
         return;
     }
     set->trained->is_trained = true;
+    /* Then the node has learned another column, whose errors are no measure. */
+    if (set->trained->is_blank && set->has_saved_state) {
+        learner_take_weights(set->trained, set->node.mind);
+    }
     if (set->trained->file.neuron != NULL) {
         news("%s: the predictor of column %s is a library, which cannot be "
              "shared, so the node neither trains the built-in model nor "

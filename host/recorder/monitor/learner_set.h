@@ -24,6 +24,7 @@ struct learner_set {
     struct learner_node node;              /* zeroed while there is none */
     char trained_stream[STREAM_NAME_SIZE]; /* empty until a node is attached */
     struct learner *trained;               /* NULL until its column is known */
+    bool has_saved_state; /* of any column, from an earlier run */
     uv_work_t work;
     struct learner *saving; /* whose snapshot the worker has; or NULL */
     struct learner_snapshot snapshot;

@@ -66,6 +66,13 @@ int learner_snapshot_write(const struct learner_snapshot *snapshot,
     return result;
 }
 
+bool learner_store_exists(const char *state) {
+    char path[PATH_MAX];
+
+    return snprintf(path, sizeof path, "%s/learners", state) < PATH_MAX &&
+           access(path, F_OK) == 0;
+}
+
 void learner_store_load(struct learner *learner, const char *state) {
     struct store_folder files = STORE_FOLDER_CLOSED;
     struct learner_snapshot snapshot;

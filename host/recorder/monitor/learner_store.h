@@ -20,6 +20,8 @@ void learner_snapshot_take(struct learner_snapshot *snapshot,
 /* Returns 0 once it is durable, or an error. Creates the directory. */
 int learner_snapshot_write(const struct learner_snapshot *snapshot,
                            const char *state);
+/* Whether any learner was ever saved. Release 0.3 saved none. */
+bool learner_store_exists(const char *state);
 /* Restores a learner that was saved. Logs why its state is not used. */
 void learner_store_load(struct learner *learner, const char *state);
 

@@ -139,6 +139,7 @@ void member_start(struct member *member, uint64_t now_us,
         qres_mind_unpack(&member->mind, &member->desk, past->mind,
                          past->mind_size) == QRES_OK) {
         member->samples = SAMPLES_LEAST;
+        member->learned = member->mind.seen;
         member->config.relays = member->is_blurred || !member->has_sensor;
     }
     take_others(member, past);
@@ -216,6 +217,7 @@ void member_sample(struct member *member, uint64_t now_us, int64_t sample) {
                                     .sample = sample};
 
     member->samples += member->samples < SAMPLES_LEAST;
+    member->learned += member->learned < RELEASE_LEAST;
     if (member->is_blurred) {
         (void)qres_mind_push(&member->mind, &member->desk, sample);
         return;
@@ -383,7 +385,7 @@ size_t member_gene(struct member *member, uint8_t out[QRES_GENE_SIZE_MAX],
 
 /* Readings until there is something to say. */
 static uint32_t wanted(const struct member *member) {
-    uint32_t seen = member->is_blurred ? member->mind.seen : member->samples;
+    uint32_t seen = member->is_blurred ? member->learned : member->samples;
     uint32_t least = member->is_blurred ? RELEASE_LEAST : SAMPLES_LEAST;
 
     return seen < least ? least - seen : 0;

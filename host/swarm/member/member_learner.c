@@ -19,6 +19,10 @@ int member_restore_learner(struct member *member, const uint8_t *packed,
     }
     member->samples =
         member->mind.seen < SAMPLES_LEAST ? member->mind.seen : SAMPLES_LEAST;
+    /* Samples can cause a restart, so it must not delay a private update. */
+    if (member->mind.seen > member->learned) {
+        member->learned = member->mind.seen;
+    }
     if (member->parts.mind != NULL) { /* otherwise the learner is private */
         member->cures.wanted = 0;
         member->node.regime = member->mind.regime;

@@ -53,6 +53,7 @@ struct member {
     uint8_t has_sensor;
     uint8_t own_contacts; /* bits of contacts that are its own addresses */
     uint8_t is_parked;    /* 1: it has to begin anew */
+    uint32_t learned;     /* samples, also of replaced learners; saturating */
     uint8_t is_blurred;   /* its mind is its own, and the node has none */
     uint8_t spoken[QRES_STORED_MAX(QRES_DIMENSION_MAX)];
     uint8_t stored[QRES_STORED_MAX(QRES_DIMENSION_MAX)];
