@@ -1,8 +1,8 @@
 /*
  * fleet_roll.h: who is a member, over restarts: whoever died is missed then.
  *
- * Module: swarm/census. A text with a line for each: its serial, when it was heard
- * last, in seconds since 1970, and 1 if it answers questions, else 0.
+ * Module: swarm/census. A text with a line for each: its serial, when it was
+ * heard last, in seconds since 1970, and 1 if it answers questions, else 0.
  */
 #ifndef FLEET_ROLL_H
 #define FLEET_ROLL_H

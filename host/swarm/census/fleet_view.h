@@ -1,8 +1,8 @@
 /*
  * fleet_view.h: what a node knows of each member of its swarm.
  *
- * Module: swarm/census. Whoever learns something of a member writes it down here,
- * and says when that was so. Times are microseconds since 1970.
+ * Module: swarm/census. Whoever learns something of a member writes it down
+ * here, and says when that was so. Times are microseconds since 1970.
  */
 #ifndef FLEET_VIEW_H
 #define FLEET_VIEW_H
