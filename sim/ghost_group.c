@@ -113,11 +113,7 @@ static void spread(struct ghost_host *host, const struct mask_effect *effect) {
 static void keep(struct ghost_host *host, const struct mask_effect *effect) {
     struct ghost_group *group = host->group;
 
-    if (effect->bytes[0] == MASK_COMPLAINT) {
-        memcpy(host->complaint, effect->bytes, effect->size);
-        host->complaint_size = effect->size;
-    } else if (is_lie(host, effect->bytes) &&
-               !ghost_lies[group->plan.lie].is_second) {
+    if (is_lie(host, effect->bytes) && !ghost_lies[group->plan.lie].is_second) {
         host->size = change(host, effect, 0);
         memcpy(host->said, group->changed, host->size);
     } else {
@@ -218,9 +214,7 @@ static void open_host(struct ghost_group *group, struct ghost_host *host,
     host->reason = MASK_CLOSED;
     host->blamed = 0;
     host->sent_bytes = 0;
-    host->complained = 0;
     host->size = 0;
-    host->complaint_size = 0;
 }
 
 void ghost_fresh(const struct ghost_group *group, uint8_t position,
@@ -283,24 +277,6 @@ static void say_all(struct ghost_group *group) {
     }
 }
 
-static void complain(struct ghost_group *group) {
-    for (uint8_t i = 0; i < group->round.count; i++) {
-        struct ghost_host *host = &group->hosts[i];
-
-        if (host->is_here && host->complaint_size != 0) {
-            uint64_t before = host->sent_bytes;
-
-            hand_in(group, host->complaint, host->complaint_size);
-            for (uint8_t to = 0; to < group->round.count; to++) {
-                ghost_count_bytes(host, host->complaint, host->complaint_size);
-                tell(group, to, host->complaint, host->complaint_size);
-            }
-            host->complained = host->sent_bytes - before;
-        }
-        host->complaint_size = 0;
-    }
-}
-
 static void vanish(struct ghost_group *group) {
     for (uint8_t i = 0; i < group->round.count; i++) {
         if (is_in(group->plan.vanishing, i)) {
@@ -340,7 +316,6 @@ void ghost_group_run(struct ghost_group *group) {
         }
         say_all(group);
         step_aggregator(group, MASK_CLOSE);
-        complain(group);
     }
     for (uint8_t i = 0; i < group->round.count; i++) {
         if (group->hosts[i].is_here) { /* nobody waits for ever */

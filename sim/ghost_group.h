@@ -60,11 +60,8 @@ struct ghost_host {
     enum mask_reason reason;
     uint32_t blamed;     /* members, for whatever */
     uint64_t sent_bytes; /* with what each datagram takes */
-    uint64_t complained; /* of them in complaints */
     size_t size;         /* of what it says in this step; 0: nothing */
     uint8_t said[MASK_KEYS_SIZE(MASK_GROUP_MAX)];
-    size_t complaint_size;
-    uint8_t complaint[MASK_COMPLAINT_SIZE(MASK_GROUP_MAX)];
 };
 
 struct ghost_group {

@@ -114,8 +114,8 @@ void ghost_look(const struct ghost_group *group, struct ghost_counts *counts,
         int right = host->has_sum && is_right(group, host);
 
         row->sent_bytes += host->sent_bytes;
-        if (host->sent_bytes - host->complained > counts->own_most) {
-            counts->own_most = host->sent_bytes - host->complained;
+        if (host->sent_bytes > counts->own_most) {
+            counts->own_most = host->sent_bytes;
         }
         if (!host->is_here || is_in(group->plan.barred, i)) {
             continue;

@@ -143,14 +143,13 @@ def check_sum_of(nodes: Nodes, honest: set[int]) -> None:
 
 def sum_is_that_of_all(folder: Path) -> None:
     """It is what members say, so it becomes their common model. Who deals wrong shares
-    is named by all, and by the one that got them."""
+    is named by the one that got them, which sends no complaint."""
     swarm = Swarm(folder, 6, {2: "deal"})
     try:
         check_sum(swarm.wait_for(lambda nodes: have_one_sum(nodes, 6, 6)))
-        for number in 1, 3, 4, 5, 6:
-            log = (folder / f"log{number}").read_text()
-            assert "node 2 violated the protocol" in log, log
-            assert "distributed key shares" in log, log
+        logs = [(folder / f"log{number}").read_text() for number in range(1, 7)]
+        named = [log for log in logs if "node 2 violated the protocol" in log]
+        assert len(named) == 1 and "distributed key shares" in named[0], logs
         swarm.wait_for(lambda nodes: len({node["model"] for node in nodes.values()}) == 1
                        and nodes[1]["authors"] == 6)
     finally:

@@ -14,6 +14,7 @@
 
 #define MADE_MASKS 5
 #include "made_masks.h"
+#include "mask_complaint.h"
 
 enum { COUNT = 5, ALL = 31, DIMENSION = 2 };
 
@@ -54,6 +55,26 @@ static void close_phase(void) {
     FUZZ_REQUIRE(result == QRES_OK || result == QRES_E_STATE); /* void */
 }
 
+/* Members of release 0.3 complain about a dealer of wrong shares. */
+static void complain(uint8_t holder) {
+    struct made_masker *own = &masks.members[holder];
+    struct made_note *note = &own->hearer.said[MASK_COMPLAINT];
+    const struct mask_accuser accuser = {
+        &masks.round, &own->hearer.ports.signer, &own->member.sealing,
+        &own->member.secrets.nonce, holder};
+    size_t part = MASK_EXCERPT_SIZE(COUNT);
+
+    for (size_t at = MASK_BODY; at + part < masks.list_sizes[holder];
+         at += part) {
+        const uint8_t *excerpt = masks.lists[holder] + at;
+
+        if (excerpt[1] < COUNT &&
+            (own->hearer.blamed[MASK_FAULT_DEALT] >> excerpt[1] & 1u) != 0) {
+            note->size = mask_complaint_write(note->bytes, &accuser, excerpt);
+        }
+    }
+}
+
 static void move_on(enum stage stage) {
     switch (stage) {
     case KEYS:
@@ -63,6 +84,7 @@ static void move_on(enum stage stage) {
     case PARTNERS:
         for (unsigned i = 0; i < COUNT; i++) {
             (void)made_tell(&masks, i, masks.lists[i], masks.list_sizes[i]);
+            complain((uint8_t)i);
         }
         hand_in(MASK_COMPLAINT);
         break;

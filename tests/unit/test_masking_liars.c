@@ -57,12 +57,28 @@ static void spoil_sealed(struct mask_member *dealer, uint8_t *row) {
     row[2 * MASK_NAME_SIZE + 40] ^= 1;
 }
 
+/* The COMPLAINT that release 0.3 sends; valid until the next call. */
+static const struct made_note *write_complaint(uint8_t holder, size_t dealer) {
+    const struct made_masker *own = &masks.members[holder];
+    const struct mask_accuser accuser = {
+        &masks.round, &own->hearer.ports.signer, &own->member.sealing,
+        &own->member.secrets.nonce, holder};
+    static struct made_note note;
+
+    note.size =
+        mask_complaint_write(note.bytes, &accuser,
+                             masks.lists[holder] + MASK_BODY +
+                                 dealer * MASK_EXCERPT_SIZE(MADE_COUNT));
+    return &note;
+}
+
 static void dealer_seals_junk(void **state) {
-    const struct made_note *complaint =
-        &masks.members[5].hearer.said[MASK_COMPLAINT];
+    const struct made_note *complaint;
 
     (void)state;
     deal(spoil_sealed);
+    made_blamed(&masks.members[5].hearer, MASK_FAULT_DEALT, 8);
+    complaint = write_complaint(5, 3);
     assert_int_equal(complaint->size, MASK_COMPLAINT_SIZE(MADE_COUNT));
     assert_int_equal(made_hand_in(&masks, complaint), QRES_OK);
     made_blamed(&masks.hearer, MASK_FAULT_DEALT, 8);
@@ -73,6 +89,37 @@ static void dealer_seals_junk(void **state) {
     made_answers(&masks, MADE_ALL);
     made_close(&masks);
     assert_true(made_is_sum(&masks, &masks.hearer, MADE_ALL));
+}
+
+static void copy_sealing_key(struct mask_member *dealer, uint8_t *row) {
+    (void)row;
+    memcpy(masks.members[dealer->position].hearer.said[MASK_KEYS].bytes +
+               MASK_KEYS_SEAL,
+           masks.members[0].hearer.said[MASK_KEYS].bytes + MASK_KEYS_SEAL,
+           POINT_SIZE);
+}
+
+/* Complaints about member 3 would disclose all shares of member 0. */
+static void dealer_copies_a_sealing_key(void **state) {
+    const uint8_t *rows =
+        masks.members[0].hearer.said[MASK_KEYS].bytes + MASK_KEYS_ROWS;
+
+    (void)state;
+    deal(copy_sealing_key);
+    for (uint8_t i = 0; i < MADE_COUNT; i++) {
+        const struct mask_deal victim = {&masks.round, 0, i};
+        const uint8_t *disclosed = write_complaint(i, 3)->bytes + MASK_BODY +
+                                   MASK_EXCERPT_SIZE(MADE_COUNT);
+        struct mask_shares shares;
+        struct point common;
+
+        assert_int_equal(point_decode(&common, disclosed), QRES_OK);
+        assert_int_equal(mask_row_open(&shares, &victim, &common,
+                                       rows + (size_t)i * MASK_ROW_SIZE),
+                         QRES_OK);
+        assert_int_equal(masks.members[i].hearer.said[MASK_COMPLAINT].size, 0);
+        made_blamed(&masks.members[i].hearer, MASK_FAULT_DEALT, 8);
+    }
 }
 
 /* Named and sealed as it should be, but not on the polynomial. */
@@ -90,7 +137,7 @@ static void deal_another(struct mask_member *dealer, uint8_t *row) {
 static void dealer_leaves_its_polynomial(void **state) {
     (void)state;
     deal(deal_another);
-    assert_int_equal(masks.members[5].hearer.said[MASK_COMPLAINT].size, 0);
+    made_blamed(&masks.members[5].hearer, MASK_FAULT_DEALT, 0);
     made_close(&masks);
     made_answers(&masks, MADE_ALL);
     made_close(&masks);
@@ -101,17 +148,11 @@ static void dealer_leaves_its_polynomial(void **state) {
 }
 
 static void holder_complains_falsely(void **state) {
-    const struct made_masker *liar = &masks.members[6];
-    const struct mask_accuser accuser = {
-        &masks.round, &liar->hearer.ports.signer, &liar->member.sealing,
-        &liar->member.secrets.nonce, 6};
     struct made_note note;
 
     (void)state;
     made_uploaded(&masks);
-    note.size = mask_complaint_write(note.bytes, &accuser,
-                                     masks.lists[6] + MASK_BODY +
-                                         2 * MASK_EXCERPT_SIZE(MADE_COUNT));
+    note = *write_complaint(6, 2);
     assert_int_equal(made_hand_in(&masks, &note), QRES_OK);
     made_blamed(&masks.hearer, MASK_FAULT_COMPLAINT, 64);
     /* Another point does not open the row, but it cannot be proved either. */
@@ -256,6 +297,50 @@ static void aggregator_lists_keys_of_small_order(void **state) {
                      QRES_OK);
     made_void(&masks.members[0].hearer, MASK_NO_AGGREGATOR);
     made_blamed(&masks.members[0].hearer, MASK_FAULT_LIST, 2);
+}
+
+/* Member 4 signs the key X of member 2. */
+static struct made_note *copy_masking_key(void) {
+    struct made_note *note = &masks.members[4].hearer.said[MASK_KEYS];
+
+    memcpy(note->bytes + MASK_BODY,
+           masks.members[2].hearer.said[MASK_KEYS].bytes + MASK_BODY,
+           MASK_KEY_SIZE);
+    made_sign(&masks, note->bytes, note->size);
+    return note;
+}
+
+/* The masks that member 3 shares with members 2 and 4 would cancel. */
+static void aggregator_lists_a_copied_key(void **state) {
+    (void)state;
+    made_masks_open(&masks, MADE_COUNT, MADE_DIMENSION);
+    made_keys(&masks, MADE_ALL);
+    made_close(&masks);
+    mask_excerpt_write(masks.lists[3] + MASK_BODY +
+                           4 * MASK_EXCERPT_SIZE(MADE_COUNT),
+                       copy_masking_key()->bytes, &masks.round, 3);
+    made_sign(&masks, masks.lists[3], masks.list_sizes[3]);
+    assert_int_equal(made_tell(&masks, 3, masks.lists[3], masks.list_sizes[3]),
+                     QRES_OK);
+    assert_int_equal(masks.members[3].hearer.said[MASK_UPLOAD].size, 0);
+    made_void(&masks.members[3].hearer, MASK_NO_AGGREGATOR);
+    made_blamed(&masks.members[3].hearer, MASK_FAULT_LIST, 0);
+}
+
+static void aggregator_refuses_a_copied_key(void **state) {
+    const uint32_t others = MADE_ALL & ~16u;
+
+    (void)state;
+    made_masks_open(&masks, MADE_COUNT, MADE_DIMENSION);
+    made_keys(&masks, others);
+    assert_int_equal(made_begin(&masks, 4), QRES_OK);
+    assert_int_equal(made_hand_in(&masks, copy_masking_key()), QRES_E_DATA);
+    made_close(&masks);
+    made_uploads(&masks, others);
+    made_close(&masks);
+    made_answers(&masks, others);
+    made_close(&masks);
+    assert_true(made_is_sum(&masks, &masks.hearer, others));
 }
 
 /* Leaves out an upload of a manifest, and signs what is left. */
@@ -428,6 +513,7 @@ int main(void) {
 
     ROWS_TEST(&rows, holder_gives_a_wrong_share);
     ROWS_TEST(&rows, dealer_seals_junk);
+    ROWS_TEST(&rows, dealer_copies_a_sealing_key);
     ROWS_TEST(&rows, dealer_leaves_its_polynomial);
     ROWS_TEST(&rows, holder_complains_falsely);
     ROWS_TEST(&rows, upload_that_is_not_what_was_committed_to);
@@ -436,6 +522,8 @@ int main(void) {
     ROWS_TEST(&rows, second_upload);
     ROWS_TEST(&rows, keys_of_small_order);
     ROWS_TEST(&rows, aggregator_lists_keys_of_small_order);
+    ROWS_TEST(&rows, aggregator_lists_a_copied_key);
+    ROWS_TEST(&rows, aggregator_refuses_a_copied_key);
     ROWS_TEST(&rows, second_manifest);
     ROWS_TEST(&rows, manifest_for_one_alone);
     ROWS_TEST(&rows, manifest_that_omits_an_upload);

@@ -73,6 +73,17 @@ static int comes_again(const struct mask_aggregator *aggregator,
     return 1;
 }
 
+static bool has_key(const struct mask_aggregator *aggregator,
+                    const uint8_t key[MASK_KEY_SIZE]) {
+    for (unsigned i = 0; i < aggregator->round->count; i++) {
+        if ((aggregator->keyed >> i & 1u) != 0 &&
+            memcmp(aggregator->keys[i] + MASK_BODY, key, MASK_KEY_SIZE) == 0) {
+            return true;
+        }
+    }
+    return false;
+}
+
 static int take_keys(struct mask_aggregator *aggregator, const uint8_t *bytes,
                      const uint8_t *hash) {
     struct point seal;
@@ -86,6 +97,9 @@ static int take_keys(struct mask_aggregator *aggregator, const uint8_t *bytes,
         !mask_key_is_good(bytes + MASK_BODY)) {
         blame(aggregator, sender, MASK_FAULT_KEYS);
         return QRES_E_DATA;
+    }
+    if (has_key(aggregator, bytes + MASK_BODY)) {
+        return QRES_E_DATA; /* either sender may have copied it */
     }
     memcpy(aggregator->keys[sender], bytes,
            MASK_KEYS_SIZE(aggregator->round->count));

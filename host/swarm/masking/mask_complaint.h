@@ -18,7 +18,10 @@ struct mask_accuser {
     uint8_t position;
 };
 
-/* Writes COMPLAINT about an excerpt that was dealt to it; returns its size. */
+/*
+ * Writes COMPLAINT about an excerpt as release 0.3 does, and returns its size.
+ * Only for tests: the message can disclose the shares of other dealers.
+ */
 size_t mask_complaint_write(uint8_t *out, const struct mask_accuser *accuser,
                             const uint8_t *excerpt);
 

@@ -143,19 +143,13 @@ static int begin(struct mask_member *member, const struct mask_event *event) {
 
 /* ---- PARTNERS to UPLOAD -------------------------------------------------- */
 
-static void complain(struct mask_member *member, const uint8_t *excerpt) {
-    const struct mask_accuser accuser = {
-        member->round, &member->ports->signer, &member->sealing,
-        &member->secrets.nonce, member->position};
-
-    put_out(member, MASK_ALL,
-            mask_complaint_write(member->out, &accuser, excerpt));
-}
-
-/* Keeps the shares that a partner dealt, or says that they are wrong. */
+/*
+ * Keeps the shares that a partner dealt, or reports the partner to the host.
+ * A COMPLAINT would be unsafe: the dealer can choose E so that the disclosed
+ * point decrypts the shares of an honest member (spec/masking.md 6).
+ */
 static void take_shares(struct mask_member *member,
-                        const struct mask_excerpt *excerpt,
-                        const uint8_t *bytes) {
+                        const struct mask_excerpt *excerpt) {
     const struct mask_deal deal = {member->round, excerpt->dealer,
                                    member->position};
     struct point common;
@@ -165,7 +159,7 @@ static void take_shares(struct mask_member *member,
                       excerpt->row) == QRES_OK) {
         member->held |= UINT32_C(1) << excerpt->dealer;
     } else {
-        complain(member, bytes);
+        blame(member, excerpt->dealer, MASK_FAULT_DEALT);
     }
     ristretto_wipe(&common, sizeof common);
 }
@@ -247,6 +241,18 @@ static int read_partners(struct mask_member *member,
     return count >= round->threshold ? QRES_OK : QRES_E_DATA;
 }
 
+/* The masks for two partners with the same key X can cancel each other. */
+static bool has_equal_keys(const struct mask_excerpt *excerpts, size_t count) {
+    for (size_t i = 0; i < count; i++) {
+        for (size_t k = 0; k < i; k++) {
+            if (memcmp(excerpts[i].key, excerpts[k].key, MASK_KEY_SIZE) == 0) {
+                return true;
+            }
+        }
+    }
+    return false;
+}
+
 /* Adds the pad that the member has in common with a partner. */
 static void add_pad(const struct mask_member *member, struct mask_pad *masked,
                     const struct mask_excerpt *partner) {
@@ -266,7 +272,6 @@ static void add_pad(const struct mask_member *member, struct mask_pad *masked,
 
 static int hear_partners(struct mask_member *member,
                          const struct mask_event *event) {
-    size_t part = MASK_EXCERPT_SIZE(member->round->count);
     struct mask_excerpt excerpts[MASK_GROUP_MAX];
     struct mask_pad masked;
     int result;
@@ -280,9 +285,13 @@ static int hear_partners(struct mask_member *member,
     if ((member->partners >> member->position & 1u) == 0) {
         return end_void(member, MASK_LEFT_OUT);
     }
+    if (has_equal_keys(excerpts, member->partner_count)) {
+        /* Not a fault of the aggregator, because release 0.3 lists them. */
+        return end_void(member, MASK_NO_AGGREGATOR);
+    }
     mask_pad_self(&masked, member->round, &member->secrets.self);
-    for (size_t i = 0; MASK_BODY + (i + 1) * part < event->size; i++) {
-        take_shares(member, &excerpts[i], event->bytes + MASK_BODY + i * part);
+    for (size_t i = 0; i < member->partner_count; i++) {
+        take_shares(member, &excerpts[i]);
         if (excerpts[i].dealer != member->position) {
             add_pad(member, &masked, &excerpts[i]);
         }
