@@ -83,14 +83,15 @@ class Group(Swarm):
 
 def check_first_sum(group: Group) -> list[int]:
     def find_sums() -> list[list[int]] | None:
-        group.require_punctual(group.numbers)
         sums = [group.node(number)["masked"]["sum"] for number in group.numbers]
+        group.require_punctual(group.numbers)
         return sums if all(sums) else None
 
     total, *others = wait_until(find_sums, "the sum")
     assert all(other == total for other in others), (total, others)
-    # Five shares of 0.34 each: without them, the sum is no longer than 5 * 2^-10.
-    assert math.hypot(*total) > 0.1 * 65536, total
+    # Five shares of 0.085 each: without them, the sum is no longer than 5 * 2^-12.
+    # More noise could make the mean unstable, and nodes would then shrink it.
+    assert math.hypot(*total) > 0.025 * 65536, total
     return total
 
 
@@ -98,7 +99,7 @@ def each_share_enters_one_sum(directory: Path, lead_s: float) -> None:
     """Node 1 has a larger budget than the roster, and the others have none."""
     nodes = {1: ("--privacy", "8"), 2: (), 3: (), 4: (), 5: ()}
     with Group(directory, lead_s, "--round", str(ROUND_S), "--epsilon", "0.01",
-               "--releases", "2", "--bound", str(2**-10), "--days", "1") as group:
+               "--releases", "2", "--bound", str(2**-12), "--days", "1") as group:
         group.restart(ROUND_S, nodes)
         total = check_first_sum(group)
         for number in group.numbers:
@@ -119,7 +120,7 @@ def each_share_enters_one_sum(directory: Path, lead_s: float) -> None:
         wait_until(lambda: group.node(1)["round"] > later * ROUND_S + SPEED, "a round")
         model = wait_until(lambda: group.request(1, MODEL)[1].get("weights"), "a model")
         mean = [value / 5 / 65536 for value in total]
-        assert math.dist(model, mean) < 0.002, (model, mean)
+        assert math.dist(model, mean) < 0.0005, (model, mean)
         for number in group.numbers:
             masked = group.node(number)["masked"]
             assert masked["sent_bytes"] == masked["aggregator_bytes"] == 0, masked
