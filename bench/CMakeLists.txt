@@ -94,6 +94,19 @@ if(hosted AND NOT CMAKE_CROSSCOMPILING)
   endif()
 endif()
 
+# The accuracy of the global model at epsilon 1, without processes or proofs.
+if(Python3_FOUND AND TARGET qres_host_privacy AND NOT CMAKE_CROSSCOMPILING)
+  add_executable(noise_accuracy noise_accuracy.c)
+  target_include_directories(noise_accuracy PRIVATE
+                             ${PROJECT_SOURCE_DIR}/core/swarm)
+  target_link_libraries(noise_accuracy PRIVATE qres_host_privacy libqres
+                        qres_flags m)
+  qres_test(bench.noise_accuracy LABELS long:sets TIMEOUT 600
+    COMMAND ${Python3_EXECUTABLE}
+            ${CMAKE_CURRENT_SOURCE_DIR}/run_noise_accuracy.py
+            $<TARGET_FILE:noise_accuracy>)
+endif()
+
 # Exact counts of instructions: byte code against the native neuron.
 if(Python3_FOUND AND NOT CMAKE_CROSSCOMPILING AND NOT QRES_SANITIZE
    AND NOT CMAKE_BUILD_TYPE STREQUAL Debug)

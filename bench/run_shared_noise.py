@@ -74,7 +74,8 @@ def wait_for_updates(swarm: Swarm, mode: str, update: int) -> None:
 def measure(build: Path, directory: Path, mode: str) -> None:
     series = read_series()
     with Swarm(build, directory, NODES, "--round", "2", speed=1) as swarm:
-        roster = ("--epsilon", "1", "--round", str(LIFETIME_S), "--days", DAYS)
+        roster = ["--epsilon", "1", "--round", str(LIFETIME_S), "--days", DAYS]
+        roster += ["--bound", "0.25"]  # as in the unshared run
         swarm.run("qres", "swarm", "roster", "fleet", *roster, check=True)
         for number in swarm.numbers:
             swarm.start(number, "--post", "x", *OPTIONS[mode])

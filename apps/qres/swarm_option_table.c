@@ -135,7 +135,7 @@ static const struct cli_option swarm_option_table[] = {
      FIELD(releases), KNOWN_BY(SWARM), 0, OPTION_COUNT},
     {"bound", "C", NULL,
      "for roster: maximum distance of a node's weights from the global model, "
-     "before noise (default: 0.25)",
+     "before noise (default: 0.125)",
      FIELD(bound), KNOWN_BY(SWARM), 0, OPTION_TEXT},
     {"days", "N", NULL,
      "for roster: days from one sum with shared noise to the next (default: "
@@ -157,7 +157,9 @@ static const struct cli_option swarm_option_table[] = {
     {"delta", "D", NULL,
      "probability of exceeding the budget, at most 0.5 (default: 1e-6)",
      FIELD(delta), KNOWN_BY(PRIVACY), 0, OPTION_TEXT},
-    {"bound", "C", NULL, "norm to which each update is clipped (default: 0.25)",
+    {"bound", "C", NULL,
+     "norm to which each update is clipped (default: 0.25, or 0.125 with "
+     "--group)",
      FIELD(bound), KNOWN_BY(PRIVACY), 0, OPTION_TEXT},
     {"group", "G", NULL,
      "plan for secure aggregation in groups of up to G nodes that share the "

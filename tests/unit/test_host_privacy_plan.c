@@ -147,7 +147,7 @@ static void suggestions_are_useful(void **state) {
         assert_true(privacy_suggest(&better, &fleet));
         assert_int_equal(privacy_plan(&plan, &better), QRES_OK);
         assert_int_equal(privacy_verdict(&plan), PRIVACY_USEFUL);
-        assert_int_equal(better.terms.epsilon > 1, sizes[i] < 64);
+        assert_int_equal(better.terms.epsilon > 1, sizes[i] < 16);
     }
     fleet.nodes = 4;
     assert_false(privacy_suggest(&better, &fleet));

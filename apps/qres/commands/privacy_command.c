@@ -88,7 +88,8 @@ static void say_advice(const struct privacy_fleet *fleet,
         /* Too few updates cannot move the clipped weights far enough. */
         (void)printf("  %u noised updates\n", plan->releases_most);
     } else {
-        (void)printf("  up to %u noised updates\n", plan->releases_most);
+        (void)printf("  up to %u noised update%s\n", plan->releases_most,
+                     plan->releases_most == 1 ? "" : "s");
     }
     if (plan->nodes_least == 0) {
         (void)printf("  (more nodes are not enough: a global model aggregates "
@@ -130,9 +131,9 @@ static void say_plan(const struct privacy_fleet *fleet,
     char command[PRIVACY_TEXT_SIZE];
 
     (void)printf(
-        "%u nodes, %u noised update%s each, total epsilon %g, delta %g\n",
-        fleet->nodes, terms->releases, terms->releases == 1 ? "" : "s",
-        terms->epsilon, terms->delta);
+        "%u node%s, %u noised update%s each, total epsilon %g, delta %g\n",
+        fleet->nodes, fleet->nodes == 1 ? "" : "s", terms->releases,
+        terms->releases == 1 ? "" : "s", terms->epsilon, terms->delta);
     if (plan->groups != 0) {
         say_groups(fleet, plan);
     }
@@ -166,7 +167,11 @@ static enum exit_code read_terms(const struct options *options,
     if (code != EXIT_CODE_DONE) {
         return code;
     }
-    privacy_terms_complete(&fleet->terms);
+    if (fleet->group != 0) {
+        noise_terms_complete(&fleet->terms);
+    } else {
+        privacy_terms_complete(&fleet->terms);
+    }
     if (fleet->nodes > 1000000) {
         return say_usage("privacy",
                          "invalid --nodes value '%u': expected 1 to 1000000",

@@ -37,6 +37,12 @@ bool noise_rules_are_valid(const struct noise_rules *rules) {
            noise_rules_price(rules).allowed <= find_allowed(rules);
 }
 
+/* In bench/noise_accuracy.c, this adds less than half the error of 0.25. */
+void noise_terms_complete(struct privacy_terms *terms) {
+    terms->bound = terms->bound > 0 ? terms->bound : 0.125;
+    privacy_terms_complete(terms);
+}
+
 /* 0, which no rule allows, for a value that does not fit. */
 static uint32_t narrow(double value) {
     return value >= 0 && value <= UINT32_MAX ? (uint32_t)value : 0;

@@ -52,6 +52,8 @@ static inline uint32_t noise_colluders(uint32_t group_size) {
     return 2 * group_size / 3 + 1 - noise_honest(group_size);
 }
 
+/* Like privacy_terms_complete(), with the default bound of a roster. */
+void noise_terms_complete(struct privacy_terms *terms);
 /* Returns 0, or QRES_E_RANGE if no noise satisfies the terms and the limits. */
 QRES_MUST_CHECK int noise_rules_make(struct noise_rules *rules,
                                      const struct privacy_terms *terms);

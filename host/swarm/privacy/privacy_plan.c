@@ -10,8 +10,10 @@
 
 /* pi / 2: the variance of the median of n normal values, times n. */
 #define MEDIAN 1.5707963
-/* The squared distance of a member's weights from those of the fleet. */
-#define SPREAD 0.25
+/* Fitted to bench/noise_accuracy.c: the error per squared distance along the
+ * direction of learning, and the squared spread of the members' weights. */
+#define SLOPE  4
+#define SPREAD 0.05
 
 #define NODES_MOST    1000000u
 #define RELEASES_MOST (1u << 24)
@@ -47,7 +49,7 @@ static double find_reduction(const struct privacy_fleet *fleet,
 }
 
 /*
- * The squared distance of the global model from the fleet's weights after all
+ * The error that the global model adds to that of the fleet's weights after all
  * updates. It starts at zero weights. Each update removes as much of the
  * distance as the clipping bound allows, and adds its noise.
  */
@@ -55,7 +57,7 @@ static double find_distance(const struct privacy_terms *terms, double noise) {
     double square = PRIVACY_GAIN;
 
     for (uint32_t i = 0; i < terms->releases && i < STEPS_MOST; i++) {
-        double rest = fmax(0, 1 - terms->bound / sqrt(square + SPREAD));
+        double rest = fmax(0, 1 - terms->bound / sqrt(square / SLOPE + SPREAD));
 
         square = square * rest * rest + noise * noise * terms->dimension;
     }
@@ -200,13 +202,7 @@ static bool suits_roster(const struct privacy_fleet *fleet) {
 
 bool privacy_suggest(struct privacy_fleet *better,
                      const struct privacy_fleet *fleet) {
-    /* The default suits most fleets; smaller steps average out more noise. */
-    static const struct {
-        uint32_t releases;
-        double bound;
-    } choices[] = {{4, 0.25}, {2, 0.25}, {4, 0.125}};
     struct privacy_fleet each = *fleet;
-    double least = HUGE_VAL;
 
     if (fleet->nodes < PRIVACY_NODES_MIN) {
         return false;
@@ -214,21 +210,15 @@ bool privacy_suggest(struct privacy_fleet *better,
     each.is_unshared = false;
     each.group =
         fleet->nodes < PRIVACY_GROUP_MAX ? fleet->nodes : PRIVACY_GROUP_MAX;
-    if (suits_roster(&each)) {
-        *better = each;
-        return true;
-    }
-    for (size_t i = 0; i < sizeof choices / sizeof choices[0]; i++) {
-        each.terms.releases = choices[i].releases;
-        each.terms.bound = choices[i].bound;
+    if (!suits_roster(&each)) {
+        each.terms.releases = 0;
+        each.terms.bound = 0;
+        noise_terms_complete(&each.terms);
         each.terms.epsilon = fmax(fmin(fleet->terms.epsilon, NOISE_EPSILON_MAX),
                                   round_up(find_epsilon(each)));
-        if (each.terms.epsilon < least && suits_roster(&each)) {
-            least = each.terms.epsilon;
-            *better = each;
-        }
     }
-    return least < HUGE_VAL;
+    *better = each;
+    return suits_roster(&each);
 }
 
 void privacy_format_roster(const struct privacy_fleet *fleet,

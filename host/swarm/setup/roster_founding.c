@@ -279,7 +279,7 @@ static int add_noise(const struct census *census, struct mask_rules *rules,
                                "to shared noise; add --epsilon E or omit them")
                    : QRES_OK;
     }
-    privacy_terms_complete(terms);
+    noise_terms_complete(terms);
     if (noise_rules_make(&rules->noise, terms) == QRES_OK) {
         norm = noise_share_norm(&rules->noise, &group);
     }
@@ -287,7 +287,7 @@ static int add_noise(const struct census *census, struct mask_rules *rules,
         return fault_set(fault, QRES_E_RANGE,
                          "the noise for epsilon %g, %u sums and bound %g is "
                          "out of range; raise --epsilon, lower --releases, or "
-                         "choose a --bound nearer to 0.25",
+                         "choose a --bound nearer to 0.125",
                          terms->epsilon, terms->releases, terms->bound);
     }
     rules->bound = norm * norm;
