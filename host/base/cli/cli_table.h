@@ -101,13 +101,15 @@ static inline size_t cli_option_count(const struct cli_program *program) {
 /* `index` is less than cli_option_count(). */
 static inline const struct cli_option *
 cli_option_at(const struct cli_program *program, size_t index) {
-    struct cli_option_group group = {program->options, program->option_count};
+    const struct cli_option *options = program->options;
+    size_t count = program->option_count;
 
-    for (size_t i = 0; index >= group.count; i++) {
-        index -= group.count;
-        group = *program->groups[i];
+    for (size_t i = 0; index >= count; i++) {
+        index -= count;
+        options = program->groups[i]->options;
+        count = program->groups[i]->count;
     }
-    return &group.options[index];
+    return options + index;
 }
 
 static inline bool cli_accepts(const struct cli_program *program,

@@ -249,10 +249,11 @@ const char *settings_idle(const struct settings *settings) {
 static size_t find_target(const struct settings *settings, const char *target,
                           const char **column) {
     const char *speaks = target == NULL ? "" : target;
+    const char *colon = strchr(speaks, ':');
     size_t size = strcspn(speaks, ":");
     size_t by_old_name = settings->count;
 
-    *column = speaks[size] == ':' ? speaks + size + 1 : NULL;
+    *column = colon != NULL ? colon + 1 : NULL;
     for (size_t i = 0; i < settings->count; i++) {
         const struct stream_setting *stream = &settings->streams[i];
 
