@@ -409,6 +409,17 @@ def own_neuron_prevents_alarms(directory: Path) -> str:
     return f"storms in 10 regular cycles: {default} by default, 0 with the library"
 
 
+def own_neuron_may_expect_a_new_level(directory: Path) -> None:
+    """The signal has a steady level, and first leaves it after detection has begun."""
+    draws = random.Random(3)
+    values = [round(draws.gauss(-1800, 5)) + (800 if i % 1000 >= 950 else 0)
+              for i in range(5500)]
+    with Recorders(directory, alone=[1]) as swarm:
+        swarm.compile("cycle.so")
+        swarm.start(1, "--predictor", "x:v=cycle.so")
+        assert count_storms(swarm, 1, values) == 1, swarm.log(1)
+
+
 def wrong_predictors_are_refused(directory: Path) -> None:
     with Recorders(directory, alone=[1]) as swarm:
         swarm.assemble("good.gene", ECHO_GENE)
@@ -464,7 +475,7 @@ CASES = (gene_of_a_neighbour_ends_a_storm, storm_outlives_restart_and_leaving,
          private_node_shows_its_storm_to_its_owner_only,
          one_series_of_a_device_has_the_learner, history_trains_without_events,
          own_gene_prevents_alarms, own_neuron_prevents_alarms,
-         wrong_predictors_are_refused)
+         own_neuron_may_expect_a_new_level, wrong_predictors_are_refused)
 
 
 def main() -> int:

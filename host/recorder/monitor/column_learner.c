@@ -153,11 +153,14 @@ void learner_move(struct learner *learner, const struct learner_node *node) {
 /* The neuron learns from the very first sample, so that it can count them. */
 static void start_neuron(struct learner_neuron *own,
                          const struct qres_neuron_ops *ops) {
+    /* A level that the neuron expects is not an anomaly, however unusual. */
+    const unsigned gauges =
+        QRES_GAUGES_ALL & ~(1u << QRES_GAUGE_ABOVE | 1u << QRES_GAUGE_BELOW);
     unsigned scale = qres_model_scale(own->first, LEARNER_FIRST);
     struct qres_model model;
 
     qres_model_init(&model, own->first[0], scale);
-    qres_detector_init(&own->detector, model.neuron.shift, 0);
+    qres_detector_init(&own->detector, model.neuron.shift, gauges);
     memset(own->state, 0, ops->size);
     ops->init(own->state, own->first[0], scale);
     for (unsigned i = 1; i < LEARNER_FIRST; i++) {
