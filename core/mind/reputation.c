@@ -8,10 +8,12 @@
 /* Where an author stands, or `count`. */
 static uint32_t find(const struct qres_reputation *reputation,
                      uint64_t author) {
+    uint64_t number = author % QRES_SERIAL_STRIDE;
     uint32_t i = 0;
 
     QRES_ASSERT(reputation->count <= QRES_REPUTATION_MAX);
-    while (i < reputation->count && reputation->authors[i] != author) {
+    while (i < reputation->count &&
+           reputation->authors[i] % QRES_SERIAL_STRIDE != number) {
         i++;
     }
     return i;

@@ -62,7 +62,8 @@ static void rate_update(struct step *step, uint64_t author,
 
 static int is_rated(const struct qres_reputation *reputation, uint64_t author) {
     for (uint32_t i = 0; i < reputation->count; i++) {
-        if (reputation->authors[i] == author) {
+        if (reputation->authors[i] % QRES_SERIAL_STRIDE ==
+            author % QRES_SERIAL_STRIDE) {
             return 1;
         }
     }

@@ -82,6 +82,12 @@ QRES_API int qres_measure_vouch(const struct qres_measure *measure,
 #define QRES_POINTS_TERM    8   /* windows that distrust lasts */
 #define QRES_REPUTATION_MAX 128 /* authors */
 
+/*
+ * Renewing a certificate adds this to its serial (spec/certificates.md 1).
+ * Authors that differ by a multiple of it have one reputation.
+ */
+#define QRES_SERIAL_STRIDE UINT64_C(7207200000)
+
 /* Zeroed is a start: all others are strangers. Plain memory. */
 struct qres_reputation {
     uint64_t authors[QRES_REPUTATION_MAX];

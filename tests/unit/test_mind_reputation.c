@@ -226,6 +226,24 @@ static void counts_words_up_to_a_limit(void **state) {
     }
 }
 
+/* Entries of expired serials would fill the table, and never be evicted. */
+static void keeps_points_across_renewals(void **state) {
+    struct qres_reputation reputation = {0};
+
+    (void)state;
+    for (uint64_t renewal = 0; renewal < 4; renewal++) {
+        uint64_t base = renewal * QRES_SERIAL_STRIDE;
+
+        qres_reputation_note(&reputation, base + 7, QRES_VERDICT_HARM);
+        qres_reputation_note(&reputation, base + 8, QRES_VERDICT_GOOD);
+    }
+    assert_int_equal(reputation.count, 2);
+    assert_int_equal(qres_reputation_points(&reputation, 8),
+                     QRES_POINTS_START + 4 * QRES_POINTS_GOOD);
+    assert_int_not_equal(
+        qres_reputation_wait(&reputation, 4 * QRES_SERIAL_STRIDE + 7), 0);
+}
+
 int main(void) {
     static struct examples examples;
     static struct rows rows;
@@ -242,5 +260,6 @@ int main(void) {
     ROWS_TEST(&rows, trusts_again_after_a_time);
     ROWS_TEST(&rows, clocks_end_no_distrust);
     ROWS_TEST(&rows, counts_words_up_to_a_limit);
+    ROWS_TEST(&rows, keeps_points_across_renewals);
     return rows_run("reputation", &rows);
 }

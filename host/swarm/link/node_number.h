@@ -6,13 +6,13 @@
 #ifndef NODE_NUMBER_H
 #define NODE_NUMBER_H
 
-#include <stdint.h>
+#include "qres/reputation.h"
 
 /*
  * Each renewal adds this to the serial. It is part of the protocol: it exceeds
  * 2^32 and is a multiple of 3 to 16, which preserves neighbourhood places.
  */
-#define NODE_SERIAL_STRIDE UINT64_C(7207200000)
+#define NODE_SERIAL_STRIDE QRES_SERIAL_STRIDE
 
 static inline uint64_t node_number(uint64_t serial) {
     return serial % NODE_SERIAL_STRIDE;
