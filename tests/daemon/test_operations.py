@@ -149,6 +149,8 @@ def renews_before_and_after_expiry(work):
         (work / "fleet/node-01.damaged").write_bytes(damaged)
         assert install(swarm, 1, "damaged").returncode == 4
         assert install(swarm, 1, of=2).returncode == 1
+        (work / "fleet/node-01.original").write_bytes(damaged[:224])
+        assert "does not renew" in install(swarm, 1, "original").stderr
         for number in range(1, 6):
             assert install(swarm, number).returncode == 0
         for number in range(1, 6):
@@ -162,6 +164,8 @@ def renews_before_and_after_expiry(work):
             start_learning(swarm, number)
         wait_for_state(swarm, 6, "expired")
         wait_for_log(swarm, 6, "the certificate of node 6 expired on")
+        assert "certificate expired on" in qres(swarm, "node", "status", "--state",
+                                                "state6")
         qres(swarm, "cert", "renew", "fleet", "6")
         assert install(swarm, 6).returncode == 0
         wait_for_agreement(swarm, swarm.numbers, renewed=swarm.numbers)
@@ -170,6 +174,9 @@ def renews_before_and_after_expiry(work):
         wait_until(lambda: swarm.node(1)["fleet"]["unknown"] == 0, "the census")
         node = swarm.node(1)
         assert sorted(each["serial"] for each in node["members"]) == [*swarm.numbers]
+        rated = [each["author"]
+                 for each in swarm.get(1, "/api/v1/reputation")["reputation"]]
+        assert len(rated) == len(set(rated)), rated
         assert node["serial"] == 1 and len(list(work.glob("state1/swarm/*-*"))) == 1
 
         # The revocation names only the first serial.
@@ -207,8 +214,14 @@ def renewal_keeps_the_budget_and_bans(work):
         for number in 1, 2, 3:
             wait_for_log(swarm, number, "node 5 is banned")
 
+        # Release 0.3 stored only the evidence, which expires with the certificate.
+        swarm.stop(2)
+        next(work.glob("state2/swarm/*/banned-5")).unlink()
+        swarm.start(2)
+
         # Node 5 conceals its ban, as a malicious node would.
         set_clock(swarm, expiry + 1000)
+        assert list(work.glob("state2/swarm/*/banned-5"))
         for marker in work.glob("state5/swarm/*/banned-5"):
             marker.unlink()
         swarm.start(1, *private)

@@ -61,7 +61,7 @@ static enum exit_code select_node(struct issuer *issuer, const char *operand,
         issued_nodes_add(&issuer->issued, number, &fault);
     }
     for (size_t i = 0; i < file.count; i++) {
-        if (ledger_add(&issuer->ledger, &file.list[i], 0) != QRES_OK) {
+        if (issuer_import(issuer, &file.list[i]) != QRES_OK) {
             (void)fault_set(&fault, QRES_E_MEMORY, "out of memory");
         }
     }
@@ -179,13 +179,15 @@ enum exit_code renewal_prepare(const char *state, const char *name,
     struct qres_swarm_policy policy;
     struct revocation_query query = {&policy, node_number(last->serial), false};
     struct fault fault = {0};
+    struct certificate_file own;
     char member[MEMBER_DIRECTORY_SIZE];
 
     memcpy(policy.swarm, last->swarm, sizeof policy.swarm);
     member_directory_name(&policy, last->serial, member);
     (void)snprintf(target->directory, sizeof target->directory, "%s/swarm/%s",
                    state, member);
-    if (!member_policy_read(target->directory, &policy)) {
+    if (!member_policy_read(target->directory, &policy) ||
+        member_certificate_read(target->directory, &own) != QRES_OK) {
         say("%s: not installed: %s has no readable state of node %" PRIu64
             " of that swarm; use --state with its state directory, after the "
             "node has run once with this release",
@@ -196,6 +198,14 @@ enum exit_code renewal_prepare(const char *state, const char *name,
         (void)fault_set(&fault, QRES_E_CHECKSUM,
                         "the signature is invalid; copy the file again");
         return fault_say(&fault, name);
+    }
+    /* Release 0.3 could issue one number twice, with different keys. */
+    if (!certificate_renews(last, &own.list[0])) {
+        say("%s: not installed: it does not renew %s/certificate; use the file "
+            "from `qres cert renew`, or get a new join file from `qres swarm "
+            "replace`",
+            name, target->directory);
+        return EXIT_CODE_NO;
     }
     revocation_each(state, match_revocation, &query);
     if (query.is_revoked ||

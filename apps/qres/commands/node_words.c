@@ -222,8 +222,11 @@ static void print_expiry(const char *node) {
         json_member(json_member(node, "certificate"), "expires");
 
     if (expires != NULL) {
-        (void)printf("  certificate valid until %.10s %.5s UTC\n", expires + 1,
-                     expires + 12);
+        (void)printf("  certificate %s %.10s %.5s UTC\n",
+                     json_is(json_member(node, "state"), "expired")
+                         ? "expired on"
+                         : "valid until",
+                     expires + 1, expires + 12);
     }
 }
 

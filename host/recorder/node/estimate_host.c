@@ -84,13 +84,15 @@ bool estimate_host_receive(struct node_host *host,
     if (result == FIRST_ESTIMATE_COMPLETE) {
         news("swarm %s: received an unverified first estimate of the global "
              "model from node %" PRIu64 " in %" PRIu64 " bytes",
-             host->file.name, from.serial, estimate->protocol->bytes);
+             host->file.name, node_number(from.serial),
+             estimate->protocol->bytes);
     } else if (result == FIRST_ESTIMATE_REJECTED && !estimate->has_warned) {
         estimate->has_warned = true;
         news("swarm %s: rejected the first estimate from node %" PRIu64
              ", which exceeds the norm limit of %g; if no other arrives, train "
              "the gene on more recent models",
-             host->file.name, from.serial, host->policy.norm / 65536.0);
+             host->file.name, node_number(from.serial),
+             host->policy.norm / 65536.0);
     }
     /* The timer fires after the node has seen whether this opens a link. */
     if (first_estimate_is_needed(estimate->protocol)) {

@@ -516,6 +516,7 @@ bool node_host_open(struct node_host *host, const char *file,
     news("node %" PRIu64 " of swarm %s: listening on UDP %s", host->number,
          host->file.name, text);
     member_start(host->member, link_udp_now(), &past);
+    node_validity_note_stored_bans(host);
     masked_start(&host->masked, hook->loop);
     set_timer(host);
     return true;

@@ -228,6 +228,15 @@ void node_validity_note_ban(struct node_host *host, uint64_t serial) {
     }
 }
 
+void node_validity_note_stored_bans(struct node_host *host) {
+    const struct qres_window *window =
+        member_inside(host->member).parts->window;
+
+    for (uint32_t i = 0; i < window->banned_count; i++) {
+        node_validity_note_ban(host, window->banned[i].author);
+    }
+}
+
 bool node_validity_can_publish(const struct node_host *host) {
     return !host->validity.is_expired && !host->validity.is_banned &&
            !link_session_is_revoked(&host->link.session);

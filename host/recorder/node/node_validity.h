@@ -29,6 +29,8 @@ void node_validity_tend(struct node_host *host, uint64_t now_us);
 void node_validity_tell_revoked(struct node_host *host);
 /* Records the ban of any node, so that it also covers that node's renewals. */
 void node_validity_note_ban(struct node_host *host, uint64_t serial);
+/* After the member has started: the same for the evidence that it restored. */
+void node_validity_note_stored_bans(struct node_host *host);
 
 /* False if the node is expired, revoked or banned. */
 bool node_validity_can_publish(const struct node_host *host);

@@ -55,6 +55,14 @@ int member_renewals_store(const char *directory,
     return QRES_OK;
 }
 
+int member_certificate_read(const char *directory,
+                            struct certificate_file *file) {
+    char path[PATH_SIZE];
+
+    (void)snprintf(path, sizeof path, "%s/certificate", directory);
+    return certificate_file_read(file, path);
+}
+
 int member_certificate_store(const char *directory,
                              const struct qres_certificate *certificate,
                              struct fault *fault) {
@@ -62,7 +70,7 @@ int member_certificate_store(const char *directory,
     char path[PATH_SIZE];
 
     (void)snprintf(path, sizeof path, "%s/certificate", directory);
-    if (certificate_file_read(&file, path) == QRES_OK &&
+    if (member_certificate_read(directory, &file) == QRES_OK &&
         memcmp(file.list[0].signature, certificate->signature,
                sizeof certificate->signature) == 0) {
         return QRES_OK;

@@ -19,6 +19,9 @@ QRES_MUST_CHECK int member_renewals_store(const char *directory,
                                           const struct certificate_file *added,
                                           struct fault *fault);
 
+/* Reads what member_certificate_store() wrote. */
+QRES_MUST_CHECK int member_certificate_read(const char *directory,
+                                            struct certificate_file *file);
 /* Stores the certificate of the join file, for an authority that lacks it. */
 QRES_MUST_CHECK int
 member_certificate_store(const char *directory,

@@ -5,6 +5,7 @@
  */
 #include "issuer.h"
 
+#include <dirent.h>
 #include <fcntl.h>
 #include <inttypes.h>
 #include <sodium.h>
@@ -38,6 +39,43 @@ bool issuer_is_revoked(const struct issuer *issuer, uint64_t number) {
     return (entry != NULL && entry->is_revoked) ||
            (revocation_read(path, revocation) == QRES_OK &&
             qres_load64(revocation) == number);
+}
+
+bool issuer_has_unspecified_kind(const struct issuer *issuer) {
+    static const char unspecified[sizeof issuer->hardware] =
+        QRES_KIND_UNSPECIFIED;
+
+    return memcmp(issuer->ledger.common.certificate.hardware, unspecified,
+                  sizeof unspecified) == 0;
+}
+
+/*
+ * The node that was replaced by one that the ledger lacks, or 0. Release 0.3
+ * could only replace nodes, and did not create the unspecified kind.
+ */
+static uint32_t infer_replaced(const struct issuer *issuer, uint64_t number) {
+    uint32_t nodes = swarm_policy_nodes(&issuer->ledger.policy);
+
+    return number > nodes && !issuer_has_unspecified_kind(issuer) &&
+                   ledger_newest(&issuer->ledger, number) == NULL
+               ? (uint32_t)(number - nodes)
+               : 0;
+}
+
+uint64_t issuer_successor(const struct issuer *issuer, uint64_t number) {
+    uint64_t recorded = ledger_successor(&issuer->ledger, number);
+    uint64_t next = number + swarm_policy_nodes(&issuer->ledger.policy);
+
+    return recorded == 0 && issued_nodes_has(&issuer->issued, next) &&
+                   infer_replaced(issuer, next) != 0
+               ? next
+               : recorded;
+}
+
+int issuer_import(struct issuer *issuer,
+                  const struct qres_certificate *certificate) {
+    return ledger_add(&issuer->ledger, certificate,
+                      infer_replaced(issuer, node_number(certificate->serial)));
 }
 
 int issuer_certify(struct issuer *issuer, uint64_t serial, uint32_t replaces) {
@@ -124,13 +162,10 @@ struct import {
     int result;
 };
 
-/* A number above the fleet that is not recorded is a replacement from 0.3. */
 static bool import_join(void *context, const struct qres_swarm_policy *policy,
                         const struct join_file *join) {
     struct import *import = context;
     struct ledger *ledger = &import->issuer->ledger;
-    uint64_t number = node_number(join->certificate.serial);
-    uint32_t nodes = swarm_policy_nodes(policy);
 
     if (memcmp(policy->authority, import->issuer->authority.sign_public,
                QRES_KEY_SIZE) != 0) {
@@ -142,10 +177,55 @@ static bool import_join(void *context, const struct qres_swarm_policy *policy,
         ledger->policy = *policy;
         ledger->validity_s = ISSUER_VALIDITY_S;
     }
-    import->result =
-        ledger_add(ledger, &join->certificate,
-                   number > nodes ? (uint32_t)(number - nodes) : 0);
+    import->result = issuer_import(import->issuer, &join->certificate);
     return import->result == QRES_OK;
+}
+
+static bool is_recorded(const struct ledger *ledger, uint64_t serial) {
+    const struct ledger_entry *newest =
+        ledger_newest(ledger, node_number(serial));
+
+    return newest != NULL && newest->certificate.serial >= serial;
+}
+
+static int import_certificate_file(struct issuer *issuer, const char *name) {
+    struct qres_signer verifier = node_keys_signer(NULL);
+    struct certificate_file file;
+    char path[ISSUER_FOLDER_SIZE + 258];
+    int result = QRES_OK;
+
+    (void)snprintf(path, sizeof path, "%s/%s", issuer->folder, name);
+    if (certificate_file_read(&file, path) != QRES_OK) {
+        return QRES_OK;
+    }
+    for (size_t i = 0; result == QRES_OK && i < file.count; i++) {
+        if (!is_recorded(&issuer->ledger, file.list[i].serial) &&
+            qres_certificate_check(&file.list[i], &issuer->ledger.policy,
+                                   &verifier)) {
+            result = issuer_import(issuer, &file.list[i]);
+        }
+    }
+    return result;
+}
+
+/* A lost or outdated ledger would otherwise have their serials signed again. */
+static int import_renewals(struct issuer *issuer) {
+    DIR *files = opendir(issuer->folder);
+    const struct dirent *entry;
+    int result = QRES_OK;
+
+    if (files == NULL) {
+        return QRES_OK;
+    }
+    while (result == QRES_OK && (entry = readdir(files)) != NULL) {
+        const char *extension = strrchr(entry->d_name, '.');
+
+        if (extension != NULL && strcmp(extension, ".cert") == 0) {
+            result = import_certificate_file(issuer, entry->d_name);
+        }
+    }
+    (void)closedir(files);
+    return result;
 }
 
 static int read_records(struct issuer *issuer, struct fault *fault) {
@@ -164,6 +244,9 @@ static int read_records(struct issuer *issuer, struct fault *fault) {
                                      "swarms; restore the matching files");
     }
     join_file_each(issuer->folder, import_join, &import);
+    if (import.result == QRES_OK && ledger->count != 0) {
+        import.result = import_renewals(issuer);
+    }
     if (import.result != QRES_OK) {
         return fault_set(fault, import.result, "out of memory");
     }

@@ -41,6 +41,17 @@ void issuer_path(const struct issuer *issuer, uint32_t number, char *out);
 
 /* True if the ledger or a file in the directory records a revocation. */
 bool issuer_is_revoked(const struct issuer *issuer, uint64_t number);
+/* The number of the node that replaced this one, also in release 0.3; or 0. */
+uint64_t issuer_successor(const struct issuer *issuer, uint64_t number);
+/* True if the swarm's nodes have the kind QRES_KIND_UNSPECIFIED. */
+bool issuer_has_unspecified_kind(const struct issuer *issuer);
+
+/*
+ * Adds a verified certificate that was issued earlier to the ledger in memory.
+ * Returns 0 or QRES_E_MEMORY.
+ */
+QRES_MUST_CHECK int issuer_import(struct issuer *issuer,
+                                  const struct qres_certificate *certificate);
 
 /*
  * Creates the keys and the certificate of a node in `join`, and adds it to the

@@ -23,7 +23,7 @@ static uint64_t validity_us(const struct issuer *issuer,
 }
 
 bool swarm_node_is_active(const struct issuer *issuer, uint64_t number) {
-    return ledger_successor(&issuer->ledger, number) == 0 &&
+    return issuer_successor(issuer, number) == 0 &&
            !issuer_is_revoked(issuer, number);
 }
 
@@ -69,7 +69,6 @@ static uint64_t find_common_kind(const struct issuer *issuer) {
     const struct ledger *ledger = &issuer->ledger;
     uint64_t best = 0;
     size_t most = 0;
-    size_t total = 0;
 
     for (size_t i = 0; i < ledger->count; i++) {
         const struct qres_certificate *own = &ledger->entries[i].certificate;
@@ -79,7 +78,6 @@ static uint64_t find_common_kind(const struct issuer *issuer) {
             ledger->entries[i].replaces != 0) {
             continue; /* its kind is counted with the original certificate */
         }
-        total++;
         for (size_t k = i; k < ledger->count; k++) {
             const struct ledger_entry *other = &ledger->entries[k];
 
@@ -93,10 +91,13 @@ static uint64_t find_common_kind(const struct issuer *issuer) {
             best = own->serial;
         }
     }
-    if (total == 0) {
-        return node_number(ledger->entries[0].certificate.serial);
+    /* A single known certificate does not show that its kind is shared. */
+    if (most <= 1 && swarm_policy_nodes(&issuer->policy) > 1 &&
+        !issuer_has_unspecified_kind(issuer)) {
+        return 0;
     }
-    return most == 1 && total > 1 ? 0 : best;
+    return best != 0 ? best
+                     : node_number(ledger->entries[0].certificate.serial);
 }
 
 int swarm_plan_growth(const struct issuer *issuer, uint32_t count,
@@ -180,8 +181,8 @@ int swarm_replace(struct issuer *issuer, const struct qres_certificate *old,
                          "belong to different swarms; run the command in "
                          "the directory that has the matching key");
     }
-    while (ledger_successor(ledger, last) != 0) {
-        last = ledger_successor(ledger, last);
+    while (issuer_successor(issuer, last) != 0) {
+        last = issuer_successor(issuer, last);
     }
     if (last != node_number(old->serial) && !is_forced) {
         return fault_set(fault, QRES_E_EXISTS,
@@ -211,7 +212,7 @@ int swarm_replace(struct issuer *issuer, const struct qres_certificate *old,
 
 int swarm_check_renewal(const struct issuer *issuer, uint64_t number,
                         struct fault *fault) {
-    uint64_t successor = ledger_successor(&issuer->ledger, number);
+    uint64_t successor = issuer_successor(issuer, number);
 
     if (issuer_is_revoked(issuer, number)) {
         return fault_set(fault, QRES_E_CANCEL,
