@@ -5,6 +5,7 @@ Usage: test_operations.py BUILD [long | CASE...]. Prints TAP. The clock is set b
 runs of the recorders, so no step has to finish before a certificate expires.
 """
 
+import itertools
 import json
 import signal
 import sys
@@ -295,8 +296,20 @@ def renewed_nodes_stay_in_their_roster(work):
         qres(swarm, "swarm", "roster", "fleet", "--round", "20", "--audit", "25")
         for number in swarm.numbers:
             swarm.start(number, "--post", "x", "--masked", "yes")
-            post_rows(swarm, number, calm_readings(number, 1100))
-        wait_until(lambda: swarm.node(1)["masked"]["updates"] == 5, "a sum of all")
+        wait_until(lambda: all(swarm.metric(n, "qres_peers") for n in swarm.numbers),
+                   "links")
+        seeds = itertools.count(10)
+
+        def post(number):
+            post_rows(swarm, number, calm_readings(next(seeds), 1100))
+
+        # A round that begins before all have readings spends the others' updates.
+        def has_sum_of_all():
+            with ThreadPoolExecutor(5) as pool:
+                list(pool.map(post, swarm.numbers))
+            return swarm.node(1)["masked"]["updates"] == 5
+
+        wait_until(has_sum_of_all, "a sum of all")
         assert swarm.node(1)["certificate"]["serial"] == 1 + STRIDE
 
 
