@@ -18,7 +18,8 @@
  * what one of them lacks, node_join.c brings a newcomer in, node_exchange.c and
  * node_offer.c pass whole models (genes) to a stream in trouble. node_clocks.c
  * and node_address.c know what means something to a peer. For the host there
- * are node_report.c, node_save.c and roster.c.
+ * are node_report.c, node_save.c and roster.c. node_split.c reconnects a calm
+ * swarm that has split.
  */
 #ifndef NODE_H
 #define NODE_H

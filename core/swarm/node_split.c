@@ -70,9 +70,10 @@ void qres_split_check(struct step *step) {
         qres_links_open(node) == 0) {
         return;
     }
+    QRES_ASSERT(rounds != 0);
     /* The number of nodes from which that many updates would come. */
     group = (uint64_t)count_recent_updates(step, rounds) * policy->fleet /
-            ((uint64_t)rounds * publishers);
+            rounds / publishers;
     if (4 * group > (is_all ? 3u : 2u) * members ||
         (group == 0 && node->authors == 0)) {
         *missing = 0;

@@ -301,7 +301,7 @@ static void report_model(const struct swarm_founding *founding,
 
 static void report(const struct swarm_founding *founding,
                    const struct qres_swarm_policy *policy,
-                   bool has_default_contact) {
+                   const struct options *options, bool has_default_contact) {
     int digits = swarm_founding_digits(founding->nodes);
 
     if (founding->column_count != 0) {
@@ -322,6 +322,11 @@ static void report(const struct swarm_founding *founding,
         report_model(founding, policy);
     }
     report_traffic(founding, policy);
+    if (options->network != 0) {
+        printf("warning: the traffic figures assume no packet loss; at %s "
+               "loss, nodes can send twice as much or more\n",
+               losses[founding->network]);
+    }
     if (founding->column_count == 0 && founding->nodes < 5) {
         printf("warning: a global model requires at least 5 nodes; create the "
                "swarm with --nodes 5 or more to get one\n");
@@ -413,7 +418,7 @@ enum exit_code run_swarm_init(const struct options *options) {
     }
     if (!options->quiet &&
         swarm_founding_policy(&founding, &policy) == QRES_OK) {
-        report(&founding, &policy, has_default_contact);
+        report(&founding, &policy, options, has_default_contact);
     }
     return EXIT_CODE_DONE;
 }
