@@ -349,6 +349,26 @@ static void report(const struct swarm_founding *founding,
     }
 }
 
+static enum exit_code
+check_name_and_size(const struct swarm_founding *founding) {
+    if (strchr(founding->name, '/') != NULL || founding->name[0] == '\0' ||
+        founding->name[0] == '.' || strlen(founding->name) > JOIN_NAME_SIZE) {
+        return say_usage("swarm",
+                         "invalid swarm name '%s': expected 1 to %d bytes, "
+                         "without '/' or a leading '.'",
+                         founding->name, JOIN_NAME_SIZE);
+    }
+    if (founding->nodes == 0) {
+        return say_usage("swarm", "init requires --nodes N");
+    }
+    if (founding->nodes > SWARM_NODES_MAX) {
+        return say_usage("swarm",
+                         "invalid --nodes value '%u': expected 1 to %d",
+                         (unsigned)founding->nodes, SWARM_NODES_MAX);
+    }
+    return EXIT_CODE_DONE;
+}
+
 enum exit_code run_swarm_init(const struct options *options) {
     bool is_vector = options->forecast || options->vector != 0;
     bool has_default_contact = is_vector && options->contacts == NULL;
@@ -371,22 +391,10 @@ enum exit_code run_swarm_init(const struct options *options) {
     enum exit_code code;
 
     founding.name = options->operands[1];
-    if (strchr(founding.name, '/') != NULL || founding.name[0] == '\0' ||
-        founding.name[0] == '.' || strlen(founding.name) > JOIN_NAME_SIZE) {
-        return say_usage("swarm",
-                         "invalid swarm name '%s': expected 1 to %d bytes, "
-                         "without '/' or a leading '.'",
-                         founding.name, JOIN_NAME_SIZE);
+    code = check_name_and_size(&founding);
+    if (code == EXIT_CODE_DONE) {
+        code = check_model_options(&founding, options);
     }
-    if (founding.nodes == 0) {
-        return say_usage("swarm", "init requires --nodes N");
-    }
-    if (founding.nodes > SWARM_NODES_MAX) {
-        return say_usage("swarm",
-                         "invalid --nodes value '%u': expected 1 to %d",
-                         (unsigned)founding.nodes, SWARM_NODES_MAX);
-    }
-    code = check_model_options(&founding, options);
     if (code == EXIT_CODE_DONE) {
         code = read_validity("swarm", options, &founding.validity_s);
     }
