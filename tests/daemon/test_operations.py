@@ -124,8 +124,14 @@ def ninth_node_joins_and_nodes_are_revoked(work):
         text = qres(swarm, "node", "status", "--state", "state9")
         assert "this node is revoked" in text and "no answer" not in text, text
         assert not ("global model " in text and "no global model" in text), text
+        assert "identical on" not in text, text
+        assert "joined" not in swarm.log(8).split("is revoked")[-1]
         for number in list(swarm.members):
             swarm.stop(number)
+        swarm.start(1)  # both contacts are down, but it is one of them itself
+        trouble = swarm.node(1)["trouble"]
+        assert f"no answer from 127.0.0.1:{swarm.udp[1]};" in trouble, trouble
+        swarm.stop(1)
         swarm.start(9)
         assert check(swarm, 9) == (1, "revoked")
 

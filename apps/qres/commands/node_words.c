@@ -415,6 +415,17 @@ static void print_vector(const char *vector, bool is_isolated) {
     (void)putchar('\n');
 }
 
+/* Without a link, what a node knows of the other nodes' models is outdated. */
+static bool has_link(const char *node) {
+    const char *peers = json_member(node, "peers");
+    const char *peer = json_next(peers, NULL);
+
+    while (peer != NULL && !json_is(json_member(peer, "linked"), "true")) {
+        peer = json_next(peers, peer);
+    }
+    return peer != NULL;
+}
+
 /* Prints the global model and who confirms it, or why there is none. */
 static void print_node(const char *node) {
     const char *model = json_member(node, "model");
@@ -427,7 +438,7 @@ static void print_node(const char *node) {
         print_vector(vector, !json_is(json_member(node, "trouble"), "null"));
     } else if (!json_is(model, "null")) {
         (void)printf(", global model %.8s", model + 1);
-        if (json_number(node, "shown") != 0) {
+        if (json_number(node, "shown") != 0 && has_link(node)) {
             (void)printf(", identical on %lld of %lld publishers",
                          json_number(node, "same"), json_number(node, "shown"));
         }

@@ -241,8 +241,28 @@ static int is_refused(void *context, uint64_t serial) {
 
 /* ---- how it is doing ---------------------------------------------------- */
 
+/* The member finds these only when a call to itself has timed out. */
+static void mark_own_contacts(const struct node_host *host,
+                              struct member_status *status) {
+    unsigned count = host->file.contact_count;
+    struct qres_address own;
+
+    if (status->trouble != MEMBER_NO_ANSWER || !node_host_address(host, &own)) {
+        return;
+    }
+    for (unsigned i = 0; i < count; i++) {
+        if (memcmp(&host->file.contacts[i], &own, sizeof own) == 0) {
+            status->own_contacts |= (uint8_t)(1u << i);
+        }
+    }
+    if (status->own_contacts + 1u == 1u << count) {
+        status->trouble = MEMBER_NO_CONTACT;
+    }
+}
+
 void node_host_look(struct node_host *host, struct member_status *status) {
     member_look(host->member, &host->link.session.counts, status);
+    mark_own_contacts(host, status);
     status->report.regime = host->regime;
     if (link_session_is_revoked(&host->link.session)) {
         status->trouble = MEMBER_REVOKED;
