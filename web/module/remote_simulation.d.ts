@@ -25,6 +25,7 @@ export interface RemoteSimulation {
     deeds(): Promise<string>;
     digest(): Promise<string>;
     findings(): Promise<Finding[]>;
+    measurements(): Promise<string[]>;
     close(): Promise<void>;
 }
 export interface RemoteSimulator {

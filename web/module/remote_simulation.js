@@ -24,6 +24,7 @@ export async function connectSimulator(worker, source) {
                 deeds: () => ask("deeds"),
                 digest: () => ask("digest"),
                 findings: () => ask("findings"),
+                measurements: () => ask("measurements"),
                 close: () => ask("close"),
             };
         },

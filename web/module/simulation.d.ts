@@ -130,6 +130,8 @@ export interface Simulation {
     digest(): string;
     /** Returns the results of the expectations; empty until the run ends. */
     findings(): Finding[];
+    /** Returns the figures that have no requirement; empty until the run ends. */
+    measurements(): string[];
     /** Frees the simulation. Arrays that it returned remain valid. */
     close(): void;
 }

@@ -113,6 +113,11 @@ class OpenSimulation extends Opened {
             holds: call.is_broken(at, i) === 0,
         }));
     }
+    measurements() {
+        const { call } = this.#memory;
+        const at = this.at;
+        return Array.from({ length: call.measurements(at) }, (_, i) => this.#memory.string(call.measurement(at, i)));
+    }
 }
 class SimulatorModule {
     #memory;

@@ -30,6 +30,7 @@ async function load(source) {
                 deeds: () => run.deeds(),
                 digest: () => run.digest(),
                 findings: () => run.findings(),
+                measurements: () => run.measurements(),
                 close: () => {
                     run.close();
                 },

@@ -1,0 +1,1 @@
+import{vt as e}from"./index-W4uY7S2a.js";e();

@@ -1,1 +1,0 @@
-import{vt as e}from"./index--RljjcJb.js";e();
