@@ -94,6 +94,7 @@ nav:
       - reference/javascript-api.md
       - reference/errors.md
       - reference/data-types.md
+      - Text tables: reference/text-tables.md
       - reference/limits.md
       - reference/compatibility.md
       - reference/firmware-footprint.md
