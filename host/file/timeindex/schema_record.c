@@ -287,7 +287,8 @@ static uint8_t *find_record(const struct input *in, uint32_t column_count,
     bytes = chunk_read(in, *offset, size, view, &ignored);
     if (bytes != NULL &&
         (view->payload_size < RECORD_TAG_SIZE + 4 ||
-         memcmp(view->payload, RECORD_TAG, RECORD_TAG_SIZE) != 0)) {
+         memcmp(view->payload, RECORD_TAG, RECORD_TAG_SIZE) != 0 ||
+         view->payload[RECORD_TAG_SIZE] < SCHEMA_RECORD_REVISION)) {
         free(bytes);
         return NULL;
     }

@@ -15,9 +15,10 @@
 
 /*
  * Raise it when inference gives other results or keeps other counts. Records
- * of other revisions are read, but neither verified nor continued.
+ * of earlier revisions are ignored. Those of later revisions are read, but
+ * neither verified nor continued.
  */
-#define SCHEMA_RECORD_REVISION 1
+#define SCHEMA_RECORD_REVISION 2
 
 struct recorded_column {
     struct qres_meaning meaning;
@@ -49,9 +50,9 @@ int schema_record_pack(struct schema_record *record, struct qres_buffer *out);
 
 /*
  * Reads the record of a table that has `column_count` columns. Returns
- * QRES_E_FOUND unless an intact record precedes the last END of a seekable
- * input, and QRES_E_DATA if it is malformed or does not cover all rows. After
- * an error record->columns is NULL.
+ * QRES_E_FOUND unless an intact record of this or a later revision precedes the
+ * last END of a seekable input, and QRES_E_DATA if it is malformed or does not
+ * cover all rows. After an error record->columns is NULL.
  */
 int schema_record_read(struct schema_record *record, const struct input *in,
                        uint32_t column_count);
