@@ -58,6 +58,18 @@ struct qres_failure {
 };
 
 /*
+ * Corrections to what is detected in a text table. With `header` or `skip`, a
+ * .qres file is read as if its original text had been compressed with them,
+ * which takes as long as decompressing and compressing it.
+ */
+struct qres_text_hints {
+    const char *header; /* line of the header row: "3", "none"; NULL: detect */
+    uint64_t skip;      /* data rows start after this line; 0: detect */
+    const char *encoding; /* such as "windows-1252"; NULL: detect */
+    uint64_t later[5];    /* reserved */
+};
+
+/*
  * Input sources, callbacks and resource limits. `bytes`, `context` and the
  * callbacks must stay valid until the file or appender is closed, along with
  * any iterators and streams created from it.
@@ -91,7 +103,8 @@ struct qres_options {
     void (*failure)(void *context, const struct qres_failure *what);
     uint64_t in_order;  /* 1: `read` is sequential, like a pipe */
     uint64_t only_qres; /* 1: reject input that is not a .qres file */
-    uint64_t later[3];  /* reserved */
+    const struct qres_text_hints *hints; /* copied; NULL: detect everything */
+    uint64_t later[2];                   /* reserved */
 };
 
 /*

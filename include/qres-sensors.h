@@ -61,7 +61,7 @@ struct qres_sensors_found {
  *
  *   sensors  out  release it with qres_sensors_close
  *   paths    in   [path_count] files in any format that qres_open accepts
- *   options  in   only `time` and `time_format` are used; may be NULL
+ *   options  in   only `time`, `time_format` and `hints` are used; or NULL
  *
  * Returns 0, an error from reading a table, QRES_E_ARG if a table has no valid
  * timestamps, or QRES_E_RANGE if the timestamps span more than 100 years.

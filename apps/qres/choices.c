@@ -7,9 +7,21 @@
 
 #include <string.h>
 
+struct input_choice choice_of_input(const struct options *options) {
+    return (struct input_choice){options->type, options->channels,
+                                 options->header, options->skip,
+                                 options->encoding};
+}
+
+struct qres_options choice_of_reading(const struct options *options) {
+    return (struct qres_options){.time = options->time,
+                                 .time_format = options->time_format,
+                                 .hints = &options->hints};
+}
+
 struct sample_choice choice_of_samples(const struct options *options) {
     return (struct sample_choice){options->type, options->channels,
-                                  options->view};
+                                  options->view, choice_of_reading(options)};
 }
 
 struct packet_choice choice_of_packets(const struct options *options) {

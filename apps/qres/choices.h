@@ -6,12 +6,16 @@
 #ifndef QRES_APP_CHOICES_H
 #define QRES_APP_CHOICES_H
 
+#include "compress_job.h"
 #include "options.h"
 #include "prior_file.h"
 #include "qres-files.h"
 #include "sample_set.h"
 #include "telemetry.h"
 
+/* How the input is read: for compressing it, and for the file library. */
+struct input_choice choice_of_input(const struct options *options);
+struct qres_options choice_of_reading(const struct options *options);
 struct sample_choice choice_of_samples(const struct options *options);
 struct packet_choice choice_of_packets(const struct options *options);
 struct telemetry_choice choice_of_telemetry(const struct options *options);

@@ -19,8 +19,8 @@
 #define SAMPLE_READERS                                                         \
     (CODERS | KNOWN_BY(PACKETS) | KNOWN_BY(TRAIN) | KNOWN_BY(NEURON) |         \
      KNOWN_BY(STREAM))
-#define TIME_READERS                                                           \
-    (KNOWN_BY(FORECAST) | KNOWN_BY(CAT) | KNOWN_BY(COMPRESS) |                 \
+#define TABLE_READERS                                                          \
+    (SAMPLE_READERS | KNOWN_BY(FORECAST) | KNOWN_BY(CAT) | KNOWN_BY(INFO) |    \
      KNOWN_BY(WATCH) | KNOWN_BY(UPLINK))
 #define WRITERS                                                                \
     (SELECTORS | KNOWN_BY(COMPRESS) | KNOWN_BY(DECOMPRESS) | KNOWN_BY(BENCH) | \
@@ -148,9 +148,13 @@ static const struct cli_option option_table[] = {
     {"header", "N", NULL,
      "line number of the header row, counting from 1, or none (default: "
      "detected)",
-     FIELD(header), KNOWN_BY(COMPRESS) | KNOWN_BY(APPEND), 0, OPTION_TEXT},
+     FIELD(header), TABLE_READERS, 0, OPTION_TEXT},
     {"skip", "N", NULL, "data rows start after line N (default: detected)",
-     FIELD(skip), KNOWN_BY(COMPRESS) | KNOWN_BY(APPEND), 0, OPTION_NUMBER},
+     FIELD(skip), TABLE_READERS, 0, OPTION_NUMBER},
+    {"encoding", "NAME", NULL,
+     "character encoding of the text, such as utf-8, utf-16le, windows-1252 or "
+     "shift_jis (default: detected)",
+     FIELD(encoding), TABLE_READERS, 0, OPTION_TEXT},
     {"join", NULL, NULL, "combine all inputs into one table in OUT",
      FIELD(join), KNOWN_BY(COMPRESS), 0, OPTION_FLAG},
     {"join", NULL, NULL, "match columns by name instead of position",
@@ -190,11 +194,11 @@ static const struct cli_option option_table[] = {
      FIELD(where), KNOWN_BY(QUERY), 0, OPTION_CUSTOM},
     {"time", "A,B", NULL,
      "timestamp column, or a date column and a time column (default: detected)",
-     FIELD(time), TIME_READERS, 0, OPTION_TEXT},
+     FIELD(time), TABLE_READERS, 0, OPTION_TEXT},
     {"time-format", "FORMAT", NULL,
      "timestamp format as for strptime, such as %d/%m/%Y (default: "
      "detected)",
-     FIELD(time_format), TIME_READERS, 0, OPTION_TEXT},
+     FIELD(time_format), TABLE_READERS, 0, OPTION_TEXT},
     {"csv", NULL, NULL, "write CSV (default)", FIELD(csv), SELECTORS, 0,
      OPTION_FLAG},
     {"npy", NULL, NULL, "write a NumPy array", FIELD(npy), SELECTORS, 0,

@@ -46,6 +46,9 @@ enum exit_code options_parse(struct options *options, enum command_id command,
     }
     options->operands = words;
     options->operand_count = line.operand_count;
+    options->hints = (struct qres_text_hints){.header = options->header,
+                                              .skip = options->skip,
+                                              .encoding = options->encoding};
     options->has_level = options->level != LEVEL_NOT_GIVEN;
     if (!options->has_level) {
         options->level = default_level(options, command);

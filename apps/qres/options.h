@@ -9,6 +9,7 @@
 #include <stddef.h>
 
 #include "cli_table.h"
+#include "qres-files.h"
 #include "say.h"
 
 #define OPTIONS_WHERE_MAX 16
@@ -59,9 +60,11 @@ struct options {
     const char *link;
     const char *device;
     const char *header; /* a line, or none; NULL: to be found */
-    const char *source; /* name of a column; NULL: none */
-    const char *state;  /* folder of a recorder; NULL: the default */
-    const char *last;   /* span of time */
+    const char *encoding;
+    struct qres_text_hints hints; /* header, skip and encoding, together */
+    const char *source;           /* name of a column; NULL: none */
+    const char *state;            /* folder of a recorder; NULL: the default */
+    const char *last;             /* span of time */
     const char *where[OPTIONS_WHERE_MAX]; /* TAG=VALUE */
     size_t where_count;
     const char *contacts;   /* addresses of members; NULL: none */

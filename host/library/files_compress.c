@@ -100,11 +100,13 @@ static int check_how(const struct qres_compression *how, struct fault *fault) {
 /* Finds out what the input is, and how it is to be coded. */
 static int look(struct making *making, const struct qres_compression *how,
                 struct fault *fault) {
-    struct input_choice input = {0, (uint32_t)how->channels, how->header,
-                                 (uint32_t)how->skip};
+    struct input_choice input = files_hints_choice(&making->from->hints);
     struct pack_job *job = &making->job.pack;
     int result = check_how(how, fault);
 
+    input.channels = (uint32_t)how->channels;
+    input.header = how->header != NULL ? how->header : input.header;
+    input.skip = how->skip != 0 ? (uint32_t)how->skip : input.skip;
     job->in = &making->from->in;
     job->out = &making->out;
     job->progress.call = making->from->options.progress;

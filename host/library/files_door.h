@@ -11,6 +11,7 @@
 #include <stdatomic.h>
 
 #include "c_locale.h"
+#include "files_hints.h"
 #include "printer.h"
 #include "prior_file.h"
 #include "qres-schema.h"
@@ -30,6 +31,7 @@ struct qres_file {
     struct prior_file prior; /* zeroed: the program gave none */
     char *time_texts[2];     /* copies of what the program said: */
     struct time_choice time;
+    struct files_hints hints;
     pthread_mutex_t lock; /* of what follows, and of `qres` if a pipe */
     bool is_converted;
     bool is_spent;                 /* the bytes of a pipe were handed on */

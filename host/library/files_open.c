@@ -12,6 +12,7 @@
 #include "files_door.h"
 #include "recorded.h"
 #include "threads.h"
+#include "unpacker.h"
 
 /* ---- borders of the library --------------------------------------------- */
 
@@ -37,6 +38,7 @@ static void put_reason(char *out, size_t size, const char *reason) {
         {"--max-error-rel", "max_error_rel"},
         {"--max-error", "max_error"},
         {"--channels", "channels"},
+        {"--encoding", "encoding"},
         {"--header", "header"},
         {"--skip", "skip"},
         {"--type", "type"},
@@ -250,25 +252,26 @@ struct qres_threads *files_threads(const struct qres_file *file) {
  * A table of text or an array is coded into memory, or a temporary file if it
  * is large, and read from there: so there is one reader.
  */
-static int convert(struct qres_file *file, struct fault *fault) {
-    static const struct input_choice detected;
+static int convert(struct qres_file *file, struct input *in,
+                   struct fault *fault) {
+    const struct input_choice choice = files_hints_choice(&file->hints);
     struct compress_job job = {
-        .pack = {.in = &file->in,
+        .pack = {.in = in,
                  .out = &file->kept,
                  .progress = {file->options.progress, file->options.context},
                  .level = QRES_LEVEL_FAST,
                  .no_check = true}};
     struct qres_threads *threads = NULL;
     struct pack_counts counts;
-    int result = compress_job_open(&job, &detected, fault);
+    int result = compress_job_open(&job, &choice, fault);
 
     if (result == QRES_OK) {
         threads = files_threads(file);
         job.pack.crew = qres_threads_crew(threads);
         job.pack.time = file->time; /* an array ignores it */
     }
-    if (result == QRES_OK && file->in.can_seek &&
-        file->in.size <= file->options.memory_max / 4) {
+    if (result == QRES_OK && in->can_seek &&
+        in->size <= file->options.memory_max / 4) {
         output_memory(&file->kept);
     } else if (result == QRES_OK) {
         result = output_scratch(&file->kept, fault);
@@ -336,6 +339,35 @@ static int check_head(struct qres_file *file, struct fault *fault) {
     return result;
 }
 
+/* Restores the text of a .qres file and converts it with the hints. */
+static int reinterpret(struct qres_file *file, struct fault *fault) {
+    struct output restored = {.fd = -1};
+    const struct unpack_job job = {.in = &file->in,
+                                   .out = &restored,
+                                   .wanted = SOURCE_COUNT,
+                                   .prior = &file->prior.prior};
+    struct unpack_counts counts;
+    struct input text;
+    int result = output_scratch(&restored, fault);
+
+    if (result == QRES_OK) {
+        result = unpack(&job, &counts, fault);
+    }
+    if (result == QRES_OK && !counts.is_text) {
+        result = fault_set(fault, QRES_E_ARG,
+                           "--header and --skip apply only to files that were "
+                           "compressed from text; omit them");
+    }
+    if (result == QRES_OK) {
+        result = output_reread(&restored, &text, fault);
+    }
+    if (result == QRES_OK) {
+        result = convert(file, &text, fault);
+    }
+    output_close(&restored);
+    return result;
+}
+
 static int find_reader(struct qres_file *file, struct fault *fault) {
     uint8_t magic[INPUT_PEEK_MAX];
     size_t got = 0;
@@ -348,7 +380,10 @@ static int find_reader(struct qres_file *file, struct fault *fault) {
         if (!file->in.can_seek) {
             result = keep_whole(file, fault);
         }
-        return result == QRES_OK ? convert(file, fault) : result;
+        return result == QRES_OK ? convert(file, &file->in, fault) : result;
+    }
+    if (result == QRES_OK && files_hints_place_rows(&file->hints)) {
+        return reinterpret(file, fault);
     }
     return result == QRES_OK && file->qres.can_seek ? check_head(file, fault)
                                                     : result;
@@ -430,6 +465,9 @@ static int copy_options(struct qres_file *file, struct fault *fault) {
         }
     }
     file->time = (struct time_choice){file->time_texts[0], file->time_texts[1]};
+    if (files_hints_copy(&file->hints, options->hints, fault) != QRES_OK) {
+        return fault->result;
+    }
     if (prior_file_load(&file->prior, options->prior, fault) != QRES_OK) {
         file->blamed = options->prior;
     }
@@ -536,6 +574,7 @@ void qres_file_close(struct qres_file *file) {
     free(file->name);
     free(file->time_texts[0]);
     free(file->time_texts[1]);
+    files_hints_free(&file->hints);
     (void)pthread_mutex_destroy(&file->lock);
     free(file);
 }

@@ -121,7 +121,8 @@ static enum exit_code say_result(const struct cat *cat,
 }
 
 enum exit_code run_cat(const struct options *options) {
-    struct qres_options how = {.prior = options->prior};
+    struct qres_options how = {.prior = options->prior,
+                               .hints = &options->hints};
     struct cat cat = {.to = {.fd = -1}};
     struct qres_counts counts = {0};
     enum exit_code code;

@@ -294,8 +294,7 @@ static void report_all(const struct task *task, const struct pack_job *job,
 
 static enum exit_code compress_one(struct task *task) {
     const struct options *options = task->options;
-    const struct input_choice choice = {options->type, options->channels,
-                                        options->header, options->skip};
+    const struct input_choice choice = choice_of_input(options);
     struct fault fault = {0};
     struct compress_job job = {0};
     struct pack_counts counts = {0};

@@ -104,6 +104,7 @@ static enum exit_code forecast(const struct options *options, const char *state,
         .column = options->column,
         .time = options->time,
         .time_format = options->time_format,
+        .hints = &options->hints,
         .now_s = wall_clock_s()};
     struct fault fault = {0};
     int result = forecast_report_make(

@@ -7,6 +7,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "choices.h"
 #include "json_writer.h"
 #include "options.h"
 #include "reading.h"
@@ -234,7 +235,7 @@ static void print_text(const char *name, const struct qres_details *details) {
 
 static enum exit_code info_one(const char *path, const struct options *options,
                                struct json *json) {
-    const struct qres_options how = {0};
+    const struct qres_options how = choice_of_reading(options);
     const struct qres_details *details = NULL;
     struct reading reading;
     enum exit_code code;
@@ -249,6 +250,12 @@ static enum exit_code info_one(const char *path, const struct options *options,
     }
     /* What was readable stands on stdout before the reason it ended. */
     (void)fflush(stdout);
+    if (details != NULL && (options->header != NULL || options->skip != 0) &&
+        !options->quiet) {
+        say("%s: with --header or --skip, sizes and encodings are those of a "
+            "temporary copy",
+            reading.in.name);
+    }
     code = reading_say(&reading, ADVICE_CAT);
     reading_close(&reading);
     return code;

@@ -132,8 +132,7 @@ static enum exit_code learn_all(struct fleet *fleet,
 enum exit_code run_train(const struct options *options) {
     struct prior_file known; /* of .qres files that name it */
     struct fleet fleet = {.known = &known.prior,
-                          .type = options->type,
-                          .channels = options->channels};
+                          .input = choice_of_input(options)};
     enum exit_code code;
 
     if (options->output == NULL) {

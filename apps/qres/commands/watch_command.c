@@ -7,6 +7,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "choices.h"
 #include "interrupt.h"
 #include "options.h"
 #include "watch_fill.h"
@@ -126,8 +127,7 @@ static void say_timeless(const struct watch_tables *all) {
 }
 
 enum exit_code run_watch(const struct options *options) {
-    const struct qres_options time = {.time = options->time,
-                                      .time_format = options->time_format};
+    const struct qres_options reading = choice_of_reading(options);
     struct watch_tables all;
     struct qres_error error = {0};
     enum exit_code code = check(options);
@@ -137,7 +137,7 @@ enum exit_code run_watch(const struct options *options) {
         return code;
     }
     result = watch_tables_read(&all, options->operands, options->operand_count,
-                               &time, &error);
+                               &reading, &error);
     if (result == QRES_OK) {
         result = watcher_judge(&all.watcher);
         if (result != QRES_OK) {

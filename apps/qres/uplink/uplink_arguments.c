@@ -84,8 +84,8 @@ enum exit_code uplink_say_fault(const struct options *options,
 enum exit_code uplink_argument_table(const struct options *options,
                                      const struct uplink_schema *schema,
                                      struct planner_table *table) {
-    const struct planner_selection selection = {options->columns, options->time,
-                                                options->time_format};
+    const struct planner_selection selection = {
+        options->columns, options->time, options->time_format, &options->hints};
     struct qres_counts counts = {0};
     struct fault fault = {0};
     int result;

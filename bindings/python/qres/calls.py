@@ -82,8 +82,11 @@ class Calls:
                 time: Union[str, bytes, None] = None,
                 time_format: Optional[str] = None,
                 prior: Union[str, "os.PathLike[str]", None] = None,
-                memory_max: int = 0, only_qres: bool = False) -> Any:
-        for name, value in (("threads", threads), ("memory_max", memory_max)):
+                memory_max: int = 0, only_qres: bool = False,
+                header: Union[int, str, None] = None, skip: int = 0,
+                encoding: Optional[str] = None) -> Any:
+        for name, value in (("threads", threads), ("memory_max", memory_max),
+                            ("skip", skip)):
             if value is not None and not (hasattr(value, "__index__") and
                                           0 <= value < 1 << 63):
                 raise UsageError(f"invalid {name} {value!r}: expected a non-negative "
@@ -98,7 +101,17 @@ class Calls:
         options.prior = self.text(prior, "prior")
         options.memory_max = memory_max
         options.only_qres = only_qres
+        options.hints = self.hints(header, skip, encoding)
         return options
+
+    def hints(self, header: Union[int, str, None], skip: int,
+              encoding: Optional[str]) -> Any:
+        """A struct qres_text_hints that lives as long as this object."""
+        hints = ffi.new("struct qres_text_hints *", {
+            "header": self.text(None if header is None else str(header)),
+            "skip": skip or 0, "encoding": self.text(encoding, "encoding")})
+        self.keep.append(hints)
+        return hints
 
     def run(self, function: Any, *arguments: Any) -> None:
         """Calls a function whose last argument is the error."""

@@ -619,7 +619,9 @@ def open_table(path: Union[PathLike, bytes, Sequence[PathLike]], *,
                time: Optional[str] = None, time_format: Optional[str] = None,
                prior: Optional[PathLike] = None, threads: Optional[int] = None,
                memory_max: int = 0,
-               progress: Optional[Progress] = None) -> Table:
+               progress: Optional[Progress] = None,
+               header: Union[int, str, None] = None, skip: int = 0,
+               encoding: Optional[str] = None) -> Table:
     """Opens one or more files as a table.
 
     The columns of a .qres file are decoded only when they are requested. A directory or
@@ -638,6 +640,11 @@ def open_table(path: Union[PathLike, bytes, Sequence[PathLike]], *,
         progress: Function called as `progress(done, total)`; `total` is 0 if unknown.
             An exception that it raises cancels the call. By default, calls that last
             over two seconds show progress on a terminal or in a notebook.
+        header: Line number of the header row, counting from 1, or `"none"`. By default
+            it is detected.
+        skip: The data rows start after this line. By default that is detected.
+        encoding: Character encoding of the text, such as `"windows-1252"`. By default
+            it is detected.
 
     Returns:
         A `Table` with the rows of all files.
@@ -649,7 +656,8 @@ def open_table(path: Union[PathLike, bytes, Sequence[PathLike]], *,
         UsageError: An argument is invalid, or the input format is not recognised.
     """
     options = {"time": time, "time_format": time_format, "prior": prior,
-               "threads": threads, "memory_max": memory_max}
+               "threads": threads, "memory_max": memory_max, "header": header,
+               "skip": skip, "encoding": encoding}
     if isinstance(path, (bytes, bytearray, memoryview)):
         return Table([File("memory", path, progress, options)])
     if hasattr(path, "read") or not hasattr(path, "__iter__") and not isinstance(

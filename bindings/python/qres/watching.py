@@ -119,21 +119,21 @@ def is_empty(path: str) -> bool:
     return bool(info.field_count and not info.row_count)
 
 
-def watch_files(paths: list[str], time: Optional[str],
-                time_format: Optional[str]) -> Watched:
+def watch_files(paths: list[str], hints: dict[str, Any]) -> Watched:
     if len(paths) > 1:  # a day may have a header row and nothing else yet
         paths = [path for path in paths if not is_empty(path)] or paths
     calls = Calls("watch")
     listed = ffi.new("char *[]", [calls.text(path) for path in paths])
     place = ffi.new("struct qres_sensors **")
-    with_column(time, lambda name: calls.run(
+    with_column(hints.get("time"), lambda name: calls.run(
         lib.qres_sensors_open, place, listed, len(paths),
-        calls.options(time=name, time_format=time_format)))
+        calls.options(**{**hints, "time": name})))
     return Watched(place[0])
 
 
 def watch(table: Union[Table, PathLike, Any], *, time: Optional[str] = None,
-          time_format: Optional[str] = None) -> Watched:
+          time_format: Optional[str] = None, header: Union[int, str, None] = None,
+          skip: int = 0, encoding: Optional[str] = None) -> Watched:
     """Detects offline, stuck and faulty sensors by comparing related columns.
 
     Requires a timestamp column and several days of readings. With several files,
@@ -145,6 +145,11 @@ def watch(table: Union[Table, PathLike, Any], *, time: Optional[str] = None,
         time: Name of the timestamp column. By default it is detected.
         time_format: Format of the timestamps, such as `"%d/%m/%Y %H:%M"`. By default it
             is detected.
+        header: Line number of the header row, counting from 1, or `"none"`. By default
+            it is detected.
+        skip: The data rows start after this line. By default that is detected.
+        encoding: Character encoding of the text, such as `"windows-1252"`. By default
+            it is detected.
 
     Returns:
         A `Watched` object with the detected events.
@@ -153,11 +158,15 @@ def watch(table: Union[Table, PathLike, Any], *, time: Optional[str] = None,
         QresError: The input cannot be read or is not suitable for comparison, for
             example because it has no timestamp column.
     """
-    if isinstance(table, Table):
-        return watch_files(table.paths, time, time_format)
+    given = {"time": time, "time_format": time_format, "header": header, "skip": skip,
+             "encoding": encoding}
+    if isinstance(table, Table):  # with the hints that it was opened with
+        opened = table._files[0].options
+        return watch_files(table.paths, {name: opened.get(name) if value in (None, 0)
+                                         else value for name, value in given.items()})
     if isinstance(table, (str, os.PathLike)):
-        return watch_files(find_files(table), time, time_format)
+        return watch_files(find_files(table), given)
     with tempfile.TemporaryDirectory(prefix="qres-") as folder:
         path = os.path.join(folder, "frame.qres")
         write(path, table, level="fast")
-        return watch_files([path], time, time_format)
+        return watch_files([path], given)

@@ -227,6 +227,7 @@ static int add_file(struct hourly_reader *reader, const char *path) {
     const struct qres_options options = {
         .time = is_stream ? "0" : request->time,
         .time_format = is_stream ? NULL : request->time_format,
+        .hints = is_stream ? NULL : request->hints,
         .only_qres = is_stream,
         .failure = on_failure,
         .context = reader};

@@ -10,6 +10,8 @@
 
 #define HOURLY_NAME_SIZE 256
 
+struct qres_text_hints;
+
 struct hourly_request {
     const char *state;  /* directory of a recorder; NULL: `source` is a file */
     const char *source; /* name of a stream, or path */
@@ -17,6 +19,7 @@ struct hourly_request {
     const char *column;
     const char *time; /* for a file, as in struct qres_options; or NULL */
     const char *time_format;
+    const struct qres_text_hints *hints;
     int64_t now_s; /* timestamps more than a day after it are ignored */
 };
 

@@ -322,6 +322,7 @@ int planner_table_read(struct planner_table *table, const char *path,
                        struct fault *fault) {
     const struct qres_options options = {.time = selection->time,
                                          .time_format = selection->time_format,
+                                         .hints = selection->hints,
                                          .failure = on_table_failure,
                                          .context = fault};
     struct table_reader reader = {.table = table, .fault = fault};

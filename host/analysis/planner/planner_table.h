@@ -31,11 +31,14 @@ struct planner_table {
     struct qres_buffer skipped; /* titles of columns without numbers: "a, b" */
 };
 
+struct qres_text_hints;
+
 /* Each may be NULL. */
 struct planner_selection {
     const char *columns; /* titles, names or indices from 0, with commas */
     const char *time;
     const char *time_format;
+    const struct qres_text_hints *hints;
 };
 
 /*

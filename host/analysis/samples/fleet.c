@@ -95,13 +95,12 @@ static int learn_coded(struct fleet *fleet, struct input *in,
 /* A table, an array or samples. */
 static int learn_plain(struct fleet *fleet, struct input *in,
                        struct fault *fault) {
-    const struct input_choice choice = {fleet->type, fleet->channels, NULL, 0};
     struct output scratch = {.fd = -1};
     struct compress_job job = {
         .pack = {.in = in, .out = &scratch, .level = QRES_LEVEL_EDGE}};
     struct pack_counts counts;
     struct input coded;
-    int result = compress_job_open(&job, &choice, fault);
+    int result = compress_job_open(&job, &fleet->input, fault);
 
     if (result == QRES_OK) {
         result = output_scratch(&scratch, fault);

@@ -6,14 +6,13 @@
 #ifndef QRES_HOST_FLEET_H
 #define QRES_HOST_FLEET_H
 
-#include "fault.h"
+#include "compress_job.h"
 #include "trainer.h"
 
-/* Filled in are `known` and how raw samples are read; the rest is 0. */
+/* Filled in are `known` and `input`; the rest is 0. */
 struct fleet {
     const struct qres_prior *known; /* of .qres files that name it, or NULL */
-    uint32_t type;     /* of raw samples: enum qres_type + 1; 0: by content */
-    uint32_t channels; /* of raw samples; 0: one */
+    struct input_choice input;      /* how other files are read */
     struct qres_trainer *trainer;
     uint64_t rows;  /* learned from */
     int64_t *cells; /* of a group, column after column */

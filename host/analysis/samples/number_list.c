@@ -107,7 +107,8 @@ static int take(const uint8_t *bytes, size_t size, double *numbers, size_t max,
                          "unsupported file type: expected text or .npy");
     }
     input_memory(&in, bytes, size);
-    result = sample_set_read(&set, in.name, &in, VIEW_F64, &own);
+    result = sample_set_read(&set, in.name, &in,
+                             &(struct sample_choice){.view = VIEW_F64}, &own);
     if (result == QRES_E_DATA && source_detect(bytes, size) == SOURCE_CSV) {
         result = fault_set(fault, result, "expected a list of numbers");
     } else if (result != QRES_OK) {

@@ -164,7 +164,7 @@ static int load_bytes(struct sample_set *set, struct input *in,
         result = take_samples(set, bytes, size, fault);
     } else if (result == QRES_OK) {
         input_memory(&held, bytes, size);
-        result = sample_set_read(set, in->name, &held, choice->view, fault);
+        result = sample_set_read(set, in->name, &held, choice, fault);
     }
     free(bytes);
     return result;
@@ -179,13 +179,13 @@ int sample_set_load(struct sample_set *set, const char *path,
     memset(set, 0, sizeof *set);
     set->path = path;
     if (!wants_bytes && strcmp(path, "-") != 0) {
-        return sample_set_read(set, path, NULL, choice->view, fault);
+        return sample_set_read(set, path, NULL, choice, fault);
     }
     result = input_open(&in, path, fault);
     if (result == QRES_OK) {
         result = wants_bytes
                      ? load_bytes(set, &in, choice, fault)
-                     : sample_set_read(set, in.name, &in, choice->view, fault);
+                     : sample_set_read(set, in.name, &in, choice, fault);
     }
     input_close(&in);
     return result;

@@ -7,6 +7,7 @@
 #define QRES_SAMPLE_SET_H
 
 #include "input.h"
+#include "qres-files.h"
 #include "qres/codec.h"
 
 /* Bytes and seconds of one coder. */
@@ -46,6 +47,8 @@ struct sample_choice {
     uint32_t type;     /* of raw samples: enum qres_type + 1; 0: by content */
     uint32_t channels; /* of raw samples; 0: one */
     uint32_t view;     /* enum sample_view */
+    /* Of a table; only `time`, `time_format` and `hints` are used. */
+    struct qres_options reading;
 };
 /* Raw samples, or any file that qres_open accepts. "-" is standard input. */
 int sample_set_load(struct sample_set *set, const char *path,
@@ -55,7 +58,7 @@ int sample_set_load(struct sample_set *set, const char *path,
  * from `in`, or from `path` if that is NULL.
  */
 int sample_set_read(struct sample_set *set, const char *path, struct input *in,
-                    uint32_t view, struct fault *fault);
+                    const struct sample_choice *choice, struct fault *fault);
 /* Describes the series of an array's samples, naming them c0, c1 and so on. */
 int sample_set_number_series(struct sample_set *set, struct fault *fault);
 /* Column `index` as numbers, NaN where none is; into values[rows]. */

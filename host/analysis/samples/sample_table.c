@@ -345,9 +345,12 @@ static int load_file(struct sample_set *set, struct sample_reader *reader,
 }
 
 int sample_set_read(struct sample_set *set, const char *path, struct input *in,
-                    uint32_t view, struct fault *fault) {
+                    const struct sample_choice *choice, struct fault *fault) {
     struct sample_reader reader = {.in = in, .fault = fault};
-    struct qres_options options = {.failure = on_sample_failure,
+    struct qres_options options = {.time = choice->reading.time,
+                                   .time_format = choice->reading.time_format,
+                                   .hints = choice->reading.hints,
+                                   .failure = on_sample_failure,
                                    .context = &reader};
     int result;
 
@@ -357,7 +360,7 @@ int sample_set_read(struct sample_set *set, const char *path, struct input *in,
     }
     result = qres_open(&reader.file, path, &options, NULL);
     if (result == QRES_OK) {
-        result = load_file(set, &reader, view);
+        result = load_file(set, &reader, choice->view);
     }
     qres_file_close(reader.file);
     return result == QRES_OK

@@ -187,7 +187,8 @@ static int read_content(struct vector_file *file, const char *name,
         return read_models(file, scanner.input, fault);
     }
     input_memory(&in, content.text, content.size);
-    result = sample_set_read(&set, name, &in, VIEW_F64, fault);
+    result = sample_set_read(&set, name, &in,
+                             &(struct sample_choice){.view = VIEW_F64}, fault);
     if (result == QRES_OK) {
         result = convert_set(file, &set, fault);
     }

@@ -390,7 +390,8 @@ int watch_tables_read(struct watch_tables *all, const char *const *paths,
                       struct qres_error *error) {
     const struct qres_options time = {
         .time = options != NULL ? options->time : NULL,
-        .time_format = options != NULL ? options->time_format : NULL};
+        .time_format = options != NULL ? options->time_format : NULL,
+        .hints = options != NULL ? options->hints : NULL};
     int result = QRES_OK;
 
     memset(all, 0, sizeof *all);

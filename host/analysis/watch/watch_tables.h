@@ -46,7 +46,7 @@ struct watch_tables {
 
 /*
  * Reads all files. Errors have their file's name; the caller frees in any case.
- * `options` may be NULL; only `time` and `time_format` are used.
+ * `options` may be NULL; only `time`, `time_format` and `hints` are used.
  */
 int watch_tables_read(struct watch_tables *all, const char *const *paths,
                       size_t count, const struct qres_options *options,

@@ -169,6 +169,7 @@ static int begin(struct restorer *restorer, struct fault *fault) {
                                     fault);
     }
     if (result == QRES_OK && restorer->source.kind == SOURCE_CSV) {
+        restorer->counts->is_text = true;
         result =
             table_restorer_schema(&restorer->table, &restorer->reader, fault);
     }

@@ -28,6 +28,7 @@ struct unpack_job {
 struct unpack_counts {
     uint64_t rows;
     uint64_t groups;
+    bool is_text; /* the file was compressed from a text table */
 };
 
 /*

@@ -11,10 +11,11 @@
 
 /* What the user says of the input; zeroed: it is found out. */
 struct input_choice {
-    uint32_t type;      /* of raw samples: enum qres_type + 1 */
-    uint32_t channels;  /* of them */
-    const char *header; /* line of the names, from 1 on, or "none" */
-    uint32_t skip;      /* lines above the table */
+    uint32_t type;        /* of raw samples: enum qres_type + 1 */
+    uint32_t channels;    /* of them */
+    const char *header;   /* line of the names, from 1 on, or "none" */
+    uint32_t skip;        /* lines above the table */
+    const char *encoding; /* of text, such as "windows-1252" */
 };
 
 /* Zeroed before it is opened. */

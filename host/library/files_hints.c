@@ -1,0 +1,51 @@
+/*
+ * files_hints.c: a file's own copy of the caller's struct qres_text_hints.
+ *
+ * Module: library.
+ */
+#include "files_hints.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+static bool copy_hint(const char *text, char **copy) {
+    *copy = text != NULL ? strdup(text) : NULL;
+    return text == NULL || *copy != NULL;
+}
+
+int files_hints_copy(struct files_hints *hints,
+                     const struct qres_text_hints *given, struct fault *fault) {
+    uint64_t later = 0;
+
+    if (given == NULL) {
+        return QRES_OK;
+    }
+    for (size_t i = 0; i < sizeof given->later / sizeof given->later[0]; i++) {
+        later |= given->later[i];
+    }
+    if (later != 0 || given->skip > UINT32_MAX) {
+        return fault_set(
+            fault, QRES_E_ARG,
+            "hints: later must be 0, and skip must fit in 32 bits");
+    }
+    hints->skip = (uint32_t)given->skip;
+    return copy_hint(given->header, &hints->header) &&
+                   copy_hint(given->encoding, &hints->encoding)
+               ? QRES_OK
+               : fault_set(fault, QRES_E_MEMORY, "out of memory");
+}
+
+bool files_hints_place_rows(const struct files_hints *hints) {
+    return hints->header != NULL || hints->skip != 0;
+}
+
+struct input_choice files_hints_choice(const struct files_hints *hints) {
+    return (struct input_choice){.header = hints->header,
+                                 .skip = hints->skip,
+                                 .encoding = hints->encoding};
+}
+
+void files_hints_free(struct files_hints *hints) {
+    free(hints->header);
+    free(hints->encoding);
+}

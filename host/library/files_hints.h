@@ -1,0 +1,28 @@
+/*
+ * files_hints.h: a file's own copy of the caller's struct qres_text_hints.
+ *
+ * Module: library.
+ */
+#ifndef QRES_FILES_HINTS_H
+#define QRES_FILES_HINTS_H
+
+#include "compress_job.h"
+#include "qres-files.h"
+
+/* Zeroed: no hints. */
+struct files_hints {
+    char *header;
+    char *encoding;
+    uint32_t skip;
+};
+
+/* `given` may be NULL. QRES_E_ARG or QRES_E_MEMORY; free the copy anyway. */
+int files_hints_copy(struct files_hints *hints,
+                     const struct qres_text_hints *given, struct fault *fault);
+/* Whether they place the header row or the first data row. */
+bool files_hints_place_rows(const struct files_hints *hints);
+/* The result points into `hints`. */
+struct input_choice files_hints_choice(const struct files_hints *hints);
+void files_hints_free(struct files_hints *hints);
+
+#endif
