@@ -10,6 +10,8 @@
 #include <time.h>
 #include <unistd.h>
 
+#include "visible.h"
+
 #define WAIT_MS   1000
 #define REDRAW_MS 100
 #define BAR_WIDTH 30
@@ -30,7 +32,7 @@ void progress_bar_begin(struct progress_bar *progress, const char *name,
     progress->started_ms = progress->wanted ? now_ms() : 0;
 }
 
-static void show(struct progress_bar *progress, uint64_t done) {
+static void print_visible(struct progress_bar *progress, uint64_t done) {
     uint64_t now;
     double seconds;
     double rate;
@@ -47,15 +49,16 @@ static void show(struct progress_bar *progress, uint64_t done) {
     rate = (double)done / 1e6 / seconds;
     progress->shown_ms = now;
     progress->shown = true;
+    (void)fputc('\r', stderr);
     if (progress->total != 0) {
         double part = (double)done / (double)progress->total;
         int filled = (int)(part * BAR_WIDTH);
 
-        (void)fprintf(stderr, "\r%s  [%.*s%*s] %3.0f %%  %.0f MB/s ",
+        visible_print(stderr, "%s  [%.*s%*s] %3.0f %%  %.0f MB/s ",
                       progress->name, filled, "##############################",
                       BAR_WIDTH - filled, "", part * 100, rate);
     } else {
-        (void)fprintf(stderr, "\r%s  %.0f MB  %.0f MB/s ", progress->name,
+        visible_print(stderr, "%s  %.0f MB  %.0f MB/s ", progress->name,
                       (double)done / 1e6, rate);
     }
     (void)fflush(stderr);
@@ -63,7 +66,7 @@ static void show(struct progress_bar *progress, uint64_t done) {
 
 static int step(void *context, uint64_t done, uint64_t total) {
     (void)total; /* known from the beginning, or never */
-    show(context, done);
+    print_visible(context, done);
     return 0;
 }
 

@@ -3,11 +3,17 @@
  *
  * Program: qres.
  */
+/* For wcwidth. */
+#define _XOPEN_SOURCE 700 /* NOLINT: the name is reserved for this use */
+
 #include "say.h"
 
 #include <inttypes.h>
+#include <locale.h>
 #include <stdarg.h>
 #include <stdio.h>
+#include <string.h>
+#include <wchar.h>
 
 enum exit_code fault_exit_code(int result) {
     switch (result) {
@@ -39,7 +45,7 @@ enum exit_code fault_say_advice(const struct fault *fault, const char *file,
                              ? fault->reason
                              : qres_result_text(fault->result);
 
-    (void)fprintf(stderr, "qres: %s: %s%s (%s", file, reason,
+    visible_print(stderr, "qres: %s: %s%s (%s", file, reason,
                   fault_remedy(fault, corrupt, truncated),
                   qres_result_name(fault->result));
     if (fault->has_offset) {
@@ -56,8 +62,7 @@ enum exit_code fault_say(const struct fault *fault, const char *file) {
 static void say_line(const char *format, va_list arguments) PRINTF_LIKE(1, 0);
 static void say_line(const char *format, va_list arguments) {
     (void)fputs("qres: ", stderr);
-    /* NOLINTNEXTLINE(clang-analyzer-valist.Uninitialized): clang 14 errs */
-    (void)vfprintf(stderr, format, arguments);
+    visible_vprint(stderr, format, arguments);
     (void)fputc('\n', stderr);
 }
 
@@ -80,11 +85,51 @@ enum exit_code say_usage(const char *command, const char *format, ...) {
     return EXIT_CODE_USAGE;
 }
 
+/* Without the locale C.UTF-8, every character counts as one column. */
+static int character_width(const uint8_t *sequence, size_t size) {
+    static locale_t utf8; /* kept until the program ends */
+    uint32_t code = sequence[0] & (0x7fu >> size);
+    locale_t before;
+    int width;
+
+    if (utf8 == (locale_t)0) {
+        utf8 = newlocale(LC_CTYPE_MASK, "C.UTF-8", (locale_t)0);
+    }
+    for (size_t i = 1; i < size; i++) {
+        code = code << 6 | (sequence[i] & 0x3fu);
+    }
+    before = uselocale(utf8);
+    width = wcwidth((wchar_t)code);
+    (void)uselocale(before);
+    return width >= 0 ? width : 1;
+}
+
 int shown_width(const char *text) {
+    const uint8_t *bytes = (const uint8_t *)text;
+    size_t size = strlen(text);
     int width = 0;
 
-    for (; *text != '\0'; text++) {
-        width += ((unsigned char)*text & 0xc0) != 0x80;
+    for (size_t at = 0; at < size;) {
+        size_t kept = visible_size(bytes + at, size - at);
+
+        width += kept == 0   ? (int)strlen("\\x1b")
+                 : kept == 1 ? 1
+                             : character_width(bytes + at, kept);
+        at += kept != 0 ? kept : 1;
     }
     return width;
+}
+
+void print_padded(const char *text, int width) {
+    int own = shown_width(text);
+
+    print_visible("%s%*s", text, own < width ? width - own : 0, "");
+}
+
+void print_visible(const char *format, ...) {
+    va_list arguments;
+
+    va_start(arguments, format);
+    visible_vprint(stdout, format, arguments);
+    va_end(arguments);
 }

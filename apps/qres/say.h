@@ -1,12 +1,13 @@
 /*
  * say.h: messages on stderr, and the exit code that follows from a fault.
  *
- * Program: qres.
+ * Program: qres. All of these escape control characters; see visible.h.
  */
 #ifndef QRES_APP_SAY_H
 #define QRES_APP_SAY_H
 
 #include "fault.h"
+#include "visible.h"
 
 enum exit_code {
     EXIT_CODE_DONE,
@@ -14,7 +15,7 @@ enum exit_code {
     EXIT_CODE_USAGE,   /* the command line makes no sense */
     EXIT_CODE_IO,      /* a file cannot be read, written or found */
     EXIT_CODE_DATA,    /* the input is malformed */
-    EXIT_CODE_INTERNAL /* a fault of this program */
+    EXIT_CODE_INTERNAL /* a bug, a missing feature, or no memory */
 };
 
 /* "qres: file: reason (QRES_E_DATA at byte 1042)" on stderr; the code. */
@@ -33,7 +34,11 @@ void say(const char *format, ...) PRINTF_LIKE(1, 2);
 enum exit_code say_usage(const char *command, const char *format, ...)
     PRINTF_LIKE(2, 3);
 
-/* Columns that a terminal shows for UTF-8 text. */
+/* printf for a line of a report, or a part of one, that quotes the input. */
+void print_visible(const char *format, ...) PRINTF_LIKE(1, 2);
+/* Prints a text, followed by spaces up to `width` terminal columns. */
+void print_padded(const char *text, int width);
+/* The number of terminal columns that print_visible uses for a text. */
 int shown_width(const char *text);
 
 #endif

@@ -119,7 +119,7 @@ static void report(const struct appending *task,
                 task->file.name);
         }
     } else if (!task->options->quiet) {
-        (void)fprintf(
+        visible_print(
             stderr,
             "%s: appended %" PRIu64 " row%s (%" PRIu64 " in total), %" PRIu64
             " bytes%s\n",

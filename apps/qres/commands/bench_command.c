@@ -112,7 +112,7 @@ static void print_series(const struct sample_set *set) {
     int wide = 6;
 
     for (uint32_t i = 0; i < set->series_count; i++) {
-        int size = (int)strlen(set->series[i].name);
+        int size = shown_width(set->series[i].name);
 
         wide = size > wide && size <= 24 ? size : wide;
     }
@@ -124,13 +124,14 @@ static void print_series(const struct sample_set *set) {
         uint64_t raw = series->alone.raw;
         struct figures part = {raw, series->page_bytes, 0, 0};
 
-        (void)printf(
-            "%-*s  %9" PRIu64 "  %10" PRIu64 "  %9" PRIu64
-            "  %7.2f  %7.2f (%u B)  %8.0f  %8.0f\n",
-            wide, series->name, set->rows, raw, series->page_bytes,
-            figures_ratio(&part), own_ratio(set, series, series->page_bytes),
-            (unsigned)series->own_width, figures_encode_rate(&series->alone),
-            figures_decode_rate(&series->alone));
+        print_padded(series->name, wide);
+        (void)printf("  %9" PRIu64 "  %10" PRIu64 "  %9" PRIu64
+                     "  %7.2f  %7.2f (%u B)  %8.0f  %8.0f\n",
+                     set->rows, raw, series->page_bytes, figures_ratio(&part),
+                     own_ratio(set, series, series->page_bytes),
+                     (unsigned)series->own_width,
+                     figures_encode_rate(&series->alone),
+                     figures_decode_rate(&series->alone));
     }
 }
 
@@ -158,9 +159,9 @@ static void print_json_series(struct json *json, const struct sample_set *set) {
 
 static void print_head(const struct bench *bench,
                        const struct sample_set *set) {
-    (void)printf("%s: %" PRIu64 " rows, %u series as %s, level %u", set->path,
-                 set->rows, (unsigned)set->series_count, type_name(set->type),
-                 (unsigned)asked_level(bench));
+    print_visible("%s: %" PRIu64 " rows, %u series as %s, level %u", set->path,
+                  set->rows, (unsigned)set->series_count, type_name(set->type),
+                  (unsigned)asked_level(bench));
     if (bench->options->group != 0) {
         (void)printf(", %u rows per row group",
                      (unsigned)bench->options->group);

@@ -50,12 +50,14 @@ static bool is_whole(const struct qres_counts *counts) {
 struct cat {
     struct reading from; /* its fault is also that of the output */
     struct output to;
+    struct visible_rows visible;
 };
 
 static int write_text(void *context, const void *bytes, size_t size) {
     struct cat *cat = context;
 
-    return output_write(&cat->to, bytes, size, &cat->from.fault);
+    return visible_rows_write(&cat->visible, &cat->to, bytes, size,
+                              &cat->from.fault);
 }
 
 static int open_output(struct cat *cat, const struct options *options) {
@@ -83,6 +85,9 @@ static int print(struct cat *cat, const struct options *options,
     int result = qres_file_export(
         cat->from.file, &wish, choice_of_form(options), write_text, cat, NULL);
 
+    if (result == QRES_OK) {
+        result = write_text(cat, NULL, 0);
+    }
     if (result == QRES_OK) {
         return output_commit(&cat->to, &cat->from.fault);
     }

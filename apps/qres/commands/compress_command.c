@@ -209,7 +209,7 @@ static void report_packed(const struct task *task,
         json_count(task->json, "mended", counts->mended);
         json_close(task->json, '}');
     } else if (!task->options->quiet) {
-        (void)fprintf(stderr,
+        visible_print(stderr,
                       "%s: %" PRIu64 " row%s, %u column%s, %" PRIu64
                       " -> %" PRIu64 " bytes (ratio %.2f)\n",
                       task->out.name, counts->rows, plural(counts->rows),
@@ -525,7 +525,7 @@ static enum exit_code decompress_one(struct task *task) {
         return say_fault(task, &fault);
     }
     if (!task->options->quiet) {
-        (void)fprintf(stderr, "%s: %" PRIu64 " row%s, %" PRIu64 " bytes\n",
+        visible_print(stderr, "%s: %" PRIu64 " row%s, %" PRIu64 " bytes\n",
                       task->out.name, rows, plural(rows), task->out.size);
     }
     if (!task->options->quiet && has_other_ending(task->out.name)) {

@@ -59,14 +59,14 @@ static void print_report(const struct forecast_report *report) {
     char time[FORECAST_TIME_SIZE];
 
     forecast_report_time(report, 0, time);
-    (void)printf("%s: %zu hourly means; the last is %.*f at %s\n",
-                 series->column, report->known, decimals,
-                 series->values[series->count - 1], time);
+    print_visible("%s: %zu hourly means; the last is %.*f at %s\n",
+                  series->column, report->known, decimals,
+                  series->values[series->count - 1], time);
     if (report->has_fleet) {
         (void)wall_clock_format(report->fleet.time_s, WALL_CLOCK_MINUTE, time,
                                 sizeof time);
-        (void)printf("fleet: weights of %u members of swarm %s, from %s\n",
-                     report->fleet.members, report->fleet.swarm, time);
+        print_visible("fleet: weights of %u members of swarm %s, from %s\n",
+                      report->fleet.members, report->fleet.swarm, time);
     }
     (void)printf("%-20s %9s %19s  %s\n", "hour", "mean", "90 % interval",
                  "method");
@@ -74,7 +74,7 @@ static void print_report(const struct forecast_report *report) {
         print_point(report, hours, decimals);
     }
     for (unsigned i = 0; i < report->note_count; i++) {
-        (void)puts(report->notes[i]);
+        print_visible("%s\n", report->notes[i]);
     }
 }
 

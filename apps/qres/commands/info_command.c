@@ -140,32 +140,31 @@ static void print_sources(const struct qres_details *details,
         (void)fputs("; least-squares prediction", stdout);
     }
     for (uint64_t i = 0; i < column->reference_count; i++) {
-        (void)printf("%s %s", i != 0 ? "," : "",
-                     details->columns[column->refers_to[i]].name);
+        print_visible("%s %s", i != 0 ? "," : "",
+                      details->columns[column->refers_to[i]].name);
     }
 }
 
 static void print_column(const struct qres_details *details,
                          const struct qres_stored_column *column, int wide) {
-    int width = shown_width(column->name);
     char words[WORDS_SIZE];
 
-    (void)printf("%s%*s  %-7s  %-6s  %11.3f  %9" PRIu64 "  ", column->name,
-                 width < wide ? wide - width : 0, "", column->meaning,
-                 column->type, bits_a_sample(column), column->size);
+    print_padded(column->name, wide);
+    print_visible("  %-7s  %-6s  %11.3f  %9" PRIu64 "  ", column->meaning,
+                  column->type, bits_a_sample(column), column->size);
     if (column->spelled[0] != '\0') {
-        (void)printf("format %s; ", column->spelled);
+        print_visible("format %s; ", column->spelled);
     }
     if (column->unit[0] != '\0') {
-        (void)printf("unit %s; ", column->unit);
+        print_visible("unit %s; ", column->unit);
     }
     (void)fputs(column->coded_as, stdout);
     if (column->max_error > 0) {
-        (void)printf("; error bound %.10g", column->max_error);
+        print_visible("; error bound %.10g", column->max_error);
     }
     print_sources(details, column);
     describe_pages(column, words);
-    (void)printf("%s%s\n", words[0] != '\0' ? "; " : "", words);
+    print_visible("%s%s\n", words[0] != '\0' ? "; " : "", words);
 }
 
 /* "timestamp columns: date, time (%Y-%m-%d %H:%M), 2025-06-01 ... to ..." */
@@ -173,26 +172,26 @@ static void print_times(const struct qres_details *details) {
     if (details->time_count == 0) {
         return;
     }
-    (void)printf("timestamp column%s:", details->time_count == 1 ? "" : "s");
+    print_visible("timestamp column%s:", details->time_count == 1 ? "" : "s");
     for (uint64_t i = 0; i < details->time_count; i++) {
-        (void)printf("%s %s", i != 0 ? "," : "",
-                     details->columns[details->times[i]].name);
+        print_visible("%s %s", i != 0 ? "," : "",
+                      details->columns[details->times[i]].name);
     }
-    (void)printf(" (%s%s%s%s), %s to %s\n", details->time_format,
-                 details->is_time_given ? ", user-specified" : "",
-                 details->other_format[0] != '\0' ? " or " : "",
-                 details->other_format, details->first_time,
-                 details->last_time);
+    print_visible(" (%s%s%s%s), %s to %s\n", details->time_format,
+                  details->is_time_given ? ", user-specified" : "",
+                  details->other_format[0] != '\0' ? " or " : "",
+                  details->other_format, details->first_time,
+                  details->last_time);
 }
 
 static void print_lines(const struct qres_details *details) {
     if (details->header_line != 0) {
-        (void)printf("header row: line %" PRIu64 ", data from line %" PRIu64
-                     "\n",
-                     details->header_line, details->first_line);
+        print_visible("header row: line %" PRIu64 ", data from line %" PRIu64
+                      "\n",
+                      details->header_line, details->first_line);
     } else if (details->first_line != 0) {
-        (void)printf("header row: none, data from line %" PRIu64 "\n",
-                     details->first_line);
+        print_visible("header row: none, data from line %" PRIu64 "\n",
+                      details->first_line);
     }
 }
 
@@ -203,16 +202,16 @@ static void print_text(const char *name, const struct qres_details *details) {
                                 strcmp(details->origin, "typed") == 0));
     int wide = 6;
 
-    (void)printf("%s: %s, %" PRIu64 " row%s, %" PRIu64 " column%s, %" PRIu64
-                 " row group%s, %" PRIu64 " bytes\n",
-                 name, details->words, details->row_count,
-                 details->row_count == 1 ? "" : "s", own, own == 1 ? "" : "s",
-                 details->group_count, details->group_count == 1 ? "" : "s",
-                 details->size);
+    print_visible("%s: %s, %" PRIu64 " row%s, %" PRIu64 " column%s, %" PRIu64
+                  " row group%s, %" PRIu64 " bytes\n",
+                  name, details->words, details->row_count,
+                  details->row_count == 1 ? "" : "s", own, own == 1 ? "" : "s",
+                  details->group_count, details->group_count == 1 ? "" : "s",
+                  details->size);
     if (details->prior != NULL) {
-        (void)printf("prior: %s (%s)\n", details->prior,
-                     details->has_prior ? "embedded"
-                                        : "external, referenced by digest");
+        print_visible("prior: %s (%s)\n", details->prior,
+                      details->has_prior ? "embedded"
+                                         : "external, referenced by digest");
     }
     print_times(details);
     print_lines(details);
@@ -223,8 +222,8 @@ static void print_text(const char *name, const struct qres_details *details) {
         wide = width > wide && width <= 24 ? width : wide;
     }
     if (count != 0) {
-        (void)printf("%-*s  %-7s  %-6s  %11s  %9s  %s\n", wide, "column",
-                     "type", "stored", "bits/sample", "bytes", "encoding");
+        print_visible("%-*s  %-7s  %-6s  %11s  %9s  %s\n", wide, "column",
+                      "type", "stored", "bits/sample", "bytes", "encoding");
     }
     for (uint64_t i = 0; i < count; i++) {
         print_column(details, &details->columns[i], wide);

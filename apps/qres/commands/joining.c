@@ -68,7 +68,7 @@ void joining_report(const struct joined *joined, const struct options *options,
         list_files(joined, json);
         json_close(json, '}');
     } else if (!options->quiet) {
-        (void)fprintf(stderr,
+        visible_print(stderr,
                       "%s: joined %zu of %zu file%s, %" PRIu64
                       " row%s, %u column%s, %" PRIu64 " -> %" PRIu64
                       " bytes (ratio %.2f)\n",

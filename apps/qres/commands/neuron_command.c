@@ -216,8 +216,8 @@ static void print_column(const struct trace *trace, const char *gene,
                                             (double)(trace->seen - 1)
                                       : 0;
 
-    (void)printf("%s: %zu samples in %zu rows, mean anomaly score %.3f bits\n",
-                 trace->name, trace->seen, trace->count, surprise);
+    print_visible("%s: %zu samples in %zu rows, mean anomaly score %.3f bits\n",
+                  trace->name, trace->seen, trace->count, surprise);
     (void)printf("  encoded   %.3f bits per sample (baselines: delta %.3f, "
                  "delta-of-delta %.3f)\n",
                  trace_bits(trace, TRACE_NEURON), trace_bits(trace, TRACE_LAST),

@@ -41,7 +41,7 @@ static void report(const struct packet_link *own,
         json_real(&json, "ratio", ratio, 3);
         json_close(&json, '}');
     } else if (!options->quiet) {
-        (void)fprintf(
+        visible_print(
             stderr,
             "%s: %" PRIu64 " packets (%" PRIu64 " cold), %" PRIu64
             " -> %" PRIu64 " bytes (ratio %.2f), link header %zu bytes\n",

@@ -17,13 +17,15 @@
 
 struct query_output {
     struct output to;
+    struct visible_rows visible;
     struct fault fault;
 };
 
 static int write_rows(void *context, const void *bytes, size_t size) {
     struct query_output *output = context;
 
-    return output_write(&output->to, bytes, size, &output->fault);
+    return visible_rows_write(&output->visible, &output->to, bytes, size,
+                              &output->fault);
 }
 
 /* A damaged day is reported and does not hold the others back. */
@@ -76,7 +78,7 @@ static enum exit_code list_streams(const char *state) {
         char name[STREAM_NAME_SIZE];
 
         stream_name_show(streams[i]->d_name, name);
-        (void)puts(name);
+        print_visible("%s\n", name);
         free(streams[i]);
     }
     free(streams);

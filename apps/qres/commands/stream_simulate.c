@@ -79,19 +79,20 @@ static void report(const struct telemetry_trial *trial, const char *path) {
     uint32_t columns = trial->link->packets.schema.column_count;
     double rows = (double)trial->set->rows;
 
-    (void)printf(
-        "%s: %" PRIu64 " rows, %u column%s, %.1f %% of rows suppressed\n"
-        "%.1f %% of samples predicted within the error bound\n"
-        "%" PRIu64 " frames, %" PRIu64
-        " bytes (%.3f per row); lost frames: %" PRIu64
-        ", resend requests: %" PRIu64 "\n"
-        "key frames: %u, predictor updates: %u, model checksums: %u\n",
-        path, trial->set->rows, (unsigned)columns, columns == 1 ? "" : "s",
-        100 * (double)sender->silent / rows,
-        100 * (double)sender->expected / (rows * columns), trial->frames,
-        trial->frame_bytes, (double)trial->frame_bytes / rows, trial->lost,
-        trial->asks, (unsigned)sender->keys, (unsigned)sender->installs,
-        (unsigned)sender->digests);
+    print_visible("%s", path);
+    (void)printf(": %" PRIu64 " rows, %u column%s, %.1f %% of rows suppressed\n"
+                 "%.1f %% of samples predicted within the error bound\n"
+                 "%" PRIu64 " frames, %" PRIu64
+                 " bytes (%.3f per row); lost frames: %" PRIu64
+                 ", resend requests: %" PRIu64 "\n"
+                 "key frames: %u, predictor updates: %u, model checksums: %u\n",
+                 trial->set->rows, (unsigned)columns, columns == 1 ? "" : "s",
+                 100 * (double)sender->silent / rows,
+                 100 * (double)sender->expected / (rows * columns),
+                 trial->frames, trial->frame_bytes,
+                 (double)trial->frame_bytes / rows, trial->lost, trial->asks,
+                 (unsigned)sender->keys, (unsigned)sender->installs,
+                 (unsigned)sender->digests);
     for (unsigned i = 0; i < QRES_REGIME_COUNT; i++) {
         enum qres_regime regime = (enum qres_regime)i;
 

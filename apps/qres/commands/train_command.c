@@ -97,7 +97,7 @@ static void report(const struct fleet *fleet, const struct options *options,
         json_count(&json, "changed", changed);
         json_close(&json, '}');
     } else if (!options->quiet) {
-        (void)fprintf(
+        visible_print(
             stderr,
             "%s: prior %s, trained on %" PRIu64
             " rows from %zu file%s; %u of %d probabilities differ from the "

@@ -54,7 +54,7 @@ static void print_json(struct json *json, const struct verdict *verdict) {
 static void print_good(const struct verdict *verdict) {
     const struct qres_checked *checked = &verdict->checked;
 
-    (void)fprintf(stderr,
+    visible_print(stderr,
                   "%s: OK, %" PRIu64 " row%s, %" PRIu64 " row group%s, %" PRIu64
                   " page%s\n",
                   verdict->from.in.name, checked->row_count,

@@ -69,7 +69,7 @@ static void print_words(const struct watch_tables *all,
     char time[QRES_MOMENT_TEXT_SIZE];
 
     watch_event_words(&all->watcher, event, words);
-    (void)fputs(words, stdout);
+    print_visible("%s", words);
     if (event->learned_s != WATCH_LASTS) {
         write_time(all, event->learned_s, time);
         (void)printf("; treated as moved or replaced since %s", time);
@@ -128,8 +128,8 @@ static void print_event(const struct watch_tables *all,
     int width = write_span(all, event, span);
     bool has_more = event->kind == WATCH_SUSPECT || !isnan(event->low);
 
-    (void)printf("%s%*s  %-7s  %s", name, name_width - shown_width(name), "",
-                 kind_labels[event->kind], span);
+    print_padded(name, name_width);
+    print_visible("  %-7s  %s", kind_labels[event->kind], span);
     if (has_more && !is_common(watcher, event)) {
         (void)printf("%*s  ", span_width - width, "");
     }
@@ -200,7 +200,7 @@ static void print_standing(const struct watcher *watcher, enum standing which,
 
     for (size_t i = 0; i < watcher->sensor_count; i++) {
         if (standing_of(watcher, i) == which) {
-            (void)printf("%s%s", before, watcher->sensors[i].name);
+            print_visible("%s%s", before, watcher->sensors[i].name);
             before = ", ";
         }
     }

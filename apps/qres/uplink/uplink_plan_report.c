@@ -11,6 +11,7 @@
 #include <string.h>
 
 #include "json_writer.h"
+#include "say.h"
 
 #define LINE_WIDTH    79
 #define DAY_S         86400
@@ -98,7 +99,7 @@ static void print_paragraph(const char *format, ...) {
             }
             size = size != 0 ? size : strcspn(at, " ");
         }
-        (void)printf("%.*s\n", (int)size, at);
+        print_visible("%.*s\n", (int)size, at);
         at += size;
     }
 }

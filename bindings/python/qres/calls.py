@@ -12,7 +12,7 @@ import warnings
 from typing import Any, Callable, Optional, Union
 
 from ._native import ffi, lib
-from .errors import Notice, UsageError, make_error, own_words
+from .errors import Notice, UsageError, make_error, own_words, visible
 from .names import decode
 
 Progress = Callable[[int, int], Any]
@@ -154,7 +154,7 @@ def on_progress(context: Any, done: int, total: int) -> int:
 
 def on_notice(context: Any, what: Any) -> None:
     del context
-    warnings.warn(own_words(text_of(what.text)), Notice,
+    warnings.warn(visible(own_words(text_of(what.text))), Notice,
                   stacklevel=4)  # of who called
 
 

@@ -21,7 +21,7 @@ class QresError(Exception):
     code = 0
 
     def __str__(self) -> str:  # KeyError would put the text in quotes
-        return str(self.args[0]) if self.args else ""
+        return visible(str(self.args[0])) if self.args else ""
 
 
 class DataError(QresError, ValueError):
@@ -73,11 +73,18 @@ def notify(text: str) -> None:
     frame, level = sys._getframe(), 1
     while frame.f_back and frame.f_globals.get("__package__") == __package__:
         frame, level = frame.f_back, level + 1
-    warnings.warn(text, Notice, stacklevel=level)
+    warnings.warn(visible(text), Notice, stacklevel=level)
 
 
 # Of the command, as --time COLUMN: here it is the argument time.
 OPTION = re.compile(r"`qres [^`]*`|(?<=[ (])--([a-z][a-z-]+)( COLUMN)?")
+CONTROL = re.compile(r"[\x00-\x1f\x7f-\x9f]")
+
+
+def visible(text: str) -> str:
+    """Escapes each byte of a control character, as the qres command does."""
+    return CONTROL.sub(
+        lambda found: "".join(f"\\x{byte:02x}" for byte in found[0].encode()), text)
 
 
 def own_words(text: str) -> str:

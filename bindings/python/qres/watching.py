@@ -9,7 +9,7 @@ import numpy as np
 
 from ._native import ffi, lib
 from .calls import Calls, name_of
-from .errors import ColumnError, UsageError
+from .errors import ColumnError, UsageError, visible
 from .listing import PathLike, find_files
 from .names import listed_names, with_column
 from .tables import File, Table
@@ -46,7 +46,7 @@ class Event:
         span = f"since {self.start}" if self.stop is None else (
             f"{self.start} to {self.stop}")
         label = TROUBLE_LABELS.get(self.trouble, self.trouble)
-        return f"{self.column}  {label}  {span}  {self.words}".rstrip()
+        return visible(f"{self.column}  {label}  {span}  {self.words}".rstrip())
 
 
 class Watched:

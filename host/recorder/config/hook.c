@@ -12,6 +12,7 @@
 
 #include "hook_process.h"
 #include "quoted_words.h"
+#include "visible.h"
 #include "wall_clock.h"
 
 #define RUNNING_MOST 16 /* a program that hangs must not fill the machine */
@@ -26,7 +27,7 @@ void news(const char *format, ...) {
         wall_clock_text(now);
         (void)fprintf(stderr, "%s ", now);
     }
-    (void)vfprintf(stderr, format, arguments);
+    visible_vprint(stderr, format, arguments);
     (void)fputc('\n', stderr);
     va_end(arguments);
 }

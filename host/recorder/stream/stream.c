@@ -10,6 +10,7 @@
 
 #include "row_buffer.h"
 #include "sink.h"
+#include "visible.h"
 #include "wall_clock.h"
 
 #define BUFFER_SIZE         ((size_t)1 << 20)
@@ -74,9 +75,11 @@ static void print_first_row(struct stream *stream, enum stream_content content,
                             const struct stream_row *row) {
     if (content < STREAM_INPUT_COUNT && stream->stats.read[content]++ == 0 &&
         content == STREAM_ROWS) {
-        (void)printf("%s\n%.*s\n%.*s\n", stream->config.name,
-                     (int)row->header.size, (const char *)row->header.text,
-                     (int)row->cells.size, (const char *)row->cells.text);
+        (void)printf("%s\n", stream->config.name);
+        visible_print(stdout, "%.*s\n", (int)row->header.size,
+                      (const char *)row->header.text);
+        visible_print(stdout, "%.*s\n", (int)row->cells.size,
+                      (const char *)row->cells.text);
     }
 }
 
@@ -122,13 +125,13 @@ static void print_first_series(const struct stream *stream,
     (void)printf("%s\ntime: %s%s\n", stream->config.name, time,
                  row->has_own_time ? "" : " (arrival)");
     if (row->key.size != 0) {
-        (void)printf("tags: %.*s\n", (int)row->key.size,
-                     (const char *)row->key.text);
+        visible_print(stdout, "tags: %.*s\n", (int)row->key.size,
+                      (const char *)row->key.text);
     }
     for (size_t i = 0; i < row->field_count; i++) {
-        (void)printf("%s%.*s", i == 0 ? "fields: " : ", ",
-                     (int)row->fields[i].name.size,
-                     (const char *)row->fields[i].name.text);
+        visible_print(stdout, "%s%.*s", i == 0 ? "fields: " : ", ",
+                      (int)row->fields[i].name.size,
+                      (const char *)row->fields[i].name.text);
     }
     (void)putchar('\n');
 }
