@@ -177,7 +177,7 @@ struct qres_counts {
     uint64_t unread_rows;    /* omitted by a time range: invalid timestamp */
     uint64_t doubtful_rows;  /* other_format would select these differently */
     uint64_t text_columns;   /* .npy: text columns omitted */
-    uint64_t text_cells;     /* .npy: non-numeric cells written as NaN */
+    uint64_t text_cells;     /* cells that do not fit their column's type */
     uint64_t gap_columns;    /* .npy: integer columns with INT64_MIN as null */
     uint64_t has_merged;     /* .npy: 1 if adjacent columns share a field */
     uint64_t doubtful_times; /* .npy: 1 if the timestamps are ambiguous */

@@ -5,6 +5,8 @@
  */
 #include "choices.h"
 
+#include "say_counts.h"
+
 #include <string.h>
 
 struct input_choice choice_of_input(const struct options *options) {
@@ -16,7 +18,9 @@ struct input_choice choice_of_input(const struct options *options) {
 struct qres_options choice_of_reading(const struct options *options) {
     return (struct qres_options){.time = options->time,
                                  .time_format = options->time_format,
-                                 .hints = &options->hints};
+                                 .hints = &options->hints,
+                                 .notice =
+                                     options->quiet ? NULL : say_unconverted};
 }
 
 struct sample_choice choice_of_samples(const struct options *options) {

@@ -6,8 +6,11 @@
 #include "say_counts.h"
 
 #include <inttypes.h>
+#include <stdio.h>
+#include <string.h>
 
 #include "packer.h"
+#include "unconverted.h"
 
 void say_mended(const char *name, const struct pack_counts *counts) {
     if (counts->mended != 0) {
@@ -15,6 +18,26 @@ void say_mended(const char *name, const struct pack_counts *counts) {
             "stored with a simpler encoding; the file is intact, but please "
             "report this bug",
             name, (unsigned)counts->mended);
+    }
+}
+
+static void say_columns(const char *name, const char *what,
+                        const struct bound_names *columns, const char *remedy) {
+    char others[32] = "";
+
+    if (columns->listed != columns->count) {
+        (void)snprintf(others, sizeof others, " (%u more)",
+                       (unsigned)(columns->count - columns->listed));
+    }
+    say("%s: %s: %s%s%s", name, what,
+        columns->count != 0 ? columns->text : "none", others, remedy);
+}
+
+void say_rounded(const char *name, const struct pack_counts *counts) {
+    say_columns(name, "rounded columns", &counts->rounded, "");
+    if (counts->spared.count != 0) {
+        say_columns(name, "axes, coordinates and codes kept exact",
+                    &counts->spared, "; to round one, use NAME=E");
     }
 }
 
@@ -35,10 +58,6 @@ void say_left_out(const struct qres_counts *counts, const char *path) {
             "as '1:9'",
             path);
     }
-    if (counts->text_cells != 0) {
-        say("%s: %" PRIu64 " text cell%s in numeric columns converted to NaN",
-            path, counts->text_cells, counts->text_cells == 1 ? "" : "s");
-    }
     if (counts->doubtful_times) {
         say("%s: ambiguous timestamps in column \"%s\": parsed as %s, but %s "
             "also matches; choose one with `qres cat --time-format`",
@@ -48,5 +67,30 @@ void say_left_out(const struct qres_counts *counts, const char *path) {
         say("%s: nulls in %u integer column%s are written as %" PRId64, path,
             (unsigned)counts->gap_columns, counts->gap_columns == 1 ? "" : "s",
             INT64_MIN);
+    }
+}
+
+/* Some commands read a table several times. */
+static bool was_said(const char *text) {
+    static struct qres_error said[64];
+    static size_t count;
+    const size_t room = sizeof said / sizeof said[0];
+
+    for (size_t i = 0; i < count && i < room; i++) {
+        if (strcmp(said[i].text, text) == 0) {
+            return true;
+        }
+    }
+    memcpy(said[count++ % room].text, text, strlen(text) + 1);
+    return false;
+}
+
+void say_unconverted(void *context, const struct qres_error *notice) {
+    const char *remedy = strstr(notice->text, UNCONVERTED_REMEDY);
+
+    (void)context;
+    if (remedy != NULL && !was_said(notice->text)) {
+        say("%.*s; CSV output keeps the original text",
+            (int)(remedy - notice->text), notice->text);
     }
 }

@@ -15,5 +15,9 @@ struct pack_counts;
 void say_mended(const char *name, const struct pack_counts *counts);
 /* What was left out. */
 void say_left_out(const struct qres_counts *counts, const char *path);
+/* The columns of a text table that an error bound changed or spared. */
+void say_rounded(const char *name, const struct pack_counts *counts);
+/* A `notice` callback that prints the reports of unconverted cells. */
+void say_unconverted(void *context, const struct qres_error *notice);
 
 #endif

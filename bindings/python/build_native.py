@@ -55,6 +55,14 @@ size_t recorded_name_size(const char *path);
 int recorded_name_compare(const char *left, const char *right);
 _Bool recorded_is_absent(const char *path);
 _Bool files_is_typed(const struct qres_file *file);
+struct files_numbers {
+    uint8_t unit;
+    _Bool has_comma;
+    _Bool is_null;
+};
+struct files_numbers files_numbers_of(const struct qres_file *, uint32_t field);
+void files_read_as_text(struct qres_file *file, uint32_t field);
+_Bool qres_number_text_same_unit(uint8_t a, uint8_t b);
 static char *const QRES_VERSION_TEXT;
 extern "Python" int on_progress(void *, uint64_t, uint64_t);
 extern "Python" void on_notice(void *, const struct qres_error *);
@@ -66,6 +74,7 @@ CODE = """
 #include "arrow_abi.h"
 #include "files_arrow.h"
 #include "files_door.h"
+#include "number_text.h"
 #include "qres-schema.h"
 #include "qres-sensors.h"
 #include "recorded_names.h"
@@ -74,6 +83,33 @@ CODE = """
 static _Bool files_is_typed(const struct qres_file *file) {
     return qres_file_info(file)->field_count != 0 &&
            file->printer.source.kind == SOURCE_TYPED;
+}
+
+/* How the numbers in a column of a text table are written. */
+struct files_numbers {
+    uint8_t unit; /* in the cells; 0: none */
+    _Bool has_comma;
+    _Bool is_null; /* no cell has a value */
+};
+
+static struct files_numbers files_numbers_of(const struct qres_file *file,
+                                             uint32_t field) {
+    const struct qres_meaning *meaning =
+        file_meanings_of(&file->printer.meanings, field);
+
+    return meaning != NULL
+               ? (struct files_numbers){meaning->unit, meaning->comma,
+                                        meaning->kind == QRES_MEANING_EMPTY}
+               : (struct files_numbers){0};
+}
+
+/* Changes the type of a column of a text table, before any rows are read. */
+static void files_read_as_text(struct qres_file *file, uint32_t field) {
+    if (field < qres_file_info(file)->field_count &&
+        file->printer.source.kind == SOURCE_CSV) {
+        file->fields[field].kind = QRES_TEXT;
+        file->fields[field].unit = NULL;
+    }
 }
 
 static struct ArrowArrayStream *arrow_stream_new(void) {

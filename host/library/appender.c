@@ -95,6 +95,15 @@ static struct row_text waiting(const struct qres_appender *appender,
                              appender->head_lines, has_commas ? ',' : 0};
 }
 
+/*
+ * Units and decimal marks are compared for the first rows of each text. Later
+ * rows may be in the write-ahead log already, where refusing them is too late.
+ */
+static const struct pack_job *checked_wish(struct qres_appender *appender) {
+    appender->wish.checks_numbers = !appender->fits && !appender->is_pushed;
+    return &appender->wish;
+}
+
 int appender_fold(struct qres_appender *appender, bool all,
                   struct fault *fault) {
     struct row_text rows = waiting(appender, appender->text.size);
@@ -108,7 +117,7 @@ int appender_fold(struct qres_appender *appender, bool all,
         return QRES_OK;
     }
     result = fold_rows(appender->target, appends ? &appender->tail : NULL,
-                       &rows, &appender->wish, fault);
+                       &rows, checked_wish(appender), fault);
     if (result == QRES_OK) {
         appender->fits = true;
         forget(appender, rows.size);
@@ -168,8 +177,8 @@ static int check_fit(struct qres_appender *appender, struct fault *fault) {
     }
     result = input_open(&file, appender->target, fault);
     if (result == QRES_OK) {
-        result =
-            grow_pack(&rows, &file, &appender->wish, &made, &offset, fault);
+        result = grow_pack(&rows, &file, checked_wish(appender), &made, &offset,
+                           fault);
     }
     appender->fits = result == QRES_OK;
     output_close(&made);

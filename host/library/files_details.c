@@ -12,6 +12,7 @@
 #include "describe.h"
 #include "files_door.h"
 #include "rewrite.h"
+#include "time_numbers.h"
 #include "typed_details.h"
 
 /* A column as it is added up, and the texts of its public half. */
@@ -213,6 +214,10 @@ static int find_text_times(struct walk *walk, const struct qres_file *file,
     if (result == QRES_OK && times->key.count != 0) {
         result = time_span_find(span, &times->key, &groups, fault);
     }
+    if (result == QRES_OK) {
+        time_numbers_settle(times, &groups.table.dialect, &walk->meanings,
+                            NULL);
+    }
     table_groups_close(&groups);
     return result;
 }
@@ -266,7 +271,10 @@ static const char *say_meaning(const struct walk *walk, uint32_t index,
         &walk->meanings, &walk->reader.schema.columns[index], index, unit);
 
     for (uint64_t i = 0; i < known->time_count; i++) {
-        if (known->times[i] == index && strcmp(meaning, "text") == 0) {
+        if (known->times[i] == index &&
+            (strcmp(meaning, "text") == 0 ||
+             (known->is_time_given && known->time_count == 1 &&
+              walk->kind == SOURCE_CSV))) {
             return "time";
         }
     }

@@ -85,6 +85,9 @@ void files_notice(const struct qres_file *file, const char *text);
 /* files_export.c: what was chosen by time may lack rows that have none. */
 void files_say_times(const struct qres_file *file,
                      const struct qres_counts *counts);
+/* One notice per column; see unconverted_report. */
+void files_say_cells(const struct qres_file *file, struct unconverted *cells,
+                     const char *fate);
 
 /*
  * The file as it is named, nothing of it read; to be closed also after a fault.

@@ -14,6 +14,7 @@ struct export {
     const struct qres_file *file;
     struct input in; /* with a position of its own */
     struct output out;
+    struct unconverted unconverted; /* of JSON Lines */
     struct fault fault;
 };
 
@@ -75,6 +76,15 @@ void files_say_times(const struct qres_file *file,
     }
 }
 
+static void pass_notice(const void *file, const char *text) {
+    files_notice(file, text);
+}
+
+void files_say_cells(const struct qres_file *file, struct unconverted *cells,
+                     const char *fate) {
+    unconverted_report(cells, fate, pass_notice, file);
+}
+
 static void say_count(const struct qres_file *file, uint64_t count,
                       const char *what) {
     char text[160];
@@ -92,8 +102,6 @@ static void say_left_out(const struct qres_file *file,
     say_count(file, counts->odd_rows, "malformed rows skipped");
     say_count(file, counts->text_columns,
               "text columns omitted from the array");
-    say_count(file, counts->text_cells,
-              "text cells in numeric columns converted to NaN");
     files_say_times(file, counts);
 }
 
@@ -108,6 +116,7 @@ static int print_export(struct export *export, struct print_job *job,
     int result = files_input(export->file, whole, &export->in, &export->fault);
 
     input_seek(&export->in, 0);
+    job->unconverted = &export->unconverted;
     job->in = &export->in;
     job->out = &export->out;
     job->format = format;
@@ -189,6 +198,9 @@ static int write_batches(struct export *export, struct qres_selection selection,
     if (result == QRES_OK) {
         result = pass_batches(rows, &writer, false);
     }
+    if (result == QRES_OK) {
+        files_say_cells(export->file, &rows->unconverted, "written as null");
+    }
     if (rows != NULL) {
         *counts = rows->counts;
     }
@@ -208,7 +220,10 @@ static int export_rows(struct export *export,
 
     if (result == QRES_OK) {
         say_left_out(export->file, &counts);
+        files_say_cells(export->file, &export->unconverted,
+                        "written as text or null");
     }
+    unconverted_free(&export->unconverted);
     if (selection->counts != NULL) {
         *selection->counts = counts;
     }

@@ -11,6 +11,7 @@
 #include "field_names.h"
 #include "fields_note.h"
 #include "files_door.h"
+#include "time_numbers.h"
 #include "time_span.h"
 
 #define NO_TEXT SIZE_MAX
@@ -175,6 +176,8 @@ static void find_kinds(struct qres_file *file, const char *letters) {
     if (letters != NULL) {
         choose_time_key(printer, letters);
     }
+    time_numbers_settle(&printer->times, &printer->table.dialect,
+                        &printer->meanings, printer->time_formats);
     for (uint32_t i = 0; i < printer->column_count; i++) {
         uint64_t kind = kind_of(printer, i);
 

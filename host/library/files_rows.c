@@ -92,21 +92,44 @@ static int put_seconds(struct batch_column *column, int64_t time,
                     time != INT64_MIN);
 }
 
+static struct qres_cell cell_at(const struct printer *printer, uint32_t index) {
+    const struct printed_cell *place = &printer->row[index];
+
+    return place->size != 0
+               ? (struct qres_cell){printer->texts.data + place->from,
+                                    place->size}
+               : (struct qres_cell){(const uint8_t *)"", 0};
+}
+
+/* In a column of text, only a number with another unit or mark is a loss. */
+static bool is_lost_number(const struct qres_rows *rows, uint32_t index,
+                           struct qres_cell cell) {
+    const struct qres_meaning *meaning = rows->gathered[index].meaning;
+    struct qres_number_text figure;
+    char number[QRES_SHAPE_CELL_MAX];
+
+    if (meaning->kind == QRES_MEANING_TEXT && !meaning->mixed &&
+        meaning->spelled_kind == 0) {
+        return qres_number_text_read(&figure, cell, false, number) ||
+               qres_number_text_read(&figure, cell, true, number);
+    }
+    return unconverted_is_notable(&rows->printer, index, cell);
+}
+
+static bool is_time_field(const struct qres_rows *rows, uint32_t index) {
+    return batch_is_time(rows->file->fields[rows->printer.chosen[index]].kind);
+}
+
 int files_rows_cell(struct qres_rows *rows, uint32_t index) {
     struct printer *printer = &rows->printer;
     struct batch_column *column = &rows->columns.of[index];
     const struct qres_meaning *meaning = rows->gathered[index].meaning;
-    const struct printed_cell *place = &printer->row[index];
-    struct qres_cell cell = {(const uint8_t *)"", place->size};
+    struct qres_cell cell = cell_at(printer, index);
     uint64_t stored = rows->file->fields[printer->chosen[index]].kind;
-    struct qres_number_text figure;
     char number[QRES_SHAPE_CELL_MAX];
     int64_t time;
     bool is_there;
 
-    if (place->size != 0) {
-        cell.text = printer->texts.data + place->from;
-    }
     if (column->kind == QRES_TEXT) {
         return put_text(column, cell, printer->is_json,
                         !qres_meaning_is_null(meaning, cell));
@@ -114,18 +137,17 @@ int files_rows_cell(struct qres_rows *rows, uint32_t index) {
     if (stored == QRES_TIME || stored == QRES_TIME_US) {
         time = stored == QRES_TIME ? selection_time_ns(printer, index)
                                    : time_us(printer, index, cell);
+        rows->counts.text_cells +=
+            time == INT64_MIN && unconverted_is_notable(printer, index, cell);
         return column->kind != QRES_F64
                    ? put_integer(column, time, time != INT64_MIN)
                    : put_seconds(column, time, stored == QRES_TIME ? 1e9 : 1e6);
     }
     is_there =
-        cell.size != 0 &&
-        (meaning->kind == QRES_MEANING_TEXT && !meaning->mixed
-             ? qres_number_text_read(&figure, cell, meaning->comma, number)
-             : qres_meaning_number(meaning, cell, number));
-    rows->counts.text_cells += rows->is_export && column->kind == QRES_F64 &&
-                               !is_there && cell.size != 0 &&
-                               !qres_meaning_is_null(meaning, cell);
+        cell.size != 0 && (meaning->kind == QRES_MEANING_TEXT
+                               ? qres_meaning_convert(meaning, cell, number)
+                               : qres_meaning_number(meaning, cell, number));
+    rows->counts.text_cells += !is_there && is_lost_number(rows, index, cell);
     return column->kind == QRES_I64
                ? put_integer(column, is_there ? strtoll(number, NULL, 10) : 0,
                              is_there)
@@ -139,8 +161,15 @@ static int take_row(void *context, struct printer *printer, uint32_t row) {
 
     (void)row;
     for (uint32_t i = 0; i < printer->chosen_count && result == QRES_OK; i++) {
+        uint64_t lost = rows->counts.text_cells;
+
         result =
             rows->gathered[i].is_taken ? QRES_OK : files_rows_cell(rows, i);
+        if (result == QRES_OK && rows->counts.text_cells != lost) {
+            result =
+                unconverted_add(&rows->unconverted, printer, i,
+                                cell_at(printer, i), is_time_field(rows, i));
+        }
     }
     rows->count += result == QRES_OK;
     return result;
@@ -222,6 +251,7 @@ int files_rows_next(struct qres_rows *rows) {
         result = gather(rows);
         if (result == QRES_OK && !rows->more && !rows->is_export) {
             files_say_times(rows->file, &rows->counts);
+            files_say_cells(rows->file, &rows->unconverted, "read as null");
         }
     }
     /* Whoever wants all rows at once must not take some for all. */
@@ -417,6 +447,7 @@ void qres_rows_close(struct qres_rows *rows) {
     }
     batch_columns_free(&rows->columns);
     batch_column_free(&rows->stored);
+    unconverted_free(&rows->unconverted);
     free(rows->fields);
     free(rows->types);
     free(rows->gathered);

@@ -21,6 +21,7 @@ struct qres_rows {
     struct qres_counts counts;
     struct qres_counts *told; /* the program's copy; or NULL */
     struct printer printer;
+    struct unconverted unconverted; /* reported after the last row */
     struct qres_threads *threads;
     char *start; /* copies: the selection may be gone */
     char *stop;

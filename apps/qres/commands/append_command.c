@@ -72,6 +72,7 @@ static int add_rows(struct appending *task, const char *path,
                                : options->level);
     next.no_cross = options->no_cross;
     next.group = options->group;
+    next.checks_numbers = true;
     next.time = (struct time_choice){options->time, options->time_format};
     if (result == QRES_OK) {
         progress_bar_begin(&task->progress, path, task->in.size,

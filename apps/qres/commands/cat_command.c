@@ -136,6 +136,7 @@ enum exit_code run_cat(const struct options *options) {
         return say_usage("cat",
                          "--csv, --npy and --jsonl are mutually exclusive");
     }
+    how.notice = options->quiet ? NULL : say_unconverted;
     if (options->from != NULL || options->to != NULL ||
         choice_of_form(options) == QRES_NPY) {
         how.time = options->time;

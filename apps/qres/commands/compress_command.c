@@ -289,6 +289,10 @@ static void report_all(const struct task *task, const struct pack_job *job,
         report_packed(task, counts);
         say_unpacked(task, job->kind);
     }
+    if (bound_is_chosen(&job->choice) && job->kind == SOURCE_CSV &&
+        !task->options->quiet) {
+        say_rounded(task->out.name, counts);
+    }
     say_mended(task->out.name, counts);
 }
 
@@ -448,11 +452,13 @@ static void fail_conversion(void *context, const struct qres_failure *what) {
 static int convert(struct task *task, enum qres_form form, uint64_t *rows,
                    struct fault *fault) {
     struct conversion conversion = {task, fault};
-    const struct qres_options options = {.read = read_converted,
-                                         .failure = fail_conversion,
-                                         .context = &conversion,
-                                         .prior = task->options->prior,
-                                         .only_qres = 1};
+    const struct qres_options options = {
+        .read = read_converted,
+        .failure = fail_conversion,
+        .notice = task->options->quiet ? NULL : say_unconverted,
+        .context = &conversion,
+        .prior = task->options->prior,
+        .only_qres = 1};
     struct qres_counts counts = {0};
     const struct qres_selection all = {.counts = &counts};
     struct qres_file *file = NULL;

@@ -8,7 +8,7 @@ from ._native import ffi, lib
 from .appending import class_of
 from .arrow import ArrowField, list_fields, stream_in
 from .arrow_pandas import index_names
-from .bounds import Bound, bound_sizes, join_bounds
+from .bounds import Bound, bound_sizes, general_bound, join_bounds
 from .calls import Calls, Progress
 from .errors import DataError, UsageError
 from .listing import PathLike
@@ -62,12 +62,13 @@ class Source:
         else:
             stored, places = file.stored, file.places
         sizes = bound_sizes(max_error, places, len(stored))
-        return join_bounds(stored, {
+        return join_bounds(stored, dict.fromkeys(range(len(stored)), 0.0) | {
             places[name]: sizes[places[name]]
             for name, field in zip(self.names, self.fields)
             if ROUNDED.fullmatch(field.format) and not field.is_dictionary
             and name not in self.index
-            and (file is None or is_rounded(file, places[name]))})
+            and (file is None or is_rounded(file, places[name]))},
+            *general_bound(max_error, places, len(stored)))
 
     def write(self, path: PathLike, mode: int, level: Optional[str],
               bounds: Optional[str], threads: Optional[int],

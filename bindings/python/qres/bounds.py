@@ -5,6 +5,7 @@ stores Booleans, categories and durations as integers and float32 as decimal tex
 """
 
 import math
+from collections.abc import Container
 from typing import Any, Optional, Union
 
 import numpy as np
@@ -110,22 +111,35 @@ def bound_sizes(bound: Bound, places: dict[str, int], count: int) -> list[float]
     return sizes
 
 
-def join_bounds(stored: list[str], sizes: dict[int, float]) -> Optional[str]:
+def general_bound(bound: Bound, places: dict[str, int],
+                  count: int) -> tuple[float, set[int]]:
+    """The bound for all columns, or 0, and the columns that the user named."""
+    items = read_items(bound)
+    return (next((size for name, size in reversed(items) if name is None), 0.0),
+            {find_column(name, places, count) for name, _ in items if name is not None})
+
+
+def join_bounds(stored: list[str], sizes: dict[int, float], general: float = 0.0,
+                named: Container[int] = ()) -> Optional[str]:
+    """Axes and codes stay exact unless named, so the general bound names none."""
     # The library tries a name before a number, and trims names.
     taken = {name.strip("# \ufeff") for name in stored}
-    items = []
+    items = [repr(general)] if general else []
     for number, size in sizes.items():
         free = [digits for digits in (f"{number:0{width}}" for width in range(1, 6))
                 if digits not in taken]
-        if size > 0 and free:
-            items.append(f"{free[0]}={size!r}")
-    return ",".join(items) or None
+        if size != general or size > 0 and number in named:
+            if free:
+                items.append(f"{free[0]}={size!r}")
+            elif general:
+                return join_bounds(stored, sizes)
+    return ",".join(items) if any(sizes.values()) and items else None
 
 
 def bound_text(bound: Bound, columns: list[Column], stored: list[str],
                places: dict[str, int], dtypes: dict[str, "np.dtype[Any]"],
                is_typed: bool) -> Optional[str]:
-    """The bounds as the library reads them: "1=0.05,2=0.5", by column number.
+    """The bounds as the library reads them: "0.05,2=0.5", by column number.
 
     stored  the names in the file's header row
     places  the column number of each name that a user may give
@@ -138,4 +152,5 @@ def bound_text(bound: Bound, columns: list[Column], stored: list[str],
     return join_bounds(stored, {
         numbers[one.name]: fit_bound(sizes[numbers[one.name]], one, dtypes[one.name],
                                      is_typed)
-        for one in columns if one.name in numbers})
+        for one in columns if one.name in numbers},
+        *general_bound(bound, places, len(stored)))

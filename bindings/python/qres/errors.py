@@ -89,6 +89,8 @@ def visible(text: str) -> str:
 
 def own_words(text: str) -> str:
     """Renames command-line options to arguments, except in a quoted command."""
+    text = text.replace("select the column with QRES_AS_TEXT to read them",
+                        "Table.text(name) returns the original text")
     return OPTION.sub(
         lambda found: found[1].replace("-", "_") if found[1] else found[0], text)
 

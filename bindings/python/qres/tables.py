@@ -24,12 +24,13 @@ from .errors import ColumnError, DataError, MissingFileError, UsageError, notify
 from .fields import Field, from_field, read_field
 from .joining import common_field, common_flavor, join
 from .listing import PathLike, find_files, given_files, is_absent, is_single
-from .logical import decode_values
+from .logical import Logical, decode_values
 from .names import decode, listed_names, stored_names, with_column
 from .notes import Note, read_note, restore
 from .pandas_frames import to_pandas
 from .polars_frames import to_polars
 from .pyarrow_tables import to_arrow
+from .units import reconcile
 
 if TYPE_CHECKING:
     import pandas
@@ -48,6 +49,7 @@ class Choice:
     stop: Optional[str] = None
     first: int = 0
     end: Optional[int] = None
+    as_text: bool = False
 
     def lend(self, keep: list[Any]) -> Any:
         """For the library; `keep` holds what it points to."""
@@ -62,7 +64,8 @@ class Choice:
         keep.append(ffi.new("struct qres_selection *", {
             "names": keep[-1], "start": text(self.start),
             "stop": text(self.stop), "first_row": self.first,
-            "end_row": self.end or 0}))
+            "end_row": self.end or 0,
+            "as": lib.QRES_AS_TEXT if self.as_text else lib.QRES_AS_IS}))
         return keep[-1]
 
 
@@ -75,6 +78,7 @@ class File:
         self.data, self.options = data, options
         self.calls = Calls(os.path.basename(self.path), progress)
         self.source = self.path  # to open again
+        self.text_places: set[int] = set()  # of columns that are read as text
         self.handle = with_column(options.get("time"), self.open)
         self.stored: list[str] = []  # the library's names, with surrogates for bytes
         self.places: dict[str, int] = {}  # by listed or else by stored name
@@ -85,6 +89,9 @@ class File:
         self.row_count = -1
         self.is_typed = False  # a typed table, not a text table or an array
         self.layout: list[Any] = []
+        self.cell_units: list[int] = []  # these three are for units.py
+        self.has_comma: list[bool] = []
+        self.is_null: list[bool] = []
 
     @property
     def file(self) -> Any:
@@ -110,7 +117,25 @@ class File:
             given.bytes, given.size = held, len(held)
         place = ffi.new("struct qres_file **")
         self.calls.run(lib.qres_open, place, self.calls.text(self.source), given)
+        for column in self.text_places:
+            lib.files_read_as_text(place[0], column)
         return ffi.gc(place[0], lib.qres_file_close)
+
+    def read_as_text(self, place: int) -> None:
+        """Makes strings of a column of a text table."""
+        self.text_places.add(place)
+        name = self.fields[place].name
+        self.fields[place] = Field(name, np.dtype(object))
+        self.kinds[name], self.note.specs[place] = lib.QRES_TEXT, ""
+        if self.handle is not None:
+            lib.files_read_as_text(self.handle, place)
+        else:
+            stored, _, *rest = self.layout[place]
+            self.layout[place] = (stored, lib.QRES_TEXT, *rest)
+
+    def __setstate__(self, text_places: set[int]) -> None:
+        for place in text_places:
+            self.look().read_as_text(place)
 
     def __reduce__(self) -> Any:
         """Other processes, as those of Dask, open the file again."""
@@ -119,7 +144,8 @@ class File:
         return reopen, (self.path if self.data is not None else
                         os.path.abspath(self.source),
                         None if self.data is None else bytes(self.data),
-                        options, self.row_count >= 0, self.handle is None)
+                        options, self.row_count >= 0, self.handle is None
+                        ), self.text_places
 
     def look(self, fate: str = "read") -> "File":
         """Finds out what the columns are, once.
@@ -141,6 +167,10 @@ class File:
         self.kinds = {name: field.kind for name, field in zip(names, fields)}
         self.fields = [read_field(name, fields[i], types[i], self.note, i)
                        for i, name in enumerate(names)]
+        numbers = [lib.files_numbers_of(self.file, i) for i in range(len(names))]
+        self.cell_units = [one.unit for one in numbers]
+        self.has_comma = [one.has_comma for one in numbers]
+        self.is_null = [one.is_null for one in numbers]
         self.is_typed = bool(lib.files_is_typed(self.file))
         self.row_count = info.row_count
         damage = self.look_behind() if self.fields else None
@@ -208,6 +238,12 @@ class File:
                 if self.is_typed else
                 restore(column.array(), self.note.specs[self.places[name]])
                 for name, field, column in zip(choice.names, fields, columns)}
+
+    def text(self, name: str) -> np.ndarray:
+        column = Gathered(lib.QRES_TEXT, self.row_count, self.note.is_python, Logical())
+        if self.row_count:
+            self.gather(Choice([name], end=self.row_count, as_text=True), [column])
+        return column.array()
 
     def count(self, choice: Choice) -> int:
         """The number of chosen rows, for a file that has none of the columns."""
@@ -415,6 +451,7 @@ class Table:
 
     def __init__(self, files: list[File]) -> None:
         self._open: Optional[list[File]] = files
+        self._is_reconciled = len(files) == 1
 
     @property
     def _files(self) -> list[File]:
@@ -425,6 +462,9 @@ class Table:
     def _with_rows(self) -> list[File]:
         """Files without rows count only for columns that no other file has."""
         files = [file.look() for file in self._files]
+        if not self._is_reconciled:
+            reconcile(files)
+            self._is_reconciled = True
         names = {name for file in files if file.row_count for name in file.kinds}
         return [file for file in files
                 if file.row_count or not names.issuperset(file.kinds)] or files
@@ -546,6 +586,23 @@ class Table:
                                   min(max(end, 0), file.row_count)))
             first, end = first - file.row_count, end - file.row_count
         return Rows(files, wanted, choices)
+
+    def text(self, name: str) -> np.ndarray:
+        """Reads a column as strings, including cells that do not fit its type.
+
+        Args:
+            name: A column name.
+
+        Returns:
+            The original text of each cell, without quotes, masked where it is null.
+
+        Raises:
+            ColumnError: The column does not exist.
+            DataError: The column is corrupt.
+        """
+        (name,) = self.read([name])
+        return join(name, [file.text(name) if name in file.kinds else file.row_count
+                           for file in self._with_rows()])
 
     def to_numpy(self) -> dict[str, np.ndarray]:
         """Returns all columns as arrays; short for `read().to_numpy()`."""

@@ -391,6 +391,8 @@ int watch_tables_read(struct watch_tables *all, const char *const *paths,
     const struct qres_options time = {
         .time = options != NULL ? options->time : NULL,
         .time_format = options != NULL ? options->time_format : NULL,
+        .notice = options != NULL ? options->notice : NULL,
+        .context = options != NULL ? options->context : NULL,
         .hints = options != NULL ? options->hints : NULL};
     int result = QRES_OK;
 

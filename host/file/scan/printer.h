@@ -20,6 +20,7 @@
 #include "file_reader.h"
 #include "typed_export.h"
 #include "typed_times.h"
+#include "unconverted.h"
 
 struct printer;
 
@@ -53,6 +54,8 @@ struct print_job {
     const struct qres_file *file;   /* for that */
     bool wants_times; /* they are looked for even if no span needs them */
     const struct qres_prior *prior; /* for a file that names it; or NULL */
+
+    struct unconverted *unconverted; /* of JSON Lines output; or NULL */
 
     /* What programs say, instead of `columns` and `rows`. */
     uint32_t *chosen; /* [chosen_count] columns; NULL: see `columns` */

@@ -155,6 +155,22 @@ static size_t unquote(uint8_t *text, size_t size) {
     return join_quotes(text, size - 2);
 }
 
+/* A cell in a column of numbers that is written as a string or as null. */
+static int note_unconverted(struct printer *printer, uint32_t index,
+                            const struct qres_meaning *meaning,
+                            struct qres_cell cell) {
+    bool has_numbers = meaning->kind == QRES_MEANING_INTEGER ||
+                       meaning->kind == QRES_MEANING_REAL || meaning->epoch;
+
+    if (!has_numbers || printer->job->unconverted == NULL ||
+        !unconverted_is_notable(printer, index, cell)) {
+        return QRES_OK;
+    }
+    printer->counts->text_cells++;
+    return unconverted_add(printer->job->unconverted, printer, index, cell,
+                           false);
+}
+
 static int put_json_cell(struct printer *printer, uint32_t index) {
     const struct printed_cell *place = &printer->row[index];
     const struct qres_meaning *meaning =
@@ -168,8 +184,7 @@ static int put_json_cell(struct printer *printer, uint32_t index) {
     if (place->size != 0) {
         cell.text = printer->texts.data + place->from;
     }
-    if (place->size == 0 || (!printer->is_json && meaning != NULL &&
-                             qres_meaning_is_null(meaning, cell))) {
+    if (place->size == 0) {
         return put(printer, "null");
     }
     if (printer->is_json) { /* as it was */
@@ -178,6 +193,13 @@ static int put_json_cell(struct printer *printer, uint32_t index) {
     if (meaning != NULL && meaning->kind != QRES_MEANING_TEXT &&
         qres_meaning_number(meaning, cell, number)) {
         return put(printer, number);
+    }
+    if (meaning != NULL &&
+        note_unconverted(printer, index, meaning, cell) != QRES_OK) {
+        return QRES_E_MEMORY;
+    }
+    if (meaning != NULL && qres_meaning_is_null(meaning, cell)) {
+        return put(printer, "null");
     }
     size = unquote(printer->texts.data + place->from, place->size);
     result = put_bytes(printer, NULL, JSON_QUOTE_BOUND(size));

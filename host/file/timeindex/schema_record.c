@@ -105,10 +105,15 @@ static void transfer_meaning(struct record_stream *stream,
     uint64_t flags = (meaning->comma ? 1u : 0) | (meaning->epoch ? 2u : 0) |
                      (meaning->mixed ? 4u : 0) | (meaning->exact ? 8u : 0) |
                      (meaning->spelled_kind == QRES_MEANING_INTEGER ? 16u : 0) |
-                     (meaning->spelled_kind == QRES_MEANING_REAL ? 32u : 0);
+                     (meaning->spelled_kind == QRES_MEANING_REAL ? 32u : 0) |
+                     (meaning->has_fraction ? 64u : 0) |
+                     (meaning->is_ungrouped ? 128u : 0);
 
     transfer_byte(stream, &meaning->kind, QRES_MEANING_TIME);
-    flags = transfer(stream, flags, 47);
+    flags = transfer(stream, flags, UINT8_MAX);
+    stream->is_invalid = stream->is_invalid || (flags & 48) == 48;
+    meaning->has_fraction = (flags & 64) != 0;
+    meaning->is_ungrouped = (flags & 128) != 0;
     meaning->comma = (flags & 1) != 0;
     meaning->epoch = (flags & 2) != 0;
     meaning->mixed = (flags & 4) != 0;

@@ -19,7 +19,9 @@ static bool is_same_meaning(const struct qres_meaning *a,
     return a != NULL && a->kind == b->kind && a->unit == b->unit &&
            a->digits == b->digits && a->comma == b->comma &&
            a->epoch == b->epoch && a->mixed == b->mixed &&
-           a->exact == b->exact && a->spelled_kind == b->spelled_kind;
+           a->exact == b->exact && a->spelled_kind == b->spelled_kind &&
+           a->has_fraction == b->has_fraction &&
+           a->is_ungrouped == b->is_ungrouped;
 }
 
 static bool is_same_key(const struct time_key *a, const struct time_key *b) {

@@ -11,6 +11,7 @@
 #include <strings.h>
 
 #include "time_guess.h"
+#include "time_numbers.h"
 #include "time_trial.h"
 
 #define PROBES 8 /* groups that may settle a doubt */
@@ -123,6 +124,10 @@ static int try_key(struct finder *finder, const struct time_key *key) {
         return result;
     }
     rank = time_trial_rank(&finder->best, name);
+    if (!finder->times->is_given) {
+        rank = time_numbers_rank(&finder->best, &finder->groups->table.dialect,
+                                 rank);
+    }
     if (rank > finder->rank) {
         finder->rank = rank;
         finder->times->key = finder->best.key;
@@ -186,6 +191,7 @@ static int search(struct finder *finder, struct fault *fault) {
         }
         /* A day alone may have its hour among the numbers. */
         if (finder->times->key.count != 0 &&
+            !time_numbers_is_guess(finder->rank) &&
             qres_moment_parts(finder->times->key.format) != QRES_MOMENT_DAY) {
             break;
         }

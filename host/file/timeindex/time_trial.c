@@ -17,6 +17,8 @@ static int compare_times(const void *a, const void *b) {
 }
 
 static void sort_times(struct time_trial *trial, int64_t *times) {
+    uint64_t step = 0;
+
     if (trial->falls != 0) {
         qsort(times, trial->known, sizeof *times, compare_times);
     }
@@ -26,6 +28,10 @@ static void sort_times(struct time_trial *trial, int64_t *times) {
 
         trial->gap = gap > trial->gap ? gap : trial->gap;
         trial->distinct += gap != 0;
+        if (gap != 0) {
+            trial->steady += (gap > step ? gap - step : step - gap) <= gap / 16;
+            step = gap;
+        }
     }
     trial->low = times[0];
     trial->high = times[trial->known - 1];

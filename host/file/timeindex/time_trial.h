@@ -19,6 +19,7 @@ struct time_trial {
     uint32_t other; /* texts that are no such time */
     uint32_t rises; /* from row to row */
     uint32_t falls;
+    uint32_t steady; /* intervals about as long as the one before */
     bool is_monthly; /* the first days of some months, nothing else */
 };
 

@@ -28,10 +28,17 @@ static bool read_number(const char *text, size_t size, double *value) {
     return *end == '\0' && *value >= 0 && isfinite(*value);
 }
 
+/* One option and where its bounds go, [columns] each. */
+struct bound_option {
+    const char *name;
+    double *of;
+    bool *is_named;
+};
+
 /* A name may hold a comma, but then the column is named by its number. */
-static int read_item(double *of, const struct qres_schema *columns,
-                     const char *option, const char *item, size_t size,
-                     struct fault *fault) {
+static int read_item(const struct bound_option *option,
+                     const struct qres_schema *columns, const char *item,
+                     size_t size, struct fault *fault) {
     size_t name = size;
     uint32_t column;
     double value;
@@ -43,11 +50,11 @@ static int read_item(double *of, const struct qres_schema *columns,
         return fault_set(fault, QRES_E_ARG,
                          "invalid %s value '%.*s': expected a non-negative "
                          "number E or NAME=E",
-                         option, (int)size, item);
+                         option->name, (int)size, item);
     }
     if (name == 0) {
         for (uint32_t i = 0; i < columns->column_count; i++) {
-            of[i] = value;
+            option->of[i] = value;
         }
         return QRES_OK;
     }
@@ -56,15 +63,16 @@ static int read_item(double *of, const struct qres_schema *columns,
         return fault_set(
             fault, QRES_E_ARG,
             "%s: unknown column \"%.*s\"; expected a name from the header row",
-            option, (int)name - 1, item);
+            option->name, (int)name - 1, item);
     }
-    of[column] = value;
+    option->of[column] = value;
+    option->is_named[column] = true;
     return QRES_OK;
 }
 
 /* 0,5 is half a unit to many people, not 0 and then 5 for all columns. */
-static int read_list(double *of, const struct qres_schema *columns,
-                     const char *option, const char *list,
+static int read_list(const struct bound_option *option,
+                     const struct qres_schema *columns, const char *list,
                      struct fault *fault) {
     const char *whole = list;
     int result = QRES_OK;
@@ -76,9 +84,9 @@ static int read_list(double *of, const struct qres_schema *columns,
             return fault_set(fault, QRES_E_ARG,
                              "invalid %s value '%.80s': expected NAME=E after "
                              "a comma; write decimals with a point",
-                             option, whole);
+                             option->name, whole);
         }
-        result = read_item(of, columns, option, list, size, fault);
+        result = read_item(option, columns, list, size, fault);
         list = list[size] == ',' ? list + size + 1 : NULL;
     }
     return result;
@@ -86,25 +94,31 @@ static int read_list(double *of, const struct qres_schema *columns,
 
 int bounds_read(struct bounds *bounds, const struct bound_choice *choice,
                 const struct qres_schema *columns, struct fault *fault) {
+    struct bound_option option;
     int result;
 
     bounds->count = columns->column_count;
     bounds->absolute = calloc(bounds->count, sizeof *bounds->absolute);
     bounds->relative = calloc(bounds->count, sizeof *bounds->relative);
-    if (bounds->absolute == NULL || bounds->relative == NULL) {
+    bounds->is_named = calloc(bounds->count, sizeof *bounds->is_named);
+    if (bounds->absolute == NULL || bounds->relative == NULL ||
+        bounds->is_named == NULL) {
         return fault_set(fault, QRES_E_MEMORY, "out of memory");
     }
-    result = read_list(bounds->absolute, columns, "--max-error",
-                       choice->absolute, fault);
+    option = (struct bound_option){"--max-error", bounds->absolute,
+                                   bounds->is_named};
+    result = read_list(&option, columns, choice->absolute, fault);
+    option = (struct bound_option){"--max-error-rel", bounds->relative,
+                                   bounds->is_named};
     return result == QRES_OK
-               ? read_list(bounds->relative, columns, "--max-error-rel",
-                           choice->relative, fault)
+               ? read_list(&option, columns, choice->relative, fault)
                : result;
 }
 
 void bounds_close(struct bounds *bounds) {
     free(bounds->absolute);
     free(bounds->relative);
+    free(bounds->is_named);
     memset(bounds, 0, sizeof *bounds);
 }
 

@@ -30,6 +30,7 @@ static inline bool bound_is_chosen(const struct bound_choice *choice) {
 struct bounds {
     double *absolute;
     double *relative;
+    bool *is_named; /* the bound was given as NAME=E */
     uint32_t count;
     const struct qres_table_start *start; /* of a table; NULL: to be found */
 };
@@ -37,6 +38,13 @@ struct bounds {
 int bounds_read(struct bounds *bounds, const struct bound_choice *choice,
                 const struct qres_schema *columns, struct fault *fault);
 void bounds_close(struct bounds *bounds);
+
+/* Column names for a message, separated by commas. Zeroed: none. */
+struct bound_names {
+    char text[400];
+    uint32_t count;
+    uint32_t listed; /* of them; the others did not fit */
+};
 
 /* The 0.5th and 99.5th percentile, of a million values spread evenly. */
 struct spread {

@@ -8,9 +8,12 @@
 #include "bound_table.h"
 
 #include <math.h>
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
+#include "bound_roles.h"
+#include "column_role.h"
 #include "dress.h"
 #include "ulp_offsets.h"
 
@@ -70,14 +73,16 @@ int bound_table_open(struct bound_table *table, const struct pack_job *job,
         return QRES_OK;
     }
     table->quanta = calloc(columns->column_count, sizeof *table->quanta);
+    table->outcomes = calloc(columns->column_count, sizeof *table->outcomes);
     table->kinds = malloc(columns->column_count);
     for (uint32_t i = 0; table->kinds != NULL && i < columns->column_count;
          i++) {
         table->kinds[i] = find_kind(&job->choice, dialect, i);
     }
-    result = table->quanta != NULL && table->kinds != NULL
-                 ? bounds_read(&table->bounds, &job->choice, columns, fault)
-                 : fault_set(fault, QRES_E_MEMORY, "out of memory");
+    result =
+        table->quanta != NULL && table->kinds != NULL && table->outcomes != NULL
+            ? bounds_read(&table->bounds, &job->choice, columns, fault)
+            : fault_set(fault, QRES_E_MEMORY, "out of memory");
     if (result == QRES_OK && may_be_decimals(dialect, &job->choice)) {
         memset(table->bounds.absolute, 0, 2 * sizeof *table->bounds.absolute);
         memset(table->bounds.relative, 0, 2 * sizeof *table->bounds.relative);
@@ -92,6 +97,27 @@ int bound_table_open(struct bound_table *table, const struct pack_job *job,
                              : result;
 }
 
+static bool should_spare(const struct bound_table *table, uint32_t index,
+                         const struct qres_table_group *group) {
+    const struct qres_table_column *column = &group->column[index];
+    int64_t missing = qres_type_missing((enum qres_type)column->shape.type);
+    struct bound_survey survey = {0};
+    struct qres_cell name = {NULL, 0};
+    double value;
+
+    for (uint32_t row = 0;
+         row < group->rows && column->shape.type != QRES_TYPE_BYTES; row++) {
+        if (column->cells[row] != missing &&
+            qres_shape_value(&column->shape, (uint64_t)column->cells[row],
+                             &value)) {
+            bound_survey_add(&survey, value);
+        }
+    }
+    survey.has_fraction |= table->meanings.of[index].kind == QRES_MEANING_REAL;
+    name.text = qres_dialect_name(table->meanings.dialect, index, &name.size);
+    return bound_survey_is_exact(&survey, name, index, group->columns);
+}
+
 int bound_table_look(struct bound_table *table,
                      const struct qres_table_group *group) {
     int result = QRES_OK;
@@ -101,12 +127,26 @@ int bound_table_look(struct bound_table *table,
         result = qres_meanings_take(&table->meanings, group);
         qres_meanings_decide(&table->meanings);
     }
+    for (uint32_t i = 0; !table->is_surveyed && i < table->bounds.count; i++) {
+        table->outcomes[i].is_spared =
+            !table->bounds.is_named[i] && should_spare(table, i, group);
+        table->outcomes[i].is_named_time =
+            table->bounds.is_named[i] &&
+            qres_column_role_in(table->meanings.dialect, i, false) ==
+                QRES_ROLE_TIME;
+    }
+    table->is_surveyed = true;
     return result;
 }
 
 static bool rounds(const struct bound_table *table, uint32_t index,
                    const struct qres_shape *shape) {
-    return qres_meaning_rounds(&table->meanings.of[index], shape);
+    struct qres_meaning meaning = table->meanings.of[index];
+
+    /* A label stays exact even if it is named; an axis called "time" does not. */
+    meaning.exact = table->outcomes[index].is_spared ||
+                    (meaning.exact && !table->outcomes[index].is_named_time);
+    return qres_meaning_rounds(&meaning, shape);
 }
 
 int bound_table_column(struct bound_table *table, uint32_t index,
@@ -141,6 +181,7 @@ struct rounding {
     const struct qres_shape *shape;
     uint8_t kind; /* enum qres_kind */
     size_t *room;
+    bool *is_rounded;
 };
 
 /*
@@ -238,6 +279,7 @@ static int round_cells(const struct rounding *rounding, int64_t *cells,
         if ((coded != cell || nudge != 0) &&
             may_replace(rounding, cell, nudge, coded)) {
             cells[row] = coded;
+            *rounding->is_rounded = true;
             nudge = 0;
         }
         if (rounding->shape->nudged) {
@@ -251,7 +293,8 @@ static int round_cells(const struct rounding *rounding, int64_t *cells,
 int bound_table_round(struct bound_table *table, uint32_t index,
                       struct qres_table_column *column, uint32_t rows) {
     const struct rounding rounding = {&table->quanta[index], &column->shape,
-                                      table->kinds[index], &table->room};
+                                      table->kinds[index], &table->room,
+                                      &table->outcomes[index].is_rounded};
     struct qres_ulp_offsets old_nudges = {0};
     struct qres_ulp_offsets new_nudges = {0};
     int result = QRES_OK;
@@ -276,7 +319,43 @@ int bound_table_round(struct bound_table *table, uint32_t index,
     return result;
 }
 
+static void add_name(struct bound_names *names,
+                     const struct qres_dialect *dialect, uint32_t column) {
+    size_t used = strlen(names->text);
+    size_t size = 0;
+    const char *name = (const char *)qres_dialect_name(dialect, column, &size);
+    char number[16];
+
+    if (size == 0) {
+        size = (size_t)snprintf(number, sizeof number, "c%u", (unsigned)column);
+        name = number;
+    }
+    if (names->listed == names->count++ &&
+        used + size + sizeof ", " <= sizeof names->text) {
+        (void)snprintf(names->text + used, sizeof names->text - used, "%s%.*s",
+                       used != 0 ? ", " : "", (int)size, name);
+        names->listed++;
+    }
+}
+
+void bound_table_list(const struct bound_table *table,
+                      struct pack_counts *counts) {
+    for (uint32_t i = 0; i < table->bounds.count; i++) {
+        uint8_t kind = table->meanings.of[i].kind;
+
+        if (table->outcomes[i].is_rounded) {
+            add_name(&counts->rounded, table->meanings.dialect, i);
+        } else if (table->outcomes[i].is_spared &&
+                   table->bounds.absolute[i] > 0 &&
+                   (kind == QRES_MEANING_INTEGER ||
+                    kind == QRES_MEANING_REAL)) {
+            add_name(&counts->spared, table->meanings.dialect, i);
+        }
+    }
+}
+
 void bound_table_close(struct bound_table *table) {
+    free(table->outcomes);
     free(table->quanta);
     free(table->kinds);
     qres_meanings_close(&table->meanings);

@@ -8,12 +8,20 @@
 
 #include "packer.h"
 
+struct bound_outcome {
+    bool is_spared;     /* an axis, a coordinate or a code that was not named */
+    bool is_named_time; /* called like a time, and named in the bound */
+    bool is_rounded;    /* a cell was changed */
+};
+
 struct bound_table {
     bool is_chosen;
     struct bounds bounds;
     struct qres_quantum *quanta; /* [bounds.count] */
     uint8_t *kinds; /* [bounds.count] enum qres_kind of the original values */
+    struct bound_outcome *outcomes; /* [bounds.count] */
     struct qres_meanings meanings;
+    bool is_surveyed; /* the first row group was examined for axes and codes */
     bool is_seen; /* they follow from all rows; of a pipe, from those so far */
     size_t room;  /* bytes by which the rows of a group may get longer */
 };
@@ -25,7 +33,7 @@ struct bound_table {
 int bound_table_open(struct bound_table *table, const struct pack_job *job,
                      const struct qres_dialect *dialect,
                      const struct qres_schema *columns, struct fault *fault);
-/* Each group before its columns, for a pipe. */
+/* Each group before its columns. */
 int bound_table_look(struct bound_table *table,
                      const struct qres_table_group *group);
 /*
@@ -38,6 +46,9 @@ int bound_table_column(struct bound_table *table, uint32_t index,
 /* Rounds the cells of a column; 0 or QRES_E_MEMORY. */
 int bound_table_round(struct bound_table *table, uint32_t index,
                       struct qres_table_column *column, uint32_t rows);
+/* Fills in counts->rounded and counts->spared. */
+void bound_table_list(const struct bound_table *table,
+                      struct pack_counts *counts);
 void bound_table_close(struct bound_table *table);
 
 #endif

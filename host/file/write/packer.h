@@ -26,6 +26,7 @@ struct pack_job {
     bool no_cross;           /* no column is predicted from others */
     bool no_check;           /* bench: others do not decode what they wrote */
     bool quotes_strings;     /* of a new text table; see qres_dialect */
+    bool checks_numbers;     /* append: see number_guard.h */
     uint32_t group;          /* rows; 0: the default */
     const struct tail *tail; /* append: the file so far; or NULL */
     const uint8_t *before;   /* bytes of the input read already */
@@ -62,6 +63,8 @@ struct pack_counts {
     uint32_t columns;
     uint32_t mended;   /* pages and groups that did not come back at first */
     uint64_t repeated; /* rows up to the last that was in the file before */
+    struct bound_names rounded; /* columns of a text table */
+    struct bound_names spared;  /* left exact because they were not named */
 };
 
 /*

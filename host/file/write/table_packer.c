@@ -7,6 +7,7 @@
 #include <string.h>
 
 #include "bound_table.h"
+#include "number_guard.h"
 #include "repeat.h"
 #include "rewritten_input.h"
 #include "schema_builder.h"
@@ -30,6 +31,7 @@ struct table_packer {
     struct qres_buffer head;     /* note of the table */
     struct qres_buffer side;
     struct bound_table bound;
+    struct number_guard guard;
     struct table_check check;
     struct rewritten_input text; /* as the source reads it */
     struct schema_builder schema;
@@ -283,6 +285,7 @@ static void begin_record(struct table_packer *table,
 }
 
 static int finish_table(struct table_packer *table) {
+    bound_table_list(&table->bound, table->counts);
     if (table->job->tail != NULL ||
         table->counts->bytes >= record_text_min(table->job)) {
         schema_builder_finish(&table->schema, &table->packer.trailer);
@@ -386,7 +389,7 @@ static int settle_group(struct table_packer *table,
 /* With the side data of settle_group. */
 static int code_group(struct table_packer *table,
                       const struct qres_table_group *group) {
-    int result = QRES_OK;
+    int result = number_guard_check(&table->guard, group, table->fault);
 
     for (uint32_t i = 0; result == QRES_OK && i < group->columns; i++) {
         result = put_column(table, i, group);
@@ -463,6 +466,10 @@ static int put_first(struct table_packer *table,
     struct time_key given = {{0}, 0, ""};
     int result = begin(table, group);
 
+    if (result == QRES_OK) {
+        result = tell(table->fault, number_guard_open(&table->guard, table->job,
+                                                      table->dialect));
+    }
     if (result == QRES_OK && group != NULL) {
         result = put_group(table, group, false);
     }
@@ -547,6 +554,7 @@ int pack_table(const struct pack_job *job, struct pack_counts *counts,
     packer_close(&table.packer);
     schema_builder_close(&table.schema);
     bound_table_close(&table.bound);
+    number_guard_close(&table.guard);
     table_check_close(&table.check);
     rewritten_input_close(&table.text);
     qres_table_encoder_close(table.source);

@@ -8,6 +8,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "bound_roles.h"
 /* A row group ends early when its strings reach this size. */
 #define GROUP_STRINGS_SIZE ((size_t)1 << 23)
 /* So that the pages of a row group fit into a chunk. */
@@ -129,6 +130,27 @@ static bool is_measurement(const struct batch_schema *schema, uint32_t column,
     return !has_value;
 }
 
+static bool is_spared(const struct typed_packer *packer, uint32_t column,
+                      const struct typed_slice *slice) {
+    const char *name = packer->schema->fields[column].name;
+    struct batch_type type = batch_schema_type(packer->schema, column);
+    struct bound_survey survey = {.has_fraction = batch_is_real(type.kind)};
+
+    for (uint32_t i = 0; i < slice->count; i++) {
+        struct batch_value value =
+            batch_value_at(&type, slice->cells, slice->first + i);
+
+        if (value.form != BATCH_NULL) {
+            bound_survey_add(&survey, value.form == BATCH_REAL
+                                          ? value.real
+                                          : (double)value.integer);
+        }
+    }
+    return bound_survey_is_exact(
+        &survey, (struct qres_cell){(const uint8_t *)name, strlen(name)},
+        column, packer->schema->count);
+}
+
 /* The first row group decides the quantum; `cells` is scratch for it. */
 static int choose_quantum(struct typed_packer *packer, uint32_t column,
                           const struct typed_slice *slice, int64_t *cells) {
@@ -139,7 +161,9 @@ static int choose_quantum(struct typed_packer *packer, uint32_t column,
         .bound = packer->bounds.absolute[column]};
     int result;
 
-    if (goal.bound == 0 || !is_measurement(packer->schema, column, slice)) {
+    if (goal.bound == 0 || !is_measurement(packer->schema, column, slice) ||
+        (!packer->bounds.is_named[column] &&
+         is_spared(packer, column, slice))) {
         return QRES_OK;
     }
     result = typed_page_fill(&packer->work, column, storage, slice, cells,

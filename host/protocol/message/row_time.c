@@ -9,6 +9,8 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "column_role.h"
+
 #define SECOND_NS   INT64_C(1000000000)
 #define DAY_S       INT64_C(86400)
 #define BEHIND_S    (31 * DAY_S) /* a backlog up to this age is ordinary */
@@ -16,74 +18,10 @@
 #define YEAR_S      (365 * DAY_S)
 #define CLOCK_SET_S INT64_C(347155200) /* 1981; unset clocks start earlier */
 
-#define WORDS_SIZE 256
-
 /* ---- names -------------------------------------------------------------- */
 
-/* Patterns for a name written as " lower case words ". */
-static const char *const certain[] = {
-    "stamp", " epoch", " unix", "posix ", " created on ", " updated on ", NULL};
-/* "run_time" and "cpu.time" are durations, which grow like any counter. */
-static const char *const durations[] = {
-    " up ",        " run ",      " running ", " on ",   " elapsed ",
-    " total ",     " sum ",      " cpu ",     " idle ", " busy ",
-    " operating ", " duration ", " count",    " boot ", NULL};
-static const char *const likely[] = {
-    " time ",      " ts ",           " date ",    " datetime ",
-    " utc",        " systime ",      " gpstime ", " localtime ",
-    " zeit ",      " zeitstempel ",  " datum ",   " zeitpunkt ",
-    " last seen ", " last updated ", NULL};
-/* These count only as the whole name: "bytes_received" is a counter. */
-static const char alone[] = "| t | t s | t ms | dt | tst | when | clock "
-                            "| received | created | updated |";
-/* Ten digits of milliseconds are an uptime of some weeks. */
-static const char *const subseconds[] = {" ms ", " msec ", " milli",
-                                         " us ", " usec ", " micro",
-                                         " ns ", " nano",  NULL};
-
-/* "rx_time" and "rxTime" become " rx time ". Returns the length. */
-static size_t split_words(struct qres_cell name, char words[WORDS_SIZE]) {
-    size_t size = 1;
-
-    words[0] = ' ';
-    for (size_t i = 0; i < name.size && size + 4 < WORDS_SIZE; i++) {
-        uint8_t byte = name.text[i];
-        bool is_break = isalpha(byte) == 0 || (i != 0 && isupper(byte) != 0 &&
-                                               islower(name.text[i - 1]) != 0);
-
-        if (is_break && words[size - 1] != ' ') {
-            words[size++] = ' ';
-        }
-        if (isalpha(byte) != 0) {
-            words[size++] = (char)(byte | 0x20); /* lower case */
-        }
-    }
-    if (words[size - 1] != ' ') {
-        words[size++] = ' ';
-    }
-    words[size] = '\0';
-    return size;
-}
-
-static bool has_any(const char *words, const char *const *patterns) {
-    while (*patterns != NULL && strstr(words, *patterns) == NULL) {
-        patterns++;
-    }
-    return *patterns != NULL;
-}
-
 bool row_time_is_named(struct qres_cell name, const char *format) {
-    char words[WORDS_SIZE];
-    char whole[WORDS_SIZE + 2];
-    size_t size = split_words(name, words);
-
-    if (strcmp(format, "%s") == 0 && has_any(words, subseconds)) {
-        return false;
-    }
-    (void)snprintf(whole, sizeof whole, "|%s|", words);
-    return has_any(words, certain) || strstr(alone, whole) != NULL ||
-           (size >= 4 && strcmp(words + size - 4, " at ") == 0) ||
-           (has_any(words, likely) && !has_any(words, durations));
+    return qres_column_role(name, strcmp(format, "%s") == 0) == QRES_ROLE_TIME;
 }
 
 /* Not last_seen or boot_time: they may be the time of something else. */
@@ -94,7 +32,7 @@ bool row_time_names_row(struct qres_cell name) {
         "| utc time | timestamp utc | time ms | timestamp ms | ts ms "
         "| epoch ms | received at | published at | measured at | recorded at "
         "| observed at | zeit | zeitstempel |";
-    char words[WORDS_SIZE + 2] = "|";
+    char words[QRES_COLUMN_WORDS_SIZE + 2] = "|";
     size_t size;
 
     for (size_t i = 0; i < name.size; i++) {
@@ -102,7 +40,7 @@ bool row_time_names_row(struct qres_cell name) {
             return false;
         }
     }
-    size = split_words(name, words + 1);
+    size = qres_column_words(name, words + 1);
     memcpy(words + 1 + size, "|", sizeof "|");
     return strstr(names, words) != NULL;
 }

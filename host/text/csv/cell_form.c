@@ -114,6 +114,10 @@ enum qres_cell_form qres_cell_form_of(struct qres_cell cell) {
     bool letters = false;
     bool joined = false;
 
+    if (cell.size > 3 && memcmp(cell.text, "\xe2\x88\x92", 3) == 0) {
+        cell.text += 3; /* U+2212, the minus sign */
+        cell.size -= 3;
+    }
     for (size_t i = 0; i < cell.size; i++) {
         uint8_t byte = cell.text[i];
 

@@ -29,6 +29,7 @@ struct qres_union_column {
     uint32_t copy;           /* a header may say a name again: from 0 */
     uint32_t layout;         /* that brought it, as its column `index` */
     uint32_t index;
+    uint8_t unit;   /* in its cells; see union_numbers.c */
     uint32_t place; /* in the rows of the union, once it is settled */
 };
 

@@ -114,6 +114,7 @@ static int look_at_rows(struct qres_union_candidate *candidate) {
         part->is_clean &= row.kind == QRES_UNION_ROW && row.is_regular;
         if (row.kind == QRES_UNION_ROW) {
             note_marks(candidate, &row);
+            result = qres_union_tally_row(candidate, &row);
             if (part->rows++ == 0) {
                 keep_start(candidate, &row);
             }
@@ -214,12 +215,16 @@ static int look(struct qres_union_candidate *candidate) {
         result = check_marks(candidate);
     }
     if (result == QRES_OK) {
+        result = qres_union_check_units(candidate);
+    }
+    if (result == QRES_OK) {
         part->is_titled = has_other_title(candidate);
     }
     if (result == QRES_OK && !candidate->is_known) {
         result = qres_union_take(candidate);
     }
     if (result == QRES_OK) {
+        qres_union_keep_units(candidate);
         table->recent = part->layout;
         table->mark = candidate->has_comma   ? ','
                       : candidate->has_point ? '.'
@@ -242,6 +247,7 @@ int qres_union_look(struct qres_union *table, qres_table_read *read,
     candidate.rows.rows_in.read = read;
     candidate.rows.rows_in.context = context;
     result = look(&candidate);
+    free(candidate.tallies);
     qres_union_rows_free(&candidate.rows);
     qres_union_free_layout(&candidate.layout);
     return result;

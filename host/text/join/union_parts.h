@@ -54,12 +54,20 @@ struct qres_union_candidate {
     struct qres_union_rows rows;
     struct qres_union_part *part;
     struct qres_union_problem *problem;
-    struct qres_union_layout layout; /* its own; or zeroed */
-    bool is_known;                   /* part->layout has it */
-    bool gives_names;                /* to columns that had none */
-    bool has_point;                  /* 1.5 */
-    bool has_comma;                  /* 1,5 */
+    struct qres_union_layout layout;  /* its own; or zeroed */
+    bool is_known;                    /* part->layout has it */
+    bool gives_names;                 /* to columns that had none */
+    bool has_point;                   /* 1.5 */
+    bool has_comma;                   /* 1,5 */
+    struct qres_union_tally *tallies; /* [columns] of units; or NULL */
 };
+
+/* union_numbers.c: sees each row, then compares and keeps the units. */
+QRES_MUST_CHECK int qres_union_tally_row(struct qres_union_candidate *candidate,
+                                         const struct qres_union_row *row);
+QRES_MUST_CHECK int
+qres_union_check_units(const struct qres_union_candidate *candidate);
+void qres_union_keep_units(const struct qres_union_candidate *candidate);
 
 /* Writes the reason down and returns QRES_E_DATA. */
 #if defined(__GNUC__) || defined(__clang__)

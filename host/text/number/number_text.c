@@ -5,6 +5,7 @@
  */
 #include "number_text.h"
 
+#include <stdio.h>
 #include <string.h>
 
 #define FIGURE_MAX 64 /* bytes; longer cells are no numbers */
@@ -35,6 +36,34 @@ static const char *const units[] = {
 
 const char *qres_number_text_unit(uint8_t unit) {
     return unit < UNIT_COUNT ? units[unit] : "";
+}
+
+bool qres_number_text_same_unit(uint8_t a, uint8_t b) {
+    /* Each group lists the spellings of one unit. */
+    static const char *const groups[] = {
+        " °C ºC ℃ C ",   " °F F ",          " µV uV ",
+        " µA uA ",       " µm um ",         " µs us ",
+        " kn kt kts ",   " m/s2 m/s² ",     " lb lbs ",
+        " l L ",         " ml mL ",         " m3 m³ ",
+        " l/min L/min ", " l/s L/s ",       " m3/h m³/h ",
+        " m3/s m³/s ",   " rpm RPM 1/min ", " lx lux ",
+        " W/m2 W/m² ",   " kB KB ",         " kbps kbit/s ",
+        " Mbps Mbit/s ", " kB/s KB/s ",     " Ω ohm ",
+        " µS/cm uS/cm ", " mg/l mg/L ",     " ug/m3 µg/m3 ug/m³ µg/m³ "};
+    char first[16];
+    char second[16];
+
+    if (a == b || a == 0 || b == 0) {
+        return a == b;
+    }
+    (void)snprintf(first, sizeof first, " %s ", qres_number_text_unit(a));
+    (void)snprintf(second, sizeof second, " %s ", qres_number_text_unit(b));
+    for (size_t i = 0; i < sizeof groups / sizeof groups[0]; i++) {
+        if (strstr(groups[i], first) != NULL) {
+            return strstr(groups[i], second) != NULL;
+        }
+    }
+    return false;
 }
 
 static bool is_digit(uint8_t byte) {
@@ -176,6 +205,7 @@ static void take_whole(struct pen *pen, struct qres_number_text *figure,
             pen->at += size;
             figure->whole = (uint8_t)(figure->whole + digits(pen, &none));
             figure->grouped = true;
+            figure->has_other_mark = *mark == (comma ? '.' : ',');
         }
     }
     while (pen->out - first > 1 && *first == '0') {
@@ -260,9 +290,62 @@ static bool take_infinity(struct qres_cell cell,
     return false;
 }
 
+/* The ASCII form of U+2212 or of a full-width sign, mark or digit; else 0. */
+static uint8_t narrow_form(const uint8_t *text, size_t size) {
+    if (size < 3 || text[0] < 0xe2) {
+        return 0;
+    }
+    if (memcmp(text, "\xe2\x88\x92", 3) == 0) {
+        return '-';
+    }
+    /* U+FF0B to U+FF19 */
+    return text[0] == 0xef && text[1] == 0xbc && text[2] >= 0x8b &&
+                   text[2] <= 0x99
+               ? (uint8_t)(text[2] - 0x60)
+               : 0;
+}
+
+static struct qres_cell to_narrow(struct qres_cell cell,
+                                  uint8_t out[FIGURE_MAX]) {
+    size_t size = 0;
+
+    for (size_t i = 0; i < cell.size; i++) {
+        uint8_t narrow = narrow_form(cell.text + i, cell.size - i);
+
+        out[size++] = narrow != 0 ? narrow : cell.text[i];
+        i += narrow != 0 ? 2 : 0;
+    }
+    return (struct qres_cell){out, size};
+}
+
+static void take_sign(struct pen *pen, struct qres_number_text *figure) {
+    if (!figure->sign && pen->at < pen->end &&
+        (*pen->at == '-' || *pen->at == '+')) {
+        figure->sign = true;
+        if (*pen->at++ == '-') {
+            *pen->out++ = '-';
+        }
+    }
+}
+
+/* The sign may precede or follow a currency symbol: -$5, $-5. */
+static void take_frame(struct pen *pen, struct qres_number_text *figure) {
+    struct qres_cell rest;
+
+    take_sign(pen, figure);
+    rest = (struct qres_cell){pen->at, (size_t)(pen->end - pen->at)};
+    if (rest.size != 0) {
+        figure->unit = take_unit(&rest, &figure->tight);
+        pen->at = rest.text;
+        pen->end = rest.text + rest.size;
+        take_sign(pen, figure);
+    }
+}
+
 bool qres_number_text_read(struct qres_number_text *figure,
                            struct qres_cell cell, bool comma,
                            char out[QRES_SHAPE_CELL_MAX]) {
+    uint8_t narrow[FIGURE_MAX];
     struct pen pen;
 
     memset(figure, 0, sizeof *figure);
@@ -270,18 +353,15 @@ bool qres_number_text_read(struct qres_number_text *figure,
     if (cell.size == 0 || cell.size > FIGURE_MAX) {
         return false;
     }
+    if (cell.text[0] >= 0xe2 || memchr(cell.text, 0xe2, cell.size) != NULL) {
+        cell = to_narrow(cell, narrow);
+    }
     if (!is_digit(cell.text[cell.size - 1]) &&
         take_infinity(cell, figure, out)) {
         return true;
     }
-    figure->unit = take_unit(&cell, &figure->tight);
     pen = (struct pen){cell.text, cell.text + cell.size, out};
-    if (pen.at < pen.end && (*pen.at == '-' || *pen.at == '+')) {
-        figure->sign = true;
-        if (*pen.at++ == '-') {
-            *pen.out++ = '-';
-        }
-    }
+    take_frame(&pen, figure);
     take_whole(&pen, figure, comma);
     take_decimals(&pen, figure, comma);
     if (figure->whole + figure->decimals == 0) {

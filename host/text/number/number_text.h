@@ -21,6 +21,7 @@ struct qres_number_text {
     bool scaled;   /* 1.2E4, 12E-4: surely an exponent */
     bool tight;    /* 12A: the unit is a letter right behind an integer */
     bool infinite;
+    bool has_other_mark; /* the thousands separator is '.' or ',' */
 };
 
 /* Without the spaces and quotes round it. */
@@ -34,5 +35,7 @@ bool qres_number_text_read(struct qres_number_text *figure,
                            char out[QRES_SHAPE_CELL_MAX]);
 /* The text of a unit; "" is 0. */
 const char *qres_number_text_unit(uint8_t unit);
+/* Whether two units are the same or are spellings of one, as µs and us. */
+bool qres_number_text_same_unit(uint8_t a, uint8_t b);
 
 #endif

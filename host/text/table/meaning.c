@@ -21,7 +21,8 @@ const char *qres_meaning_name(const struct qres_meaning *meaning) {
 }
 
 const char *qres_meaning_unit(const struct qres_meaning *meaning) {
-    return qres_number_text_unit(meaning->unit);
+    return qres_number_text_unit(
+        meaning->kind != QRES_MEANING_TEXT ? meaning->unit : 0);
 }
 
 /* ---- no value ----------------------------------------------------------- */
@@ -69,7 +70,8 @@ bool qres_meaning_is_null(const struct qres_meaning *meaning,
         "<na>",     "nat",       "missing",   "nodata",      "no data",
         "no value", "unknown",   "undefined", "unavailable", "#n/a",
         "#na",      "#value!",   "#div/0!",   "#num!",       "#ref!",
-        "#null!",   "#name?",    "\\n"};
+        "#null!",   "#name?",    "\\n",       "−",           "–",
+        "—"};
     bool is_text = meaning->kind <= QRES_MEANING_TEXT;
     struct qres_cell bare = is_text ? cell : qres_number_text_bare(cell);
     char text[WORD_MAX];
@@ -97,18 +99,44 @@ bool qres_meaning_is_null(const struct qres_meaning *meaning,
            is_one_of(text, lower, sizeof lower / sizeof lower[0]);
 }
 
+bool qres_meaning_is_null_marker(struct qres_cell cell) {
+    static const struct qres_meaning numbers = {.kind = QRES_MEANING_REAL,
+                                                .mixed = true};
+
+    return qres_meaning_is_null(&numbers, cell);
+}
+
 /* ---- values ------------------------------------------------------------- */
+
+bool qres_meaning_convert(const struct qres_meaning *meaning,
+                          struct qres_cell cell,
+                          char out[QRES_SHAPE_CELL_MAX]) {
+    struct qres_number_text figure;
+
+    return qres_number_text_read(&figure, cell, meaning->comma, out) &&
+           (figure.unit == 0 ||
+            qres_number_text_same_unit(figure.unit, meaning->unit)) &&
+           !(figure.has_other_mark && meaning->is_ungrouped);
+}
+
+void qres_meaning_drop_epoch(struct qres_meaning *meaning) {
+    if (meaning->epoch) {
+        meaning->kind =
+            meaning->has_fraction ? QRES_MEANING_REAL : QRES_MEANING_INTEGER;
+        meaning->epoch = false;
+        meaning->has_fraction = false;
+        meaning->digits = 0;
+    }
+}
 
 bool qres_meaning_number(const struct qres_meaning *meaning,
                          struct qres_cell cell, char out[QRES_SHAPE_CELL_MAX]) {
-    struct qres_number_text figure;
     bool has_numbers = meaning->kind == QRES_MEANING_TEXT ? meaning->mixed
                        : meaning->kind == QRES_MEANING_TIME
                            ? meaning->epoch
                            : meaning->kind != QRES_MEANING_EMPTY;
 
-    return has_numbers &&
-           qres_number_text_read(&figure, cell, meaning->comma, out);
+    return has_numbers && qres_meaning_convert(meaning, cell, out);
 }
 
 /* A count since 1970 in 10^-digits s. */

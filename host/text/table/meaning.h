@@ -25,12 +25,14 @@ enum qres_meaning_kind {
 /* Of a column, for the whole table. */
 struct qres_meaning {
     uint8_t kind;
-    uint8_t unit;   /* of numbers; see qres_meaning_unit */
-    uint8_t digits; /* TIME, epoch: it counts 10^-digits s */
-    bool comma;     /* the decimal mark is ',', and points part thousands */
-    bool epoch;     /* TIME: a number, counted from 1970 */
-    bool mixed;     /* TEXT: numbers, and words between them */
-    bool exact;     /* numbers that name something: rounding would harm */
+    uint8_t unit;      /* of numbers; see qres_meaning_unit */
+    uint8_t digits;    /* TIME, epoch: it counts 10^-digits s */
+    bool comma;        /* the decimal mark is ',', and points part thousands */
+    bool epoch;        /* TIME: a number, counted from 1970 */
+    bool mixed;        /* TEXT: numbers, and words between them */
+    bool exact;        /* numbers that name something: rounding would harm */
+    bool has_fraction; /* epoch: the numbers have decimals */
+    bool is_ungrouped; /* neither '.' nor ',' separates thousands */
     /* TEXT of JSON strings that spell numbers: INTEGER or REAL; else 0. */
     uint8_t spelled_kind;
 };
@@ -48,6 +50,16 @@ bool qres_meaning_is_null(const struct qres_meaning *meaning,
  */
 bool qres_meaning_number(const struct qres_meaning *meaning,
                          struct qres_cell cell, char out[QRES_SHAPE_CELL_MAX]);
+/*
+ * The same for any column, text included. False as well if the cell has another
+ * unit than the column, or a thousands separator that the column does not use.
+ */
+bool qres_meaning_convert(const struct qres_meaning *meaning,
+                          struct qres_cell cell, char out[QRES_SHAPE_CELL_MAX]);
+/* Whether a cell that is not a number is an ordinary marker for null. */
+bool qres_meaning_is_null_marker(struct qres_cell cell);
+/* Makes plain numbers of a column in the range of Unix time. */
+void qres_meaning_drop_epoch(struct qres_meaning *meaning);
 /* A cell's time in ns since 1970 or midnight; `shape` is that of its group. */
 bool qres_meaning_time(const struct qres_meaning *meaning,
                        const struct qres_shape *shape, struct qres_cell cell,
@@ -58,14 +70,14 @@ bool qres_meaning_rounds(const struct qres_meaning *meaning,
 
 /* ---- all columns of a table --------------------------------------------- */
 
-#define QRES_MEANING_COUNT_MAX 20
+#define QRES_MEANING_COUNT_MAX 22
 
 /* What was seen of a column; zeroed: nothing. */
 struct qres_meaning_counts {
     uint64_t count
         [QRES_MEANING_COUNT_MAX]; /* of cells, by enum qres_meaning_count */
     uint16_t tails; /* the last decimals behind a comma, a bit each */
-    uint8_t unit;
+    uint8_t unit;   /* the most frequent one */
     uint8_t digits;
     bool is_json;
     struct qres_cell name; /* of the column, from its dialect */

@@ -35,17 +35,26 @@ static void add(struct qres_meaning_counts *counts,
     counts->count[clue] += is_there ? weight : 0;
 }
 
+/* The majority vote of Boyer and Moore: two different units cancel out. */
+void qres_meaning_count_unit(struct qres_meaning_counts *counts, uint8_t unit,
+                             uint64_t weight) {
+    uint64_t cancelled = 2 * counts->count[COUNT_OTHER_UNIT];
+    uint64_t all = counts->count[COUNT_UNIT];
+    uint64_t lead = all > cancelled ? all - cancelled : 0;
+
+    if (!qres_number_text_same_unit(counts->unit, unit)) {
+        counts->count[COUNT_OTHER_UNIT] += weight < lead ? weight : lead;
+        counts->unit = weight > lead ? unit : counts->unit;
+    }
+    counts->count[COUNT_UNIT] += weight;
+}
+
 static void note_unit(struct qres_meaning_counts *counts,
                       const struct qres_number_text *figure, uint64_t weight) {
-    bool has_unit = figure->unit != 0;
-
-    add(counts, COUNT_NO_UNIT, !has_unit, weight);
-    add(counts, COUNT_UNIT, has_unit, weight);
+    add(counts, COUNT_NO_UNIT, figure->unit == 0, weight);
     add(counts, COUNT_LOOSE, figure->tight, weight);
-    if (has_unit) {
-        add(counts, COUNT_OTHER,
-            counts->unit != 0 && counts->unit != figure->unit, weight);
-        counts->unit = figure->unit;
+    if (figure->unit != 0) {
+        qres_meaning_count_unit(counts, figure->unit, weight);
     }
 }
 
@@ -107,8 +116,6 @@ static bool is_name(struct qres_cell name, struct qres_cell cell) {
 
 void qres_meaning_count_cell(struct qres_meaning_counts *counts,
                              struct qres_cell cell, uint64_t weight) {
-    static const struct qres_meaning real = {.kind = QRES_MEANING_REAL,
-                                             .mixed = true};
     char text[2][QRES_SHAPE_CELL_MAX];
     struct qres_number_text point;
     struct qres_number_text comma;
@@ -117,7 +124,7 @@ void qres_meaning_count_cell(struct qres_meaning_counts *counts,
     bool is_comma;
     bool is_string = counts->is_json && cell.size != 0 && cell.text[0] == '"';
 
-    if (qres_meaning_is_null(&real, cell)) {
+    if (qres_meaning_is_null_marker(cell)) {
         /* JSON has no NaN: "NaN" is null among numbers, and text otherwise. */
         counts->names += is_string ? weight : 0;
         return;
@@ -139,6 +146,9 @@ void qres_meaning_count_cell(struct qres_meaning_counts *counts,
     }
     add(counts, COUNT_STRING, is_string, weight);
     note_figure(counts, is_point ? &point : &comma, text[!is_point], weight);
+    add(counts, COUNT_GROUPED,
+        is_point != is_comma && (is_point ? point : comma).has_other_mark,
+        weight);
     if (is_point && is_comma) {
         add(counts, COUNT_COMMA_3, comma.marked, weight);
         add(counts, COUNT_POINT_3, point.marked && !comma.marked, weight);
@@ -233,6 +243,23 @@ static bool settle_marks(const struct qres_meaning_counts *counts,
     }
 }
 
+/*
+ * 25.212 among 20,3 is thousands or has another decimal mark. Only a cell such
+ * as 1.237,5 tells, or quotes that occur regularly in a comma-delimited table.
+ */
+static bool has_unproven_thousands(const struct qres_meaning_counts *counts,
+                                   const struct qres_marks *marks, bool comma) {
+    enum qres_meaning_count doubtful = comma ? COUNT_POINT_3 : COUNT_COMMA_3;
+    bool has_decimals =
+        counts->count[comma ? COUNT_COMMA : COUNT_POINT] +
+            counts->count[comma ? COUNT_COMMA_3 : COUNT_POINT_3] !=
+        0;
+
+    return counts->count[doubtful] != 0 && has_decimals &&
+           counts->count[COUNT_GROUPED] == 0 &&
+           (comma || marks->separator != ',' || !is_common(counts, doubtful));
+}
+
 static bool is_doubtful(const struct qres_meaning_counts *counts,
                         bool is_real) {
     bool is_exponent = counts->count[COUNT_E] + counts->count[COUNT_POINT] +
@@ -240,6 +267,7 @@ static bool is_doubtful(const struct qres_meaning_counts *counts,
                        0;
 
     return is_common(counts, COUNT_OTHER) || is_common(counts, COUNT_LABEL) ||
+           is_common(counts, COUNT_OTHER_UNIT) ||
            (!is_real && counts->count[COUNT_HUGE] != 0) ||
            (!is_real && is_common(counts, COUNT_LOOSE)) ||
            (is_common(counts, COUNT_UNIT) &&
@@ -256,18 +284,26 @@ static void decide_number(const struct qres_meaning_counts *counts,
         counts->count[meaning->comma ? COUNT_COMMA_3 : COUNT_POINT_3] != 0;
 
     meaning->kind = is_real ? QRES_MEANING_REAL : QRES_MEANING_INTEGER;
+    meaning->is_ungrouped =
+        has_unproven_thousands(counts, marks, meaning->comma);
+    if (meaning->is_ungrouped &&
+        is_common(counts, meaning->comma ? COUNT_POINT_3 : COUNT_COMMA_3)) {
+        is_sure = false;
+    }
     if (!is_sure || is_doubtful(counts, is_real)) {
         meaning->kind = QRES_MEANING_TEXT;
     } else if (is_common(counts, COUNT_WORD)) {
         meaning->kind = QRES_MEANING_TEXT;
         meaning->mixed = true;
         meaning->exact = !is_real;
-    } else if (counts->count[COUNT_EPOCH] != 0) {
+    } else if (counts->count[COUNT_EPOCH] != 0 &&
+               !is_common(counts, COUNT_UNIT)) {
+        meaning->has_fraction = is_real;
         meaning->kind = QRES_MEANING_TIME;
         meaning->epoch = true;
         meaning->digits = counts->digits;
     }
-    if (meaning->kind != QRES_MEANING_TEXT && is_common(counts, COUNT_UNIT)) {
+    if (is_common(counts, COUNT_UNIT)) {
         meaning->unit = counts->unit;
     }
 }

@@ -29,9 +29,11 @@ enum qres_meaning_count {
     COUNT_LOOSE,  /* 12A */
     COUNT_STRING, /* "12" in JSON */
     COUNT_UNIT,
-    COUNT_NO_UNIT
+    COUNT_NO_UNIT,
+    COUNT_OTHER_UNIT, /* cells outvoted by those with the column's unit */
+    COUNT_GROUPED     /* 1.237,5 and 1,234,567: surely thousands */
 };
-_Static_assert(COUNT_NO_UNIT + 1 == QRES_MEANING_COUNT_MAX, "see meaning.h");
+_Static_assert(COUNT_GROUPED + 1 == QRES_MEANING_COUNT_MAX, "see meaning.h");
 
 /* The marks of the whole table, where a column's own leave it open. */
 struct qres_marks {
@@ -43,6 +45,9 @@ struct qres_marks {
 /* `weight` cells that are alike. */
 void qres_meaning_count_cell(struct qres_meaning_counts *counts,
                              struct qres_cell cell, uint64_t weight);
+/* Adds `weight` cells that have a unit. */
+void qres_meaning_count_unit(struct qres_meaning_counts *counts, uint8_t unit,
+                             uint64_t weight);
 /* Whether no other cells can make numbers of these any more. */
 bool qres_meaning_counts_are_settled(const struct qres_meaning_counts *counts);
 /* Adds what a column tells of the marks of the table. */

@@ -6,6 +6,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "column_role.h"
 #include "meaning_counts.h"
 #include "meaning.h"
 #include "number_text.h"
@@ -97,8 +98,7 @@ static int note_page(struct qres_meaning_counts *counts, const uint8_t *page,
 /* How often each word comes is not known: names among them are no slips. */
 static int note_words(struct qres_meaning_counts *counts,
                       const struct qres_buffer *words, uint32_t rows) {
-    struct qres_meaning_counts seen = {.unit = counts->unit,
-                                       .tails = counts->tails,
+    struct qres_meaning_counts seen = {.tails = counts->tails,
                                        .is_json = counts->is_json,
                                        .name = counts->name};
     struct qres_reader reader;
@@ -112,10 +112,13 @@ static int note_words(struct qres_meaning_counts *counts,
     }
     result = note_page(&seen, words->data + reader.position,
                        words->size - reader.position, count);
+    if (seen.count[COUNT_UNIT] != 0) {
+        qres_meaning_count_unit(counts, seen.unit, rows);
+        seen.count[COUNT_UNIT] = 0;
+    }
     for (unsigned i = 0; i < QRES_MEANING_COUNT_MAX; i++) {
         counts->count[i] += seen.count[i] != 0 ? rows : 0;
     }
-    counts->unit = seen.unit;
     counts->tails = seen.tails;
     counts->names += seen.names;
     return result;
@@ -143,25 +146,37 @@ static void note_number(struct qres_meaning_counts *counts,
     }
 }
 
+/* Counts a number that stands between the affixes of the shape. */
+static void note_example(struct qres_meaning_counts *counts,
+                         const struct qres_shape *shape, const char *number,
+                         uint64_t weight) {
+    uint8_t text[2 * QRES_SHAPE_AFFIX_MAX + 8];
+    size_t size = shape->prefix.size;
+
+    memcpy(text, shape->prefix.text, size);
+    while (*number != '\0') {
+        text[size++] = (uint8_t)*number++;
+    }
+    memcpy(text + size, shape->suffix.text, shape->suffix.size);
+    qres_meaning_count_cell(
+        counts, (struct qres_cell){text, size + shape->suffix.size}, weight);
+}
+
 /* What the shape tells of so many numbers. */
 static void note_shape(struct qres_meaning_counts *counts,
                        const struct qres_shape *shape, uint64_t count) {
     if (shape->kind == QRES_SHAPE_DECIMAL) {
         note_number(counts, shape, example_of(shape), count);
-        return;
-    }
-    if (counts->is_json && shape->prefix.size != 0 &&
-        shape->prefix.text[0] == '"') {
-        counts->count[COUNT_STRING] += count;
-    }
-    counts->count[COUNT_NUMBER] += count;
-    counts->count[COUNT_NO_UNIT] += count;
-    if (shape->kind == QRES_SHAPE_EPOCH) {
+    } else if (shape->kind == QRES_SHAPE_EPOCH) {
+        note_example(counts, shape,
+                     shape->scale == 0 ? "1"
+                     : shape->comma    ? "1,11"
+                                       : "1.11",
+                     count);
         counts->count[COUNT_EPOCH] += count;
         counts->digits = shape->digits;
     } else {
-        counts->count[COUNT_DECIMALS] += count;
-        counts->count[COUNT_E] += count;
+        note_example(counts, shape, "1e+1", count);
     }
 }
 
@@ -190,11 +205,9 @@ static void note_numbers(struct qres_meaning_counts *counts,
 
 /* Whether cells without a number have another text than NA and its like. */
 static bool has_own_missing(const struct qres_shape *shape) {
-    static const struct qres_meaning real = {.kind = QRES_MEANING_REAL,
-                                             .mixed = true};
     struct qres_cell missing = {shape->missing.text, shape->missing.size};
 
-    return shape->absent && !qres_meaning_is_null(&real, missing);
+    return shape->absent && !qres_meaning_is_null_marker(missing);
 }
 
 /* `commas`: the table has decimal commas, so that 1.237 may be 1237. */
@@ -226,10 +239,35 @@ static bool is_wanted(const struct qres_meaning_counts *counts,
     case QRES_SHAPE_WIDENED:
         break;
     }
-    return has_own_missing(shape) || counts->count[COUNT_POINT] +
-                                             counts->count[COUNT_COMMA] +
-                                             counts->count[COUNT_E] ==
-                                         0;
+    return has_own_missing(shape) ||
+           counts->count[shape->comma ? COUNT_POINT : COUNT_COMMA] != 0 ||
+           counts->count[COUNT_POINT] + counts->count[COUNT_COMMA] +
+                   counts->count[COUNT_E] ==
+               0;
+}
+
+static bool is_named_as_number(struct qres_cell name, bool counts_seconds) {
+    return qres_column_role(name, counts_seconds) > QRES_ROLE_TIME;
+}
+
+/* A meter that passes 20,250,601 may be stored as a date. */
+static void note_times(struct qres_meaning_counts *counts,
+                       const struct qres_shape *shape, uint32_t rows) {
+    uint8_t text[QRES_SHAPE_CELL_MAX];
+    struct qres_cell cell = {text, qres_shape_write(shape, 0, 0, text)};
+    struct qres_cell bare = qres_number_text_bare(cell);
+    size_t digits = 0;
+
+    while (digits < bare.size && (uint8_t)(bare.text[digits] - '0') <= 9) {
+        digits++;
+    }
+    if (digits != 0 && digits == bare.size && bare.text[0] != '0' &&
+        is_named_as_number(counts->name, false)) {
+        qres_meaning_count_cell(counts, cell, rows);
+    } else {
+        counts->count[qres_meaning_is_time(shape) ? COUNT_TIME : COUNT_OTHER] +=
+            rows;
+    }
 }
 
 /* `odd`: rows that no column holds. */
@@ -241,9 +279,7 @@ static int note_column(struct qres_meaning_counts *counts,
     int result;
 
     if (column->shape.kind == QRES_SHAPE_TIME) {
-        counts->count[qres_meaning_is_time(&column->shape) ? COUNT_TIME
-                                                           : COUNT_OTHER] +=
-            group->rows;
+        note_times(counts, &column->shape, group->rows);
         return QRES_OK;
     }
     if (qres_meaning_counts_are_settled(counts)) {
@@ -303,7 +339,9 @@ static void keep_strings(struct qres_meaning *meaning) {
     if (meaning->kind == QRES_MEANING_INTEGER ||
         meaning->kind == QRES_MEANING_REAL || meaning->epoch) {
         *meaning = (struct qres_meaning){.kind = QRES_MEANING_TEXT,
+                                         .unit = meaning->unit,
                                          .comma = meaning->comma,
+                                         .is_ungrouped = meaning->is_ungrouped,
                                          .spelled_kind =
                                              meaning->kind == QRES_MEANING_REAL
                                                  ? QRES_MEANING_REAL
@@ -325,6 +363,11 @@ void qres_meanings_decide(struct qres_meanings *meanings) {
 
         qres_meaning_counts_decide(&meanings->counts[i], &marks,
                                    &meanings->of[i]);
+        if (meanings->of[i].epoch &&
+            is_named_as_number((struct qres_cell){name, size},
+                               meanings->of[i].digits == 0)) {
+            qres_meaning_drop_epoch(&meanings->of[i]);
+        }
         qres_meaning_heed(&meanings->of[i], name, size);
         has_time |= meanings->of[i].kind == QRES_MEANING_TIME &&
                     (!meanings->of[i].epoch ||

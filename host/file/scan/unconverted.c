@@ -1,0 +1,125 @@
+/*
+ * unconverted.c: per-column counts and examples of unconverted cells.
+ *
+ * Module: file/scan.
+ */
+#include "unconverted.h"
+
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "cell_form.h"
+#include "number_text.h"
+#include "printer.h"
+
+#define QUOTE_SIZE  64
+#define REPORTS_MAX 20 /* columns; the others are summed up */
+
+struct unconverted_column {
+    uint64_t count;
+    char name[QUOTE_SIZE];
+    char example[QUOTE_SIZE]; /* the first cell */
+    bool is_time;
+};
+
+static struct qres_cell name_of(const struct printer *printer, uint32_t index,
+                                char room[COLUMN_NAME_SIZE]) {
+    const char *name =
+        column_name(&printer->reader.schema, printer->chosen[index], room);
+
+    return (struct qres_cell){(const uint8_t *)name, strlen(name)};
+}
+
+bool unconverted_is_notable(const struct printer *printer, uint32_t index,
+                            struct qres_cell cell) {
+    char room[COLUMN_NAME_SIZE];
+
+    return cell.size != 0 && !qres_meaning_is_null_marker(cell) &&
+           !qres_cell_same(qres_number_text_bare(cell),
+                           name_of(printer, index, room));
+}
+
+/* Truncates between characters, and replaces control characters. */
+static void quote(struct qres_cell text, char out[QUOTE_SIZE]) {
+    size_t size = text.size < QUOTE_SIZE ? text.size : QUOTE_SIZE - 1;
+
+    while (size != 0 && size < text.size && (text.text[size] & 0xc0) == 0x80) {
+        size--;
+    }
+    for (size_t i = 0; i < size; i++) {
+        uint8_t byte = text.text[i];
+
+        out[i] = (char)(byte < ' ' || byte == 0x7f ? '?' : byte);
+    }
+    out[size] = '\0';
+}
+
+int unconverted_add(struct unconverted *cells, const struct printer *printer,
+                    uint32_t index, struct qres_cell cell, bool is_time) {
+    struct unconverted_column *column;
+    char room[COLUMN_NAME_SIZE];
+
+    QRES_ASSERT(index < printer->chosen_count);
+    if (cells->columns == NULL) {
+        cells->columns = calloc(printer->chosen_count, sizeof *cells->columns);
+        if (cells->columns == NULL) {
+            return QRES_E_MEMORY;
+        }
+        cells->count = printer->chosen_count;
+    }
+    column = &cells->columns[index];
+    if (column->count++ == 0) {
+        quote(name_of(printer, index, room), column->name);
+        quote(qres_number_text_bare(cell), column->example);
+        column->is_time = is_time;
+    }
+    return QRES_OK;
+}
+
+static void describe(const struct unconverted_column *column, const char *fate,
+                     char *text, size_t size) {
+    bool is_one = column->count == 1;
+
+    (void)snprintf(
+        text, size,
+        "column \"%s\": %llu cell%s \"%s\", could not be converted to %s and "
+        "%s %s" UNCONVERTED_REMEDY,
+        column->name, (unsigned long long)column->count,
+        is_one ? "," : "s, such as", column->example,
+        column->is_time ? "a timestamp" : "a number", is_one ? "was" : "were",
+        fate);
+}
+
+void unconverted_report(struct unconverted *cells, const char *fate,
+                        void (*report)(const void *context, const char *text),
+                        const void *context) {
+    uint64_t other_cells = 0;
+    uint32_t found = 0;
+    char text[400];
+
+    for (uint32_t i = 0; i < cells->count; i++) {
+        const struct unconverted_column *column = &cells->columns[i];
+
+        if (column->count != 0 && found++ < REPORTS_MAX) {
+            describe(column, fate, text, sizeof text);
+            report(context, text);
+        } else {
+            other_cells += column->count;
+        }
+    }
+    if (other_cells != 0) {
+        (void)snprintf(text, sizeof text,
+                       "%llu more cell(s) in %u other column(s) could not be "
+                       "converted and were %s" UNCONVERTED_REMEDY,
+                       (unsigned long long)other_cells,
+                       (unsigned)(found - REPORTS_MAX), fate);
+        report(context, text);
+    }
+    unconverted_free(cells);
+}
+
+void unconverted_free(struct unconverted *cells) {
+    free(cells->columns);
+    memset(cells, 0, sizeof *cells);
+}

@@ -1,0 +1,223 @@
+/*
+ * number_guard.c: compares the units and decimal marks of old and new rows.
+ *
+ * Module: file/write.
+ */
+#include "number_guard.h"
+
+#include <stdio.h>
+#include <string.h>
+
+#include "meaning_counts.h"
+#include "number_text.h"
+#include "table_groups.h"
+
+/* The end of the file is sampled until either limit is reached. */
+#define SAMPLE_ROWS   4096
+#define SAMPLE_GROUPS 32
+
+/* ---- the file ----------------------------------------------------------- */
+
+/* A row group that cannot be decoded tells nothing. */
+static int sample_group(struct number_guard *guard, struct table_groups *groups,
+                        size_t index) {
+    struct fault ignored = {0};
+    int result = table_groups_schema(groups, index, &ignored);
+
+    if (result == QRES_OK) {
+        qres_meanings_choose(&guard->old, &groups->table.group);
+        result = table_groups_read(groups, index, guard->old.wanted, &ignored);
+    }
+    if (result == QRES_OK) {
+        result = qres_meanings_take(&guard->old, &groups->table.group);
+    }
+    return result == QRES_E_MEMORY ? result : QRES_OK;
+}
+
+static int sample_file(struct number_guard *guard, const struct pack_job *job) {
+    struct fault ignored = {0};
+    struct table_groups groups;
+    uint64_t rows = 0;
+    int result =
+        table_groups_open(&groups, job->tail->file, &job->prior, &ignored);
+    size_t count =
+        result == QRES_OK && groups.column_count == guard->old.dialect->columns
+            ? groups.index.count
+            : 0;
+
+    for (size_t i = 0; i < count && result == QRES_OK; i++) {
+        if (i + 1 == count || (i < SAMPLE_GROUPS && rows < SAMPLE_ROWS)) {
+            rows += groups.index.list[count - 1 - i].group.row_count;
+            result = sample_group(guard, &groups, count - 1 - i);
+        }
+    }
+    table_groups_close(&groups);
+    return result == QRES_E_MEMORY ? result : QRES_OK;
+}
+
+static bool has_numbers(const struct qres_meaning *meaning) {
+    return meaning->kind == QRES_MEANING_INTEGER ||
+           meaning->kind == QRES_MEANING_REAL || meaning->mixed ||
+           meaning->epoch;
+}
+
+/* The decimal mark by which a column is read; 0 if no cell depends on it. */
+static uint8_t mark_of_column(const struct qres_meanings *meanings,
+                              uint32_t column) {
+    const uint64_t *count = meanings->counts[column].count;
+
+    if (!has_numbers(&meanings->of[column]) ||
+        count[COUNT_POINT] + count[COUNT_COMMA] + count[COUNT_POINT_3] +
+                count[COUNT_COMMA_3] ==
+            0) {
+        return 0;
+    }
+    return meanings->of[column].comma ? ',' : '.';
+}
+
+int number_guard_open(struct number_guard *guard, const struct pack_job *job,
+                      const struct qres_dialect *dialect) {
+    bool has_points = false;
+    bool has_commas = false;
+    int result;
+
+    if (job->tail == NULL || !job->checks_numbers) {
+        return QRES_OK;
+    }
+    result = qres_meanings_open(&guard->old, dialect);
+    if (result == QRES_OK) {
+        result = qres_meanings_open(&guard->added, dialect);
+    }
+    if (result == QRES_OK) {
+        result = sample_file(guard, job);
+    }
+    if (result != QRES_OK) {
+        return result;
+    }
+    qres_meanings_decide(&guard->old);
+    for (uint32_t i = 0; i < dialect->columns; i++) {
+        has_points = has_points || mark_of_column(&guard->old, i) == '.';
+        has_commas = has_commas || mark_of_column(&guard->old, i) == ',';
+    }
+    guard->mark = has_points == has_commas ? 0 : has_commas ? ',' : '.';
+    return QRES_OK;
+}
+
+/* ---- the new rows ------------------------------------------------------- */
+
+static bool is_mostly_numbers(const uint64_t *count) {
+    return count[COUNT_NUMBER] > count[COUNT_OTHER] + count[COUNT_TIME];
+}
+
+static bool shows_mark(const struct qres_meanings *meanings, bool comma) {
+    for (uint32_t i = 0; i < meanings->dialect->columns; i++) {
+        if (meanings->counts[i].count[comma ? COUNT_COMMA : COUNT_POINT] != 0) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* Whether new cells contradict the decimal mark of the file. */
+static bool has_other_mark(const struct number_guard *guard, uint32_t column,
+                           bool comma) {
+    const uint64_t *old = guard->old.counts[column].count;
+    const uint64_t *added = guard->added.counts[column].count;
+    enum qres_meaning_count doubtful = comma ? COUNT_POINT_3 : COUNT_COMMA_3;
+    uint64_t same = added[comma ? COUNT_COMMA : COUNT_POINT] +
+                    added[comma ? COUNT_COMMA_3 : COUNT_POINT_3];
+
+    if (added[comma ? COUNT_POINT : COUNT_COMMA] > same) {
+        return true;
+    }
+    /* 25.212 may be thousands, if anything shows that they are separated. */
+    if (added[doubtful] <= same ||
+        old[doubtful] + old[COUNT_GROUPED] + added[COUNT_GROUPED] != 0) {
+        return false;
+    }
+    if (!comma && guard->old.dialect->separator == ',') {
+        return false;
+    }
+    return mark_of_column(&guard->old, column) != 0 ||
+           !shows_mark(&guard->added, comma);
+}
+
+static void name_column(const struct qres_dialect *dialect, uint32_t column,
+                        char *out, size_t room) {
+    size_t size = 0;
+    const uint8_t *name = qres_dialect_name(dialect, column, &size);
+
+    if (size != 0) {
+        (void)snprintf(out, room, "\"%.*s\"", (int)(size < 40 ? size : 40),
+                       (const char *)name);
+    } else {
+        (void)snprintf(out, room, "c%u", (unsigned)column);
+    }
+}
+
+static int check_column(const struct number_guard *guard, uint32_t column,
+                        struct fault *fault) {
+    static const char *const marks[] = {"point", "comma"};
+    const struct qres_meaning *old = &guard->old.of[column];
+    const struct qres_meaning_counts *added = &guard->added.counts[column];
+    uint8_t own_mark = mark_of_column(&guard->old, column);
+    uint8_t mark = own_mark != 0 ? own_mark : guard->mark;
+    bool comma = mark == ',';
+    char name[48];
+
+    if ((!has_numbers(old) && old->kind != QRES_MEANING_EMPTY) ||
+        !is_mostly_numbers(added->count)) {
+        return QRES_OK;
+    }
+    name_column(guard->old.dialect, column, name, sizeof name);
+    if (old->unit != 0 && added->unit != 0 &&
+        !qres_number_text_same_unit(old->unit, added->unit)) {
+        return fault_set(fault, QRES_E_DATA,
+                         "column %s has the unit %s, but %s in the existing "
+                         "file; convert the numbers to match",
+                         name, qres_number_text_unit(added->unit),
+                         qres_number_text_unit(old->unit));
+    }
+    /* A column without values may turn out to contain version numbers. */
+    if (mark == 0 ||
+        (own_mark == 0 && guard->added.of[column].kind == QRES_MEANING_TEXT) ||
+        !has_other_mark(guard, column, comma)) {
+        return QRES_OK;
+    }
+    return fault_set(fault, QRES_E_DATA,
+                     "column %s uses a decimal %s, but the existing file uses "
+                     "a decimal %s; convert the numbers to match",
+                     name, marks[!comma], marks[comma]);
+}
+
+int number_guard_check(struct number_guard *guard,
+                       const struct qres_table_group *group,
+                       struct fault *fault) {
+    struct qres_meanings *added = &guard->added;
+    int result;
+
+    if (added->counts == NULL) {
+        return QRES_OK;
+    }
+    memset(added->counts, 0, group->columns * sizeof *added->counts);
+    qres_meanings_choose(added, group);
+    /* The shape does not tell 0.212, a sure decimal point, from 25.212. */
+    for (uint32_t i = 0; i < group->columns; i++) {
+        const struct qres_shape *shape = &group->column[i].shape;
+
+        added->wanted[i] =
+            added->wanted[i] || (guard->old.of[i].comma && shape->scale != 0 &&
+                                 shape->kind == QRES_SHAPE_DECIMAL);
+    }
+    result = qres_meanings_take(added, group);
+    qres_meanings_decide(added);
+    for (uint32_t i = 0; result == QRES_OK && i < group->columns; i++) {
+        result = check_column(guard, i, fault);
+    }
+    return result;
+}
+
+void number_guard_close(struct number_guard *guard) {
+    qres_meanings_close(&guard->old);
+    qres_meanings_close(&guard->added);
+}
