@@ -80,6 +80,9 @@ static void describe_source(const struct source_format *source,
     known->origin = origins[source->kind];
     known->words = rewrite != QRES_REWRITE_BYTES ? rewritten[rewrite]
                                                  : words[source->kind];
+    if (source_is_json_array(source)) {
+        known->words = "JSON array";
+    }
     /* Objects of JSON have names, and no line has them all. */
     if (source->kind == SOURCE_CSV && rewrite != QRES_REWRITE_JSON) {
         known->first_line = 1;

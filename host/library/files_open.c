@@ -270,6 +270,9 @@ static int convert(struct qres_file *file, struct input *in,
         job.pack.crew = qres_threads_crew(threads);
         job.pack.time = file->time; /* an array ignores it */
     }
+    if (result == QRES_OK && job.head.json.notice[0] != '\0') {
+        files_notice(file, job.head.json.notice);
+    }
     if (result == QRES_OK && in->can_seek &&
         in->size <= file->options.memory_max / 4) {
         output_memory(&file->kept);

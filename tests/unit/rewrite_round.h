@@ -6,7 +6,9 @@
 #ifndef QRES_REWRITE_ROUND_H
 #define QRES_REWRITE_ROUND_H
 
-#include "rewrite_nested.h"
+#include <string.h>
+
+#include "json_survey.h"
 
 /* All of a text, `piece` bytes at a time. */
 static inline int rewrite_all(const struct qres_rewrite *how, bool back,
@@ -28,6 +30,18 @@ static inline int rewrite_all(const struct qres_rewrite *how, bool back,
     return result;
 }
 
+static inline int rewrite_read(void *context, uint64_t offset, uint8_t *out,
+                               size_t size, size_t *got) {
+    const struct qres_cell *text = context;
+
+    *got = offset < text->size ? text->size - (size_t)offset : 0;
+    *got = *got < size ? *got : size;
+    if (*got != 0) {
+        memcpy(out, text->text + offset, *got);
+    }
+    return QRES_OK;
+}
+
 /* What a text is, through the bytes of its note. */
 static inline int rewrite_find(struct qres_rewrite *how, struct qres_cell text,
                                bool *found) {
@@ -41,22 +55,21 @@ static inline int rewrite_find(struct qres_rewrite *how, struct qres_cell text,
         return result;
     }
     result = qres_rewrite_detect(&seen, &dialect, text, true, found);
-    if (result == QRES_OK && *found) {
-        struct qres_json_nesting nesting;
+    if (result == QRES_OK && qres_json_needs_survey(&seen, text)) {
+        struct qres_json_survey survey = {
+            .read = rewrite_read, .context = &text, .start = text};
 
-        result = qres_json_nesting_begin(&nesting, &seen, text);
-        for (bool is_due = nesting.is_possible; result == QRES_OK && is_due;
-             is_due = qres_json_nesting_repeat(&nesting)) {
-            result = qres_json_nesting_put(&nesting, text);
-        }
-        qres_json_nesting_end(&nesting);
+        result = qres_json_survey(&survey, &seen, found);
     }
     if (result == QRES_OK && *found) {
         result = qres_rewrite_pack(&seen, &note);
-        qres_rewrite_free(&seen);
         if (result == QRES_OK) {
             result = qres_rewrite_unpack(how, note.data, note.size);
         }
+        how->crlf = seen.crlf;
+        how->rows_from = seen.rows_from;
+        how->rows_end = seen.rows_end;
+        qres_rewrite_free(&seen);
     }
     qres_buffer_free(&note);
     qres_dialect_free(&dialect);

@@ -100,6 +100,9 @@ static void report(const struct appending *task,
     char head[TABLE_HEAD_TEXT_SIZE];
 
     table_head_describe(&task->job.head, task->in.name, head);
+    if (task->job.head.json.notice[0] != '\0') {
+        say("%s: warning: %s", task->in.name, task->job.head.json.notice);
+    }
     if (task->options->json) {
         json_open(&json, NULL, '{');
         json_text(&json, "file", task->file.name);

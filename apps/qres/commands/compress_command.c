@@ -328,6 +328,9 @@ static enum exit_code compress_one(struct task *task) {
     }
     if (result == QRES_OK) {
         say_uncut(task, table_head_uncut(&job.head, &job.pack));
+        if (job.head.json.notice[0] != '\0') {
+            say("%s: warning: %s", task->path, job.head.json.notice);
+        }
         report_all(task, &job.pack, &counts);
     }
     compress_job_close(&job);
@@ -410,7 +413,7 @@ static int look_at_origin(struct task *task, enum source_kind *kind,
     file_reader_close(&reader);
     input_seek(&task->in, 0);
     *kind = (enum source_kind)source.kind;
-    *suffix = source_suffix(*kind);
+    *suffix = source_is_json_array(&source) ? ".json" : source_suffix(*kind);
     if (source.rewrite != NULL && has_inner_suffix(task->path)) {
         *suffix = "";
     }

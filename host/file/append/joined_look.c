@@ -120,19 +120,35 @@ static int detect_rewrite(struct joined_part *part, struct qres_cell text) {
     return result;
 }
 
+static int survey_json(struct joined *joined, struct joined_part *part,
+                       struct qres_json_survey *survey, struct fault *fault) {
+    struct json_columns columns = {.survey = *survey};
+    int result =
+        json_columns_survey(&columns, &joined->in, joined->in.offset,
+                            &part->rewrite, &part->is_rewritten, fault);
+
+    *survey = columns.survey;
+    if (result == QRES_OK && (survey->exceeds_limit || survey->drops_objects)) {
+        return fault_set(fault, QRES_E_DATA, "%s; compress it without --join",
+                         survey->exceeds_limit ? survey->refusal
+                                               : survey->warning);
+    }
+    return result;
+}
+
 /* Tables in another spelling are joined as others are. */
 static int find_rewrite(struct joined *joined, struct joined_part *part,
                         struct qres_cell text, struct fault *fault) {
+    struct qres_json_survey survey = {.start = text};
     int result = detect_rewrite(part, text);
 
-    if (result == QRES_OK && part->is_rewritten) {
-        result = json_columns_nest(&part->rewrite, text, &joined->in,
-                                   joined->in.offset + text.size, fault);
+    if (result == QRES_OK && qres_json_needs_survey(&part->rewrite, text)) {
+        result = survey_json(joined, part, &survey, fault);
     }
     if (result == QRES_OK && part->rewrite.nested &&
         has_object_column(&joined->head, &part->rewrite)) {
-        qres_rewrite_free(&part->rewrite);
-        result = detect_rewrite(part, text);
+        survey.keeps_objects = true;
+        result = survey_json(joined, part, &survey, fault);
     }
     return result;
 }

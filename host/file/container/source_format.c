@@ -54,9 +54,20 @@ int source_format_read(const struct qres_schema *schema,
                                             : QRES_OK;
 }
 
+static unsigned rewrite_kind_of(const struct source_format *source) {
+    return source->rewrite_size != 0 ? source->rewrite[0] & 15u : 0;
+}
+
+uint8_t source_json_depth(const struct source_format *source) {
+    return qres_kind_json_depth(rewrite_kind_of(source));
+}
+
 bool source_is_json(const struct source_format *source) {
-    return source->rewrite_size != 0 &&
-           (source->rewrite[0] & 15) >= QRES_REWRITE_JSON;
+    return source_json_depth(source) != 0;
+}
+
+bool source_is_json_array(const struct source_format *source) {
+    return qres_kind_is_array(rewrite_kind_of(source));
 }
 
 const char *source_suffix(enum source_kind kind) {

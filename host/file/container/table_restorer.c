@@ -24,6 +24,7 @@ static int read_dialect(struct table_restorer *table,
         return fault_at(fault, result, reader->schema_offset,
                         "corrupt SCHEMA chunk: invalid CSV dialect");
     }
+    table->dialect.json_depth = source_json_depth(&source);
     table->group.columns = table->dialect.columns;
     table->group.column =
         calloc((size_t)table->dialect.columns + 1, sizeof *table->group.column);

@@ -1,25 +1,47 @@
 /*
- * json_columns.h: makes columns of the inner objects of a JSON Lines input.
+ * json_columns.h: finds all columns of a JSON input before it is compressed.
  *
- * Module: file/write. Spec: spec/table.md 8.3.
+ * Module: file/write. Spec: spec/table.md 8.2 to 8.4.
  */
 #ifndef QRES_FILE_JSON_COLUMNS_H
 #define QRES_FILE_JSON_COLUMNS_H
 
-#include "input.h"
-#include "rewrite.h"
+#include "json_survey.h"
+#include "packer.h"
+
+#define JSON_NOTICE_SIZE 256
+
+/* Zeroed before use. */
+struct json_columns {
+    struct qres_json_survey survey; /* the caller sets `start` and the wishes */
+    char notice[JSON_NOTICE_SIZE];  /* a warning for the user; or empty */
+    /* The temporary copy of a pipe, which has to be read more than once. */
+    struct output spool;
+    struct input copy;
+    bool has_spool;
+    /* During the survey. */
+    const struct input *in;
+    uint64_t origin;
+    struct fault *fault;
+};
 
 /*
- * Replaces a flat JSON rewrite by a nested one where rewrite_nested.h allows.
- *
- *   start   the first bytes of the text, in which `rewrite` was detected
- *   rest    the input that continues it at `offset`, or NULL if nothing does
- *
- * An input with inner objects is read ahead to its end. One that cannot seek
- * stays flat, since a later inner key would turn rows into malformed ones.
+ * Runs qres_json_survey on the text that begins at `origin` in an input, which
+ * must be able to seek unless survey.start is all of the text.
  */
-int json_columns_nest(struct qres_rewrite *rewrite, struct qres_cell start,
-                      const struct input *rest, uint64_t offset,
+int json_columns_survey(struct json_columns *columns, const struct input *in,
+                        uint64_t origin, struct qres_rewrite *rewrite,
+                        bool *found, struct fault *fault);
+/* The same for a new file. May replace job->in by the copy of a pipe. */
+int json_columns_find(struct json_columns *columns, struct pack_job *job,
+                      struct qres_rewrite *rewrite, bool *found,
                       struct fault *fault);
+/*
+ * The same for an append: prepares the file's `rewrite` for the new text, and
+ * reports keys that it lacks. QRES_E_DATA if the text cannot continue the file.
+ */
+int json_columns_follow(struct json_columns *columns, struct pack_job *job,
+                        struct qres_rewrite *rewrite, struct fault *fault);
+void json_columns_close(struct json_columns *columns);
 
 #endif

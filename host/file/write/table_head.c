@@ -11,7 +11,6 @@
 #include <string.h>
 
 #include "dialect_line.h"
-#include "json_columns.h"
 #include "table_restorer.h"
 
 #define LONG_LINE_CELLS 64                /* prose has fewer commas */
@@ -102,11 +101,27 @@ static int rewrite_first(struct table_head *head, struct pack_job *job,
     if (result == QRES_OK && text->size < PACK_DETECT_SIZE) {
         result = qres_rewriter_end(&rewriter, &head->first);
     }
-    head->is_strange = rewriter.others > rewriter.rows;
     qres_rewriter_free(&rewriter);
     text->text = head->first.data;
     text->size = head->first.size;
     job->rewrite = &head->rewrite;
+    return result;
+}
+
+static int find_json(struct table_head *head, struct pack_job *job,
+                     bool *is_found, struct fault *fault) {
+    int result =
+        json_columns_find(&head->json, job, &head->rewrite, is_found, fault);
+
+    if (result == QRES_OK && head->rewrite.kind == QRES_REWRITE_JSON) {
+        job->rewrite = &head->rewrite;
+        qres_dialect_free(&head->dialect);
+        return qres_json_dialect(&head->rewrite, &head->dialect);
+    }
+    if (head->json.survey.exceeds_limit) {
+        qres_dialect_free(&head->dialect);
+        head->dialect = (struct qres_dialect){.columns = 1};
+    }
     return result;
 }
 
@@ -116,38 +131,30 @@ static int rewrite_first(struct table_head *head, struct pack_job *job,
  */
 static int find_rewrite(struct table_head *head, struct pack_job *job,
                         struct qres_cell *text, struct fault *fault) {
-    static const struct qres_head_choice first_line = {.header = 1};
     bool is_found = false;
-    int result = QRES_OK;
+    int result;
 
-    if (text->size != 0 &&
-        (job->format == 0 || job->format >= QRES_FORMAT(1, 0))) {
-        result = qres_rewrite_detect(&head->rewrite, &head->dialect, *text,
-                                     text->size < PACK_DETECT_SIZE, &is_found);
+    if (text->size == 0 ||
+        (job->format != 0 && job->format < QRES_FORMAT(1, 0))) {
+        return QRES_OK;
     }
+    result = qres_rewrite_detect(&head->rewrite, &head->dialect, *text,
+                                 text->size < PACK_DETECT_SIZE, &is_found);
     /* Lines that are counted are those of the file. */
+    if (result == QRES_OK && !is_chosen(head) &&
+        qres_json_needs_survey(&head->rewrite, *text)) {
+        result = find_json(head, job, &is_found, fault);
+    }
     if (result != QRES_OK || !is_found ||
-        (head->rewrite.kind == QRES_REWRITE_JSON && is_chosen(head))) {
+        head->rewrite.kind == QRES_REWRITE_JSON) {
         return result;
     }
-    if (job->format == 0 || job->format >= QRES_FORMAT(1, 2)) {
-        result =
-            json_columns_nest(&head->rewrite, qres_line_unmarked(*text),
-                              text->size < PACK_DETECT_SIZE ? NULL : job->in,
-                              job->in->offset, fault);
-    } else {
-        head->rewrite.has_bom = false;
-    }
-    if (result == QRES_OK) {
-        result = rewrite_first(head, job, text);
-    }
+    result = rewrite_first(head, job, text);
     if (result == QRES_OK) {
         qres_dialect_free(&head->dialect);
-        result = qres_dialect_detect_as(
-            &head->dialect,
-            head->rewrite.kind == QRES_REWRITE_JSON ? &first_line
-                                                    : &head->choice,
-            text->text, text->size, job->before_size < PACK_DETECT_SIZE);
+        result = qres_dialect_detect_as(&head->dialect, &head->choice,
+                                        text->text, text->size,
+                                        job->before_size < PACK_DETECT_SIZE);
     }
     return result;
 }
@@ -174,7 +181,7 @@ int table_head_detect(struct table_head *head, struct pack_job *job,
         result = find_rewrite(head, job, &text, fault);
     }
     if (result == QRES_OK && head->dialect.crlf && job->in->can_seek &&
-        !head->rewrite.swaps) {
+        !head->rewrite.swaps && head->dialect.json_depth == 0) {
         uint64_t crlf;
         uint64_t lf;
 
@@ -212,6 +219,9 @@ const char *table_head_uncut(const struct table_head *head,
     if (job->kind != SOURCE_CSV || job->before == NULL ||
         head->dialect.columns != 1 || head->dialect.separator != 0) {
         return NULL;
+    }
+    if (head->json.survey.refusal != NULL) {
+        return NULL; /* head->json.notice has the reason */
     }
     cells = count_cells(job->before, job->before_size);
     if (cells > QRES_TABLE_COLUMNS_MAX) {
@@ -362,18 +372,18 @@ int table_head_follow(struct table_head *head, struct pack_job *job,
     if (result == QRES_OK && source->rewrite != NULL) {
         result = qres_rewrite_unpack(&head->rewrite, source->rewrite,
                                      source->rewrite_size);
-        if (result == QRES_OK) {
+        if (result == QRES_OK && !source_is_json(source)) {
             result = rewrite_first(head, job, &text);
         }
     }
     if (result == QRES_OK && head->rewrite.kind == QRES_REWRITE_JSON) {
         head->follow.columns = head->dialect.columns;
         head->follow.other = UINT32_MAX;
-        if (head->is_strange) {
-            return fault_set(
-                fault, QRES_E_DATA,
-                "most input lines are not JSON objects with the keys of the "
-                "existing file; compress the input to a new file");
+        head->dialect.json_depth = source_json_depth(source);
+        job->rewrite = &head->rewrite;
+        if (text.size != 0) {
+            result =
+                json_columns_follow(&head->json, job, &head->rewrite, fault);
         }
     } else if (result == QRES_OK && text.size != 0) {
         result = qres_dialect_append(&head->dialect, &head->choice, last, text,
@@ -402,7 +412,10 @@ void table_head_describe(const struct table_head *head, const char *name,
                        " (line %u is not in the existing header)",
                        (unsigned)follow->strange);
     }
-    if (follow->lines == 0) {
+    if (head->rewrite.is_array && head->rewrite.rows_from != 0) {
+        (void)snprintf(out, TABLE_HEAD_TEXT_SIZE,
+                       "; skipped the text around the array of %.80s", name);
+    } else if (follow->lines == 0) {
         (void)snprintf(out, TABLE_HEAD_TEXT_SIZE, "%s", lead);
     } else if (follow->lines == 1) {
         (void)snprintf(out, TABLE_HEAD_TEXT_SIZE,
@@ -420,4 +433,5 @@ void table_head_free(struct table_head *head) {
     qres_buffer_free(&head->last);
     qres_rewrite_free(&head->rewrite);
     qres_buffer_free(&head->first);
+    json_columns_close(&head->json);
 }

@@ -8,6 +8,7 @@
 #define QRES_FILE_TABLE_HEAD_H
 
 #include "append_head.h"
+#include "json_columns.h"
 #include "packer.h"
 #include "group_index.h"
 #include "rewrite.h"
@@ -21,7 +22,7 @@ struct table_head {
     struct qres_append_head follow; /* append: the head of the new text */
     struct qres_rewrite rewrite;    /* for struct pack_job */
     struct qres_buffer first;       /* bytes of the input, rewritten */
-    bool is_strange;                /* most of their lines are no rows */
+    struct json_columns json;
 };
 
 /* --header and --skip; QRES_E_ARG if they are no lines. */

@@ -44,6 +44,7 @@ struct qres_dialect {
     bool crlf;
     bool header;          /* a line of head names the columns */
     bool quotes_strings;  /* a quoted cell is never a number or null */
+    uint8_t json_depth;   /* keys of a column's path; 0: no JSON; not stored */
     uint32_t header_from; /* where in head that line begins */
     struct qres_buffer head;
     struct qres_buffer names; /* where in head the names are */

@@ -26,6 +26,10 @@ static uint32_t skip_tabs(struct qres_cell cells, size_t *at) {
     return (uint32_t)(*at - from);
 }
 
+bool qres_json_layout_is_due(const struct qres_json_layout *layout) {
+    return layout->misses % OFFERS_PER_ADOPTION == 0;
+}
+
 int qres_json_layout_offer(struct qres_json_layout *layout,
                            const struct qres_rewrite *rewrite,
                            struct qres_cell line, struct qres_cell cells) {
@@ -39,6 +43,7 @@ int qres_json_layout_offer(struct qres_json_layout *layout,
         return QRES_OK;
     }
     layout->is_nested = rewrite->nested;
+    layout->expands_values = qres_json_mark(rewrite, MARK_INDENT).size != 0;
     layout->line.size = 0;
     layout->leaves.size = 0;
     result = qres_buffer_put(&layout->line, line.text, line.size);
@@ -49,7 +54,9 @@ int qres_json_layout_offer(struct qres_json_layout *layout,
             {(uint32_t)(value.text - line.text), (uint32_t)value.size},
             skip_tabs(cells, &at)};
 
-        at += value.size;
+        while (at < cells.size && cells.text[at] != '\t') {
+            at++;
+        }
         result = qres_buffer_put(&layout->leaves, &leaf, sizeof leaf);
     }
     layout->last_tabs = skip_tabs(cells, &at);
@@ -96,6 +103,7 @@ static uint8_t *match_leaves(const struct qres_json_layout *layout,
         }
         if (value.kind == JSON_TOKEN_END ||
             (value.kind == JSON_TOKEN_OBJECT && layout->is_nested) ||
+            (value.kind >= JSON_TOKEN_OBJECT && layout->expands_values) ||
             value.span.text != start + gap ||
             !copy_plain_value(value.span, out)) {
             return NULL;

@@ -20,8 +20,12 @@ struct qres_json_layout {
     struct qres_buffer leaves; /* where its values are, and their columns */
     uint32_t last_tabs;        /* after the last value's cell */
     uint32_t misses;
-    bool is_nested; /* so an object is not a value */
+    bool is_nested;      /* so an object is not a value */
+    bool expands_values; /* so an array is not restored from a plain copy */
 };
+
+/* Whether the next line that is offered replaces the layout. */
+bool qres_json_layout_is_due(const struct qres_json_layout *layout);
 
 /*
  * Offers a line that `rewrite` restores from `cells`. Only some are adopted, so

@@ -7,6 +7,7 @@
 #include <string.h>
 
 #include "column_role.h"
+#include "json_rows.h"
 #include "meaning_counts.h"
 #include "meaning.h"
 #include "number_text.h"
@@ -316,6 +317,35 @@ void qres_meanings_choose(struct qres_meanings *meanings,
     }
 }
 
+/* Readers return the members of malformed rows that are JSON objects. */
+static int note_objects(struct qres_meanings *meanings,
+                        const struct qres_buffer *packed, uint32_t rows) {
+    uint32_t columns = meanings->dialect->columns;
+    struct qres_span *spans = calloc((size_t)columns + 1, sizeof *spans);
+    struct qres_buffer text = {0};
+    struct qres_buffer object = {0};
+    struct qres_roll roll = {0};
+    int result = spans != NULL ? qres_roll_escapes(&roll, packed, rows, &text)
+                               : QRES_E_MEMORY;
+
+    for (size_t row = 0; result == QRES_OK && row < roll.count; row++) {
+        result = qres_json_row_cut(meanings->dialect,
+                                   qres_roll_text(&roll, &text, row), &object,
+                                   spans);
+        for (uint32_t i = 0; result == QRES_OK && i < columns; i++) {
+            qres_meanings_cell(
+                meanings, i,
+                (struct qres_cell){object.data + spans[i].from, spans[i].size});
+        }
+        result = result == QRES_E_RANGE ? QRES_OK : result;
+    }
+    qres_roll_free(&roll);
+    qres_buffer_free(&text);
+    qres_buffer_free(&object);
+    free(spans);
+    return result;
+}
+
 int qres_meanings_take(struct qres_meanings *meanings,
                        const struct qres_table_group *group) {
     struct qres_buffer packed = group->odd;
@@ -326,6 +356,9 @@ int qres_meanings_take(struct qres_meanings *meanings,
         packed.data++;
         packed.size--;
         result = note_escapes(NULL, &packed, group->rows, &odd);
+    }
+    if (result == QRES_OK && odd != 0 && meanings->dialect->json_depth != 0) {
+        result = note_objects(meanings, &packed, group->rows);
     }
     for (uint32_t i = 0; result == QRES_OK && i < group->columns; i++) {
         result = note_column(counts_of(meanings, i), group, i, odd,

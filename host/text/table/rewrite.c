@@ -18,8 +18,6 @@
 #include "qres/bits.h"
 #include "qres/file.h"
 
-#define KIND_NESTED_JSON 3 /* in a note */
-
 /* Before a line that is as it was but would be taken for a row. */
 static const uint8_t plain_mark[2] = {0x1b, '\t'};
 
@@ -77,7 +75,8 @@ static int pack_gap(const struct qres_rewrite *rewrite,
 
 int qres_rewrite_pack(const struct qres_rewrite *rewrite,
                       struct qres_buffer *out) {
-    uint8_t kind = rewrite->nested ? KIND_NESTED_JSON : rewrite->kind;
+    uint8_t kind = rewrite->kind == QRES_REWRITE_JSON ? qres_json_kind(rewrite)
+                                                      : rewrite->kind;
     uint8_t head = (uint8_t)(kind | rewrite->swaps << 4 | rewrite->wide << 5 |
                              rewrite->has_bom << 6);
     uint8_t orders = (uint8_t)rewrite->order_count;
@@ -100,12 +99,15 @@ int qres_rewrite_pack(const struct qres_rewrite *rewrite,
     for (size_t i = 0; result == QRES_OK && i < places; i++) {
         result = qres_buffer_varint(out, columns[i]);
     }
-    return result;
+    return result == QRES_OK && rewrite->is_array
+               ? qres_json_envelope_pack(rewrite, out)
+               : result;
 }
 
 uint16_t qres_rewrite_format(const struct qres_rewrite *rewrite) {
-    return rewrite->nested || rewrite->has_bom ? QRES_FORMAT(1, 2)
-                                               : QRES_FORMAT(1, 0);
+    return rewrite->nested || rewrite->has_bom || rewrite->is_array
+               ? QRES_FORMAT(1, 2)
+               : QRES_FORMAT(1, 0);
 }
 
 static int unpack_gap(struct qres_rewrite *rewrite,
@@ -179,8 +181,10 @@ static int unpack_fields(struct qres_rewrite *rewrite,
     uint8_t head = qres_reader_u8(reader);
     int result = reader->error;
 
-    rewrite->nested = (head & 15u) == KIND_NESTED_JSON;
-    rewrite->kind = rewrite->nested ? QRES_REWRITE_JSON : head & 15u;
+    rewrite->nested = qres_kind_json_depth(head & 15u) > 1;
+    rewrite->is_array = qres_kind_is_array(head & 15u);
+    rewrite->kind =
+        qres_kind_json_depth(head & 15u) != 0 ? QRES_REWRITE_JSON : head & 15u;
     rewrite->swaps = (head >> 4 & 1u) != 0;
     rewrite->wide = (head >> 5 & 1u) != 0;
     rewrite->has_bom = (head >> 6 & 1u) != 0;
@@ -197,6 +201,11 @@ static int unpack_fields(struct qres_rewrite *rewrite,
     }
     for (uint32_t i = 0; result == QRES_OK && i < rewrite->order_count; i++) {
         result = unpack_order(rewrite, reader);
+    }
+    if (result == QRES_OK && rewrite->is_array) {
+        return qres_json_envelope_unpack(
+            rewrite, (struct qres_cell){reader->data + reader->position,
+                                        reader->size - reader->position});
     }
     return result == QRES_OK && reader->position != reader->size ? QRES_E_DATA
                                                                  : result;
@@ -222,6 +231,7 @@ void qres_rewrite_free(struct qres_rewrite *rewrite) {
     qres_buffer_free(&rewrite->texts);
     qres_buffer_free(&rewrite->orders);
     qres_buffer_free(&rewrite->gaps);
+    qres_buffer_free(&rewrite->envelope);
     memset(rewrite, 0, sizeof *rewrite);
 }
 
@@ -326,9 +336,10 @@ static int cut_checked(struct qres_rewriter *rewriter, struct qres_cell line,
     result = is_json && !is_marked(cells)
                  ? qres_json_join(how, cells, &rewriter->line)
                  : join_line(how, cells, &rewriter->line);
-    if (result == QRES_OK &&
-        (rewriter->line.size != line.size ||
-         memcmp(rewriter->line.data, line.text, line.size) != 0)) {
+    if (result == QRES_E_LIMIT ||
+        (result == QRES_OK &&
+         (rewriter->line.size != line.size ||
+          memcmp(rewriter->line.data, line.text, line.size) != 0))) {
         return QRES_E_RANGE;
     }
     return result == QRES_OK && is_json
@@ -336,26 +347,39 @@ static int cut_checked(struct qres_rewriter *rewriter, struct qres_cell line,
                : result;
 }
 
-/* As cells if they give the line back, else as it is. */
-static int cut_line(struct qres_rewriter *rewriter, struct qres_cell line,
-                    struct qres_buffer *out) {
+int qres_rewriter_cut(struct qres_rewriter *rewriter, struct qres_cell line,
+                      struct qres_buffer *out) {
     size_t start = out->size;
     int result = qres_json_layout_cut(&rewriter->layout, line, out);
 
     if (result == QRES_E_RANGE) {
         result = cut_checked(rewriter, line, out);
     }
-    if (result == QRES_OK) {
-        rewriter->rows++;
-        if (rewriter->one_way) {
-            strip_cells(rewriter->how, start, out);
-        }
+    if (result == QRES_E_RANGE && rewriter->one_way &&
+        rewriter->how->kind == QRES_REWRITE_JSON) {
+        out->size = start;
+        result = qres_json_cut_one_way(rewriter, line, out);
     }
+    if (result != QRES_OK) {
+        out->size = start;
+        return result;
+    }
+    rewriter->rows++;
+    if (rewriter->one_way) {
+        strip_cells(rewriter->how, start, out);
+    }
+    return QRES_OK;
+}
+
+/* As cells if they give the line back, else as it is. */
+static int cut_line(struct qres_rewriter *rewriter, struct qres_cell line,
+                    struct qres_buffer *out) {
+    int result = qres_rewriter_cut(rewriter, line, out);
+
     if (result != QRES_E_RANGE) {
         return result;
     }
     rewriter->others += line.size != 0;
-    out->size = start;
     result = !rewriter->one_way &&
                      (is_marked(line) || has_all_cells(rewriter->how, line))
                  ? qres_buffer_put(out, plain_mark, sizeof plain_mark)
@@ -374,9 +398,8 @@ void qres_rewrite_swap(uint8_t *text, size_t size) {
     }
 }
 
-/* Objects have no line of names: one is made, which ends as the first does. */
-static int put_names(struct qres_rewriter *rewriter, struct qres_cell ending,
-                     struct qres_buffer *out) {
+/* Objects have no line of names: one is made. */
+static int put_names(struct qres_rewriter *rewriter, struct qres_buffer *out) {
     int result = QRES_OK;
 
     if (rewriter->how->kind == QRES_REWRITE_JSON && !rewriter->begun &&
@@ -388,9 +411,8 @@ static int put_names(struct qres_rewriter *rewriter, struct qres_cell ending,
             strip_cells(rewriter->how, start, out);
         }
         if (result == QRES_OK) {
-            result = ending.size != 0
-                         ? qres_buffer_put(out, ending.text, ending.size)
-                         : qres_buffer_put(out, "\n", 1);
+            result = rewriter->how->crlf ? qres_buffer_put(out, "\r\n", 2)
+                                         : qres_buffer_put(out, "\n", 1);
         }
     }
     rewriter->begun = true;
@@ -411,6 +433,9 @@ static int put_line(struct qres_rewriter *rewriter, struct qres_cell line,
     }
     ending.size = (size_t)(ending.text - (line.text + line.size));
     ending.text = line.text + line.size;
+    if (rewriter->how->is_array) {
+        return qres_json_array_join(rewriter, line, out);
+    }
     if (rewriter->back) {
         bool is_names =
             rewriter->how->kind == QRES_REWRITE_JSON && !rewriter->begun;
@@ -428,7 +453,7 @@ static int put_line(struct qres_rewriter *rewriter, struct qres_cell line,
             (rewriter->how->has_bom || rewriter->skip_names)) {
             line = qres_line_unmarked(line);
         }
-        result = put_names(rewriter, ending, out);
+        result = put_names(rewriter, out);
         if (result == QRES_OK) {
             result = cut_line(rewriter, line, out);
         }
@@ -440,15 +465,14 @@ static int put_line(struct qres_rewriter *rewriter, struct qres_cell line,
 /* The beginning of a line that is too long to be a row. */
 static int pass_line(struct qres_rewriter *rewriter, struct qres_cell *line,
                      struct qres_buffer *out) {
-    struct qres_cell none = {line->text, 0};
     int result = QRES_OK;
 
     if (!rewriter->back) {
-        result = put_names(rewriter, none, out);
+        result = put_names(rewriter, out);
         if (result == QRES_OK) {
             result = qres_buffer_put(out, plain_mark, sizeof plain_mark);
         }
-    } else if (is_marked(*line)) {
+    } else if (is_marked(*line) && !rewriter->how->is_array) {
         line->text += sizeof plain_mark;
         line->size -= sizeof plain_mark;
     } else {
@@ -501,8 +525,16 @@ int qres_rewriter_put(struct qres_rewriter *rewriter, const uint8_t *text,
     struct qres_buffer *into = has_lines ? &rewriter->rest : out;
     size_t before = into->size;
     size_t start = out->size;
-    int result = qres_buffer_put(into, text, size);
+    int result;
 
+    if (rewriter->how->is_array && !rewriter->back) {
+        result = put_names(rewriter, out);
+        return result == QRES_OK
+                   ? qres_json_array_put(rewriter,
+                                         (struct qres_cell){text, size}, out)
+                   : result;
+    }
+    result = qres_buffer_put(into, text, size);
     if (result == QRES_OK && rewriter->how->swaps && size != 0 &&
         (!rewriter->back || !has_lines)) {
         qres_rewrite_swap(into->data + before, size);
@@ -526,6 +558,9 @@ int qres_rewriter_end(struct qres_rewriter *rewriter, struct qres_buffer *out) {
         result = rewriter->passes ? qres_buffer_put(out, line.text, line.size)
                                   : put_line(rewriter, line, out);
     }
+    if (result == QRES_OK && rewriter->how->is_array) {
+        result = qres_json_array_end(rewriter, out);
+    }
     rewriter->rest.size = 0;
     if (rewriter->how->swaps && rewriter->back && out->size != start) {
         qres_rewrite_swap(out->data + start, out->size - start);
@@ -537,5 +572,7 @@ void qres_rewriter_free(struct qres_rewriter *rewriter) {
     qres_buffer_free(&rewriter->rest);
     qres_buffer_free(&rewriter->line);
     qres_json_layout_free(&rewriter->layout);
+    qres_dialect_free(&rewriter->names);
+    qres_buffer_free(&rewriter->elements.piece);
     memset(rewriter, 0, sizeof *rewriter);
 }

@@ -11,7 +11,9 @@
 #ifndef QRES_REWRITE_H
 #define QRES_REWRITE_H
 
+#include "json_elements.h"
 #include "json_layout.h"
+#include "json_leaves.h"
 #include "row_reader.h"
 
 enum qres_rewrite_kind {
@@ -32,11 +34,19 @@ enum qres_gap_side {
 /*
  * Gaps of JSON before the keys: how an object begins, what follows a key, what
  * separates members, and how it ends. A nested rewrite has a second set for
- * inner objects.
+ * inner objects. An array has a set for each depth, and then the two others.
  */
-enum qres_json_mark { MARK_OPEN, MARK_COLON, MARK_COMMA, MARK_CLOSE };
-#define QRES_JSON_MARKS  4
-#define QRES_JSON_ORDERS 15 /* of keys, besides the first */
+enum qres_json_mark {
+    MARK_OPEN,
+    MARK_COLON,
+    MARK_COMMA,
+    MARK_CLOSE,
+    MARK_INDENT = 32, /* of each level inside a value */
+    MARK_SEPARATOR    /* between the elements */
+};
+#define QRES_JSON_MARKS       4
+#define QRES_JSON_ARRAY_MARKS 34
+#define QRES_JSON_ORDERS      15 /* of keys, besides the first */
 
 /* What stands before a cell, or behind the last one; or a key. */
 struct qres_gap {
@@ -51,14 +61,37 @@ struct qres_rewrite {
     bool wide;  /* spaces: a single one is a part of its cell */
     /* JSON: each key is a path, with tabs between its parts. */
     bool nested;
-    bool has_bom; /* JSON: a byte order mark precedes the first line */
+    bool has_bom;  /* JSON: a byte order mark precedes the first line */
+    bool is_array; /* JSON: the objects are elements of an array */
     uint32_t columns;
     uint32_t keys;             /* columns, but for one that says their order */
     uint32_t order_count;      /* more than that of the columns */
     struct qres_buffer orders; /* uint32_t [order_count][keys] columns */
     struct qres_buffer texts;
-    struct qres_buffer gaps; /* struct qres_gap [marks or 1, and keys] */
+    struct qres_buffer gaps;     /* struct qres_gap [marks or 1, and keys] */
+    struct qres_buffer envelope; /* the text before and after the elements */
+    uint32_t opening_size;       /* of the part before them */
+    /* Of the JSON text that is being read; not stored. */
+    bool crlf;
+    uint64_t rows_from;
+    uint64_t rows_end;
 };
+
+/* Kinds in a record, besides those of enum qres_rewrite_kind. */
+#define QRES_KIND_NESTED_JSON  3
+#define QRES_KIND_ARRAY        5
+#define QRES_KIND_NESTED_ARRAY 6
+
+static inline bool qres_kind_is_array(unsigned kind) {
+    return kind == QRES_KIND_ARRAY || kind == QRES_KIND_NESTED_ARRAY;
+}
+
+/* The json_depth of the dialect that goes with a kind of record. */
+static inline uint8_t qres_kind_json_depth(unsigned kind) {
+    return kind == QRES_KIND_NESTED_JSON || kind == QRES_KIND_NESTED_ARRAY
+               ? JSON_DEPTH_MAX
+               : kind == QRES_REWRITE_JSON || kind == QRES_KIND_ARRAY;
+}
 
 /*
  * Finds out whether a text is such a table, and more so than by the dialect
@@ -92,6 +125,11 @@ struct qres_rewriter {
     struct qres_buffer rest; /* of a line whose end is to come */
     struct qres_buffer line;
     struct qres_json_layout layout;
+    struct qres_dialect names; /* one way: for qres_json_row_cut */
+    /* of an array */
+    struct qres_json_elements elements;
+    uint64_t offset;
+    bool has_lines; /* after the names */
 };
 
 /* Appends to `out` what comes of these bytes. */
@@ -114,6 +152,10 @@ QRES_MUST_CHECK int qres_rewrite_add(struct qres_rewrite *rewrite,
                                      struct qres_cell text);
 QRES_MUST_CHECK int qres_rewrite_edge(struct qres_rewrite *rewrite,
                                       uint8_t side, uint32_t edge);
+/* Appends the cells of a line, or nothing and returns QRES_E_RANGE. */
+QRES_MUST_CHECK int qres_rewriter_cut(struct qres_rewriter *rewriter,
+                                      struct qres_cell line,
+                                      struct qres_buffer *out);
 /* The next cell of a line; false behind the last. */
 bool qres_rewrite_cell(struct qres_cell line, size_t *at,
                        struct qres_cell *cell);
@@ -133,17 +175,22 @@ int qres_spaces_cut(const struct qres_rewrite *rewrite, struct qres_cell line,
 int qres_spaces_join(const struct qres_rewrite *rewrite, struct qres_cell line,
                      struct qres_buffer *out);
 
-#define QRES_JSON_SAMPLE_LINES 200
-
-/* Finds the keys of the first `lines_max` lines; the caller sets `nested`. */
+/* Finds the top-level keys of the first lines. */
 int qres_json_detect(struct qres_rewrite *rewrite, struct qres_cell text,
-                     uint32_t lines_max, bool *found);
+                     bool *found);
+/* The kind of a JSON rewrite in its record. */
+uint8_t qres_json_kind(const struct qres_rewrite *rewrite);
+/* Empty if the rewrite does not have that mark. */
+struct qres_cell qres_json_mark(const struct qres_rewrite *rewrite,
+                                uint32_t index);
+/* The index of MARK_OPEN for an object inside `depth` others. */
+uint32_t qres_json_first_mark(const struct qres_rewrite *rewrite,
+                              uint32_t depth);
 /* The number of gaps before the first key. */
 uint32_t qres_json_marks(const struct qres_rewrite *rewrite);
 /* The key or path of a column, with its quotes. */
 struct qres_cell qres_json_key(const struct qres_rewrite *rewrite,
                                uint32_t column);
-struct json_leaves;
 void qres_json_walk(const struct qres_rewrite *rewrite, struct qres_cell line,
                     struct json_leaves *leaves);
 bool qres_json_is_at(const struct json_leaves *leaves, struct qres_cell path);
@@ -154,8 +201,28 @@ int qres_json_join(const struct qres_rewrite *rewrite, struct qres_cell line,
 /* The keys as a line of names, without an ending. */
 int qres_json_names(const struct qres_rewrite *rewrite,
                     struct qres_buffer *out);
+/* The dialect of the lines with tabs; to be freed, also after an error. */
+QRES_MUST_CHECK int qres_json_dialect(const struct qres_rewrite *rewrite,
+                                      struct qres_dialect *dialect);
+/* Appends the cells of any object, although they may not restore it. */
+int qres_json_cut_one_way(struct qres_rewriter *rewriter, struct qres_cell line,
+                          struct qres_buffer *out);
 /* A cell as the value it was. */
 QRES_MUST_CHECK int qres_json_value(struct qres_cell cell,
                                     struct qres_buffer *out);
+
+int qres_json_envelope_pack(const struct qres_rewrite *rewrite,
+                            struct qres_buffer *out);
+int qres_json_envelope_unpack(struct qres_rewrite *rewrite,
+                              struct qres_cell page);
+/* QRES_E_DATA if the text does not have the envelope of the rewrite. */
+int qres_json_array_put(struct qres_rewriter *rewriter, struct qres_cell text,
+                        struct qres_buffer *out);
+/* Restores one line, given without its ending. */
+int qres_json_array_join(struct qres_rewriter *rewriter, struct qres_cell line,
+                         struct qres_buffer *out);
+/* Ends the text, in either direction. */
+int qres_json_array_end(struct qres_rewriter *rewriter,
+                        struct qres_buffer *out);
 
 #endif

@@ -16,8 +16,7 @@ static int detect_lines(struct qres_rewrite *rewrite,
     while (!whole && text.size != 0 && text.text[text.size - 1] != '\n') {
         text.size--;
     }
-    result = qres_json_detect(rewrite, qres_line_unmarked(text),
-                              QRES_JSON_SAMPLE_LINES, found);
+    result = qres_json_detect(rewrite, qres_line_unmarked(text), found);
     rewrite->has_bom = qres_line_unmarked(text).size != text.size;
     if (result == QRES_OK && !*found) {
         qres_rewrite_free(rewrite);

@@ -1,13 +1,14 @@
 /*
  * rewrite_json.c: lines of JSON, an object each.
  *
- * Module: text/table. Spec: spec/table.md 8.2 and 8.3.
+ * Module: text/table. Spec: spec/table.md 8.2 to 8.4.
  *
  * Members are columns, and so are those of inner objects in a nested rewrite.
  * Values keep their bytes, except that quotes in strings are doubled as in CSV.
  * Where members come in several orders one more column says which.
  */
-#include "json_leaves.h"
+#include "header.h"
+#include "json_rows.h"
 #include "rewrite.h"
 
 #include <stdlib.h>
@@ -27,8 +28,31 @@ static struct qres_cell text_of(const struct qres_rewrite *rewrite,
     return text;
 }
 
+uint8_t qres_json_kind(const struct qres_rewrite *rewrite) {
+    if (rewrite->is_array) {
+        return rewrite->nested ? QRES_KIND_NESTED_ARRAY : QRES_KIND_ARRAY;
+    }
+    return rewrite->nested ? QRES_KIND_NESTED_JSON : QRES_REWRITE_JSON;
+}
+
 uint32_t qres_json_marks(const struct qres_rewrite *rewrite) {
-    return rewrite->nested ? 2 * QRES_JSON_MARKS : QRES_JSON_MARKS;
+    return rewrite->is_array ? QRES_JSON_ARRAY_MARKS
+           : rewrite->nested ? 2 * QRES_JSON_MARKS
+                             : QRES_JSON_MARKS;
+}
+
+uint32_t qres_json_first_mark(const struct qres_rewrite *rewrite,
+                              uint32_t depth) {
+    uint32_t last = rewrite->is_array ? JSON_DEPTH_MAX - 1 : 1;
+
+    return QRES_JSON_MARKS * (depth < last ? depth : last);
+}
+
+struct qres_cell qres_json_mark(const struct qres_rewrite *rewrite,
+                                uint32_t index) {
+    return rewrite->keys != 0 && index < qres_json_marks(rewrite)
+               ? text_of(rewrite, index)
+               : (struct qres_cell){(const uint8_t *)"", 0};
 }
 
 struct qres_cell qres_json_key(const struct qres_rewrite *rewrite,
@@ -88,21 +112,24 @@ static void cell_array_close(struct cell_array *array) {
 
 /* ---- to lines with tabs ---------------------------------------------- */
 
-/* \" becomes "", so that others see where the text ends. */
 static int put_value(struct qres_cell value, struct qres_buffer *out) {
     size_t start = out->size;
     int result = qres_buffer_put(out, value.text, value.size);
 
-    if (result != QRES_OK || value.text[0] != '"') {
-        return result;
+    if (result == QRES_OK) {
+        out->size = start + qres_json_to_cell(out->data + start, value.size);
     }
-    for (size_t i = start + 1; i + 2 < out->size; i++) {
-        if (out->data[i] == '\\') {
-            out->data[i] = out->data[i + 1] == '"' ? '"' : '\\';
-            i++;
+    return result;
+}
+
+/* Only invalid JSON has a value that would end its cell or mark its line. */
+static bool is_valid_cell(const struct qres_buffer *out, size_t start) {
+    for (size_t i = start; i < out->size; i++) {
+        if (out->data[i] == '\t' || out->data[i] == '\n') {
+            return false;
         }
     }
-    return QRES_OK;
+    return out->data[start] != QRES_JSON_ESCAPE;
 }
 
 /* Values by column; QRES_E_RANGE if the keys do not come in this order. */
@@ -123,8 +150,7 @@ static int sort_values(const struct qres_rewrite *rewrite,
                    qres_json_key(rewrite, column_at(rewrite, order, place)))) {
             place++;
         }
-        if (place == rewrite->keys ||
-            memchr(value.text, '\t', value.size) != NULL) {
+        if (place == rewrite->keys) {
             return QRES_E_RANGE;
         }
         values[column_at(rewrite, order, place++)] = value;
@@ -140,7 +166,12 @@ static int put_values(const struct qres_rewrite *rewrite,
     for (uint32_t i = 0; result == QRES_OK && i < rewrite->keys; i++) {
         result = i != 0 ? qres_buffer_put(out, "\t", 1) : QRES_OK;
         if (result == QRES_OK && values[i].size != 0) {
+            size_t start = out->size;
+
             result = put_value(values[i], out);
+            if (result == QRES_OK && !is_valid_cell(out, start)) {
+                return QRES_E_RANGE;
+            }
         }
     }
     if (result == QRES_OK && rewrite->keys != rewrite->columns) {
@@ -168,6 +199,30 @@ int qres_json_cut(const struct qres_rewrite *rewrite, struct qres_cell line,
         result = put_values(rewrite, values.cells, order, out);
     }
     cell_array_close(&values);
+    return result;
+}
+
+int qres_json_cut_one_way(struct qres_rewriter *rewriter, struct qres_cell line,
+                          struct qres_buffer *out) {
+    const struct qres_rewrite *rewrite = rewriter->how;
+    struct qres_span *spans = malloc(rewrite->columns * sizeof *spans);
+    int result = spans != NULL ? QRES_OK : QRES_E_MEMORY;
+
+    if (result == QRES_OK && rewriter->names.columns == 0) {
+        result = qres_json_dialect(rewrite, &rewriter->names);
+    }
+    if (result == QRES_OK) {
+        result =
+            qres_json_row_cut(&rewriter->names, line, &rewriter->line, spans);
+    }
+    for (uint32_t i = 0; result == QRES_OK && i < rewrite->columns; i++) {
+        result = qres_buffer_put(out, "\t", i != 0);
+        if (result == QRES_OK) {
+            result = qres_buffer_put(out, rewriter->line.data + spans[i].from,
+                                     spans[i].size);
+        }
+    }
+    free(spans);
     return result;
 }
 
@@ -214,7 +269,7 @@ static inline void write_bytes(struct object_writer *writer,
 
 static inline void write_mark(struct object_writer *writer,
                               enum qres_json_mark mark) {
-    uint32_t first = writer->depth != 0 ? QRES_JSON_MARKS : 0;
+    uint32_t first = qres_json_first_mark(writer->rewrite, writer->depth);
 
     write_bytes(writer, text_of(writer->rewrite, first + (uint32_t)mark));
 }
@@ -239,6 +294,52 @@ static size_t close_objects(struct object_writer *writer,
     return shared;
 }
 
+/* `space` is the white space of the member that the value belongs to. */
+static void write_indented(struct object_writer *writer, struct qres_cell space,
+                           size_t level) {
+    write_bytes(writer, space);
+    for (size_t i = 0; i < level; i++) {
+        write_bytes(writer, text_of(writer->rewrite, MARK_INDENT));
+    }
+}
+
+/* Writes a minified array or object with one line for each item. */
+static void write_expanded(struct object_writer *writer,
+                           struct qres_cell cell) {
+    uint32_t first = qres_json_first_mark(writer->rewrite, writer->depth);
+    struct qres_cell space = text_of(writer->rewrite, first + MARK_OPEN);
+    struct qres_json_quoting quoting = {0};
+    size_t limit = writer->out->size + QRES_JSON_ELEMENT_MAX;
+    size_t level = 0;
+    bool has_opened = false;
+
+    space = space.size != 0 ? (struct qres_cell){space.text + 1, space.size - 1}
+                            : space;
+    for (size_t i = 0; i < cell.size && writer->result == QRES_OK; i++) {
+        uint8_t byte =
+            qres_json_is_quoted(&quoting, cell.text[i]) ? 0 : cell.text[i];
+        bool closes = (byte == ']' || byte == '}') && level != 0;
+
+        level -= closes;
+        if (closes != has_opened) {
+            write_indented(writer, space, level);
+        }
+        has_opened = byte == '[' || byte == '{';
+        level += has_opened;
+        if (byte == ':') {
+            write_mark(writer, MARK_COLON);
+        } else {
+            write_bytes(writer, (struct qres_cell){cell.text + i, 1});
+        }
+        if (byte == ',') {
+            write_indented(writer, space, level);
+        }
+        if (writer->out->size > limit) {
+            writer->result = QRES_E_LIMIT;
+        }
+    }
+}
+
 static void write_member(struct object_writer *writer, struct qres_cell path,
                          struct qres_cell cell) {
     size_t at = close_objects(writer, path);
@@ -259,7 +360,10 @@ static void write_member(struct object_writer *writer, struct qres_cell path,
     writer->open = (struct qres_cell){path.text, at};
     write_bytes(writer, (struct qres_cell){path.text + at, path.size - at});
     write_mark(writer, MARK_COLON);
-    if (writer->result == QRES_OK) {
+    if ((cell.text[0] == '[' || cell.text[0] == '{') &&
+        qres_json_mark(writer->rewrite, MARK_INDENT).size != 0) {
+        write_expanded(writer, cell);
+    } else if (writer->result == QRES_OK) {
         writer->result = qres_json_value(cell, writer->out);
     }
 }
@@ -339,5 +443,28 @@ int qres_json_names(const struct qres_rewrite *rewrite,
     if (result == QRES_OK && rewrite->keys != rewrite->columns) {
         result = qres_buffer_put(out, "\torder", 6);
     }
+    return result;
+}
+
+int qres_json_dialect(const struct qres_rewrite *rewrite,
+                      struct qres_dialect *dialect) {
+    struct qres_buffer names = {0};
+    int result = qres_json_names(rewrite, &names);
+
+    *dialect = (struct qres_dialect){
+        .columns = rewrite->columns,
+        .separator = '\t',
+        .crlf = rewrite->crlf,
+        .json_depth = qres_kind_json_depth(qres_json_kind(rewrite))};
+    if (result == QRES_OK) {
+        result = rewrite->crlf ? qres_buffer_put(&names, "\r\n", 2)
+                               : qres_buffer_put(&names, "\n", 1);
+    }
+    if (result == QRES_OK) {
+        struct qres_header header = {.rows_from = names.size, .is_there = true};
+
+        result = qres_dialect_take(dialect, &header, names.data);
+    }
+    qres_buffer_free(&names);
     return result;
 }

@@ -1,89 +1,81 @@
 /*
- * rewrite_keys.c: which keys the objects of a text have, and in which orders.
+ * rewrite_keys.c: collects the keys of JSON objects and makes their rewrite.
  *
- * Room: host/table. Spec: spec/table.md 8.2.
+ * Module: text/table. Spec: spec/table.md 8.2.
  *
  * Objects may lack some keys. Those whose keys can stand in one list without
  * changing places share an order.
  */
+#include "rewrite_keys.h"
+
 #include <string.h>
 
-#include "cell_form.h"
 #include "json_leaves.h"
-#include "rewrite.h"
 
-#define ODD_LINES 8 /* of the first ones, such as {} */
+#define SAMPLE_LINES 200
+#define ODD_LINES    8 /* of the first ones, such as {} */
 
-struct keys {
-    struct qres_buffer list; /* struct qres_span [count], in finder.paths */
-    uint32_t count;
-};
+static struct qres_span span_at(const struct qres_json_order *order,
+                                uint32_t index) {
+    const struct qres_span *list = (const void *)order->list.data;
 
-struct finder {
-    const struct qres_rewrite *rewrite;
-    struct qres_buffer paths;
-    struct keys orders[QRES_JSON_ORDERS + 1];
-    uint32_t count;
-    struct qres_cell marks[2][QRES_JSON_MARKS]; /* outer and inner objects */
-};
+    return list[index];
+}
 
-static struct qres_cell path_at(const struct finder *finder,
-                                const struct keys *keys, uint32_t index) {
-    const struct qres_span *list = (const void *)keys->list.data;
+static struct qres_cell path_at(const struct qres_json_keys *keys,
+                                const struct qres_json_order *order,
+                                uint32_t index) {
+    struct qres_span span = span_at(order, index);
 
-    return (struct qres_cell){finder->paths.data + list[index].from,
-                              list[index].size};
+    return (struct qres_cell){keys->paths.data + span.from, span.size};
 }
 
 /* The leaf's place in the list, where it is likely from `place` on. */
-static uint32_t find_leaf(const struct finder *finder, const struct keys *keys,
+static uint32_t find_leaf(const struct qres_json_keys *keys,
+                          const struct qres_json_order *order,
                           const struct json_leaves *leaves, uint32_t place) {
-    for (uint32_t i = 0; i < keys->count; i++) {
-        uint32_t index = (place + i) % keys->count;
+    for (uint32_t i = 0; i < order->count; i++) {
+        uint32_t index = (place + i) % order->count;
 
-        if (qres_json_is_at(leaves, path_at(finder, keys, index))) {
+        if (qres_json_is_at(leaves, path_at(keys, order, index))) {
             return index;
         }
     }
-    return keys->count;
+    return order->count;
 }
 
 /* The same for a key of another list. */
-static uint32_t find_key(const struct finder *finder, const struct keys *keys,
-                         struct qres_cell key, uint32_t place) {
-    for (uint32_t i = 0; i < keys->count; i++) {
-        uint32_t index = (place + i) % keys->count;
+static uint32_t find_key(const struct qres_json_order *order,
+                         struct qres_span key, uint32_t place) {
+    for (uint32_t i = 0; i < order->count; i++) {
+        uint32_t index = (place + i) % order->count;
 
-        if (qres_cell_same(path_at(finder, keys, index), key)) {
+        if (span_at(order, index).from == key.from) {
             return index;
         }
     }
-    return keys->count;
+    return order->count;
 }
 
-static bool has_order(const struct finder *finder, const struct keys *keys,
-                      struct qres_cell line) {
-    struct json_leaves leaves;
-    uint32_t place = 0;
+static int insert_key(struct qres_json_order *order, struct qres_span key,
+                      uint32_t place) {
+    int result = qres_buffer_put(&order->list, NULL, sizeof key);
 
-    qres_json_walk(finder->rewrite, line, &leaves);
-    while (json_leaves_next(&leaves)) {
-        uint32_t found = find_leaf(finder, keys, &leaves, place);
+    if (result == QRES_OK) {
+        struct qres_span *list = (void *)order->list.data;
 
-        if (found < place) {
-            return false;
-        }
-        place = found < keys->count ? found + 1 : place;
+        memmove(&list[place + 1], &list[place],
+                (order->count++ - place) * sizeof *list);
+        list[place] = key;
     }
-    return true;
+    return result;
 }
 
-static int insert_key(struct finder *finder, struct keys *keys,
-                      const struct json_leaves *leaves, uint32_t place) {
-    struct qres_buffer *paths = &finder->paths;
-    size_t from = paths->size;
-    struct qres_span *list;
-    int result = qres_buffer_put(&keys->list, NULL, sizeof *list);
+static int add_path(struct qres_json_keys *keys,
+                    const struct json_leaves *leaves) {
+    struct qres_buffer *paths = &keys->paths;
+    struct qres_span path = {(uint32_t)paths->size, 0};
+    int result = QRES_OK;
 
     for (unsigned i = 0; result == QRES_OK && i <= leaves->depth; i++) {
         struct qres_cell key = leaves->path[i].key;
@@ -93,198 +85,229 @@ static int insert_key(struct finder *finder, struct keys *keys,
             result = qres_buffer_put(paths, key.text, key.size);
         }
     }
-    if (result == QRES_OK) {
-        list = (void *)keys->list.data;
-        memmove(&list[place + 1], &list[place],
-                (keys->count++ - place) * sizeof *list);
-        list[place] =
-            (struct qres_span){(uint32_t)from, (uint32_t)(paths->size - from)};
-    }
-    return result;
+    path.size = (uint32_t)paths->size - path.from;
+    keys->inner_count += leaves->depth != 0;
+    /* One column is left for the order. */
+    keys->has_too_many = paths->size > QRES_JSON_KEYS_SIZE_MAX ||
+                         keys->all.count + 1 >= QRES_TABLE_COLUMNS_MAX;
+    return result == QRES_OK ? insert_key(&keys->all, path, keys->all.count)
+                             : result;
 }
 
-/* Paths repeat the keys of their objects, so they can far exceed the text. */
-static bool is_too_large(const struct finder *finder) {
-    return finder->paths.size > QRES_TABLE_LINE_MAX;
-}
-
-/* New keys stand behind the one that they follow in the line. */
-static int take_keys(struct finder *finder, struct keys *keys,
-                     struct qres_cell line) {
+/* Lists the keys of an object in `own`, and adds new ones to keys->all. */
+static int list_keys(struct qres_json_keys *keys, struct qres_cell line,
+                     struct qres_json_order *own) {
     struct json_leaves leaves;
     uint32_t place = 0;
     int result = QRES_OK;
 
-    qres_json_walk(finder->rewrite, line, &leaves);
-    while (result == QRES_OK && !is_too_large(finder) &&
+    qres_json_walk(keys->rewrite, line, &leaves);
+    while (result == QRES_OK && !keys->has_too_many &&
            json_leaves_next(&leaves)) {
-        uint32_t found = find_leaf(finder, keys, &leaves, place);
-
-        if (found < keys->count) {
-            place = found + 1;
-        } else {
-            result = insert_key(finder, keys, &leaves, place++);
+        place = find_leaf(keys, &keys->all, &leaves, place);
+        if (place == keys->all.count) {
+            result = add_path(keys, &leaves);
+        }
+        if (result == QRES_OK) {
+            result = insert_key(own, span_at(&keys->all, place++), own->count);
         }
     }
     return result;
 }
 
-/* Takes the marks from the first object that has a comma. */
-static void take_marks(struct qres_cell marks[QRES_JSON_MARKS],
-                       struct qres_cell object) {
-    struct json_scanner scanner = {.input = object};
-    struct json_token_member member;
+static bool has_order(const struct qres_json_order *order,
+                      const struct qres_json_order *own) {
+    uint32_t place = 0;
 
-    if (marks[MARK_COMMA].size != 0) {
-        return;
-    }
-    for (uint32_t i = 0; json_token_member(&scanner, &member); i++) {
-        marks[i == 0 ? MARK_OPEN : MARK_COMMA] = member.before;
-        marks[MARK_COLON] = member.colon;
-    }
-    marks[MARK_CLOSE] =
-        (struct qres_cell){object.text + scanner.at, object.size - scanner.at};
-}
+    for (uint32_t i = 0; i < own->count; i++) {
+        uint32_t found = find_key(order, span_at(own, i), place);
 
-/* True if the line is an object; what is around its members in `marks`. */
-static bool is_object(struct finder *finder, struct qres_cell line) {
-    struct qres_cell inner[QRES_JSON_MARKS];
-    struct json_leaves leaves;
-    struct json_token rest;
-
-    memcpy(inner, finder->marks[1], sizeof inner);
-    qres_json_walk(finder->rewrite, line, &leaves);
-    while (json_leaves_next(&leaves)) {
-        for (unsigned i = 0; i < leaves.depth; i++) {
-            take_marks(inner, leaves.path[i].value.span);
+        if (found < place) {
+            return false;
         }
+        place = found < order->count ? found + 1 : place;
     }
-    if (!json_leaves_end(&leaves, &rest)) {
-        return false;
-    }
-    take_marks(finder->marks[0], line);
-    memcpy(finder->marks[1], inner, sizeof inner);
     return true;
 }
 
-static int take_line(struct finder *finder, struct qres_cell line,
-                     uint32_t *good) {
-    uint32_t order = 0;
-    int result;
+/* New keys stand after the one that they follow in the line. */
+static int extend_order(struct qres_json_order *order,
+                        const struct qres_json_order *own) {
+    uint32_t place = 0;
+    int result = QRES_OK;
 
-    if (!is_object(finder, line)) {
-        return QRES_OK;
+    for (uint32_t i = 0; result == QRES_OK && i < own->count; i++) {
+        uint32_t found = find_key(order, span_at(own, i), place);
+
+        if (found < order->count) {
+            place = found + 1;
+        } else {
+            result = insert_key(order, span_at(own, i), place++);
+        }
     }
-    while (order < finder->count &&
-           !has_order(finder, &finder->orders[order], line)) {
+    return result;
+}
+
+static bool has_duplicate(const struct qres_json_order *own) {
+    uint8_t seen[QRES_JSON_KEYS_SIZE_MAX / 16 + 1] = {0};
+
+    for (uint32_t i = 0; i < own->count; i++) {
+        uint32_t bit = span_at(own, i).from / 2; /* a key has two quotes */
+
+        if ((seen[bit / 8] >> bit % 8 & 1) != 0) {
+            return true;
+        }
+        seen[bit / 8] |= (uint8_t)(1u << bit % 8);
+    }
+    return false;
+}
+
+/* An object that fits no order is stored verbatim; see json_rows.h. */
+static int take_order(struct qres_json_keys *keys,
+                      const struct qres_json_order *own) {
+    uint32_t order = 0;
+
+    while (order < keys->order_count && !has_order(&keys->orders[order], own)) {
         order++;
     }
-    if (order > QRES_JSON_ORDERS) {
+    if (order > QRES_JSON_ORDERS || has_duplicate(own)) {
         return QRES_OK;
     }
-    result = take_keys(finder, &finder->orders[order], line);
-    if (result == QRES_OK && !has_order(finder, &finder->orders[order], line)) {
-        /* A key comes twice, which no list has. */
-        qres_buffer_free(&finder->orders[order].list);
-        finder->orders[order].count = 0;
-        return result;
+    keys->order_count += order == keys->order_count;
+    return extend_order(&keys->orders[order], own);
+}
+
+/* Keys are a header row too, so they cannot contain tabs or line endings. */
+static bool is_plain_key(struct qres_cell key) {
+    for (size_t i = 0; i < key.size; i++) {
+        if (key.text[i] < ' ') {
+            return false;
+        }
     }
-    finder->count += order == finder->count;
-    (*good)++;
+    return true;
+}
+
+static bool is_object(const struct qres_json_keys *keys,
+                      struct qres_cell line) {
+    struct json_leaves leaves;
+    struct json_token rest;
+    size_t end;
+
+    qres_json_walk(keys->rewrite, line, &leaves);
+    while (json_leaves_next(&leaves)) {
+        for (unsigned i = 0; i <= leaves.depth; i++) {
+            if (!is_plain_key(leaves.path[i].key)) {
+                return false;
+            }
+        }
+    }
+    end = leaves.scanners[0].at;
+    return json_leaves_end(&leaves, &rest) &&
+           memchr(line.text + end, '{', line.size - end) == NULL;
+}
+
+int qres_json_keys_take(struct qres_json_keys *keys, struct qres_cell line) {
+    struct qres_json_order own = {0};
+    int result;
+
+    if (!is_object(keys, line)) {
+        return QRES_E_RANGE;
+    }
+    keys->objects++;
+    qres_json_marks_take(&keys->marks, keys->rewrite, line, 1);
+    result = list_keys(keys, line, &own);
+    if (result == QRES_OK && !keys->has_too_many) {
+        result = take_order(keys, &own);
+    }
+    if (own.count > keys->leaves_max) {
+        keys->leaves_max = own.count;
+    }
+    qres_buffer_free(&own.list);
     return result;
 }
 
 /* ---- the rewrite ----------------------------------------------------- */
 
-/* The first order has all keys, those that only others have at its end. */
-static int gather_keys(struct finder *finder) {
-    struct keys *all = &finder->orders[0];
+/* Appends the keys of `all` that an order lacks. */
+static int complete_order(struct qres_json_order *order,
+                          const struct qres_json_order *all) {
     int result = QRES_OK;
 
-    for (uint32_t i = 1; i < finder->count; i++) {
-        const struct keys *keys = &finder->orders[i];
-
-        for (uint32_t j = 0; result == QRES_OK && j < keys->count; j++) {
-            const struct qres_span *list = (const void *)keys->list.data;
-
-            if (find_key(finder, all, path_at(finder, keys, j), j) ==
-                all->count) {
-                result = qres_buffer_put(&all->list, &list[j], sizeof *list);
-                all->count += result == QRES_OK;
-            }
+    for (uint32_t i = 0; result == QRES_OK && i < all->count; i++) {
+        if (find_key(order, span_at(all, i), i) == order->count) {
+            result = insert_key(order, span_at(all, i), order->count);
         }
     }
     return result;
 }
 
-/* All columns: first those whose places are known. */
-static int add_order(struct qres_rewrite *rewrite, const struct finder *finder,
-                     const struct keys *keys) {
-    const struct keys *all = &finder->orders[0];
-    int result = QRES_OK;
+static int add_order(struct qres_rewrite *rewrite,
+                     const struct qres_json_order *columns,
+                     struct qres_json_order *order) {
+    int result = complete_order(order, columns);
 
-    for (uint32_t i = 0; result == QRES_OK && i < keys->count; i++) {
-        uint32_t column = find_key(finder, all, path_at(finder, keys, i), i);
+    for (uint32_t i = 0; result == QRES_OK && i < order->count; i++) {
+        uint32_t column = find_key(columns, span_at(order, i), i);
 
         result = qres_buffer_put(&rewrite->orders, &column, sizeof column);
-    }
-    for (uint32_t i = 0; result == QRES_OK && i < all->count; i++) {
-        if (find_key(finder, keys, path_at(finder, all, i), i) == keys->count) {
-            result = qres_buffer_put(&rewrite->orders, &i, sizeof i);
-        }
     }
     rewrite->order_count++;
     return result;
 }
 
-static int make_rewrite(struct qres_rewrite *rewrite, struct finder *finder) {
-    const struct keys *all = &finder->orders[0];
-    int result = gather_keys(finder);
+int qres_json_keys_finish(struct qres_json_keys *keys) {
+    struct qres_rewrite *rewrite = keys->rewrite;
+    struct qres_json_order *columns = &keys->orders[0];
+    int result = complete_order(columns, &keys->all);
 
+    QRES_ASSERT(keys->objects != 0 && !keys->has_too_many);
     rewrite->kind = QRES_REWRITE_JSON;
-    rewrite->keys = all->count;
-    rewrite->columns = all->count + (finder->count > 1);
-    for (uint32_t i = 0; result == QRES_OK && i < qres_json_marks(rewrite);
-         i++) {
-        result = qres_rewrite_add(
-            rewrite, finder->marks[i / QRES_JSON_MARKS][i % QRES_JSON_MARKS]);
+    rewrite->keys = columns->count;
+    rewrite->columns = columns->count + (keys->order_count > 1);
+    if (result == QRES_OK) {
+        result = qres_json_marks_add(&keys->marks, rewrite);
     }
-    for (uint32_t i = 0; result == QRES_OK && i < all->count; i++) {
-        result = qres_rewrite_add(rewrite, path_at(finder, all, i));
+    for (uint32_t i = 0; result == QRES_OK && i < columns->count; i++) {
+        result = qres_rewrite_add(rewrite, path_at(keys, columns, i));
     }
-    for (uint32_t i = 1; result == QRES_OK && i < finder->count; i++) {
-        result = add_order(rewrite, finder, &finder->orders[i]);
+    for (uint32_t i = 1; result == QRES_OK && i < keys->order_count; i++) {
+        result = add_order(rewrite, columns, &keys->orders[i]);
     }
     return result;
 }
 
+void qres_json_keys_free(struct qres_json_keys *keys) {
+    for (uint32_t i = 0; i <= QRES_JSON_ORDERS; i++) {
+        qres_buffer_free(&keys->orders[i].list);
+    }
+    qres_buffer_free(&keys->all.list);
+    qres_buffer_free(&keys->paths);
+    qres_json_marks_free(&keys->marks);
+}
+
 int qres_json_detect(struct qres_rewrite *rewrite, struct qres_cell text,
-                     uint32_t lines_max, bool *found) {
-    struct finder finder = {.rewrite = rewrite};
+                     bool *found) {
+    struct qres_json_keys keys = {.rewrite = rewrite};
     uint32_t lines = 0;
-    uint32_t good = 0;
     size_t at = 0;
     int result = QRES_OK;
 
-    *found = false;
-    while (result == QRES_OK && lines < lines_max && at < text.size &&
-           !is_too_large(&finder) && good * 2 + ODD_LINES >= lines) {
+    while (result == QRES_OK && lines < SAMPLE_LINES && at < text.size &&
+           !keys.has_too_many && keys.objects * 2 + ODD_LINES >= lines) {
         struct qres_cell line = qres_rewrite_line(text, &at);
 
         if (line.size != 0) {
             lines++;
-            result = take_line(&finder, line, &good);
+            result = qres_json_keys_take(&keys, line);
+            result = result == QRES_E_RANGE ? QRES_OK : result;
         }
     }
-    if (result == QRES_OK && (good >= 3 || good == lines) && good * 2 > lines &&
-        !is_too_large(&finder)) {
-        result = make_rewrite(rewrite, &finder);
-        *found = rewrite->texts.size <= QRES_TABLE_HEAD_MAX / 4 &&
-                 rewrite->columns <= QRES_TABLE_COLUMNS_MAX;
+    *found = result == QRES_OK && !keys.has_too_many &&
+             (keys.objects >= 3 || keys.objects == lines) &&
+             keys.objects * 2 > lines;
+    if (*found) {
+        result = qres_json_keys_finish(&keys);
     }
-    for (uint32_t i = 0; i <= QRES_JSON_ORDERS; i++) {
-        qres_buffer_free(&finder.orders[i].list);
-    }
-    qres_buffer_free(&finder.paths);
+    qres_json_keys_free(&keys);
     return result;
 }

@@ -7,7 +7,7 @@
 #include <string.h>
 
 #include "column_cells.h"
-#include "row_reader.h"
+#include "json_rows.h"
 
 #define OUT_SIZE ((size_t)1 << 16)
 
@@ -19,6 +19,7 @@ struct qres_table_decoder {
     struct qres_buffer text; /* all texts of the group */
     struct qres_roll odd;
     struct qres_buffer spans;        /* [dialect->columns] of an odd row */
+    struct qres_buffer object;       /* of an odd row that is JSON */
     struct qres_column_cells *cells; /* [dialect->columns] */
     const uint8_t *mask;             /* [rows] to write; NULL: all */
     const bool *wanted;              /* of cells that are told; NULL: all */
@@ -181,7 +182,15 @@ static int tell_odd(struct qres_table_decoder *decoder, uint32_t row,
     line.size -= lead;
     spans = cut_odd(decoder, line);
     if (spans == NULL) {
-        return decoder->cell(decoder->context, row, QRES_TABLE_ODD, line);
+        struct qres_span *members = (void *)decoder->spans.data;
+
+        result = qres_json_row_cut(decoder->dialect, line, &decoder->object,
+                                   members);
+        if (result == QRES_E_RANGE) {
+            return decoder->cell(decoder->context, row, QRES_TABLE_ODD, line);
+        }
+        line.text = decoder->object.data;
+        spans = members;
     }
     decoder->cell_row = row;
     for (uint32_t i = 0; i < decoder->dialect->columns && result == QRES_OK;
@@ -431,6 +440,7 @@ void qres_table_decoder_close(struct qres_table_decoder *decoder) {
     }
     free(decoder->cells);
     qres_buffer_free(&decoder->spans);
+    qres_buffer_free(&decoder->object);
     qres_buffer_free(&decoder->out);
     qres_buffer_free(&decoder->text);
     free(decoder);

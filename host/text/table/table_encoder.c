@@ -390,6 +390,7 @@ static int copy_dialect(struct qres_dialect *copy,
 
     if (result == QRES_OK) {
         result = qres_dialect_unpack(copy, pack.data, pack.size);
+        copy->json_depth = dialect->json_depth;
     }
     qres_buffer_free(&pack);
     return result;
