@@ -105,6 +105,24 @@ int qres_arrow_write(const char *path, struct ArrowArrayStream *stream,
                      const struct qres_options *options,
                      struct qres_error *error);
 
+/*
+ * Returns the character encoding of the text that a table was made from:
+ * "UTF-8" (also for ASCII), "UTF-16LE", "UTF-16BE", "Windows-1252", "Shift-JIS"
+ * or the `encoding` of struct qres_text_hints in upper case. Names, strings and
+ * exports other than QRES_ORIGINAL are converted from it to UTF-8.
+ *
+ * Returns NULL for a typed table, an array or an unreadable file. The file owns
+ * the string. Calls qres_file_details, which reads the whole file once.
+ */
+const char *qres_file_encoding(const struct qres_file *file);
+
+/*
+ * Returns NULL, or a warning if text that was read so far may have been
+ * converted wrongly: the encoding is doubtful, or bytes were invalid in it. The
+ * `notice` callback receives the same warning once. The file owns the string.
+ */
+const char *qres_file_encoding_warning(const struct qres_file *file);
+
 #ifdef __GNUC__
 #pragma GCC visibility pop
 #endif

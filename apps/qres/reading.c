@@ -8,6 +8,8 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "qres-schema.h"
+
 void reading_fault(struct fault *fault, const struct qres_failure *what) {
     memset(fault, 0, sizeof *fault);
     if (what->offset != UINT64_MAX) {
@@ -80,6 +82,15 @@ enum exit_code reading_say(const struct reading *reading,
                                   reading->blamed != NULL ? reading->blamed
                                                           : reading->in.name,
                                   ADVICE_VERIFY, truncated);
+}
+
+void say_encoding(const struct qres_file *file, const char *name) {
+    const char *warning =
+        file != NULL ? qres_file_encoding_warning(file) : NULL;
+
+    if (warning != NULL) {
+        say("%s: warning: %s", name, warning);
+    }
 }
 
 void reading_close(struct reading *reading) {

@@ -34,6 +34,8 @@ int reading_open(struct reading *reading, const char *path,
 /* Says the error, if there was one. */
 enum exit_code reading_say(const struct reading *reading,
                            const char *truncated); /* see fault_remedy */
+/* Warns if the text that was read may be in another encoding. Accepts NULL. */
+void say_encoding(const struct qres_file *file, const char *name);
 void reading_close(struct reading *reading);
 
 #endif

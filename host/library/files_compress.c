@@ -100,7 +100,8 @@ static int check_how(const struct qres_compression *how, struct fault *fault) {
 /* Finds out what the input is, and how it is to be coded. */
 static int look(struct making *making, const struct qres_compression *how,
                 struct fault *fault) {
-    struct input_choice input = files_hints_choice(&making->from->hints);
+    struct input_choice input =
+        files_hints_choice(&making->from->hints, &making->from->in);
     struct pack_job *job = &making->job.pack;
     int result = check_how(how, fault);
 

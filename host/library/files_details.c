@@ -38,6 +38,7 @@ struct files_details {
     char first_time[QRES_MOMENT_TEXT_SIZE];
     char last_time[QRES_MOMENT_TEXT_SIZE];
     char prior[PRIOR_NAME_SIZE];
+    struct text_encoding encoding;
 };
 
 /* What is needed while the file is read. */
@@ -48,6 +49,7 @@ struct walk {
     struct file_reader reader;
     enum source_kind kind;
     struct file_meanings meanings;
+    struct table_encoding encoding;
 };
 
 /* ---- the text that it was ----------------------------------------------- */
@@ -120,6 +122,8 @@ static int take_schema(struct walk *walk, struct fault *fault) {
         /* At once: its bytes go with the schema, also if the next is bad. */
         walk->kind = source.kind;
         describe_source(&source, walk->known);
+        result = table_encoding_schema(&walk->encoding, &walk->reader, fault);
+        table_encoding_settle(&walk->encoding);
     }
     return result == QRES_OK && walk->kind == SOURCE_TYPED
                ? typed_table_schema(&own->typed, &walk->reader, fault)
@@ -136,6 +140,7 @@ static int take_group(struct walk *walk, const struct file_chunk *chunk,
     if (result != QRES_OK || stored == NULL) {
         return result;
     }
+    table_encoding_group(&walk->encoding, &walk->reader, chunk);
     walk->known->group_count++;
     walk->known->row_count += group.view.row_count;
     if (group.view.row_count > walk->known->group_rows) {
@@ -284,7 +289,7 @@ static const char *say_meaning(const struct walk *walk, uint32_t index,
     return meaning;
 }
 
-static void describe_column(const struct walk *walk, uint32_t index) {
+static void describe_column(struct walk *walk, uint32_t index) {
     const struct qres_schema *schema = &walk->reader.schema;
     const struct qres_column *column = &schema->columns[index];
     struct stored *stored = &walk->own->stored[index];
@@ -297,6 +302,8 @@ static void describe_column(const struct walk *walk, uint32_t index) {
         (void)column_name(schema, index, stored->name);
     }
     describe_spelling(column, is_table, stored->spelled);
+    table_encoding_string(&walk->encoding, stored->spelled,
+                          sizeof stored->spelled);
     describe_front(column, stored->coded_as);
     for (unsigned i = 0; i < QRES_METHOD_COUNT; i++) {
         stored->pages[i].method = method_name((enum qres_method)i);
@@ -353,6 +360,7 @@ static void read_details(const struct qres_file *file,
     struct walk walk = {.own = own, .known = &own->known};
     struct fault *fault = &own->fault;
     static const struct source_format unknown;
+    char warning[ENCODING_WARNING_SIZE];
     int result = files_input(file, false, &walk.in, fault);
 
     describe_source(&unknown, walk.known);
@@ -371,6 +379,13 @@ static void read_details(const struct qres_file *file,
         /* Also of a damaged file. */
         (void)describe(&walk, fault);
     }
+    own->encoding = walk.encoding.converter.encoding;
+    if (text_converter_warning(&walk.encoding.converter, warning) ||
+        encoding_survey_warning(&walk.encoding.survey, &own->encoding,
+                                warning)) {
+        files_warn_of_encoding(file, warning);
+    }
+    table_encoding_close(&walk.encoding);
     file_reader_close(&walk.reader);
     file_meanings_close(&walk.meanings);
 }
@@ -424,4 +439,13 @@ int qres_file_details(const struct qres_file *file,
         *details = &own->known;
     }
     return files_fail_at(file, &own->fault, error);
+}
+
+const char *qres_file_encoding(const struct qres_file *file) {
+    const struct qres_details *details = NULL;
+
+    (void)qres_file_details(file, &details, NULL);
+    return details != NULL && strcmp(details->origin, "csv") == 0
+               ? text_encoding_name(&keep(file, NULL)->encoding)
+               : NULL;
 }

@@ -48,8 +48,11 @@ struct qres_file {
     struct qres_field *fields;  /* [info.field_count] */
     struct qres_logical *types; /* likewise */
     struct qres_buffer texts;   /* of the fields */
-    char *name;                 /* as errors say it */
-    const char *blamed;         /* the same of its prior's file; or NULL */
+    atomic_bool claims_warning; /* a thread writes encoding_warning */
+    atomic_bool has_warning;    /* and has finished */
+    char encoding_warning[ENCODING_WARNING_SIZE];
+    char *name;         /* as errors say it */
+    const char *blamed; /* the same of its prior's file; or NULL */
 };
 
 /* Whether a text column consists of JSON strings that spell numbers. */
@@ -82,6 +85,10 @@ int files_fail_early(const struct qres_options *options,
                      struct qres_error *error);
 /* For a user who should know, though all is well. */
 void files_notice(const struct qres_file *file, const char *text);
+/* files_encoding.c: notifies once per file, unless the text is empty. */
+void files_warn_of_encoding(const struct qres_file *file, const char *text);
+void files_check_encoding(const struct qres_file *file,
+                          const struct text_converter *converter);
 /* files_export.c: what was chosen by time may lack rows that have none. */
 void files_say_times(const struct qres_file *file,
                      const struct qres_counts *counts);

@@ -113,6 +113,7 @@ static int print_export(struct export *export, struct print_job *job,
     const struct qres_options *options = &export->file->options;
     /* What columns mean, and which say the time, follows from all rows. */
     bool whole = format != &csv_format || job->from != NULL || job->to != NULL;
+    char warning[ENCODING_WARNING_SIZE] = "";
     int result = files_input(export->file, whole, &export->in, &export->fault);
 
     input_seek(&export->in, 0);
@@ -122,7 +123,13 @@ static int print_export(struct export *export, struct print_job *job,
     job->format = format;
     job->progress.call = options->progress;
     job->progress.context = options->context;
-    return result == QRES_OK ? print_rows(job, counts, &export->fault) : result;
+    job->encoding_warning = warning;
+    if (result == QRES_OK) {
+        result = print_rows(job, counts, &export->fault);
+    }
+    job->encoding_warning = NULL;
+    files_warn_of_encoding(export->file, warning);
+    return result;
 }
 
 static int pass_batches(struct qres_rows *rows, struct format_writer *writer,

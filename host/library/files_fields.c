@@ -234,7 +234,7 @@ static int look_at_times(struct qres_file *file, struct table_groups *groups,
 
 static int keep_texts(struct qres_file *file, struct places *place,
                       uint32_t index) {
-    const struct printer *printer = &file->printer;
+    struct printer *printer = &file->printer;
     const struct qres_column *column = &printer->reader.schema.columns[index];
     bool is_table = printer->source.kind == SOURCE_CSV;
     char spelled[DESCRIBE_SIZE];
@@ -243,6 +243,7 @@ static int keep_texts(struct qres_file *file, struct places *place,
 
     (void)file_meanings_say(&printer->meanings, column, index, &unit);
     describe_spelling(column, is_table, spelled);
+    table_encoding_string(&printer->encoding, spelled, sizeof spelled);
     result = keep(file, spelled, strlen(spelled), &place->spelled);
     if (result == QRES_OK && unit[0] != '\0') {
         result = keep(file, unit, strlen(unit), &place->unit);
@@ -252,7 +253,10 @@ static int keep_texts(struct qres_file *file, struct places *place,
         const struct qres_affix *missing =
             &printer->table.group.column[index].shape.missing;
 
-        result = keep(file, missing->text, missing->size, &place->missing);
+        (void)snprintf(spelled, sizeof spelled, "%.*s", (int)missing->size,
+                       (const char *)missing->text);
+        table_encoding_string(&printer->encoding, spelled, sizeof spelled);
+        result = keep(file, spelled, strlen(spelled), &place->missing);
     }
     return result;
 }

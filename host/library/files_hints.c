@@ -15,6 +15,7 @@ static bool copy_hint(const char *text, char **copy) {
 
 int files_hints_copy(struct files_hints *hints,
                      const struct qres_text_hints *given, struct fault *fault) {
+    struct text_encoding encoding;
     uint64_t later = 0;
 
     if (given == NULL) {
@@ -28,6 +29,9 @@ int files_hints_copy(struct files_hints *hints,
             fault, QRES_E_ARG,
             "hints: later must be 0, and skip must fit in 32 bits");
     }
+    if (text_encoding_choose(&encoding, given->encoding, fault) != QRES_OK) {
+        return fault->result;
+    }
     hints->skip = (uint32_t)given->skip;
     return copy_hint(given->header, &hints->header) &&
                    copy_hint(given->encoding, &hints->encoding)
@@ -39,10 +43,12 @@ bool files_hints_place_rows(const struct files_hints *hints) {
     return hints->header != NULL || hints->skip != 0;
 }
 
-struct input_choice files_hints_choice(const struct files_hints *hints) {
-    return (struct input_choice){.header = hints->header,
-                                 .skip = hints->skip,
-                                 .encoding = hints->encoding};
+struct input_choice files_hints_choice(const struct files_hints *hints,
+                                       const struct input *text) {
+    return (struct input_choice){
+        .header = hints->header,
+        .skip = hints->skip,
+        .encoding = hints->encoding != NULL ? hints->encoding : text->encoding};
 }
 
 void files_hints_free(struct files_hints *hints) {

@@ -21,8 +21,9 @@ int files_hints_copy(struct files_hints *hints,
                      const struct qres_text_hints *given, struct fault *fault);
 /* Whether they place the header row or the first data row. */
 bool files_hints_place_rows(const struct files_hints *hints);
-/* The result points into `hints`. */
-struct input_choice files_hints_choice(const struct files_hints *hints);
+/* The result points into `hints`, or has the encoding known of `text`. */
+struct input_choice files_hints_choice(const struct files_hints *hints,
+                                       const struct input *text);
 void files_hints_free(struct files_hints *hints);
 
 #endif

@@ -254,7 +254,7 @@ struct qres_threads *files_threads(const struct qres_file *file) {
  */
 static int convert(struct qres_file *file, struct input *in,
                    struct fault *fault) {
-    const struct input_choice choice = files_hints_choice(&file->hints);
+    const struct input_choice choice = files_hints_choice(&file->hints, in);
     struct compress_job job = {
         .pack = {.in = in,
                  .out = &file->kept,
@@ -307,6 +307,7 @@ static int keep_whole(struct qres_file *file, struct fault *fault) {
     result = output_keep(&file->kept, &file->in, &whole, fault);
     if (result == QRES_OK) {
         recorded_close(&file->in);
+        whole.encoding = file->in.encoding;
         /* Another output may follow: the descriptor goes to the input. */
         file->in = whole;
         file->kept.fd = -1;
@@ -365,6 +366,7 @@ static int reinterpret(struct qres_file *file, struct fault *fault) {
         result = output_reread(&restored, &text, fault);
     }
     if (result == QRES_OK) {
+        text.encoding = counts.encoding[0] != '\0' ? counts.encoding : NULL;
         result = convert(file, &text, fault);
     }
     output_close(&restored);
@@ -378,6 +380,7 @@ static int find_reader(struct qres_file *file, struct fault *fault) {
     bool is_qres =
         got >= QRES_MAGIC_SIZE && qres_magic_check(magic) != QRES_E_DATA;
 
+    file->in.encoding = file->hints.encoding;
     file->qres = file->in;
     if (result == QRES_OK && !is_qres && file->options.only_qres == 0) {
         if (!file->in.can_seek) {
@@ -448,6 +451,7 @@ int files_know(const struct qres_file *file, struct fault *fault) {
         (void)look(self, &self->fault);
     }
     (void)pthread_mutex_unlock(&self->lock);
+    files_check_encoding(file, &self->printer.encoding.converter);
     if (self->fault.result != QRES_OK) {
         *fault = self->fault;
     }

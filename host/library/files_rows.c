@@ -254,6 +254,7 @@ int files_rows_next(struct qres_rows *rows) {
             files_say_cells(rows->file, &rows->unconverted, "read as null");
         }
     }
+    files_check_encoding(rows->file, &rows->printer.encoding.converter);
     /* Whoever wants all rows at once must not take some for all. */
     return result != QRES_OK &&
                    (rows->count == 0 || rows->batch_rows == UINT64_MAX ||

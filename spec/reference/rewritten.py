@@ -3,6 +3,7 @@
 Turns lines whose cells have tabs between them into those of the file.
 """
 from entropy import Bytes, require
+from text_layers import Layer
 
 PLAIN, SPACES, JSON, NESTED = range(4)
 GAPS = {SPACES: 1, JSON: 4, NESTED: 8}  # beside one a column
@@ -16,8 +17,9 @@ class Rewrite:
         data = Bytes(note)
         head = data.number(1)
         self.kind, self.swaps = head % 16, head // 16 % 2 == 1
-        self.has_bom = head // 64 == 1
-        require(head < 128 and self.kind <= NESTED, "VERSION", "a rewrite")
+        self.has_bom = head // 64 % 2 == 1
+        self.layer = Layer(data.number(1) if head >= 128 else None)
+        require(self.kind <= NESTED, "VERSION", "a rewrite")
         self.rest, self.begun, self.orders = b"", False, []
         if self.kind != PLAIN:
             self.read_columns(data)
@@ -51,12 +53,12 @@ class Rewrite:
         if self.kind != PLAIN:
             *lines, self.rest = (self.rest + text).split(b"\n")
             text = b"".join(self.line(line + b"\n") for line in lines)
-        return text.translate(SWAP) if self.swaps else text
+        return self.layer.put(text.translate(SWAP) if self.swaps else text)
 
     def finish(self):
         text = self.line(self.rest) if self.rest else b""
         self.rest = b""
-        return text.translate(SWAP) if self.swaps else text
+        return self.layer.put(text.translate(SWAP) if self.swaps else text, True)
 
     def line(self, line):
         text = line.removesuffix(b"\n").removesuffix(b"\r")

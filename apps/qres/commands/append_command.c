@@ -62,6 +62,10 @@ static int add_rows(struct appending *task, const char *path,
         task->job.tail.source.kind != SOURCE_RAW) {
         result = input_unpack(&task->in, fault);
     }
+    if (result == QRES_OK && !options->join) {
+        result = text_encoding_choose(&task->job.input.text, options->encoding,
+                                      fault);
+    }
     task->job.by_name = options->join;
     next.in = &task->in;
     next.out = &task->out;

@@ -115,6 +115,7 @@ static enum exit_code say_result(const struct cat *cat,
     }
     if (!options->quiet) {
         say_left_out(counts, name);
+        say_encoding(cat->from.file, name);
     }
     if (!options->quiet && (options->from != NULL || options->to != NULL)) {
         say_times(counts, name);

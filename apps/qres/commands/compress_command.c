@@ -331,6 +331,9 @@ static enum exit_code compress_one(struct task *task) {
         if (job.head.json.notice[0] != '\0') {
             say("%s: warning: %s", task->path, job.head.json.notice);
         }
+        if (job.encoding.warning[0] != '\0' && !options->quiet) {
+            say("%s: warning: %s", task->in.name, job.encoding.warning);
+        }
         report_all(task, &job.pack, &counts);
     }
     compress_job_close(&job);

@@ -10,6 +10,7 @@
 #include "choices.h"
 #include "json_writer.h"
 #include "options.h"
+#include "qres-schema.h"
 #include "reading.h"
 
 #define WORDS_SIZE 128
@@ -73,12 +74,16 @@ static void print_json_times(struct json *json,
 }
 
 static void print_json(struct json *json, const char *name,
+                       const char *encoding,
                        const struct qres_details *details) {
     uint64_t first = details->first_line;
 
     json_open(json, NULL, '{');
     json_text(json, "file", name);
     json_text(json, "origin", details->origin);
+    if (encoding != NULL) {
+        json_text(json, "encoding", encoding);
+    }
     json_count(json, "bytes", details->size);
     json_bool(json, "complete", details->is_complete != 0);
     json_count(json, "rows", details->row_count);
@@ -195,7 +200,8 @@ static void print_lines(const struct qres_details *details) {
     }
 }
 
-static void print_text(const char *name, const struct qres_details *details) {
+static void print_text(const char *name, const char *encoding,
+                       const struct qres_details *details) {
     uint64_t count = details->column_count;
     uint64_t own =
         count - (count != 0 && (strcmp(details->origin, "csv") == 0 ||
@@ -212,6 +218,9 @@ static void print_text(const char *name, const struct qres_details *details) {
         print_visible("prior: %s (%s)\n", details->prior,
                       details->has_prior ? "embedded"
                                          : "external, referenced by digest");
+    }
+    if (encoding != NULL && strcmp(encoding, "UTF-8") != 0) {
+        print_visible("character encoding: %s\n", encoding);
     }
     print_times(details);
     print_lines(details);
@@ -243,9 +252,10 @@ static enum exit_code info_one(const char *path, const struct options *options,
         (void)qres_file_details(reading.file, &details, NULL);
     }
     if (details != NULL && options->json) {
-        print_json(json, reading.in.name, details);
+        print_json(json, reading.in.name, qres_file_encoding(reading.file),
+                   details);
     } else if (details != NULL) {
-        print_text(reading.in.name, details);
+        print_text(reading.in.name, qres_file_encoding(reading.file), details);
     }
     /* What was readable stands on stdout before the reason it ended. */
     (void)fflush(stdout);
@@ -254,6 +264,9 @@ static enum exit_code info_one(const char *path, const struct options *options,
         say("%s: with --header or --skip, sizes and encodings are those of a "
             "temporary copy",
             reading.in.name);
+    }
+    if (!options->quiet) {
+        say_encoding(reading.file, reading.in.name);
     }
     code = reading_say(&reading, ADVICE_CAT);
     reading_close(&reading);

@@ -162,6 +162,25 @@ static void tell_titles(const struct joined *joined) {
     }
 }
 
+static void tell_conversions(const struct joined *joined) {
+    const struct joined_part *first = NULL;
+    size_t count = 0;
+
+    for (size_t i = 0; i < joined->count; i++) {
+        const struct joined_part *part = &joined->parts[i];
+
+        if (part->is_joined && part->converted_from[0] != '\0') {
+            first = first != NULL ? first : part;
+            count++;
+        }
+    }
+    if (first != NULL && !joined->encoding.is_given) {
+        say("%s: converted from %s to UTF-8 (%zu file%s converted); if the "
+            "text has another encoding, specify --encoding",
+            first->path, first->converted_from, count, count == 1 ? "" : "s");
+    }
+}
+
 static enum exit_code settle(struct joined *joined,
                              const struct options *options) {
     struct fault fault = {0};
@@ -181,6 +200,7 @@ static enum exit_code settle(struct joined *joined,
     }
     if (!options->quiet) {
         tell_titles(joined);
+        tell_conversions(joined);
     }
     return EXIT_CODE_DONE;
 }
@@ -195,7 +215,8 @@ static int make(struct joined **joined, const struct options *options,
         return result;
     }
     *joined = joined_make(options->operand_count, &head.choice);
-    return *joined != NULL ? QRES_OK
+    return *joined != NULL ? text_encoding_choose(&(*joined)->encoding,
+                                                  options->encoding, fault)
                            : fault_set(fault, QRES_E_MEMORY, "out of memory");
 }
 
@@ -220,6 +241,7 @@ enum exit_code joining_open(struct joined **joined,
         return fault_say(&fault, input);
     }
     if (make(&made, options, &fault) != QRES_OK) {
+        joined_close(made);
         return fault_say(&fault, options->output);
     }
     worst = look_at_all(made, options);
@@ -244,6 +266,7 @@ int joining_follow(struct joined **joined, const struct options *options,
     int result = make(joined, options, fault);
 
     if (result == QRES_OK) {
+        (*joined)->followed = job->stored.converter.encoding;
         result = joined_follow(*joined, &job->tail.source, &job->head.last,
                                &job->head.choice, fault);
     }

@@ -10,6 +10,7 @@
 #include "choices.h"
 #include "interrupt.h"
 #include "options.h"
+#include "reading.h"
 #include "watch_fill.h"
 #include "watch_report.h"
 #include "watch_svg.h"
@@ -117,6 +118,7 @@ static void say_timeless(const struct watch_tables *all) {
     for (size_t i = 0; i < all->count; i++) {
         const struct watch_table *table = &all->tables[i];
 
+        say_encoding(table->file, table->path);
         if (table->timeless != 0) {
             say("%s: skipped %zu row%s with a missing or implausible "
                 "timestamp; if that is unexpected, check --time and "

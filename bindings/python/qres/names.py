@@ -5,15 +5,12 @@ rules are stored under a substitute, and the note has the original.
 """
 
 import codecs
-from collections.abc import Callable, Iterable, Sequence
-from typing import Any, Optional, TypeVar, Union
-
-from .errors import UsageError
+from collections.abc import Iterable, Sequence
+from typing import Any, Optional
 
 NAMES_MAX = 1 << 19  # bytes; half of a file's limit, which includes units
 WINDOWS_1252 = "".join(bytes([byte]).decode("cp1252", "ignore") or chr(byte)
                        for byte in range(256))
-Result = TypeVar("Result")
 
 
 def decode(data: bytes) -> str:
@@ -22,21 +19,6 @@ def decode(data: bytes) -> str:
         return data.decode("utf-8")
     except UnicodeDecodeError:
         return codecs.charmap_decode(data, "strict", WINDOWS_1252)[0]
-
-
-def with_column(name: Optional[str],
-                call: Callable[[Union[str, bytes, None]], Result]) -> Result:
-    """Calls with the name in UTF-8 and, if that is rejected, in Windows-1252."""
-    try:
-        return call(name)
-    except UsageError as error:
-        if (not isinstance(name, str) or name.isascii()
-                or not set(name) <= set(WINDOWS_1252)):
-            raise
-        try:
-            return call(bytes(map(WINDOWS_1252.index, name)))
-        except UsageError:
-            raise error from None
 
 
 def make_unique(preferred: Sequence[Optional[str]],

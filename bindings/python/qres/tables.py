@@ -25,7 +25,7 @@ from .fields import Field, from_field, read_field
 from .joining import common_field, common_flavor, join
 from .listing import PathLike, find_files, given_files, is_absent, is_single
 from .logical import Logical, decode_values
-from .names import decode, listed_names, stored_names, with_column
+from .names import decode, listed_names, stored_names
 from .notes import Note, read_note, restore
 from .pandas_frames import to_pandas
 from .polars_frames import to_polars
@@ -79,7 +79,7 @@ class File:
         self.calls = Calls(os.path.basename(self.path), progress)
         self.source = self.path  # to open again
         self.text_places: set[int] = set()  # of columns that are read as text
-        self.handle = with_column(options.get("time"), self.open)
+        self.handle = self.open()
         self.stored: list[str] = []  # the library's names, with surrogates for bytes
         self.places: dict[str, int] = {}  # by listed or else by stored name
         self.kinds: dict[str, int] = {}
@@ -98,7 +98,7 @@ class File:
         """The struct qres_file, which stays open as long as it is referred to."""
         if self.handle is not None:
             return self.handle
-        handle = with_column(self.options.get("time"), self.open)
+        handle = self.open()
         info = lib.qres_file_info(handle)
         if info.row_count < self.row_count or layout_of(handle) != self.layout:
             raise DataError(f"{self.path}: the file has changed since the table was "
@@ -110,8 +110,14 @@ class File:
         self.layout = layout_of(self.look().handle)
         self.source, self.handle = os.path.abspath(self.path), None
 
-    def open(self, time: Union[str, bytes, None]) -> Any:
-        given = self.calls.options(**{**self.options, "time": time})
+    def encoding(self) -> str:
+        """Empty unless the file was made from text."""
+        file, place = self.file, ffi.new("const struct qres_details **")
+        self.calls.run(lib.qres_file_details, file, place)
+        return text_of(lib.qres_file_encoding(file))
+
+    def open(self) -> Any:
+        given = self.calls.options(**self.options)
         if self.data is not None:
             held = self.calls.hold(self.data)
             given.bytes, given.size = held, len(held)
@@ -482,6 +488,16 @@ class Table:
     def paths(self) -> list[str]:
         """The paths of the files, in row order."""
         return [file.path for file in self._files]
+
+    @property
+    def encoding(self) -> Optional[str]:
+        """The character encoding of the source text, such as `"Windows-1252"`.
+
+        Different encodings of several files are separated by commas. None for a typed
+        table or an array. The first use reads each file completely.
+        """
+        found = [file.encoding() for file in self._files]
+        return ", ".join(dict.fromkeys(filter(None, found))) or None
 
     @property
     def names(self) -> list[str]:

@@ -11,7 +11,7 @@ from ._native import ffi, lib
 from .calls import Calls, name_of
 from .errors import ColumnError, UsageError, visible
 from .listing import PathLike, find_files
-from .names import listed_names, with_column
+from .names import listed_names
 from .tables import File, Table
 from .writing import write
 
@@ -125,9 +125,7 @@ def watch_files(paths: list[str], hints: dict[str, Any]) -> Watched:
     calls = Calls("watch")
     listed = ffi.new("char *[]", [calls.text(path) for path in paths])
     place = ffi.new("struct qres_sensors **")
-    with_column(hints.get("time"), lambda name: calls.run(
-        lib.qres_sensors_open, place, listed, len(paths),
-        calls.options(**{**hints, "time": name})))
+    calls.run(lib.qres_sensors_open, place, listed, len(paths), calls.options(**hints))
     return Watched(place[0])
 
 

@@ -38,19 +38,15 @@ def check_columns(table, expected):
 
 
 def test_names_that_are_not_utf8(directory):
-    japanese = "温度".encode("shift_jis")
     for header, names in ((b"T \xb0C,T \xb1C", ["T °C", "T ±C"]),
                           (b"T \xb0C,T \xb0C", ["T °C", "T °C_2"]),
-                          (b"T \xb0C,T \xc2\xb0C", ["T °C_2", "T °C"]),
-                          (b"x\x80\x81," + japanese,
-                           ["x€\x81", japanese.decode("cp1252")])):
+                          (b"T \xb0C,T \xc2\xb0C", ["T °C", "T °C_2"])):
         rows = "".join(f"2025-01-0{1 + i // 24}T{i % 24:02}:00Z,{i % 7}.5,{i % 5}\n"
                        for i in range(96))
         for path in plain_and_compressed(
                 directory, b"Zeit \xe4," + header + b"\n" + rows.encode()):
-            with noticed("Windows-1252"):
-                table = qres.open(path, time="Zeit ä")
-                assert table.names == ["Zeit ä", *names]
+            table = qres.open(path, time="Zeit ä")
+            assert table.names == ["Zeit ä", *names]
             check_columns(table, {names[0]: [i % 7 + .5 for i in range(96)],
                                   names[1]: [i % 5 for i in range(96)]})
             watched = qres.watch(table, time="Zeit ä")
@@ -59,16 +55,14 @@ def test_names_that_are_not_utf8(directory):
 
 def test_append_to_names_that_are_not_utf8(directory):
     _, path = plain_and_compressed(directory, b"n,T \xb0C\n1,1.5\n2,2.5\n")
-    with noticed("Windows-1252"):
-        qres.append(path, {"T °C": [3.5], "n": [3]}, max_error={"T °C": .01})
-        check_columns(qres.open(path), {"n": [1, 2, 3], "T °C": [1.5, 2.5, 3.5]})
+    qres.append(path, {"T °C": [3.5], "n": [3]}, max_error={"T °C": .01})
+    check_columns(qres.open(path), {"n": [1, 2, 3], "T °C": [1.5, 2.5, 3.5]})
 
 
 def test_cells_that_are_not_utf8(directory):
     data = b"n,unit\n1,\xb0C\n2,\xc2\xb5m\n3,\x80\n"
     for path in plain_and_compressed(directory, data):
-        with noticed("2 cells"):
-            check_columns(qres.open(path), {"n": [1, 2, 3], "unit": ["°C", "µm", "€"]})
+        check_columns(qres.open(path), {"n": [1, 2, 3], "unit": ["°C", "µm", "€"]})
 
 
 def test_repeated_names(directory):

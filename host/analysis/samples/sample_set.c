@@ -8,6 +8,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "encoding_guess.h"
 #include "packed_input.h"
 #include "sample_set.h"
 #include "source_format.h"
@@ -138,8 +139,11 @@ static int take_samples(struct sample_set *set, const uint8_t *bytes,
 }
 
 static bool is_plain_text(const uint8_t *bytes, size_t size) {
+    struct qres_cell first = {bytes, size < 65536 ? size : 65536};
+
     return (size < QRES_MAGIC_SIZE || qres_magic_check(bytes) == QRES_E_DATA) &&
-           source_detect(bytes, size < 65536 ? size : 65536) == SOURCE_CSV;
+           (source_detect(bytes, first.size) == SOURCE_CSV ||
+            encoding_guess_utf16(first) != ENCODING_UTF8);
 }
 
 /* Raw samples, or the bytes of a text table as one series. */

@@ -22,6 +22,8 @@ struct input {
     input_source *source;  /* the same, called with `context` */
     void *context;
     void (*release)(void *context); /* at the end; or NULL */
+    const char
+        *encoding; /* of the table in a .qres file, by the user; or NULL */
     int fd;
     int stop; /* of a pipe: another one, readable when it is to end; 0: none */
     bool can_seek;

@@ -48,3 +48,13 @@ int utf8_escape(struct qres_buffer *out, struct qres_cell *rest, size_t limit) {
     *rest = (struct qres_cell){rest->text + at, rest->size - at};
     return result;
 }
+
+size_t utf8_prefix_size(const uint8_t *text, size_t size, size_t most) {
+    if (size <= most) {
+        return size;
+    }
+    while (most != 0 && text[most] >> 6 == 2) {
+        most--;
+    }
+    return most;
+}

@@ -10,6 +10,8 @@
 
 /* Size of the sequence at `at`, or 0 if it is invalid or exceeds `rest`. */
 size_t utf8_sequence_size(const uint8_t *at, size_t rest);
+/* The size of the complete characters within the first `most` bytes. */
+size_t utf8_prefix_size(const uint8_t *text, size_t size, size_t most);
 /*
  * Moves up to about `limit` bytes from `rest` to `out`, with \xNN for control
  * characters, backslashes and invalid bytes. Returns 0 or QRES_E_MEMORY.

@@ -11,6 +11,7 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "append_encoding.h"
 #include "chunks.h"
 #include "repeat.h"
 #include "typed_import.h"
@@ -165,6 +166,9 @@ int append_job_open(struct append_job *job, struct input *file,
     if (result == QRES_OK) {
         result = look_at_end(job, file, prior, fault);
     }
+    if (result == QRES_OK) {
+        result = append_encoding_open(job, fault);
+    }
     job->tail.file = file;
     job->tail.schema = &job->reader.schema;
     job->tail.offset = job->index.end;
@@ -256,12 +260,19 @@ int append_job_pack(struct append_job *job, struct pack_job *next,
         result = input_read(next->in, first, PACK_DETECT_SIZE,
                             &next->before_size, fault);
     }
+    if (result == QRES_OK && type == 0 && job->tail.source.kind >= SOURCE_CSV) {
+        result = append_encoding_follow(job, next, first, fault);
+    }
     if (result == QRES_OK) {
         next->kind = source_detect(first, next->before_size);
         result = check_kind(job, next, type, channels, fault);
     }
     if (result == QRES_OK && job->tail.source.kind == SOURCE_CSV) {
         result = table_head_follow(&job->head, next, fault);
+        if (result != QRES_OK && text_encoding_is_legacy(&next->encoding)) {
+            table_encoding_string(&job->stored, fault->reason,
+                                  sizeof fault->reason);
+        }
     }
     if (result == QRES_OK) {
         result = job->tail.source.kind == SOURCE_TYPED
@@ -287,6 +298,9 @@ int append_job_rows(struct append_job *job, struct pack_job *next,
         result = qres_dialect_unpack(&head->dialect, job->tail.source.detail,
                                      job->tail.source.detail_size);
     }
+    if (result == QRES_OK) {
+        result = append_encoding_follow(job, next, NULL, fault);
+    }
     if (result != QRES_OK) {
         return fault_code(fault, result);
     }
@@ -301,4 +315,6 @@ void append_job_close(struct append_job *job) {
     file_reader_close(&job->reader);
     group_index_free(&job->index);
     table_head_free(&job->head);
+    table_encoding_close(&job->stored);
+    input_encoding_close(&job->input);
 }

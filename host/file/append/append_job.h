@@ -12,6 +12,7 @@
 #include "file_reader.h"
 #include "group_index.h"
 #include "packer.h"
+#include "table_encoding.h"
 #include "table_head.h"
 
 /* A file to which rows are to be added; zeroed before it is opened. */
@@ -20,6 +21,8 @@ struct append_job {
     struct group_index index;
     struct file_reader reader; /* its schema is the last one */
     struct tail tail;
+    struct table_encoding stored; /* of the existing text */
+    struct input_encoding input;  /* of the new text; `text` is the caller's */
     uint16_t format; /* that the file tells: nothing newer may follow */
     bool by_name;    /* the caller's: a typed table matches columns by name */
     bool is_logged;  /* the caller's: a program wrote the text for this file */

@@ -11,15 +11,45 @@
 #include <string.h>
 
 #include "packed_input.h"
+#include "packer.h"
 #include "qres/hash.h"
 
 /* ---- one file at a time ------------------------------------------------- */
+
+static int convert_file(struct joined *joined, struct fault *fault) {
+    struct recoding how = {RECODING_CONVERT, joined->encoding, {0}};
+    uint8_t *start = malloc(PACK_DETECT_SIZE);
+    struct qres_cell first = {start, 0};
+    int result = start != NULL
+                     ? input_read(&joined->in, start, PACK_DETECT_SIZE,
+                                  &first.size, fault)
+                     : fault_code(fault, QRES_E_MEMORY);
+
+    if (result == QRES_OK) {
+        result = text_encoding_find_utf16(&how.from, first, fault);
+    }
+    /* Binary input is refused by its first bytes. */
+    if (result == QRES_OK && how.from.kind < ENCODING_UTF16 &&
+        (source_detect(start, first.size) != SOURCE_CSV ||
+         (first.size >= QRES_MAGIC_SIZE &&
+          qres_magic_check(start) != QRES_E_DATA))) {
+        how.goal = RECODING_EXACT;
+    }
+    if (result == QRES_OK) {
+        result = input_recode(&joined->in, first, &how, fault);
+    }
+    free(start);
+    return result;
+}
 
 int joined_open_file(struct joined *joined, const char *path,
                      struct fault *fault) {
     int result = input_open(&joined->in, path, fault);
 
-    return result == QRES_OK ? input_unpack(&joined->in, fault) : result;
+    if (result == QRES_OK) {
+        result = input_unpack(&joined->in, fault);
+    }
+    return result == QRES_OK ? convert_file(joined, fault) : result;
 }
 
 /* Opens the file again, or its copy; *offset is where it begins. */

@@ -16,6 +16,7 @@
 
 #include "output.h"
 #include "source_format.h"
+#include "recoded_input.h"
 #include "rewrite.h"
 #include "union.h"
 
@@ -33,12 +34,15 @@ struct joined_part {
     dev_t device;
     ino_t number; /* 0: it is no regular file */
     struct qres_rewrite rewrite;
+    char converted_from[ENCODING_NAME_SIZE]; /* to UTF-8; or "" */
     bool is_rewritten; /* lines of JSON, columns cut by spaces */
 };
 
 struct joined {
     struct joined_part *parts; /* [count] */
     size_t count;
+    struct text_encoding encoding; /* the caller's: of the files, if given */
+    struct text_encoding followed; /* the caller's: of the table that goes on */
     struct qres_union table;
     struct qres_buffer head;
     struct qres_dialect dialect;
@@ -99,7 +103,7 @@ void joined_permit(const struct joined *joined,
                    struct permissions *permissions);
 void joined_close(struct joined *joined);
 
-/* Makes it the file in work. */
+/* Makes it the file in work, converted to UTF-8. */
 int joined_open_file(struct joined *joined, const char *path,
                      struct fault *fault);
 /* qres_table_read of the file in work; the context is `joined`. */

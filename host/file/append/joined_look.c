@@ -13,6 +13,7 @@
 #include "cell_form.h"
 #include "json_columns.h"
 #include "qres/file.h"
+#include "table_encoding.h"
 
 #define START_SIZE ((size_t)1 << 16)
 
@@ -46,6 +47,7 @@ static int copy_pipe(struct joined *joined, struct joined_part *part,
             result = output_write(&joined->copies, piece, got, fault);
         }
     }
+    (void)recoded_from(&joined->in, part->converted_from);
     input_close(&joined->in);
     if (result == QRES_OK) {
         part->size = joined->copies.size - part->copy_offset;
@@ -79,7 +81,7 @@ static int open_part(struct joined *joined, struct joined_part *part,
         return fault_set(fault, QRES_E_EXISTS,
                          "duplicate input: same file as %s", twin);
     }
-    part->size = joined->in.size;
+    part->size = UINT64_MAX; /* that of the converted text is not known yet */
     return joined->in.can_seek ? QRES_OK : copy_pipe(joined, part, fault);
 }
 
@@ -176,7 +178,7 @@ static int check_kind(struct joined *joined, struct joined_part *part,
                            "text tables; convert it to UTF-8 CSV");
     } else if (source_detect(start, size) == SOURCE_RAW) {
         result = fault_set(fault, QRES_E_DATA,
-                           "input is not UTF-8 text, but --join accepts only "
+                           "input is not text, but --join accepts only "
                            "text tables; convert it to UTF-8 CSV");
     } else if (joined->table.choice.separator == 0) {
         struct qres_cell text = {start, size};
@@ -202,6 +204,7 @@ static int look(struct joined *joined, struct joined_part *part,
                                  &part->table, &problem);
         part->sum = joined->sum;
         part->size -= joined->left;
+        (void)recoded_from(&joined->in, part->converted_from);
     }
     if (!part->is_copied && part->given == NULL) {
         input_close(&joined->in);
@@ -347,10 +350,40 @@ static int look_at_last(struct joined *joined, const struct qres_buffer *last,
     return result == QRES_E_MEMORY ? result : QRES_OK;
 }
 
+static bool has_only_layer(const struct source_format *source) {
+    return source->rewrite_size == 2 && source->rewrite[0] == 0x80;
+}
+
+/* The table's dialect and last rows in UTF-8, which the new files are in. */
+static int read_followed(const struct joined *joined,
+                         const struct source_format *source,
+                         const struct qres_buffer *last,
+                         struct qres_dialect *dialect,
+                         struct qres_buffer *rows) {
+    struct text_converter converter = {.encoding = joined->followed,
+                                       .keeps_invalid = true};
+    int result =
+        qres_dialect_unpack(dialect, source->detail, source->detail_size);
+
+    if (result != QRES_OK || !text_encoding_is_legacy(&joined->followed) ||
+        joined->followed.is_doubtful) {
+        return result == QRES_OK ? qres_buffer_put(rows, last->data, last->size)
+                                 : result;
+    }
+    result = dialect_to_utf8(&converter, dialect);
+    if (result == QRES_OK) {
+        result = text_to_utf8(&converter,
+                              (struct qres_cell){last->data, last->size}, rows);
+    }
+    text_converter_close(&converter);
+    return result;
+}
+
 int joined_follow(struct joined *joined, const struct source_format *source,
                   const struct qres_buffer *last,
                   struct qres_head_choice *choice, struct fault *fault) {
     struct qres_dialect dialect = {0};
+    struct qres_buffer rows = {0};
     int result;
 
     if (source->kind == SOURCE_TYPED) {
@@ -363,12 +396,12 @@ int joined_follow(struct joined *joined, const struct source_format *source,
                          "--join requires a file created from text tables such "
                          "as CSV; append without --join");
     }
-    if (source->rewrite != NULL) {
+    if (source->rewrite != NULL && !has_only_layer(source)) {
         return fault_set(fault, QRES_E_ARG,
                          "--join requires a file created from delimited text "
                          "such as CSV; append without --join");
     }
-    result = qres_dialect_unpack(&dialect, source->detail, source->detail_size);
+    result = read_followed(joined, source, last, &dialect, &rows);
     if (result == QRES_OK) {
         result = qres_union_begin(&joined->table, &dialect);
     }
@@ -381,8 +414,9 @@ int joined_follow(struct joined *joined, const struct source_format *source,
         dialect.header ? qres_dialect_header(&dialect) : QRES_HEADER_NONE;
     qres_dialect_free(&dialect);
     if (result == QRES_OK) {
-        result = look_at_last(joined, last, choice);
+        result = look_at_last(joined, &rows, choice);
     }
+    qres_buffer_free(&rows);
     return result == QRES_OK
                ? result
                : fault_set(fault, result, "cannot join the tables: %s",

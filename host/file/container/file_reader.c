@@ -203,6 +203,7 @@ static int adopt_schema(struct file_reader *reader,
         reader->columns[i].prior = reader->prior;
     }
     unescape_json_keys(reader);
+    reader->has_utf8_names = false;
     reader->has_schema = true;
     reader->schema_offset = chunk->offset;
     return QRES_OK;
@@ -443,6 +444,7 @@ void file_reader_close(struct file_reader *reader) {
     free(reader->columns);
     free(reader->alphabets);
     free(reader->work);
+    free(reader->names.data);
     file_reader_drop_early(reader);
     free(reader->signals);
     free(reader->marks);

@@ -7,6 +7,7 @@
 #ifndef QRES_FILE_READER_H
 #define QRES_FILE_READER_H
 
+#include "buffer.h"
 #include "decode_ahead.h"
 #include "qres/file.h"
 #include "output.h"
@@ -25,6 +26,8 @@ struct file_reader {
     uint8_t *schema_bytes;
     struct qres_schema schema;
     struct qres_column *columns;
+    struct qres_buffer names; /* of columns; see table_encoding_schema */
+    bool has_utf8_names;
     int64_t *alphabets;
     uint64_t schema_offset;
     void *work; /* of page decoders, for work_rows rows */

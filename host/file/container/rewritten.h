@@ -9,12 +9,19 @@
 #include "output.h"
 #include "rewrite.h"
 #include "source_format.h"
+#include "text_layer.h"
+
+struct table_encoding;
 
 /* Zeroed: text goes through as it is. */
 struct rewritten {
     struct qres_rewrite how;
     struct qres_rewriter rewriter;
     struct qres_buffer text; /* that waits */
+    struct text_layer_state layer;
+    struct qres_buffer converted;
+    struct table_encoding
+        *to_utf8; /* NULL: the original encoding is restored */
     bool is_open;
 };
 

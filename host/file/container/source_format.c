@@ -103,10 +103,9 @@ int source_refuse(const uint8_t *bytes, size_t size, struct fault *fault) {
     static const struct {
         const char *magic;
         const char *words;
-    } known[] = {{"\xff\xfe", "UTF-16 text is not supported; convert it with "
-                              "`iconv -f UTF-16 -t UTF-8`"},
-                 {"\xfe\xff", "UTF-16 text is not supported; convert it with "
-                              "`iconv -f UTF-16 -t UTF-8`"}};
+    } known[] = {{"\xff\xfe",
+                  "input is not UTF-16 text; convert UTF-32 with "
+                  "`iconv -f UTF-32 -t UTF-8`, or use --type for raw samples"}};
 
     for (size_t i = 0; i < sizeof known / sizeof known[0]; i++) {
         size_t count = strlen(known[i].magic);

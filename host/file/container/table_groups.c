@@ -7,6 +7,14 @@
 
 #include <string.h>
 
+static int adopt_schema(struct table_groups *groups, struct fault *fault) {
+    int result = table_restorer_schema(&groups->table, &groups->reader, fault);
+
+    return result == QRES_OK ? table_encoding_schema(&groups->encoding,
+                                                     &groups->reader, fault)
+                             : result;
+}
+
 static int take_schema(struct table_groups *groups, uint64_t offset,
                        struct fault *fault) {
     struct file_chunk chunk;
@@ -19,9 +27,7 @@ static int take_schema(struct table_groups *groups, uint64_t offset,
         result = fault_at(fault, QRES_E_DATA, offset,
                           "corrupt file: expected a SCHEMA chunk");
     }
-    return result == QRES_OK
-               ? table_restorer_schema(&groups->table, &groups->reader, fault)
-               : result;
+    return result == QRES_OK ? adopt_schema(groups, fault) : result;
 }
 
 int table_groups_open(struct table_groups *groups, const struct input *in,
@@ -50,7 +56,7 @@ int table_groups_open(struct table_groups *groups, const struct input *in,
                            "delimited text such as CSV");
     }
     if (result == QRES_OK) {
-        result = table_restorer_schema(&groups->table, &groups->reader, fault);
+        result = adopt_schema(groups, fault);
     }
     if (result == QRES_OK) {
         groups->column_count = groups->table.dialect.columns;
@@ -99,6 +105,7 @@ int table_groups_read(struct table_groups *groups, size_t index,
 
 void table_groups_close(struct table_groups *groups) {
     table_restorer_close(&groups->table);
+    table_encoding_close(&groups->encoding);
     group_index_free(&groups->index);
     file_reader_close(&groups->reader);
 }

@@ -7,6 +7,7 @@
 #define QRES_FILE_TABLE_GROUPS_H
 
 #include "group_index.h"
+#include "table_encoding.h"
 #include "table_restorer.h"
 #include "file_reader.h"
 
@@ -14,6 +15,7 @@ struct table_groups {
     struct input in; /* with a position of its own */
     struct file_reader reader;
     struct table_restorer table;
+    struct table_encoding encoding;
     struct group_index index;
     uint32_t column_count; /* of the table */
     /* For row groups that are not in a file yet: replaces the decoding in

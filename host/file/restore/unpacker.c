@@ -9,6 +9,7 @@
 #include "group_index.h"
 #include "text_pipeline.h"
 
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -81,8 +82,12 @@ static int write_text(void *context, const uint8_t *text, size_t size) {
 }
 
 static int open_text(struct restorer *restorer, struct fault *fault) {
+    struct text_encoding stored =
+        table_encoding_stored(&restorer->reader.schema);
     int result = rewritten_open(&restorer->spelled, &restorer->source, fault);
 
+    (void)snprintf(restorer->counts->encoding, ENCODING_NAME_SIZE, "%s",
+                   stored.is_given ? text_encoding_name(&stored) : "");
     if (result == QRES_OK) {
         result = qres_table_decoder_open(
             &restorer->text, &restorer->table.dialect, write_text, restorer);

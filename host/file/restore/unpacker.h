@@ -11,6 +11,7 @@
 #include "npy_output.h"
 #include "output.h"
 #include "rewritten.h"
+#include "table_encoding.h"
 #include "table_restorer.h"
 #include "typed_export.h"
 #include "file_reader.h"
@@ -28,6 +29,7 @@ struct unpack_job {
 struct unpack_counts {
     uint64_t rows;
     uint64_t groups;
+    char encoding[ENCODING_NAME_SIZE]; /* that the file records; or "" */
     bool is_text; /* the file was compressed from a text table */
 };
 

@@ -34,11 +34,11 @@ static int take_cell(void *context, uint32_t row, uint32_t column,
     }
     place = &printer->row[printer->positions[column]];
     place->from = printer->texts.size;
-    place->size = cell.size;
-    result = qres_buffer_put(&printer->texts, cell.text, cell.size);
+    result = table_encoding_put(&printer->encoding, cell, &printer->texts);
+    place->size = printer->texts.size - place->from;
     if (result == QRES_OK && cell.size != 0 && printer->spelled.how.swaps &&
         !printer->spelled.is_open) {
-        qres_rewrite_swap(printer->texts.data + place->from, cell.size);
+        qres_rewrite_swap(printer->texts.data + place->from, place->size);
     }
     if (result == QRES_OK && column == printer->last_chosen) {
         printer->counts->rows++;
@@ -227,9 +227,14 @@ static int print_group(struct printer *printer, struct fault *fault) {
 }
 
 static int adopt_schema(struct printer *printer, struct fault *fault) {
-    return printer->source.kind == SOURCE_CSV
-               ? table_restorer_schema(&printer->table, &printer->reader, fault)
-               : typed_table_schema(&printer->typed, &printer->reader, fault);
+    int result =
+        printer->source.kind == SOURCE_CSV
+            ? table_restorer_schema(&printer->table, &printer->reader, fault)
+            : typed_table_schema(&printer->typed, &printer->reader, fault);
+
+    return result == QRES_OK ? table_encoding_schema(&printer->encoding,
+                                                     &printer->reader, fault)
+                             : result;
 }
 
 /* One chunk after the other. */
@@ -468,6 +473,7 @@ void printer_close(struct printer *printer) {
     qres_buffer_free(&printer->line);
     qres_table_decoder_close(printer->text);
     table_restorer_close(&printer->table);
+    table_encoding_close(&printer->encoding);
     rewritten_close(&printer->spelled);
     if (printer->job->known == NULL) {
         file_meanings_close(&printer->meanings);
@@ -519,6 +525,10 @@ int print_rows(const struct print_job *job, struct qres_counts *counts,
     if (result != QRES_OK && fault->result == QRES_OK) {
         (void)fault_set(fault, result, "cannot read rows: %s",
                         qres_result_text(result));
+    }
+    if (job->encoding_warning != NULL) {
+        (void)text_converter_warning(&printer.encoding.converter,
+                                     job->encoding_warning);
     }
     printer_close(&printer);
     return result;

@@ -15,6 +15,7 @@
 #include "qres-files.h"
 #include "rewritten.h"
 #include "schema_record.h"
+#include "table_encoding.h"
 #include "table_restorer.h"
 #include "time_columns.h"
 #include "file_reader.h"
@@ -71,6 +72,8 @@ struct print_job {
      * found out about meanings and times need not be found again. Or NULL.
      */
     const struct printer *known;
+    /* With a format: gets the warning about the encoding, or "". Or NULL. */
+    char *encoding_warning; /* [ENCODING_WARNING_SIZE] */
 };
 
 int print_rows(const struct print_job *job, struct qres_counts *counts,
@@ -108,8 +111,9 @@ struct printer {
     struct file_reader reader;
     struct file_chunk chunk;
     struct source_format source;
-    struct table_restorer table; /* SOURCE_CSV */
-    struct typed_table typed;    /* all other kinds */
+    struct table_restorer table;    /* SOURCE_CSV */
+    struct typed_table typed;       /* all other kinds */
+    struct table_encoding encoding; /* SOURCE_CSV */
     struct typed_export export;
     struct typed_times typed_times;
     struct qres_table_decoder *text;

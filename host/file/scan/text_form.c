@@ -94,6 +94,7 @@ int form_begin(struct printer *printer) {
         return quote_names(printer);
     }
     if (printer->is_whole) {
+        printer->spelled.to_utf8 = &printer->encoding;
         result = put_bytes(printer, dialect->head.data, dialect->head.size);
         /* Without a line of its own the head is a byte order mark. It takes
          * room before the first row of the file alone, set by spaces. */

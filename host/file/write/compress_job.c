@@ -8,6 +8,15 @@
 #include <stdlib.h>
 #include <string.h>
 
+/* The rewrite record has the layer, even if the lines stay as they are. */
+static void record_layer(struct compress_job *job) {
+    if (job->pack.rewrite == NULL) {
+        qres_rewrite_free(&job->head.rewrite);
+        job->pack.rewrite = &job->head.rewrite;
+    }
+    job->head.rewrite.layer = job->pack.encoding.layer;
+}
+
 int compress_job_open(struct compress_job *job,
                       const struct input_choice *choice, struct fault *fault) {
     const struct time_choice *time = &job->pack.time;
@@ -21,8 +30,17 @@ int compress_job_open(struct compress_job *job,
     if (job->first == NULL) {
         return fault_set(fault, QRES_E_MEMORY, "out of memory");
     }
-    result = pack_detect(&job->pack, choice->type, choice->channels, job->first,
-                         fault);
+    result = text_encoding_choose(&job->encoding.text, choice->encoding, fault);
+    if (result == QRES_OK) {
+        result = pack_detect(&job->pack, choice->type, choice->channels,
+                             job->first, &job->encoding, fault);
+    }
+    if (result == QRES_OK && job->pack.kind != SOURCE_CSV &&
+        choice->encoding != NULL) {
+        result = fault_set(
+            fault, QRES_E_ARG,
+            "--encoding applies only to text tables such as CSV; omit it");
+    }
     if (result == QRES_OK && job->pack.kind != SOURCE_CSV &&
         (time->columns != NULL || time->format != NULL)) {
         result = fault_set(fault, QRES_E_ARG,
@@ -33,12 +51,18 @@ int compress_job_open(struct compress_job *job,
         result =
             table_head_choose(&job->head, choice->header, choice->skip, fault);
     }
-    return result == QRES_OK ? table_head_detect(&job->head, &job->pack, fault)
-                             : result;
+    if (result == QRES_OK) {
+        result = table_head_detect(&job->head, &job->pack, fault);
+    }
+    if (result == QRES_OK && job->pack.encoding.layer != 0) {
+        record_layer(job);
+    }
+    return result;
 }
 
 void compress_job_close(struct compress_job *job) {
     table_head_free(&job->head);
+    input_encoding_close(&job->encoding);
     free(job->first);
 }
 

@@ -22,6 +22,7 @@ struct input_choice {
 struct compress_job {
     struct pack_job pack; /* the caller's wishes, and its input */
     struct table_head head;
+    struct input_encoding encoding;
     uint8_t *first; /* bytes of the input */
 };
 

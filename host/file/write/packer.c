@@ -410,7 +410,8 @@ int pack_samples(const struct pack_job *job, struct pack_counts *counts,
 /* ---- what an input is --------------------------------------------------- */
 
 int pack_detect(struct pack_job *job, uint32_t type, uint32_t channels,
-                uint8_t *first, struct fault *fault) {
+                uint8_t *first, struct input_encoding *encoding,
+                struct fault *fault) {
     size_t size = 0;
     int result = QRES_OK;
 
@@ -429,7 +430,14 @@ int pack_detect(struct pack_job *job, uint32_t type, uint32_t channels,
     }
     job->before = first;
     job->before_size = size;
-    job->kind = source_detect(first, size);
+    result = input_encoding_detect(encoding, job, first, fault);
+    if (result != QRES_OK) {
+        return result;
+    }
+    size = job->before_size;
+    job->kind = job->encoding.kind >= ENCODING_UTF16
+                    ? SOURCE_CSV
+                    : source_detect(first, size);
     if (size >= QRES_MAGIC_SIZE && qres_magic_check(first) != QRES_E_DATA) {
         return fault_set(fault, QRES_E_DATA,
                          "input is already a .qres file; to compress it with "
@@ -497,5 +505,6 @@ int pack(const struct pack_job *job, struct pack_counts *counts,
                      : pack_rows(job, counts, fault);
     }
     qres_array_free(&array);
+    counts->bytes = recoded_original_size(job->in, counts->bytes);
     return result;
 }

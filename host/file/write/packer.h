@@ -10,6 +10,7 @@
 #include "source_format.h"
 #include "table.h"
 #include "output.h"
+#include "input_encoding.h"
 #include "time_key.h"
 #include "progress.h"
 
@@ -33,11 +34,12 @@ struct pack_job {
     size_t before_size;
     const struct qres_table_start *start; /* SOURCE_CSV; NULL: to be found */
     const struct qres_rewrite *rewrite;   /* SOURCE_CSV; NULL: as it is read */
-    struct qres_crew crew;                /* zeroed: no threads */
-    struct bound_choice choice;           /* zeroed: without loss */
-    struct time_choice time; /* of a table, to be remembered; or zeroed */
-    struct qres_prior prior; /* zeroed: the shipped one */
-    uint16_t format;         /* as that of struct qres_encoder_config */
+    struct text_encoding encoding; /* SOURCE_CSV; stored if it is given */
+    struct qres_crew crew;         /* zeroed: no threads */
+    struct bound_choice choice;    /* zeroed: without loss */
+    struct time_choice time;       /* of a table, to be remembered; or zeroed */
+    struct qres_prior prior;       /* zeroed: the shipped one */
+    uint16_t format;               /* as that of struct qres_encoder_config */
     /* Bytes of text from which a new table gets a schema record; 0: the
      * default. With PACK_NO_RECORD an append does not continue one either. */
     uint64_t record_min;
@@ -70,11 +72,12 @@ struct pack_counts {
 /*
  * Looks at the first bytes of job->in, into `first` [PACK_DETECT_SIZE], and
  * fills in its kind: raw samples if `type` is one (enum qres_type + 1), else by
- * content. `channels` is 0 where nobody said.
+ * content. `channels` is 0 where nobody said. See also input_encoding_detect.
  */
 #define PACK_DETECT_SIZE 65536
 int pack_detect(struct pack_job *job, uint32_t type, uint32_t channels,
-                uint8_t *first, struct fault *fault);
+                uint8_t *first, struct input_encoding *encoding,
+                struct fault *fault);
 
 int pack(const struct pack_job *job, struct pack_counts *counts,
          struct fault *fault);

@@ -14,6 +14,7 @@
 #include "side.h"
 #include "table_ahead.h"
 #include "table_check.h"
+#include "table_names.h"
 #include "time_choice.h"
 
 /* Text that does not repeat gets a little longer when coded. */
@@ -27,6 +28,7 @@ struct table_packer {
     const struct qres_dialect *dialect;
     struct packer packer;
     struct qres_column *columns; /* [dialect->columns + 1] */
+    struct table_names names;    /* in UTF-8, to match options */
     struct qres_buffer note;     /* of one column */
     struct qres_buffer head;     /* note of the table */
     struct qres_buffer side;
@@ -58,29 +60,14 @@ static int read_text(void *context, uint8_t *out, size_t size, size_t *got) {
 
 /* ---- columns ------------------------------------------------------------ */
 
-static void name_column(const struct table_packer *table, uint32_t index,
-                        struct qres_column *column) {
-    size_t size;
-
-    column->name = qres_dialect_name(table->dialect, index, &size);
-    if (size > QRES_NAME_MAX) {
-        size = QRES_NAME_MAX;
-        while (size != 0 && (column->name[size] & 0xc0) == 0x80) {
-            size--;
-        }
-    }
-    column->name_size = (uint16_t)size;
-}
-
 static int open_bounds(struct table_packer *table) {
-    struct qres_schema names = {0, table->dialect->columns, 0, NULL,
-                                table->columns};
+    int result =
+        table_names_open(&table->names, table->dialect, &table->job->encoding);
 
-    for (uint32_t i = 0; i < names.column_count; i++) {
-        name_column(table, i, &table->columns[i]);
-    }
-    return bound_table_open(&table->bound, table->job, table->dialect, &names,
-                            table->fault);
+    return result == QRES_OK
+               ? bound_table_open(&table->bound, table->job, table->dialect,
+                                  &table->names.schema, table->fault)
+               : result;
 }
 
 /* Type, note and, if it is rounded, the front end of a column. */
@@ -110,7 +97,7 @@ static int note_columns(struct table_packer *table,
         struct qres_column *column = &table->columns[i];
 
         column->type = QRES_TYPE_BYTES;
-        name_column(table, i, column);
+        table_name_column(table->dialect, i, column);
         if (group != NULL) {
             result = describe_column(table, i, group, column);
         }
@@ -122,7 +109,8 @@ static int note_columns(struct table_packer *table,
         table->columns[i].note = at < notes->size ? notes->data + at : NULL;
         at += table->columns[i].note_size;
     }
-    table->columns[table->dialect->columns].type = QRES_TYPE_BYTES;
+    table_side_column(&table->job->encoding,
+                      &table->columns[table->dialect->columns]);
     return result;
 }
 
@@ -461,8 +449,7 @@ static int put_ahead(struct table_packer *table, struct table_ahead *ahead) {
 
 static int put_first(struct table_packer *table,
                      const struct qres_table_group *group) {
-    const struct qres_schema names = {0, table->dialect->columns, 0, NULL,
-                                      table->columns};
+    const struct qres_schema *names = &table->names.schema;
     struct time_key given = {{0}, 0, ""};
     int result = begin(table, group);
 
@@ -474,10 +461,10 @@ static int put_first(struct table_packer *table,
         result = put_group(table, group, false);
     }
     if (result == QRES_OK && group != NULL) {
-        result = remember_times(table, &names, group, &given);
+        result = remember_times(table, names, group, &given);
     }
     if (result == QRES_OK) {
-        begin_record(table, &names, &given, group);
+        begin_record(table, names, &given, group);
     }
     return result;
 }
@@ -556,6 +543,7 @@ int pack_table(const struct pack_job *job, struct pack_counts *counts,
     bound_table_close(&table.bound);
     number_guard_close(&table.guard);
     table_check_close(&table.check);
+    table_names_close(&table.names);
     rewritten_input_close(&table.text);
     qres_table_encoder_close(table.source);
     qres_buffer_free(&table.note);

@@ -8,6 +8,8 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "number_symbols.h"
+
 #define FIGURE_MAX 64 /* bytes; longer cells are no numbers */
 
 /* The first is none; "m" is tried after "mm". */
@@ -346,6 +348,7 @@ bool qres_number_text_read(struct qres_number_text *figure,
                            struct qres_cell cell, bool comma,
                            char out[QRES_SHAPE_CELL_MAX]) {
     uint8_t narrow[FIGURE_MAX];
+    uint8_t converted[NUMBER_SYMBOLS_BOUND(FIGURE_MAX)];
     struct pen pen;
 
     memset(figure, 0, sizeof *figure);
@@ -356,6 +359,7 @@ bool qres_number_text_read(struct qres_number_text *figure,
     if (cell.text[0] >= 0xe2 || memchr(cell.text, 0xe2, cell.size) != NULL) {
         cell = to_narrow(cell, narrow);
     }
+    cell = number_symbols_to_utf8(cell, converted);
     if (!is_digit(cell.text[cell.size - 1]) &&
         take_infinity(cell, figure, out)) {
         return true;

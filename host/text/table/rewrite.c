@@ -3,7 +3,8 @@
  *
  * Room: host/table. Spec: spec/table.md 8.
  *
- *   u8 kind | swaps << 4 | wide << 5 | has_bom << 6
+ *   u8 kind | swaps << 4 | wide << 5 | has_bom << 6 | has_layer << 7
+ *   [layer] u8 layer
  *   [JSON]  u8 orders
  *   [kind]  varint gaps, per gap varint 2 * size, bytes;
  *           or varint 4 * edge + 2 * is_end + 1
@@ -17,6 +18,7 @@
 #include "json_cells.h"
 #include "qres/bits.h"
 #include "qres/file.h"
+#include "text_layer.h"
 
 /* Before a line that is as it was but would be taken for a row. */
 static const uint8_t plain_mark[2] = {0x1b, '\t'};
@@ -77,12 +79,14 @@ int qres_rewrite_pack(const struct qres_rewrite *rewrite,
                       struct qres_buffer *out) {
     uint8_t kind = rewrite->kind == QRES_REWRITE_JSON ? qres_json_kind(rewrite)
                                                       : rewrite->kind;
-    uint8_t head = (uint8_t)(kind | rewrite->swaps << 4 | rewrite->wide << 5 |
-                             rewrite->has_bom << 6);
+    uint8_t head =
+        (uint8_t)(kind | rewrite->swaps << 4 | rewrite->wide << 5 |
+                  rewrite->has_bom << 6 | (rewrite->layer != 0) << 7);
     uint8_t orders = (uint8_t)rewrite->order_count;
     const uint32_t *columns = (const void *)rewrite->orders.data;
     size_t places = (size_t)rewrite->order_count * rewrite->keys;
-    int result = qres_buffer_put(out, &head, 1);
+    int result = qres_buffer_put(out, (uint8_t[]){head, rewrite->layer},
+                                 1u + (head >> 7));
 
     if (result != QRES_OK || rewrite->kind == QRES_REWRITE_BYTES) {
         return result;
@@ -105,7 +109,8 @@ int qres_rewrite_pack(const struct qres_rewrite *rewrite,
 }
 
 uint16_t qres_rewrite_format(const struct qres_rewrite *rewrite) {
-    return rewrite->nested || rewrite->has_bom || rewrite->is_array
+    return rewrite->nested || rewrite->has_bom || rewrite->is_array ||
+                   rewrite->layer != 0
                ? QRES_FORMAT(1, 2)
                : QRES_FORMAT(1, 0);
 }
@@ -179,6 +184,7 @@ static int unpack_columns(struct qres_rewrite *rewrite,
 static int unpack_fields(struct qres_rewrite *rewrite,
                          struct qres_reader *reader) {
     uint8_t head = qres_reader_u8(reader);
+    uint8_t layer = head >> 7 != 0 ? qres_reader_u8(reader) : 0;
     int result = reader->error;
 
     rewrite->nested = qres_kind_json_depth(head & 15u) > 1;
@@ -187,9 +193,11 @@ static int unpack_fields(struct qres_rewrite *rewrite,
         qres_kind_json_depth(head & 15u) != 0 ? QRES_REWRITE_JSON : head & 15u;
     rewrite->swaps = (head >> 4 & 1u) != 0;
     rewrite->wide = (head >> 5 & 1u) != 0;
+    rewrite->layer = layer;
     rewrite->has_bom = (head >> 6 & 1u) != 0;
     if (result == QRES_OK &&
-        (head >> 7 != 0 || rewrite->kind >= QRES_REWRITE_KINDS)) {
+        ((head >> 7 != 0 && layer == 0) || layer >= TEXT_LAYER_COUNT ||
+         rewrite->kind >= QRES_REWRITE_KINDS)) {
         return QRES_E_VERSION;
     }
     if (result == QRES_OK && rewrite->kind != QRES_REWRITE_BYTES) {

@@ -63,6 +63,7 @@ struct qres_rewrite {
     bool nested;
     bool has_bom;  /* JSON: a byte order mark precedes the first line */
     bool is_array; /* JSON: the objects are elements of an array */
+    uint8_t layer; /* enum text_layer, which the caller applies */
     uint32_t columns;
     uint32_t keys;             /* columns, but for one that says their order */
     uint32_t order_count;      /* more than that of the columns */
@@ -109,6 +110,10 @@ uint16_t qres_rewrite_format(const struct qres_rewrite *rewrite);
 /* QRES_E_DATA, QRES_E_END, QRES_E_LIMIT or QRES_E_VERSION. */
 QRES_MUST_CHECK int qres_rewrite_unpack(struct qres_rewrite *rewrite,
                                         const uint8_t *data, size_t size);
+/* The layer of a packed rewrite, which may be empty. */
+static inline uint8_t qres_rewrite_layer(const uint8_t *data, size_t size) {
+    return size >= 2 && data[0] >> 7 != 0 ? data[1] : 0;
+}
 void qres_rewrite_free(struct qres_rewrite *rewrite);
 
 /* ---- a stream of text ------------------------------------------------ */

@@ -1,0 +1,123 @@
+/*
+ * input_encoding.c: the character encoding of text that is compressed.
+ *
+ * Module: file/write. Spec: spec/table.md 6.1 and 8.9.
+ */
+#include "input_encoding.h"
+
+#include <string.h>
+
+#include "encoding_guess.h"
+#include "packer.h"
+#include "text_layer.h"
+
+static bool allows_layers(const struct pack_job *job) {
+    return job->format == 0 || job->format >= QRES_FORMAT(1, 2);
+}
+
+/* Of the encodings of iconv, these have ASCII among their second bytes. */
+static uint8_t double_byte_layer(const struct text_encoding *encoding) {
+    static const char *const prefixes[] = {"GB",    "BIG",   "CP936",
+                                           "CP950", "MS936", "WINDOWS-936"};
+
+    for (size_t i = 0; i < sizeof prefixes / sizeof prefixes[0]; i++) {
+        if (strncmp(encoding->name, prefixes[i], strlen(prefixes[i])) == 0) {
+            return TEXT_LAYER_DOUBLE_BYTE;
+        }
+    }
+    return encoding->kind == ENCODING_SHIFT_JIS ? TEXT_LAYER_SHIFT_JIS
+                                                : TEXT_LAYER_NONE;
+}
+
+/* Whether the parser would give a meaning to `\` or `|`. */
+static bool has_special_bytes(struct qres_cell text, bool is_whole) {
+    struct qres_dialect dialect = {0};
+    size_t at = 0;
+    bool has_bars;
+
+    while (at < text.size && text.text[at] <= ' ') {
+        at++;
+    }
+    if (at < text.size && (text.text[at] == '{' || text.text[at] == '[')) {
+        return true;
+    }
+    for (size_t i = 1; i < text.size; i++) {
+        if (text.text[i] == '|' && text.text[i - 1] < 0x80) {
+            return true;
+        }
+    }
+    has_bars = qres_dialect_detect(&dialect, text.text, text.size, is_whole) ==
+                   QRES_OK &&
+               dialect.separator == '|';
+    qres_dialect_free(&dialect);
+    return has_bars;
+}
+
+static void guess_text(struct input_encoding *encoding,
+                       const struct pack_job *job) {
+    struct qres_cell text = {job->before, job->before_size};
+    bool is_whole = text.size < PACK_DETECT_SIZE;
+    struct encoding_survey survey = {0};
+    uint8_t layer;
+
+    text.size = is_whole ? text.size : text_complete_size(text);
+    encoding_survey_add(&survey, text);
+    if (!encoding->text.is_given) {
+        encoding->text = encoding_guess(&survey);
+    }
+    (void)encoding_survey_warning(&survey, &encoding->text, encoding->warning);
+    layer = double_byte_layer(&encoding->text);
+    if (layer != TEXT_LAYER_NONE && allows_layers(job) &&
+        has_special_bytes(text, is_whole)) {
+        encoding->text.layer = layer;
+    }
+}
+
+int input_encoding_recode(struct input_encoding *encoding, struct pack_job *job,
+                          uint8_t *first, const struct recoding *how,
+                          struct fault *fault) {
+    int result;
+
+    encoding->view = *job->in;
+    encoding->view.release = NULL; /* the caller closes the original */
+    job->in = &encoding->view;
+    result = input_recode(job->in, (struct qres_cell){first, job->before_size},
+                          how, fault);
+    return result == QRES_OK && first != NULL
+               ? input_read(job->in, first, PACK_DETECT_SIZE, &job->before_size,
+                            fault)
+               : result;
+}
+
+int input_encoding_detect(struct input_encoding *encoding, struct pack_job *job,
+                          uint8_t *first, struct fault *fault) {
+    struct qres_cell text = {first, job->before_size};
+    struct recoding how = {RECODING_EXACT, {0}, {0}};
+    int result = text_encoding_find_utf16(&encoding->text, text, fault);
+
+    if (result != QRES_OK) {
+        return result;
+    }
+    if (encoding->text.kind >= ENCODING_UTF16 && !allows_layers(job)) {
+        return fault_set(fault, QRES_E_ARG,
+                         "format %u.%u cannot store UTF-16 text; use format "
+                         "1.2, or convert the text with `iconv -f %s -t UTF-8`",
+                         job->format >> 8, job->format & 255u,
+                         text_encoding_name(&encoding->text));
+    }
+    if (encoding->text.kind < ENCODING_UTF16 &&
+        source_detect(first, text.size) == SOURCE_CSV) {
+        guess_text(encoding, job);
+    }
+    how.from = how.to = job->encoding = encoding->text;
+    return encoding->text.layer != TEXT_LAYER_NONE
+               ? input_encoding_recode(encoding, job, first, &how, fault)
+               : QRES_OK;
+}
+
+void input_encoding_close(struct input_encoding *encoding) {
+    if (encoding->view.release != NULL) {
+        encoding->view.release(encoding->view.context);
+        encoding->view.release = NULL;
+    }
+}

@@ -1,0 +1,33 @@
+/*
+ * table_names.h: the column names of a text table that is being compressed.
+ *
+ * Module: file/write. Spec: spec/table.md 6.
+ */
+#ifndef QRES_TABLE_NAMES_H
+#define QRES_TABLE_NAMES_H
+
+#include "qres/file.h"
+#include "table.h"
+#include "text_encoding.h"
+
+/* The names in UTF-8, as options and readers have them. Zeroed: none. */
+struct table_names {
+    struct qres_schema schema; /* only its columns' names are set */
+    struct qres_column *columns;
+    struct qres_buffer texts;
+};
+
+/* `dialect` must outlive the names. Returns 0 or QRES_E_MEMORY. */
+int table_names_open(struct table_names *names,
+                     const struct qres_dialect *dialect,
+                     const struct text_encoding *encoding);
+void table_names_close(struct table_names *names);
+
+/* Sets the stored name of a column, which points into `dialect`. */
+void table_name_column(const struct qres_dialect *dialect, uint32_t index,
+                       struct qres_column *column);
+/* Describes the column of side data; its note points into `encoding`. */
+void table_side_column(const struct text_encoding *encoding,
+                       struct qres_column *column);
+
+#endif
