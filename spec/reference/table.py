@@ -3,6 +3,7 @@
 Gives back the bytes of the file that a .qres file was made from.
 """
 from entropy import BitModel, Bytes, RangeDecoder, models, require
+from mixed_text import mix, read_mixed
 from nudges import read_nudges
 from rewritten import Rewrite
 from schema import BYTES, NAMES, sample
@@ -149,8 +150,10 @@ class Table:
         ends, odd = read_odd_rows(parts.get(0, b""), group.rows)
         cells = iter(group.columns())
         texts = []
+        note = b""
         for i, column in enumerate(group.schema.columns[:-1]):
-            shape = Shape(column.note)
+            note = column.note or (note if type(self) is Table else b"")
+            shape = Shape(note)
             require(shape.type == column.type, "DATA", "type of a shape")
             escapes = read_escapes(parts.get(2 * i + 2, b""), group.rows)
             is_text = column.type == BYTES
@@ -253,14 +256,15 @@ def read_texts(page, count):
     if count == 0 and not page:
         return []
     form = data.number(1)
-    require(form <= 1, "DATA", f"text page of form {form}")
+    require(form <= 2, "DATA", f"text page of form {form}")
     if form == 0:
         texts = [data.take(data.varint()) for _ in range(count)]
         data.finish("the last text")
         return texts
-    size = data.varint(2**25, "size of a text page")
+    size = data.varint(2**25 if form == 1 else 2**16, "size of a text page")
     require(size <= 128 * data.left() + 127, "DATA", "size of a text page")
-    texts = unstuff(read_modelled(data.take(data.left()), size))
+    read = read_modelled if form == 1 else read_mixed
+    texts = unstuff(read(data.take(data.left()), size))
     require(len(texts) == count, "DATA", "number of texts")
     return texts
 
@@ -280,13 +284,6 @@ def unstuff(stuffed):
         text.append(byte)
     require(not text, "DATA", "text without an end")
     return texts
-
-
-def mix(x):
-    x = x * 0x9E3779B1 % 2**32
-    x ^= x >> 15
-    x = x * 0x85EBCA77 % 2**32
-    return x ^ x >> 13
 
 
 class TextModel:

@@ -202,6 +202,12 @@ checkColumns(
   [makeTable()],
   '{"same":10,"refused":4,"text":1,"noText":0,"differs":0}',
 );
+checkColumns(
+  "a mixed text page and an abbreviated schema",
+  decoder,
+  [readFileSync(join(released, "../../golden/1.2/mixed.qres"))],
+  '{"same":40,"refused":0,"text":1,"noText":0,"differs":0}',
+);
 const cut = readFileSync(join(released, readdirSync(released)[0], "rows.txt"));
 check(
   "qres-decoder: says what is no .qres file",

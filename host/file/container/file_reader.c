@@ -161,6 +161,39 @@ static void unescape_json_keys(struct file_reader *reader) {
     }
 }
 
+/* Fills in what the SCHEMA of a text table omits; spec/table.md 6. */
+static int expand_schema(struct file_reader *reader) {
+    const struct qres_schema *schema = &reader->schema;
+    uint32_t count = schema->column_count - 1; /* without the side data */
+    struct qres_column *columns = reader->columns;
+    bool has_names = false;
+    int result = QRES_OK;
+
+    if (schema->note_size < 2 || schema->note[0] != SOURCE_CSV) {
+        return QRES_OK;
+    }
+    for (uint32_t i = 0; i < count; i++) {
+        if (i != 0 && columns[i].note_size == 0) {
+            columns[i].note = columns[i - 1].note;
+            columns[i].note_size = columns[i - 1].note_size;
+        }
+        has_names |= columns[i].name_size != 0;
+    }
+    if (!has_names && (schema->note[1] & 2u) != 0) { /* it has a header row */
+        qres_dialect_free(&reader->dialect);
+        result = qres_dialect_unpack(&reader->dialect, schema->note + 1,
+                                     schema->note_size - 1);
+        for (uint32_t i = 0; i < count && result == QRES_OK; i++) {
+            size_t size;
+
+            columns[i].name = qres_dialect_name(&reader->dialect, i, &size);
+            columns[i].name_size =
+                (uint16_t)(size < QRES_NAME_MAX ? size : QRES_NAME_MAX);
+        }
+    }
+    return result;
+}
+
 static int adopt_schema(struct file_reader *reader,
                         const struct file_chunk *chunk, struct fault *fault) {
     const struct qres_chunk_view *view = &chunk->view;
@@ -194,6 +227,9 @@ static int adopt_schema(struct file_reader *reader,
     memcpy(bytes, view->payload, view->payload_size);
     result =
         qres_schema_unpack(&reader->schema, &space, bytes, view->payload_size);
+    if (result == QRES_OK) {
+        result = expand_schema(reader);
+    }
     if (result != QRES_OK) {
         return fault_at(fault, result, chunk->offset,
                         "cannot read SCHEMA chunk: %s",
@@ -439,6 +475,7 @@ int file_reader_next(struct file_reader *reader, struct file_chunk *chunk,
 }
 
 void file_reader_close(struct file_reader *reader) {
+    qres_dialect_free(&reader->dialect);
     free(reader->own);
     free(reader->schema_bytes);
     free(reader->columns);

@@ -11,6 +11,7 @@
 #include "decode_ahead.h"
 #include "qres/file.h"
 #include "output.h"
+#include "table.h"
 
 #define FILE_CHUNK_MAX ((size_t)32 << 20)
 
@@ -29,6 +30,7 @@ struct file_reader {
     struct qres_buffer names; /* of columns; see table_encoding_schema */
     bool has_utf8_names;
     int64_t *alphabets;
+    struct qres_dialect dialect; /* holds the names that a SCHEMA omits */
     uint64_t schema_offset;
     void *work; /* of page decoders, for work_rows rows */
     uint32_t work_rows;

@@ -12,6 +12,7 @@
 #include "rewritten_input.h"
 #include "schema_builder.h"
 #include "side.h"
+#include "small_table.h"
 #include "table_ahead.h"
 #include "table_check.h"
 #include "table_names.h"
@@ -37,6 +38,7 @@ struct table_packer {
     struct table_check check;
     struct rewritten_input text; /* as the source reads it */
     struct schema_builder schema;
+    bool is_abbreviated; /* the SCHEMA in force omits repeated notes */
 };
 
 /* What is in the table is no state of any object: the program is wrong. */
@@ -169,6 +171,8 @@ static int begin(struct table_packer *table,
     struct qres_encoder_config config = {0};
     struct qres_buffer notes = {0};
     struct pack_job job = *table->job;
+    struct qres_column *abbreviated = NULL;
+    bool is_mixed = false;
     int result = note_source(table);
 
     if (result == QRES_OK) {
@@ -177,20 +181,29 @@ static int begin(struct table_packer *table,
     if (result == QRES_OK) {
         result = qres_dialect_pack(table->dialect, &table->head);
     }
+    if (result == QRES_OK && job.tail == NULL && job.level >= QRES_LEVEL_BEST &&
+        (job.format == 0 || job.format >= QRES_FORMAT(1, 2))) {
+        result =
+            small_table_remix(table->source, group, &table->head, &is_mixed);
+    }
     if (result == QRES_OK && group != NULL) {
         result = bound_table_look(&table->bound, group);
     }
     if (result == QRES_OK) {
         result = note_columns(table, group, &notes);
     }
-    config.columns = table->columns;
+    if (result == QRES_OK && is_mixed && job.rewrite == NULL) {
+        abbreviated = small_table_abbreviate(table->columns, group);
+    }
+    table->is_abbreviated = abbreviated != NULL;
+    config.columns = abbreviated != NULL ? abbreviated : table->columns;
     config.column_count = table->dialect->columns + 1;
     config.note = table->head.data;
     config.note_size = table->head.size;
     config.note_max = (size_t)config.column_count * QRES_SHAPE_PACK_MAX;
     config.blob_max = BLOB_MAX;
     config.needs = job.rewrite != NULL ? qres_rewrite_format(job.rewrite) : 0;
-    if (table->dialect->quotes_strings) {
+    if (is_mixed || table->dialect->quotes_strings) {
         config.needs = QRES_FORMAT(1, 2);
     }
     job.group = group_rows(table);
@@ -203,6 +216,7 @@ static int begin(struct table_packer *table,
         result = table_check_open(&table->check, table->dialect);
     }
     qres_buffer_free(&notes);
+    free(abbreviated);
     return tell(table->fault, result);
 }
 
@@ -319,16 +333,19 @@ static bool has_changes(const struct qres_table_group *group) {
 /* A change is for what follows: the groups before it go first. */
 static int change_columns(struct table_packer *table,
                           const struct qres_table_group *group) {
+    /* An omitted note would change along with that of the column before. */
+    bool restates = table->is_abbreviated && has_changes(group);
     int result = bound_table_look(&table->bound, group);
 
     if (result == QRES_OK && has_changes(group)) {
         result = packer_flush(&table->packer, table->fault);
     }
     for (uint32_t i = 0; result == QRES_OK && i < group->columns; i++) {
-        if (group->column[i].changed) {
+        if (group->column[i].changed || restates) {
             result = change_column(table, i, group);
         }
     }
+    table->is_abbreviated &= !restates;
     return result;
 }
 

@@ -1,10 +1,11 @@
 /*
- * text_coder.c: a page of text, raw or through an order-2 context model.
+ * text_coder.c: a page of text, raw or through a context model.
  *
  * Room: host/table. Spec: spec/table.md 4.1.
  *
  *   raw:    u8 0, per text: varint size, bytes
  *   model:  u8 1, varint size of the stuffed text, range coder bytes
+ *   mixed:  u8 2, and the same with the model of text_mixer.c
  *
  * Stuffed: each text ends with 00; a 00 or 01 in it becomes 01 01, 01 02.
  */
@@ -13,9 +14,11 @@
 
 #include "text_coder.h"
 #include "qres/bits.h"
+#include "text_mixer.h"
 
 #define PAGE_RAW   0
 #define PAGE_MODEL 1
+#define PAGE_MIXED 2
 #define TEXT_END   0
 #define TEXT_SHIFT 1
 
@@ -72,13 +75,6 @@ static int open_model(struct model *model, size_t size) {
     return QRES_OK;
 }
 
-static uint32_t mix_hash(uint32_t x) {
-    x *= 0x9e3779b1u;
-    x ^= x >> 15;
-    x *= 0x85ebca77u;
-    return x ^ x >> 13;
-}
-
 /*
  * From the shortest context to the longest, each draws the probability to
  * its own by how often it was seen.
@@ -118,7 +114,8 @@ static void find_lines(const struct model *model, uint32_t half,
                               (model->last & 0xffffu) + 0x10000u};
 
     for (unsigned i = 0; i < ORDERS; i++) {
-        uint32_t line = mix_hash(mix_hash(seeds[i]) + half * 0x2545f5u);
+        uint32_t line =
+            qres_text_hash(qres_text_hash(seeds[i]) + half * 0x2545f5u);
 
         lines[i] = &model->table[line & model->mask];
     }
@@ -306,66 +303,67 @@ static int unpack_raw(struct qres_reader *reader, size_t count,
                                                                  : result;
 }
 
-static int get_texts(struct model *model, struct qres_range_decoder *decoder,
-                     size_t size, size_t count, struct qres_buffer *text,
-                     struct qres_buffer *ends) {
-    size_t ended = 0;
-    bool shifted = false;
-    bool open = false; /* bytes since the last end */
-    int result = QRES_OK;
-
-    for (size_t i = 0; i < size && result == QRES_OK; i++) {
-        uint8_t byte = get_byte(model, decoder);
-
-        if (shifted) {
-            if (byte != 1 && byte != 2) {
-                return QRES_E_DATA;
-            }
-            byte--;
-        } else if (byte == TEXT_END) {
-            /* Each end takes memory: no more of them than texts. */
-            result = ended++ < count ? end_text(text, ends) : QRES_E_DATA;
-            open = false;
-            continue;
-        } else if (byte == TEXT_SHIFT) {
-            shifted = true;
-            continue;
-        }
-        shifted = false;
-        open = true;
-        result = text->size < QRES_TABLE_TEXT_MAX
-                     ? qres_buffer_put(text, &byte, 1)
-                     : QRES_E_LIMIT;
-    }
-    return result == QRES_OK && (shifted || open) ? QRES_E_DATA : result;
-}
-
-static int unpack_model(struct qres_reader *reader, size_t count,
-                        struct qres_buffer *text, struct qres_buffer *ends) {
+/* Decodes the stuffed text of a page whose form has been read. */
+static int get_stuffed(struct qres_reader *reader, uint8_t form,
+                       struct qres_buffer *stuffed) {
     struct qres_range_decoder decoder;
     struct model model;
-    size_t before = ends->size;
-    size_t size = qres_reader_size(reader, 2u * QRES_TABLE_TEXT_MAX);
+    size_t size =
+        qres_reader_size(reader, form == PAGE_MIXED ? QRES_MIXER_TEXT_MAX
+                                                    : 2u * QRES_TABLE_TEXT_MAX);
     size_t rest = reader->size - reader->position;
     int result = reader->error;
 
-    if (result == QRES_OK && (size < count || size / EXPANSION_MAX > rest)) {
-        result = QRES_E_DATA;
-    }
     if (result == QRES_OK) {
-        result = open_model(&model, size);
+        result = size / EXPANSION_MAX > rest
+                     ? QRES_E_DATA
+                     : qres_buffer_put(stuffed, NULL, size);
     }
-    if (result != QRES_OK) {
+    if (result != QRES_OK || size == 0) {
         return result;
     }
+    uint8_t *bytes = stuffed->data + stuffed->size - size;
+
     qres_range_decoder_init(&decoder, reader->data + reader->position, rest);
-    result = get_texts(&model, &decoder, size, count, text, ends);
-    free(model.table);
-    if (result == QRES_OK &&
-        (ends->size - before) / sizeof(uint32_t) != count) {
-        result = QRES_E_DATA;
+    if (form == PAGE_MIXED) {
+        return qres_text_mix(bytes, size, NULL, &decoder);
     }
+    result = open_model(&model, size);
+    for (size_t i = 0; i < size && result == QRES_OK; i++) {
+        bytes[i] = get_byte(&model, &decoder);
+    }
+    free(model.table);
     return result;
+}
+
+/* Appends the stuffed text to `text` and removes the stuffing in place. */
+static int unpack_model(struct qres_reader *reader, uint8_t form, size_t count,
+                        struct qres_buffer *text, struct qres_buffer *ends) {
+    size_t at = text->size;
+    size_t start = at;
+    int result = get_stuffed(reader, form, text);
+    size_t size = text->size;
+
+    text->size = at;
+    while (at < size && result == QRES_OK) {
+        uint8_t byte = text->data[at++];
+
+        if (byte == TEXT_END) {
+            result = count-- != 0 ? end_text(text, ends) : QRES_E_DATA;
+            start = at;
+            continue;
+        }
+        if (byte == TEXT_SHIFT) {
+            byte = at < size ? (uint8_t)(text->data[at++] - 1) : 2;
+            result = byte <= TEXT_SHIFT ? QRES_OK : QRES_E_DATA;
+        }
+        if (text->size >= QRES_TABLE_TEXT_MAX) {
+            return QRES_E_LIMIT;
+        }
+        text->data[text->size++] = byte;
+    }
+    return result == QRES_OK && (start != size || count != 0) ? QRES_E_DATA
+                                                              : result;
 }
 
 int qres_text_unpack(const uint8_t *page, size_t size, size_t count,
@@ -382,8 +380,75 @@ int qres_text_unpack(const uint8_t *page, size_t size, size_t count,
     case PAGE_RAW:
         return unpack_raw(&reader, count, text, ends);
     case PAGE_MODEL:
-        return unpack_model(&reader, count, text, ends);
+    case PAGE_MIXED:
+        return unpack_model(&reader, mode, count, text, ends);
     default:
         return QRES_E_DATA;
     }
+}
+
+/* ---- form 2 ---------------------------------------------------------- */
+
+/* QRES_E_SPACE if the page would exceed `limit` bytes. */
+static int pack_mixed(struct qres_buffer *stuffed, size_t limit,
+                      struct qres_buffer *page) {
+    const uint8_t form = PAGE_MIXED;
+    struct qres_range_encoder encoder;
+    size_t from;
+    int result = qres_buffer_put(page, &form, 1);
+
+    if (result == QRES_OK) {
+        result = qres_buffer_varint(page, stuffed->size);
+    }
+    from = page->size;
+    if (result == QRES_OK) {
+        result = limit > from + stuffed->size / EXPANSION_MAX
+                     ? qres_buffer_put(page, NULL, limit - from)
+                     : QRES_E_SPACE;
+    }
+    if (result != QRES_OK) {
+        return result;
+    }
+    qres_range_encoder_init(&encoder, page->data + from, limit - from);
+    result = qres_text_mix(stuffed->data, stuffed->size, &encoder, NULL);
+    if (result == QRES_OK) {
+        result = qres_range_encoder_finish(&encoder);
+    }
+    while (result == QRES_OK &&
+           encoder.position < stuffed->size / EXPANSION_MAX) {
+        encoder.data[encoder.position++] = 0;
+    }
+    page->size = from + encoder.position;
+    return result;
+}
+
+int qres_text_remix(struct qres_buffer *part, size_t from,
+                    struct qres_remix *remix) {
+    struct qres_buffer stuffed = {0};
+    struct qres_buffer page = {0};
+    struct qres_reader reader;
+    size_t size = part->size - from;
+    int result;
+
+    if (size < 2 * remix->gain_min || part->data[from] != PAGE_MODEL) {
+        return QRES_OK;
+    }
+    qres_reader_init(&reader, part->data + from + 1, size - 1);
+    if (qres_reader_varint(&reader) > remix->budget) {
+        return QRES_OK;
+    }
+    reader.position = 0;
+    result = get_stuffed(&reader, PAGE_MODEL, &stuffed);
+    remix->budget -= stuffed.size;
+    if (result == QRES_OK) {
+        result = pack_mixed(&stuffed, size - remix->gain_min, &page);
+    }
+    if (result == QRES_OK) {
+        memcpy(part->data + from, page.data, page.size);
+        part->size = from + page.size;
+        remix->pages++;
+    }
+    qres_buffer_free(&stuffed);
+    qres_buffer_free(&page);
+    return result == QRES_E_SPACE ? QRES_OK : result;
 }

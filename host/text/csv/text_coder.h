@@ -19,6 +19,19 @@ int qres_text_pack(const struct qres_cell *cells, size_t count,
 int qres_text_unpack(const uint8_t *page, size_t size, size_t count,
                      struct qres_buffer *text, struct qres_buffer *ends);
 
+struct qres_remix {
+    size_t budget;   /* bytes of text that may still be mixed */
+    size_t gain_min; /* bytes that a page must save */
+    uint32_t pages;  /* replaced so far */
+};
+
+/*
+ * Replaces the text page at the end of `part`, which starts at `from`, with one
+ * of form 2 if that is smaller by enough. Form 2 is ten times slower.
+ */
+int qres_text_remix(struct qres_buffer *part, size_t from,
+                    struct qres_remix *remix);
+
 /* Rows that stand apart, and the texts they have. */
 struct qres_escapes {
     struct qres_buffer rows;  /* uint32_t, rising */

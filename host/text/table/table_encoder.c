@@ -10,7 +10,7 @@
 #include "cell_run.h"
 #include "ulp_offsets.h"
 #include "number.h"
-#include "text_coder.h"
+#include "table_remix.h"
 #include "words.h"
 
 #define DETECT_SIZE ((size_t)1 << 16)
@@ -337,6 +337,11 @@ static int pack_odd(struct qres_table_encoder *encoder) {
 
 int qres_table_encoder_plain(struct qres_table_encoder *encoder) {
     return qres_table_group_plain(&encoder->group);
+}
+
+int qres_table_encoder_remix(struct qres_table_encoder *encoder,
+                             struct qres_remix *remix) {
+    return qres_table_group_remix(&encoder->group, remix);
 }
 
 int qres_table_encoder_next(struct qres_table_encoder *encoder,
