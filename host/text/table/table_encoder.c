@@ -12,6 +12,7 @@
 #include "number.h"
 #include "table_remix.h"
 #include "words.h"
+#include "zone_groups.h"
 
 #define DETECT_SIZE ((size_t)1 << 16)
 #define BLOCK_ROWS  512
@@ -20,6 +21,7 @@ struct qres_table_encoder {
     struct qres_dialect dialect;
     struct qres_row_reader rows_in;
     uint32_t group_rows;
+    uint32_t look_ahead; /* see zone_groups.h */
     struct qres_table_group group;
     struct qres_cell_run *runs; /* [group.columns] */
     struct qres_buffer cells;   /* struct qres_cell [rows] of one column */
@@ -353,7 +355,8 @@ int qres_table_encoder_next(struct qres_table_encoder *encoder,
     if (columns != 0 && rows > QRES_TABLE_CELLS_MAX / columns) {
         rows = QRES_TABLE_CELLS_MAX / columns;
     }
-    result = qres_row_reader_group(&encoder->rows_in, &encoder->dialect, rows);
+    result = qres_zone_group_read(&encoder->rows_in, &encoder->dialect, rows,
+                                  &encoder->look_ahead);
     if (result == QRES_OK) {
         result = make_room(encoder);
     }
