@@ -7,14 +7,14 @@
 
 const struct cli_command command_table[COMMAND_COUNT] = {
     [COMMAND_COMPRESS] =
-        {"compress", "IN...",
-         "compress CSV, JSON Lines, NumPy or raw sample files",
+        {"compress", "IN...", "compress CSV, JSON, NumPy or raw sample files",
          "Writes each IN to a .qres file in the same directory. Compression is "
          "lossless unless you set an error bound. The output is decoded and "
          "compared as it is written, so the original can be deleted "
          "afterwards.\n"
          "Text tables (delimited by comma, semicolon, pipe, tab or spaces, "
-         "with or without a header row), JSON Lines and NumPy .npy files are "
+         "with or without a header row), JSON Lines, JSON arrays of objects "
+         "and NumPy .npy files are "
          "detected by content. A gzip file is unpacked first. Other input is "
          "read as raw little-endian samples and requires --type.\n"
          "With --join, the rows of all inputs form one table, in the order "

@@ -6,7 +6,9 @@ from entropy import Bytes, require
 from text_layers import Layer
 
 PLAIN, SPACES, JSON, NESTED = range(4)
-GAPS = {SPACES: 1, JSON: 4, NESTED: 8}  # beside one a column
+ARRAYS = FLAT_ARRAY, NESTED_ARRAY = 5, 6
+# Beside one a column.
+GAPS = {SPACES: 1, JSON: 4, NESTED: 8, FLAT_ARRAY: 34, NESTED_ARRAY: 34}
 BEGIN, COLON, COMMA, END = range(4)
 AS_IT_IS = b"\x1b\t"
 SWAP = bytes.maketrans(b"\r\n", b"\n\r")
@@ -19,10 +21,13 @@ class Rewrite:
         self.kind, self.swaps = head % 16, head // 16 % 2 == 1
         self.has_bom = head // 64 % 2 == 1
         self.layer = Layer(data.number(1) if head >= 128 else None)
-        require(self.kind <= NESTED, "VERSION", "a rewrite")
+        require(self.kind in (PLAIN, *GAPS), "VERSION", "a rewrite")
         self.rest, self.begun, self.orders = b"", False, []
         if self.kind != PLAIN:
             self.read_columns(data)
+        self.read_end(data)
+
+    def read_end(self, data):
         require(not data.left(), "DATA", "bytes behind a rewrite")
 
     def read_columns(self, data):
@@ -58,7 +63,11 @@ class Rewrite:
     def finish(self):
         text = self.line(self.rest) if self.rest else b""
         self.rest = b""
+        text += self.end()
         return self.layer.put(text.translate(SWAP) if self.swaps else text, True)
+
+    def end(self):
+        return b""
 
     def line(self, line):
         text = line.removesuffix(b"\n").removesuffix(b"\r")
@@ -106,13 +115,13 @@ class Rewrite:
         out, inside, begun = b"", [], False
 
         def mark(which):
-            return marks[4 * bool(inside) + which]
+            return marks[4 * min(len(inside), len(marks) // 4 - 1) + which]
 
         for column in orders[order] if 0 <= order < len(orders) else orders[0]:
             if not cells[column]:
                 continue
-            *outer, key = keys[column].split(b"\t") if self.kind == NESTED \
-                else [keys[column]]
+            *outer, key = keys[column].split(b"\t") \
+                if self.kind in (NESTED, NESTED_ARRAY) else [keys[column]]
             while inside != outer[:len(inside)]:
                 out += mark(END)
                 inside.pop()
@@ -122,8 +131,14 @@ class Rewrite:
                 out += name + mark(COLON)
                 inside.append(name)
                 out += mark(BEGIN)
-            out += key + mark(COLON) + value(cells[column])
-        return out + mark(END) * len(inside) + marks[END]
+            out += key + mark(COLON) + self.member_value(cells[column], mark)
+        while inside:
+            out += mark(END)
+            inside.pop()
+        return out + mark(END)
+
+    def member_value(self, cell, _mark):
+        return value(cell)
 
 
 def width(text):

@@ -3,9 +3,10 @@
 Gives back the bytes of the file that a .qres file was made from.
 """
 from entropy import BitModel, Bytes, RangeDecoder, models, require
+from json_array import JsonArray
 from mixed_text import mix, read_mixed
 from nudges import read_nudges
-from rewritten import Rewrite
+from rewritten import ARRAYS, Rewrite
 from schema import BYTES, NAMES, sample
 from spelling import TEXT, WORDS, Shape
 
@@ -177,7 +178,9 @@ class Rewritten(Table):
     """8: what the table says is rewritten line by line."""
 
     def __init__(self, schema, data):
-        rewrite = Rewrite(data.take(data.varint()))
+        note = data.take(data.varint())
+        is_array = note and note[0] % 16 in ARRAYS
+        rewrite = JsonArray(note, read_texts) if is_array else Rewrite(note)
         super().__init__(schema, data)
         self.rewrite = rewrite
         self.head = rewrite.put(self.head)

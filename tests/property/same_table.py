@@ -20,7 +20,13 @@ from datetime import datetime, timedelta
 from pathlib import Path
 
 sys.path.insert(0, str(Path(__file__).resolve().parents[1] / "support"))
-from reader_inputs import all_cases, assert_same, run_tap  # noqa: E402
+from reader_inputs import (  # noqa: E402
+    all_cases,
+    assert_same,
+    delimited_cases,
+    json_cases,
+    run_tap,
+)
 
 QRES, CLIENT, *QRESD = (str(Path(word).resolve()) for word in sys.argv[1:])
 
@@ -150,8 +156,8 @@ def list_checks(case, folder):
 
 
 def list_recorder_checks(folder):
-    for case in all_cases():
-        if not case.is_array and not case.name.endswith(".gz"):  # it reads lines
+    for case in delimited_cases() + json_cases():
+        if not case.name.endswith(".gz"):  # it reads lines
             yield f"{case.name}: qresd", check_recorder, case, folder / case.name
 
 

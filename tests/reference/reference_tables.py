@@ -3,6 +3,7 @@
 Samples are made of bits, so that NaN payloads, infinities, zeros with a sign
 and denormals come as they are.
 """
+import json
 import math
 import random
 import struct
@@ -313,3 +314,9 @@ def later_sources(seed):
         f'{{"at":"{a}","m":{{ "t": {b}, "x": {{ "n": "{c}" }} }},"d":{d}}}\n' if d % 3
         else f'{{"m":{{ "x": {{ "n": "{c}" }} }},"at":"{a}"}}\n'
         for a, b, c, d in rows).encode(), [])
+    objects = [{"at": a, "m": {"t": float(b), "x": {"n": [c, {"d": d}, []]}}}
+               if d else {} for a, b, c, d in rows]
+    yield Source("indented JSON array", json.dumps(
+        {"id": 7, "rows": objects, "more": None}, indent=2).encode(), [])
+    yield Source("truncated JSON array", json.dumps(
+        [{"at": a, "d": d} for a, _, _, d in rows])[:-9].encode(), [])

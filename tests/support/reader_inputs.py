@@ -9,6 +9,7 @@ import json
 import struct
 from dataclasses import dataclass
 from datetime import datetime, timedelta
+from itertools import permutations
 from random import Random
 
 NAMES = ("time", "temp", "count", "site")
@@ -157,6 +158,27 @@ def json_cases():
         json_lines("large.jsonl", make_rows(LARGE_ROWS, sites=("12", "13")))]
 
 
+def json_array(name, wrap=lambda objects: objects, ending="\n", **style):
+    rows = make_rows()
+    objects = [dict(zip(NAMES, row, strict=True)) for row in rows]
+    text = json.dumps(wrap(objects), default=datetime.isoformat, **style)
+    return Case(name, text.replace("\n", ending).encode(), NAMES, rows)
+
+
+def json_document_cases():
+    """Inputs that the recorder, which cannot read ahead, treats differently."""
+    late = [[*row[:2], row[2] if i >= 1200 else None, row[3]]
+            for i, row in enumerate(make_rows(1300))]
+    return [
+        json_lines("late-key.jsonl", late, edit=lambda i, pairs: [
+            pair for pair in pairs if pair[1] is not None]),
+        json_lines("all-key-orders.jsonl",
+                   edit=lambda i, pairs: list(permutations(pairs))[i % 24]),
+        json_array("minified.json", separators=(",", ":")),
+        json_array("envelope.json", lambda objects: {"id": 7, "feeds": objects},
+                   "\r\n", indent=2)]
+
+
 def array_cases():
     return [
         array("c-order.npy", "<f8"),
@@ -167,7 +189,7 @@ def array_cases():
 
 
 def all_cases():
-    return delimited_cases() + json_cases() + array_cases()
+    return delimited_cases() + json_cases() + json_document_cases() + array_cases()
 
 
 def run_tap(checks):

@@ -219,14 +219,17 @@ static void report_packed(const struct task *task,
 }
 
 /* Whoever expects the same .gz back is told what comes instead. */
-static void say_unpacked(const struct task *task, enum source_kind kind) {
-    char *name = name_with_suffix(task->out_name, SUFFIX, source_suffix(kind));
+static void say_unpacked(const struct task *task, const struct pack_job *job) {
+    char *name =
+        name_with_suffix(task->out_name, SUFFIX, source_suffix(job->kind));
 
     if (name != NULL && task->in.is_unpacked && !task->options->quiet) {
         say("%s: gzip input was unpacked; `qres decompress` restores %s, not "
             "the gzip file",
             task->in.name,
-            strcmp(task->out_name, "-") == 0 ? "the contents" : name);
+            strcmp(task->out_name, "-") == 0 || job->rewrite != NULL
+                ? "the contents"
+                : name);
     }
     free(name);
 }
@@ -287,7 +290,7 @@ static void report_all(const struct task *task, const struct pack_job *job,
                        &task->out);
     } else {
         report_packed(task, counts);
-        say_unpacked(task, job->kind);
+        say_unpacked(task, job);
     }
     if (bound_is_chosen(&job->choice) && job->kind == SOURCE_CSV &&
         !task->options->quiet) {
@@ -413,10 +416,10 @@ static int look_at_origin(struct task *task, enum source_kind *kind,
     if (result == QRES_OK && reader.has_schema) {
         result = source_format_read(&reader.schema, &source, fault);
     }
-    file_reader_close(&reader);
-    input_seek(&task->in, 0);
     *kind = (enum source_kind)source.kind;
     *suffix = source_is_json_array(&source) ? ".json" : source_suffix(*kind);
+    file_reader_close(&reader);
+    input_seek(&task->in, 0);
     if (source.rewrite != NULL && has_inner_suffix(task->path)) {
         *suffix = "";
     }

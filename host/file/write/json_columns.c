@@ -77,6 +77,7 @@ static int spool_pipe(struct json_columns *columns, struct pack_job *job,
     if (result == QRES_OK) {
         columns->copy.name = job->in->name;
         columns->copy.offset = job->before_size;
+        job->spooled = job->in;
         job->in = &columns->copy;
     }
     return result;

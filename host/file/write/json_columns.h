@@ -1,7 +1,7 @@
 /*
  * json_columns.h: finds all columns of a JSON input before it is compressed.
  *
- * Module: file/write. Spec: spec/table.md 8.2 to 8.4.
+ * Module: file/write. Spec: spec/table.md 8.2, 8.3 and 8.5.
  */
 #ifndef QRES_FILE_JSON_COLUMNS_H
 #define QRES_FILE_JSON_COLUMNS_H

@@ -505,6 +505,7 @@ int pack(const struct pack_job *job, struct pack_counts *counts,
                      : pack_rows(job, counts, fault);
     }
     qres_array_free(&array);
-    counts->bytes = recoded_original_size(job->in, counts->bytes);
+    counts->bytes = recoded_original_size(
+        job->spooled != NULL ? job->spooled : job->in, counts->bytes);
     return result;
 }

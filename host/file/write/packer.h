@@ -18,6 +18,7 @@ struct qres_rewrite;
 
 struct pack_job {
     struct input *in;
+    const struct input *spooled; /* the pipe that `in` is a copy of; or NULL */
     struct output *out;
     struct progress progress;
     enum source_kind kind; /* of the input; see source_detect */

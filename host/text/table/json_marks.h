@@ -1,7 +1,7 @@
 /*
  * json_marks.h: finds the most frequent punctuation and spacing of objects.
  *
- * Module: text/table. Spec: spec/table.md 8.2 to 8.4.
+ * Module: text/table. Spec: spec/table.md 8.2, 8.3 and 8.5.
  */
 #ifndef QRES_JSON_MARKS_H
 #define QRES_JSON_MARKS_H

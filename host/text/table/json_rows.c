@@ -1,7 +1,7 @@
 /*
  * json_rows.c: finds the cells of a JSON object that is a malformed row.
  *
- * Module: text/table. Spec: spec/table.md 8.5.
+ * Module: text/table. Spec: spec/table.md 8.6.
  */
 #include "json_rows.h"
 

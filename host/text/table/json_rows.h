@@ -1,7 +1,7 @@
 /*
  * json_rows.h: finds the cells of a JSON object that is a malformed row.
  *
- * Module: text/table. Spec: spec/table.md 8.5. An object with a new key, or
+ * Module: text/table. Spec: spec/table.md 8.6. An object with a new key, or
  * with an order or spacing that the rewrite record lacks, is stored verbatim.
  * Readers still return the members that are columns.
  */

@@ -1,7 +1,7 @@
 /*
  * json_survey.c: reads a whole JSON text to find its objects and all keys.
  *
- * Module: text/table. Spec: spec/table.md 8.2 to 8.4.
+ * Module: text/table. Spec: spec/table.md 8.2, 8.3 and 8.5.
  */
 #include "json_survey.h"
 

@@ -1,7 +1,7 @@
 /*
  * json_survey.h: reads a whole JSON text to find its objects and all keys.
  *
- * Module: text/table. Spec: spec/table.md 8.2 to 8.4. The columns of a table
+ * Module: text/table. Spec: spec/table.md 8.2, 8.3 and 8.5. The columns of a table
  * are fixed before its first row, but a key may first appear in the last one.
  */
 #ifndef QRES_JSON_SURVEY_H

@@ -1,7 +1,7 @@
 /*
  * rewrite_array.c: a JSON array of objects as lines with tabs, and back.
  *
- * Module: text/table. Spec: spec/table.md 8.4.
+ * Module: text/table. Spec: spec/table.md 8.5.
  */
 #include <string.h>
 

@@ -1,7 +1,7 @@
 /*
  * rewrite_json.c: lines of JSON, an object each.
  *
- * Module: text/table. Spec: spec/table.md 8.2 to 8.4.
+ * Module: text/table. Spec: spec/table.md 8.2, 8.3 and 8.5.
  *
  * Members are columns, and so are those of inner objects in a nested rewrite.
  * Values keep their bytes, except that quotes in strings are doubled as in CSV.
@@ -251,6 +251,7 @@ struct object_writer {
     struct qres_buffer *out;
     struct qres_cell open; /* path of the open inner objects, with a last tab */
     uint32_t depth;        /* their number */
+    size_t start;          /* of the line in `out` */
     bool has_members;
     int result;
 };
@@ -309,7 +310,6 @@ static void write_expanded(struct object_writer *writer,
     uint32_t first = qres_json_first_mark(writer->rewrite, writer->depth);
     struct qres_cell space = text_of(writer->rewrite, first + MARK_OPEN);
     struct qres_json_quoting quoting = {0};
-    size_t limit = writer->out->size + QRES_JSON_ELEMENT_MAX;
     size_t level = 0;
     bool has_opened = false;
 
@@ -334,7 +334,7 @@ static void write_expanded(struct object_writer *writer,
         if (byte == ',') {
             write_indented(writer, space, level);
         }
-        if (writer->out->size > limit) {
+        if (writer->out->size - writer->start > QRES_JSON_ELEMENT_MAX) {
             writer->result = QRES_E_LIMIT;
         }
     }
@@ -379,7 +379,8 @@ static uint32_t read_order(const struct qres_rewrite *rewrite,
 int qres_json_join(const struct qres_rewrite *rewrite, struct qres_cell line,
                    struct qres_buffer *out) {
     struct cell_array array;
-    struct object_writer writer = {.rewrite = rewrite, .out = out};
+    struct object_writer writer = {
+        .rewrite = rewrite, .out = out, .start = out->size};
     uint32_t order = 0;
     struct qres_cell *cells;
     size_t at = 0;

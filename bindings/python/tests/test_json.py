@@ -1,0 +1,83 @@
+#!/usr/bin/env python3
+"""test_json.py: JSON arrays, nested objects and late keys as frames.
+
+Usage: test_json.py TREE QRES. Prints TAP.
+"""
+
+import json
+import lzma
+import subprocess
+import sys
+import tempfile
+import warnings
+from pathlib import Path
+from random import Random
+
+import qres
+
+TREE, QRES = sys.argv[1:3]
+sys.path.insert(0, str(Path(TREE, "tests", "support")))
+from reader_inputs import run_tap  # noqa: E402
+
+warnings.simplefilter("error", qres.Notice)
+RNG = Random(1)
+OBJECTS = [{"n": i, "air": {"t": RNG.randrange(180, 220) / 10}, "raw": [i % 3, 1]}
+           for i in range(300)]
+TEXTS = {
+    "lines": "".join(json.dumps(each) + "\n" for each in OBJECTS),
+    "minified": json.dumps(OBJECTS, separators=(",", ":")),
+    "one per line": "[\n" + ",\n".join(map(json.dumps, OBJECTS)) + "\n]\n",
+    "indented": json.dumps(OBJECTS, indent=2) + "\n",
+    "tabs and CRLF": json.dumps(OBJECTS, indent="\t").replace("\n", "\r\n"),
+    "envelope": json.dumps({"channel": {"id": 7}, "feeds": OBJECTS}, indent=4)}
+
+
+def compress(text):
+    return subprocess.run([QRES, "compress", "-q", "-", "-o", "-"], input=text.encode(),
+                          stdout=subprocess.PIPE, check=True).stdout
+
+
+def is_smaller_than_xz(text):
+    return len(compress(text)) <= len(lzma.compress(text.encode(), preset=6 | 1 << 31))
+
+
+def check_form(text):
+    for source in text.encode(), compress(text):
+        frame = qres.open(source).to_pandas()
+        assert list(frame) == ["n", "air.t", "raw"]
+        assert list(frame["air.t"]) == [each["air"]["t"] for each in OBJECTS]
+        assert list(map(json.loads, frame["raw"])) == [each["raw"] for each in OBJECTS]
+    assert is_smaller_than_xz(text)
+
+
+def check_appended_key(folder):
+    path = folder / "appended.qres"
+    path.write_bytes(compress(TEXTS["lines"]))
+    subprocess.run([QRES, "append", "-q", path, "-"], capture_output=True, check=True,
+                   input=b'{"batt": 3.3, "air": {"t": 5}, "n": 0.5}\n')
+    frame = qres.open(path).to_pandas()
+    assert len(frame) == 301 and list(frame.iloc[-1, :2]) == [0.5, 5]
+
+
+def check_several_files(folder):
+    paths = [folder / "a.json", folder / "b.json"]
+    paths[0].write_text(TEXTS["envelope"])
+    paths[1].write_text(TEXTS["minified"])
+    assert list(qres.open(paths).to_pandas()["n"]) == 2 * list(range(300))
+
+
+def check_truncated():
+    with warnings.catch_warnings(record=True) as caught:
+        warnings.simplefilter("always")
+        frame = qres.open(TEXTS["indented"][:-20].encode()).to_pandas()
+    assert len(frame) == 299
+    assert any("truncated" in str(each.message) for each in caught)
+
+
+if __name__ == "__main__":
+    with tempfile.TemporaryDirectory() as scratch:
+        sys.exit(run_tap([
+            *((name, check_form, text) for name, text in TEXTS.items()),
+            ("an appended key", check_appended_key, Path(scratch)),
+            ("several files", check_several_files, Path(scratch)),
+            ("a truncated array", check_truncated)]))
