@@ -98,7 +98,8 @@ static struct files_numbers files_numbers_of(const struct qres_file *file,
         file_meanings_of(&file->printer.meanings, field);
 
     return meaning != NULL
-               ? (struct files_numbers){meaning->unit, meaning->comma,
+               ? (struct files_numbers){meaning->is_unit_rare ? 0 : meaning->unit,
+                                        meaning->comma,
                                         meaning->kind == QRES_MEANING_EMPTY}
                : (struct files_numbers){0};
 }

@@ -11,6 +11,7 @@
 
 #include "appender.h"
 #include "field_names.h"
+#include "number_guard.h"
 #include "table_groups.h"
 
 /* The join adds a separator and a null for each column that a row lacks. */
@@ -166,9 +167,14 @@ static int align_layout(struct qres_appender *appender, struct fault *fault) {
     layout->sources = NULL;
     layout->width = layout->writer.count;
     if (is_open && in.can_seek &&
-        table_groups_open(&groups, &in, NULL, &ignored) == QRES_OK &&
-        has_own_dialect(&groups)) {
-        result = match_layout(layout, &groups, &is_aligned);
+        table_groups_open(&groups, &in, NULL, &ignored) == QRES_OK) {
+        if (has_own_dialect(&groups)) {
+            result = match_layout(layout, &groups, &is_aligned);
+        }
+        if (result == QRES_OK) {
+            result = number_guard_check_fields(&groups, layout->writer.fields,
+                                               layout->writer.count, fault);
+        }
     }
     layout->row_max = is_aligned ? QRES_TABLE_LINE_MAX : JOINED_ROW_MAX;
     appender->wish.choice.absolute = appender->max_error;

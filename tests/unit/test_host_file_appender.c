@@ -307,7 +307,7 @@ static void test_refused(void **state) {
         struct qres_options options;
     } rows[] = {
         {{.later = {0, 0, 1}}, {0}},
-        {{0}, {.later = {[2] = 1}}},
+        {{0}, {.later = {[1] = 1}}},
         {{0}, {.bytes = "a", .size = 1}},
         {{0}, {.prior = "a.qprior"}},
         {{.mode = 3}, {0}},
@@ -417,6 +417,37 @@ static void test_not_finished(void **state) {
     assert_false(is_there(path));
 }
 
+/* As text, and as a field that declares its unit. */
+static void test_other_unit(void **state) {
+    static const char old[] = HEAD "2025-06-01 00:00,20.5 °C\n";
+    static const char added[] = "2025-06-01 00:01,68.9 °F\n";
+    struct qres_appender *appender = open_as(QRES_NEW, NULL, 0);
+    struct qres_field fields[2] = {log_fields[0], log_fields[1]};
+    struct qres_error error;
+
+    (void)state;
+    assert_int_equal(qres_appender_text(appender, old, strlen(old), NULL),
+                     QRES_OK);
+    finish(appender);
+    for (unsigned is_pushed = 0; is_pushed < 2; is_pushed++) {
+        int result;
+
+        fields[1].unit = "°F";
+        appender =
+            open_as(QRES_APPEND, is_pushed ? fields : NULL, 2 * is_pushed);
+        result = is_pushed ? push_one(appender, 0, 1, &error)
+                           : qres_appender_text(appender, added, strlen(added),
+                                                &error);
+        if (result == QRES_OK) {
+            result = qres_appender_finish(appender, &error);
+        }
+        assert_int_equal(result, QRES_E_DATA);
+        assert_non_null(strstr(error.text, "has the unit °F, but °C"));
+        qres_appender_close(appender);
+        expect(old);
+    }
+}
+
 int main(void) {
     static struct rows rows;
 
@@ -428,6 +459,7 @@ int main(void) {
     ROWS_TEST(&rows, test_files);
     ROWS_TEST(&rows, test_mixed);
     ROWS_TEST(&rows, test_refused);
+    ROWS_TEST(&rows, test_other_unit);
     ROWS_TEST(&rows, test_levels);
     ROWS_TEST(&rows, test_exists);
     ROWS_TEST(&rows, test_bad_push);

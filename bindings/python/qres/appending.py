@@ -13,7 +13,7 @@ from ._native import lib
 from .calls import text_of
 from .casting import Array, cast_exactly
 from .columns import Column
-from .errors import UsageError, notify
+from .errors import DataError, UsageError, notify
 from .logical import Logical
 from .names import listed_names
 from .notes import Note
@@ -125,6 +125,16 @@ def fit_numbers(column: Column, target: Target) -> None:
     column.values, column.missing = values, nulls if nulls.any() else None
 
 
+def add_unit(column: Column, target: Target) -> None:
+    """Plain numbers would turn a column of cells such as "20.3 kW" into text."""
+    unit = target.field.unit
+    if column.unit not in (None, unit):
+        raise DataError(f"{target.where} has the unit {unit}, but the new rows use "
+                        f"{column.unit}; convert them")
+    column.missing, column.unit = column.nulls(), None
+    column.values = np.array([f"{value} {unit}" for value in column.values], object)
+
+
 def fit_text_column(column: Column, target: Target, has: str, gets: str) -> None:
     if column.logical.type == "decimal":
         raise UsageError(f"{target.where} cannot store Decimal values, because the "
@@ -134,6 +144,8 @@ def fit_text_column(column: Column, target: Target, has: str, gets: str) -> None
         fit_times(column, target)
     elif has == gets != "strings":
         fit_numbers(column, target)
+        if target.file.cell_units[target.place]:
+            add_unit(column, target)
 
 
 # ---- all tables -------------------------------------------------------------

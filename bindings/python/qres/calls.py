@@ -8,11 +8,10 @@ import os
 import sys
 import threading
 import time
-import warnings
 from typing import Any, Callable, Optional, Union
 
 from ._native import ffi, lib
-from .errors import Notice, UsageError, make_error, own_words, visible
+from .errors import UsageError, make_error, notify, own_words
 from .names import decode
 
 Progress = Callable[[int, int], Any]
@@ -154,8 +153,7 @@ def on_progress(context: Any, done: int, total: int) -> int:
 
 def on_notice(context: Any, what: Any) -> None:
     del context
-    warnings.warn(visible(own_words(text_of(what.text))), Notice,
-                  stacklevel=4)  # of who called
+    notify(own_words(text_of(what.text)))
 
 
 def on_write(context: Any, data: Any, size: int) -> int:

@@ -27,7 +27,7 @@ def compare_units(name: str, numeric: "list[File]", has_text: bool) -> None:
         return file.fields[file.places[name]].unit or "no unit"
 
     first = next((file for file in numeric if unit_of(file) != "no unit"), numeric[0])
-    other = next((file for file in numeric if not is_same_unit(name, first, file)), None)
+    other = next((one for one in numeric if not is_same_unit(name, first, one)), None)
     in_cells = any(file.cell_units[file.places[name]] for file in numeric)
     as_text = in_cells and not any(file.is_typed for file in numeric)
     if other is not None:

@@ -13,7 +13,7 @@ from unittest import mock
 import numpy as np
 import pyarrow as pa
 import qres
-from frame_checks import noticed, run_module
+from frame_checks import noticed, rejected, run_module
 
 READERS = [
     lambda table, name: table.to_numpy()[name].tolist(),
@@ -68,8 +68,9 @@ def test_unconverted_cells_are_reported(tmp_path):
 
 def test_null_markers_are_not_reported(tmp_path):
     cells = ["NA", "", "null", "-", *range(600)]
+    table = qres.open(write_csv(tmp_path / "a.csv", cells))
     for read in READERS:
-        assert read(qres.open(write_csv(tmp_path / "a.csv", cells)), "v")[4:] == cells[4:]
+        assert read(table, "v")[4:] == cells[4:]
 
 
 def test_files_with_different_units_give_text(tmp_path):
@@ -98,16 +99,14 @@ def test_files_with_different_marks_are_reported(tmp_path):
 def test_append_refuses_other_numbers(tmp_path):
     target = tmp_path / "a.qres"
     for old, new, words in [("20,3", "25.212", "decimal point"),
-                            ("20.3 kW", "25200 W", "W")]:
+                            ("20.3 kW", "25200 W", "has the unit kW")]:
         first, second = two_days(tmp_path, [old] * 24, [new] * 24)
         subprocess.run([sys.argv[2], "compress", "-qf", first], check=True)
-        before = target.read_bytes()
-        try:
+        with rejected(tmp_path, words):
             qres.append(target, qres.open(second))
-        except qres.DataError as error:
-            assert words in str(error), error
-        assert target.read_bytes() == before, qres.open(target).text("v")
-        assert len(qres.open(target)) == 24
+    qres.append(target, qres.open(first))
+    assert qres.open(target)["v"].tolist() == [20.3] * 48
+    assert qres.open(target).fields[1].unit == "kW"
 
 
 def test_bound_spares_axes_and_holds_in_float64(tmp_path):

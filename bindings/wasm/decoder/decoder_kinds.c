@@ -10,6 +10,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "column_role.h"
 #include "decoder_zone.h"
 #include "fields_note.h"
 #include "number.h"
@@ -176,6 +177,18 @@ int decoder_kinds_take(struct decoder_kinds *kinds, struct file_reader *reader,
     return QRES_OK;
 }
 
+/* Without the name of a time, the whole module has to look at the values. */
+static bool may_be_counter(const struct decoder_kinds *kinds, uint32_t column) {
+    const struct qres_meanings *known = &kinds->meanings.known;
+    bool is_only_time = column == 0;
+
+    for (uint32_t i = 1; i < kinds->count; i++) {
+        is_only_time = is_only_time && known->of[i].kind != QRES_MEANING_TIME;
+    }
+    return known->of[column].epoch && !is_only_time &&
+           qres_column_role_in(known->dialect, column, false) != QRES_ROLE_TIME;
+}
+
 static enum decoder_kind decide(const struct decoder_kinds *kinds,
                                 uint32_t column) {
     const struct qres_meaning *meaning =
@@ -187,7 +200,7 @@ static enum decoder_kind decide(const struct decoder_kinds *kinds,
         seen == (SEEN_TIMES | SEEN_MONTH_FIRST | SEEN_DAY)) {
         seen = SEEN_TIMES;
     }
-    if (kinds->are_times_given) {
+    if (kinds->are_times_given || may_be_counter(kinds, column)) {
         return KIND_OTHER;
     }
     if (meaning->kind == QRES_MEANING_TIME) {

@@ -70,6 +70,17 @@ char *strchr(const char *text, int byte) {
     return memchr(text, byte, strlen(text) + 1);
 }
 
+char *strstr(const char *text, const char *part) {
+    size_t size = strlen(part);
+
+    for (size_t left = strlen(text); left >= size; left--, text++) {
+        if (memcmp(text, part, size) == 0) {
+            return (char *)text;
+        }
+    }
+    return NULL;
+}
+
 /* Only decimal exponents are read. */
 long strtol(const char *text, char **end, int base) {
     (void)end;

@@ -107,11 +107,13 @@ static void transfer_meaning(struct record_stream *stream,
                      (meaning->spelled_kind == QRES_MEANING_INTEGER ? 16u : 0) |
                      (meaning->spelled_kind == QRES_MEANING_REAL ? 32u : 0) |
                      (meaning->has_fraction ? 64u : 0) |
-                     (meaning->is_ungrouped ? 128u : 0);
+                     (meaning->is_ungrouped ? 128u : 0) |
+                     (meaning->is_unit_rare ? 256u : 0);
 
     transfer_byte(stream, &meaning->kind, QRES_MEANING_TIME);
-    flags = transfer(stream, flags, UINT8_MAX);
+    flags = transfer(stream, flags, 511);
     stream->is_invalid = stream->is_invalid || (flags & 48) == 48;
+    meaning->is_unit_rare = (flags & 256) != 0;
     meaning->has_fraction = (flags & 64) != 0;
     meaning->is_ungrouped = (flags & 128) != 0;
     meaning->comma = (flags & 1) != 0;

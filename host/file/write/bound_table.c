@@ -143,7 +143,7 @@ static bool rounds(const struct bound_table *table, uint32_t index,
                    const struct qres_shape *shape) {
     struct qres_meaning meaning = table->meanings.of[index];
 
-    /* A label stays exact even if it is named; an axis called "time" does not. */
+    /* A named label stays exact, but a named axis called "time" does not. */
     meaning.exact = table->outcomes[index].is_spared ||
                     (meaning.exact && !table->outcomes[index].is_named_time);
     return qres_meaning_rounds(&meaning, shape);

@@ -10,7 +10,6 @@
 
 #include "meaning_counts.h"
 #include "number_text.h"
-#include "table_groups.h"
 
 /* The end of the file is sampled until either limit is reached. */
 #define SAMPLE_ROWS   4096
@@ -19,37 +18,47 @@
 /* ---- the file ----------------------------------------------------------- */
 
 /* A row group that cannot be decoded tells nothing. */
-static int sample_group(struct number_guard *guard, struct table_groups *groups,
-                        size_t index) {
+static int sample_group(struct qres_meanings *meanings,
+                        struct table_groups *groups, size_t index) {
     struct fault ignored = {0};
     int result = table_groups_schema(groups, index, &ignored);
 
     if (result == QRES_OK) {
-        qres_meanings_choose(&guard->old, &groups->table.group);
-        result = table_groups_read(groups, index, guard->old.wanted, &ignored);
+        qres_meanings_choose(meanings, &groups->table.group);
+        result = table_groups_read(groups, index, meanings->wanted, &ignored);
     }
     if (result == QRES_OK) {
-        result = qres_meanings_take(&guard->old, &groups->table.group);
+        result = qres_meanings_take(meanings, &groups->table.group);
     }
     return result == QRES_E_MEMORY ? result : QRES_OK;
+}
+
+static int sample_groups(struct qres_meanings *meanings,
+                         struct table_groups *groups) {
+    size_t count = groups->column_count == meanings->dialect->columns
+                       ? groups->index.count
+                       : 0;
+    uint64_t rows = 0;
+    int result = QRES_OK;
+
+    for (size_t i = 0; i < count && result == QRES_OK; i++) {
+        if (i + 1 == count || (i < SAMPLE_GROUPS && rows < SAMPLE_ROWS)) {
+            rows += groups->index.list[count - 1 - i].group.row_count;
+            result = sample_group(meanings, groups, count - 1 - i);
+        }
+    }
+    qres_meanings_decide(meanings);
+    return result;
 }
 
 static int sample_file(struct number_guard *guard, const struct pack_job *job) {
     struct fault ignored = {0};
     struct table_groups groups;
-    uint64_t rows = 0;
     int result =
         table_groups_open(&groups, job->tail->file, &job->prior, &ignored);
-    size_t count =
-        result == QRES_OK && groups.column_count == guard->old.dialect->columns
-            ? groups.index.count
-            : 0;
 
-    for (size_t i = 0; i < count && result == QRES_OK; i++) {
-        if (i + 1 == count || (i < SAMPLE_GROUPS && rows < SAMPLE_ROWS)) {
-            rows += groups.index.list[count - 1 - i].group.row_count;
-            result = sample_group(guard, &groups, count - 1 - i);
-        }
+    if (result == QRES_OK) {
+        result = sample_groups(&guard->old, &groups);
     }
     table_groups_close(&groups);
     return result == QRES_E_MEMORY ? result : QRES_OK;
@@ -94,7 +103,6 @@ int number_guard_open(struct number_guard *guard, const struct pack_job *job,
     if (result != QRES_OK) {
         return result;
     }
-    qres_meanings_decide(&guard->old);
     for (uint32_t i = 0; i < dialect->columns; i++) {
         has_points = has_points || mark_of_column(&guard->old, i) == '.';
         has_commas = has_commas || mark_of_column(&guard->old, i) == ',';
@@ -155,6 +163,14 @@ static void name_column(const struct qres_dialect *dialect, uint32_t column,
     }
 }
 
+static int refuse_unit(const char *name, const char *unit, uint8_t old_unit,
+                       struct fault *fault) {
+    return fault_set(fault, QRES_E_DATA,
+                     "column %s has the unit %.30s, but %s in the existing "
+                     "file; convert the numbers to match",
+                     name, unit, qres_number_text_unit(old_unit));
+}
+
 static int check_column(const struct number_guard *guard, uint32_t column,
                         struct fault *fault) {
     static const char *const marks[] = {"point", "comma"};
@@ -172,11 +188,8 @@ static int check_column(const struct number_guard *guard, uint32_t column,
     name_column(guard->old.dialect, column, name, sizeof name);
     if (old->unit != 0 && added->unit != 0 &&
         !qres_number_text_same_unit(old->unit, added->unit)) {
-        return fault_set(fault, QRES_E_DATA,
-                         "column %s has the unit %s, but %s in the existing "
-                         "file; convert the numbers to match",
-                         name, qres_number_text_unit(added->unit),
-                         qres_number_text_unit(old->unit));
+        return refuse_unit(name, qres_number_text_unit(added->unit), old->unit,
+                           fault);
     }
     /* A column without values may turn out to contain version numbers. */
     if (mark == 0 ||
@@ -214,6 +227,47 @@ int number_guard_check(struct number_guard *guard,
     for (uint32_t i = 0; result == QRES_OK && i < group->columns; i++) {
         result = check_column(guard, i, fault);
     }
+    return result;
+}
+
+static int check_field(const struct qres_meanings *old,
+                       const struct qres_schema *names,
+                       const struct qres_field *field, struct fault *fault) {
+    uint32_t column = column_find(names, old->dialect->columns, field->name,
+                                  strlen(field->name));
+    const struct qres_meaning *meaning =
+        column != UINT32_MAX ? &old->of[column] : NULL;
+    char name[48];
+
+    if (meaning == NULL || !has_numbers(meaning) || meaning->unit == 0 ||
+        qres_number_text_same_unit(meaning->unit,
+                                   qres_number_text_find_unit(field->unit))) {
+        return QRES_OK;
+    }
+    name_column(old->dialect, column, name, sizeof name);
+    return refuse_unit(name, field->unit, meaning->unit, fault);
+}
+
+int number_guard_check_fields(struct table_groups *groups,
+                              const struct qres_field *fields, uint32_t count,
+                              struct fault *fault) {
+    struct qres_meanings old = {0};
+    int result = QRES_OK;
+
+    for (uint32_t i = 0; i < count && result == QRES_OK; i++) {
+        if (fields[i].unit == NULL || fields[i].unit[0] == '\0') {
+            continue;
+        }
+        if (old.dialect == NULL) {
+            result = qres_meanings_open(&old, &groups->table.dialect);
+            result = result == QRES_OK ? sample_groups(&old, groups) : result;
+        }
+        if (result == QRES_OK) {
+            result =
+                check_field(&old, &groups->reader.schema, &fields[i], fault);
+        }
+    }
+    qres_meanings_close(&old);
     return result;
 }
 

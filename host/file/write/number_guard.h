@@ -8,6 +8,7 @@
 #define QRES_FILE_NUMBER_GUARD_H
 
 #include "packer.h"
+#include "table_groups.h"
 
 /* Zeroed: accepts all rows. */
 struct number_guard {
@@ -24,5 +25,10 @@ int number_guard_check(struct number_guard *guard,
                        const struct qres_table_group *group,
                        struct fault *fault);
 void number_guard_close(struct number_guard *guard);
+
+/* The same for fields that declare a unit, which the file has in its cells. */
+int number_guard_check_fields(struct table_groups *groups,
+                              const struct qres_field *fields, uint32_t count,
+                              struct fault *fault);
 
 #endif

@@ -5,7 +5,6 @@
  */
 #include "number_text.h"
 
-#include <stdio.h>
 #include <string.h>
 
 #include "number_symbols.h"
@@ -40,32 +39,37 @@ const char *qres_number_text_unit(uint8_t unit) {
     return unit < UNIT_COUNT ? units[unit] : "";
 }
 
-bool qres_number_text_same_unit(uint8_t a, uint8_t b) {
-    /* Each group lists the spellings of one unit. */
-    static const char *const groups[] = {
-        " °C ºC ℃ C ",   " °F F ",          " µV uV ",
-        " µA uA ",       " µm um ",         " µs us ",
-        " kn kt kts ",   " m/s2 m/s² ",     " lb lbs ",
-        " l L ",         " ml mL ",         " m3 m³ ",
-        " l/min L/min ", " l/s L/s ",       " m3/h m³/h ",
-        " m3/s m³/s ",   " rpm RPM 1/min ", " lx lux ",
-        " W/m2 W/m² ",   " kB KB ",         " kbps kbit/s ",
-        " Mbps Mbit/s ", " kB/s KB/s ",     " Ω ohm ",
-        " µS/cm uS/cm ", " mg/l mg/L ",     " ug/m3 µg/m3 ug/m³ µg/m³ "};
-    char first[16];
-    char second[16];
+/* The group of spellings that a unit belongs to, or NULL. */
+static const char *find_spellings(uint8_t unit) {
+    static const char groups[] =
+        "| °C ºC ℃ C | °F F | µV uV | µA uA | µm um | µs us | kn kt kts "
+        "| m/s2 m/s² | lb lbs | l L | ml mL | m3 m³ | l/min L/min | l/s L/s "
+        "| m3/h m³/h | m3/s m³/s | rpm RPM 1/min | lx lux | W/m2 W/m² | kB KB "
+        "| kbps kbit/s | Mbps Mbit/s | kB/s KB/s | Ω ohm | µS/cm uS/cm "
+        "| mg/l mg/L | ug/m3 µg/m3 ug/m³ µg/m³ |";
+    const char *name = qres_number_text_unit(unit);
+    char word[16] = " ";
+    const char *found;
 
-    if (a == b || a == 0 || b == 0) {
-        return a == b;
-    }
-    (void)snprintf(first, sizeof first, " %s ", qres_number_text_unit(a));
-    (void)snprintf(second, sizeof second, " %s ", qres_number_text_unit(b));
-    for (size_t i = 0; i < sizeof groups / sizeof groups[0]; i++) {
-        if (strstr(groups[i], first) != NULL) {
-            return strstr(groups[i], second) != NULL;
+    memcpy(word + 1, name, strlen(name));
+    word[strlen(name) + 1] = ' ';
+    found = strstr(groups, word);
+    return found != NULL ? strchr(found, '|') : NULL;
+}
+
+bool qres_number_text_same_unit(uint8_t a, uint8_t b) {
+    const char *group = a != b ? find_spellings(a) : NULL;
+
+    return a == b || (group != NULL && group == find_spellings(b));
+}
+
+uint8_t qres_number_text_find_unit(const char *name) {
+    for (uint8_t i = 1; i < UNIT_COUNT; i++) {
+        if (strcmp(name, units[i]) == 0) {
+            return i;
         }
     }
-    return false;
+    return 0;
 }
 
 static bool is_digit(uint8_t byte) {

@@ -35,6 +35,8 @@ bool qres_number_text_read(struct qres_number_text *figure,
                            char out[QRES_SHAPE_CELL_MAX]);
 /* The text of a unit; "" is 0. */
 const char *qres_number_text_unit(uint8_t unit);
+/* The unit that is spelled so; 0 if it is unknown. */
+uint8_t qres_number_text_find_unit(const char *name);
 /* Whether two units are the same or are spellings of one, as µs and us. */
 bool qres_number_text_same_unit(uint8_t a, uint8_t b);
 

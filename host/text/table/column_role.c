@@ -6,7 +6,6 @@
  */
 #include "column_role.h"
 
-#include <stdio.h>
 #include <string.h>
 
 static const char certain_times[] =
@@ -87,7 +86,7 @@ static bool has_any(const char *words, const char *patterns) {
     char pattern[32];
 
     while (*patterns != '\0') {
-        size_t size = strcspn(patterns, "|");
+        size_t size = (size_t)(strchr(patterns, '|') - patterns);
 
         QRES_ASSERT(size < sizeof pattern);
         memcpy(pattern, patterns, size);
@@ -106,9 +105,10 @@ static bool ends_in(const char *words, size_t size, const char *last) {
 }
 
 static bool is_time_name(const char *words, size_t size) {
-    char whole[QRES_COLUMN_WORDS_SIZE + 2];
+    char whole[QRES_COLUMN_WORDS_SIZE + 2] = "|";
 
-    (void)snprintf(whole, sizeof whole, "|%s|", words);
+    memcpy(whole + 1, words, size);
+    whole[size + 1] = '|';
     return has_any(words, certain_times) ||
            strstr(whole_times, whole) != NULL || ends_in(words, size, " at ") ||
            (has_any(words, likely_times) && !has_any(words, durations) &&

@@ -21,8 +21,10 @@ const char *qres_meaning_name(const struct qres_meaning *meaning) {
 }
 
 const char *qres_meaning_unit(const struct qres_meaning *meaning) {
-    return qres_number_text_unit(
-        meaning->kind != QRES_MEANING_TEXT ? meaning->unit : 0);
+    return qres_number_text_unit(meaning->kind != QRES_MEANING_TEXT &&
+                                         !meaning->is_unit_rare
+                                     ? meaning->unit
+                                     : 0);
 }
 
 /* ---- no value ----------------------------------------------------------- */

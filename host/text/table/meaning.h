@@ -33,6 +33,7 @@ struct qres_meaning {
     bool exact;        /* numbers that name something: rounding would harm */
     bool has_fraction; /* epoch: the numbers have decimals */
     bool is_ungrouped; /* neither '.' nor ',' separates thousands */
+    bool is_unit_rare; /* few cells have `unit`, but the name ends in it */
     /* TEXT of JSON strings that spell numbers: INTEGER or REAL; else 0. */
     uint8_t spelled_kind;
 };

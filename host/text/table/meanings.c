@@ -382,6 +382,29 @@ static void keep_strings(struct qres_meaning *meaning) {
     }
 }
 
+/* "battery_v" and "P (kW)". Only the case tells mW from MW. */
+static bool ends_in_unit(const uint8_t *name, size_t size, uint8_t unit) {
+    const char *text = qres_number_text_unit(unit);
+    size_t length = strlen(text);
+
+    size -= size != 0 && (name[size - 1] == ')' || name[size - 1] == ']');
+    if (length == 0 || size <= length ||
+        strchr(" _([", name[size - length - 1]) == NULL) {
+        return false;
+    }
+    for (size_t i = 0; i < length; i++) {
+        uint8_t byte = (uint8_t)text[i];
+        uint8_t lower =
+            byte >= 'A' && byte <= 'Z' && byte != 'M' ? byte | 0x20 : byte;
+
+        if (name[size - length + i] != byte &&
+            name[size - length + i] != lower) {
+            return false;
+        }
+    }
+    return true;
+}
+
 void qres_meanings_decide(struct qres_meanings *meanings) {
     const struct qres_dialect *dialect = meanings->dialect;
     struct qres_marks marks = {dialect->separator, false, false};
@@ -400,6 +423,11 @@ void qres_meanings_decide(struct qres_meanings *meanings) {
             is_named_as_number((struct qres_cell){name, size},
                                meanings->of[i].digits == 0)) {
             qres_meaning_drop_epoch(&meanings->of[i]);
+        }
+        if (meanings->of[i].unit == 0 &&
+            ends_in_unit(name, size, meanings->counts[i].unit)) {
+            meanings->of[i].unit = meanings->counts[i].unit;
+            meanings->of[i].is_unit_rare = true;
         }
         qres_meaning_heed(&meanings->of[i], name, size);
         has_time |= meanings->of[i].kind == QRES_MEANING_TIME &&
