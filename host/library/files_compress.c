@@ -8,6 +8,7 @@
 
 #include "compress_job.h"
 #include "files_door.h"
+#include "preamble_look.h"
 #include "fold_replace.h"
 
 struct making {
@@ -179,7 +180,12 @@ static int write_all(struct making *making, struct fault *fault) {
 
 static void tell(const struct making *making, struct qres_compressed *made) {
     const char *uncut = table_head_uncut(&making->job.head, &making->job.pack);
+    char doubt[PREAMBLE_DOUBT_SIZE];
 
+    if (preamble_describe_doubt(&making->job.head.dialect,
+                                &making->job.head.choice, doubt)) {
+        files_notice(making->from, doubt);
+    }
     if (making->from->in.is_unpacked) {
         files_notice(making->from, "gzip input was unpacked; decompression "
                                    "restores the contents, not the gzip file");

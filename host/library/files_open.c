@@ -10,6 +10,7 @@
 #include "chunks.h"
 #include "compress_job.h"
 #include "files_door.h"
+#include "preamble_look.h"
 #include "recorded.h"
 #include "threads.h"
 #include "unpacker.h"
@@ -263,6 +264,7 @@ static int convert(struct qres_file *file, struct input *in,
                  .no_check = true}};
     struct qres_threads *threads = NULL;
     struct pack_counts counts;
+    char doubt[PREAMBLE_DOUBT_SIZE];
     int result = compress_job_open(&job, &choice, fault);
 
     if (result == QRES_OK) {
@@ -290,6 +292,10 @@ static int convert(struct qres_file *file, struct input *in,
     file->is_converted = true;
     file->qres.name = file->name;
     qres_threads_close(threads);
+    if (result == QRES_OK &&
+        preamble_describe_doubt(&job.head.dialect, &job.head.choice, doubt)) {
+        files_notice(file, doubt);
+    }
     compress_job_close(&job);
     return result;
 }

@@ -113,7 +113,8 @@ static void decode_group(const struct qres_dialect *dialect,
         FUZZ_REQUIRE(result == QRES_OK || result == QRES_E_DATA ||
                      result == QRES_E_END || result == QRES_E_LIMIT);
         FUZZ_REQUIRE(qres_table_decoder_finish(decoder) == QRES_OK);
-        FUZZ_REQUIRE(sink.size <= QRES_TABLE_TEXT_MAX + QRES_TABLE_HEAD_MAX);
+        FUZZ_REQUIRE(sink.size <=
+                     QRES_TABLE_TEXT_MAX + QRES_TABLE_PREAMBLE_MAX);
         tell_meanings(dialect, &group);
     }
     qres_table_decoder_close(decoder);

@@ -21,6 +21,7 @@
 #include "packer.h"
 #include "progress_bar.h"
 #include "format_table.h"
+#include "preamble_look.h"
 #include "prior_file.h"
 #include "unpacker.h"
 #include "thread_option.h"
@@ -242,6 +243,15 @@ static void say_uncut(const struct task *task, const char *reason) {
     }
 }
 
+static void say_header_doubt(const struct task *task,
+                             const struct table_head *head) {
+    char text[PREAMBLE_DOUBT_SIZE];
+
+    if (preamble_describe_doubt(&head->dialect, &head->choice, text)) {
+        say("%s: warning: %s", task->path, text);
+    }
+}
+
 /* What the command line says. */
 static void fill_job(struct task *task, struct pack_job *job) {
     job->in = &task->in;
@@ -337,6 +347,7 @@ static enum exit_code compress_one(struct task *task) {
         if (job.encoding.warning[0] != '\0' && !options->quiet) {
             say("%s: warning: %s", task->in.name, job.encoding.warning);
         }
+        say_header_doubt(task, &job.head);
         report_all(task, &job.pack, &counts);
     }
     compress_job_close(&job);

@@ -11,6 +11,7 @@
 #include <unistd.h>
 
 #include "cell_form.h"
+#include "data_run.h"
 #include "json_columns.h"
 #include "qres/file.h"
 #include "table_encoding.h"
@@ -157,7 +158,7 @@ static int find_rewrite(struct joined *joined, struct joined_part *part,
 
 static int check_kind(struct joined *joined, struct joined_part *part,
                       struct fault *fault) {
-    uint8_t *start = malloc(START_SIZE);
+    uint8_t *start = malloc(QRES_LONG_LOOK_SIZE);
     size_t size = 0;
     int result;
 
@@ -166,6 +167,12 @@ static int check_kind(struct joined *joined, struct joined_part *part,
     }
     result = input_read_at(&joined->in, joined->in.offset, start, START_SIZE,
                            &size, fault);
+    if (result == QRES_OK &&
+        qres_data_run_needs_more((struct qres_cell){start, size},
+                                 &joined->table.choice)) {
+        result = input_read_at(&joined->in, joined->in.offset, start,
+                               QRES_LONG_LOOK_SIZE, &size, fault);
+    }
     if (result != QRES_OK) {
     } else if (size >= QRES_MAGIC_SIZE &&
                qres_magic_check(start) != QRES_E_DATA) {

@@ -11,6 +11,7 @@
 #include <string.h>
 
 #include "dialect_line.h"
+#include "preamble_look.h"
 #include "table_restorer.h"
 
 #define LONG_LINE_CELLS 64                /* prose has fewer commas */
@@ -33,7 +34,7 @@ int table_head_choose(struct table_head *head, const char *header,
     }
     line = strtoul(header, &end, 10);
     if (header[0] < '0' || header[0] > '9' || *end != '\0' || line == 0 ||
-        line > QRES_TABLE_HEAD_MAX) {
+        line > QRES_TABLE_PREAMBLE_MAX) {
         return fault_set(fault, QRES_E_ARG,
                          "invalid --header value '%.60s': expected a line "
                          "number from 1, or 'none'",
@@ -52,7 +53,7 @@ static int explain(int result, struct fault *fault) {
                ? fault_set(fault, QRES_E_ARG,
                            "--header or --skip is too large: no data rows "
                            "follow that line within the first %u bytes",
-                           (unsigned)QRES_TABLE_HEAD_MAX)
+                           (unsigned)QRES_TABLE_PREAMBLE_MAX)
            : result != QRES_OK
                ? fault_set(fault, result, "cannot detect the table layout: %s",
                            qres_result_text(result))
@@ -174,6 +175,11 @@ int table_head_detect(struct table_head *head, struct pack_job *job,
     if (job->before == NULL && !is_chosen(head)) {
         return QRES_OK; /* the input is still to be read */
     }
+    result = preamble_look(&head->look, &head->choice, job, fault);
+    if (result != QRES_OK) {
+        return result;
+    }
+    text = (struct qres_cell){job->before, job->before_size};
     result = qres_dialect_detect_as(&head->dialect, &head->choice, job->before,
                                     job->before_size,
                                     job->before_size < PACK_DETECT_SIZE);
@@ -365,10 +371,13 @@ int table_head_follow(struct table_head *head, struct pack_job *job,
                       struct fault *fault) {
     const struct source_format *source = &job->tail->source;
     struct qres_cell last = {head->last.data, head->last.size};
+    int result = preamble_look(&head->look, &head->choice, job, fault);
     struct qres_cell text = {job->before, job->before_size};
-    int result = qres_dialect_unpack(&head->dialect, source->detail,
-                                     source->detail_size);
 
+    if (result == QRES_OK) {
+        result = qres_dialect_unpack(&head->dialect, source->detail,
+                                     source->detail_size);
+    }
     if (result == QRES_OK && source->rewrite != NULL) {
         result = qres_rewrite_unpack(&head->rewrite, source->rewrite,
                                      source->rewrite_size);
@@ -434,4 +443,5 @@ void table_head_free(struct table_head *head) {
     qres_rewrite_free(&head->rewrite);
     qres_buffer_free(&head->first);
     json_columns_close(&head->json);
+    qres_buffer_free(&head->look);
 }

@@ -23,6 +23,7 @@ struct table_head {
     struct qres_rewrite rewrite;    /* for struct pack_job */
     struct qres_buffer first;       /* bytes of the input, rewritten */
     struct json_columns json;
+    struct qres_buffer look; /* see preamble_look.h */
 };
 
 /* --header and --skip; QRES_E_ARG if they are no lines. */

@@ -8,6 +8,7 @@
 
 #include "bound_table.h"
 #include "number_guard.h"
+#include "preamble_look.h"
 #include "repeat.h"
 #include "rewritten_input.h"
 #include "schema_builder.h"
@@ -203,7 +204,8 @@ static int begin(struct table_packer *table,
     config.note_max = (size_t)config.column_count * QRES_SHAPE_PACK_MAX;
     config.blob_max = BLOB_MAX;
     config.needs = job.rewrite != NULL ? qres_rewrite_format(job.rewrite) : 0;
-    if (is_mixed || table->dialect->quotes_strings) {
+    if (is_mixed || table->dialect->quotes_strings ||
+        table->dialect->head.size > QRES_TABLE_HEAD_MAX) {
         config.needs = QRES_FORMAT(1, 2);
     }
     job.group = group_rows(table);
@@ -548,6 +550,9 @@ int pack_table(const struct pack_job *job, struct pack_counts *counts,
     result = tell(fault, open_source(&table));
     if (result == QRES_OK) {
         table.dialect = qres_table_encoder_dialect(table.source);
+        result = preamble_check_format(table.dialect, job->format, fault);
+    }
+    if (result == QRES_OK) {
         counts->columns = table.dialect->columns;
         table.columns =
             calloc((size_t)table.dialect->columns + 1, sizeof *table.columns);

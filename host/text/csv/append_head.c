@@ -11,6 +11,8 @@
 
 #include "header.h"
 #include "cell_form.h"
+#include "data_run.h"
+#include "dialect_line.h"
 
 #define TOP_LINES  40 /* of the text that are looked at */
 #define LAST_LINES 60 /* rows of the table below them */
@@ -57,16 +59,36 @@ static struct qres_cell head_of(const struct qres_dialect *dialect,
     return head;
 }
 
-/* The first line of `lines` that `text` lacks, from 1; 0: none. */
-static uint32_t find_strange(struct qres_cell lines, struct qres_cell text) {
+static bool is_comment(struct qres_cell line, uint8_t separator) {
+    size_t marker = qres_line_marker_size(line);
+
+    return marker != 0 &&
+           !qres_line_has_units(
+               (struct qres_cell){line.text + marker, line.size - marker},
+               separator);
+}
+
+/*
+ * The first line of `lines` that `text` lacks, from 1; 0: none. With a
+ * separator, comments and settings are ignored.
+ */
+static uint32_t find_strange(struct qres_cell lines, struct qres_cell text,
+                             uint8_t separator) {
     uint32_t index = 0;
+    size_t text_at = 0;
     size_t at = 0;
 
     while (at < lines.size) {
         struct qres_cell line = next_line(lines, &at);
+        struct qres_cell same = next_line(text, &text_at);
 
         index++;
-        if (line.size != 0 && !has_line(text, line)) {
+        if (line.size == 0 || qres_cell_same(line, same) ||
+            (separator != 0 && (is_comment(line, separator) ||
+                                qres_line_is_setting(line, separator)))) {
+            continue;
+        }
+        if (!has_line(text, line)) {
             return index;
         }
     }
@@ -77,6 +99,13 @@ static size_t mark_size(struct qres_cell text) {
     return text.size >= 3 && memcmp(text.text, "\xef\xbb\xbf", 3) == 0 ? 3 : 0;
 }
 
+/* Both tables lack a header row, and the text has an evident preamble. */
+static bool has_own_preamble(const struct qres_dialect *dialect,
+                             const struct qres_dialect *own) {
+    return own->is_located && !own->header && !dialect->header &&
+           (qres_dialect_lines(dialect) != 0 || qres_dialect_lines(own) > 1);
+}
+
 void qres_dialect_keep_rows(const struct qres_dialect *dialect,
                             struct qres_dialect *own) {
     struct qres_cell known = head_of(dialect, 0);
@@ -84,6 +113,9 @@ void qres_dialect_keep_rows(const struct qres_dialect *dialect,
     size_t at = mark_size(head);
     size_t known_at = mark_size(known);
 
+    if (has_own_preamble(dialect, own)) {
+        return;
+    }
     if (own->header) {
         at = own->header_from;
         known_at = dialect->header_from;
@@ -100,6 +132,10 @@ void qres_dialect_keep_rows(const struct qres_dialect *dialect,
                 own->header && dialect->header ? own->head.size : from;
             return;
         }
+    }
+    for (size_t end = at; own->header && end < head.size &&
+                          qres_line_marker_size(next_line(head, &end)) != 0;) {
+        at = end;
     }
     own->head.size = at < head.size ? at : own->head.size;
 }
@@ -243,7 +279,9 @@ static void find_same_head(const struct qres_dialect *dialect,
         return;
     }
     while (at < head.size) {
-        from = at <= dialect->header_from ? text_at : from;
+        from = at <= dialect->header_from
+                   ? text_at + (dialect->header_from - at)
+                   : from;
         if (text_at == text.size ||
             !qres_cell_same(next_line(head, &at), next_line(text, &text_at))) {
             return;
@@ -286,10 +324,21 @@ static bool is_told(const struct qres_head_choice *choice) {
     return choice != NULL && (choice->header != 0 || choice->skip != 0);
 }
 
+/* Whether the text alone shows its preamble, without the table's rows. */
+static bool is_recognised(const struct qres_dialect *dialect,
+                          const struct qres_dialect *own) {
+    if (own->header && dialect->header) {
+        return qres_dialect_lines(own) > 1 &&
+               (own->is_located || has_names(dialect, own));
+    }
+    return has_own_preamble(dialect, own);
+}
+
 static int follow_text(const struct qres_dialect *dialect,
                        const struct qres_head_choice *choice,
                        struct qres_cell last, struct qres_cell text,
                        struct qres_dialect *own) {
+    struct qres_header same = {0};
     int result =
         qres_dialect_detect_as(own, choice, text.text, text.size, true);
 
@@ -298,8 +347,11 @@ static int follow_text(const struct qres_dialect *dialect,
         count_columns(dialect, text, own->head.size) != dialect->columns) {
         return result;
     }
-    qres_dialect_free(own);
-    result = read_head(dialect, text, last, own);
+    find_same_head(dialect, text, &same);
+    if (same.rows_from != 0 || !is_recognised(dialect, own)) {
+        qres_dialect_free(own);
+        result = read_head(dialect, text, last, own);
+    }
     if (result == QRES_OK) {
         qres_dialect_keep_rows(dialect, own);
     }
@@ -322,8 +374,8 @@ int qres_dialect_append(const struct qres_dialect *dialect,
     result =
         follow_text(dialect, choice != NULL ? choice : &none, last, text, &own);
     if (result == QRES_OK && !is_told(choice) &&
-        !(own.header && dialect->header) &&
-        find_strange(head_of(&own, 0), head_of(dialect, 0)) != 0) {
+        !(own.header && dialect->header) && !has_own_preamble(dialect, &own) &&
+        find_strange(head_of(&own, 0), head_of(dialect, 0), 0) != 0) {
         /* Without the table's names a strange line may be a row: it stays. */
         qres_dialect_free(&own);
     }
@@ -335,7 +387,7 @@ int qres_dialect_append(const struct qres_dialect *dialect,
         follow->lines +=
             head.size != 0 && head.text[head.size - 1] != '\n'; /* cut */
         follow->columns = count_columns(dialect, text, own.head.size);
-        follow->strange = find_strange(head, head_of(dialect, 0));
+        follow->strange = find_strange(head, head_of(dialect, 0), 0);
         if (own.header && dialect->header) {
             uint32_t names = qres_dialect_header(&own);
             size_t at = own.header_from;
@@ -346,7 +398,8 @@ int qres_dialect_append(const struct qres_dialect *dialect,
             (void)next_line(head_of(dialect, 0), &below);
             if (below != dialect->head.size) {
                 follow->units =
-                    find_strange(head_of(&own, at), head_of(dialect, below));
+                    find_strange(head_of(&own, at), head_of(dialect, below),
+                                 dialect->separator);
                 follow->units += follow->units != 0 ? names : 0;
             }
             if (follow->strange == names) {

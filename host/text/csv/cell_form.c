@@ -17,7 +17,16 @@ static const char unit_words[] =
     "ppb db dbm deg degc degf degrees lux lx rpm nm volts volt amps watts "
     "celsius kelvin percent pct counts knots ts rn avg smp std tot max sample "
     "string str text int integer int32 int64 long float float32 float64 double "
-    "number numeric real decimal bool boolean datetime varchar char object ";
+    "number numeric real decimal bool boolean datetime varchar char object "
+    "second seconds sec hr mn yr mo dy degt oc ohm ohms ah mah kvar kva kvarh "
+    "ft nmi mph kph rh ampere amp watt meters psu ntu dbar analog digital tmn "
+    "tmx ";
+
+static const char setting_words[] =
+    " model serial firmware version logger operator instrument vendor software "
+    "title comment gain offset range scale scaling ratio probe resolution "
+    "interval coupling bandwidth minimum maximum average blocksize hresolution "
+    "hoffset hunit ";
 
 static const char name_words[] =
     " action address age area batch brand building category channel city class "
@@ -225,6 +234,101 @@ bool qres_cell_is_name(struct qres_cell cell) {
 bool qres_cell_is_time_name(struct qres_cell cell) {
     return is_listed(" time timestamp date datetime date_time epoch ts utc ",
                      cell);
+}
+
+/* The letters at the start of a cell. */
+static struct qres_cell first_word(struct qres_cell cell) {
+    size_t size = 0;
+
+    while (size < cell.size && is_letter(cell.text[size]) &&
+           cell.text[size] != '_') {
+        size++;
+    }
+    return (struct qres_cell){cell.text, size};
+}
+
+bool qres_cell_starts_time_name(struct qres_cell cell) {
+    struct qres_cell word = first_word(cell);
+    struct qres_cell rest = {cell.text + word.size, cell.size - word.size};
+
+    return is_listed(" time timestamp date datetime datum zeit zeitstempel "
+                     "uhrzeit fecha ",
+                     word) &&
+           !is_listed(" zone format base offset step created ",
+                      first_word(strip(rest)));
+}
+
+/* "DD.MM.YYYY hh:mm" and "-----". */
+static bool is_pattern(struct qres_cell cell) {
+    size_t doubled = 0;
+    size_t marks = 0;
+
+    for (size_t i = 0; i < cell.size; i++) {
+        uint8_t byte = cell.text[i];
+
+        if (byte == 0 || strchr("YMDHSymdhsT.:/- =", byte) == NULL) {
+            return false;
+        }
+        doubled += i != 0 && byte == cell.text[i - 1];
+        marks += !is_letter(byte);
+    }
+    return doubled >= 2 && marks != 0;
+}
+
+/* "15s": a width and a type, as in RDB files. */
+static bool is_type_code(struct qres_cell cell) {
+    size_t digits = 0;
+
+    while (digits < cell.size && is_digit(cell.text[digits])) {
+        digits++;
+    }
+    return digits != 0 && digits + 1 == cell.size &&
+           is_listed(" s n d ", (struct qres_cell){cell.text + digits, 1});
+}
+
+bool qres_cell_describes_column(struct qres_cell cell) {
+    struct qres_cell word = first_word(cell);
+
+    if (cell.size == 0 || qres_cell_is_time_name(cell) ||
+        is_listed(absent_words, cell)) {
+        return false;
+    }
+    if (is_pattern(cell) || is_type_code(cell) || is_listed(unit_words, cell) ||
+        (cell.size <= 2 && cell.text[0] == 0xb0)) {
+        return true;
+    }
+    /* "Deg C" and "V vs. Ref.", but not "T (C)". */
+    if (word.size < cell.size && cell.text[word.size] == ' ' &&
+        is_listed(" deg degrees v mv ", word) &&
+        cell.text[cell.size - 1] != ')' && cell.text[cell.size - 1] != ']') {
+        return true;
+    }
+    /* "m/s" and "[kWh]", but not "time/s" or "Temp (%)". */
+    return qres_cell_is_unit(cell) &&
+           (word.size == 0 || cell.text[0] == 0xc2 ||
+            (cell.size <= 10 && word.size < cell.size &&
+             strchr("/^", cell.text[word.size]) != NULL &&
+             (is_listed(unit_words, word) ||
+              is_listed(" mol umol rad ", word))));
+}
+
+bool qres_cell_is_unit_label(struct qres_cell cell) {
+    size_t from;
+
+    cell.size -= cell.size != 0 && cell.text[cell.size - 1] == ':';
+    for (from = cell.size; from != 0 && is_letter(cell.text[from - 1]);) {
+        from--;
+    }
+    return is_listed(" unit units vunit einheit ",
+                     (struct qres_cell){cell.text + from, cell.size - from});
+}
+
+bool qres_cell_is_setting(struct qres_cell cell) {
+    struct qres_cell word = first_word(cell);
+
+    return is_listed(setting_words, word) &&
+           (word.size == cell.size || (cell.text[word.size] == ' ' &&
+                                       is_letter(cell.text[cell.size - 1])));
 }
 
 /* After an optional sign and at least one digit; 0 if they are not there. */

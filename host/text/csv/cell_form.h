@@ -31,6 +31,14 @@ bool qres_cell_is_unit(struct qres_cell cell);
 bool qres_cell_is_name(struct qres_cell cell);
 /* Is a usual name of a timestamp column. */
 bool qres_cell_is_time_name(struct qres_cell cell);
+/* Begins with such a name: "Time (s)", "Date/Time". */
+bool qres_cell_starts_time_name(struct qres_cell cell);
+/* A unit, type, date pattern or rule; stricter than qres_cell_is_unit. */
+bool qres_cell_describes_column(struct qres_cell cell);
+/* The first cell of a row of units: "Unit", "Vertical Units". */
+bool qres_cell_is_unit_label(struct qres_cell cell);
+/* A usual key of an instrument setting: "Model", "Serial number". */
+bool qres_cell_is_setting(struct qres_cell cell);
 /* The offset of the comma in a number such as -12,5 or 1,5e-3; otherwise 0. */
 size_t qres_cell_decimal_comma(struct qres_cell cell);
 

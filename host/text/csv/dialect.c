@@ -11,6 +11,7 @@
 
 #include "header.h"
 #include "cell_form.h"
+#include "preamble.h"
 #include "text_coder.h"
 #include "qres/bits.h"
 
@@ -164,7 +165,7 @@ static int take_wish(struct qres_header *header,
             return QRES_E_RANGE;
         }
     }
-    return header->rows_from > QRES_TABLE_HEAD_MAX ||
+    return header->rows_from > QRES_TABLE_PREAMBLE_MAX ||
                    (choice->skip != 0 && skipped == size &&
                     choice->separator == 0)
                ? QRES_E_RANGE
@@ -276,12 +277,166 @@ static int find_header(struct qres_header *header, const struct qres_cut *cut,
     int result =
         qres_header_find(&found, cut, columns, text + from, size - from);
 
-    if (result == QRES_OK && from + found.rows_from <= QRES_TABLE_HEAD_MAX) {
+    if (result == QRES_OK &&
+        from + found.rows_from <= QRES_TABLE_PREAMBLE_MAX) {
         header->is_there = found.is_there;
         header->from = from + found.from;
         header->rows_from = from + found.rows_from;
     }
     return result;
+}
+
+static uint32_t count_lines(const uint8_t *text, size_t size) {
+    uint32_t lines = 0;
+
+    for (size_t i = 0; i < size; i++) {
+        lines += text[i] == '\n';
+    }
+    return lines;
+}
+
+/* The line above the rows votes too: "a,b" above "1,x;y". */
+static void find_run_separator(struct qres_dialect *dialect,
+                               struct qres_cut *cut, struct qres_cell text,
+                               const struct qres_data_run *run) {
+    size_t above = run->above;
+    size_t to = run->rows < 3 && above != 0 ? run->to : text.size;
+
+    if (skip_lines(text.text + above, run->from - above, 1) !=
+        run->from - above) {
+        above = run->from;
+    }
+    find_separator(dialect, cut, 0, text.text + above, to - above);
+    if (run->rows < 3 && run->above == 0) {
+        return;
+    }
+    if (dialect->separator == 0 && run->separator != QRES_BLANKS) {
+        find_separator(dialect, cut, 0, text.text + run->from,
+                       run->to - run->from);
+    }
+    if (dialect->separator == 0 && run->separator != QRES_BLANKS &&
+        run->above != run->from) {
+        /* No number of cells prevails, so the first row sets it. */
+        size_t cells = qres_row_count_cells(
+            qres_line_next(text, &(size_t){run->from}), run->separator);
+
+        if (cells <= QRES_TABLE_COLUMNS_MAX) {
+            dialect->separator = cut->separator = run->separator;
+            dialect->columns = (uint32_t)cells;
+        }
+    }
+}
+
+/* The last of the comments and blank lines at the start of a text. */
+static size_t find_last_comment(struct qres_cell text) {
+    size_t last = 0;
+
+    for (size_t at = 0; at < text.size;) {
+        size_t from = at;
+        struct qres_cell line = qres_line_next(text, &at);
+
+        if (line.size != 0 && qres_line_marker_size(line) == 0) {
+            return last;
+        }
+        last = from;
+    }
+    return last > QRES_TABLE_PREAMBLE_MAX ? last : 0;
+}
+
+/* The line from which all lines of the first look have one number of cells. */
+static size_t find_uniform_lines(struct qres_cell text) {
+    uint8_t separator = QRES_BLANKS;
+    size_t start = 0;
+    size_t cells = 0;
+    uint32_t rows = 0;
+
+    for (size_t at = 0;
+         at < text.size && at < QRES_LOOK_SIZE && rows < PROBE_ROWS;) {
+        size_t from = at;
+        struct qres_cell line = qres_line_next(text, &at);
+
+        if (line.size != 0 &&
+            (separator == QRES_BLANKS ||
+             qres_row_count_cells(line, separator) != cells)) {
+            separator = qres_line_guess_separator(line);
+            cells = separator != QRES_BLANKS
+                        ? qres_row_count_cells(line, separator)
+                        : 1;
+            start = from;
+            rows = 0;
+        }
+        rows += line.size != 0;
+    }
+    return rows >= PROBE_ROWS / 8 ? start : 0;
+}
+
+/* For a table of text: the rules of header.c, below any long comment. */
+static int find_text_header(struct qres_dialect *dialect, struct qres_cut *cut,
+                            struct qres_header *header, struct qres_cell text) {
+    size_t from = header->rows_from;
+    size_t last = find_last_comment(
+        (struct qres_cell){text.text + from, text.size - from});
+
+    if (from + last > QRES_TABLE_PREAMBLE_MAX) {
+        dialect->doubt = QRES_DOUBT_LENGTH;
+    } else if (count_lines(text.text + from, last) > PROBE_ROWS / 8) {
+        from = header->rows_from += last;
+    }
+    dialect->separator = 0;
+    find_separator(dialect, cut, 0, text.text + from, text.size - from);
+    if (dialect->separator == 0 && dialect->doubt == QRES_DOUBT_NONE) {
+        from += find_uniform_lines(
+            (struct qres_cell){text.text + from, text.size - from});
+        header->rows_from = from;
+        find_separator(dialect, cut, 0, text.text + from, text.size - from);
+    }
+    return find_header(header, cut, dialect->columns, text.text, text.size);
+}
+
+/* Finds the delimiter and the preamble, from header->rows_from on. */
+static int find_layout(struct qres_dialect *dialect, struct qres_cut *cut,
+                       struct qres_header *header, struct qres_cell text) {
+    size_t from = header->rows_from;
+    struct qres_cell rest = {text.text + from, text.size - from};
+    struct qres_preamble_choice found = {0};
+    struct qres_data_run run;
+    int result = QRES_OK;
+
+    qres_data_run_find(&run, rest);
+    if (run.rows == 0) {
+        return find_text_header(dialect, cut, header, text);
+    }
+    find_run_separator(dialect, cut, rest, &run);
+    /* A single line above the rows is judged cell by cell. */
+    if (count_lines(rest.text, run.from) <= 1) {
+        struct qres_header plain = *header;
+
+        result =
+            find_header(&plain, cut, dialect->columns, text.text, text.size);
+        if (result != QRES_OK ||
+            (plain.is_there && plain.from == from &&
+             count_lines(rest.text, plain.rows_from - from) == 1)) {
+            *header = plain;
+            return result;
+        }
+    }
+    result = qres_preamble_find(&found, rest, &run, dialect->separator,
+                                dialect->columns);
+    if (result != QRES_OK ||
+        from + found.header.rows_from > QRES_TABLE_PREAMBLE_MAX) {
+        return result;
+    }
+    if (!found.is_decided) {
+        header->rows_from += run.above;
+        return find_header(header, cut, dialect->columns, text.text, text.size);
+    }
+    *header = found.header;
+    header->from += from;
+    header->rows_from += from;
+    dialect->is_located = true;
+    dialect->doubt = (uint8_t)found.doubt;
+    dialect->doubt_line = count_lines(text.text, from + found.doubt_from) + 1;
+    return QRES_OK;
 }
 
 int qres_dialect_detect_as(struct qres_dialect *dialect,
@@ -303,9 +458,15 @@ int qres_dialect_detect_as(struct qres_dialect *dialect,
         from = header.from;
         size = header.rows_from;
     }
-    find_separator(dialect, &cut, choice->separator, text + from, size - from);
-    if (choice->header == 0) {
-        result = find_header(&header, &cut, dialect->columns, text, size);
+    if (choice->header == 0 && choice->separator == 0) {
+        result =
+            find_layout(dialect, &cut, &header, (struct qres_cell){text, size});
+    } else {
+        find_separator(dialect, &cut, choice->separator, text + from,
+                       size - from);
+        if (choice->header == 0) {
+            result = find_header(&header, &cut, dialect->columns, text, size);
+        }
     }
     if (result == QRES_OK) {
         result = qres_dialect_take(dialect, &header, text);
@@ -357,7 +518,7 @@ static int unpack_fields(struct qres_dialect *dialect,
         (uint32_t)qres_reader_size(reader, QRES_TABLE_COLUMNS_MAX);
     if (dialect->header) {
         dialect->header_from =
-            (uint32_t)qres_reader_size(reader, QRES_TABLE_HEAD_MAX);
+            (uint32_t)qres_reader_size(reader, QRES_TABLE_PREAMBLE_MAX);
     }
     if (reader->error != QRES_OK) {
         return reader->error;
@@ -370,7 +531,7 @@ static int unpack_fields(struct qres_dialect *dialect,
     }
     if (result == QRES_OK &&
         (flags >> 3 != 0 || (dialect->separator == 0 && dialect->columns > 1) ||
-         dialect->head.size > QRES_TABLE_HEAD_MAX ||
+         dialect->head.size > QRES_TABLE_PREAMBLE_MAX ||
          dialect->header_from > dialect->head.size)) {
         result = QRES_E_DATA;
     }
@@ -408,15 +569,6 @@ const uint8_t *qres_dialect_name(const struct qres_dialect *dialect,
     memcpy(&span, dialect->names.data + column * sizeof span, sizeof span);
     *size = span.size;
     return dialect->head.data + span.from;
-}
-
-static uint32_t count_lines(const uint8_t *text, size_t size) {
-    uint32_t lines = 0;
-
-    for (size_t i = 0; i < size; i++) {
-        lines += text[i] == '\n';
-    }
-    return lines;
 }
 
 uint32_t qres_dialect_lines(const struct qres_dialect *dialect) {

@@ -10,6 +10,7 @@
 #include <string.h>
 
 #include "cell_form.h"
+#include "data_run.h"
 #include "number.h"
 #include "union_parts.h"
 
@@ -198,12 +199,19 @@ static bool has_other_title(const struct qres_union_candidate *candidate) {
 static int look(struct qres_union_candidate *candidate) {
     struct qres_union *table = candidate->table;
     struct qres_union_part *part = candidate->part;
+    const struct qres_buffer *text = &candidate->rows.rows_in.text;
     int result = qres_row_reader_fill(&candidate->rows.rows_in, DETECT_SIZE);
 
     if (result == QRES_OK && candidate->rows.rows_in.ended &&
         is_blank(&candidate->rows.rows_in.text)) {
         part->is_empty = true;
         return QRES_OK;
+    }
+    if (result == QRES_OK &&
+        qres_data_run_needs_more((struct qres_cell){text->data, text->size},
+                                 &table->choice)) {
+        result =
+            qres_row_reader_fill(&candidate->rows.rows_in, QRES_LONG_LOOK_SIZE);
     }
     if (result == QRES_OK) {
         result = qres_union_match(candidate);

@@ -425,6 +425,7 @@ static int doubt_dialect(struct qres_union_candidate *candidate) {
         result = find_known_names(candidate);
     }
     return result == QRES_OK && !dialect->header &&
+                   !(dialect->is_located && qres_dialect_lines(dialect) > 2) &&
                    (table->named || table->column_count == 0)
                ? assume_names(candidate)
                : result;

@@ -3,6 +3,7 @@
  *
  * Room: host/table. Celsius and Fahrenheit do not go into one column.
  */
+#include "data_run.h"
 #include "union_parts.h"
 
 int qres_union_find_units(struct qres_union_layout *layout) {
@@ -25,7 +26,11 @@ int qres_union_find_units(struct qres_union_layout *layout) {
         spans = (void *)(layout->units.data + layout->units.size);
         (void)qres_row_cut(&row, &cut, dialect->head.data + at,
                            dialect->head.size - at, spans, dialect->columns);
-        if (is_below && !row.irregular && row.cells == dialect->columns) {
+        if (is_below && !row.irregular && row.cells == dialect->columns &&
+            !qres_line_is_setting(
+                (struct qres_cell){dialect->head.data + at,
+                                   row.size - (row.ending != QRES_ENDING_NONE)},
+                dialect->separator)) {
             for (uint32_t i = 0; i < row.cells; i++) {
                 spans[i].from += (uint32_t)at;
             }

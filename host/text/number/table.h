@@ -29,9 +29,20 @@
 #define QRES_TABLE_CELLS_MAX    (QRES_CELLS_MAX / 2)   /* rows x columns */
 #define QRES_TABLE_TEXT_MAX     (1u << 24) /* bytes of text of a group */
 #define QRES_TABLE_LINE_MAX     (1u << 20) /* a longer row is an escape */
-#define QRES_TABLE_HEAD_MAX     (1u << 16) /* bytes before the first row */
+#define QRES_TABLE_HEAD_MAX     (1u << 16) /* a preamble before format 1.2 */
+#define QRES_TABLE_PREAMBLE_MAX (1u << 19) /* bytes before the first row */
 
 /* ---- dialect: what the whole table shares ------------------------------ */
+
+/* Why the detected header row or first row may be wrong. */
+enum qres_head_doubt {
+    QRES_DOUBT_NONE,
+    QRES_DOUBT_ROW,     /* a line of the preamble resembles the rows */
+    QRES_DOUBT_NAMES,   /* a line among the first rows resembles a header row */
+    QRES_DOUBT_SETTING, /* the header row resembles the settings above it */
+    QRES_DOUBT_WIDTH,   /* a line of names has fewer cells than the rows */
+    QRES_DOUBT_LENGTH   /* the preamble exceeds QRES_TABLE_PREAMBLE_MAX */
+};
 
 /*
  * `head` is everything before the first row: byte order mark, titles,
@@ -48,6 +59,9 @@ struct qres_dialect {
     uint32_t header_from; /* where in head that line begins */
     struct qres_buffer head;
     struct qres_buffer names; /* where in head the names are */
+    bool is_located;     /* the preamble ends at a run of data; not stored */
+    uint8_t doubt;       /* enum qres_head_doubt; not stored */
+    uint32_t doubt_line; /* from 1 */
 };
 
 /* Looks at the first bytes of a file; `whole`: there are no more. */

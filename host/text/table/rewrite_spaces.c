@@ -10,6 +10,7 @@
 #include <string.h>
 
 #include "cell_form.h"
+#include "data_run.h"
 #include "rewrite.h"
 
 #define LINES_MAX 64 /* of a text that are looked at */
@@ -178,8 +179,11 @@ static uint32_t find_column(const struct qres_rewrite *rewrite, uint32_t from,
 
 /* "# time" is one name. */
 static bool has_mark(struct qres_cell line) {
-    return line.size > 1 && (line.text[0] == '#' || line.text[0] == '%') &&
-           is_space(line.text[1]);
+    size_t size = qres_line_marker_size(line);
+
+    return (size > 1 && line.text[size - 1] == ' ') ||
+           (line.size > 1 && (line.text[0] == '#' || line.text[0] == '%') &&
+            is_space(line.text[1]));
 }
 
 static int put_tabs(uint32_t count, struct qres_buffer *out) {
@@ -207,7 +211,8 @@ int qres_spaces_cut(const struct qres_rewrite *rewrite, struct qres_cell line,
 
     is_marked = is_marked && wide == rewrite->wide;
     count = wide != rewrite->wide ? rewrite->columns : count;
-    if (count < 2 || count > rewrite->columns + is_marked) {
+    if (count < 2 || count > rewrite->columns + is_marked ||
+        (!is_marked && qres_line_is_remark(line))) {
         return QRES_E_RANGE;
     }
     while (result == QRES_OK && next_piece(line, wide, &at, &piece)) {
@@ -330,7 +335,8 @@ static void take_lines(struct sample *sample, struct qres_cell text,
 
         at = at < from + i * step ? from + i * step : at;
         line = qres_rewrite_line(text, &at);
-        if (line.size != 0 && line.text[0] != '#' && line.text[0] != '%') {
+        if (line.size != 0 && line.text[0] != '#' && line.text[0] != '%' &&
+            qres_line_marker_size(line) == 0) {
             sample->line[sample->count++] = line;
         }
     }
@@ -544,7 +550,7 @@ static bool are_times(const struct sample *sample) {
     uint32_t times = 0;
 
     for (uint32_t i = 0; i < sample->count; i++) {
-        times += qres_cell_form_of(sample->line[i]) == QRES_CELL_TIME;
+        times += qres_line_is_one_time(sample->line[i]);
     }
     return times * 2 > sample->count;
 }
@@ -557,6 +563,7 @@ int qres_spaces_detect(struct qres_rewrite *rewrite,
     int result;
 
     *found = false;
+    text = qres_data_run_rows(dialect, text);
     /* The first half may be titles and comments. */
     if (text.size == 0 || (!look_at_lines(&sample, text, 0) &&
                            !look_at_lines(&sample, text, text.size / 2))) {

@@ -339,8 +339,12 @@ static int put_odd(struct qres_table_decoder *decoder, struct qres_cell line) {
 
 static int put_rows(struct qres_table_decoder *decoder,
                     const struct qres_table_group *group) {
-    int result = make_room(decoder, 0, OUT_SIZE + row_bound(decoder));
+    /* A long preamble may still be waiting. */
+    int result = decoder->out.size > OUT_SIZE ? flush(decoder) : QRES_OK;
 
+    if (result == QRES_OK) {
+        result = make_room(decoder, 0, OUT_SIZE + row_bound(decoder));
+    }
     for (uint32_t row = 0; row < group->rows && result == QRES_OK; row++) {
         bool is_shown = decoder->mask == NULL || decoder->mask[row] != 0;
         struct qres_cell line;
@@ -388,7 +392,7 @@ int qres_table_decoder_group(struct qres_table_decoder *decoder,
 }
 
 void qres_table_decoder_skip_head(struct qres_table_decoder *decoder) {
-    decoder->out.size = 0; /* it fits, so none of it is written */
+    decoder->out.size = 0; /* none of it is written yet */
 }
 
 void qres_table_decoder_choose(struct qres_table_decoder *decoder,
@@ -417,7 +421,9 @@ int qres_table_decoder_open(struct qres_table_decoder **decoder,
         made->context = context;
         made->room = QRES_TABLE_TEXT_MAX;
         made->cells = calloc((size_t)dialect->columns + 1, sizeof *made->cells);
-        result = made->cells == NULL ? QRES_E_MEMORY : put(made, head);
+        result = made->cells == NULL
+                     ? QRES_E_MEMORY
+                     : qres_buffer_put(&made->out, head.text, head.size);
     }
     if (result == QRES_OK) {
         result = qres_buffer_put(&made->spans, NULL,

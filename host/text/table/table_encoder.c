@@ -444,7 +444,8 @@ static int begin(struct qres_table_encoder *encoder,
                  const struct qres_table_start *start) {
     struct qres_row_reader *rows_in = &encoder->rows_in;
     struct qres_table_start rows = {0};
-    int result = qres_row_reader_fill(rows_in, DETECT_SIZE);
+    int result = qres_row_reader_fill(
+        rows_in, DETECT_SIZE + (start != NULL ? start->skip : 0));
 
     if (result == QRES_OK) {
         result =

@@ -1,0 +1,556 @@
+/*
+ * data_run.c: locates the data rows of a text below a preamble.
+ *
+ * Module: text/csv. Rules: docs/reference/text-tables.md.
+ */
+#include "data_run.h"
+
+#include <string.h>
+
+#include "cell_form.h"
+#include "dialect_line.h"
+#include "header.h"
+
+#define SHAPE_CELLS    32   /* leading cells that describe a line */
+#define KEY_COUNT      32   /* leading rows in which a key may repeat */
+#define SHORT_RUN_ROWS 8    /* fewer rows may well be settings */
+#define LONG_RUN_ROWS  32   /* enough for a table with a header row */
+#define HUGE_RUN_ROWS  500  /* enough for a table without one */
+#define FOLLOW_LINES   64   /* checked from the start of the chosen run */
+#define PROBE_SIZE     4096 /* bytes at the end of a long look */
+
+/* ---- cells and lines ----------------------------------------------------- */
+
+static bool is_decimal_digit(uint8_t byte) {
+    return (uint8_t)(byte - '0') <= 9;
+}
+
+/* "1 Jun 2025 10:00", unlike the name "Time, GMT+01:00". */
+static bool is_worded_time(struct qres_cell cell) {
+    size_t digits = 0;
+    size_t letters = 0;
+    bool has_clock = false;
+
+    for (size_t i = 0; i < cell.size; i++) {
+        uint8_t byte = cell.text[i];
+
+        digits += is_decimal_digit(byte);
+        letters += byte >= 'A';
+        has_clock |= byte == ':' && i != 0 && i + 1 < cell.size &&
+                     is_decimal_digit(cell.text[i - 1]) &&
+                     is_decimal_digit(cell.text[i + 1]);
+    }
+    if (has_clock) {
+        return digits >= 5 && letters <= 12;
+    }
+    return letters == 3 && digits >= 4 && cell.size == digits + 5 &&
+           is_decimal_digit(cell.text[0]) &&
+           is_decimal_digit(cell.text[cell.size - 1]); /* 01-Jun-25 */
+}
+
+enum qres_cell_role qres_cell_role_of(struct qres_cell cell) {
+    switch (qres_cell_form_of(cell)) {
+    case QRES_CELL_EMPTY:
+        return QRES_ROLE_NULL;
+    case QRES_CELL_NUMBER:
+        return QRES_ROLE_NUMBER;
+    case QRES_CELL_TIME:
+        return QRES_ROLE_TIME;
+    case QRES_CELL_MIXED:
+        return is_worded_time(cell) ? QRES_ROLE_TIME : QRES_ROLE_WORD;
+    case QRES_CELL_WORD:
+        break;
+    }
+    return QRES_ROLE_WORD;
+}
+
+/* The size of a row whose first line has an open quote; else `size`. */
+static size_t extend_quoted(struct qres_cell rest, size_t size) {
+    const uint8_t *quote = memchr(rest.text, '"', size);
+    bool is_open = false;
+
+    for (; quote != NULL && quote < rest.text + size; quote++) {
+        is_open ^= *quote == '"';
+    }
+    for (const char *each = QRES_SEPARATORS; is_open && *each != '\0'; each++) {
+        struct qres_cut cut = {(uint8_t)*each, false, true};
+        struct qres_row row;
+
+        if (qres_row_cut(&row, &cut, rest.text, rest.size, NULL, 0) &&
+            !row.irregular && row.size > size) {
+            return row.size;
+        }
+    }
+    return size;
+}
+
+struct qres_cell qres_line_next(struct qres_cell text, size_t *at) {
+    struct qres_cell line = {text.text + *at, text.size - *at};
+    const uint8_t *end = memchr(line.text, '\n', line.size);
+
+    if (end != NULL) {
+        line.size = extend_quoted(line, (size_t)(end - line.text) + 1);
+    }
+    *at += line.size;
+    line.size -= line.size != 0 && line.text[line.size - 1] == '\n';
+    line.size -= line.size != 0 && line.text[line.size - 1] == '\r';
+    return line;
+}
+
+bool qres_line_next_bare(struct qres_cell *line, uint8_t separator,
+                         struct qres_cell *cell) {
+    if (!qres_row_next_cell(line, separator, cell)) {
+        return false;
+    }
+    *cell =
+        qres_cell_bare(cell->text, (struct qres_span){0, (uint32_t)cell->size});
+    return true;
+}
+
+size_t qres_line_marker_size(struct qres_cell line) {
+    uint8_t first = line.size != 0 ? line.text[0] : 0;
+    size_t size = 0;
+    uint8_t next;
+
+    if (first == 0 || strchr("#%*!/;'-", first) == NULL) {
+        return 0;
+    }
+    while (size < line.size && line.text[size] == first) {
+        size++;
+    }
+    next = size < line.size ? line.text[size] : '\n';
+    /* These also begin rows: ";1;2", "- 1 2", "/dev/sda,1", "#7,1", "#,a". */
+    if ((strchr("/-", first) != NULL && size == 1) ||
+        (strchr(";'-", first) != NULL && next != ' ') ||
+        (first == ';' && memchr(line.text + size, ';', line.size - size)) ||
+        (size == 1 && (is_decimal_digit(next) || next == ',' || next == ';' ||
+                       next == '\t'))) {
+        return 0;
+    }
+    while (size < line.size && line.text[size] == ' ') {
+        size++;
+    }
+    return size;
+}
+
+bool qres_line_is_remark(struct qres_cell line) {
+    size_t size = qres_line_marker_size(line);
+
+    return size > 1 && size < line.size && line.text[size - 1] == ' ' &&
+           line.text[size] >= 'A' &&
+           (line.text[0] != '#' || memchr(line.text, ':', line.size) != NULL ||
+            memchr(line.text, '=', line.size) != NULL ||
+            qres_line_numbers(line, QRES_BLANKS) != 0);
+}
+
+/* ---- the shape of a line ------------------------------------------------- */
+
+/* Bit i of a mask stands for cell i. */
+struct line_shape {
+    uint32_t values;
+    uint32_t times;
+    uint32_t words;
+    uint32_t cells; /* at most SHAPE_CELLS */
+    uint8_t separator;
+    struct qres_cell key; /* the first cell that is not null */
+};
+
+static uint32_t count_bits(uint32_t mask) {
+    uint32_t count = 0;
+
+    for (; mask != 0; mask &= mask - 1) {
+        count++;
+    }
+    return count;
+}
+
+static struct line_shape shape_of(struct qres_cell line, uint8_t separator) {
+    struct line_shape shape = {.separator = separator};
+    struct qres_cell cell;
+
+    while (shape.cells < SHAPE_CELLS &&
+           qres_line_next_bare(&line, separator, &cell)) {
+        enum qres_cell_role role = qres_cell_role_of(cell);
+        uint32_t bit = (uint32_t)1 << shape.cells++;
+
+        shape.values |= qres_role_is_value(role) ? bit : 0;
+        shape.times |= role == QRES_ROLE_TIME ? bit : 0;
+        shape.words |= role == QRES_ROLE_WORD ? bit : 0;
+        if (shape.key.size == 0 && role != QRES_ROLE_NULL) {
+            shape.key = cell;
+        }
+    }
+    return shape;
+}
+
+static uint32_t leading_bit(const struct line_shape *shape) {
+    uint32_t filled = shape->values | shape->words;
+
+    return filled & (0u - filled);
+}
+
+static bool leads_with_value(const struct line_shape *shape) {
+    return (leading_bit(shape) & shape->values) != 0;
+}
+
+static bool shapes_agree(const struct line_shape *first,
+                         const struct line_shape *next) {
+    uint32_t conflicts =
+        (first->values & next->words) | (first->words & next->values) |
+        (first->values & next->values & (first->times ^ next->times));
+
+    if (next->values == 0 || (conflicts & leading_bit(first)) != 0) {
+        return false;
+    }
+    return (first->cells == next->cells ||
+            (first->cells > 1 && next->cells > 1 &&
+             (leads_with_value(first) || first->times != 0))) &&
+           count_bits(conflicts) * 2 <= count_bits(first->values);
+}
+
+/* ---- runs ---------------------------------------------------------------- */
+
+struct candidate {
+    struct qres_data_run place;
+    struct line_shape shape; /* of the first row */
+    bool has_header;         /* words stand above its values */
+    bool repeats_key;
+};
+
+struct search {
+    struct qres_cell text;
+    size_t at;
+    size_t above;      /* the last line with content, or SIZE_MAX */
+    size_t rival;      /* see struct qres_data_run */
+    uint32_t cells[2]; /* of the last line with content: all, and values */
+    struct candidate open;
+    struct candidate best;
+    struct qres_cell keys[KEY_COUNT]; /* of the open run */
+    bool is_settled;
+};
+
+static bool has_timestamps(const struct candidate *run) {
+    const struct line_shape *shape = &run->shape;
+
+    return (shape->times & leading_bit(shape)) != 0 ||
+           (shape->times != 0 && shape->values != shape->times &&
+            shape->separator != QRES_BLANKS);
+}
+
+static bool is_mostly_values(const struct candidate *run) {
+    return count_bits(run->shape.values) >= count_bits(run->shape.words);
+}
+
+/* 0: settings or labelled rows; 1: possibly data; 2: probably data. */
+static int rank_of(const struct candidate *run) {
+    bool is_led = leads_with_value(&run->shape);
+    bool is_delimited = run->shape.separator != QRES_BLANKS;
+
+    if (has_timestamps(run) &&
+        (is_led || run->repeats_key || run->place.rows >= SHORT_RUN_ROWS)) {
+        return is_delimited || run->has_header || is_mostly_values(run) ? 2 : 1;
+    }
+    if (is_led) {
+        return is_mostly_values(run) ? 2 : 1;
+    }
+    return run->repeats_key && run->has_header ? 1 + is_delimited : 0;
+}
+
+static bool is_certain(const struct candidate *run) {
+    uint32_t rows = run->place.rows;
+
+    if (rank_of(run) < 2) {
+        return rows >= HUGE_RUN_ROWS && run->has_header && rank_of(run) == 1;
+    }
+    if (has_timestamps(run)) {
+        return rows >= (run->has_header ? 3 : LONG_RUN_ROWS);
+    }
+    return rows >= (run->has_header ? LONG_RUN_ROWS : HUGE_RUN_ROWS);
+}
+
+static bool have_same_layout(const struct candidate *a,
+                             const struct candidate *b) {
+    return a->shape.separator == b->shape.separator &&
+           a->shape.cells == b->shape.cells &&
+           a->shape.times == b->shape.times &&
+           leads_with_value(&a->shape) == leads_with_value(&b->shape);
+}
+
+/* Whether a later run is the table, which makes the earlier one preamble. */
+static bool outranks(const struct candidate *later,
+                     const struct candidate *best) {
+    uint32_t rows = later->place.rows;
+    int lead = rank_of(later) - rank_of(best);
+
+    if (best->place.rows == 0) {
+        return true;
+    }
+    if (lead > 0) {
+        return later->has_header || rows >= SHORT_RUN_ROWS ||
+               rows > best->place.rows;
+    }
+    if (have_same_layout(later, best)) {
+        return best->place.rows < 3 && rows > best->place.rows;
+    }
+    if (later->has_header && (!best->has_header || rank_of(best) == 0)) {
+        return rows >= 3 && (lead == 0 || rows > best->place.rows);
+    }
+    return (lead == 0 || later->has_header) &&
+           (rows > 4 * best->place.rows || is_certain(later));
+}
+
+static void close_run(struct search *search) {
+    const struct candidate *best = &search->best;
+
+    if (search->open.place.rows != 0 && outranks(&search->open, best)) {
+        if (best->place.rows >= SHORT_RUN_ROWS && is_mostly_values(best) &&
+            (rank_of(best) == 2 ||
+             (best->has_header && count_bits(best->shape.values) > 1 &&
+              best->place.rows > LONG_RUN_ROWS))) {
+            search->rival = best->place.from;
+        }
+        search->best = search->open;
+    }
+    search->open.place.rows = 0;
+}
+
+static void open_run(struct search *search, const struct line_shape *shape,
+                     size_t from) {
+    struct candidate *run = &search->open;
+
+    *run = (struct candidate){.shape = *shape};
+    run->place.above = search->above != SIZE_MAX ? search->above : from;
+    run->place.from = from;
+    run->place.separator = shape->separator;
+    if (search->above != SIZE_MAX) {
+        size_t at = search->above;
+        struct qres_cell line = qres_line_next(search->text, &at);
+        struct line_shape names = shape_of(line, shape->separator);
+
+        run->has_header = names.cells * 2 > shape->cells &&
+                          (names.values & shape->values) == 0 &&
+                          count_bits(names.words & shape->values) * 2 >=
+                              count_bits(shape->values);
+    }
+}
+
+static void extend_run(struct search *search, struct qres_cell key) {
+    struct candidate *run = &search->open;
+    uint32_t rows = run->place.rows++;
+
+    for (uint32_t i = 0; rows < KEY_COUNT && i < rows; i++) {
+        run->repeats_key |= qres_cell_same(search->keys[i], key);
+    }
+    if (rows < KEY_COUNT) {
+        search->keys[rows] = key;
+    }
+    run->place.to = search->at;
+    if (is_certain(run)) {
+        close_run(search);
+        search->is_settled = true;
+    }
+}
+
+uint8_t qres_line_guess_separator(struct qres_cell line) {
+    for (const char *each = QRES_SEPARATORS; *each != '\0'; each++) {
+        if (memchr(line.text, *each, line.size) != NULL) {
+            return qres_line_first_separator(line, each, false);
+        }
+    }
+    return QRES_BLANKS;
+}
+
+static void read_line(struct search *search) {
+    size_t from = search->at;
+    struct qres_cell line = qres_line_next(search->text, &search->at);
+    const struct candidate *run = &search->open;
+    struct line_shape shape = {0};
+    bool fits = false;
+
+    if (qres_line_marker_size(line) != 0) {
+        close_run(search);
+        search->above =
+            qres_line_marker_size(line) < line.size ? from : search->above;
+        search->cells[0] = 0;
+        return;
+    }
+    if (run->place.rows != 0 && run->shape.separator != QRES_BLANKS) {
+        shape = shape_of(line, run->shape.separator);
+        fits = shapes_agree(&run->shape, &shape);
+    }
+    if (!fits) {
+        shape = shape_of(line, qres_line_guess_separator(line));
+        fits = run->place.rows != 0 &&
+               shape.separator == run->shape.separator &&
+               shapes_agree(&run->shape, &shape);
+    }
+    if ((shape.values | shape.words) == 0) {
+        return; /* blank, ruled or all null */
+    }
+    if (!fits) {
+        close_run(search);
+    }
+    if (!fits && shape.values != 0 && from <= QRES_TABLE_PREAMBLE_MAX) {
+        open_run(search, &shape, from);
+        fits = true;
+    }
+    if (fits) {
+        extend_run(search, shape.key);
+    }
+    search->above = from;
+    search->cells[0] = shape.cells;
+    search->cells[1] = shape.values;
+}
+
+static void read_lines(struct search *search, size_t to) {
+    while (!search->is_settled && search->at < to &&
+           search->at < search->text.size) {
+        read_line(search);
+    }
+}
+
+static struct search begin_search(struct qres_cell text) {
+    return (struct search){.text = text, .above = SIZE_MAX, .rival = SIZE_MAX};
+}
+
+static bool ends_in_data(const struct search *search) {
+    return search->open.place.rows >= SHORT_RUN_ROWS &&
+           rank_of(&search->open) == 2;
+}
+
+/* Spares a table of text the cost of the long look: it ends as it began. */
+static bool changes_later(const struct search *search) {
+    struct search probe = begin_search(search->text);
+
+    probe.at = search->text.size - PROBE_SIZE;
+    (void)qres_line_next(probe.text, &probe.at);
+    while (probe.text.size > probe.at &&
+           probe.text.text[probe.text.size - 1] != '\n') {
+        probe.text.size--;
+    }
+    read_lines(&probe, SIZE_MAX);
+    close_run(&probe);
+    return (probe.best.place.rows != 0 && rank_of(&probe.best) != 0) ||
+           probe.cells[0] != search->cells[0] ||
+           probe.cells[1] != search->cells[1] || probe.cells[0] == 0;
+}
+
+/* A few lines of numbers in a log or in prose are not a table. */
+static bool continues_as_table(struct qres_cell text,
+                               const struct candidate *run) {
+    uint32_t lines = 0;
+    uint32_t rows = 0;
+
+    for (size_t at = run->place.from; at < text.size && lines < FOLLOW_LINES;) {
+        struct qres_cell line = qres_line_next(text, &at);
+        struct line_shape shape = shape_of(line, run->shape.separator);
+
+        if (qres_line_marker_size(line) == 0 &&
+            (shape.values | shape.words) != 0) {
+            lines++;
+            rows += shapes_agree(&run->shape, &shape);
+        }
+    }
+    /* In a single column, some identifiers look like numbers. */
+    if (run->shape.cells == 1) {
+        return rows >= SHORT_RUN_ROWS && rows * 4 > lines * 3;
+    }
+    return rows * (run->has_header ? 3 : 2) > lines;
+}
+
+void qres_data_run_find(struct qres_data_run *run, struct qres_cell text) {
+    struct search search = begin_search(text);
+
+    read_lines(&search, QRES_LOOK_SIZE);
+    if (!search.is_settled && search.at < text.size &&
+        (ends_in_data(&search) || changes_later(&search))) {
+        read_lines(&search, QRES_LONG_LOOK_SIZE);
+    }
+    close_run(&search);
+    *run = search.best.place;
+    run->rival = search.rival;
+    if (run->rows != 0 &&
+        ((rank_of(&search.best) == 0 &&
+          (!search.best.has_header ||
+           (run->separator == QRES_BLANKS && run->to < search.above))) ||
+         !continues_as_table(text, &search.best))) {
+        run->rows = 0;
+    }
+}
+
+static bool begins_as_json(struct qres_cell text) {
+    size_t at = qres_dialect_mark_size(text.text, text.size);
+
+    while (at < text.size && (text.text[at] <= ' ' || text.text[at] == '[')) {
+        at++;
+    }
+    return at < text.size && text.text[at] == '{';
+}
+
+bool qres_data_run_needs_more(struct qres_cell text,
+                              const struct qres_head_choice *choice) {
+    struct search search = begin_search(text);
+
+    if (text.size < QRES_LOOK_SIZE || choice->separator != 0 ||
+        begins_as_json(text)) {
+        return false;
+    }
+    if (choice->skip != 0 ||
+        (choice->header > 1 && choice->header != QRES_HEADER_NONE)) {
+        return true;
+    }
+    if (memchr(text.text, '\n', text.size) == NULL) {
+        return memchr(text.text, '\r', text.size) != NULL;
+    }
+    read_lines(&search, QRES_LOOK_SIZE);
+    /* The header rules need some rows to compare with. */
+    if (search.is_settled) {
+        return search.best.place.from > QRES_LOOK_SIZE / 2;
+    }
+    return !ends_in_data(&search) ||
+           search.open.place.from > QRES_LOOK_SIZE / 2;
+}
+
+struct qres_cell qres_data_run_rows(const struct qres_dialect *dialect,
+                                    struct qres_cell text) {
+    size_t from = dialect->header ? dialect->header_from : dialect->head.size;
+    struct qres_data_run run = {0};
+
+    if (dialect->separator == 0) {
+        qres_data_run_find(&run, text);
+    }
+    if (run.rows != 0 && run.to > dialect->head.size) {
+        from = run.above;
+    }
+    return from < text.size
+               ? (struct qres_cell){text.text + from, text.size - from}
+               : text;
+}
+
+bool qres_line_is_one_time(struct qres_cell line) {
+    struct qres_cell rest = line;
+    struct qres_cell last = line;
+    struct qres_cell cell;
+
+    while (qres_line_next_bare(&rest, QRES_BLANKS, &cell)) {
+        last = cell.size != 0 ? cell : last;
+    }
+    return qres_cell_form_of(line) == QRES_CELL_TIME &&
+           (qres_cell_form_of(last) == QRES_CELL_TIME ||
+            (last.size == 5 && (last.text[0] == '+' || last.text[0] == '-') &&
+             memchr(last.text, '.', last.size) == NULL));
+}
+
+bool qres_line_is_setting(struct qres_cell line, uint8_t separator) {
+    struct qres_cell cell;
+    bool has_key = qres_line_next_bare(&line, separator, &cell) &&
+                   qres_cell_role_of(cell) == QRES_ROLE_WORD &&
+                   !qres_cell_describes_column(cell);
+
+    while (has_key && qres_line_next_bare(&line, separator, &cell)) {
+        if (qres_role_is_value(qres_cell_role_of(cell))) {
+            return true;
+        }
+    }
+    return false;
+}
