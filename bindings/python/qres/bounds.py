@@ -125,7 +125,8 @@ def join_bounds(stored: list[str], sizes: dict[int, float], general: float = 0.0
     # The library tries a name before a number, and trims names.
     taken = {name.strip("# \ufeff") for name in stored}
     items = [repr(general)] if general else []
-    for number, size in sizes.items():
+    for number, given in sizes.items():
+        size = max(given, 0.0)
         free = [digits for digits in (f"{number:0{width}}" for width in range(1, 6))
                 if digits not in taken]
         if size != general or size > 0 and number in named:
@@ -133,7 +134,7 @@ def join_bounds(stored: list[str], sizes: dict[int, float], general: float = 0.0
                 items.append(f"{free[0]}={size!r}")
             elif general:
                 return join_bounds(stored, sizes)
-    return ",".join(items) if any(sizes.values()) and items else None
+    return ",".join(items) if max(sizes.values(), default=0) > 0 and items else None
 
 
 def bound_text(bound: Bound, columns: list[Column], stored: list[str],

@@ -70,6 +70,10 @@ static bool has_numbers(const struct qres_meaning *meaning) {
            meaning->epoch;
 }
 
+static bool is_compared(const struct qres_meaning *meaning) {
+    return has_numbers(meaning) || meaning->kind == QRES_MEANING_EMPTY;
+}
+
 /* The decimal mark by which a column is read; 0 if no cell depends on it. */
 static uint8_t mark_of_column(const struct qres_meanings *meanings,
                               uint32_t column) {
@@ -181,8 +185,7 @@ static int check_column(const struct number_guard *guard, uint32_t column,
     bool comma = mark == ',';
     char name[48];
 
-    if ((!has_numbers(old) && old->kind != QRES_MEANING_EMPTY) ||
-        !is_mostly_numbers(added->count)) {
+    if (!is_compared(old) || !is_mostly_numbers(added->count)) {
         return QRES_OK;
     }
     name_column(guard->old.dialect, column, name, sizeof name);
@@ -219,8 +222,9 @@ int number_guard_check(struct number_guard *guard,
         const struct qres_shape *shape = &group->column[i].shape;
 
         added->wanted[i] =
-            added->wanted[i] || (guard->old.of[i].comma && shape->scale != 0 &&
-                                 shape->kind == QRES_SHAPE_DECIMAL);
+            is_compared(&guard->old.of[i]) &&
+            (added->wanted[i] || (guard->old.of[i].comma && shape->scale != 0 &&
+                                  shape->kind == QRES_SHAPE_DECIMAL));
     }
     result = qres_meanings_take(added, group);
     qres_meanings_decide(added);
