@@ -73,16 +73,17 @@ class Rewrite:
         text = line.removesuffix(b"\n").removesuffix(b"\r")
         ending = line[len(text):]
         is_names = self.kind >= JSON and not self.begun
+        bom = b"\xef\xbb\xbf" if self.has_bom and not self.begun else b""
         self.begun = True
         if is_names:
-            return b"\xef\xbb\xbf" if self.has_bom else b""
+            return bom
         cells = text.split(b"\t")
         if text.startswith(AS_IT_IS):
             text = text[len(AS_IT_IS):]
         elif len(cells) == self.columns:
             text = self.object(cells) if self.kind >= JSON else \
                 self.row(cells)
-        return text + ending
+        return bom + text + ending
 
     # 8.1
 

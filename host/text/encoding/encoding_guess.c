@@ -46,7 +46,9 @@ static bool is_western_run(struct qres_cell run, uint8_t before, uint8_t next) {
     size_t common = 0;
 
     for (size_t i = 0; i < run.size; i++) {
-        if (is_in(run.text[i], unusual)) {
+        /* Unlike Polish ś, which has the same byte, œ precedes few letters. */
+        if (is_in(run.text[i], unusual) ||
+            (run.text[i] == 0x9c && !is_in(next, "dilnsu"))) {
             return false;
         }
         letters += is_accented(run.text[i]);

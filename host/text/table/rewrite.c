@@ -445,19 +445,20 @@ static int put_line(struct qres_rewriter *rewriter, struct qres_cell line,
         return qres_json_array_join(rewriter, line, out);
     }
     if (rewriter->back) {
-        bool is_names =
-            rewriter->how->kind == QRES_REWRITE_JSON && !rewriter->begun;
+        bool is_first = !rewriter->begun;
 
         rewriter->begun = true;
-        if (is_names) {
-            return rewriter->how->has_bom
-                       ? qres_buffer_put(out, "\xef\xbb\xbf", 3)
-                       : QRES_OK;
+        result = is_first && rewriter->how->has_bom
+                     ? qres_buffer_put(out, "\xef\xbb\xbf", 3)
+                     : QRES_OK;
+        if (result != QRES_OK ||
+            (is_first && rewriter->how->kind == QRES_REWRITE_JSON)) {
+            return result;
         }
         result = join_line(rewriter->how, line, out);
     } else {
         /* Appended text loses its mark, as CSV loses its header row. */
-        if (rewriter->how->kind == QRES_REWRITE_JSON && !rewriter->begun &&
+        if (!rewriter->begun &&
             (rewriter->how->has_bom || rewriter->skip_names)) {
             line = qres_line_unmarked(line);
         }

@@ -61,7 +61,7 @@ struct qres_rewrite {
     bool wide;  /* spaces: a single one is a part of its cell */
     /* JSON: each key is a path, with tabs between its parts. */
     bool nested;
-    bool has_bom;  /* JSON: a byte order mark precedes the first line */
+    bool has_bom;  /* a byte order mark precedes the first line */
     bool is_array; /* JSON: the objects are elements of an array */
     uint8_t layer; /* enum text_layer, which the caller applies */
     uint32_t columns;

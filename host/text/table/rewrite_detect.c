@@ -19,8 +19,15 @@ static int detect_lines(struct qres_rewrite *rewrite,
     result = qres_json_detect(rewrite, qres_line_unmarked(text), found);
     rewrite->has_bom = qres_line_unmarked(text).size != text.size;
     if (result == QRES_OK && !*found) {
+        /* Before spaces, a byte order mark would count as a cell. */
+        bool skips_bom =
+            rewrite->has_bom && text.size > 3 && text.text[3] == ' ';
+
         qres_rewrite_free(rewrite);
-        result = qres_spaces_detect(rewrite, dialect, text, found);
+        result = qres_spaces_detect(rewrite, dialect,
+                                    skips_bom ? qres_line_unmarked(text) : text,
+                                    found);
+        rewrite->has_bom = skips_bom;
     }
     if (result != QRES_OK || !*found) {
         qres_rewrite_free(rewrite);
