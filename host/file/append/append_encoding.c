@@ -33,6 +33,14 @@ static bool is_open_to_any(const struct append_job *job) {
            stored->survey.utf8 + stored->survey.legacy == 0;
 }
 
+/* Line noise in a recorded row must not change how later rows are stored. */
+static bool converts_logged_rows(const struct append_job *job) {
+    const struct text_encoding *encoding = &job->stored.converter.encoding;
+
+    return text_encoding_is_legacy(encoding) &&
+           (encoding->is_given || job->stored.has_head_evidence);
+}
+
 int append_encoding_follow(struct append_job *job, struct pack_job *next,
                            uint8_t *first, struct fault *fault) {
     struct qres_cell text = {first, first != NULL ? next->before_size : 0};
@@ -40,7 +48,9 @@ int append_encoding_follow(struct append_job *job, struct pack_job *next,
     struct recoding how = {job->is_logged ? RECODING_LENIENT : RECODING_CONVERT,
                            job->input.text,
                            {0}};
-    int result = text_encoding_find_utf16(&how.from, text, fault);
+    int result = job->is_logged
+                     ? QRES_OK
+                     : text_encoding_find_utf16(&how.from, text, fault);
 
     if (result != QRES_OK || (how.from.kind < ENCODING_UTF16 && first != NULL &&
                               source_detect(first, text.size) != SOURCE_CSV)) {
@@ -51,15 +61,16 @@ int append_encoding_follow(struct append_job *job, struct pack_job *next,
         table_encoding_settle(&job->stored);
     }
     how.to = next->encoding = job->stored.converter.encoding;
-    if (how.to.kind >= ENCODING_UTF16 && text_layer_ends_odd(last)) {
+    if (!job->is_logged && how.to.kind >= ENCODING_UTF16 &&
+        text_layer_ends_odd(last)) {
         return fault_set(fault, QRES_E_DATA,
                          "the existing UTF-16 text ends in the middle of a "
                          "character; combine the tables in a new file with "
                          "`qres compress --join`");
     }
-    if (how.from.kind < ENCODING_UTF16 &&
-        (job->is_logged ? !text_encoding_is_legacy(&how.to)
-                        : !how.from.is_given && is_open_to_any(job))) {
+    if (job->is_logged ? !converts_logged_rows(job)
+                       : how.from.kind == ENCODING_UTF8 && !how.from.is_given &&
+                             is_open_to_any(job)) {
         return QRES_OK;
     }
     return input_encoding_recode(&job->input, next, first, &how, fault);

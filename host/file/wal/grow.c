@@ -122,7 +122,10 @@ static int pack_by_name(const struct row_text *rows, struct append_job *job,
     if (joined == NULL) {
         return fault_set(fault, QRES_E_MEMORY, "out of memory");
     }
-    joined->followed = job->stored.converter.encoding;
+    /* A recorder passes on the bytes of its source, which match the table's. */
+    if (text_is_utf8((struct qres_cell){rows->bytes, rows->size})) {
+        joined->followed = job->stored.converter.encoding;
+    }
     result = joined_follow(joined, &job->tail.source, &job->head.last,
                            &job->head.choice, fault);
     if (result == QRES_OK) {

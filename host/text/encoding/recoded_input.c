@@ -49,7 +49,9 @@ static void decide(struct recoder *recoder, struct qres_cell text) {
     bool is_presumed_same = false;
 
     *from = recoder->how.from;
-    if (!from->is_given && from->kind == ENCODING_UTF8) {
+    if (recoder->how.goal == RECODING_LENIENT) {
+        is_presumed_same = !text_is_utf8(text);
+    } else if (!from->is_given && from->kind == ENCODING_UTF8) {
         encoding_survey_add(&survey, text);
         *from = encoding_guess(&survey);
         /* A few new rows say less about their encoding than the table. */
@@ -113,7 +115,8 @@ static int convert(struct recoder *recoder, struct qres_cell *text,
     recoder->converted.size = 0;
     result = text_to_utf8(&recoder->decoder, *text, &recoder->utf8);
     *text = cell_of(&recoder->utf8);
-    if (recoder->how.to.kind != ENCODING_UTF8 &&
+    if (recoder->how.goal == RECODING_CONVERT &&
+        recoder->how.to.kind != ENCODING_UTF8 &&
         (decoder->invalid != 0 || decoder->encoding.is_doubtful)) {
         return fault_set(fault, QRES_E_DATA,
                          "cannot convert the input to %s, the encoding of the "

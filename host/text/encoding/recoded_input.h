@@ -17,7 +17,7 @@ enum recoding_goal {
      * `to` lacks a character, reading fails with QRES_E_DATA.
      */
     RECODING_CONVERT,
-    /* The same, but a line with such a character stays in UTF-8. */
+    /* Converts only UTF-8, and leaves lines with such a character unchanged. */
     RECODING_LENIENT
 };
 
