@@ -15,6 +15,8 @@
 #include <string.h>
 #include <wchar.h>
 
+#include "foreign_format.h"
+
 enum exit_code fault_exit_code(int result) {
     switch (result) {
     case QRES_OK:
@@ -39,20 +41,55 @@ enum exit_code fault_exit_code(int result) {
     }
 }
 
-enum exit_code fault_say_advice(const struct fault *fault, const char *file,
-                                const char *corrupt, const char *truncated) {
+static enum exit_code print_fault(const struct fault *fault, const char *file,
+                                  const char *output, const char *remedy) {
+    char named[FOREIGN_ADVICE_SIZE];
     const char *reason = fault->reason[0] != '\0'
-                             ? fault->reason
+                             ? foreign_name_files(fault->reason, file, output,
+                                                  named, sizeof named)
                              : qres_result_text(fault->result);
 
-    visible_print(stderr, "qres: %s: %s%s (%s", file, reason,
-                  fault_remedy(fault, corrupt, truncated),
+    visible_print(stderr, "qres: %s: %s%s (%s", file, reason, remedy,
                   qres_result_name(fault->result));
     if (fault->has_offset) {
         (void)fprintf(stderr, " at byte %" PRIu64, fault->offset);
     }
     (void)fputs(")\n", stderr);
     return fault_exit_code(fault->result);
+}
+
+enum exit_code fault_say_advice(const struct fault *fault, const char *file,
+                                const char *corrupt, const char *truncated) {
+    return print_fault(fault, file, NULL,
+                       fault_remedy(fault, corrupt, truncated));
+}
+
+enum exit_code fault_say_input(const struct fault *fault, const char *file,
+                               const char *output) {
+    return print_fault(fault, file, output,
+                       fault_remedy(fault, ADVICE_VERIFY, ADVICE_CAT));
+}
+
+bool say_foreign_output(const char *input, const char *output) {
+    const char *advice = output != NULL ? foreign_output_advice(output) : NULL;
+    char named[FOREIGN_ADVICE_SIZE];
+
+    if (advice != NULL) {
+        say("%s: not written in the format of its extension; %s", output,
+            foreign_name_files(advice, input, output, named, sizeof named));
+    }
+    return advice != NULL;
+}
+
+void say_foreign_files(const struct input *in, const char *output, bool quiet) {
+    const char *advice = foreign_markup_advice(in);
+    char named[FOREIGN_ADVICE_SIZE];
+
+    if (advice != NULL && !quiet) {
+        say("%s: %s", in->name,
+            foreign_name_files(advice, in->name, NULL, named, sizeof named));
+    }
+    (void)say_foreign_output(in->name, output);
 }
 
 enum exit_code fault_say(const struct fault *fault, const char *file) {

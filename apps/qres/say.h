@@ -26,6 +26,14 @@ enum exit_code fault_say(const struct fault *fault, const char *file);
 /* Like fault_say, for the commands that this advice names. */
 enum exit_code fault_say_advice(const struct fault *fault, const char *file,
                                 const char *corrupt, const char *truncated);
+/* Like fault_say; a command in the advice writes to `output`, unless NULL. */
+enum exit_code fault_say_input(const struct fault *fault, const char *file,
+                               const char *output);
+/* Warns and returns true if `output` is named like Parquet, Arrow or Excel. */
+bool say_foreign_output(const char *input, const char *output);
+/* Like say_foreign_output, and also warns about HTML that is named .xls. */
+struct input;
+void say_foreign_files(const struct input *in, const char *output, bool quiet);
 enum exit_code fault_exit_code(int result);
 
 /* "qres: ..." on stderr. */

@@ -5,6 +5,9 @@
  */
 #include "files_hints.h"
 
+#include "files_door.h"
+#include "foreign_format.h"
+
 #include <stdlib.h>
 #include <string.h>
 
@@ -54,4 +57,14 @@ struct input_choice files_hints_choice(const struct files_hints *hints,
 void files_hints_free(struct files_hints *hints) {
     free(hints->header);
     free(hints->encoding);
+}
+
+void files_notice_markup(const struct qres_file *file) {
+    const char *advice = foreign_markup_advice(&file->in);
+    char named[400];
+
+    if (advice != NULL) {
+        files_notice(file, foreign_name_files(advice, file->name, NULL, named,
+                                              sizeof named));
+    }
 }

@@ -10,6 +10,7 @@
 #include "chunks.h"
 #include "compress_job.h"
 #include "files_door.h"
+#include "foreign_format.h"
 #include "preamble_look.h"
 #include "recorded.h"
 #include "threads.h"
@@ -68,6 +69,7 @@ int files_fail(const char *name, const struct fault *fault,
                struct qres_error *error) {
     char place[40] = "";
     char reason[2 * sizeof fault->reason - sizeof place]; /* both fit below */
+    char named[sizeof reason];
 
     if (fault->result == QRES_OK || error == NULL) {
         return fault->result;
@@ -82,7 +84,8 @@ int files_fail(const char *name, const struct fault *fault,
     error->code = fault->result;
     (void)snprintf(error->text, sizeof error->text, "%.80s%s: %s%s%s",
                    strlen(name) > 80 ? "..." : "",
-                   strlen(name) > 80 ? name + strlen(name) - 77 : name, reason,
+                   strlen(name) > 80 ? name + strlen(name) - 77 : name,
+                   foreign_name_files(reason, name, NULL, named, sizeof named),
                    fault_remedy(fault, FAULT_SEE_MANUAL, FAULT_SEE_MANUAL),
                    place);
     return fault->result;
@@ -289,6 +292,7 @@ static int convert(struct qres_file *file, struct input *in,
     } else if (result == QRES_OK) {
         result = output_reread(&file->kept, &file->qres, fault);
     }
+    files_notice_markup(file);
     file->is_converted = true;
     file->qres.name = file->name;
     qres_threads_close(threads);
@@ -396,6 +400,9 @@ static int find_reader(struct qres_file *file, struct fault *fault) {
     }
     if (result == QRES_OK && files_hints_place_rows(&file->hints)) {
         return reinterpret(file, fault);
+    }
+    if (result == QRES_OK && !is_qres) {
+        result = foreign_refuse(&file->in, QRES_E_DATA, fault);
     }
     return result == QRES_OK && file->qres.can_seek ? check_head(file, fault)
                                                     : result;

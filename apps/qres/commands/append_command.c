@@ -10,6 +10,7 @@
 
 #include "append_job.h"
 #include "fold.h"
+#include "foreign_format.h"
 #include "joining.h"
 #include "choices.h"
 #include "json_writer.h"
@@ -61,6 +62,7 @@ static int add_rows(struct appending *task, const char *path,
     if (result == QRES_OK && !options->join && options->type == 0 &&
         task->job.tail.source.kind != SOURCE_RAW) {
         result = input_unpack(&task->in, fault);
+        foreign_advise_csv(fault);
     }
     if (result == QRES_OK && !options->join) {
         result = text_encoding_choose(&task->job.input.text, options->encoding,

@@ -113,6 +113,7 @@ static enum exit_code say_result(const struct cat *cat,
                                      : "; only the rows before this point are "
                                        "recoverable");
     }
+    (void)say_foreign_output(name, options->output);
     if (!options->quiet) {
         say_left_out(counts, name);
         say_encoding(cat->from.file, name);

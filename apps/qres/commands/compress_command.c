@@ -130,8 +130,12 @@ static void close_task(struct task *task) {
 static enum exit_code say_fault(const struct task *task,
                                 const struct fault *fault) {
     const char *in = task->in.name != NULL ? task->in.name : task->path;
+    const char *out = task->options->output;
+    const char *dot = out != NULL ? strrchr(out, '.') : NULL;
 
-    return fault_say(fault, fault->is_output ? task->out_name : in);
+    return fault_say_input(fault, fault->is_output ? task->out_name : in,
+                           dot != NULL && strcmp(dot, SUFFIX) == 0 ? out
+                                                                   : NULL);
 }
 
 /* Several inputs: each gets its try, the worst code is the answer. */
@@ -301,6 +305,8 @@ static void report_all(const struct task *task, const struct pack_job *job,
     } else {
         report_packed(task, counts);
         say_unpacked(task, job);
+        say_foreign_files(&task->in, task->options->output,
+                          task->options->quiet);
     }
     if (bound_is_chosen(&job->choice) && job->kind == SOURCE_CSV &&
         !task->options->quiet) {
@@ -399,8 +405,8 @@ static bool has_inner_suffix(const char *path) {
 
 /* Forms that nothing here is written in: x.csv.gz is plain text, too. */
 static bool has_other_ending(const char *path) {
-    static const char *const endings[] = {".gz",  ".bz2", ".xz",
-                                          ".zst", ".zip", ".parquet"};
+    static const char *const endings[] = {".gz",  ".bz2", ".xz", ".zst",
+                                          ".zip", ".xls", ".ods"};
     size_t size = strlen(path);
 
     for (size_t i = 0; i < sizeof endings / sizeof *endings; i++) {
@@ -554,7 +560,8 @@ static enum exit_code decompress_one(struct task *task) {
         visible_print(stderr, "%s: %" PRIu64 " row%s, %" PRIu64 " bytes\n",
                       task->out.name, rows, plural(rows), task->out.size);
     }
-    if (!task->options->quiet && has_other_ending(task->out.name)) {
+    if (!say_foreign_output(task->path, task->out.name) &&
+        !task->options->quiet && has_other_ending(task->out.name)) {
         say("%s: written uncompressed in the original format, despite the file "
             "extension; rename it, or convert it with another tool",
             task->out.name);

@@ -12,8 +12,8 @@
 /*
  * Looks at the first bytes of an input that is at its start. A gzip file turns
  * into its text: it is read once to the end, which finds damage and its size,
- * and can then seek; a pipe is read as it comes. Other packed formats give
- * QRES_E_ARG, everything else is left as it is.
+ * and can then seek; a pipe is read as it comes. The formats of
+ * foreign_format.h give QRES_E_ARG; everything else is left as it is.
  */
 int input_unpack(struct input *input, struct fault *fault);
 

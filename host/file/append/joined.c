@@ -10,6 +10,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "foreign_format.h"
 #include "packed_input.h"
 #include "packer.h"
 #include "qres/hash.h"
@@ -48,6 +49,7 @@ int joined_open_file(struct joined *joined, const char *path,
 
     if (result == QRES_OK) {
         result = input_unpack(&joined->in, fault);
+        foreign_advise_csv(fault);
     }
     return result == QRES_OK ? convert_file(joined, fault) : result;
 }
