@@ -28,6 +28,7 @@ nav:
       - Files:
           - guides/compress-files.md
           - guides/input-formats.md
+          - guides/convert.md
           - guides/append-and-join.md
           - guides/query.md
           - guides/lossy-compression.md

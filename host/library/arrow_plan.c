@@ -12,6 +12,7 @@
 #include "arrow_origin.h"
 
 #define ARROW_ENUM_ORIGIN_MAX 8192
+#define ARROW_UNIT_MAX        64
 #define ARROW_SUFFIX_SIZE     48 /* "c", "_" and two numbers */
 
 /* ---- names -------------------------------------------------------------- */
@@ -148,11 +149,17 @@ static int put_field_origin(struct qres_buffer *origin,
     return result == QRES_OK ? put_field_metadata(origin, field) : result;
 }
 
+/* Longer metadata under the key "unit" is kept only in the origin. */
+static bool is_usable_unit(const struct qres_buffer *unit) {
+    return unit->size > 1 && unit->size <= ARROW_UNIT_MAX;
+}
+
 static int declare_arrow_field(struct arrow_plan *plan, size_t i,
                                const struct ArrowSchema *field,
                                struct fault *fault) {
     const struct arrow_type *type = &plan->sources[i].type;
     struct qres_buffer *origin = &plan->declarations[i].origin;
+    struct qres_buffer *unit = &plan->declarations[i].unit;
     int result = parse_arrow_field(&plan->sources[i], field, fault);
 
     if (result != QRES_OK) {
@@ -171,6 +178,11 @@ static int declare_arrow_field(struct arrow_plan *plan, size_t i,
                       (field->flags & ARROW_FLAG_DICTIONARY_ORDERED) != 0};
     result = put_field_origin(origin, field, type->kind, &plan->types[i]);
     plan->types[i].origin = (const char *)origin->data;
+    if (result == QRES_OK) {
+        result = arrow_origin_get(plan->types[i].origin, "@unit", unit);
+        plan->fields[i].unit =
+            is_usable_unit(unit) ? (const char *)unit->data : NULL;
+    }
     return result;
 }
 
@@ -245,6 +257,7 @@ void arrow_plan_free(struct arrow_plan *plan) {
         batch_column_free(&plan->sources[i].rows);
         qres_buffer_free(&plan->declarations[i].name);
         qres_buffer_free(&plan->declarations[i].origin);
+        qres_buffer_free(&plan->declarations[i].unit);
     }
     free(plan->sources);
     free(plan->fields);

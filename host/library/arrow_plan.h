@@ -12,6 +12,7 @@
 struct arrow_declaration {
     struct qres_buffer name; /* if Arrow's is empty or repeated */
     struct qres_buffer origin;
+    struct qres_buffer unit;
     struct qres_cells categories;
 };
 

@@ -10,6 +10,7 @@
 from ._native import ffi as _ffi
 from ._native import lib as _lib
 from .arrays import compress, decompress
+from .converting import Converted, convert
 from .errors import (
                      ColumnError,
                      DataError,
@@ -38,8 +39,9 @@ compress_adaptive = compress
 decompress_adaptive = decompress
 
 __all__ = [
-    "ColumnError", "DataError", "Event", "Field", "FileError", "FileTakenError",
-    "MissingFileError", "Notice", "QresError", "Rows", "SpaceError", "Swarm",
-    "SwarmAccessError", "SwarmConnectionError", "SwarmModel", "SwarmTimeoutError",
-    "Table", "UsageError", "Watched", "append", "compress", "compress_adaptive",
-    "decompress", "decompress_adaptive", "open", "watch", "write"]
+    "ColumnError", "Converted", "DataError", "Event", "Field", "FileError",
+    "FileTakenError", "MissingFileError", "Notice", "QresError", "Rows", "SpaceError",
+    "Swarm", "SwarmAccessError", "SwarmConnectionError", "SwarmModel",
+    "SwarmTimeoutError", "Table", "UsageError", "Watched", "append", "compress",
+    "compress_adaptive", "convert", "decompress", "decompress_adaptive", "open",
+    "watch", "write"]

@@ -72,13 +72,13 @@ class Source:
 
     def write(self, path: PathLike, mode: int, level: Optional[str],
               bounds: Optional[str], threads: Optional[int],
-              progress: Optional[Progress]) -> None:
+              progress: Optional[Progress], memory_max: int = 0) -> None:
         calls = Calls(os.path.basename(os.fspath(path)), progress)
         plan = ffi.new("struct qres_plan *", {
             "mode": mode, "level": calls.text(level, "level"),
             "max_error": calls.text(bounds)})
         calls.run(lib.qres_arrow_write, calls.text(path), self.stream, plan,
-                  calls.options(threads=threads))
+                  calls.options(threads=threads, memory_max=memory_max))
 
 
 def is_rounded(file: File, place: int) -> bool:

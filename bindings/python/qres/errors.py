@@ -77,7 +77,8 @@ def notify(text: str) -> None:
 
 
 # Of the command, as --time COLUMN: here it is the argument time.
-OPTION = re.compile(r"`qres [^`]*`|(?<=[ (])--([a-z][a-z-]+)( COLUMN)?")
+OPTION = re.compile(r"`(?:qres|python|soffice) [^`]*`|"
+                    r"(?<=[ (])--([a-z][a-z-]+)( COLUMN)?")
 CONTROL = re.compile(r"[\x00-\x1f\x7f-\x9f]")
 
 
@@ -93,6 +94,18 @@ def own_words(text: str) -> str:
                         "Table.text(name) returns the original text")
     return OPTION.sub(
         lambda found: found[1].replace("-", "_") if found[1] else found[0], text)
+
+
+ARGUMENT = re.compile(r"(?<= )(?:(columns|header|level|sheet|skip|text|threads)=|"
+                      r"(time_format)\b=?)")
+
+
+def as_options(text: str) -> str:
+    """Renames the arguments of `convert` to the options of its command."""
+    text = text.replace("Table.text(name) returns the original text",
+                        "to keep them, name the column in text=")
+    return ARGUMENT.sub(lambda found: "--" + (found[1] or found[2]).replace("_", "-"),
+                        text.replace(" replace=True ", " -f "))
 
 
 def make_error(code: int, text: str) -> QresError:

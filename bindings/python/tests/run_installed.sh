@@ -4,7 +4,7 @@
 # Usage: run_installed.sh PYTHON TREE FOLDER QRES [FRAMES]. The environment stays
 # in FOLDER for the next time, until requirements.txt changes. Runs every test_*.py
 # with the arguments TREE and QRES. With FRAMES, only so many random frames are tested,
-# and more seeds of test_boundaries.py.
+# more seeds of test_boundaries.py, and the memory and mutation tests of convert.
 set -eu
 python=$1 tree=$2 folder=$3 qres=$4
 package=$tree/bindings/python
@@ -40,6 +40,9 @@ cd "$folder" # so that nothing is found that is not installed
 if [ $# -gt 4 ]; then
     "$folder/bin/python" -B "$package/tests/test_frames.py" "$5"
     "$folder/bin/python" -B "$package/tests/test_arrow_random.py" --frames 2000
+    "$folder/bin/python" -B "$package/tests/convert_memory.py"
+    QRES_MUTATIONS=3000 "$folder/bin/python" -B \
+        "$package/tests/test_convert_xlsx.py" "$tree" "$qres"
     exec "$folder/bin/python" -B "$package/tests/test_boundaries.py" --seeds 10
 fi
 result=0

@@ -1,0 +1,131 @@
+"""__main__.py: the command `python -m qres convert IN OUT`."""
+
+import argparse
+import os
+import signal
+import sys
+import warnings
+from typing import Any, Optional
+
+from . import __version__
+from .converting import convert
+from .errors import ColumnError, DataError, Notice, UsageError, as_options, visible
+
+# The exit codes of the qres command; see docs/reference/limits.md.
+EXIT_INCOMPLETE, EXIT_USAGE, EXIT_IO, EXIT_DATA = 1, 2, 3, 4
+DESCRIPTION = """\
+Convert Parquet, Arrow, Excel and text tables to and from .qres.
+
+The format of IN is recognised by its content; - is standard input. The
+extension of OUT selects its format: .qres, .parquet, .arrow or .feather,
+.arrows (an Arrow stream), .xlsx, .csv or .jsonl."""
+EXAMPLES = """\
+examples:
+  python -m qres convert plant.parquet plant.qres
+  python -m qres convert report.xlsx june.qres --sheet June
+  python -m qres convert plant.qres plant.xlsx --columns time,temp"""
+
+
+def split_names(text: str) -> list[str]:
+    return text.split(",")
+
+
+def make_parser() -> argparse.ArgumentParser:
+    parser = argparse.ArgumentParser(
+        prog="python -m qres", epilog=EXAMPLES,
+        formatter_class=argparse.RawDescriptionHelpFormatter)
+    parser.add_argument("--version", action="version", version=f"qres {__version__}")
+    add = parser.add_subparsers(required=True, metavar="COMMAND").add_parser(
+        "convert", help="convert Parquet, Arrow and Excel to and from .qres",
+        description=DESCRIPTION, epilog=EXAMPLES, allow_abbrev=False,
+        formatter_class=argparse.RawDescriptionHelpFormatter).add_argument
+    add("source", metavar="IN", help="the input file")
+    add("target", metavar="OUT", help="the output file")
+    add("-f", "--force", dest="replace", action="store_true",
+        help="overwrite an existing output file")
+    add("-q", "--quiet", action="store_true", help="print only warnings and errors")
+    add("--columns", metavar="A,B", type=split_names,
+        help="convert only these columns (default: all)")
+    add("--level", choices=("fast", "edge", "best", "archive"),
+        help="compression level of a .qres output (default: archive)")
+    add("--threads", metavar="N", type=int,
+        help="number of threads (default: all processors)")
+    add("--sheet", metavar="NAME",
+        help="name or number of the Excel sheet, counting from 1; required if "
+             "several sheets have data")
+    add("--text", metavar="A,B", type=split_names,
+        help="keep these columns of a sheet or text table as text")
+    add("--header", metavar="N",
+        help="number of the header row, counting from 1, or none (default: detected)")
+    add("--skip", metavar="N", type=int, default=0,
+        help="data rows start after row N (default: detected)")
+    add("--encoding", metavar="NAME",
+        help="character encoding of a text table (default: detected)")
+    add("--time", metavar="A,B", help="timestamp column (default: detected)")
+    add("--time-format", metavar="FORMAT",
+        help="format of timestamps in text, such as %%d/%%m/%%Y (default: detected)")
+    return parser
+
+
+def say(text: str) -> None:
+    print(visible(text), file=sys.stderr, flush=True)
+
+
+def report(error: Exception, source: str) -> int:
+    """Prints the error and returns its exit code."""
+    text = as_options(str(error))
+    if isinstance(error, OSError) and error.strerror:
+        text = f"{error.filename or source}: {error.strerror}"
+    elif isinstance(error, MemoryError):
+        text = f"{source}: out of memory; free some memory, or use --threads 1"
+    say(f"qres: {text}")
+    if isinstance(error, (UsageError, ColumnError, ImportError)):
+        return EXIT_USAGE
+    return EXIT_DATA if isinstance(error, DataError) else EXIT_IO
+
+
+def run(quiet: bool, source: str, target: str, **options: Any) -> int:
+    said = set()
+
+    def show_warning(message: Any, *_: Any, **__: Any) -> None:
+        if str(message) not in said:
+            said.add(str(message))
+            say(f"qres: {as_options(str(message))}")
+
+    warnings.simplefilter("ignore")
+    warnings.simplefilter("always", Notice)
+    warnings.showwarning = show_warning
+    try:
+        done = convert("/dev/stdin" if source == "-" else source, target, **options)
+    except (UsageError, ColumnError, DataError, ImportError, OSError,
+            MemoryError) as error:
+        return report(error, source)
+    if not quiet:
+        say(f"{target}: {done.rows} row{'s' * (done.rows != 1)}, {done.columns} "
+            f"column{'s' * (done.columns != 1)}, {os.path.getsize(target)} bytes")
+    return 0 if done.is_complete else EXIT_INCOMPLETE
+
+
+def main(arguments: Optional[list[str]] = None) -> int:
+    """After a signal, removes the temporary files and then ends by that signal."""
+    received: list[int] = []
+
+    def on_signal(number: int, _: Any) -> None:
+        received.append(number)
+        if len(received) == 1:  # a second signal must not interrupt the cleanup
+            raise KeyboardInterrupt
+
+    options = vars(make_parser().parse_args(arguments))
+    for number in (signal.SIGINT, signal.SIGTERM, signal.SIGHUP):
+        if signal.getsignal(number) != signal.SIG_IGN:
+            signal.signal(number, on_signal)
+    try:
+        return run(**options)
+    finally:
+        if received:
+            signal.signal(received[0], signal.SIG_DFL)
+            signal.raise_signal(received[0])
+
+
+if __name__ == "__main__":
+    sys.exit(main())

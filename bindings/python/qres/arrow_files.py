@@ -1,0 +1,201 @@
+"""arrow_files.py: Parquet and Arrow IPC files as streams of flat batches."""
+
+import contextlib
+import mmap
+from collections.abc import Callable, Iterator, Sequence
+from typing import Any, Optional
+
+from .arrow import require
+from .errors import DataError, QresError, notify
+from .streams import Stream, batch_rows, find_columns
+
+BATCH_SIZE = 1 << 23  # bytes; limits batches with long strings
+ROW_GROUP_SIZE = 1 << 25  # bytes of Arrow data in a row group that is written
+COLUMN_BUFFER_SIZE = 1 << 16  # without a buffer, pyarrow reads whole column chunks
+
+
+@contextlib.contextmanager
+def reading(name: str, kind: str) -> Iterator[None]:
+    """pyarrow reports corrupt data as OSError without errno, among others."""
+    try:
+        yield
+    except (require("pyarrow").ArrowException, OSError, ValueError) as error:
+        if isinstance(error, (QresError, MemoryError)) or getattr(error, "errno", None):
+            raise
+        reason = str(error).partition("\n")[0].rstrip(".")
+        raise DataError(f"{name}: cannot read the {kind} file: {reason}; check that it "
+                        "is complete") from error
+
+
+# ---- nested columns ---------------------------------------------------------
+
+def flatten(field: Any, array: Any) -> Iterator[tuple[Any, Any]]:
+    """A struct becomes the columns "a.x", and a fixed-size list "a.0" and so on."""
+    pyarrow = require("pyarrow")
+    kind = getattr(field.type, "storage_type", field.type)
+    if pyarrow.types.is_struct(kind):
+        parts = zip(kind, getattr(array, "storage", array).flatten())
+    elif pyarrow.types.is_fixed_size_list(kind):
+        from pyarrow.compute import list_element
+        parts = zip((kind.value_field.with_name(str(i)) for i in range(kind.list_size)),
+                    (list_element(getattr(array, "storage", array), i)
+                     for i in range(kind.list_size)))
+    else:
+        yield field, array
+        return
+    for child, values in parts:
+        yield from flatten(child.with_name(f"{field.name}.{child.name}").with_nullable(
+            child.nullable or field.nullable), values)
+
+
+def flat_stream(name: str, schema: Any, batches: Callable[[], Iterator[Any]],
+                columns: Optional[Sequence[str]]) -> Stream:
+    """`columns` can name a nested column or its parts."""
+    pyarrow = require("pyarrow")
+    flat = [(field.name, part) for field in schema
+            for part, _ in flatten(field, pyarrow.nulls(0, field.type))]
+    names = [part.name for _, part in flat]
+    places = find_columns(name, names, columns and [
+        one for wanted in columns for one in
+        [part.name for owner, part in flat if owner == wanted] or [wanted]])
+    chosen = [flat[i] for i in places]
+    for _, part in chosen:
+        if pyarrow.types.is_nested(getattr(part.type, "storage_type", part.type)):
+            raise DataError(f'{name}: column "{part.name}" has the type {part.type}, '
+                            "which a .qres file cannot hold; select the other columns "
+                            "with columns=")
+    nested = {owner: part.name for owner, part in reversed(chosen)
+              if owner != part.name}
+    for owner, example in reversed(nested.items()):
+        notify(f'{name}: the nested column "{owner}" becomes separate columns, such as '
+               f'"{example}"')
+    result = pyarrow.schema([part for _, part in chosen], schema.metadata)
+
+    def flat_batches() -> Iterator[Any]:
+        for batch in batches():
+            arrays = [values for field, array in zip(schema, batch.columns)
+                      for _, values in flatten(field, array)]
+            yield pyarrow.RecordBatch.from_arrays([arrays[i] for i in places],
+                                                  schema=result)
+
+    return Stream(name, result, flat_batches)
+
+
+# ---- reading ----------------------------------------------------------------
+
+def rows_per_batch(column_count: int, rows: int, size: int) -> int:
+    return max(min(batch_rows(column_count), BATCH_SIZE * rows // max(size, 1)), 1)
+
+
+@contextlib.contextmanager
+def read_parquet(path: str, name: str,
+                 columns: Optional[Sequence[str]]) -> Iterator[Stream]:
+    import pyarrow.parquet
+
+    def batches() -> Iterator[Any]:
+        with reading(name, "Parquet"):
+            for i in range(file.num_row_groups):
+                group = file.metadata.row_group(i)
+                yield from file.iter_batches(
+                    rows_per_batch(group.num_columns, group.num_rows,
+                                   group.total_byte_size), [i], use_threads=False)
+
+    with open(path, "rb") as source:
+        with reading(name, "Parquet"):
+            file = pyarrow.parquet.ParquetFile(
+                source, buffer_size=COLUMN_BUFFER_SIZE, pre_buffer=False,
+                page_checksum_verification=True)
+            stream = flat_stream(name, file.schema_arrow, batches, columns)
+        yield stream
+
+
+def open_ipc(data: Any, kind: str) -> tuple[Any, Iterator[Any]]:
+    """The schema and the batches."""
+    import pyarrow.feather
+    if kind == "feather1":
+        table = pyarrow.feather.read_table(pyarrow.BufferReader(data))
+        return table.schema, iter(table.to_batches())
+    if kind == "stream":
+        reader = pyarrow.ipc.open_stream(data)
+        return reader.schema, iter(reader)
+    reader = pyarrow.ipc.open_file(data)
+    return reader.schema, map(reader.get_batch, range(reader.num_record_batches))
+
+
+@contextlib.contextmanager
+def read_arrow(path: str, name: str, columns: Optional[Sequence[str]],
+               kind: str) -> Iterator[Stream]:
+    """The file is mapped, so an uncompressed batch of any size is read in parts."""
+    with open(path, "rb") as file:
+        mapped = mmap.mmap(file.fileno(), 0, access=mmap.ACCESS_READ)
+
+    def batches() -> Iterator[Any]:
+        with reading(name, "Arrow"):
+            for batch in stored:
+                batch.validate()
+                step = rows_per_batch(batch.num_columns, batch.num_rows,
+                                      batch.get_total_buffer_size())
+                for first in range(0, max(batch.num_rows, 1), step):
+                    part = batch.slice(first, step)
+                    part.validate(full=True)  # the library trusts its offsets
+                    yield part
+                    mapped.madvise(mmap.MADV_DONTNEED)
+
+    with reading(name, "Arrow"):
+        schema, stored = open_ipc(require("pyarrow").py_buffer(mapped), kind)
+        stream = flat_stream(name, schema, batches, columns)
+    yield stream
+
+
+# ---- writing ----------------------------------------------------------------
+
+@contextlib.contextmanager
+def writing(name: str) -> Iterator[None]:
+    try:
+        yield
+    except require("pyarrow").ArrowException as error:
+        if isinstance(error, MemoryError):
+            raise
+        raise DataError(f"{name}: cannot write the table: {error}; choose another "
+                        "format, or other columns with columns=") from error
+
+
+def parquet_type(kind: Any) -> Any:
+    """The Parquet writer does not accept views in all versions and places."""
+    pyarrow = require("pyarrow")
+    if pyarrow.types.is_dictionary(kind):
+        return pyarrow.dictionary(kind.index_type, parquet_type(kind.value_type),
+                                  kind.ordered)
+    return {"string_view": pyarrow.large_string(),
+            "binary_view": pyarrow.large_binary()}.get(str(kind), kind)
+
+
+def write_parquet(stream: Stream, output: Any) -> int:
+    """Returns the number of rows."""
+    import pyarrow.parquet
+    held: list[Any] = []
+    count = size = 0
+    schema = pyarrow.schema([field.with_type(parquet_type(field.type))
+                             for field in stream.schema], stream.schema.metadata)
+    with pyarrow.parquet.ParquetWriter(output, schema, compression="zstd") as writer:
+        for batch in stream.batches():
+            held.append(batch)
+            count, size = count + batch.num_rows, size + batch.nbytes
+            if size >= ROW_GROUP_SIZE:
+                writer.write_table(pyarrow.Table.from_batches(held).cast(schema))
+                held, size = [], 0
+        if held:
+            writer.write_table(pyarrow.Table.from_batches(held).cast(schema))
+    return count
+
+
+def write_arrow(stream: Stream, output: Any, is_stream: bool) -> int:
+    """Returns the number of rows."""
+    ipc = require("pyarrow").ipc
+    count = 0
+    with (ipc.new_stream if is_stream else ipc.new_file)(output,
+                                                         stream.schema) as writer:
+        for batch in stream.batches():
+            writer.write_batch(batch)
+            count += batch.num_rows
+    return count

@@ -1,0 +1,384 @@
+"""converting.py: converts Parquet, Arrow, Excel and text files to and from .qres.
+
+Every conversion has a .qres file on one side. Between two other formats, that file is
+temporary.
+"""
+
+import contextlib
+import errno
+import importlib
+import os
+import re
+import shlex
+import shutil
+import stat
+import sys
+import tempfile
+import zipfile
+from collections.abc import Iterator, Sequence
+from dataclasses import dataclass
+from typing import Any, Optional, Union
+
+from ._native import ffi, lib
+from .arrow import require
+from .arrow_files import read_arrow, read_parquet, write_arrow, write_parquet, writing
+from .calls import Calls
+from .errors import DataError, FileError, FileTakenError, MissingFileError, UsageError
+from .listing import PathLike, is_absent
+from .streams import (
+    MEMORY_MAX,
+    Stream,
+    find_columns,
+    has_omitted_rows,
+    read_table,
+    report_malformed,
+    write_table,
+)
+from .tables import Choice, File, Table
+from .xlsx_reading import read_xlsx
+from .xlsx_writing import write_xlsx
+
+EXTENSIONS = {".qres": "qres", ".parquet": "parquet", ".pq": "parquet",
+              ".arrow": "arrow", ".feather": "arrow", ".ipc": "arrow",
+              ".arrows": "stream", ".xlsx": "xlsx", ".csv": "csv", ".jsonl": "jsonl"}
+# host/base/io/foreign_format.c has the same signatures.
+SIGNATURES = {
+    "parquet": rb"PAR1[\0-\x08\x0b\x0c\x0e-\x1f]", "arrow": rb"ARROW1\0\0",
+    "feather1": rb"FEA1\0\0\0\0", "stream": rb"\xff{4}...\0[^\0]\0",
+    "zip": rb"PK\x03\x04"}
+MARKUP = re.compile(rb"[\0- \x80-\xff]*<(html|table|!doctype|\?xml|meta|head|style)",
+                    re.IGNORECASE)
+LIBRARIES = {"parquet": ["pyarrow"], "arrow": ["pyarrow"], "feather1": ["pyarrow"],
+             "stream": ["pyarrow"], "xlsx": ["openpyxl", "pyarrow"]}
+# "table" is whatever `qres.open` reads: .qres, text or .npy.
+HINTS = {"table": {"header", "skip", "encoding", "time", "time_format", "text"},
+         "xlsx": {"header", "skip", "time", "time_format", "sheet", "text"}}
+
+
+@dataclass(frozen=True)
+class Converted:
+    """The result of `convert`.
+
+    Attributes:
+        rows: The number of rows in the output.
+        columns: The number of columns in the output.
+        is_complete: False if rows of the input were omitted because they are malformed
+            or damaged. A `Notice` gives the details.
+    """
+
+    rows: int
+    columns: int
+    is_complete: bool = True
+
+
+@dataclass
+class Job:
+    """The arguments of one conversion."""
+
+    name: str  # of the input, for messages
+    path: str  # a regular file with its contents
+    target: str
+    output_format: str
+    columns: Optional[Sequence[str]]
+    hints: dict[str, Any]
+    level: Optional[str]
+    replace: bool
+    threads: Optional[int]
+
+
+# ---- the input --------------------------------------------------------------
+
+def is_workbook(job: Job) -> bool:
+    try:
+        with zipfile.ZipFile(job.path) as archive:
+            names = archive.namelist()
+    except (zipfile.BadZipFile, NotImplementedError, ValueError) as error:
+        raise DataError(f"{job.name}: truncated or corrupt .xlsx or zip file; obtain "
+                        "a complete copy") from error
+    return ("[Content_Types].xml" in names and "xl/workbook.bin" not in names
+            and any(name.startswith("xl/") for name in names))
+
+
+def detect_format(job: Job) -> str:
+    if not os.path.exists(job.path):  # all rows are in a write-ahead log
+        return "table"
+    with open(job.path, "rb") as file:
+        first = file.read(256)
+    if MARKUP.match(first.replace(b"\0", b"")):
+        raise DataError(
+            f"{job.name}: the file contains HTML or XML; save it as .xlsx in a "
+            "spreadsheet program or with `soffice --convert-to xlsx "
+            f"{shlex.quote(job.name)}`, and convert that file")
+    found = next((name for name, pattern in SIGNATURES.items()
+                  if re.match(pattern, first, re.DOTALL)), "table")
+    if found == "zip":
+        return "xlsx" if is_workbook(job) else "table"
+    return found
+
+
+def require_libraries(name: str, libraries: set[str]) -> None:
+    missing = []
+    for library in sorted(libraries):
+        try:
+            importlib.import_module(library)
+        except ImportError:
+            missing.append(library)
+    if missing:
+        raise ImportError(
+            f"{name}: this conversion requires {' and '.join(missing)}; run "
+            f"`{shlex.quote(sys.executable)} -m pip install {' '.join(missing)}`")
+    if "pyarrow" in libraries:
+        require("pyarrow")
+
+
+def check_hints(job: Job, input_format: str) -> None:
+    for hint in sorted(set(job.hints) - HINTS.get(input_format, set())):
+        kinds = [words for key, words in (("table", "text"), ("xlsx", ".xlsx"))
+                 if hint in HINTS[key]]
+        raise UsageError(f"{job.name}: {hint}= applies only to {' and '.join(kinds)} "
+                         "input; omit it")
+
+
+def open_stream(job: Job,
+                input_format: str) -> contextlib.AbstractContextManager[Stream]:
+    if input_format == "xlsx":
+        return read_xlsx(job.path, job.name, job.columns, job.hints)
+    if input_format == "parquet":
+        return read_parquet(job.path, job.name, job.columns)
+    return read_arrow(job.path, job.name, job.columns, input_format)
+
+
+def open_file(job: Job, path: str, hints: dict[str, Any]) -> File:
+    options = {"threads": job.threads, "memory_max": MEMORY_MAX, **hints}
+    as_text = options.pop("text", ())
+    file = File(path, None, None, options).look("converted")
+    if as_text and (file.is_typed or job.output_format in ("csv", "jsonl")):
+        raise UsageError(f"{job.name}: text= does not apply here; omit it")
+    for place in find_columns(job.name, [one.name for one in file.fields], as_text):
+        file.read_as_text(place)
+    return file
+
+
+# ---- the output -------------------------------------------------------------
+
+def refuse_existing(target: str) -> FileTakenError:
+    return FileTakenError(f"{target}: the file already exists; use replace=True to "
+                          "overwrite it")
+
+
+def check_target(source: str, target: str, replace: bool) -> str:
+    """Returns the output format."""
+    extension = os.path.splitext(target)[1].lower()
+    if extension not in EXTENSIONS:
+        raise UsageError(f"{target}: unknown output format; use one of the extensions "
+                         + ", ".join(EXTENSIONS))
+    if not os.path.isdir(os.path.dirname(os.path.realpath(target))):
+        raise MissingFileError(f"{target}: its directory does not exist; create it")
+    if os.path.exists(target) and not os.path.isfile(target):
+        raise FileError(f"{target}: not a regular file; choose another name")
+    if os.path.exists(target) and os.path.exists(source) and os.path.samefile(
+            source, target):
+        raise UsageError(f"{target}: the output is also the input; choose another name")
+    if os.path.lexists(target) and not replace:
+        raise refuse_existing(target)
+    return EXTENSIONS[extension]
+
+
+def publish(temporary: str, place: str, job: Job) -> None:
+    if not job.replace:
+        try:
+            os.link(temporary, place)
+            return
+        except OSError as error:  # some file systems have no hard links
+            if os.path.lexists(place):
+                raise refuse_existing(job.target) from error
+    os.replace(temporary, place)
+
+
+def sync_path(path: str) -> None:
+    descriptor = os.open(path, os.O_RDONLY)
+    try:
+        os.fsync(descriptor)
+    except OSError as error:
+        if error.errno != errno.EINVAL:  # not supported for this directory
+            raise
+    finally:
+        os.close(descriptor)
+
+
+@contextlib.contextmanager
+def atomic_output(job: Job) -> Iterator[Any]:
+    """Yields a binary file that gets the output's name only if the block succeeds."""
+    place = os.path.realpath(job.target)
+    directory = os.path.dirname(place)
+    temporary = os.path.join(directory, f".qres-{os.urandom(8).hex()}.tmp")
+    mode = 0o666  # a private input gives a private output
+    with contextlib.suppress(OSError):
+        mode = os.stat(job.name).st_mode & 0o666 | 0o600
+    try:
+        with open(temporary, "xb",
+                  opener=lambda path, flags: os.open(path, flags, mode)) as file:
+            yield file
+        sync_path(temporary)
+        publish(temporary, place, job)
+        sync_path(directory)
+    except OSError as error:
+        if isinstance(error, FileError):
+            raise
+        raise FileError(f"{job.target}: cannot write: {error.strerror or error}"
+                        ) from error
+    finally:
+        with contextlib.suppress(OSError):
+            os.unlink(temporary)
+
+
+class FileSink(list[bytes]):
+    """Replaces the list in which `Calls` collects the output of an export."""
+
+    def __init__(self, file: Any) -> None:
+        super().__init__()
+        self.file = file
+
+    def append(self, data: bytes) -> None:
+        self.file.write(data)
+
+
+def write_text(file: File, names: list[str], output: Any, form: int) -> Converted:
+    keep: list[Any] = []
+    counts = ffi.new("struct qres_counts *")
+    selection = file.lend(Choice(names, end=file.row_count), keep)
+    selection.counts = counts
+    file.calls.bytes = FileSink(output)
+    file.calls.run(lib.qres_file_export, file.file, selection, form, lib.on_write,
+                   file.calls.handle)
+    return Converted(counts.rows, len(names),
+                     not report_malformed(file, counts.odd_rows))
+
+
+def export_file(job: Job, file: File, columns: Optional[Sequence[str]]) -> Converted:
+    rows = Table([file]).read(columns)
+    if job.output_format in ("csv", "jsonl"):
+        form = lib.QRES_CSV if job.output_format == "csv" else lib.QRES_JSONL
+        with atomic_output(job) as output:
+            return write_text(file, rows._names, output, form)
+    stream = read_table(file, rows._names, job.name)
+    if job.output_format == "qres":
+        count = write_table(stream, job.target, job.level, job.replace, job.threads)
+    else:
+        with atomic_output(job) as output, writing(job.target):
+            if job.output_format == "parquet":
+                count = write_parquet(stream, output)
+            elif job.output_format == "xlsx":
+                count = write_xlsx(stream, output, job.target)
+            else:
+                count = write_arrow(stream, output, job.output_format == "stream")
+    return Converted(count, len(stream.schema), not has_omitted_rows(file, count))
+
+
+def compress_text(job: Job) -> Converted:
+    """As `qres compress`, so that the input can be restored byte for byte."""
+    calls = Calls(os.path.basename(job.name))
+    how = ffi.new("struct qres_compression *", {
+        "level": calls.text(job.level, "level"), "replaces": job.replace})
+    made = ffi.new("struct qres_compressed *")
+    calls.run(lib.qres_compress_file, calls.text(job.path), calls.text(job.target), how,
+              calls.options(threads=job.threads, **job.hints), made)
+    return Converted(made.row_count, made.column_count)
+
+
+# ---- the conversion ---------------------------------------------------------
+
+def run_job(job: Job, scratch: str) -> Converted:
+    input_format = detect_format(job)
+    check_hints(job, input_format)
+    if (input_format, job.output_format) == ("table", "qres") and (
+            job.columns is None and "text" not in job.hints):
+        return compress_text(job)
+    require_libraries(job.name, {
+        *LIBRARIES.get(input_format, ()), *LIBRARIES.get(job.output_format, ()),
+        *(["pyarrow"] if job.output_format == "qres" else [])})
+    if input_format == "table":
+        file = open_file(job, job.path, job.hints)
+        done = export_file(job, file, job.columns)
+        return Converted(done.rows, done.columns,
+                         done.is_complete and file.look_behind() is None)
+    staged = os.path.join(scratch, "table.qres")
+    with open_stream(job, input_format) as stream:
+        if job.output_format == "qres":
+            return Converted(write_table(stream, job.target, job.level, job.replace,
+                                         job.threads), len(stream.schema))
+        write_table(stream, staged, "fast", False, job.threads)
+    return export_file(job, open_file(job, staged, {}), None)
+
+
+def regular_file(source: str, scratch: str) -> str:
+    """The input itself, or a copy if it is a pipe."""
+    if not os.path.exists(source):
+        if is_absent(source):
+            raise MissingFileError(f"{source}: cannot open: No such file or directory")
+        return source
+    if stat.S_ISREG(os.stat(source).st_mode):
+        return source
+    path = os.path.join(scratch, "input")
+    with open(source, "rb") as pipe, open(path, "wb") as copy:
+        shutil.copyfileobj(pipe, copy)
+    return path
+
+
+def convert(source: PathLike, target: PathLike, *,
+            columns: Optional[Sequence[str]] = None, level: Optional[str] = None,
+            replace: bool = False, threads: Optional[int] = None,
+            sheet: Union[str, int, None] = None, text: Optional[Sequence[str]] = None,
+            header: Union[int, str, None] = None, skip: int = 0,
+            encoding: Optional[str] = None, time: Optional[str] = None,
+            time_format: Optional[str] = None) -> Converted:
+    """Converts a Parquet, Arrow, Excel or text file to or from .qres.
+
+    This is the function behind `python -m qres convert`. It processes the rows in
+    batches, and the output appears only when it is complete. Values that change their
+    type, or that cannot be read, are reported with a `Notice`.
+
+    Args:
+        source: The input file, whose format is recognised by its content.
+        target: The output file. Its extension selects the format: .qres, .parquet,
+            .arrow, .feather, .arrows (an Arrow stream), .xlsx, .csv or .jsonl.
+        columns: The names of the columns to convert. The default is all columns.
+        level: Compression level of a .qres output, as for `write`.
+        replace: Whether to overwrite an existing file.
+        threads: Number of threads. The default is the number of processors.
+        sheet: The name of an Excel sheet, or its number counting from 1. Required if
+            several visible sheets have data.
+        text: The names of columns of a sheet or text table to keep as text.
+        header: Number of the header row of a sheet or text table, counting from 1, or
+            `"none"`. By default it is detected.
+        skip: The data rows start after this row. By default that is detected.
+        encoding: Character encoding of a text table. By default it is detected.
+        time: Name of the timestamp column of a sheet or text table.
+        time_format: Format of timestamps in text, such as `"%d/%m/%Y %H:%M"`.
+
+    Returns:
+        A `Converted` object with the size of the table.
+
+    Raises:
+        ImportError: pyarrow or openpyxl is required but not installed.
+        UsageError: An argument is invalid, or the input format is not supported.
+        ColumnError: A column does not exist.
+        DataError: The input is corrupt, or the output format cannot hold the table.
+        FileTakenError: The output exists and `replace` is False.
+        FileError: A file cannot be read or written.
+    """
+    source, target = os.fspath(source), os.fspath(target)
+    output_format = check_target(source, target, replace)
+    if level is not None and output_format != "qres":
+        raise UsageError(f"{target}: level= applies only to .qres output; omit it")
+    if skip < 0 or threads is not None and threads < 0:
+        raise UsageError("skip= and threads= must not be negative")
+    hints = {"sheet": sheet, "text": [text] if isinstance(text, str) else text,
+             "header": header, "skip": skip or None, "encoding": encoding, "time": time,
+             "time_format": time_format}
+    with tempfile.TemporaryDirectory(prefix="qres-") as scratch:
+        return run_job(Job(
+            source, regular_file(source, scratch), target, output_format,
+            [columns] if isinstance(columns, str) else columns,
+            {hint: value for hint, value in hints.items() if value is not None},
+            level, replace, threads), scratch)

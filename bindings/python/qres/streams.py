@@ -1,0 +1,157 @@
+"""streams.py: tables as batches of Arrow rows, read from and written to .qres files."""
+
+import contextlib
+from collections.abc import Callable, Iterator, Sequence
+from dataclasses import dataclass
+from importlib.util import find_spec
+from typing import Any, Optional
+
+from ._native import ffi, lib
+from .arrow import Producer, require
+from .arrow_reading import consuming
+from .arrow_writing import Source
+from .errors import ColumnError, DataError, QresError, notify
+from .tables import Choice, File, Table
+
+BATCH_CELLS = 1 << 19
+# The library keeps a text input of up to a quarter of this in memory.
+MEMORY_MAX = 1 << 27
+# Limits the batches that the library holds back to merge their dictionaries.
+WRITE_MEMORY_MAX = 1 << 25
+
+
+@dataclass
+class Stream:
+    """A table that can be read in batches."""
+
+    name: str  # of its file, for messages
+    schema: Any
+    batches: Callable[[], Iterator[Any]]
+
+
+def batch_rows(column_count: int) -> int:
+    return max(min(BATCH_CELLS // max(column_count, 1), 1 << 16), 1)
+
+
+def find_columns(name: str, names: Sequence[str],
+                 wanted: Optional[Sequence[str]]) -> list[int]:
+    """The positions of the wanted columns; by default, of all."""
+    for one in wanted or ():
+        if one not in names:
+            raise ColumnError(f'{name}: unknown column "{one}"; available columns: '
+                              + ", ".join(names))
+    return list(range(len(names)) if wanted is None else map(names.index, wanted))
+
+
+def write_table(stream: Stream, path: str, level: Optional[str], replace: bool,
+                threads: Optional[int]) -> int:
+    """Writes a .qres file and returns the number of rows."""
+    raised: list[BaseException] = []
+    count = 0
+
+    def watched_batches() -> Iterator[Any]:
+        nonlocal count
+        try:
+            for batch in stream.batches():
+                count += batch.num_rows
+                yield batch
+        except (Exception, KeyboardInterrupt) as error:
+            raised.append(error)  # the C interface passes on only its text
+            raise
+
+    reader = require("pyarrow").RecordBatchReader.from_batches(
+        stream.schema, watched_batches())
+    try:
+        Source(reader).write(path, lib.QRES_REPLACE if replace else lib.QRES_NEW, level,
+                             None, threads, None, WRITE_MEMORY_MAX)
+    except QresError as error:
+        if raised:
+            raise raised[0] from None
+        if str(error).partition(": ")[2].startswith("column "):
+            problem = str(error).partition(": ")[2].partition("; ")[0]
+            raise DataError(f"{stream.name}: {problem}; select the other columns with "
+                            "columns=") from error
+        raise
+    return count
+
+
+def with_units(schema: Any, file: File, names: list[str]) -> Any:
+    """Units become the field metadata "unit", which the library reads back."""
+    fields = []
+    for field, name in zip(schema, names):
+        unit = file.fields[file.places[name]].unit
+        fields.append(field.with_metadata({**(field.metadata or {}),
+                                           b"unit": unit.encode()}) if unit else field)
+    return require("pyarrow").schema(fields, schema.metadata)
+
+
+def with_pandas_metadata(schema: Any, file: File, names: list[str]) -> Any:
+    """Describes the index and types of a frame from `qres.write` for pyarrow."""
+    pyarrow, index = require("pyarrow"), file.note.index
+    if not (file.note.is_python and find_spec("pandas")) or names[:index] != [
+            field.name for field in file.fields[:index]]:
+        return schema
+    frame = Table([file]).read(names, rows=slice(0, 1)).to_pandas()
+    with contextlib.suppress(ValueError, TypeError, NotImplementedError):
+        found = pyarrow.Schema.from_pandas(frame, preserve_index=bool(index))
+        count = len(found) - index  # pyarrow puts the index last
+        return pyarrow.schema([field.with_name(name) for field, name in zip(
+            schema, found.names[count:] + found.names[:count])], found.metadata)
+    return schema
+
+
+def read_table(file: File, names: list[str], name: str) -> Stream:
+    """A stream of some columns, which can be read more than once."""
+    pyarrow, table = require("pyarrow"), Table([file])
+    selection = table.read(names)._selection()
+
+    def open_reader() -> Any:
+        return pyarrow.RecordBatchReader.from_stream(
+            Producer(selection.native_stream()))
+
+    def native_batches() -> Iterator[Any]:
+        try:
+            with consuming(file):
+                for batch in open_reader():
+                    yield pyarrow.RecordBatch.from_arrays(batch.columns, schema=schema)
+        except pyarrow.ArrowInvalid as error:
+            raise DataError(str(error)) from error
+
+    def converted_batches() -> Iterator[Any]:
+        step = batch_rows(len(names))
+        for first in range(0, file.row_count, step):
+            part = table.read(names, rows=slice(first, first + step)).to_arrow()
+            try:
+                yield from part.rename_columns(schema.names).cast(schema).to_batches()
+            except pyarrow.ArrowInvalid as error:
+                raise DataError(f"{name}: appended rows do not fit the type of their "
+                                f"column ({error}); convert the file to CSV") from error
+
+    is_native = selection.is_native()
+    schema = (open_reader() if is_native else
+              table.read(names, rows=slice(0, 1)).to_arrow()).schema
+    schema = with_pandas_metadata(with_units(schema, file, names), file, names)
+    return Stream(name, schema, native_batches if is_native else converted_batches)
+
+
+def report_malformed(file: File, count: int) -> bool:
+    if count:
+        notify(f"{file.path}: skipped {count} malformed row(s) that do not match the "
+               "columns of the table; check header= and skip=")
+    return count != 0
+
+
+def has_omitted_rows(file: File, count: int) -> bool:
+    """Warns if a stream of `count` rows lacks malformed rows of the file."""
+    if count < file.row_count:
+        keep: list[Any] = []
+        place = ffi.new("struct qres_rows **")
+        batch = ffi.new("const struct qres_batch **")
+        file.calls.run(lib.qres_file_read, file.file,
+                       file.lend(Choice([file.fields[0].name]), keep), place)
+        rows = ffi.gc(place[0], lib.qres_rows_close)
+        file.calls.run(lib.qres_rows_next, rows, batch)
+        while batch[0].row_count:
+            file.calls.run(lib.qres_rows_next, rows, batch)
+        return report_malformed(file, batch[0].left_out)
+    return False
