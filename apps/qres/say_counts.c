@@ -11,6 +11,7 @@
 
 #include "packer.h"
 #include "unconverted.h"
+#include "time_warning.h"
 
 void say_mended(const char *name, const struct pack_counts *counts) {
     if (counts->mended != 0) {
@@ -41,6 +42,24 @@ void say_rounded(const char *name, const struct pack_counts *counts) {
     }
 }
 
+void say_dates(const char *path, const struct qres_prior *prior,
+               const struct pack_counts *counts) {
+    char text[TIME_WARNING_SIZE];
+
+    if (counts->has_short_dates &&
+        time_warning_of_file(path, prior, "--time-format", text)) {
+        say("%s: %s", path, text);
+    }
+}
+
+void say_ambiguous(const char *path, const char *column, const char *format,
+                   const char *other) {
+    char text[TIME_WARNING_SIZE];
+
+    time_warning_ambiguous(column, format, other, "--time-format", text);
+    say("%s: %s", path, text);
+}
+
 void say_left_out(const struct qres_counts *counts, const char *path) {
     if (counts->odd_rows != 0) {
         say("%s: skipped %" PRIu64
@@ -59,9 +78,8 @@ void say_left_out(const struct qres_counts *counts, const char *path) {
             path);
     }
     if (counts->doubtful_times) {
-        say("%s: ambiguous timestamps in column \"%s\": parsed as %s, but %s "
-            "also matches; choose one with `qres cat --time-format`",
-            path, counts->time_name, counts->time_format, counts->other_format);
+        say_ambiguous(path, counts->time_name, counts->time_format,
+                      counts->other_format);
     }
     if (counts->gap_columns != 0) {
         say("%s: nulls in %u integer column%s are written as %" PRId64, path,

@@ -10,6 +10,7 @@
 #include "say.h"
 
 struct pack_counts;
+struct qres_prior;
 
 /* Asks for a report if anything did not come back at first. */
 void say_mended(const char *name, const struct pack_counts *counts);
@@ -19,5 +20,12 @@ void say_left_out(const struct qres_counts *counts, const char *path);
 void say_rounded(const char *name, const struct pack_counts *counts);
 /* A `notice` callback that prints the reports of unconverted cells. */
 void say_unconverted(void *context, const struct qres_error *notice);
+
+/* Warns if the dates of a file that was just written may be misread. */
+void say_dates(const char *path, const struct qres_prior *prior,
+               const struct pack_counts *counts);
+/* Warns that a column is parsed as `format`, but also fits `other`. */
+void say_ambiguous(const char *path, const char *column, const char *format,
+                   const char *other);
 
 #endif

@@ -134,6 +134,10 @@ static const struct cli_option qresd_option_table[] = {
      "time zone of timestamps that lack one: Europe/Berlin, +02:00 or local "
      "(default: UTC)",
      SETTING},
+    {"date-order", "STREAM=ORDER", NULL,
+     "order of day, month and year in dates such as 06/11/25: dmy, mdy or ymd "
+     "(default: detect it)",
+     SETTING},
     {"influx", "yes|no", "yes no",
      "accept InfluxDB line protocol at /write and /api/v2/write; requires "
      "--http (default: no)",

@@ -63,6 +63,11 @@ struct files_numbers {
 struct files_numbers files_numbers_of(const struct qres_file *, uint32_t field);
 void files_read_as_text(struct qres_file *file, uint32_t field);
 _Bool qres_number_text_same_unit(uint8_t a, uint8_t b);
+struct files_dates { ...; };
+_Bool files_dates_add(struct files_dates *, const struct qres_file *);
+uint8_t files_dates_decide(const struct files_dates *, const char *option,
+                           struct qres_error *warning);
+void files_dates_apply(struct qres_file *, uint8_t order);
 static char *const QRES_VERSION_TEXT;
 extern "Python" int on_progress(void *, uint64_t, uint64_t);
 extern "Python" void on_notice(void *, const struct qres_error *);
@@ -73,6 +78,7 @@ CODE = """
 #include <stdlib.h>
 #include "arrow_abi.h"
 #include "files_arrow.h"
+#include "files_dates.h"
 #include "files_door.h"
 #include "number_text.h"
 #include "qres-schema.h"

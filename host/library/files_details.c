@@ -25,6 +25,7 @@ struct stored {
     char name[COLUMN_NAME_SIZE];
     char spelled[DESCRIBE_SIZE];
     char coded_as[DESCRIBE_SIZE];
+    bool has_no_format; /* its cells only look like timestamps */
 };
 
 struct files_details {
@@ -209,6 +210,26 @@ static void write_time(const struct time_key *key,
     }
 }
 
+static int check_time_columns(struct walk *walk, struct table_groups *groups,
+                              struct fault *fault) {
+    const struct time_columns *times = &walk->own->times;
+    int result = QRES_OK;
+
+    for (uint32_t i = 0; i < groups->column_count && result == QRES_OK; i++) {
+        struct time_columns own;
+
+        result = table_groups_schema(groups, 0, fault);
+        if (result == QRES_OK &&
+            time_columns_need_format(file_meanings_of(&walk->meanings, i),
+                                     &groups->table.group.column[i].shape) &&
+            (times->key.count == 0 || times->key.columns[0] != i)) {
+            result = time_columns_format(&own, times, groups, i, true, fault);
+            walk->own->stored[i].has_no_format = own.key.count == 0;
+        }
+    }
+    return result;
+}
+
 static int find_text_times(struct walk *walk, const struct qres_file *file,
                            struct time_span *span, struct fault *fault) {
     struct time_columns *times = &walk->own->times;
@@ -225,6 +246,9 @@ static int find_text_times(struct walk *walk, const struct qres_file *file,
     if (result == QRES_OK) {
         time_numbers_settle(times, &groups.table.dialect, &walk->meanings,
                             NULL);
+    }
+    if (result == QRES_OK && groups.index.count != 0) {
+        result = check_time_columns(walk, &groups, fault);
     }
     table_groups_close(&groups);
     return result;
@@ -286,7 +310,7 @@ static const char *say_meaning(const struct walk *walk, uint32_t index,
             return "time";
         }
     }
-    return meaning;
+    return walk->own->stored[index].has_no_format ? "text" : meaning;
 }
 
 static void describe_column(struct walk *walk, uint32_t index) {

@@ -70,6 +70,13 @@ static int keep_names(struct qres_file *file, struct places *places,
 
 /* ---- kinds -------------------------------------------------------------- */
 
+/* Whether the cells look like timestamps, but no format has been found. */
+static bool lacks_format(const struct printer *printer, uint32_t index) {
+    return printer->time_formats[index][0] == '\0' &&
+           time_columns_need_format(file_meanings_of(&printer->meanings, index),
+                                    &printer->table.group.column[index].shape);
+}
+
 static uint64_t kind_of(const struct printer *printer, uint32_t index) {
     const struct qres_meaning *meaning =
         file_meanings_of(&printer->meanings, index);
@@ -86,7 +93,8 @@ static uint64_t kind_of(const struct printer *printer, uint32_t index) {
     }
     switch ((enum qres_meaning_kind)meaning->kind) {
     case QRES_MEANING_TIME:
-        return QRES_TIME;
+        /* For example, the zone is unknown. */
+        return lacks_format(printer, index) ? QRES_TEXT : QRES_TIME;
     case QRES_MEANING_INTEGER:
         return QRES_I64;
     case QRES_MEANING_REAL:
@@ -206,6 +214,28 @@ static int keep_time_type(struct qres_file *file, uint32_t index, bool is_far,
     return keep(file, zone, strlen(zone), &places[index].zone);
 }
 
+static bool lacks_formats(const struct printer *printer) {
+    for (uint32_t i = 0; i < printer->column_count; i++) {
+        if (lacks_format(printer, i)) {
+            return true;
+        }
+    }
+    return false;
+}
+
+static int find_lacking_formats(struct printer *printer,
+                                struct table_groups *groups,
+                                struct fault *fault) {
+    int result = QRES_OK;
+
+    for (uint32_t i = 0; i < printer->column_count && result == QRES_OK; i++) {
+        if (lacks_format(printer, i)) {
+            result = selection_find_format(printer, groups, i, true, fault);
+        }
+    }
+    return result;
+}
+
 /* Which times are too far for nanoseconds, and in which zone they are. */
 static int look_at_times(struct qres_file *file, struct table_groups *groups,
                          struct places *places, struct fault *fault) {
@@ -280,6 +310,9 @@ static int look_at_table(struct qres_file *file, struct places *places,
     /* Rows that came later may have brought columns. */
     is_noted =
         note.text != NULL && strlen(note.kinds) == file->printer.column_count;
+    if (result == QRES_OK && !is_noted) {
+        result = find_lacking_formats(&file->printer, &groups, fault);
+    }
     if (result == QRES_OK) {
         find_kinds(file, is_noted ? note.kinds : NULL);
         result = keep_names(file, places, is_noted);
@@ -326,7 +359,8 @@ static int infer_fields(struct qres_file *file, struct fault *fault) {
         memset(places, 0xff, (count + 1) * sizeof *places); /* NO_TEXT */
         result = QRES_OK;
     }
-    if (result == QRES_OK && selection_has_recorded_times(printer)) {
+    if (result == QRES_OK && selection_has_recorded_times(printer) &&
+        !lacks_formats(printer)) {
         result = look_at_record(file, places);
     } else if (result == QRES_OK && printer->source.kind == SOURCE_CSV) {
         result = look_at_table(file, places, &note, fault);

@@ -484,7 +484,8 @@ static int copy_options(struct qres_file *file, struct fault *fault) {
             }
         }
     }
-    file->time = (struct time_choice){file->time_texts[0], file->time_texts[1]};
+    file->time = (struct time_choice){.columns = file->time_texts[0],
+                                      .format = file->time_texts[1]};
     if (files_hints_copy(&file->hints, options->hints, fault) != QRES_OK) {
         return fault->result;
     }

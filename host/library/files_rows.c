@@ -11,6 +11,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "files_dates.h"
 #include "files_rows.h"
 #include "json_text.h"
 #include "json_token.h"
@@ -252,6 +253,9 @@ int files_rows_next(struct qres_rows *rows) {
         if (result == QRES_OK && !rows->more && !rows->is_export) {
             files_say_times(rows->file, &rows->counts);
             files_say_cells(rows->file, &rows->unconverted, "read as null");
+            if (rows->as != QRES_AS_TEXT && rows->counts.rows != 0) {
+                files_dates_notify(rows->file, &rows->printer);
+            }
         }
     }
     files_check_encoding(rows->file, &rows->printer.encoding.converter);

@@ -75,6 +75,39 @@ def each_timestamp_has_its_own_format(node):
     assert day_files(node) == {"2025-06-01.qres"}
 
 
+def hourly(*dates, header="time,temp\n"):
+    return header + "".join(f"{date} {hour:02}:00,{hour}.5\n"
+                            for date in dates for hour in range(24))
+
+
+def rows_of_day(node, stream, day, next_day):
+    return len(values(node, stream, "--from", day, "--to", next_day))
+
+
+def date_order_follows_from_the_rows(node):
+    for stream, text in (
+            ("us", hourly("06/01/2025", "06/02/2025", "06/03/2025")),
+            ("eu", hourly("01/06/2025", "02/06/2025")),
+            ("late", hourly("06/02/2025", "09/13/2025")),
+            ("dots", hourly("25.06.01", "25.06.02")),
+            ("named", hourly("06/02/2025", header="Date (MM/DD/YYYY),temp\n"))):
+        record(node, text, stream=stream)
+        assert rows_of_day(node, stream, "2025-06-02", "2025-06-03") == 24, stream
+        assert "date-order" not in node.said, node.said
+    today = time.gmtime()
+    record(node, hourly(time.strftime("%m/%d/%Y", today)), stream="live")
+    assert day_files(node, "live") == {time.strftime("%Y-%m-%d.qres", today)}
+
+
+def ambiguous_dates_are_logged_or_configured(node):
+    record(node, hourly("06/02/2005"))
+    assert "'06/02/2005 00:00' is ambiguous and is read as dmy" in node.said, node.said
+    record(node, hourly("06/02/2005"), "--date-order", "y=mdy", stream="y")
+    assert rows_of_day(node, "y", "2005-06-02", "2005-06-03") == 24
+    record(node, hourly("13/06/2005", "06/14/2005"), stream="z")
+    assert "from '06/14/2005 00:00' on, dates are read as mdy" in node.said, node.said
+
+
 def first_row_may_lack_its_timestamp(node):
     record(node, "time,v\n,1\n2025-06-01T10:00:00Z,2\n2025-06-01T10:00:01Z,3\n")
     assert values(node, "x", *HOUR) == [{"v": 2}, {"v": 3}]
@@ -367,6 +400,8 @@ CASES = (
     timestamp_is_found_by_name,
     time_setting_selects_the_timestamp,
     each_timestamp_has_its_own_format,
+    date_order_follows_from_the_rows,
+    ambiguous_dates_are_logged_or_configured,
     first_row_may_lack_its_timestamp,
     zero_bytes_are_skipped,
     graphite_has_timestamps,

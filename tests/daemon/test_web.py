@@ -473,7 +473,7 @@ def lists_all_settings() -> None:
     assert b"0123456789abcdef" not in answer.body, answer.body
     assert set(answer.json()["settings"]) - {"streams"} == options - {
         "stdin", "follow", "udp", "post", "by-name",  # of streams
-        "key", "time", "time-zone", "topic",  # of streams
+        "key", "time", "time-zone", "date-order", "topic",  # of streams
         "uplinks", "schema", "uplink-port", "max-devices",  # of streams
         "link",  # of streams
         "privacy-delta", "privacy-releases", "privacy-bound", "privacy-days",  # nested

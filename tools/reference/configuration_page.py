@@ -66,6 +66,12 @@ SECTIONS = {
             "one. Not available for parts.",
             "`UTC`",
         ),
+        "date-order": Key(
+            "`dmy`, `mdy` or `ymd`",
+            "[Order of day, month and year](text-tables.md#dates-in-the-recorder) "
+            "in dates such as `06/11/25`. Not available for parts.",
+            "detected",
+        ),
         "link": Key(
             "path",
             "The `udp` source receives "

@@ -79,7 +79,8 @@ static int add_rows(struct appending *task, const char *path,
     next.no_cross = options->no_cross;
     next.group = options->group;
     next.checks_numbers = true;
-    next.time = (struct time_choice){options->time, options->time_format};
+    next.time = (struct time_choice){.columns = options->time,
+                                     .format = options->time_format};
     if (result == QRES_OK) {
         progress_bar_begin(&task->progress, path, task->in.size,
                            !options->quiet);
@@ -188,6 +189,9 @@ enum exit_code run_append(const struct options *options) {
                 path, counts.repeated, about);
         }
         say_mended(path, &counts);
+        if (!options->quiet) {
+            say_dates(path, &task.prior.prior, &counts);
+        }
     }
     if (result != QRES_OK) {
         output_revert(&task.out, &fault);

@@ -313,6 +313,9 @@ static void report_all(const struct task *task, const struct pack_job *job,
         say_rounded(task->out.name, counts);
     }
     say_mended(task->out.name, counts);
+    if (!task->options->quiet && task->out.is_named) {
+        say_dates(task->out_name, &task->prior, counts);
+    }
 }
 
 static enum exit_code compress_one(struct task *task) {

@@ -12,6 +12,7 @@
 #include "options.h"
 #include "qres-schema.h"
 #include "reading.h"
+#include "say_counts.h"
 
 #define WORDS_SIZE 128
 
@@ -259,6 +260,11 @@ static enum exit_code info_one(const char *path, const struct options *options,
     }
     /* What was readable stands on stdout before the reason it ended. */
     (void)fflush(stdout);
+    if (details != NULL && details->time_count != 0 &&
+        details->other_format[0] != '\0') {
+        say_ambiguous(reading.in.name, details->columns[details->times[0]].name,
+                      details->time_format, details->other_format);
+    }
     if (details != NULL && (options->header != NULL || options->skip != 0) &&
         !options->quiet) {
         say("%s: with --header or --skip, sizes and encodings are those of a "

@@ -115,6 +115,9 @@ static int write_files(const struct watch_tables *all,
 }
 
 static void say_timeless(const struct watch_tables *all) {
+    if (all->date_warning.text[0] != '\0') {
+        say("%s", all->date_warning.text);
+    }
     for (size_t i = 0; i < all->count; i++) {
         const struct watch_table *table = &all->tables[i];
 

@@ -104,6 +104,9 @@ enum exit_code uplink_argument_table(const struct options *options,
     }
     counts.odd_rows = table->malformed_rows;
     say_left_out(&counts, file_name(options));
+    if (table->date_warning.text[0] != '\0') {
+        say("%s", table->date_warning.text);
+    }
     if (table->timeless_rows != 0) {
         say("%s: rows skipped for lack of a valid timestamp: %zu",
             file_name(options), table->timeless_rows);

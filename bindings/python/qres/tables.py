@@ -20,6 +20,7 @@ from .arrow_pandas import restore_index, stored_index
 from .arrow_reading import Selection
 from .calls import Calls, Progress, text_of
 from .columns import Column, Gathered
+from .dates import DateOrder
 from .errors import ColumnError, DataError, MissingFileError, UsageError, notify
 from .fields import Field, from_field, read_field
 from .joining import common_field, common_flavor, join
@@ -117,12 +118,15 @@ class File:
         return text_of(lib.qres_file_encoding(file))
 
     def open(self) -> Any:
-        given = self.calls.options(**self.options)
+        options = dict(self.options)
+        date_order = options.pop("date_order", 0)
+        given = self.calls.options(**options)
         if self.data is not None:
             held = self.calls.hold(self.data)
             given.bytes, given.size = held, len(held)
         place = ffi.new("struct qres_file **")
         self.calls.run(lib.qres_open, place, self.calls.text(self.source), given)
+        lib.files_dates_apply(place[0], date_order)
         for column in self.text_places:
             lib.files_read_as_text(place[0], column)
         return ffi.gc(place[0], lib.qres_file_close)
@@ -666,7 +670,11 @@ def time_text(time: Any) -> Optional[str]:
                      "or a numpy.datetime64")
 
 
-def add_file(files: list[File], file: File) -> None:
+def add_file(files: list[File], file: File, dates: DateOrder) -> None:
+    if len(files) == 1:  # a single file is not examined until it is used
+        dates.add(files[0])
+    if files:
+        dates.add(file)
     if len(files) >= OPEN_MAX:
         file.release()
     files.append(file)
@@ -676,15 +684,17 @@ def open_listed(path: PathLike, progress: Optional[Progress],
                 options: dict[str, Any]) -> list[File]:
     """Skips files that a recorder deletes between listing and opening."""
     files: list[File] = []
+    dates = DateOrder()
     for one in find_files(path):
         try:
-            add_file(files, File(one, None, progress, options))
+            add_file(files, File(one, None, progress, options), dates)
         except MissingFileError:
             if is_single(os.fspath(path)) or not is_absent(one):
                 raise
     if not files:
         raise MissingFileError(f"{os.fspath(path)}: all matching files were deleted "
                                "before they could be opened")
+    dates.apply()
     return files
 
 
@@ -741,6 +751,8 @@ def open_table(path: Union[PathLike, bytes, Sequence[PathLike]], *,
     if isinstance(path, (str, os.PathLike)):
         return Table(open_listed(path, progress, options))
     files: list[File] = []
+    dates = DateOrder()
     for one in given_files(path):
-        add_file(files, File(one, None, progress, options))
+        add_file(files, File(one, None, progress, options), dates)
+    dates.apply()
     return Table(files)

@@ -11,7 +11,8 @@
 #include <string.h>
 
 #include "archive.h"
-#include "qres-files.h"
+#include "files_dates.h"
+#include "row_times.h"
 #include "series_values.h"
 #include "stream_name.h"
 
@@ -88,6 +89,28 @@ static bool is_time(const struct qres_field *field) {
     return field->kind == QRES_TIME || field->kind == QRES_TIME_US;
 }
 
+/* The key of a table whose timestamp has several columns; else count is 0. */
+static struct time_key split_key(const struct qres_file *file) {
+    struct time_key key = files_text_times(file);
+
+    return key.count > 1 &&
+                   (qres_moment_parts(key.format) & QRES_MOMENT_DAY) != 0
+               ? key
+               : (struct time_key){0};
+}
+
+static bool is_in_split_key(const struct qres_file *file,
+                            const struct qres_field *field) {
+    struct time_key key = split_key(file);
+
+    for (uint32_t i = 0; i < key.count; i++) {
+        if (field == &qres_file_info(file)->fields[key.columns[i]]) {
+            return true;
+        }
+    }
+    return false;
+}
+
 /* A column of text can hold numbers too, between words such as "error". */
 static bool has_numbers(const struct qres_file *file,
                         const struct qres_field *field) {
@@ -97,7 +120,7 @@ static bool has_numbers(const struct qres_file *file,
     struct qres_rows *rows = NULL;
     bool is_found = false;
 
-    if (is_time(field) ||
+    if (is_time(field) || is_in_split_key(file, field) ||
         qres_file_read(file, &selection, &rows, NULL) != QRES_OK) {
         return false;
     }
@@ -171,6 +194,50 @@ static int add_rows(struct hourly_reader *reader, const struct qres_file *file,
     return result;
 }
 
+/* Reads the values in step with row_times_read. */
+struct value_cursor {
+    struct hourly_reader *reader;
+    struct qres_rows *rows;
+    const struct qres_batch *batch;
+    uint64_t next;
+};
+
+static int on_row_time(void *context, int64_t time_ns,
+                       const struct qres_moment *moment) {
+    struct value_cursor *cursor = context;
+    const double *values;
+
+    if (cursor->batch == NULL || cursor->next == cursor->batch->row_count) {
+        int result = qres_rows_next(cursor->rows, &cursor->batch, NULL);
+
+        if (result != QRES_OK || cursor->batch->row_count == 0) {
+            return result != QRES_OK ? result : QRES_E_DATA;
+        }
+        cursor->next = 0;
+    }
+    values = cursor->batch->cells[0].values;
+    cursor->reader->series->has_zone |= moment->has_zone;
+    add_value(cursor->reader,
+              time_ns != ROW_TIME_NONE ? (double)time_ns / 1e9 : (double)NAN,
+              values[cursor->next++]);
+    return QRES_OK;
+}
+
+static int add_split_rows(struct hourly_reader *reader,
+                          const struct qres_file *file,
+                          const struct time_key *key, const char *column) {
+    const char *const names[] = {column, NULL};
+    const struct qres_selection selection = {.names = names, .as = QRES_AS_F64};
+    struct value_cursor cursor = {.reader = reader};
+    int result = qres_file_read(file, &selection, &cursor.rows, NULL);
+
+    if (result == QRES_OK) {
+        result = row_times_read(file, key, on_row_time, &cursor, NULL);
+    }
+    qres_rows_close(cursor.rows);
+    return result;
+}
+
 /* Damage can hide the columns of a file; reading it reports the cause. */
 static int check_readable(const struct qres_file *file) {
     const struct qres_batch *batch = NULL;
@@ -188,12 +255,14 @@ static int add_columns(struct hourly_reader *reader,
                        const struct qres_file *file) {
     const struct qres_info *info = qres_file_info(file);
     const struct qres_field *time = NULL;
+    struct time_key key =
+        info->field_count != 0 ? split_key(file) : (struct time_key){0};
     const struct qres_field *field;
 
     for (uint64_t i = 0; i < info->field_count && time == NULL; i++) {
         time = is_time(&info->fields[i]) ? &info->fields[i] : NULL;
     }
-    if (time == NULL) {
+    if (time == NULL && key.count == 0) {
         int result = check_readable(file);
 
         return result != QRES_OK || info->row_count == 0
@@ -208,6 +277,9 @@ static int add_columns(struct hourly_reader *reader,
                 : find_field(info, reader->series->column);
     if (field == NULL) {
         return QRES_OK;
+    }
+    if (time == NULL || key.count != 0) {
+        return add_split_rows(reader, file, &key, field->name);
     }
     if (reader->last_hour < 0) {
         reader->series->has_zone = time->zone != NULL;
@@ -238,6 +310,10 @@ static int add_file(struct hourly_reader *reader, const char *path) {
     result = qres_open(&file, path, &options, NULL);
     if (result == QRES_OK) {
         result = add_columns(reader, file);
+    }
+    if (result == QRES_OK && !is_stream) {
+        (void)files_dates_warning(file, "--time-format",
+                                  &reader->series->date_warning);
     }
     qres_file_close(file);
     return fault_code(&reader->failure, result);

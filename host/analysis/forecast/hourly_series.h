@@ -7,6 +7,7 @@
 #define QRES_HOURLY_SERIES_H
 
 #include "forecaster.h"
+#include "qres-files.h"
 
 #define HOURLY_NAME_SIZE 256
 
@@ -33,6 +34,7 @@ struct hourly_series {
     uint64_t rows;
     uint64_t skipped_rows;  /* without a usable number or timestamp */
     unsigned damaged_files; /* of a stream; their readable rows are used */
+    struct qres_error date_warning; /* no text: the dates are not ambiguous */
 };
 
 /*

@@ -11,6 +11,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "files_dates.h"
 #include "planner_schema.h"
 
 #define INTERVAL_COUNT 1001 /* that are sampled for their median */
@@ -340,6 +341,8 @@ int planner_table_read(struct planner_table *table, const char *path,
     }
     if (result == QRES_OK) {
         result = read_table(&reader, selection);
+        (void)files_dates_warning(reader.file, "--time-format",
+                                  &table->date_warning);
     }
     free((void *)reader.titles);
     qres_file_close(reader.file);

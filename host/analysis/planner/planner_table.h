@@ -29,6 +29,7 @@ struct planner_table {
     uint64_t malformed_rows; /* omitted */
     size_t timeless_rows;    /* omitted */
     struct qres_buffer skipped; /* titles of columns without numbers: "a, b" */
+    struct qres_error date_warning; /* no text: the dates are not ambiguous */
 };
 
 struct qres_text_hints;

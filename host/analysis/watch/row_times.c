@@ -8,6 +8,8 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "date_order.h"
+
 #define BILLION    INT64_C(1000000000)
 #define BATCH_ROWS 16384
 /* Reports write times as nanoseconds, in any zone. */
@@ -73,8 +75,8 @@ static int64_t read_text_time(const struct time_key *key,
                               struct qres_moment *moment) {
     char text[TIME_COLUMNS_MAX * TIME_CELL_MAX];
 
-    return qres_moment_read(key->format, join_cells(key, batch, row, text),
-                            moment) &&
+    return qres_moment_read_cell(key->format, join_cells(key, batch, row, text),
+                                 moment) &&
                    moment->clock_ns != QRES_MOMENT_FAR &&
                    moment->clock_ns != -QRES_MOMENT_FAR
                ? qres_moment_utc(moment)

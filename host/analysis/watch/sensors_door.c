@@ -78,6 +78,10 @@ int qres_sensors_open(struct qres_sensors **sensors, const char *const *paths,
         result = fill_info(made);
     }
     c_locale_leave(&locale);
+    if (result == QRES_OK && options != NULL && options->notice != NULL &&
+        made->tables.date_warning.text[0] != '\0') {
+        options->notice(options->context, &made->tables.date_warning);
+    }
     if (result == QRES_OK) {
         *sensors = made;
         return QRES_OK;

@@ -10,6 +10,7 @@
 #include <string.h>
 
 #include "files_door.h"
+#include "files_dates.h"
 #include "row_times.h"
 
 #define HOUR_S  3600
@@ -357,15 +358,39 @@ static int read_values(struct watch_tables *all, struct watch_table *table,
 
 /* ---- all of them -------------------------------------------------------- */
 
+/* All files are open before any is read, because they share a date order. */
+static int open_files(struct watch_tables *all, const char *const *paths,
+                      const struct qres_options *options,
+                      struct qres_error *error) {
+    struct files_dates dates = {0};
+    uint8_t order;
+
+    for (size_t i = 0; i < all->count; i++) {
+        const char *path = strcmp(paths[i], "-") == 0 ? "/dev/stdin" : paths[i];
+        int result = qres_open(&all->tables[i].file, path, options, error);
+
+        if (result != QRES_OK) {
+            return result;
+        }
+        if (all->count > 1) {
+            (void)files_dates_add(&dates, all->tables[i].file);
+        }
+    }
+    order = files_dates_decide(&dates, "--time-format", &all->date_warning);
+    for (size_t i = 0; i < all->count; i++) {
+        files_dates_apply(all->tables[i].file, order);
+    }
+    return QRES_OK;
+}
+
 static int open_table(struct watch_tables *all, struct watch_table *table,
                       const struct qres_options *options,
                       struct qres_error *error) {
-    const char *path =
-        strcmp(table->path, "-") == 0 ? "/dev/stdin" : table->path;
-    int result = qres_open(&table->file, path, options, error);
+    int result = find_key(table, options, error);
 
-    if (result == QRES_OK) {
-        result = find_key(table, options, error);
+    if (result == QRES_OK && all->date_warning.text[0] == '\0') {
+        (void)files_dates_warning(table->file, "--time-format",
+                                  &all->date_warning);
     }
     if (result == QRES_OK) {
         result = read_times(all, table, error);
@@ -403,6 +428,7 @@ int watch_tables_read(struct watch_tables *all, const char *const *paths,
         return fail(error, QRES_E_MEMORY, paths[0], "out of memory");
     }
     all->count = count;
+    result = open_files(all, paths, &time, error);
     for (size_t i = 0; i < count && result == QRES_OK; i++) {
         all->tables[i].path = paths[i];
         all->tables[i].last_s = INT64_MIN;

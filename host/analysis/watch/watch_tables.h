@@ -42,6 +42,7 @@ struct watch_tables {
     struct zone_change *zones; /* of the first table */
     size_t zone_count;
     bool has_zone;
+    struct qres_error date_warning; /* no text: the dates are not ambiguous */
 };
 
 /*

@@ -14,6 +14,7 @@
 struct time_choice {
     const char *columns; /* "time", "date,hour"; names or numbers */
     const char *format;
+    uint8_t date_order; /* for ambiguous dates; see date_order.h */
 };
 
 /* The columns of --time; QRES_E_ARG if there is no such column. */

@@ -9,6 +9,7 @@
 #include <string.h>
 
 #include "cell_form.h"
+#include "date_order.h"
 #include "survey.h"
 #include "table_restorer.h"
 
@@ -54,7 +55,7 @@ static void keep_piece(struct time_rows *rows, uint32_t column,
 }
 
 /* All texts of a row are there. */
-static enum time_state join_row(const struct time_rows *rows,
+static enum time_state join_row(struct time_rows *rows,
                                 struct qres_moment *moment) {
     uint8_t text[TIME_COLUMNS_MAX * (TIME_CELL_MAX + 1)];
     struct qres_cell whole = {text, 0};
@@ -75,11 +76,20 @@ static enum time_state join_row(const struct time_rows *rows,
         memcpy(text + whole.size, piece->text, piece->size);
         whole.size += piece->size;
     }
+    if (qres_moment_read(rows->key.format, whole, moment)) {
+        return TIME_KNOWN;
+    }
     /* Rows that were appended may be written otherwise. */
-    return qres_moment_read(rows->key.format, whole, moment) ||
-                   qres_moment_read_iso(whole, moment)
-               ? TIME_KNOWN
-               : TIME_OTHER;
+    if (qres_moment_read_iso(whole, moment) ||
+        (!rows->is_strict &&
+         qres_moment_read_related(rows->key.format, whole, moment))) {
+        rows->fallback_count++;
+        return TIME_KNOWN;
+    }
+    if (rows->unread.size == 0 && memchr(text, ':', whole.size) != NULL) {
+        rows->unread = rows->pieces[0];
+    }
+    return TIME_OTHER;
 }
 
 /*

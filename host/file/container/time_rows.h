@@ -53,6 +53,10 @@ struct time_rows {
     bool extrapolates;
     const struct qres_table_column *stored; /* the key's column; or NULL */
     struct time_anchor anchor;
+    /* Set by the caller: accept only the key's format and ISO 8601. */
+    bool is_strict;
+    uint64_t fallback_count;  /* cells that were parsed in another format */
+    struct time_piece unread; /* the first invalid cell with a colon */
 };
 
 /* Both return 0 or an error without words. The dialect must stay. */

@@ -138,6 +138,8 @@ struct printer {
     struct time_filter filters[2]; /* the second: where times are in doubt */
     unsigned filter_count;         /* 0: no times asked for */
     struct time_columns times;     /* of a table, if they were looked for */
+    struct time_key
+        ambiguous[2]; /* the first other such column: both readings */
     /* [column_count] for batches: how the column's times are read; or "" */
     char (*time_formats)[QRES_MOMENT_FORMAT_SIZE];
 
@@ -161,6 +163,10 @@ bool selection_has_place(const struct printer *printer,
 /* selection_times.c */
 /* Whether the recorded times apply: there are some, and no user override. */
 bool selection_has_recorded_times(const struct printer *printer);
+/* Sets the time format of a column that is not the key; see time_columns.h. */
+int selection_find_format(struct printer *printer, struct table_groups *groups,
+                          uint32_t column, bool skips_nulls,
+                          struct fault *fault);
 int selection_times(struct printer *printer, struct fault *fault);
 int selection_rows_by_time(struct printer *printer);
 bool selection_has_place_by_time(const struct printer *printer,

@@ -81,6 +81,22 @@ static int refuse(const struct printer *printer,
         column_name(&printer->reader.schema, times->looked_at, name));
 }
 
+int selection_find_format(struct printer *printer, struct table_groups *groups,
+                          uint32_t column, bool skips_nulls,
+                          struct fault *fault) {
+    struct time_columns own;
+    int result = time_columns_format(&own, &printer->times, groups, column,
+                                     skips_nulls, fault);
+
+    memcpy(printer->time_formats[column], own.key.format,
+           sizeof own.key.format);
+    if (own.other.count != 0 && printer->ambiguous[0].count == 0) {
+        printer->ambiguous[0] = own.key;
+        printer->ambiguous[1] = own.other;
+    }
+    return result;
+}
+
 /* The formats of all columns of times that go into an array. */
 static int find_formats(struct printer *printer, struct table_groups *groups,
                         const struct time_columns *times, struct fault *fault) {
@@ -92,8 +108,8 @@ static int find_formats(struct printer *printer, struct table_groups *groups,
 
         if (!time_columns_derive(times, column, kind,
                                  printer->time_formats[column])) {
-            result = time_columns_format(groups, column,
-                                         printer->time_formats[column], fault);
+            result =
+                selection_find_format(printer, groups, column, false, fault);
         }
     }
     return result;
@@ -107,7 +123,7 @@ bool selection_has_recorded_times(const struct printer *printer) {
     const struct time_choice *choice = &printer->job->time;
 
     return printer->record.columns != NULL && choice->columns == NULL &&
-           choice->format == NULL;
+           choice->format == NULL && choice->date_order == QRES_ORDER_NONE;
 }
 
 static void take_recorded_times(struct printer *printer,
@@ -272,9 +288,8 @@ static bool selection_instant(const struct printer *printer, uint32_t index,
     struct qres_moment moment;
 
     if (place->size == 0 ||
-        (!qres_moment_read(printer->time_formats[printer->chosen[index]], cell,
-                           &moment) &&
-         !qres_moment_read_iso(cell, &moment)) ||
+        !qres_moment_read_cell(printer->time_formats[printer->chosen[index]],
+                               cell, &moment) ||
         moment.clock_ns == QRES_MOMENT_FAR ||
         moment.clock_ns == -QRES_MOMENT_FAR) {
         return false;

@@ -53,7 +53,11 @@ static int verify_column(struct schema_check *check, uint32_t index,
         !time_columns_derive(&check->times, index,
                              groups->table.group.column[index].shape.kind,
                              key.format)) {
-        result = time_columns_format(groups, index, key.format, fault);
+        struct time_columns own;
+
+        result = time_columns_format(&own, &check->times, groups, index, false,
+                                     fault);
+        memcpy(key.format, own.key.format, sizeof key.format);
     }
     is_same = is_same && strcmp(key.format, column->time_format) == 0 &&
               file_meanings_has_digit_strings(&check->meanings, index) ==

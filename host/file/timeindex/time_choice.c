@@ -13,7 +13,7 @@
 static int try_columns(struct time_key *key, const char *format,
                        const struct qres_dialect *dialect,
                        const struct qres_table_group *group, bool *reads) {
-    struct time_trial trial = {0};
+    struct time_trial trial = {.is_strict = true};
     int result;
 
     trial.key = *key;

@@ -14,132 +14,256 @@
 #include "time_numbers.h"
 #include "time_trial.h"
 
-#define PROBES 8 /* groups that may settle a doubt */
-
 struct finder {
     struct time_columns *times;
     struct table_groups *groups;
-    struct time_texts texts; /* of the group that is looked into */
-    const char *format;      /* that was given; or NULL */
-    struct time_trial best;  /* of the columns that are tried */
-    struct time_trial other; /* reads them as well */
-    unsigned rank;           /* of times->key; 0: there is none */
+    struct time_texts texts;       /* of the group that is looked into */
+    const char *format;            /* that was given; or NULL */
+    struct date_evidence evidence; /* of the columns that are tried */
+    unsigned rank;                 /* of times->key; 0: there is none */
 };
+
+/* ---- the verdict -------------------------------------------------------- */
+
+/* Sets the key and its alternative from the evidence. */
+static void conclude(struct time_columns *times) {
+    struct date_verdict verdict = date_evidence_judge(&times->evidence);
+    const struct time_trial *best = &times->evidence.readings[verdict.order];
+    size_t size = strlen(best->key.format);
+
+    times->key = best->key;
+    times->is_open = !verdict.is_final;
+    memset(&times->other, 0, sizeof times->other);
+    if (verdict.rival != QRES_ORDER_NONE) {
+        times->other = best->key;
+        (void)qres_date_reorder(times->other.format, verdict.rival);
+    } else if (best->is_cst && !best->is_strict &&
+               size + sizeof TIME_CST_SUFFIX <= QRES_MOMENT_FORMAT_SIZE) {
+        /* The alternative ignores the zone. A later CDT would exclude it. */
+        times->other = best->key;
+        memcpy(times->other.format + size, TIME_CST_SUFFIX,
+               sizeof TIME_CST_SUFFIX);
+        times->is_open = true;
+    }
+}
+
+void time_columns_follow(struct time_columns *times, uint8_t order) {
+    if (order != QRES_ORDER_NONE &&
+        date_evidence_fits(&times->evidence, order) &&
+        !date_evidence_judge(&times->evidence).is_certain) {
+        times->evidence.hint = order;
+        conclude(times);
+    }
+}
+
+/* From the name of the column, or else from the lines above the rows. */
+static uint8_t find_hint(const struct table_groups *groups, uint32_t index) {
+    const struct qres_column *column = &groups->reader.schema.columns[index];
+    const struct qres_buffer *head = &groups->table.dialect.head;
+    uint8_t hint = qres_date_hint(
+        (struct qres_cell){(const uint8_t *)column->name, column->name_size});
+
+    return hint != QRES_ORDER_NONE
+               ? hint
+               : qres_date_hint((struct qres_cell){head->data, head->size});
+}
 
 /* ---- one set of columns ------------------------------------------------- */
 
-/* Tries a format for the columns of `key`. */
-static int try_format(struct finder *finder, const struct time_key *key,
-                      const char *format) {
-    struct time_trial trial = {0};
-    int result;
-    int order;
-
-    if (!finder->texts.has_rows) {
-        return QRES_OK;
-    }
-    trial.key = *key;
-    (void)snprintf(trial.key.format, sizeof trial.key.format, "%s", format);
-    result = time_trial_run(&trial, &finder->groups->table.dialect,
-                            &finder->groups->table.group);
-    /* A format that was given may fit few rows: the others will be said. */
-    if (result != QRES_OK || trial.known == 0 ||
-        (finder->format == NULL && !time_trial_holds(&trial))) {
-        return result == QRES_E_MEMORY ? result : QRES_OK;
-    }
-    order = finder->best.known == 0 ? -1
-                                    : time_trial_compare(&trial, &finder->best);
-    if (order < 0) {
-        finder->best = trial;
-        finder->other.known = 0;
-    } else if (order == 0 && finder->other.known == 0) {
-        finder->other = trial;
-    }
-    return QRES_OK;
+static bool is_better(const struct time_trial *a, const struct time_trial *b) {
+    return a->known != b->known ? a->known > b->known
+                                : a->fallbacks < b->fallbacks;
 }
 
-/* All formats that texts of two columns suggest, or the one given. */
-static int try_formats(struct finder *finder, const struct time_key *key) {
-    const struct time_guess *first = &finder->texts.guesses[key->columns[0]];
-    const struct time_guess *second = &finder->texts.guesses[key->columns[1]];
+static int run_trial(struct finder *finder, const struct time_key *key,
+                     const char *format, struct time_trial *trial) {
+    int result;
+
+    *trial =
+        (struct time_trial){.key = *key, .is_strict = finder->format != NULL};
+    if (!finder->texts.has_rows || strlen(format) >= sizeof key->format) {
+        return QRES_OK;
+    }
+    memcpy(trial->key.format, format, strlen(format) + 1);
+    result = time_trial_run(trial, &finder->groups->table.dialect,
+                            &finder->groups->table.group);
+    return result == QRES_E_MEMORY ? result : QRES_OK;
+}
+
+/* Keeps the best trial of each date order. */
+static void keep_trial(struct finder *finder, const struct time_trial *trial) {
+    struct time_trial *kept =
+        &finder->evidence.readings[qres_date_order(trial->key.format)];
+
+    if (is_better(trial, kept)) {
+        *kept = *trial;
+    }
+}
+
+static int try_format(struct finder *finder, const struct time_key *key,
+                      const char *format) {
+    struct time_trial trial;
+    int result = run_trial(finder, key, format, &trial);
+
+    keep_trial(finder, &trial);
+    return result;
+}
+
+static const struct time_trial *best_trial(const struct finder *finder) {
+    return &finder->evidence
+                .readings[date_evidence_judge(&finder->evidence).order];
+}
+
+/* A format that was given may fit few rows: the others will be reported. */
+static bool has_times(const struct finder *finder) {
+    return finder->format != NULL ? best_trial(finder)->known != 0
+                                  : time_trial_holds(best_trial(finder));
+}
+
+/* The formats that the sampled cells suggest, then those of an invalid one. */
+static int try_single(struct finder *finder, const struct time_key *key) {
+    const struct time_guess *guess = &finder->texts.guesses[key->columns[0]];
+    char formats[TIME_FORMATS][QRES_MOMENT_FORMAT_SIZE];
+    const struct time_piece *unread;
+    size_t count;
+    int result = QRES_OK;
+
+    for (unsigned i = 0; i < guess->count && result == QRES_OK; i++) {
+        result = try_format(finder, key, guess->formats[i]);
+    }
+    unread = &best_trial(finder)->unread;
+    count = qres_moment_guess((struct qres_cell){unread->text, unread->size},
+                              formats, TIME_FORMATS);
+    for (size_t i = 0; i < count && result == QRES_OK; i++) {
+        result = try_format(finder, key, formats[i]);
+    }
+    return result;
+}
+
+/* `date` is the format of all columns but the last, which has the clock. */
+static int try_clocks(struct finder *finder, const struct time_key *key,
+                      const char *date) {
+    static const char *const numbers[] = {"%H", "%H%M", "%H%M%S"};
+    const struct time_guess *clock =
+        &finder->texts.guesses[key->columns[key->count - 1]];
     char joined[2 * QRES_MOMENT_FORMAT_SIZE];
     int result = QRES_OK;
 
-    if (finder->format != NULL) {
-        return try_format(finder, key, finder->format);
-    }
-    for (unsigned i = 0; i < first->count && result == QRES_OK; i++) {
-        if (key->count == 1) {
-            result = try_format(finder, key, first->formats[i]);
-            continue;
-        }
-        if (qres_moment_parts(first->formats[i]) != QRES_MOMENT_DAY) {
-            continue;
-        }
-        for (unsigned j = 0; j < second->count && result == QRES_OK; j++) {
-            (void)snprintf(joined, sizeof joined, "%s %s", first->formats[i],
-                           second->formats[j]);
-            if (strlen(joined) < QRES_MOMENT_FORMAT_SIZE &&
-                qres_moment_parts(second->formats[j]) == QRES_MOMENT_CLOCK) {
-                result = try_format(finder, key, joined);
-            }
-        }
-        for (unsigned j = 0; j < 2 && second->is_hour && result == QRES_OK;
-             j++) {
-            (void)snprintf(joined, sizeof joined, "%s %s", first->formats[i],
-                           j == 0 ? "%H" : "%H%M");
+    for (unsigned i = 0; i < clock->count && result == QRES_OK; i++) {
+        (void)snprintf(joined, sizeof joined, "%s %s", date, clock->formats[i]);
+        if (qres_moment_parts(clock->formats[i]) == QRES_MOMENT_CLOCK) {
             result = try_format(finder, key, joined);
+        }
+    }
+    /* The coarsest format wins a tie: 0 to 23 are hours, not seconds. */
+    for (unsigned i = 0; i < 3 && clock->is_hour && result == QRES_OK; i++) {
+        struct time_trial trial;
+
+        (void)snprintf(joined, sizeof joined, "%s %s", date, numbers[i]);
+        result = run_trial(finder, key, joined, &trial);
+        /* Most counts of seconds or minutes would be valid too, but not all. */
+        if (trial.other <= trial.known / 20) {
+            keep_trial(finder, &trial);
         }
     }
     return result;
 }
 
+static int try_pair(struct finder *finder, const struct time_key *key) {
+    const struct time_guess *day = &finder->texts.guesses[key->columns[0]];
+    int result = QRES_OK;
+
+    for (unsigned i = 0; i < day->count && result == QRES_OK; i++) {
+        if (qres_moment_parts(day->formats[i]) == QRES_MOMENT_DAY) {
+            result = try_clocks(finder, key, day->formats[i]);
+        }
+    }
+    return result;
+}
+
+/* One part in each column, but a final %H stands for any time of day. */
+static int try_parts(struct finder *finder, const struct time_key *key) {
+    char format[QRES_MOMENT_FORMAT_SIZE];
+    size_t size = strlen(key->format);
+    bool has_clock = key->format[size - 1] == 'H';
+    int result = QRES_OK;
+
+    memcpy(format, key->format, sizeof format);
+    format[has_clock ? size - 3 : size] = '\0';
+    for (int i = 0; i < 2 && result == QRES_OK && !has_times(finder); i++) {
+        format[1] = i == 0 ? 'Y' : 'y';
+        result = has_clock ? try_clocks(finder, key, format)
+                           : try_format(finder, key, format);
+    }
+    return result;
+}
+
+static int try_formats(struct finder *finder, const struct time_key *key) {
+    struct time_key parts = *key;
+
+    if (finder->format != NULL) {
+        return try_format(finder, key, finder->format);
+    }
+    if (key->format[0] == '\0' && key->count <= 2) {
+        return key->count == 1 ? try_single(finder, key)
+                               : try_pair(finder, key);
+    }
+    if (key->format[0] == '\0') {
+        (void)snprintf(parts.format, sizeof parts.format, "%.*s",
+                       (int)key->count * 3 - 1, "%Y %m %d %H %M %S");
+    }
+    return try_parts(finder, &parts);
+}
+
 /* Tries the columns, and keeps them if nothing better was found before. */
 static int try_key(struct finder *finder, const struct time_key *key) {
-    static const char parts[] = "%Y %m %d %H %M %S";
-    char format[sizeof parts];
     unsigned name = 0;
     unsigned rank;
     int result;
 
-    finder->best.known = 0;
-    finder->other.known = 0;
-    if (key->count > 2 && finder->format == NULL) {
-        (void)snprintf(format, sizeof format, "%.*s", (int)key->count * 3 - 1,
-                       parts);
-        result = try_format(finder, key, format);
-        if (result == QRES_OK && finder->best.known == 0) {
-            format[1] = 'y';
-            result = try_format(finder, key, format);
-        }
-    } else {
-        result = try_formats(finder, key);
+    memset(&finder->evidence, 0, sizeof finder->evidence);
+    result = try_formats(finder, key);
+    if (result != QRES_OK || !has_times(finder)) {
+        return result;
     }
     for (uint32_t i = 0; i < key->count; i++) {
         unsigned own = finder->texts.guesses[key->columns[i]].name;
 
         name = own > name ? own : name;
     }
-    if (result != QRES_OK || finder->best.known == 0) {
-        return result;
-    }
-    rank = time_trial_rank(&finder->best, name);
+    finder->evidence.hint = find_hint(finder->groups, key->columns[0]);
+    rank = time_trial_rank(best_trial(finder), name);
     if (!finder->times->is_given) {
-        rank = time_numbers_rank(&finder->best, &finder->groups->table.dialect,
-                                 rank);
+        rank = time_numbers_rank(best_trial(finder),
+                                 &finder->groups->table.dialect, rank);
     }
     if (rank > finder->rank) {
         finder->rank = rank;
-        finder->times->key = finder->best.key;
-        memset(&finder->times->other, 0, sizeof finder->times->other);
-        if (finder->other.known != 0) {
-            finder->times->other = finder->other.key;
-        }
+        finder->times->evidence = finder->evidence;
+        conclude(finder->times);
     }
     return QRES_OK;
 }
 
 /* ---- all columns -------------------------------------------------------- */
+
+/* Year, month and day may be followed by a column such as Time. */
+static int try_named_parts(struct finder *finder) {
+    struct time_key key;
+    uint32_t clock;
+    int result;
+
+    time_texts_parts(&finder->texts, &key);
+    result = key.count != 0 ? try_key(finder, &key) : QRES_OK;
+    if (result != QRES_OK || key.count == 0 ||
+        qres_moment_parts(key.format) != QRES_MOMENT_DAY) {
+        return result;
+    }
+    clock = time_texts_clock(&finder->texts, key.columns[key.count - 1]);
+    memcpy(key.format + strlen(key.format), " %H", sizeof " %H");
+    key.columns[key.count++] = clock;
+    return clock != UINT32_MAX ? try_key(finder, &key) : QRES_OK;
+}
 
 static int try_all(struct finder *finder) {
     struct time_key key = {{0}, 1, ""};
@@ -163,8 +287,7 @@ static int try_all(struct finder *finder) {
                 key.columns[1] != UINT32_MAX ? try_key(finder, &key) : QRES_OK;
         }
     }
-    time_texts_parts(&finder->texts, &key);
-    return result == QRES_OK && key.count > 2 ? try_key(finder, &key) : result;
+    return result == QRES_OK ? try_named_parts(finder) : result;
 }
 
 /* Numbers are looked at last: of a wide table they are most of the work. */
@@ -181,76 +304,64 @@ static void want_columns(struct finder *finder, bool numbers) {
 }
 
 static int search(struct finder *finder, struct fault *fault) {
-    int result = QRES_OK;
+    const struct time_key *key = &finder->times->key;
+    unsigned parts;
+    int result;
 
-    for (int numbers = 0; result == QRES_OK && numbers < 2; numbers++) {
-        want_columns(finder, numbers != 0);
-        result = time_texts_look(&finder->texts, fault);
-        if (result == QRES_OK) {
-            result = try_all(finder);
-        }
-        /* A day alone may have its hour among the numbers. */
-        if (finder->times->key.count != 0 &&
-            !time_numbers_is_guess(finder->rank) &&
-            qres_moment_parts(finder->times->key.format) != QRES_MOMENT_DAY) {
-            break;
-        }
+    want_columns(finder, false);
+    result = time_texts_look(&finder->texts, fault);
+    if (result == QRES_OK) {
+        result = try_all(finder);
     }
-    return result;
+    /* A day may have its hour among the numbers, and a clock its date. */
+    parts = key->count != 0 && !time_numbers_is_guess(finder->rank)
+                ? qres_moment_parts(key->format)
+                : QRES_MOMENT_DAY;
+    if (result != QRES_OK ||
+        (parts != QRES_MOMENT_DAY && (parts != QRES_MOMENT_CLOCK ||
+                                      !time_texts_have_year(&finder->texts)))) {
+        return result;
+    }
+    want_columns(finder, true);
+    result = time_texts_look(&finder->texts, fault);
+    if (result != QRES_OK) {
+        return result;
+    }
+    return parts == QRES_MOMENT_DAY ? try_all(finder) : try_named_parts(finder);
 }
 
 /* ---- doubts ------------------------------------------------------------- */
 
-static void widen(struct time_trial *whole, const struct time_trial *part) {
-    if (whole->known == 0) {
-        *whole = *part;
-        return;
-    }
-    whole->low = part->low < whole->low ? part->low : whole->low;
-    whole->high = part->high > whole->high ? part->high : whole->high;
-    whole->sum ^= part->sum;
-    whole->known += part->known;
-    whole->gap = (uint64_t)whole->high - (uint64_t)whole->low;
-}
-
-/*
- * Two readings of one group are alike: other groups may tell, by rows that
- * one of them does not read, or by the span of all.
- */
-static int settle(struct time_columns *times, struct table_groups *groups,
-                  const bool *wanted) {
-    size_t count = groups->index.count;
-    struct time_trial whole[2] = {{.known = 0}, {.known = 0}};
-    size_t before = count;
-    int order = 0;
+/* Adds the group that was read, in each order that fits the rows before. */
+static int add_group(struct time_columns *times, struct table_groups *groups) {
+    struct date_evidence next = {0};
     int result = QRES_OK;
 
-    for (size_t i = PROBES + 1; i-- > 0 && order == 0 && result == QRES_OK;) {
-        size_t group = (count - 1) * i / PROBES;
+    for (uint8_t i = 0; i < QRES_DATE_ORDER_COUNT && result == QRES_OK; i++) {
+        if (date_evidence_fits(&times->evidence, i)) {
+            next.readings[i].key = times->evidence.readings[i].key;
+            result = time_trial_run(&next.readings[i], &groups->table.dialect,
+                                    &groups->table.group);
+        }
+    }
+    date_evidence_merge(&times->evidence, &next);
+    conclude(times);
+    return result;
+}
+
+/* The earliest conclusive rows decide, so an append does not reverse them. */
+static int settle(struct time_columns *times, struct table_groups *groups,
+                  const bool *wanted) {
+    int result = QRES_OK;
+
+    for (size_t i = times->next_group;
+         i < groups->index.count && times->is_open && result == QRES_OK; i++) {
+        /* Damage is reported when the rows are read. */
         struct fault ignored = {0};
 
-        if (group == before ||
-            table_groups_read(groups, group, wanted, &ignored) != QRES_OK) {
-            continue;
+        if (table_groups_read(groups, i, wanted, &ignored) == QRES_OK) {
+            result = add_group(times, groups);
         }
-        before = group;
-        for (unsigned k = 0; k < 2 && result == QRES_OK; k++) {
-            struct time_trial trial = {.key =
-                                           k == 0 ? times->key : times->other};
-
-            result = time_trial_run(&trial, &groups->table.dialect,
-                                    &groups->table.group);
-            if (result == QRES_OK && trial.known != 0) {
-                widen(&whole[k], &trial);
-            }
-        }
-        order = time_trial_compare(&whole[0], &whole[1]);
-    }
-    if (order > 0) {
-        times->key = times->other;
-    }
-    if (order != 0 || whole[0].sum == whole[1].sum) {
-        memset(&times->other, 0, sizeof times->other);
     }
     return result;
 }
@@ -260,7 +371,7 @@ int time_columns_settle(struct time_columns *times, struct table_groups *groups,
     bool *wanted;
     int result = QRES_E_MEMORY;
 
-    if (times->other.count == 0) {
+    if (!times->is_open) {
         return QRES_OK;
     }
     wanted = calloc((size_t)groups->column_count + 1, sizeof *wanted);
@@ -352,9 +463,11 @@ static int read_wish(struct time_key *key, const struct table_groups *groups,
     return result;
 }
 
-int time_columns_guess(struct time_columns *times, struct table_groups *groups,
-                       const struct time_key *given, struct fault *fault) {
-    struct finder finder = {.times = times, .groups = groups};
+static int guess_from(struct time_columns *times, struct table_groups *groups,
+                      const struct time_key *given, size_t first_group,
+                      struct fault *fault) {
+    struct finder finder = {
+        .times = times, .groups = groups, .texts = {.group = first_group}};
     int result;
 
     memset(times, 0, sizeof *times);
@@ -366,12 +479,19 @@ int time_columns_guess(struct time_columns *times, struct table_groups *groups,
         }
         finder.format = given->format[0] != '\0' ? given->format : NULL;
         result = find(&finder, given, fault);
+        times->next_group = finder.texts.group + 1;
+        times->has_cells = finder.texts.guesses[times->looked_at].tries != 0;
     }
     time_texts_close(&finder.texts);
     return result == QRES_OK
                ? result
                : fault_set(fault, result, "cannot read timestamps: %s",
                            qres_result_text(result));
+}
+
+int time_columns_guess(struct time_columns *times, struct table_groups *groups,
+                       const struct time_key *given, struct fault *fault) {
+    return guess_from(times, groups, given, 0, fault);
 }
 
 int time_columns_find(struct time_columns *times, struct table_groups *groups,
@@ -383,8 +503,11 @@ int time_columns_find(struct time_columns *times, struct table_groups *groups,
     if (result == QRES_OK) {
         result = time_columns_guess(times, groups, &key, fault);
     }
-    return result == QRES_OK ? time_columns_settle(times, groups, fault)
-                             : result;
+    if (result == QRES_OK) {
+        result = time_columns_settle(times, groups, fault);
+    }
+    time_columns_follow(times, choice->date_order);
+    return result;
 }
 
 /* ---- the format of each column ------------------------------------------ */
@@ -427,16 +550,28 @@ bool time_columns_derive(const struct time_columns *times, uint32_t column,
     return kind != QRES_SHAPE_TIME && kind != QRES_SHAPE_EPOCH;
 }
 
-int time_columns_format(struct table_groups *groups, uint32_t column,
-                        char format[QRES_MOMENT_FORMAT_SIZE],
-                        struct fault *fault) {
-    const struct time_key key = {{column}, 1, ""};
-    struct time_columns times;
-    int result = time_columns_guess(&times, groups, &key, fault);
+bool time_columns_need_format(const struct qres_meaning *meaning,
+                              const struct qres_shape *shape) {
+    return meaning != NULL && meaning->kind == QRES_MEANING_TIME &&
+           !meaning->epoch &&
+           (shape->kind != QRES_SHAPE_TIME ||
+            shape->layout.order != QRES_ORDER_NONE);
+}
 
-    if (result == QRES_OK) {
-        result = time_columns_settle(&times, groups, fault);
+int time_columns_format(struct time_columns *own,
+                        const struct time_columns *times,
+                        struct table_groups *groups, uint32_t column,
+                        bool skips_nulls, struct fault *fault) {
+    const struct time_key key = {{column}, 1, ""};
+    int result = guess_from(own, groups, &key, 0, fault);
+
+    while (result == QRES_OK && skips_nulls && !own->has_cells &&
+           own->next_group < groups->index.count) {
+        result = guess_from(own, groups, &key, own->next_group, fault);
     }
-    memcpy(format, times.key.format, QRES_MOMENT_FORMAT_SIZE);
+    if (result == QRES_OK) {
+        result = time_columns_settle(own, groups, fault);
+    }
+    time_columns_follow(own, qres_date_order(times->key.format));
     return result;
 }

@@ -5,20 +5,29 @@
  *
  * Said by the user, remembered by the file, or found: among all columns that
  * read as times the one that rises from row to row, is a day and a time, and
- * is named like one. 06/01/2025 is read so that the longest gap between rows
- * is the shortest.
+ * is named like one. date_evidence.h decides how 06/01/2025 is read.
  */
 #ifndef QRES_FILE_TIME_COLUMNS_H
 #define QRES_FILE_TIME_COLUMNS_H
 
+#include "date_evidence.h"
+#include "meaning.h"
 #include "table_groups.h"
 #include "time_key.h"
+
+/* Ends the alternative format if only the zone is ambiguous. */
+#define TIME_CST_SUFFIX " CST"
 
 struct time_columns {
     struct time_key key;   /* count 0: nothing reads as times */
     struct time_key other; /* fits as well and gives other times; or count 0 */
     uint32_t looked_at;    /* the likeliest column where nothing reads */
     bool is_given;         /* by the wish, or by the file */
+    /* These are not in a schema record: */
+    struct date_evidence evidence; /* of the rows that were examined */
+    bool is_open;                  /* later row groups may change the result */
+    bool has_cells;                /* `looked_at` was not null throughout */
+    size_t next_group;             /* after the one that was guessed from */
 };
 
 /*
@@ -31,9 +40,9 @@ int time_columns_find(struct time_columns *times, struct table_groups *groups,
 
 /*
  * The two steps of time_columns_find. The first reads only the first row group
- * and leaves any ambiguity in times->other; `given` is zeroed if neither
- * columns nor a format were specified. The second samples all row groups, and
- * reads only the columns of the key.
+ * and sets times->is_open if that is not conclusive; `given` is zeroed if
+ * neither columns nor a format were specified. The second reads the columns of
+ * the key in as many further row groups as it needs.
  */
 int time_columns_guess(struct time_columns *times, struct table_groups *groups,
                        const struct time_key *given, struct fault *fault);
@@ -47,9 +56,22 @@ int time_columns_settle(struct time_columns *times, struct table_groups *groups,
  */
 bool time_columns_derive(const struct time_columns *times, uint32_t column,
                          uint8_t kind, char format[QRES_MOMENT_FORMAT_SIZE]);
-/* The format that one column reads by, "" if it reads as no times. */
-int time_columns_format(struct table_groups *groups, uint32_t column,
-                        char format[QRES_MOMENT_FORMAT_SIZE],
-                        struct fault *fault);
+/*
+ * Finds the format of one column in `own`, which has no key if the column has
+ * no timestamps. With `skips_nulls`, it is guessed from the first row group in
+ * which the column has a value.
+ */
+int time_columns_format(struct time_columns *own,
+                        const struct time_columns *times,
+                        struct table_groups *groups, uint32_t column,
+                        bool skips_nulls, struct fault *fault);
+/*
+ * Whether a column can be read as timestamps only with a format. Unix times and
+ * durations such as 36:30:00 need none. `shape` is that of the first row group.
+ */
+bool time_columns_need_format(const struct qres_meaning *meaning,
+                              const struct qres_shape *shape);
+/* Gives ambiguous dates this order if they fit it, and ends their ambiguity. */
+void time_columns_follow(struct time_columns *times, uint8_t order);
 
 #endif

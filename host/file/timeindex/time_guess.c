@@ -5,18 +5,32 @@
  */
 #include "time_guess.h"
 
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <strings.h>
 
 #include "time_trial.h"
 
+static void note_clock_number(struct time_guess *guess, struct qres_cell cell) {
+    struct qres_moment moment;
+
+    if (guess->tries == 0) {
+        guess->is_hour = guess->is_padded = true;
+        guess->has_leading_zero = false;
+    }
+    guess->is_hour =
+        guess->is_hour && qres_moment_read_whole("%H%M%S", cell, &moment);
+    guess->is_padded = guess->is_padded && cell.size == 6;
+    guess->has_leading_zero |= cell.size != 0 && cell.text[0] == '0';
+}
+
 static int look_at_cell(void *context, uint32_t row, uint32_t column,
                         struct qres_cell cell) {
     struct time_texts *texts = context;
     struct time_guess *guess;
     struct qres_moment moment;
-    uint32_t step = texts->groups->table.group.rows / TIME_TRIES + 1;
+    uint32_t step = texts->groups->table.group.rows / (TIME_TRIES / 2) + 1;
 
     if (texts->pending == 0) {
         return QRES_E_END; /* stops the decoder */
@@ -30,8 +44,7 @@ static int look_at_cell(void *context, uint32_t row, uint32_t column,
         time_is_missing(cell)) {
         return QRES_OK;
     }
-    guess->is_hour = (guess->is_hour || guess->tries == 0) &&
-                     qres_moment_read_whole("%H%M", cell, &moment);
+    note_clock_number(guess, cell);
     guess->tries++;
     texts->pending -= guess->tries == TIME_TRIES;
     for (unsigned i = 0; i < guess->count; i++) {
@@ -57,10 +70,12 @@ int time_texts_look(struct time_texts *texts, struct fault *fault) {
     struct qres_table_decoder *decoder = NULL;
     int result = QRES_E_DATA;
 
-    for (size_t i = 0; i < groups->index.count && result != QRES_OK; i++) {
+    for (size_t i = texts->group; i < groups->index.count && result != QRES_OK;
+         i++) {
         /* Whoever reads the rows will say what is wrong with them. */
         struct fault ignored = {0};
 
+        texts->group = i;
         result = table_groups_read(groups, i, texts->wanted, &ignored);
         if (result == QRES_E_MEMORY) {
             return fault_set(fault, result, "out of memory");
@@ -90,11 +105,53 @@ int time_texts_look(struct time_texts *texts, struct fault *fault) {
 
 /* ---- columns that go together ------------------------------------------- */
 
+/* The size of the first of the words that begins the text, or 0. */
+static size_t match_prefix(const char *text, const char *const *words,
+                           size_t count) {
+    for (size_t i = 0; i < count; i++) {
+        if (strncmp(text, words[i], strlen(words[i])) == 0) {
+            return strlen(words[i]);
+        }
+    }
+    return 0;
+}
+
+/* "Time", "time_utc" or "Hour (HHMM)", but not "Time (s)" or "run time". */
+static bool is_clock_name(const char *name) {
+    static const char *const clocks[] = {
+        "hhmmss", "hhmm", "hrmn",    "hour", "hr",    "time",
+        "stunde", "std",  "uhrzeit", "zeit", "heure", "hora",
+        "ora",    "tijd", "utc",     "gmt",  "hh",    "h"};
+    static const char *const qualifiers[] = {"local", "gps", "lst", "ofday",
+                                             "ending"};
+    char letters[COLUMN_NAME_SIZE];
+    size_t size = 0;
+    size_t found = 0;
+
+    for (; *name != '\0'; name++) {
+        if ((uint8_t)((*name | 0x20) - 'a') < 26) {
+            letters[size++] = (char)(*name | 0x20);
+        }
+    }
+    letters[size] = '\0';
+    for (const char *at = letters; *at != '\0'; at += size) {
+        size = match_prefix(at, clocks, sizeof clocks / sizeof *clocks);
+        found += size;
+        if (size == 0) {
+            size = match_prefix(at, qualifiers,
+                                sizeof qualifiers / sizeof *qualifiers);
+        }
+        /* "Time (h)" is a duration. */
+        if (size == 0 || (size == 1 && at != letters)) {
+            return false;
+        }
+    }
+    return found != 0;
+}
+
 static bool is_clock(const struct time_texts *texts, uint32_t column,
                      bool numbers) {
-    static const char *const names[] = {"hour",   "hr",  "h",     "time",
-                                        "stunde", "std", "heure", "hora",
-                                        "hhmm",   "hrmn"};
+    const struct qres_schema *schema = &texts->groups->reader.schema;
     const struct time_guess *guess = &texts->guesses[column];
     char name[COLUMN_NAME_SIZE];
 
@@ -102,13 +159,10 @@ static bool is_clock(const struct time_texts *texts, uint32_t column,
         return guess->count != 0 &&
                qres_moment_parts(guess->formats[0]) == QRES_MOMENT_CLOCK;
     }
-    (void)column_name(&texts->groups->reader.schema, column, name);
-    for (size_t i = 0; i < sizeof names / sizeof names[0]; i++) {
-        if (guess->is_hour && strcasecmp(name, names[i]) == 0) {
-            return true;
-        }
+    if (schema->columns[column].name_size == 0) {
+        return guess->is_hour && guess->is_padded && guess->has_leading_zero;
     }
-    return false;
+    return guess->is_hour && is_clock_name(column_name(schema, column, name));
 }
 
 static bool is_day(const struct time_guess *guess) {
@@ -150,14 +204,25 @@ uint32_t time_texts_clock(const struct time_texts *texts, uint32_t day) {
     return UINT32_MAX;
 }
 
-/* The order of the columns tells months from minutes: YY MM DD hh mm. */
-static bool is_part(const char *name, uint32_t part) {
-    static const char *const names[TIME_COLUMNS_MAX][4] = {
-        {"year", "yyyy", "yy", "yr"},  {"month", "mm", "mo", "mon"},
-        {"day", "dd", "dy", "d"},      {"hour", "hh", "hr", "h"},
-        {"minute", "mm", "mn", "min"}, {"second", "ss", "sec", "s"}};
+enum { PART_YEAR, PART_MONTH, PART_DAY, PART_HOUR, PART_DAY_OF_YEAR = 6 };
 
-    for (unsigned i = 0; i < 4; i++) {
+/* Other names also denote units, and count only after the previous part. */
+#define PART_WORD_COUNT 4
+#define PART_NAME_COUNT 7
+
+static bool is_part(const char *name, uint32_t part, bool is_in_order) {
+    static const char *const names[][PART_NAME_COUNT] = {
+        {"year", "jahr", "yyyy", "yr", "yy"},
+        {"month", "monat", "mon", "mo", "mm"},
+        {"day", "tag", "dd", "dy", "d"},
+        {"hour", "stunde", "hh", "hr", "h"},
+        {"minute", "minutes", "minuten", "mn", "mm", "min", "mi"},
+        {"second", "seconds", "sekunde", "ss", "sec", "s"},
+        {"doy", "jday", "day_of_year", "dayofyear", "day of year", "julian day",
+         "yday"}};
+    unsigned count = is_in_order ? PART_NAME_COUNT : PART_WORD_COUNT;
+
+    for (unsigned i = 0; i < count && names[part][i] != NULL; i++) {
         if (strcasecmp(name, names[part][i]) == 0) {
             return true;
         }
@@ -165,18 +230,60 @@ static bool is_part(const char *name, uint32_t part) {
     return false;
 }
 
-void time_texts_parts(const struct time_texts *texts, struct time_key *key) {
-
-    key->count = 0;
-    for (uint32_t i = 0;
-         i < texts->groups->column_count && key->count < TIME_COLUMNS_MAX;
-         i++) {
+bool time_texts_have_year(const struct time_texts *texts) {
+    for (uint32_t i = 0; i < texts->groups->column_count; i++) {
         char name[COLUMN_NAME_SIZE];
 
-        (void)column_name(&texts->groups->reader.schema, i, name);
-        if (texts->guesses[i].tries != 0 && is_part(name, key->count)) {
-            key->columns[key->count++] = i;
+        if (is_part(column_name(&texts->groups->reader.schema, i, name),
+                    PART_YEAR, true)) {
+            return true;
         }
+    }
+    return false;
+}
+
+/* Adds the column of a part to the key; false if there is none. */
+static bool add_part(const struct time_texts *texts, uint32_t part,
+                     struct time_key *key) {
+    static const char letters[] = "YmdHMSj";
+    uint32_t count = texts->groups->column_count;
+    uint32_t from = key->count != 0 ? key->columns[key->count - 1] + 1 : 0;
+    size_t size = strlen(key->format);
+
+    for (uint32_t i = 0; i < count; i++) {
+        uint32_t column = (from + i) % count;
+        char name[COLUMN_NAME_SIZE];
+
+        if (texts->guesses[column].tries != 0 &&
+            is_part(column_name(&texts->groups->reader.schema, column, name),
+                    part, column >= from)) {
+            key->columns[key->count++] = column;
+            (void)snprintf(key->format + size, sizeof key->format - size,
+                           "%s%%%c", size != 0 ? " " : "", letters[part]);
+            return true;
+        }
+    }
+    return false;
+}
+
+void time_texts_parts(const struct time_texts *texts, struct time_key *key) {
+    struct time_key year = {{0}, 0, ""};
+    uint32_t part = PART_HOUR;
+
+    key->count = 0;
+    if (!add_part(texts, PART_YEAR, &year)) {
+        return;
+    }
+    *key = year;
+    if (!add_part(texts, PART_MONTH, key) || !add_part(texts, PART_DAY, key)) {
+        *key = year;
+        if (!add_part(texts, PART_DAY_OF_YEAR, key)) {
+            key->count = 0;
+            return;
+        }
+    }
+    while (part < PART_DAY_OF_YEAR && add_part(texts, part, key)) {
+        part++;
     }
 }
 

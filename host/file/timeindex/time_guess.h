@@ -9,15 +9,17 @@
 #include "table_groups.h"
 #include "time_rows.h"
 
-#define TIME_FORMATS 6
+#define TIME_FORMATS 8
 #define TIME_TRIES   32 /* cells of a column whose format is looked for */
 
 struct time_guess {
     char formats[TIME_FORMATS][QRES_MOMENT_FORMAT_SIZE];
     uint8_t count;
     uint8_t tries; /* 0: no cell of the column was seen */
-    bool is_hour;  /* numbers like 13 or 1345 and nothing else, so far */
-    uint8_t name;  /* see time_name_rank */
+    bool is_hour; /* numbers like 13, 1345 or 134500 and nothing else, so far */
+    bool is_padded; /* all have six digits */
+    bool has_leading_zero;
+    uint8_t name; /* see time_name_rank */
 };
 
 struct time_texts {
@@ -25,7 +27,8 @@ struct time_texts {
     bool *wanted;               /* [columns] to be looked at */
     struct time_guess *guesses; /* [columns] */
     uint32_t pending;           /* wanted columns that need more cells */
-    bool has_rows;              /* groups->table.group is decoded */
+    size_t group;  /* to look into; it advances past damaged ones */
+    bool has_rows; /* groups->table.group is decoded */
 };
 
 /* *likeliest is the column that is named most like a time. */
@@ -36,8 +39,14 @@ int time_texts_look(struct time_texts *texts, struct fault *fault);
 /* The column nearest to a day's with times of day, else with hours; or
  * UINT32_MAX. */
 uint32_t time_texts_clock(const struct time_texts *texts, uint32_t day);
-/* Columns that are named year, month, day, or YY, MM, DD, in that order. */
+/*
+ * Finds the columns that are named year, month, day, hour and so on, or year
+ * and day of the year. Sets key->count to 0 unless they form a date, and else
+ * key->format to their format.
+ */
 void time_texts_parts(const struct time_texts *texts, struct time_key *key);
+/* Whether a column is named like a year. */
+bool time_texts_have_year(const struct time_texts *texts);
 void time_texts_close(struct time_texts *texts);
 
 #endif

@@ -24,8 +24,8 @@ static bool is_number_format(const char *format) {
 }
 
 static bool is_clock(const struct time_trial *trial) {
-    uint32_t moves = trial->rises + trial->falls;
-    uint32_t against =
+    uint64_t moves = trial->rises + trial->falls;
+    uint64_t against =
         trial->rises < trial->falls ? trial->rises : trial->falls;
     uint64_t span = (uint64_t)trial->high - (uint64_t)trial->low;
     uint64_t distinct = trial->distinct;

@@ -81,6 +81,7 @@ static int add_rows(struct time_span *span, struct time_rows *rows,
     rows->extrapolates = true;
     result = time_rows_read(rows, group);
     for (uint32_t i = 0; result == QRES_OK && i < group->rows; i++) {
+        span->invalid += rows->states[i] == TIME_OTHER;
         if (rows->states[i] != TIME_KNOWN) {
             continue;
         }

@@ -11,8 +11,9 @@
 struct time_span {
     struct qres_moment first; /* the earliest instant, as its row shows it */
     struct qres_moment last;
-    uint64_t known; /* groups with times; 0: first and last say nothing */
-    uint64_t far;   /* cells outside the years 1678 to 2261, left out */
+    uint64_t known;   /* groups with times; 0: first and last say nothing */
+    uint64_t far;     /* cells outside the years 1678 to 2261, left out */
+    uint64_t invalid; /* cells that are neither null nor timestamps */
 };
 
 /*

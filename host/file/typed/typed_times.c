@@ -8,6 +8,7 @@
 #include <string.h>
 
 #include "batch_text.h"
+#include "date_order.h"
 
 #define KEY_TEXT_SIZE (TIME_COLUMNS_MAX * (BATCH_TEXT_SIZE + 1))
 
@@ -128,9 +129,9 @@ uint8_t typed_times_at(const struct typed_times *times,
         return value.form != BATCH_NULL ? TIME_KNOWN : TIME_MISSING;
     }
     text = key_text(times, table, row, room);
-    return text.size == 0                           ? TIME_MISSING
-           : qres_moment_read(format, text, moment) ? TIME_KNOWN
-                                                    : TIME_OTHER;
+    return text.size == 0                                ? TIME_MISSING
+           : qres_moment_read_cell(format, text, moment) ? TIME_KNOWN
+                                                         : TIME_OTHER;
 }
 
 bool typed_times_range(const struct typed_times *times,

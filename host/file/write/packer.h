@@ -68,6 +68,7 @@ struct pack_counts {
     uint64_t repeated; /* rows up to the last that was in the file before */
     struct bound_names rounded; /* columns of a text table */
     struct bound_names spared;  /* left exact because they were not named */
+    bool has_short_dates;       /* see time_warning_may_apply */
 };
 
 /*

@@ -4,8 +4,8 @@
  * Module: file/write. Spec: spec/table.md 7.2.
  *
  * Logical types follow from counts, and time formats usually from the first
- * row group. If that is ambiguous (06/01/2025), inference samples row groups
- * that depend on their final number, so the timestamp columns are spooled.
+ * row group. If that is ambiguous (06/01/2025), later row groups decide, so the
+ * timestamp columns are spooled.
  */
 #include "schema_builder.h"
 
@@ -59,8 +59,11 @@ static int find_column_formats(struct schema_builder *builder, bool settles) {
         result =
             settles ? time_columns_settle(own, &builder->groups, &ignored)
                     : time_columns_guess(own, &builder->groups, &key, &ignored);
+        record->has_state = record->has_state && !own->is_open;
+        if (settles) {
+            time_columns_follow(own, qres_date_order(record->times.key.format));
+        }
         memcpy(format, own->key.format, sizeof own->key.format);
-        record->has_state = record->has_state && own->other.count == 0;
     }
     return result;
 }
@@ -97,7 +100,7 @@ static int guess_times(struct schema_builder *builder,
     }
     result =
         time_columns_guess(&record->times, &builder->groups, given, &ignored);
-    record->has_state = record->times.other.count == 0;
+    record->has_state = !record->times.is_open;
     if (result == QRES_OK) {
         result = find_column_formats(builder, false);
     }

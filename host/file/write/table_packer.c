@@ -18,6 +18,7 @@
 #include "table_check.h"
 #include "table_names.h"
 #include "time_choice.h"
+#include "time_warning.h"
 
 /* Text that does not repeat gets a little longer when coded. */
 #define BLOB_MAX (QRES_TABLE_TEXT_MAX + QRES_TABLE_TEXT_MAX / 4)
@@ -412,6 +413,7 @@ static int code_group(struct table_packer *table,
         /* Ignores the first group, after which begin_record starts it. */
         schema_builder_add(&table->schema, group);
         table->counts->rows += group->rows;
+        table->counts->has_short_dates |= time_warning_may_apply(group);
         result = packer_drain(&table->packer, table->fault);
     }
     return result;

@@ -285,9 +285,12 @@ int lines_take(struct lines *lines, const char *bytes, size_t size,
         result = qres_buffer_put(&lines->begun, bytes + at, piece);
         if (result == QRES_OK) {
             lines->read += piece;
+            lines->ahead =
+                (struct qres_cell){(const uint8_t *)bytes + at, size - at};
             result = parse_lines(lines, false, time);
         }
     }
+    lines->ahead = (struct qres_cell){NULL, 0};
     return result;
 }
 

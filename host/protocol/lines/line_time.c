@@ -3,6 +3,9 @@
  *
  * Module: protocol/lines.
  */
+#include <stdio.h>
+#include <string.h>
+
 #include "cell_form.h"
 #include "line_parsers.h"
 
@@ -36,15 +39,63 @@ bool lines_detect_time(struct lines *lines, struct qres_cell name,
                : row_time_detect(&lines->clock, name, cell, lines->time_format);
 }
 
-bool lines_read_time(const struct lines *lines, struct qres_cell cell,
+static void report_dates(struct lines *lines, enum date_event event,
+                         struct qres_cell cell) {
+    char message[256];
+
+    if (event == DATE_EVENT_NONE || lines->notify == NULL ||
+        (lines->dates_notified >> event & 1u) != 0) {
+        return;
+    }
+    lines->dates_notified |= 1u << event;
+    (void)snprintf(message, sizeof message,
+                   event == DATE_EVENT_GUESSED
+                       ? "the date in '%.*s' is ambiguous and is read as %s; "
+                         "set date-order to dmy, mdy or ymd"
+                       : "from '%.*s' on, dates are read as %s, so "
+                         "earlier rows may be stored under the wrong day; set "
+                         "date-order to dmy, mdy or ymd",
+                   (int)(cell.size < 40 ? cell.size : 40),
+                   (const char *)cell.text,
+                   qres_date_order_name(lines->dates.order));
+    lines->notify(lines->context, message);
+}
+
+static void follow_dates(struct lines *lines, struct qres_cell cell,
+                         const struct qres_short_date *date) {
+    const struct date_context context = {
+        .setting = lines->options != NULL ? lines->options->date_order : 0,
+        .header = lines_view(&lines->head),
+        .ahead = lines->ahead,
+        .now_s = lines->clock.now_s,
+        .recorded_s = lines->clock.recorded_s};
+
+    report_dates(lines, stream_dates_add(&lines->dates, date, cell, &context),
+                 cell);
+}
+
+bool lines_read_time(struct lines *lines, struct qres_cell cell,
                      int64_t *time_ns) {
-    return row_time_read(lines->time_format, cell,
+    char format[QRES_MOMENT_FORMAT_SIZE];
+    struct qres_short_date date;
+    struct qres_moment moment;
+
+    memcpy(format, lines->time_format, sizeof format);
+    if (qres_date_scan(cell, &date)) {
+        follow_dates(lines, cell, &date);
+        /* The format of the table may not be that of this row. */
+        if ((!qres_date_reorder(format, lines->dates.order) ||
+             !qres_moment_read(format, cell, &moment)) &&
+            row_time_parse(cell, format)) {
+            (void)qres_date_reorder(format, lines->dates.order);
+        }
+    }
+    return row_time_read(format, cell,
                          lines->options != NULL ? lines->options->zone : NULL,
                          lines->clock.now_s, time_ns);
 }
 
-bool lines_time(const struct lines *lines, struct qres_cell row,
-                int64_t *time_s) {
+bool lines_time(struct lines *lines, struct qres_cell row, int64_t *time_s) {
     struct qres_cell cell = {NULL, 0};
     int64_t time_ns;
 

@@ -17,6 +17,7 @@
 #include "line_protocol.h"
 #include "pairs.h"
 #include "row_time.h"
+#include "stream_dates.h"
 #include "tick.h"
 
 #define LINE_MOST        65536 /* bytes; longer ones are cut into several */
@@ -138,7 +139,10 @@ struct lines {
     bool is_established;  /* the table has names or is mostly numbers */
     bool has_time; /* the last row had its own, likely in `time_format` */
     char time_format[QRES_MOMENT_FORMAT_SIZE];
-    bool is_below_names; /* the text being put is a units row or the like */
+    struct stream_dates dates;
+    unsigned dates_notified; /* a bit for each enum date_event */
+    struct qres_cell ahead;  /* the input of the current lines_take call */
+    bool is_below_names;     /* the text being put is a units row or the like */
     /* The line that ends next lacks its start or its end, so it is text. */
     bool is_fragment;
 
@@ -223,10 +227,12 @@ QRES_MUST_CHECK int lines_resume(struct lines *lines, struct qres_cell names);
  * A row's own time, in seconds since 1970; false if it has none that can be
  * read.
  */
-bool lines_time(const struct lines *lines, struct qres_cell row,
-                int64_t *time_s);
-/* Reads a timestamp of any format, in the stream's zone unless it has one. */
-bool lines_read_time(const struct lines *lines, struct qres_cell cell,
+bool lines_time(struct lines *lines, struct qres_cell row, int64_t *time_s);
+/*
+ * Reads a timestamp of any format, in the stream's zone unless it has one, and
+ * updates the stream's date order.
+ */
+bool lines_read_time(struct lines *lines, struct qres_cell cell,
                      int64_t *time_ns);
 void lines_free(struct lines *lines);
 

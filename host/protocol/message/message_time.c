@@ -10,6 +10,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "date_order.h"
 #include "number.h"
 
 #define EARLIEST_S INT64_C(347155200)  /* 1981; unset clocks start earlier */
@@ -144,7 +145,7 @@ static bool read_epoch(const struct qres_number *number, int unit,
 }
 
 /* 03/04/2026 has two readings, and is accepted only if one is current. */
-static bool read_other_date(struct qres_cell text, int64_t now_s,
+static bool read_other_date(struct qres_cell text, uint8_t order, int64_t now_s,
                             struct qres_moment *moment) {
     char formats[FORMAT_MAX][QRES_MOMENT_FORMAT_SIZE];
     size_t count = qres_moment_guess(text, formats, FORMAT_MAX);
@@ -156,7 +157,12 @@ static bool read_other_date(struct qres_cell text, int64_t now_s,
         !qres_moment_read(formats[0], text, moment)) {
         return false;
     }
-    if (strncmp(formats[0], "%d.", 3) == 0) { /* 03.04.2026 is day first */
+    for (size_t i = 0; i < count && order != QRES_ORDER_NONE; i++) {
+        if (qres_date_order(formats[i]) == order) {
+            return qres_moment_read(formats[i], text, moment);
+        }
+    }
+    if (strncmp(formats[0], "%d.%m.%Y", 8) == 0) { /* 03.04.2026 is day first */
         return true;
     }
     for (size_t i = 0; i < count; i++) {
@@ -169,7 +175,7 @@ static bool read_other_date(struct qres_cell text, int64_t now_s,
         }
         is_ambiguous |= other.clock_ns != moment->clock_ns;
     }
-    return !is_ambiguous;
+    return !is_ambiguous || strncmp(formats[0], "%d.", 3) == 0;
 }
 
 /* In the repeated hour, a backlog continues from its previous row. */
@@ -202,7 +208,7 @@ static bool read_timestamp(const struct message_parser *parser,
         }
     }
     if ((!qres_moment_read_iso(text, &moment) &&
-         !read_other_date(text, now_s, &moment)) ||
+         !read_other_date(text, parser->options.date_order, now_s, &moment)) ||
         !is_in_range(moment.clock_ns)) {
         return false;
     }

@@ -1,5 +1,5 @@
 /*
- * input_settings.c: validates the settings key, time and time-zone.
+ * input_settings.c: validates the settings key and those of timestamps.
  *
  * Module: recorder/config.
  */
@@ -7,6 +7,7 @@
 
 #include <string.h>
 
+#include "date_order.h"
 #include "device_message.h"
 #include "setting_keys.h"
 
@@ -46,6 +47,12 @@ bool input_settings_check_zone(const char *value, char reason[REASON_SIZE]) {
     return true;
 }
 
+bool input_settings_check_dates(const char *value, char reason[REASON_SIZE]) {
+    return qres_date_order_of_name(value) != QRES_ORDER_NONE ||
+           setting_refuse(reason, "invalid date-order value", value,
+                          "expected dmy, mdy or ymd");
+}
+
 static bool is_time_a_tag(const struct stream_setting *stream) {
     struct qres_cell name;
 
@@ -63,10 +70,11 @@ static bool check_stream(const struct stream_setting *stream,
                          char reason[REASON_SIZE]) {
     bool is_joined = stream->part != NULL ||
                      (stream->type != NULL && stream->type->is_joined);
-    const char *given = stream->key != NULL         ? "key"
-                        : stream->time != NULL      ? "time"
-                        : stream->time_zone != NULL ? "time-zone"
-                                                    : NULL;
+    const char *given = stream->key != NULL          ? "key"
+                        : stream->time != NULL       ? "time"
+                        : stream->time_zone != NULL  ? "time-zone"
+                        : stream->date_order != NULL ? "date-order"
+                                                     : NULL;
 
     if (is_joined && given != NULL) {
         (void)snprintf(reason, REASON_SIZE,

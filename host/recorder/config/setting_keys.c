@@ -258,6 +258,8 @@ const struct setting_key setting_keys[] = {
     {"key", STREAM_TEXT(key), .check = input_settings_check_key},
     {"time", STREAM_TEXT(time), .check = input_settings_check_time},
     {"time-zone", STREAM_TEXT(time_zone), .check = input_settings_check_zone},
+    {"date-order", STREAM_TEXT(date_order),
+     .check = input_settings_check_dates},
     {"uplinks", .put = uplink_settings_put_enabled, .is_of_stream = true},
     {"schema", .put = uplink_settings_put_schema, .is_of_stream = true,
      .can_repeat = true},

@@ -43,10 +43,11 @@ struct stream_setting {
     char *place;                    /* file, or address and port; or NULL */
     const struct source_type *type; /* NULL: none yet */
     bool by_name;                   /* lines begin with names, see lines.h */
-    char *key;       /* fields that are tags, as "model,id"; or NULL */
-    char *time;      /* the field with the timestamp; or NULL */
-    char *time_zone; /* of timestamps without one; or NULL */
-    char *link;      /* of predictive streams: a file or directory; or NULL */
+    char *key;        /* fields that are tags, as "model,id"; or NULL */
+    char *time;       /* the field with the timestamp; or NULL */
+    char *time_zone;  /* of timestamps without one; or NULL */
+    char *date_order; /* "dmy", "mdy" or "ymd"; or NULL */
+    char *link;       /* of predictive streams: a file or directory; or NULL */
     struct uplink_settings uplinks;
     bool was_truncated; /* its name, by release 0.3 */
     /* "home/north" is named home.north, and is part north of table home. */

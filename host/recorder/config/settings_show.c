@@ -183,6 +183,7 @@ static void show_stream(const struct stream_setting *stream,
     show_stream_text("key", stream->key, out);
     show_stream_text("time", stream->time, out);
     show_stream_text("time-zone", stream->time_zone, out);
+    show_stream_text("date-order", stream->date_order, out);
     show_uplinks(&stream->uplinks, out);
     show_stream_text("link", stream->link, out);
 }

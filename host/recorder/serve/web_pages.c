@@ -436,6 +436,7 @@ void web_write_settings(struct web *web, struct json *json) {
         json_text(json, "key", stream->key);
         json_text(json, "time", stream->time);
         json_text(json, "time-zone", stream->time_zone);
+        json_text(json, "date-order", stream->date_order);
         write_uplink_settings(&stream->uplinks, json);
         json_text(json, "link", stream->link);
         json_close(json, '}');

@@ -295,6 +295,7 @@ static int join(struct source *table, struct part *first) {
     lines->has_time = true;
     lines->options = first->source->lines.options; /* for its time zone */
     lines->clock = first->source->lines.clock;
+    lines->dates = first->source->lines.dates;
     lines->is_json = true; /* put_cells makes quotes mean the same */
     if (first->source->lines.has_time) {
         memcpy(lines->time_format, first->source->lines.time_format,

@@ -9,6 +9,7 @@
 #include <string.h>
 
 #include "number.h"
+#include "zone_names.h"
 
 #define SECOND_NS   INT64_C(1000000000)
 #define DAY_SECONDS 86400
@@ -120,33 +121,34 @@ static void take_weekday(struct reading *reading) {
     reading->failed = reading->failed || reading->at - from < 2;
 }
 
-static void take_half(struct reading *reading) {
-    reading->is_half = true;
-    reading->is_noon = take_word(reading, "pm") || take_word(reading, "p.m.");
-    if (!reading->is_noon && !take_word(reading, "am") &&
-        !take_word(reading, "a.m.")) {
-        reading->failed = true;
+/* Also a no-break space, in UTF-8 or Windows-1252, or a narrow one. */
+static bool take_space(struct reading *reading) {
+    if (reading->at == reading->end || *reading->at < 0x80) {
+        return take_word(reading, " ");
     }
+    return take_word(reading, "\xc2\xa0") || take_word(reading, "\xa0") ||
+           take_word(reading, "\xe2\x80\xaf");
 }
 
-/* Zones that have one meaning, and those of RFC 822; in hours. */
-static bool take_zone_name(struct reading *reading) {
-    static const struct {
-        const char *name;
-        int hours;
-    } zones[] = {{"utc", 0},  {"gmt", 0},  {"cest", 2}, {"cet", 1},
-                 {"eest", 3}, {"eet", 2},  {"west", 1}, {"wet", 0},
-                 {"est", -5}, {"edt", -4}, {"cst", -6}, {"cdt", -5},
-                 {"mst", -7}, {"mdt", -6}, {"pst", -8}, {"pdt", -7},
-                 {"z", 0}};
+/* PM, p.m. or p. m. */
+static void take_half(struct reading *reading) {
+    bool has_point;
 
-    for (size_t i = 0; i < sizeof zones / sizeof zones[0]; i++) {
-        if (take_word(reading, zones[i].name)) {
-            reading->offset_s = zones[i].hours * 3600;
-            return true;
-        }
-    }
-    return false;
+    reading->is_half = true;
+    reading->is_noon = take_word(reading, "p");
+    reading->failed |= !reading->is_noon && !take_word(reading, "a");
+    has_point = take_word(reading, ".");
+    (void)(has_point && take_space(reading));
+    reading->failed |= !take_word(reading, "m");
+    (void)(has_point && take_word(reading, "."));
+}
+
+static bool take_zone_name(struct reading *reading) {
+    struct qres_cell rest = {reading->at, (size_t)(reading->end - reading->at)};
+    size_t size = qres_zone_name_read(rest, &reading->offset_s);
+
+    reading->at += size;
+    return size != 0;
 }
 
 /* Z, UTC, +02:00, +0200, +02, behind a space or not; else nothing is taken. */
@@ -155,7 +157,7 @@ static bool take_zone(struct reading *reading) {
     int sign;
     int offset;
 
-    (void)take_word(reading, " ");
+    (void)take_space(reading);
     reading->has_zone = take_zone_name(reading);
     if (reading->has_zone &&
         (reading->at[-1] == 'Z' || reading->at == reading->end ||
@@ -163,11 +165,13 @@ static bool take_zone(struct reading *reading) {
         return true;
     }
     sign = take_word(reading, "+") ? 1 : take_word(reading, "-") ? -1 : 0;
-    if (sign == 0 || !is_digit(reading, 0) || !is_digit(reading, 1)) {
+    /* One digit suffices after a name: UTC+2. */
+    if (sign == 0 || !is_digit(reading, 0) ||
+        (!is_digit(reading, 1) && !reading->has_zone)) {
         reading->at = from;
         return false;
     }
-    offset = take_digits(reading, 2, 2) * 3600;
+    offset = take_digits(reading, 1, 2) * 3600;
     if (take_word(reading, ":") || is_digit(reading, 0)) {
         offset += take_digits(reading, 2, 2) * 60;
     }
@@ -176,10 +180,20 @@ static bool take_zone(struct reading *reading) {
     return offset <= 18 * 3600;
 }
 
-/* +02:00[Europe/Berlin]: the offset is enough. */
+/* +02:00[Europe/Berlin], +0200 (CEST) or +0530 IST: the offset is enough. */
 static void skip_region(struct reading *reading) {
-    if (reading->at < reading->end && *reading->at == '[' &&
-        reading->end[-1] == ']') {
+    const uint8_t *at = reading->at;
+
+    if (at == reading->end) {
+        return;
+    }
+    if (*at == ' ' && (uint8_t)(at[-1] - '0') <= 9) {
+        do {
+            at++;
+        } while (at < reading->end && *at >= 'A' && *at <= 'Z');
+    }
+    if (at == reading->end || (*at == '[' && reading->end[-1] == ']') ||
+        (*at == '(' && reading->end[-1] == ')')) {
         reading->at = reading->end;
     }
 }
@@ -207,10 +221,8 @@ static void take_epoch(struct reading *reading, unsigned digits) {
     reading->parts |= QRES_MOMENT_EPOCH;
 }
 
-static void take_second(struct reading *reading, unsigned least,
-                        const char *next) {
-    reading->second = take_digits(reading, least, 2);
-    /* Loggers leave out decimals that are zero. */
+/* Loggers leave out decimals that are zero. */
+static void take_decimals(struct reading *reading, const char *next) {
     if (*next != '.' && *next != ',' && is_digit(reading, 1) &&
         (take_word(reading, ".") || take_word(reading, ","))) {
         reading->fraction_ns = take_fraction(reading);
@@ -251,7 +263,8 @@ static void take_field(struct reading *reading, char letter, unsigned least,
         reading->has_minute = true;
         break;
     case 'S':
-        take_second(reading, least, next);
+        reading->second = take_digits(reading, least, 2);
+        take_decimals(reading, next);
         break;
     case 'f':
         reading->fraction_ns = take_fraction(reading);
@@ -287,21 +300,41 @@ static bool is_scaled_epoch(const char *format) {
     return format[2] == 's' && strchr("369", format[1]) != NULL;
 }
 
-/* %H%M as a number: 45 is 00:45, 945 is 9:45. */
-static bool is_brief_clock(const struct reading *reading, const char *format) {
-    return strncmp(format, "%H%M", 4) == 0 && !is_number(format + 4) &&
-           is_digit(reading, 0) &&
-           !(is_digit(reading, 1) && is_digit(reading, 2) &&
-             is_digit(reading, 3));
+/*
+ * %H%M or %H%M%S as a number without leading zeros: 45 is 00:45 or 00:00:45.
+ * Returns the size of these directives, or 0 if the text is not such a number.
+ */
+static unsigned brief_clock_size(const struct reading *reading,
+                                 const char *format) {
+    unsigned size;
+    unsigned digits = 0;
+
+    if (format[1] != 'H' || strncmp(format, "%H%M", 4) != 0) {
+        return 0;
+    }
+    size = strncmp(format + 4, "%S", 2) == 0 ? 6 : 4;
+    while (digits < size && is_digit(reading, digits)) {
+        digits++;
+    }
+    return digits != 0 && digits < size && !is_number(format + size) ? size : 0;
 }
 
-static void take_brief_clock(struct reading *reading) {
-    int value = take_digits(reading, 1, 3);
+/* Returns the rest of the format. */
+static const char *take_brief_clock(struct reading *reading,
+                                    const char *format) {
+    unsigned size = brief_clock_size(reading, format);
+    int value = take_digits(reading, 1, size - 1);
 
+    if (size == 6) {
+        reading->second = value % 100;
+        value /= 100;
+        take_decimals(reading, format + size);
+    }
     reading->hour = value / 100;
     reading->minute = value % 100;
     reading->has_minute = true;
     reading->parts |= QRES_MOMENT_CLOCK;
+    return format + size;
 }
 
 /* The whole format, or as much as there is text for; false: text is left. */
@@ -314,10 +347,10 @@ static bool take_format(struct reading *reading, const char *format,
             return true;
         }
         if (*format == ' ') {
-            bool taken = take_word(reading, " ");
+            bool taken = take_space(reading);
 
             reading->failed = !taken && strncmp(format, " %p", 3) != 0;
-            while (take_word(reading, " ")) {
+            while (take_space(reading)) {
             }
             format++;
             glued = false;
@@ -332,9 +365,8 @@ static bool take_format(struct reading *reading, const char *format,
             take_epoch(reading,
                        format[1] == 's' ? 0 : (unsigned)format[1] - '0');
             format += format[1] == 's' ? 2 : 3;
-        } else if (!glued && is_brief_clock(reading, format)) {
-            take_brief_clock(reading);
-            format += 4;
+        } else if (!glued && brief_clock_size(reading, format) != 0) {
+            format = take_brief_clock(reading, format);
         } else {
             bool joins = is_number(format) && (glued || is_number(format + 2));
 

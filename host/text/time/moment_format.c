@@ -114,6 +114,17 @@ static bool has_points(struct qres_cell cell) {
     return cell.size == 8 && cell.text[2] == '.' && cell.text[5] == '.';
 }
 
+/* 1230 is 12:30, although %H%M%S would read it as 00:12:30. */
+static bool has_seconds(struct qres_cell cell, struct qres_cell join) {
+    size_t from = (size_t)(join.text - cell.text) + join.size;
+    size_t at = from;
+
+    while (at < cell.size && (uint8_t)(cell.text[at] - '0') <= 9) {
+        at++;
+    }
+    return at - from > 4;
+}
+
 /* Times that follow a day; the first of them also stand alone. */
 static void try_times(struct guesses *guesses, const char *date,
                       struct qres_cell join) {
@@ -126,7 +137,9 @@ static void try_times(struct guesses *guesses, const char *date,
                                                : 4;
 
     for (size_t i = 0; i < count; i++) {
-        if (try_format(guesses, date, join, times[i])) {
+        if ((strcmp(times[i], "%H%M%S") != 0 ||
+             has_seconds(guesses->cell, join)) &&
+            try_format(guesses, date, join, times[i])) {
             return;
         }
     }
@@ -168,6 +181,11 @@ static void try_date(struct guesses *guesses, const char *date) {
     if (is_of_year && rest.text - guesses->cell.text != 8) {
         return;
     }
+    /* 22.1.5 is a version. */
+    if (rest.size == 0 && guesses->cell.size < 8 &&
+        strcmp(date, "%y.%m.%d") == 0) {
+        return;
+    }
     if (rest.size == 0) {
         /* 2025-152 alone may be a number of something. */
         (void)(!is_of_year && try_format(guesses, date, none, ""));
@@ -204,7 +222,7 @@ size_t qres_moment_guess(struct qres_cell cell,
         "%y/%m/%d", "%y-%m-%d", "%d-%b-%Y",     "%d %b %Y",    "%d/%b/%Y",
         "%d-%b-%y", "%b %d %Y", "%b %d, %Y",    "%Y-%b-%d",    "%d.%b.%Y",
         "%d %b %y", "%Y %b %d", "%a, %d %b %Y", "%a %d %b %Y", "%a %b %d %Y",
-        "%Y-%j",    "%d%b%Y"};
+        "%Y-%j",    "%d%b%Y",   "%y.%m.%d"};
     struct qres_cell none = {(const uint8_t *)"", 0};
     struct guesses guesses = {cell, formats, most, 0};
 
