@@ -44,6 +44,7 @@ static bool converts_logged_rows(const struct append_job *job) {
 int append_encoding_follow(struct append_job *job, struct pack_job *next,
                            uint8_t *first, struct fault *fault) {
     struct qres_cell text = {first, first != NULL ? next->before_size : 0};
+    struct input_start start = {next->in, first, text.size};
     struct qres_cell last = {job->head.last.data, job->head.last.size};
     struct recoding how = {job->is_logged ? RECODING_LENIENT : RECODING_CONVERT,
                            job->input.text,
@@ -73,5 +74,8 @@ int append_encoding_follow(struct append_job *job, struct pack_job *next,
                              is_open_to_any(job)) {
         return QRES_OK;
     }
-    return input_encoding_recode(&job->input, next, first, &how, fault);
+    result = input_encoding_recode(&job->input, &start, &how, fault);
+    next->in = start.in;
+    next->before_size = start.size;
+    return result;
 }

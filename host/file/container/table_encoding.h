@@ -11,6 +11,7 @@
 #define QRES_TABLE_ENCODING_H
 
 #include "encoding_guess.h"
+#include "table_names.h"
 #include "table_restorer.h"
 
 enum encoding_search { SEARCHED_HEAD, SEARCHED_FIRST_GROUP, SEARCHED_ENOUGH };
@@ -55,15 +56,5 @@ void table_encoding_close(struct table_encoding *encoding);
 
 /* The encoding that a text table records; zeroed if it records none. */
 struct text_encoding table_encoding_stored(const struct qres_schema *schema);
-/*
- * Converts the names of `count` columns. Those that change then point into
- * `names`, which is emptied first. Returns 0 or QRES_E_MEMORY.
- */
-int column_names_to_utf8(struct text_converter *converter,
-                         struct qres_column *columns, uint32_t count,
-                         struct qres_buffer *names);
-/* Converts the preamble of a dialect; on error the dialect must be freed. */
-int dialect_to_utf8(struct text_converter *converter,
-                    struct qres_dialect *dialect);
 
 #endif

@@ -412,6 +412,7 @@ int pack_samples(const struct pack_job *job, struct pack_counts *counts,
 int pack_detect(struct pack_job *job, uint32_t type, uint32_t channels,
                 uint8_t *first, struct input_encoding *encoding,
                 struct fault *fault) {
+    struct input_start start = {job->in, first, 0};
     size_t size = 0;
     int result = QRES_OK;
 
@@ -429,12 +430,16 @@ int pack_detect(struct pack_job *job, uint32_t type, uint32_t channels,
         return result;
     }
     job->before = first;
-    job->before_size = size;
-    result = input_encoding_detect(encoding, job, first, fault);
+    start.size = size;
+    result = input_encoding_detect(encoding, &start,
+                                   source_detect(first, size) == SOURCE_CSV,
+                                   job->format, fault);
     if (result != QRES_OK) {
         return result;
     }
-    size = job->before_size;
+    job->in = start.in;
+    job->before_size = size = start.size;
+    job->encoding = encoding->text;
     job->kind = job->encoding.kind >= ENCODING_UTF16
                     ? SOURCE_CSV
                     : source_detect(first, size);

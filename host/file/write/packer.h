@@ -76,7 +76,7 @@ struct pack_counts {
  * fills in its kind: raw samples if `type` is one (enum qres_type + 1), else by
  * content. `channels` is 0 where nobody said. See also input_encoding_detect.
  */
-#define PACK_DETECT_SIZE 65536
+#define PACK_DETECT_SIZE INPUT_START_SIZE
 int pack_detect(struct pack_job *job, uint32_t type, uint32_t channels,
                 uint8_t *first, struct input_encoding *encoding,
                 struct fault *fault);

@@ -34,7 +34,7 @@ struct recoding {
  */
 int input_recode(struct input *input, struct qres_cell before,
                  const struct recoding *how, struct fault *fault);
-/* The bytes of the original that were read; `otherwise` if it is not recoded. */
+/* The original bytes that were read; `otherwise` if it is not recoded. */
 uint64_t recoded_original_size(const struct input *input, uint64_t otherwise);
 /* The name of the encoding that text was converted from so far, or NULL. */
 const char *recoded_from(const struct input *input,

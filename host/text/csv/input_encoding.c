@@ -1,19 +1,16 @@
 /*
  * input_encoding.c: the character encoding of text that is compressed.
  *
- * Module: file/write. Spec: spec/table.md 6.1 and 8.9.
+ * Module: text/csv. Spec: spec/table.md 6.1 and 8.9.
  */
 #include "input_encoding.h"
 
 #include <string.h>
 
 #include "encoding_guess.h"
-#include "packer.h"
+#include "qres/file.h"
+#include "table.h"
 #include "text_layer.h"
-
-static bool allows_layers(const struct pack_job *job) {
-    return job->format == 0 || job->format >= QRES_FORMAT(1, 2);
-}
 
 /* Of the encodings of iconv, these have ASCII among their second bytes. */
 static uint8_t double_byte_layer(const struct text_encoding *encoding) {
@@ -53,10 +50,9 @@ static bool has_special_bytes(struct qres_cell text, bool is_whole) {
     return has_bars;
 }
 
-static void guess_text(struct input_encoding *encoding,
-                       const struct pack_job *job) {
-    struct qres_cell text = {job->before, job->before_size};
-    bool is_whole = text.size < PACK_DETECT_SIZE;
+static void guess_text(struct input_encoding *encoding, struct qres_cell text,
+                       bool allows_layers) {
+    bool is_whole = text.size < INPUT_START_SIZE;
     struct encoding_survey survey = {0};
     uint8_t layer;
 
@@ -67,51 +63,52 @@ static void guess_text(struct input_encoding *encoding,
     }
     (void)encoding_survey_warning(&survey, &encoding->text, encoding->warning);
     layer = double_byte_layer(&encoding->text);
-    if (layer != TEXT_LAYER_NONE && allows_layers(job) &&
+    if (layer != TEXT_LAYER_NONE && allows_layers &&
         has_special_bytes(text, is_whole)) {
         encoding->text.layer = layer;
     }
 }
 
-int input_encoding_recode(struct input_encoding *encoding, struct pack_job *job,
-                          uint8_t *first, const struct recoding *how,
+int input_encoding_recode(struct input_encoding *encoding,
+                          struct input_start *start, const struct recoding *how,
                           struct fault *fault) {
     int result;
 
-    encoding->view = *job->in;
+    encoding->view = *start->in;
     encoding->view.release = NULL; /* the caller closes the original */
-    job->in = &encoding->view;
-    result = input_recode(job->in, (struct qres_cell){first, job->before_size},
-                          how, fault);
-    return result == QRES_OK && first != NULL
-               ? input_read(job->in, first, PACK_DETECT_SIZE, &job->before_size,
-                            fault)
+    start->in = &encoding->view;
+    result = input_recode(
+        start->in, (struct qres_cell){start->bytes, start->size}, how, fault);
+    return result == QRES_OK && start->bytes != NULL
+               ? input_read(start->in, start->bytes, INPUT_START_SIZE,
+                            &start->size, fault)
                : result;
 }
 
-int input_encoding_detect(struct input_encoding *encoding, struct pack_job *job,
-                          uint8_t *first, struct fault *fault) {
-    struct qres_cell text = {first, job->before_size};
+int input_encoding_detect(struct input_encoding *encoding,
+                          struct input_start *start, bool is_text,
+                          uint16_t format, struct fault *fault) {
+    struct qres_cell text = {start->bytes, start->size};
     struct recoding how = {RECODING_EXACT, {0}, {0}};
+    bool allows_layers = format == 0 || format >= QRES_FORMAT(1, 2);
     int result = text_encoding_find_utf16(&encoding->text, text, fault);
 
     if (result != QRES_OK) {
         return result;
     }
-    if (encoding->text.kind >= ENCODING_UTF16 && !allows_layers(job)) {
+    if (encoding->text.kind >= ENCODING_UTF16 && !allows_layers) {
         return fault_set(fault, QRES_E_ARG,
                          "format %u.%u cannot store UTF-16 text; use format "
                          "1.2, or convert the text with `iconv -f %s -t UTF-8`",
-                         job->format >> 8, job->format & 255u,
+                         format >> 8, format & 255u,
                          text_encoding_name(&encoding->text));
     }
-    if (encoding->text.kind < ENCODING_UTF16 &&
-        source_detect(first, text.size) == SOURCE_CSV) {
-        guess_text(encoding, job);
+    if (encoding->text.kind < ENCODING_UTF16 && is_text) {
+        guess_text(encoding, text, allows_layers);
     }
-    how.from = how.to = job->encoding = encoding->text;
+    how.from = how.to = encoding->text;
     return encoding->text.layer != TEXT_LAYER_NONE
-               ? input_encoding_recode(encoding, job, first, &how, fault)
+               ? input_encoding_recode(encoding, start, &how, fault)
                : QRES_OK;
 }
 

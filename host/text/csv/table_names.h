@@ -1,7 +1,7 @@
 /*
- * table_names.h: the column names of a text table that is being compressed.
+ * table_names.h: the column names of a text table, as stored and in UTF-8.
  *
- * Module: file/write. Spec: spec/table.md 6.
+ * Module: text/csv. Spec: spec/table.md 6.
  */
 #ifndef QRES_TABLE_NAMES_H
 #define QRES_TABLE_NAMES_H
@@ -29,5 +29,16 @@ void table_name_column(const struct qres_dialect *dialect, uint32_t index,
 /* Describes the column of side data; its note points into `encoding`. */
 void table_side_column(const struct text_encoding *encoding,
                        struct qres_column *column);
+
+/*
+ * Converts the names of `count` columns. Those that change then point into
+ * `names`, which is emptied first. Returns 0 or QRES_E_MEMORY.
+ */
+int column_names_to_utf8(struct text_converter *converter,
+                         struct qres_column *columns, uint32_t count,
+                         struct qres_buffer *names);
+/* Converts the preamble of a dialect; on error the dialect must be freed. */
+int dialect_to_utf8(struct text_converter *converter,
+                    struct qres_dialect *dialect);
 
 #endif
