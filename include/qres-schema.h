@@ -123,6 +123,30 @@ const char *qres_file_encoding(const struct qres_file *file);
  */
 const char *qres_file_encoding_warning(const struct qres_file *file);
 
+/* A line of a preamble such as "Model,DS1" or "# rate = 10 Hz". */
+struct qres_setting {
+    const char *key;
+    const char *value;
+};
+
+struct qres_preamble {
+    /* The lines above the data except the header row, each ending in LF. */
+    const char *text;
+    /* [setting_count] in file order; keys may repeat. */
+    const struct qres_setting *settings;
+    uint64_t setting_count;
+};
+
+/*
+ * Gets the titles, comments, settings and units rows of a text table, in UTF-8.
+ * For other files the preamble is empty. The file owns `*preamble`, which is
+ * valid until qres_file_close. Returns 0, or the error of opening the table and
+ * an empty preamble. Thread-safe.
+ */
+int qres_file_preamble(const struct qres_file *file,
+                       const struct qres_preamble **preamble,
+                       struct qres_error *error);
+
 #ifdef __GNUC__
 #pragma GCC visibility pop
 #endif

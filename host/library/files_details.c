@@ -40,6 +40,7 @@ struct files_details {
     char last_time[QRES_MOMENT_TEXT_SIZE];
     char prior[PRIOR_NAME_SIZE];
     struct text_encoding encoding;
+    struct files_preamble preamble;
 };
 
 /* What is needed while the file is read. */
@@ -125,6 +126,11 @@ static int take_schema(struct walk *walk, struct fault *fault) {
         describe_source(&source, walk->known);
         result = table_encoding_schema(&walk->encoding, &walk->reader, fault);
         table_encoding_settle(&walk->encoding);
+    }
+    if (result == QRES_OK && walk->known->schema_count == 1 &&
+        files_preamble_read(&own->preamble, &source, &walk->encoding) !=
+            QRES_OK) {
+        return fault_set(fault, QRES_E_MEMORY, "out of memory");
     }
     return result == QRES_OK && walk->kind == SOURCE_TYPED
                ? typed_table_schema(&own->typed, &walk->reader, fault)
@@ -339,6 +345,9 @@ static void describe_column(struct walk *walk, uint32_t index) {
     out->name = stored->name;
     out->type = type_name((enum qres_type)column->type);
     out->meaning = say_meaning(walk, index, &out->unit);
+    if (out->unit[0] == '\0') {
+        out->unit = files_preamble_unit(&walk->own->preamble, index);
+    }
     out->spelled = stored->spelled;
     out->coded_as = stored->coded_as;
     out->scale = column->scale;
@@ -417,6 +426,7 @@ static void read_details(const struct qres_file *file,
 void files_details_free(struct files_details *own) {
     if (own != NULL) {
         typed_table_close(&own->typed);
+        files_preamble_free(&own->preamble);
         free(own->columns);
         free(own->stored);
         free(own);
@@ -438,6 +448,13 @@ static struct files_details *keep(const struct qres_file *file,
     (void)pthread_mutex_unlock(&self->lock);
     files_details_free(own);
     return kept;
+}
+
+const struct files_preamble *
+files_details_preamble(const struct qres_file *file) {
+    const struct files_details *own = keep(file, NULL);
+
+    return own != NULL ? &own->preamble : NULL;
 }
 
 int qres_file_details(const struct qres_file *file,

@@ -12,6 +12,7 @@
 
 #include "c_locale.h"
 #include "files_hints.h"
+#include "files_preamble.h"
 #include "printer.h"
 #include "prior_file.h"
 #include "qres-schema.h"
@@ -45,6 +46,7 @@ struct qres_file {
     struct qres_counts counts;
     struct printer printer; /* never printed from: what is known of columns */
     struct qres_info info;
+    struct files_preamble preamble;
     struct qres_field *fields;  /* [info.field_count] */
     struct qres_logical *types; /* likewise */
     struct qres_buffer texts;   /* of the fields */
@@ -122,6 +124,9 @@ print_infer_times typed_infer_times;
 
 /* files_details.c */
 void files_details_free(struct files_details *own);
+/* NULL until qres_file_details has run. */
+const struct files_preamble *
+files_details_preamble(const struct qres_file *file);
 
 /* files_fields.c: fills in file->info from file->printer. */
 int files_fields(struct qres_file *file, struct fault *fault);

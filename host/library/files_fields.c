@@ -272,6 +272,9 @@ static int keep_texts(struct qres_file *file, struct places *place,
     int result;
 
     (void)file_meanings_say(&printer->meanings, column, index, &unit);
+    if (unit[0] == '\0') {
+        unit = files_preamble_unit(&file->preamble, index);
+    }
     describe_spelling(column, is_table, spelled);
     table_encoding_string(&printer->encoding, spelled, sizeof spelled);
     result = keep(file, spelled, strlen(spelled), &place->spelled);
@@ -357,7 +360,8 @@ static int infer_fields(struct qres_file *file, struct fault *fault) {
 
     if (places != NULL) {
         memset(places, 0xff, (count + 1) * sizeof *places); /* NO_TEXT */
-        result = QRES_OK;
+        result = files_preamble_read(&file->preamble, &printer->source,
+                                     &printer->encoding);
     }
     if (result == QRES_OK && selection_has_recorded_times(printer) &&
         !lacks_formats(printer)) {

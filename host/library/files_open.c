@@ -590,6 +590,7 @@ void qres_file_close(struct qres_file *file) {
     output_close(&file->kept);
     recorded_close(&file->in);
     qres_buffer_free(&file->texts);
+    files_preamble_free(&file->preamble);
     free(file->fields);
     free(file->types);
     free(file->name);

@@ -4,10 +4,44 @@
  * Tests: fuzz of host/table. The first bytes choose the rows a group and
  * the pieces in which the text is read.
  */
+#include "data_run.h"
 #include "fuzz.h"
+#include "preamble_parts.h"
 #include "table.h"
 
 #include "../unit/table_round.h"
+
+static bool is_inside(struct qres_cell part, struct qres_cell text) {
+    return part.size == 0 || (part.text >= text.text &&
+                              part.text + part.size <= text.text + text.size);
+}
+
+/* Settings and units are parts of the preamble. */
+static void check_preamble(const uint8_t *data, size_t size) {
+    struct qres_dialect dialect;
+    struct qres_cell *units;
+    struct qres_cell head;
+
+    FUZZ_REQUIRE(qres_dialect_detect(&dialect, data, size, true) == QRES_OK);
+    head = (struct qres_cell){dialect.head.data, dialect.head.size};
+    units = calloc((size_t)dialect.columns + 1, sizeof *units);
+    FUZZ_REQUIRE(units != NULL);
+    (void)qres_preamble_units(&dialect, units);
+    for (uint32_t i = 0; i < dialect.columns; i++) {
+        FUZZ_REQUIRE(is_inside(units[i], head));
+    }
+    for (size_t at = 0; at < head.size;) {
+        struct qres_cell line = qres_line_next(head, &at);
+        struct qres_cell key;
+        struct qres_cell value;
+
+        if (qres_preamble_setting(line, dialect.separator, &key, &value)) {
+            FUZZ_REQUIRE(is_inside(key, line) && is_inside(value, line));
+        }
+    }
+    free(units);
+    qres_dialect_free(&dialect);
+}
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size) {
     struct dice dice = {data, size};
@@ -22,6 +56,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size) {
     round.size = dice.size;
     FUZZ_REQUIRE(round_trip(&round) == QRES_OK);
     FUZZ_REQUIRE(!round.differs && round.written == dice.size);
+    check_preamble(copy, dice.size);
     free(copy);
     return 0;
 }

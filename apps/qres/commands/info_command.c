@@ -8,6 +8,7 @@
 #include <string.h>
 
 #include "choices.h"
+#include "info_preamble.h"
 #include "json_writer.h"
 #include "options.h"
 #include "qres-schema.h"
@@ -75,8 +76,9 @@ static void print_json_times(struct json *json,
 }
 
 static void print_json(struct json *json, const char *name,
-                       const char *encoding,
+                       const struct qres_file *file,
                        const struct qres_details *details) {
+    const char *encoding = qres_file_encoding(file);
     uint64_t first = details->first_line;
 
     json_open(json, NULL, '{');
@@ -97,6 +99,7 @@ static void print_json(struct json *json, const char *name,
     print_json_times(json, details);
     json_count(json, "header_line", details->header_line);
     json_count(json, "lines_above_rows", first != 0 ? first - 1 : 0);
+    info_preamble_json(json, file);
     json_open(json, "columns", '[');
     for (uint64_t i = 0; i < details->column_count; i++) {
         print_json_column(json, details, &details->columns[i]);
@@ -201,8 +204,9 @@ static void print_lines(const struct qres_details *details) {
     }
 }
 
-static void print_text(const char *name, const char *encoding,
+static void print_text(const char *name, const struct qres_file *file,
                        const struct qres_details *details) {
+    const char *encoding = qres_file_encoding(file);
     uint64_t count = details->column_count;
     uint64_t own =
         count - (count != 0 && (strcmp(details->origin, "csv") == 0 ||
@@ -225,6 +229,7 @@ static void print_text(const char *name, const char *encoding,
     }
     print_times(details);
     print_lines(details);
+    info_preamble_print(file);
     (void)putchar('\n');
     for (uint64_t i = 0; i < count; i++) {
         int width = shown_width(details->columns[i].name);
@@ -253,10 +258,9 @@ static enum exit_code info_one(const char *path, const struct options *options,
         (void)qres_file_details(reading.file, &details, NULL);
     }
     if (details != NULL && options->json) {
-        print_json(json, reading.in.name, qres_file_encoding(reading.file),
-                   details);
+        print_json(json, reading.in.name, reading.file, details);
     } else if (details != NULL) {
-        print_text(reading.in.name, qres_file_encoding(reading.file), details);
+        print_text(reading.in.name, reading.file, details);
     }
     /* What was readable stands on stdout before the reason it ended. */
     (void)fflush(stdout);

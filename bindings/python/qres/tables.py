@@ -117,6 +117,14 @@ class File:
         self.calls.run(lib.qres_file_details, file, place)
         return text_of(lib.qres_file_encoding(file))
 
+    def preamble(self) -> tuple[str, list[tuple[str, str]]]:
+        """The text of the preamble, and its settings in order."""
+        file, place = self.file, ffi.new("const struct qres_preamble **")
+        self.calls.run(lib.qres_file_preamble, file, place)
+        settings = (place[0].settings[i] for i in range(place[0].setting_count))
+        return text_of(place[0].text), [(text_of(one.key), text_of(one.value))
+                                        for one in settings]
+
     def open(self) -> Any:
         options = dict(self.options)
         date_order = options.pop("date_order", 0)
@@ -502,6 +510,22 @@ class Table:
         """
         found = [file.encoding() for file in self._files]
         return ", ".join(dict.fromkeys(filter(None, found))) or None
+
+    @property
+    def preamble(self) -> str:
+        """The lines above the data of the first file, except the header row."""
+        return self._files[0].preamble()[0]
+
+    @property
+    def metadata(self) -> dict[str, str]:
+        """The key-value settings in `preamble`.
+
+        The values of a key that repeats are joined by line breaks.
+        """
+        values: dict[str, list[str]] = {}
+        for key, value in self._files[0].preamble()[1]:
+            values.setdefault(key, []).append(value)
+        return {key: "\n".join(parts) for key, parts in values.items()}
 
     @property
     def names(self) -> list[str]:

@@ -15,12 +15,14 @@ static const char unit_words[] =
     " c f k v a w m s n g l j h ms us ns min mv uv kv ma ua kw mw wh kwh mwh "
     "va var hz khz mhz pa hpa kpa mpa mbar bar psi mm cm km kg mg ug ml ppm "
     "ppb db dbm deg degc degf degrees lux lx rpm nm volts volt amps watts "
-    "celsius kelvin percent pct counts knots ts rn avg smp std tot max sample "
-    "string str text int integer int32 int64 long float float32 float64 double "
-    "number numeric real decimal bool boolean datetime varchar char object "
+    "celsius kelvin percent pct counts knots "
     "second seconds sec hr mn yr mo dy degt oc ohm ohms ah mah kvar kva kvarh "
-    "ft nmi mph kph rh ampere amp watt meters psu ntu dbar analog digital tmn "
-    "tmx ";
+    "ft nmi mph kph rh ampere amp watt meters psu ntu dbar ";
+
+static const char type_words[] =
+    " ts rn avg smp std tot max tmn tmx sample string str text int integer "
+    "int32 int64 long float float32 float64 double number numeric real decimal "
+    "bool boolean datetime varchar char object analog digital ";
 
 static const char setting_words[] =
     " model serial firmware version logger operator instrument vendor software "
@@ -216,7 +218,7 @@ bool qres_cell_is_unit(struct qres_cell cell) {
             return true;
         }
     }
-    return is_listed(unit_words, cell);
+    return is_listed(unit_words, cell) || is_listed(type_words, cell);
 }
 
 bool qres_cell_is_name(struct qres_cell cell) {
@@ -294,6 +296,7 @@ bool qres_cell_describes_column(struct qres_cell cell) {
         return false;
     }
     if (is_pattern(cell) || is_type_code(cell) || is_listed(unit_words, cell) ||
+        is_listed(type_words, cell) ||
         (cell.size <= 2 && cell.text[0] == 0xb0)) {
         return true;
     }
@@ -310,6 +313,12 @@ bool qres_cell_describes_column(struct qres_cell cell) {
              strchr("/^", cell.text[word.size]) != NULL &&
              (is_listed(unit_words, word) ||
               is_listed(" mol umol rad ", word))));
+}
+
+bool qres_cell_is_type(struct qres_cell cell) {
+    return is_pattern(cell) || is_type_code(cell) ||
+           is_listed(type_words, cell) ||
+           is_listed(" counter sequence no. n/a ", cell);
 }
 
 bool qres_cell_is_unit_label(struct qres_cell cell) {

@@ -35,6 +35,8 @@ bool qres_cell_is_time_name(struct qres_cell cell);
 bool qres_cell_starts_time_name(struct qres_cell cell);
 /* A unit, type, date pattern or rule; stricter than qres_cell_is_unit. */
 bool qres_cell_describes_column(struct qres_cell cell);
+/* A type, statistic, date pattern or rule, which is not a unit. */
+bool qres_cell_is_type(struct qres_cell cell);
 /* The first cell of a row of units: "Unit", "Vertical Units". */
 bool qres_cell_is_unit_label(struct qres_cell cell);
 /* A usual key of an instrument setting: "Model", "Serial number". */
