@@ -14,6 +14,7 @@ SOURCES = {
     "utf16_aligned.qres": ("\ufeff   n  T°C\n" + "".join(
         f"{i:4} {i / 2:4.1f}\n" for i in range(30))).encode("utf-16-le"),
     "shift_jis.qres": "n|ポンプ|表\n1|倒|ｵﾝﾄﾞ\n2|能|\\\n".encode("cp932"),
+    "long_preamble.qres": b"# sensor checked\n" * 5000 + b"t,v\n1,2.5\n2,2.6\n3,2.4\n",
     "gbk.qres": "n|億|誠\n1|2|3\n4|5|6\n".encode("gbk")}
 
 

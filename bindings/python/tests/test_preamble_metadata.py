@@ -23,7 +23,8 @@ def test_settings_and_units(directory):
                 assert table.metadata == {"Model": "Demo", "note": "first\nsecond",
                                           "Rate": "10 Hz"}
                 assert [field.unit for field in table.fields] == ["s", "K"]
-            check_columns(path, {"x": [0.1, 0.2, 0.3], "temp": [20.5, 20.75, 21.5]})
+                check_columns(table, {"x": [0.1, 0.2, 0.3],
+                                      "temp": [20.5, 20.75, 21.5]})
 
 
 def test_no_preamble(directory):

@@ -9,6 +9,7 @@
 
 #include "cell_form.h"
 #include "header.h"
+#include "preamble.h"
 
 #define UNIT_SEPARATOR 0x1f /* between the cells that header.c gets */
 
@@ -305,6 +306,38 @@ static size_t line_index(const struct qres_buffer *text, size_t offset,
     return index < most ? index : most;
 }
 
+static bool describes_columns(struct qres_cell line) {
+    struct qres_cell cell;
+    size_t cells = 0;
+    size_t units = 0;
+
+    while (qres_line_next_bare(&line, UNIT_SEPARATOR, &cell)) {
+        cells += cell.size != 0;
+        units += qres_cell_describes_column(cell);
+    }
+    return units * 2 > cells;
+}
+
+/* If the names are units or types, the rules for files look further up. */
+static int look_above_units(struct qres_header *found, struct qres_cell text,
+                            uint32_t columns) {
+    struct qres_data_run run = {.to = text.size, .rows = 1, .rival = SIZE_MAX};
+    struct qres_preamble_choice choice;
+    int result;
+
+    if (!found->is_there || found->from == 0 || found->rows_from >= text.size ||
+        !describes_columns(qres_line_next(text, &(size_t){found->from}))) {
+        return QRES_OK;
+    }
+    run.from = found->rows_from;
+    result = qres_preamble_find(&choice, text, &run, UNIT_SEPARATOR, columns);
+    if (result == QRES_OK && choice.header.is_there &&
+        choice.header.from < found->from) {
+        found->from = choice.header.from;
+    }
+    return result;
+}
+
 int qres_line_find_header(struct qres_line_header *header,
                           const struct qres_cell *above, size_t count,
                           struct qres_cell row, uint8_t separator) {
@@ -321,6 +354,11 @@ int qres_line_find_header(struct qres_line_header *header,
         result = qres_header_find_above(
             &found, &cut, (uint32_t)qres_row_count_cells(row, separator),
             text.data, text.size);
+    }
+    if (result == QRES_OK) {
+        result =
+            look_above_units(&found, (struct qres_cell){text.data, text.size},
+                             (uint32_t)qres_row_count_cells(row, separator));
     }
     if (result == QRES_OK) {
         header->names =

@@ -150,6 +150,7 @@ static bool is_channel_setting(const struct upper_lines *lines,
                                const struct qres_line_facts *line) {
     return line->key_role == QRES_ROLE_WORD &&
            lines->profile.column[0].role != QRES_ROLE_WORD &&
+           (line->quantities == 0 || !line->has_data_word) &&
            !is_like_data(lines, line);
 }
 

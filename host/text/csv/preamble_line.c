@@ -112,6 +112,16 @@ static bool is_written_alike(const struct qres_column_profile *column,
                               : column->fractions != column->numbers;
 }
 
+static bool is_quantity(struct qres_cell word) {
+    size_t at = 0;
+
+    while (at < word.size && word.text[at] != 0 &&
+           strchr("+-., 0123456789", word.text[at]) != NULL) {
+        at++;
+    }
+    return at != 0 && word.size - at <= 4;
+}
+
 static void compare_cell(struct qres_line_facts *facts,
                          const struct qres_row_profile *profile, uint32_t index,
                          struct qres_cell cell) {
@@ -131,6 +141,7 @@ static void compare_cell(struct qres_line_facts *facts,
     }
     if (role == QRES_ROLE_WORD) {
         facts->labels++;
+        facts->quantities += is_quantity(cell);
         facts->has_time_name |= qres_cell_starts_time_name(cell);
         return;
     }
@@ -226,4 +237,7 @@ void qres_line_facts_read(struct qres_line_facts *facts,
         }
     }
     facts->has_rising_numbers &= facts->width > 1;
+    facts->has_data_word |= facts->quantities != 0 &&
+                            facts->quantities == facts->labels &&
+                            facts->units == 0;
 }

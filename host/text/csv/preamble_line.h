@@ -37,20 +37,21 @@ void qres_row_profile_read(struct qres_row_profile *profile,
 
 /* The evidence in one line. Counts cover the compared columns. */
 struct qres_line_facts {
-    size_t marker;      /* bytes of a comment marker */
-    uint32_t cells;     /* all, including empty ones */
-    uint32_t width;     /* up to the last that is not empty */
-    uint32_t filled;    /* not empty */
-    uint32_t words;     /* in any column */
-    uint32_t labels;    /* words in columns of values */
-    uint32_t values;    /* values in columns of values */
-    uint32_t matches;   /* of these, those written like the column's */
-    uint32_t oversized; /* numbers far longer than the column's */
-    uint32_t units;     /* units, types and ruled cells */
-    uint32_t distinct;  /* filled cells that are not units or repetitions */
-    uint32_t known;     /* usual column names, or names with a unit */
-    bool has_data_word; /* a word that the rows have in the same column */
-    bool has_time_name; /* above a column of values */
+    size_t marker;       /* bytes of a comment marker */
+    uint32_t cells;      /* all, including empty ones */
+    uint32_t width;      /* up to the last that is not empty */
+    uint32_t filled;     /* not empty */
+    uint32_t words;      /* in any column */
+    uint32_t labels;     /* words in columns of values */
+    uint32_t quantities; /* of these, numbers with a suffix: "-37.5m" */
+    uint32_t values;     /* values in columns of values */
+    uint32_t matches;    /* those written like the column's */
+    uint32_t oversized;  /* numbers far longer than the column's */
+    uint32_t units;      /* units, types and ruled cells */
+    uint32_t distinct;   /* filled cells that are not units or repetitions */
+    uint32_t known;      /* usual column names, or names with a unit */
+    bool has_data_word;  /* a word that the rows have in the same column */
+    bool has_time_name;  /* above a column of values */
     bool has_rising_numbers; /* all cells after the first, as in "t,1,2" */
     bool is_assignment;      /* contains " = " or a key that ends in ':' */
     struct qres_cell key;    /* the first cell */
