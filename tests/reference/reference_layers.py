@@ -10,7 +10,8 @@ GOLDEN = "tests/golden/1.2/"
 SOURCES = {
     "utf16le.qres": "\ufeffn\tT °C\r\n1\t😀\r\n2\t\ud800\r\n".encode(
         "utf-16-le", "surrogatepass") + b"\xe9",
-    "utf16be.qres": '{"n": 1, "温度": 2.5}\r{"n": 2, "温度": 3.5}\r'.encode("utf-16-be"),
+    "utf16be.qres": '{"n": 1, "温度": 2.5}\r{"n": 2, "温度": 3.5}\r'.encode(
+        "utf-16-be"),
     "utf16_aligned.qres": ("\ufeff   n  T°C\n" + "".join(
         f"{i:4} {i / 2:4.1f}\n" for i in range(30))).encode("utf-16-le"),
     "shift_jis.qres": "n|ポンプ|表\n1|倒|ｵﾝﾄﾞ\n2|能|\\\n".encode("cp932"),

@@ -17,7 +17,7 @@ static const struct {
                {0x83, 0xca, "μ"}};
 #define SYMBOL_COUNT (sizeof symbols / sizeof symbols[0])
 
-struct qres_cell number_symbols_to_utf8(struct qres_cell cell, uint8_t *room) {
+static struct qres_cell convert(struct qres_cell cell, uint8_t *room) {
     size_t used = 0;
 
     for (size_t at = 0; at < cell.size; at++) {
@@ -40,5 +40,14 @@ struct qres_cell number_symbols_to_utf8(struct qres_cell cell, uint8_t *room) {
             room[used++] = (uint8_t)*from;
         }
     }
-    return used != cell.size ? (struct qres_cell){room, used} : cell;
+    return (struct qres_cell){room, used};
+}
+
+struct qres_cell number_symbols_to_utf8(struct qres_cell cell, uint8_t *room) {
+    for (size_t at = 0; at < cell.size; at++) {
+        if (cell.text[at] >= 0x80) {
+            return convert(cell, room);
+        }
+    }
+    return cell;
 }
