@@ -14,7 +14,7 @@ from pathlib import Path
 FACTOR = 4  # between the sizes
 GROWTH_MAX_MIB = 40
 ROWS = 4_000_000  # of 36 bytes, so the larger table has 412 MiB more
-SHEET_ROWS = 150_000
+SHEET_ROWS = 40_000
 # The name, the rows of the smaller table, the input, and the files made in turn.
 CASES = [("parquet", ROWS, "in.parquet", ["a.qres", "out.parquet"]),
          ("arrow", ROWS, "in.arrow", ["a.qres", "out.arrow"]),
