@@ -324,8 +324,9 @@ static void put_advice_word(struct advice_text *text, const char *word,
 
 const char *foreign_name_files(const char *reason, const char *input,
                                const char *output, char *out, size_t size) {
-    struct advice_text text = {out, size, 0};
+    struct advice_text text = {.size = size};
 
+    text.bytes = out;
     if ((strstr(reason, UNSUPPORTED) == NULL && reason != markup_advice &&
          reason != output_advice) ||
         input == NULL || strcmp(input, "standard input") == 0 ||
