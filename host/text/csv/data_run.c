@@ -55,9 +55,9 @@ enum qres_cell_role qres_cell_role_of(struct qres_cell cell) {
     case QRES_CELL_NUMBER:
         return QRES_ROLE_NUMBER;
     case QRES_CELL_TIME:
-        return QRES_ROLE_TIME;
+        return QRES_ROLE_DATE;
     case QRES_CELL_MIXED:
-        return is_worded_time(cell) ? QRES_ROLE_TIME : QRES_ROLE_WORD;
+        return is_worded_time(cell) ? QRES_ROLE_DATE : QRES_ROLE_WORD;
     case QRES_CELL_WORD:
         break;
     }
@@ -174,7 +174,7 @@ static struct line_shape shape_of(struct qres_cell line, uint8_t separator) {
         uint32_t bit = (uint32_t)1 << shape.cells++;
 
         shape.values |= qres_role_is_value(role) ? bit : 0;
-        shape.times |= role == QRES_ROLE_TIME ? bit : 0;
+        shape.times |= role == QRES_ROLE_DATE ? bit : 0;
         shape.words |= role == QRES_ROLE_WORD ? bit : 0;
         if (shape.key.size == 0 && role != QRES_ROLE_NULL) {
             shape.key = cell;

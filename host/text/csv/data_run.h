@@ -17,7 +17,7 @@
 enum qres_cell_role {
     QRES_ROLE_NULL,
     QRES_ROLE_NUMBER,
-    QRES_ROLE_TIME, /* also with a month name, a zone or AM and PM */
+    QRES_ROLE_DATE, /* also with a month name, a zone or AM and PM */
     QRES_ROLE_WORD
 };
 #define QRES_ROLE_COUNT 4
@@ -26,7 +26,7 @@ enum qres_cell_role {
 enum qres_cell_role qres_cell_role_of(struct qres_cell cell);
 
 static inline bool qres_role_is_value(enum qres_cell_role role) {
-    return role == QRES_ROLE_NUMBER || role == QRES_ROLE_TIME;
+    return role == QRES_ROLE_NUMBER || role == QRES_ROLE_DATE;
 }
 
 /*

@@ -79,8 +79,8 @@ static bool is_like_data(const struct upper_lines *lines,
         line->values == 0) {
         return false;
     }
-    if (profile->column[0].role == QRES_ROLE_TIME) {
-        return line->key_role == QRES_ROLE_TIME &&
+    if (profile->column[0].role == QRES_ROLE_DATE) {
+        return line->key_role == QRES_ROLE_DATE &&
                qres_cell_alike(line->key, profile->column[0].example) &&
                (line->filled > 1 || profile->columns == 1);
     }
@@ -270,7 +270,7 @@ static uint32_t find_header_row(const struct upper_lines *lines,
                        ? i
                        : commented;
         }
-        is_adjacent &= line.words == 0 || line.key_role == QRES_ROLE_TIME ||
+        is_adjacent &= line.words == 0 || line.key_role == QRES_ROLE_DATE ||
                        is_units_row(&line);
     }
     return commented;
@@ -377,7 +377,7 @@ static uint32_t skip_descriptions(const struct upper_lines *lines,
 /* After the last line that cannot be a row of a table without names. */
 static uint32_t skip_titles(const struct upper_lines *lines, uint32_t first) {
     const struct qres_row_profile *profile = &lines->profile;
-    bool has_axis = profile->column[0].role == QRES_ROLE_TIME ||
+    bool has_axis = profile->column[0].role == QRES_ROLE_DATE ||
                     profile->column[0].fractions != 0;
     uint32_t rows = 0;
 
@@ -399,7 +399,7 @@ static uint32_t skip_titles(const struct upper_lines *lines, uint32_t first) {
             if (!is_title && line.values + line.words != 0) {
                 break;
             }
-        } else if (line.key_role == QRES_ROLE_TIME && profile->has_times) {
+        } else if (line.key_role == QRES_ROLE_DATE && profile->has_times) {
             break;
         } else {
             is_title |= line.key_role == QRES_ROLE_NUMBER
@@ -498,7 +498,7 @@ static uint32_t confirm_header_row(const struct upper_lines *lines,
 
     if (names != 0 && is_setting(&line) && !line.has_time_name &&
         (line.is_assignment || profile->columns == 2 ||
-         profile->column[0].role == QRES_ROLE_TIME)) {
+         profile->column[0].role == QRES_ROLE_DATE)) {
         return NO_LINE;
     }
     if (line.cells < profile->columns &&

@@ -81,7 +81,7 @@ void qres_row_profile_read(struct qres_row_profile *profile,
     }
     for (uint32_t i = 0; i < QRES_PROFILE_COLUMNS; i++) {
         profile->value_columns += qres_role_is_value(profile->column[i].role);
-        profile->has_times |= profile->column[i].role == QRES_ROLE_TIME;
+        profile->has_times |= profile->column[i].role == QRES_ROLE_DATE;
     }
 }
 
@@ -105,7 +105,7 @@ static bool is_in_column(const struct qres_row_profile *profile,
 
 static bool is_written_alike(const struct qres_column_profile *column,
                              struct qres_cell cell) {
-    if (column->role == QRES_ROLE_TIME) {
+    if (column->role == QRES_ROLE_DATE) {
         return qres_cell_alike(cell, column->example);
     }
     return has_fraction(cell) ? column->fractions != 0
