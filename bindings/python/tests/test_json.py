@@ -50,6 +50,16 @@ def check_form(text):
     assert is_smaller_than_xz(text)
 
 
+def check_batches():
+    """Each line has an array of readings, which is one text cell."""
+    text = "".join(json.dumps({"device": "a", "readings": [
+        {"temperature": RNG.randrange(254, 257) / 10, "humidity": 26,
+         "timestamp": 60751 * line + 2025 * i} for i in range(10)]}) + "\n"
+        for line in range(33))
+    assert qres.open(compress(text)).shape == (33, 2)
+    assert is_smaller_than_xz(text)
+
+
 def check_appended_key(folder):
     path = folder / "appended.qres"
     path.write_bytes(compress(TEXTS["lines"]))
@@ -78,6 +88,7 @@ if __name__ == "__main__":
     with tempfile.TemporaryDirectory() as scratch:
         sys.exit(run_tap([
             *((name, check_form, text) for name, text in TEXTS.items()),
+            ("batches of readings", check_batches),
             ("an appended key", check_appended_key, Path(scratch)),
             ("several files", check_several_files, Path(scratch)),
             ("a truncated array", check_truncated)]))

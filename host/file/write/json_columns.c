@@ -199,6 +199,7 @@ int json_columns_follow(struct json_columns *columns, struct pack_job *job,
     survey->keeps_objects = !rewrite->nested;
     survey->forces_nesting = rewrite->nested;
     survey->prefers_lines = !rewrite->is_array;
+    survey->expects_array = rewrite->is_array;
     result = survey_job(columns, job, &input, &is_found, fault);
     obstacle = find_obstacle(survey, rewrite, &input);
     if (obstacle == NULL && report_new_keys(columns, rewrite, &input) == 0) {

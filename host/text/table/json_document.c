@@ -140,7 +140,6 @@ bool qres_json_document_end(struct qres_json_document *document,
         top->own.is_truncated = true;
     }
     *array = top->own.objects > 1 ? top->own : top->inner;
-    return array->objects > (document->is_one_line_object ? 1u : 0u) &&
-           (size_of(array) >= document->size / 4 ||
-            document->size <= SMALL_DOCUMENT_SIZE);
+    return array->objects != 0 && (size_of(array) >= document->size / 4 ||
+                                   document->size <= SMALL_DOCUMENT_SIZE);
 }

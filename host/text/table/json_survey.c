@@ -286,7 +286,8 @@ static int find_array(struct qres_json_survey *survey,
     }
     survey->is_document = !document.is_settled;
     if (result != QRES_OK || !qres_json_document_end(&document, &array) ||
-        (survey->prefers_lines && document.is_one_line_object)) {
+        (document.is_one_line_object && !survey->expects_array &&
+         (survey->prefers_lines || array.objects == 1))) {
         return result;
     }
     rewrite->is_array = true;
