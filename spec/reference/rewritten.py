@@ -2,6 +2,8 @@
 
 Turns lines whose cells have tabs between them into those of the file.
 """
+import re
+
 from entropy import Bytes, require
 from text_layers import Layer
 
@@ -10,6 +12,8 @@ ARRAYS = FLAT_ARRAY, NESTED_ARRAY = 5, 6
 # Beside one a column.
 GAPS = {SPACES: 1, JSON: 4, NESTED: 8, FLAT_ARRAY: 34, NESTED_ARRAY: 34}
 BEGIN, COLON, COMMA, END = range(4)
+INDENT, SEPARATOR = 32, 33
+TOKEN = re.compile(rb'"(?:\\.?|[^"\\])*"?|.', re.DOTALL)
 AS_IT_IS = b"\x1b\t"
 SWAP = bytes.maketrans(b"\r\n", b"\n\r")
 
@@ -140,6 +144,51 @@ class Rewrite:
 
     def member_value(self, cell, _mark):
         return value(cell)
+
+
+class JsonArray(Rewrite):
+    """8.5: an array of objects in its envelope."""
+
+    def __init__(self, note, read_texts):
+        self.read_texts = read_texts
+        self.has_lines = False
+        super().__init__(note)
+
+    def read_end(self, data):
+        self.opening, self.closing = self.read_texts(data.take(data.left()), 2)
+
+    def end(self):
+        return self.closing if self.begun else b""
+
+    def line(self, line):
+        text = line.removesuffix(b"\n").removesuffix(b"\r")
+        if not self.begun:
+            self.begun = True
+            return self.opening
+        is_first, self.has_lines = not self.has_lines, True
+        if text.startswith(b"\x1b"):
+            text = re.sub(rb"\x1b(.)", lambda found: bytes([found[1][0] ^ 0x40]),
+                          text[1:].removeprefix(b"\t"), flags=re.DOTALL)
+            return re.sub(rb"^[ \t\r\n]*,[ \t\r\n,]*", b"", text) if is_first else text
+        cells = (text.split(b"\t") + [b""] * self.columns)[:self.columns]
+        return (b"" if is_first else self.gaps[SEPARATOR]) + self.object(cells)
+
+    def member_value(self, cell, mark):
+        if not self.gaps[INDENT] or cell[:1] not in b"[{":
+            return value(cell)
+        out, level, has_opened = b"", 0, False
+        for token in TOKEN.findall(cell):
+            closes = token in (b"]", b"}") and level > 0
+            level -= closes
+            line_break = mark(BEGIN)[1:] + self.gaps[INDENT] * level
+            if closes != has_opened:
+                out += line_break
+            has_opened = token in (b"[", b"{")
+            level += has_opened
+            out += mark(COLON) if token == b":" else token
+            if token == b",":
+                out += line_break
+        return out
 
 
 def width(text):

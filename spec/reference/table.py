@@ -3,10 +3,9 @@
 Gives back the bytes of the file that a .qres file was made from.
 """
 from entropy import BitModel, Bytes, RangeDecoder, models, require
-from json_array import JsonArray
 from mixed_text import mix, read_mixed
 from nudges import read_nudges
-from rewritten import ARRAYS, Rewrite
+from rewritten import ARRAYS, JsonArray, Rewrite
 from schema import BYTES, NAMES, sample
 from spelling import TEXT, WORDS, Shape
 

@@ -54,9 +54,11 @@ size_t qres_json_to_cell(uint8_t *value, size_t size) {
 }
 
 size_t qres_json_lead_size(struct qres_cell text) {
+    static const char lead[] = {' ', '\t', '\r', '\n', ','};
     size_t size = 0;
 
-    while (size < text.size && memchr(" \t\r\n,", text.text[size], 5) != NULL) {
+    while (size < text.size &&
+           memchr(lead, text.text[size], sizeof lead) != NULL) {
         size++;
     }
     return size;

@@ -36,7 +36,7 @@ struct pass {
 bool qres_json_needs_survey(const struct qres_rewrite *rewrite,
                             struct qres_cell start) {
     return rewrite->kind == QRES_REWRITE_JSON ||
-           qres_json_document_begins(start);
+           qres_json_document_begins(qres_line_unmarked(start));
 }
 
 /* ---- objects --------------------------------------------------------- */
@@ -333,7 +333,7 @@ int qres_json_survey(struct qres_json_survey *survey,
     int result = QRES_OK;
 
     if (!survey->ignores_arrays && !is_json_lines(rewrite, survey->start) &&
-        qres_json_document_begins(survey->start)) {
+        qres_json_document_begins(qres_line_unmarked(survey->start))) {
         result = find_array(survey, &whole, has_lines);
     }
     if (!whole.is_array) {

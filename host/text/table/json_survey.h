@@ -1,8 +1,8 @@
 /*
  * json_survey.h: reads a whole JSON text to find its objects and all keys.
  *
- * Module: text/table. Spec: spec/table.md 8.2, 8.3 and 8.5. The columns of a table
- * are fixed before its first row, but a key may first appear in the last one.
+ * Module: text/table. Spec: spec/table.md 8.2, 8.3 and 8.5. Columns are fixed
+ * before the first row, but a key may first appear in the last one.
  */
 #ifndef QRES_JSON_SURVEY_H
 #define QRES_JSON_SURVEY_H

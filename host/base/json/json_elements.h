@@ -1,7 +1,7 @@
 /*
  * json_elements.h: splits the contents of a JSON array into its elements.
  *
- * Module: text/table. Spec: spec/table.md 8.5. Any bytes are accepted, and the
+ * Module: base/json. Spec: spec/table.md 8.5. Any bytes are accepted, and the
  * pieces together are exactly the input.
  */
 #ifndef QRES_JSON_ELEMENTS_H

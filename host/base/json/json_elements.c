@@ -1,7 +1,7 @@
 /*
  * json_elements.c: splits the contents of a JSON array into its elements.
  *
- * Module: text/table. Spec: spec/table.md 8.5.
+ * Module: base/json. Spec: spec/table.md 8.5.
  */
 #include "json_elements.h"
 

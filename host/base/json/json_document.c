@@ -1,11 +1,10 @@
 /*
  * json_document.c: locates the array of objects in a JSON document.
  *
- * Module: text/table.
+ * Module: base/json.
  */
 #include "json_document.h"
 
-#include "dialect_line.h"
 #include "json_token.h"
 
 #define LEVEL_COUNT (QRES_JSON_SEARCH_DEPTH + 2)
@@ -15,7 +14,7 @@
 #define SMALL_DOCUMENT_SIZE 65536
 
 bool qres_json_document_begins(struct qres_cell start) {
-    struct json_scanner scanner = {.input = qres_line_unmarked(start)};
+    struct json_scanner scanner = {.input = start};
     enum json_token_kind first = json_token_next(&scanner).kind;
     enum json_token_kind second = json_token_next(&scanner).kind;
 

@@ -1,7 +1,7 @@
 /*
  * json_document.h: locates the array of objects in a JSON document.
  *
- * Module: text/table. Only brackets and quotes are examined, in constant
+ * Module: base/json. Only brackets and quotes are examined, in constant
  * memory. Objects that follow each other at the top level count as an array.
  */
 #ifndef QRES_JSON_DOCUMENT_H
