@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Checks the header row, first row and units found below instrument preambles.
+"""test_preambles.py: the header row, first row and units below preambles.
 
 Usage: test_preambles.py BUILD [NAME...]. The layouts imitate the exports of
 real instruments; all values are invented.

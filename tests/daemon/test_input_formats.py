@@ -44,6 +44,8 @@ DELIMITED = {
     "bom": (["\ufefftime,a"], "T,N"),
     "bom_before_value": (["\ufeffa,b"], "N,2"),
     "units": (["time,a,b", "s,degC,%"], "T,N,2"),
+    "worded_units": (["time,a,b", "UTC,Deg C,%RH"], "T,N,2"),
+    "date_pattern": (["time,p,q", "yyyy-mm-dd,kW,kvar"], "T,N,2"),
     "title": (["Logger export", "time,a", "# calibrated"], "T,N"),
     "comment_mark": (["# a,b"], "N,2"),
 }

@@ -138,13 +138,6 @@ static bool has_labels(const struct upper_lines *lines, uint32_t index,
            (profile->columns > 1 || line->cells == 1);
 }
 
-static bool is_units_row(const struct qres_line_facts *line) {
-    return line->units * 2 > line->filled ||
-           (line->units * 2 == line->filled && line->units != 0 &&
-            line->known == 0) ||
-           qres_cell_is_unit_label(line->key);
-}
-
 /* A row of settings with one value for each channel: "Range,10,10". */
 static bool is_channel_setting(const struct upper_lines *lines,
                                const struct qres_line_facts *line) {
@@ -162,7 +155,7 @@ static int score_as_names(const struct upper_lines *lines,
     uint32_t distinct = line->distinct < columns ? line->distinct : columns;
     int score = 4 * (int)distinct;
 
-    if (is_units_row(line)) {
+    if (qres_line_is_units_row(line)) {
         return (line->distinct != 0) + line->has_time_name;
     }
     score += 2 * (int)line->units + (line->has_time_name ? 10 : 0);
@@ -187,8 +180,8 @@ static bool continues_block(const struct upper_lines *lines,
 /* Distinct words of full width are names, unless a clearer line precedes. */
 static bool is_complete(const struct upper_lines *lines,
                         const struct qres_line_facts *line) {
-    return !is_units_row(line) && !is_setting(line) && line->values == 0 &&
-           line->distinct + line->units == line->filled &&
+    return !qres_line_is_units_row(line) && !is_setting(line) &&
+           line->values == 0 && line->distinct + line->units == line->filled &&
            line->units * 4 <= line->filled &&
            (line->has_time_name ||
             (line->filled >= lines->profile.columns && line->units == 0 &&
@@ -215,7 +208,8 @@ static uint32_t choose_in_block(const struct upper_lines *lines,
 
         if ((!is_candidate && !continues_block(lines, &line)) ||
             (lines->profile.columns == 1 && !is_single_word(line.key)) ||
-            (line.marker != 0 && best.marker == 0 && !is_units_row(&best))) {
+            (line.marker != 0 && best.marker == 0 &&
+             !qres_line_is_units_row(&best))) {
             break;
         }
         if (!is_candidate || (is_complete(lines, &best) &&
@@ -225,11 +219,12 @@ static uint32_t choose_in_block(const struct upper_lines *lines,
         }
         /* Only a line with a timestamp's name overrules ordinary names. */
         if (score_as_names(lines, &line) +
-                    (is_units_row(&best) &&
+                    (qres_line_is_units_row(&best) &&
                      !qres_cell_is_unit_label(line.key)) >
                 score_as_names(lines, &best) &&
-            (line.has_time_name || is_units_row(&best) || is_setting(&best) ||
-             best.values != 0 || best.distinct + best.units < best.filled ||
+            (line.has_time_name || qres_line_is_units_row(&best) ||
+             is_setting(&best) || best.values != 0 ||
+             best.distinct + best.units < best.filled ||
              best.filled * 2 <= line.filled)) {
             best = line;
             names = i;
@@ -271,32 +266,15 @@ static uint32_t find_header_row(const struct upper_lines *lines,
                        : commented;
         }
         is_adjacent &= line.words == 0 || line.key_role == QRES_ROLE_DATE ||
-                       is_units_row(&line);
+                       qres_line_is_units_row(&line);
     }
     return commented;
 }
 
 static bool share_names(const struct upper_lines *lines, uint32_t a,
                         uint32_t b) {
-    struct qres_cell first = line_at(lines, a);
-    uint8_t separator = lines->profile.separator;
-    struct qres_cell name;
-    uint32_t count = 0;
-    uint32_t shared = 0;
-
-    for (; count < QRES_PROFILE_COLUMNS &&
-           qres_line_next_bare(&first, separator, &name);
-         count++) {
-        struct qres_cell second = line_at(lines, b);
-        struct qres_cell other;
-        bool is_shared = false;
-
-        while (!is_shared && qres_line_next_bare(&second, separator, &other)) {
-            is_shared = name.size != 0 && qres_cell_same(name, other);
-        }
-        shared += is_shared;
-    }
-    return shared * 2 > count;
+    return qres_lines_share_names(line_at(lines, a), line_at(lines, b),
+                                  lines->profile.separator);
 }
 
 /* A logger that restarts repeats its header row, perhaps in another order. */
@@ -305,8 +283,9 @@ static uint32_t find_first_copy(const struct upper_lines *lines,
     for (uint32_t i = 0; i < names; i++) {
         struct qres_line_facts line = facts_at(lines, i);
 
-        if (line.values == 0 && line.marker == 0 && !is_units_row(&line) &&
-            has_labels(lines, i, &line) && share_names(lines, i, names) &&
+        if (line.values == 0 && line.marker == 0 &&
+            !qres_line_is_units_row(&line) && has_labels(lines, i, &line) &&
+            share_names(lines, i, names) &&
             (i + 1 == names
                  ? qres_cell_same(line_at(lines, i), line_at(lines, names))
                  : facts_at(lines, names - 1).values != 0 ||
@@ -330,16 +309,6 @@ static uint32_t find_like_data(const struct upper_lines *lines, uint32_t from) {
     return from;
 }
 
-/* ",-,-" and "----,----", unlike a row of nulls. */
-static bool is_filler(const struct qres_line_facts *line,
-                      struct qres_cell text) {
-    bool has_dash = memchr(text.text, '-', text.size) != NULL;
-
-    return line->words == 0 && line->values == 0 &&
-           (line->units != 0 || (has_dash && line->filled < line->cells &&
-                                 text.size < 2 * (size_t)line->cells));
-}
-
 /* After the last line below the names that describes the columns. */
 static uint32_t skip_descriptions(const struct upper_lines *lines,
                                   uint32_t names, uint32_t first) {
@@ -349,11 +318,11 @@ static uint32_t skip_descriptions(const struct upper_lines *lines,
     for (uint32_t i = rows; i < first; i++) {
         struct qres_line_facts line = facts_at(lines, i);
 
-        if (line.marker != 0 || is_filler(&line, line_at(lines, i)) ||
+        if (line.marker != 0 || qres_line_is_filler(&line, line_at(lines, i)) ||
             (line.values == 0 && line.labels != 0 && !line.has_data_word &&
              line.cells * 2 > lines->profile.columns &&
              (line.filled > 1 || line.units != 0) &&
-             (i == rows || (is_units_row(&line) && settings == 0) ||
+             (i == rows || (qres_line_is_units_row(&line) && settings == 0) ||
               qres_cell_is_unit_label(line.key)) &&
              !share_names(lines, i, names))) {
             rows = i + 1;
@@ -429,7 +398,7 @@ static uint32_t skip_numeric_settings(const struct upper_lines *lines,
         return first;
     }
     line = facts_at(lines, names);
-    if (line.filled < lines->profile.columns || is_units_row(&line) ||
+    if (line.filled < lines->profile.columns || qres_line_is_units_row(&line) ||
         line.marker != 0) {
         return first;
     }

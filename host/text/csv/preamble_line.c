@@ -241,3 +241,40 @@ void qres_line_facts_read(struct qres_line_facts *facts,
                             facts->quantities == facts->labels &&
                             facts->units == 0;
 }
+
+bool qres_line_is_units_row(const struct qres_line_facts *line) {
+    return line->units * 2 > line->filled ||
+           (line->units * 2 == line->filled && line->units != 0 &&
+            line->known == 0) ||
+           qres_cell_is_unit_label(line->key);
+}
+
+bool qres_line_is_filler(const struct qres_line_facts *line,
+                         struct qres_cell text) {
+    bool has_dash = memchr(text.text, '-', text.size) != NULL;
+
+    return line->words == 0 && line->values == 0 &&
+           (line->units != 0 || (has_dash && line->filled < line->cells &&
+                                 text.size < 2 * (size_t)line->cells));
+}
+
+bool qres_lines_share_names(struct qres_cell first, struct qres_cell line,
+                            uint8_t separator) {
+    struct qres_cell name;
+    uint32_t count = 0;
+    uint32_t shared = 0;
+
+    for (; count < QRES_PROFILE_COLUMNS &&
+           qres_line_next_bare(&first, separator, &name);
+         count++) {
+        struct qres_cell second = line;
+        struct qres_cell other;
+        bool is_shared = false;
+
+        while (!is_shared && qres_line_next_bare(&second, separator, &other)) {
+            is_shared = name.size != 0 && qres_cell_same(name, other);
+        }
+        shared += is_shared;
+    }
+    return shared * 2 > count;
+}

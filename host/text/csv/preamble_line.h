@@ -61,5 +61,13 @@ struct qres_line_facts {
 void qres_line_facts_read(struct qres_line_facts *facts,
                           const struct qres_row_profile *profile,
                           struct qres_cell line);
+/* Mostly units or types, or labelled as units. */
+bool qres_line_is_units_row(const struct qres_line_facts *line);
+/* ",-,-" and "----,----", unlike a row of nulls. */
+bool qres_line_is_filler(const struct qres_line_facts *line,
+                         struct qres_cell text);
+/* Whether most cells of `first` are also in `line`, in any order. */
+bool qres_lines_share_names(struct qres_cell first, struct qres_cell line,
+                            uint8_t separator);
 
 #endif
