@@ -20,6 +20,18 @@ void say_mended(const char *name, const struct pack_counts *counts) {
             "report this bug",
             name, (unsigned)counts->mended);
     }
+    if (counts->misplaced != 0) {
+        say("%s: warning: the header row changes; %" PRIu64
+            " row%s below it stored as malformed, which queries omit; "
+            "match the columns by name with `qres compress --join`",
+            name, counts->misplaced, counts->misplaced == 1 ? "" : "s");
+    }
+    if (counts->ragged != 0) {
+        say("%s: warning: %" PRIu64 " row%s with fewer or more cells stored as "
+            "malformed, which queries omit; use --join to store absent cells "
+            "as nulls",
+            name, counts->ragged, counts->ragged == 1 ? "" : "s");
+    }
 }
 
 static void say_columns(const char *name, const char *what,

@@ -48,6 +48,7 @@ struct walk {
     struct files_details *own;
     struct qres_details *known;
     struct input in;
+    bool has_layouts;
     struct file_reader reader;
     enum source_kind kind;
     struct file_meanings meanings;
@@ -63,7 +64,7 @@ static uint8_t read_rewrite(const struct source_format *source) {
     if (source->rewrite != NULL &&
         qres_rewrite_unpack(&rewrite, source->rewrite, source->rewrite_size) ==
             QRES_OK) {
-        kind = rewrite.kind;
+        kind = rewrite.kind != QRES_REWRITE_LAYOUT ? rewrite.kind : kind;
         qres_rewrite_free(&rewrite);
     }
     return kind;
@@ -123,6 +124,7 @@ static int take_schema(struct walk *walk, struct fault *fault) {
     if (result == QRES_OK) {
         /* At once: its bytes go with the schema, also if the next is bad. */
         walk->kind = source.kind;
+        walk->has_layouts = source_has_layouts(&source);
         describe_source(&source, walk->known);
         result = table_encoding_schema(&walk->encoding, &walk->reader, fault);
         table_encoding_settle(&walk->encoding);
@@ -380,6 +382,11 @@ static int describe(struct walk *walk, struct fault *fault) {
     }
     for (uint32_t i = 0; i < count; i++) {
         describe_column(walk, i);
+    }
+    if (walk->has_layouts && count > 2) { /* they count as side data */
+        own->columns[count - 1].size += own->columns[count - 2].size;
+        own->columns[count - 2] = own->columns[count - 1];
+        count--;
     }
     walk->known->columns = own->columns;
     walk->known->column_count = count;

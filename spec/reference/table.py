@@ -6,6 +6,7 @@ from entropy import BitModel, Bytes, RangeDecoder, models, require
 from mixed_text import mix, read_mixed
 from nudges import read_nudges
 from rewritten import ARRAYS, JsonArray, Rewrite
+from row_layouts import LAYOUTS, RowLayouts
 from schema import BYTES, NAMES, sample
 from spelling import TEXT, WORDS, Shape
 
@@ -178,8 +179,9 @@ class Rewritten(Table):
 
     def __init__(self, schema, data):
         note = data.take(data.varint())
-        is_array = note and note[0] % 16 in ARRAYS
-        rewrite = JsonArray(note, read_texts) if is_array else Rewrite(note)
+        kind = note[0] % 16 if note else None
+        rewrite = (JsonArray(note, read_texts) if kind in ARRAYS else
+                   RowLayouts(note) if kind == LAYOUTS else Rewrite(note))
         super().__init__(schema, data)
         self.rewrite = rewrite
         self.head = rewrite.put(self.head)

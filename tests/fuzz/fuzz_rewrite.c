@@ -43,7 +43,10 @@ static void check_note(struct dice dice) {
 
     if (note.size != 0 &&
         qres_rewrite_unpack(&how, copy, note.size) == QRES_OK) {
-        FUZZ_REQUIRE(rewrite_all(&how, true, lines, 50, &back) == QRES_OK);
+        int result = rewrite_all(&how, true, lines, 50, &back);
+
+        FUZZ_REQUIRE(result == QRES_OK || (result == QRES_E_DATA &&
+                                           how.kind == QRES_REWRITE_LAYOUT));
         qres_rewrite_free(&how);
     }
     qres_buffer_free(&back);

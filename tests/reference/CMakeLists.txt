@@ -23,6 +23,9 @@ if(TARGET qres AND NOT CMAKE_CROSSCOMPILING AND NOT QRES_SANITIZE)
   qres_test(reference.json LABELS reference
     COMMAND ${Python3_EXECUTABLE} tests/reference/reference_json.py
             $<TARGET_FILE:qres>)
+  qres_test(reference.layouts LABELS reference
+    COMMAND ${Python3_EXECUTABLE} tests/reference/reference_layouts.py
+            $<TARGET_FILE:qres>)
   qres_test(reference.formatter LABELS reference
     COMMAND ${PROJECT_SOURCE_DIR}/tests/support/in_venv.sh
             ${Python3_EXECUTABLE} ${PROJECT_BINARY_DIR}/quickjs

@@ -181,6 +181,19 @@ static void tell_conversions(const struct joined *joined) {
     }
 }
 
+static void warn_truncated(const struct joined *joined) {
+    for (size_t i = 0; i < joined->count; i++) {
+        const struct joined_part *part = &joined->parts[i];
+
+        if (part->is_joined && part->layouts != NULL &&
+            part->layouts->is_truncated) {
+            say("%s: warning: dropped the last line, which ends in mid-row; if "
+                "the row is complete, add a line ending",
+                part->path);
+        }
+    }
+}
+
 static enum exit_code settle(struct joined *joined,
                              const struct options *options) {
     struct fault fault = {0};
@@ -198,6 +211,7 @@ static enum exit_code settle(struct joined *joined,
             "you need time order",
             joined->early->path, joined->behind->path);
     }
+    warn_truncated(joined);
     if (!options->quiet) {
         tell_titles(joined);
         tell_conversions(joined);
@@ -280,6 +294,7 @@ int joining_follow(struct joined **joined, const struct options *options,
                            problem.reason);
     }
     if (result == QRES_OK) {
+        warn_truncated(*joined);
         result = joined_input(*joined, input);
         input->name = options->operands[1];
     }

@@ -135,6 +135,7 @@ static int take_schema(struct decoded *file) {
         file->columns -= /* side data */
             file->source.kind == SOURCE_CSV || is_typed(file);
         file->wanted = calloc(file->columns + 1, sizeof *file->wanted);
+        file->columns -= source_has_layouts(&file->source);
         if (file->wanted == NULL) {
             result = fault_set(&fault, QRES_E_MEMORY, "out of memory");
         }

@@ -176,6 +176,8 @@ int append_job_open(struct append_job *job, struct input *file,
     job->tail.version = job->reader.schema.version + 1;
     job->tail.rows = job->index.rows;
     job->tail.last_row = repeat_last(&job->head.last);
+    job->tail.last_text =
+        (struct qres_cell){job->head.last.data, job->head.last.size};
     return result;
 }
 
@@ -268,6 +270,7 @@ int append_job_pack(struct append_job *job, struct pack_job *next,
         result = check_kind(job, next, type, channels, fault);
     }
     if (result == QRES_OK && job->tail.source.kind == SOURCE_CSV) {
+        next->watches_layout = !job->by_name && !job->is_logged;
         result = table_head_follow(&job->head, next, fault);
         if (result != QRES_OK && text_encoding_is_legacy(&next->encoding)) {
             table_encoding_string(&job->stored, fault->reason,

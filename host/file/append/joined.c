@@ -86,6 +86,8 @@ void joined_begin(struct joined *joined, const struct joined_part *part) {
     qres_rewriter_free(&joined->rewriter);
     joined->rewriter.how = part->is_rewritten ? &part->rewrite : NULL;
     joined->rewriter.one_way = true;
+    qres_layout_converter_close(&joined->converter);
+    joined->layouts = part->layouts;
 }
 
 static int read_bytes(struct joined *joined, uint8_t *out, size_t size,
@@ -101,7 +103,8 @@ static int read_bytes(struct joined *joined, uint8_t *out, size_t size,
     return result;
 }
 
-int joined_read(void *context, uint8_t *out, size_t size, size_t *got) {
+static int read_rewritten(void *context, uint8_t *out, size_t size,
+                          size_t *got) {
     struct joined *joined = context;
     size_t piece = 1;
     int result = QRES_OK;
@@ -128,6 +131,26 @@ int joined_read(void *context, uint8_t *out, size_t size, size_t *got) {
         joined->used += *got;
     }
     return result;
+}
+
+int joined_read(void *context, uint8_t *out, size_t size, size_t *got) {
+    struct joined *joined = context;
+    struct qres_layout_converter *converter = &joined->converter;
+    int result = QRES_OK;
+
+    if (joined->layouts == NULL) {
+        return read_rewritten(joined, out, size, got);
+    }
+    if (converter->rows.read == NULL) {
+        converter->rows.read = read_rewritten;
+        converter->rows.context = joined;
+        converter->is_one_way = true;
+        result = qres_layout_converter_open(
+            converter, &joined->layouts->columns, &joined->layouts->all.head);
+    }
+    return result == QRES_OK
+               ? qres_layout_converter_read(converter, out, size, got)
+               : result;
 }
 
 /* ---- all of them as one text -------------------------------------------- */
@@ -279,9 +302,11 @@ void joined_close(struct joined *joined) {
     qres_buffer_free(&joined->head);
     qres_dialect_free(&joined->dialect);
     qres_buffer_free(&joined->text);
+    qres_layout_converter_close(&joined->converter);
     qres_rewriter_free(&joined->rewriter);
     for (size_t i = 0; joined->parts != NULL && i < joined->count; i++) {
         qres_rewrite_free(&joined->parts[i].rewrite);
+        joined_free_layouts(&joined->parts[i]);
     }
     free(joined->parts);
     free(joined);

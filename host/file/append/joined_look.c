@@ -204,11 +204,17 @@ static int look(struct joined *joined, struct joined_part *part,
     if (result == QRES_OK) {
         result = check_kind(joined, part, fault);
     }
+    joined->fault = fault;
+    if (result == QRES_OK) {
+        result = joined_find_layouts(joined, part);
+    }
     if (result == QRES_OK) {
         joined_begin(joined, part);
-        joined->fault = fault;
         result = qres_union_look(&joined->table, joined_read, joined,
                                  &part->table, &problem);
+        if (part->layouts != NULL) {
+            part->layouts->is_truncated = joined->converter.is_truncated;
+        }
         part->sum = joined->sum;
         part->size -= joined->left;
         (void)recoded_from(&joined->in, part->converted_from);
@@ -393,8 +399,11 @@ int joined_follow(struct joined *joined, const struct source_format *source,
     struct qres_buffer rows = {0};
     int result;
 
-    if (source->kind == SOURCE_TYPED) {
+    if (source->kind == SOURCE_TYPED || source_has_layouts(source)) {
         /* The joined text has its own header row; see typed_import.h. */
+        if (source_has_layouts(source) && source->detail_size > 1) {
+            joined->table.separator = source->detail[1]; /* of the dialect */
+        }
         memset(choice, 0, sizeof *choice);
         return QRES_OK;
     }

@@ -70,6 +70,10 @@ bool source_is_json_array(const struct source_format *source) {
     return qres_kind_is_array(rewrite_kind_of(source));
 }
 
+bool source_has_layouts(const struct source_format *source) {
+    return rewrite_kind_of(source) == QRES_REWRITE_LAYOUT;
+}
+
 const char *source_suffix(enum source_kind kind) {
     return suffixes[kind == SOURCE_TYPED ? SOURCE_CSV : kind];
 }

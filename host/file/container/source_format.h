@@ -41,6 +41,8 @@ bool source_is_json(const struct source_format *source);
 bool source_is_json_array(const struct source_format *source);
 /* For the json_depth of its dialect. */
 uint8_t source_json_depth(const struct source_format *source);
+/* Whether the table's last column stores the layout of rows, and no data. */
+bool source_has_layouts(const struct source_format *source);
 /* ".raw", ".npy", ".csv"; and the kind that a name ends in, or COUNT. */
 const char *source_suffix(enum source_kind kind);
 enum source_kind source_by_name(const char *path);

@@ -10,6 +10,7 @@
 
 #include "cell_form.h"
 #include "date_order.h"
+#include "layout_tracker.h"
 #include "survey.h"
 #include "table_restorer.h"
 
@@ -142,7 +143,8 @@ static int take_cell(void *context, uint32_t row, uint32_t column,
     struct time_rows *rows = context;
 
     if (column == QRES_TABLE_ODD) {
-        rows->states[row] = qres_cell_is_blank(cell) ? TIME_BLANK : TIME_ODD;
+        rows->states[row] =
+            qres_layout_is_filler(rows->dialect, cell) ? TIME_BLANK : TIME_ODD;
         return QRES_OK;
     }
     keep_piece(rows, column, cell);
@@ -159,6 +161,7 @@ int time_rows_open(struct time_rows *rows, const struct qres_dialect *dialect,
     QRES_ASSERT(key->count >= 1 && key->count <= TIME_COLUMNS_MAX);
     memset(rows, 0, sizeof *rows);
     rows->key = *key;
+    rows->dialect = dialect;
     rows->wanted = calloc((size_t)dialect->columns + 1, sizeof *rows->wanted);
     if (rows->wanted == NULL) {
         return QRES_E_MEMORY;

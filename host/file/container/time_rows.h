@@ -41,6 +41,7 @@ struct time_anchor {
 
 struct time_rows {
     struct time_key key;
+    const struct qres_dialect *dialect;
     struct qres_table_decoder *decoder;
     bool *wanted;                /* [columns of the table] */
     struct qres_moment *moments; /* [rows] where states are TIME_KNOWN */

@@ -71,6 +71,21 @@ static int take_list(struct printer *printer, const char *list,
     return result;
 }
 
+/*
+ * Only the original text needs the order of keys or the layout of rows. A range
+ * of rows may lack the header row that explains their layout.
+ */
+static bool hides_last_column(const struct printer *printer) {
+    const struct print_job *job = printer->job;
+
+    if (source_has_layouts(&printer->source)) {
+        return job->format != &csv_format || job->rows != NULL ||
+               job->first_row != 0 || job->end_row != 0 || job->from != NULL ||
+               job->to != NULL;
+    }
+    return printer->spelled.how.order_count != 0 && job->format != &csv_format;
+}
+
 static int choose_columns(struct printer *printer, struct fault *fault) {
     size_t room = (size_t)printer->column_count + 1;
     int result = QRES_OK;
@@ -96,10 +111,7 @@ static int choose_columns(struct printer *printer, struct fault *fault) {
     } else if (printer->job->columns != NULL) {
         result = take_list(printer, printer->job->columns, fault);
     } else {
-        /* Rows alone need to know in which order their keys were. */
-        uint32_t count =
-            printer->column_count - (printer->spelled.how.order_count != 0 &&
-                                     printer->job->format != &csv_format);
+        uint32_t count = printer->column_count - hides_last_column(printer);
 
         for (uint32_t i = 0; result == QRES_OK && i < count; i++) {
             result = take_column(printer, i, fault);

@@ -8,6 +8,7 @@
 #include "field_names.h"
 #include "json_text.h"
 #include "cell_form.h"
+#include "layout_tracker.h"
 #include "printer.h"
 
 static int put(struct printer *printer, const char *text) {
@@ -242,5 +243,6 @@ int form_text_row(struct printer *printer) {
 
 /* It has no place among chosen columns; a blank line is no row. */
 void form_odd_row(struct printer *printer, struct qres_cell line) {
-    printer->counts->odd_rows += !qres_cell_is_blank(line);
+    printer->counts->odd_rows +=
+        !qres_layout_is_filler(&printer->table.dialect, line);
 }

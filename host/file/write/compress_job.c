@@ -26,6 +26,7 @@ int compress_job_open(struct compress_job *job,
         job->pack.kind = SOURCE_CSV;
         return QRES_OK;
     }
+    job->pack.watches_layout = true;
     job->first = malloc(PACK_DETECT_SIZE);
     if (job->first == NULL) {
         return fault_set(fault, QRES_E_MEMORY, "out of memory");

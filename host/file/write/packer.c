@@ -7,6 +7,7 @@
 
 #include "array.h"
 #include "bound_compare.h"
+#include "layout_packer.h"
 #include "bound_samples.h"
 #include "npy_input.h"
 #include "packed_input.h"
@@ -35,6 +36,9 @@ int pack_read(const struct pack_job *job, struct pack_counts *counts, void *out,
     if (held < size) {
         result =
             input_read(job->in, (uint8_t *)out + held, size - held, got, fault);
+    }
+    if (result == QRES_OK && job->copy != NULL && job->copy->is_on) {
+        result = qres_buffer_put(job->copy->bytes, (uint8_t *)out + held, *got);
     }
     *got += held;
     counts->bytes += *got;
@@ -464,7 +468,7 @@ int pack_detect(struct pack_job *job, uint32_t type, uint32_t channels,
 
 static int pack_rows(const struct pack_job *job, struct pack_counts *counts,
                      struct fault *fault) {
-    pack_once *code = job->kind == SOURCE_CSV ? pack_table : pack_samples;
+    pack_once *code = job->kind == SOURCE_CSV ? layout_pack : pack_samples;
 
     return bound_is_chosen(&job->choice)
                ? bound_compare(job, code, counts, fault)

@@ -15,6 +15,17 @@
 #include "progress.h"
 
 struct qres_rewrite;
+struct pack_counts;
+
+/* Collects the bytes that are read from the input. */
+struct pack_copy {
+    struct qres_buffer *bytes;
+    bool is_on;
+};
+
+/* Like pack_read(), for the rows of a table with a layout column. */
+typedef int pack_convert(void *converter, struct pack_counts *counts, void *out,
+                         size_t size, size_t *got, struct fault *fault);
 
 struct pack_job {
     struct input *in;
@@ -44,6 +55,10 @@ struct pack_job {
     /* Bytes of text from which a new table gets a schema record; 0: the
      * default. With PACK_NO_RECORD an append does not continue one either. */
     uint64_t record_min;
+    bool watches_layout; /* the text may repeat its header; layout_packer.h */
+    struct pack_copy *copy; /* or NULL */
+    pack_convert *convert;  /* or NULL */
+    void *converter;
 };
 
 #define PACK_NO_RECORD UINT64_MAX
@@ -56,8 +71,9 @@ struct tail {
     uint64_t offset;
     uint64_t index_offset;
     uint64_t rows;
-    uint32_t version;          /* of the schema to write */
-    struct qres_cell last_row; /* of a table; see repeat.h */
+    uint32_t version;           /* of the schema to write */
+    struct qres_cell last_row;  /* of a table; see repeat.h */
+    struct qres_cell last_text; /* the end of its stored text */
 };
 
 struct pack_counts {
@@ -69,6 +85,8 @@ struct pack_counts {
     struct bound_names rounded; /* columns of a text table */
     struct bound_names spared;  /* left exact because they were not named */
     bool has_short_dates;       /* see time_warning_may_apply */
+    uint64_t misplaced; /* rows below a header row that could not be matched */
+    uint64_t ragged; /* rows with other cell counts, stored as malformed rows */
 };
 
 /*

@@ -35,6 +35,14 @@ int rewritten_read(struct rewritten_input *input, void *out, size_t size,
     const struct pack_job *job = input->job;
     int result = QRES_OK;
 
+    if (job->convert != NULL) {
+        result = job->convert(job->converter, input->counts, out, size, got,
+                              input->fault);
+        return result == QRES_OK
+                   ? progress_tell(&job->progress, input->counts->bytes,
+                                   job->in->size, input->fault)
+                   : result;
+    }
     if (job->rewrite == NULL) {
         return pack_read(job, input->counts, out, size, got, input->fault);
     }

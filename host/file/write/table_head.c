@@ -367,6 +367,21 @@ bool table_head_joins(const struct table_head *head) {
     return last->size != 0 && last->data[last->size - 1] != '\n';
 }
 
+/* The layout converter finds the header row and matches its names. */
+static int follow_layouts(struct table_head *head, struct qres_cell text) {
+    struct qres_dialect own = {0};
+    int result = is_chosen(head)
+                     ? qres_dialect_detect_as(&own, &head->choice, text.text,
+                                              text.size, true)
+                     : QRES_OK;
+
+    head->follow.columns = head->dialect.columns;
+    head->follow.other = UINT32_MAX;
+    head->follow.skip = own.header ? own.header_from : own.head.size;
+    qres_dialect_free(&own);
+    return result;
+}
+
 int table_head_follow(struct table_head *head, struct pack_job *job,
                       struct fault *fault) {
     const struct source_format *source = &job->tail->source;
@@ -394,6 +409,8 @@ int table_head_follow(struct table_head *head, struct pack_job *job,
             result =
                 json_columns_follow(&head->json, job, &head->rewrite, fault);
         }
+    } else if (result == QRES_OK && head->rewrite.kind == QRES_REWRITE_LAYOUT) {
+        result = follow_layouts(head, text);
     } else if (result == QRES_OK && text.size != 0) {
         result = qres_dialect_append(&head->dialect, &head->choice, last, text,
                                      &head->follow);

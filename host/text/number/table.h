@@ -324,11 +324,16 @@ QRES_MUST_CHECK int qres_table_encoder_open(struct qres_table_encoder **encoder,
                                             qres_table_read *read,
                                             void *context);
 
+struct qres_row_reader;
+
 /* What is known of a text before it is read. */
 struct qres_table_start {
     const struct qres_dialect *dialect; /* by which its rows are cut */
     size_t skip;                        /* bytes on top that are no rows */
     bool joins; /* the table's last row has no line ending yet */
+    /* Sees each group before its cells are read, and may fail; or NULL. */
+    int (*inspect)(void *inspector, struct qres_row_reader *group);
+    void *inspector;
 };
 /*
  * Begins a text that continues a table, in that table's dialect. QRES_E_ARG

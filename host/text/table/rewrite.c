@@ -91,6 +91,9 @@ int qres_rewrite_pack(const struct qres_rewrite *rewrite,
     if (result != QRES_OK || rewrite->kind == QRES_REWRITE_BYTES) {
         return result;
     }
+    if (rewrite->kind == QRES_REWRITE_LAYOUT) {
+        return qres_layout_record_pack(&rewrite->layout, out);
+    }
     if (rewrite->kind == QRES_REWRITE_JSON) {
         result = qres_buffer_put(out, &orders, 1);
     }
@@ -110,7 +113,7 @@ int qres_rewrite_pack(const struct qres_rewrite *rewrite,
 
 uint16_t qres_rewrite_format(const struct qres_rewrite *rewrite) {
     return rewrite->nested || rewrite->has_bom || rewrite->is_array ||
-                   rewrite->layer != 0
+                   rewrite->layer != 0 || rewrite->kind == QRES_REWRITE_LAYOUT
                ? QRES_FORMAT(1, 2)
                : QRES_FORMAT(1, 0);
 }
@@ -197,10 +200,12 @@ static int unpack_fields(struct qres_rewrite *rewrite,
     rewrite->has_bom = (head >> 6 & 1u) != 0;
     if (result == QRES_OK &&
         ((head >> 7 != 0 && layer == 0) || layer >= TEXT_LAYER_COUNT ||
-         rewrite->kind >= QRES_REWRITE_KINDS)) {
+         rewrite->kind > QRES_REWRITE_LAYOUT)) {
         return QRES_E_VERSION;
     }
-    if (result == QRES_OK && rewrite->kind != QRES_REWRITE_BYTES) {
+    if (result == QRES_OK && rewrite->kind == QRES_REWRITE_LAYOUT) {
+        result = qres_layout_record_unpack(&rewrite->layout, reader);
+    } else if (result == QRES_OK && rewrite->kind != QRES_REWRITE_BYTES) {
         result = unpack_columns(rewrite, reader);
         for (uint32_t i = 0; result == QRES_OK && i < count_gaps(rewrite);
              i++) {
@@ -240,6 +245,7 @@ void qres_rewrite_free(struct qres_rewrite *rewrite) {
     qres_buffer_free(&rewrite->orders);
     qres_buffer_free(&rewrite->gaps);
     qres_buffer_free(&rewrite->envelope);
+    qres_buffer_free(&rewrite->layout.edits);
     memset(rewrite, 0, sizeof *rewrite);
 }
 
@@ -260,24 +266,6 @@ bool qres_rewrite_cell(struct qres_cell line, size_t *at,
     }
     *at += cell->size + 1;
     return true;
-}
-
-struct qres_cell qres_rewrite_line(struct qres_cell text, size_t *at) {
-    const uint8_t *end = memchr(text.text + *at, '\n', text.size - *at);
-    size_t from = *at;
-    struct qres_cell line;
-
-    while (from != 0 && text.text[from - 1] != '\n') {
-        from--;
-    }
-    *at = end != NULL ? (size_t)(end - text.text) + 1 : text.size;
-    line.text = text.text + from;
-    line.size = *at - from;
-    while (line.size != 0 && (line.text[line.size - 1] == '\n' ||
-                              line.text[line.size - 1] == '\r')) {
-        line.size--;
-    }
-    return line;
 }
 
 static bool is_marked(struct qres_cell line) {
@@ -528,9 +516,17 @@ static int put_lines(struct qres_rewriter *rewriter, struct qres_buffer *out) {
     return result;
 }
 
+static int restore_layouts(struct qres_rewriter *rewriter, bool is_end,
+                           struct qres_buffer *out) {
+    return qres_layout_restore(&rewriter->restorer, &rewriter->how->layout,
+                               &rewriter->rest, is_end, out);
+}
+
 int qres_rewriter_put(struct qres_rewriter *rewriter, const uint8_t *text,
                       size_t size, struct qres_buffer *out) {
-    bool has_lines = rewriter->how->kind != QRES_REWRITE_BYTES;
+    bool is_layout = rewriter->how->kind == QRES_REWRITE_LAYOUT;
+    bool has_lines =
+        is_layout ? rewriter->back : rewriter->how->kind != QRES_REWRITE_BYTES;
     struct qres_buffer *into = has_lines ? &rewriter->rest : out;
     size_t before = into->size;
     size_t start = out->size;
@@ -551,7 +547,8 @@ int qres_rewriter_put(struct qres_rewriter *rewriter, const uint8_t *text,
     if (result != QRES_OK || !has_lines) {
         return result;
     }
-    result = put_lines(rewriter, out);
+    result = is_layout ? restore_layouts(rewriter, false, out)
+                       : put_lines(rewriter, out);
     if (rewriter->how->swaps && rewriter->back && out->size != start) {
         qres_rewrite_swap(out->data + start, out->size - start);
     }
@@ -563,7 +560,9 @@ int qres_rewriter_end(struct qres_rewriter *rewriter, struct qres_buffer *out) {
     size_t start = out->size;
     int result = QRES_OK;
 
-    if (line.size != 0) {
+    if (line.size != 0 && rewriter->how->kind == QRES_REWRITE_LAYOUT) {
+        result = restore_layouts(rewriter, true, out);
+    } else if (line.size != 0) {
         result = rewriter->passes ? qres_buffer_put(out, line.text, line.size)
                                   : put_line(rewriter, line, out);
     }
@@ -583,5 +582,6 @@ void qres_rewriter_free(struct qres_rewriter *rewriter) {
     qres_json_layout_free(&rewriter->layout);
     qres_dialect_free(&rewriter->names);
     qres_buffer_free(&rewriter->elements.piece);
+    qres_layout_restorer_free(&rewriter->restorer);
     memset(rewriter, 0, sizeof *rewriter);
 }

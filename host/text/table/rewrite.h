@@ -14,12 +14,14 @@
 #include "json_elements.h"
 #include "json_layout.h"
 #include "json_leaves.h"
+#include "layout_format.h"
 #include "row_reader.h"
 
 enum qres_rewrite_kind {
     QRES_REWRITE_BYTES, /* lines stay as they are */
     QRES_REWRITE_SPACES,
-    QRES_REWRITE_JSON
+    QRES_REWRITE_JSON,
+    QRES_REWRITE_LAYOUT = 4 /* layout_converter.h produces its rows */
 };
 #define QRES_REWRITE_KINDS 3
 
@@ -68,6 +70,7 @@ struct qres_rewrite {
     uint32_t keys;             /* columns, but for one that says their order */
     uint32_t order_count;      /* more than that of the columns */
     struct qres_buffer orders; /* uint32_t [order_count][keys] columns */
+    struct qres_layout_record layout;
     struct qres_buffer texts;
     struct qres_buffer gaps;     /* struct qres_gap [marks or 1, and keys] */
     struct qres_buffer envelope; /* the text before and after the elements */
@@ -135,6 +138,7 @@ struct qres_rewriter {
     struct qres_json_elements elements;
     uint64_t offset;
     bool has_lines; /* after the names */
+    struct qres_layout_restorer restorer;
 };
 
 /* Appends to `out` what comes of these bytes. */

@@ -157,7 +157,7 @@ static size_t lead_size(struct qres_cell line) {
  * it is not.
  */
 static const struct qres_span *cut_odd(struct qres_table_decoder *decoder,
-                                       struct qres_cell line) {
+                                       struct qres_cell line, bool has_lead) {
     uint32_t columns = decoder->dialect->columns;
     struct qres_cut cut = {decoder->dialect->separator, false, true};
     struct qres_span *spans = (void *)decoder->spans.data;
@@ -167,7 +167,9 @@ static const struct qres_span *cut_odd(struct qres_table_decoder *decoder,
                    qres_row_cut(&row, &cut, line.text, line.size, spans,
                                 columns) &&
                    !row.irregular && row.cells == columns &&
-                   row.size == line.size
+                   row.size == line.size &&
+                   (has_lead ||
+                    (decoder->dialect->crlf && row.ending == QRES_ENDING_LF))
                ? spans
                : NULL;
 }
@@ -180,7 +182,7 @@ static int tell_odd(struct qres_table_decoder *decoder, uint32_t row,
 
     line.text += lead;
     line.size -= lead;
-    spans = cut_odd(decoder, line);
+    spans = cut_odd(decoder, line, lead != 0);
     if (spans == NULL) {
         struct qres_span *members = (void *)decoder->spans.data;
 

@@ -20,6 +20,7 @@
 struct qres_table_encoder {
     struct qres_dialect dialect;
     struct qres_row_reader rows_in;
+    struct qres_table_start start; /* for its `inspect` */
     uint32_t group_rows;
     uint32_t look_ahead; /* see zone_groups.h */
     struct qres_table_group group;
@@ -357,6 +358,10 @@ int qres_table_encoder_next(struct qres_table_encoder *encoder,
     }
     result = qres_zone_group_read(&encoder->rows_in, &encoder->dialect, rows,
                                   &encoder->look_ahead);
+    if (result == QRES_OK && encoder->start.inspect != NULL) {
+        result =
+            encoder->start.inspect(encoder->start.inspector, &encoder->rows_in);
+    }
     if (result == QRES_OK) {
         result = make_room(encoder);
     }
@@ -463,6 +468,7 @@ static int begin(struct qres_table_encoder *encoder,
     }
     if (start != NULL) {
         rows = *start;
+        encoder->start = *start;
     } else if (has_head(rows_in, &encoder->dialect.head)) {
         rows.skip = encoder->dialect.head.size;
     }
