@@ -11,6 +11,7 @@
 
 #include "header.h"
 #include "cell_form.h"
+#include "nmea_log.h"
 #include "preamble.h"
 #include "text_coder.h"
 #include "qres/bits.h"
@@ -458,7 +459,11 @@ int qres_dialect_detect_as(struct qres_dialect *dialect,
         from = header.from;
         size = header.rows_from;
     }
-    if (choice->header == 0 && choice->separator == 0) {
+    if (choice->header == 0 && choice->separator == 0 &&
+        qres_nmea_is_mixed(text + from, size - from)) {
+        /* No delimiter matches LF, so this finds one column. */
+        find_separator(dialect, &cut, '\n', text + from, size - from);
+    } else if (choice->header == 0 && choice->separator == 0) {
         result =
             find_layout(dialect, &cut, &header, (struct qres_cell){text, size});
     } else {
