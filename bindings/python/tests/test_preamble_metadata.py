@@ -11,7 +11,7 @@ from frame_checks import run_module
 from test_reading import check_columns, plain_and_compressed
 
 TOP = "Model,Demo\n# note: first\n# note: second\nRate = 10 Hz\n"
-ROWS = "0.1,20.5\n0.2,20.75\n0.3,21.5\n"
+ROWS = "0.1,20.5\n0.2,20.75\n0.3,21.5\n" * 4
 
 
 def test_settings_and_units(directory):
@@ -23,8 +23,8 @@ def test_settings_and_units(directory):
                 assert table.metadata == {"Model": "Demo", "note": "first\nsecond",
                                           "Rate": "10 Hz"}
                 assert [field.unit for field in table.fields] == ["s", "K"]
-                check_columns(table, {"x": [0.1, 0.2, 0.3],
-                                      "temp": [20.5, 20.75, 21.5]})
+                check_columns(table, {"x": [0.1, 0.2, 0.3] * 4,
+                                      "temp": [20.5, 20.75, 21.5] * 4})
 
 
 def test_no_preamble(directory):
