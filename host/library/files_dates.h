@@ -1,9 +1,9 @@
 /*
  * files_dates.h: one date order for all the files of a table.
  *
- * Module: library. Rules: docs/reference/text-tables.md. Open the files, add each in the
- * order of their rows, decide, and apply the result before a file is first
- * used. `option` is as in time_warning.h.
+ * Module: library. Rules: docs/reference/text-tables.md. Open the files, add
+ * each in the order of their rows, decide, and apply the result before a file
+ * is first used. `option` is as in time_warning.h.
  */
 #ifndef QRES_FILES_DATES_H
 #define QRES_FILES_DATES_H

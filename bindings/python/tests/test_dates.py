@@ -83,7 +83,8 @@ def test_second_column_follows_the_first(tmp_path):
 
 def test_spellings(tmp_path):
     times = hours("2025-06-01", 48)
-    spanish = [f"{one:%d/%m/%Y %I:%M:%S} {'ap'[one.hour // 12]}.\xa0m." for one in times]
+    spanish = [f"{one:%d/%m/%Y %I:%M:%S} {'ap'[one.hour // 12]}.\xa0m."
+               for one in times]
     two = [*times[:30].strftime("%m/%d/%Y %H:%M:%S"),
            *times[30:].strftime("%m/%d/%y %I:%M:%S %p")]
     for cells in (spanish, two):

@@ -1,8 +1,8 @@
 /*
  * date_evidence.h: decides the order of day, month and year in a table.
  *
- * Module: file/timeindex. Rules: docs/reference/text-tables.md. The evidence of row groups,
- * and of files, is merged in the order of their rows.
+ * Module: file/timeindex. Rules: docs/reference/text-tables.md. The evidence of
+ * row groups, and of files, is merged in the order of their rows.
  */
 #ifndef QRES_FILE_DATE_EVIDENCE_H
 #define QRES_FILE_DATE_EVIDENCE_H

@@ -1,8 +1,8 @@
 /*
  * time_warning.h: warnings about timestamps that may be misread.
  *
- * Module: file/timeindex. Rules: docs/reference/text-tables.md. `option` is the caller's
- * name for the time format: "--time-format" or "time_format".
+ * Module: file/timeindex. Rules: docs/reference/text-tables.md. `option` is the
+ * caller's name for the time format: "--time-format" or "time_format".
  */
 #ifndef QRES_FILE_TIME_WARNING_H
 #define QRES_FILE_TIME_WARNING_H

@@ -1,9 +1,10 @@
 /*
  * date_order.h: dates such as 06/11/25, whose order of fields is not evident.
  *
- * Module: text/time. Rules: docs/reference/text-tables.md. An order is QRES_ORDER_DMY,
- * QRES_ORDER_MDY or, for a two-digit year, QRES_ORDER_YMD. QRES_ORDER_NONE
- * stands for a format that has only one reading, such as ISO 8601.
+ * Module: text/time. Rules: docs/reference/text-tables.md. An order is
+ * QRES_ORDER_DMY, QRES_ORDER_MDY or, for a two-digit year, QRES_ORDER_YMD.
+ * QRES_ORDER_NONE stands for a format that has only one reading, such as ISO
+ * 8601.
  */
 #ifndef QRES_DATE_ORDER_H
 #define QRES_DATE_ORDER_H
