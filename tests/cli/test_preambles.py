@@ -39,6 +39,7 @@ class Case(NamedTuple):
     kept: int = 0  # lines at the end of `top` that are rows
     units: str = ""
     warning: str = ""
+    repeated: int = 0  # of the kept lines, header rows, which are not counted
 
 
 def repeat(line: str, count: int) -> str:
@@ -218,7 +219,7 @@ CASES = [
          "time|temp", kept=50),
     Case("errors first", "time,temp\n" + table("{t},warming up", 50),
          "{t},{a}", "time|temp", kept=50),
-    Case("restart", "x,y\n1.0,2.0\nx,y\n", "{a},{b}", "x|y", kept=2),
+    Case("restart", "x,y\n1.0,2.0\nx,y\n", "{a},{b}", "x|y", kept=2, repeated=1),
     Case("rows above the names", table("{t},{a}", 2) + "time,temp\n", "{t},{a}",
          "", kept=3, warning="line 3 resembles a header row"),
 ]
@@ -264,7 +265,7 @@ class Runner:
         _, errors = self.run("compress", "-qf", "-", "-o", "x.qres",
                              data=gzip.compress(data) if pack else data)
         assert case.warning in errors if case.warning else not errors, errors
-        self.expect(case, case.rows + case.kept)
+        self.expect(case, case.rows + case.kept - case.repeated)
         assert self.run("decompress", "-q", "x.qres", "-o", "-")[0] == data
 
     def combine(self, case: Case) -> None:
