@@ -177,17 +177,17 @@ static int put_row(struct qres_layout_converter *converter,
 
 /* An appended header is kept only if the restored text needs it. */
 static bool is_dropped(struct qres_layout_converter *converter,
-                       enum qres_line_kind kind) {
+                       enum qres_tracked_kind kind) {
     const struct qres_buffer *order = &converter->tracker.order;
 
     converter->may_drop =
-        converter->may_drop && kind == QRES_LINE_HEAD &&
+        converter->may_drop && kind == QRES_TRACKED_HEAD &&
         order->size == converter->initial.size &&
         memcmp(order->data, converter->initial.data, order->size) == 0;
     return converter->may_drop;
 }
 
-static int take_line(void *context, enum qres_line_kind kind,
+static int take_line(void *context, enum qres_tracked_kind kind,
                      struct qres_cell text) {
     struct qres_layout_converter *converter = context;
 
@@ -197,14 +197,14 @@ static int take_line(void *context, enum qres_line_kind kind,
     if (is_dropped(converter, kind) || converter->is_truncated) {
         return QRES_OK;
     }
-    if (kind == QRES_LINE_ROW) {
+    if (kind == QRES_TRACKED_ROW) {
         return put_row(converter, text);
     }
-    if (kind == QRES_LINE_HEAD || kind == QRES_LINE_BLANK) {
+    if (kind == QRES_TRACKED_HEAD || kind == QRES_TRACKED_BLANK) {
         return keep_before(converter, text);
     }
-    converter->malformed += kind == QRES_LINE_MALFORMED;
-    converter->unmatched += kind == QRES_LINE_UNMATCHED;
+    converter->malformed += kind == QRES_TRACKED_MALFORMED;
+    converter->unmatched += kind == QRES_TRACKED_UNMATCHED;
     return put_malformed(converter, text);
 }
 

@@ -63,20 +63,21 @@ static void mark_malformed(struct qres_layout_guard *guard, uint32_t row) {
     group->open = group->open && row + 1 != group->rows;
 }
 
-static int take_line(void *context, enum qres_line_kind kind,
+static int take_line(void *context, enum qres_tracked_kind kind,
                      struct qres_cell text) {
     struct qres_layout_guard *guard = context;
     const struct qres_layout_tracker *tracker = &guard->tracker;
     const struct qres_dialect *dialect = tracker->columns.dialect;
     uint64_t row = guard->next++;
-    bool is_misplaced = kind != QRES_LINE_HEAD && kind != QRES_LINE_BLANK &&
+    bool is_misplaced = kind != QRES_TRACKED_HEAD &&
+                        kind != QRES_TRACKED_BLANK &&
                         !qres_layout_tracker_is_in_order(tracker);
 
-    guard->ragged += kind == QRES_LINE_ROW && !is_misplaced &&
+    guard->ragged += kind == QRES_TRACKED_ROW && !is_misplaced &&
                      tracker->line.row.cells != dialect->columns;
     guard->is_truncated = qres_layout_is_truncated(tracker, kind);
     guard->differs |=
-        kind == QRES_LINE_HEAD || is_misplaced || guard->ragged != 0;
+        kind == QRES_TRACKED_HEAD || is_misplaced || guard->ragged != 0;
     if (is_misplaced) {
         guard->first_misplaced =
             guard->misplaced++ == 0 ? row + 1 : guard->first_misplaced;
@@ -84,7 +85,8 @@ static int take_line(void *context, enum qres_line_kind kind,
                              text.text[text.size - 1] == '\n' &&
                              text.text[text.size - 2] != '\r';
     }
-    if ((kind == QRES_LINE_HEAD || is_misplaced) && row >= guard->group_start) {
+    if ((kind == QRES_TRACKED_HEAD || is_misplaced) &&
+        row >= guard->group_start) {
         mark_malformed(guard, (uint32_t)(row - guard->group_start));
     }
     return QRES_OK;
@@ -187,10 +189,10 @@ int qres_layout_guard_scan(struct qres_layout_guard *guard,
 }
 
 bool qres_layout_is_truncated(const struct qres_layout_tracker *tracker,
-                              enum qres_line_kind kind) {
+                              enum qres_tracked_kind kind) {
     const struct qres_row *row = &tracker->line.row;
 
-    return kind == QRES_LINE_MALFORMED && row->ending == QRES_ENDING_NONE &&
+    return kind == QRES_TRACKED_MALFORMED && row->ending == QRES_ENDING_NONE &&
            row->cells != 0 &&
            row->cells < tracker->order.size / sizeof(uint32_t);
 }

@@ -41,7 +41,7 @@ void qres_layout_guard_close(struct qres_layout_guard *guard);
 
 /* Whether the line that is being reported ends the text in mid-row. */
 bool qres_layout_is_truncated(const struct qres_layout_tracker *tracker,
-                              enum qres_line_kind kind);
+                              enum qres_tracked_kind kind);
 /* Passes a row of a group to a tracker. */
 QRES_MUST_CHECK int qres_layout_track_row(struct qres_layout_tracker *tracker,
                                           const struct qres_row_reader *group,

@@ -203,23 +203,23 @@ static bool is_usual(const struct qres_layout_tracker *tracker) {
 static int report_line(struct qres_layout_tracker *tracker) {
     const struct qres_split_line *line = &tracker->line;
     uint32_t count = order_count(tracker);
-    enum qres_line_kind kind = QRES_LINE_MALFORMED;
+    enum qres_tracked_kind kind = QRES_TRACKED_MALFORMED;
 
     if (line->row.cells == 1 && qres_cell_is_blank(line->text)) {
-        kind = QRES_LINE_BLANK;
+        kind = QRES_TRACKED_BLANK;
     } else if (tracker->is_unmatched) {
-        kind = QRES_LINE_UNMATCHED;
+        kind = QRES_TRACKED_UNMATCHED;
     } else if (line->row.irregular || line->filled > count) {
-        kind = QRES_LINE_MALFORMED;
+        kind = QRES_TRACKED_MALFORMED;
     } else if (line->row.cells >= count) {
-        kind = QRES_LINE_ROW;
+        kind = QRES_TRACKED_ROW;
     } else if (is_usual(tracker) ||
                (fits_columns(tracker) && is_complete(tracker))) {
         size_t size = qres_split_cell(line, line->row.cells - 1).size;
 
         tracker->last_sizes.data[line->row.cells - 1] =
             (uint8_t)(size < UINT8_MAX ? size + 1 : UINT8_MAX);
-        kind = QRES_LINE_ROW;
+        kind = QRES_TRACKED_ROW;
     }
     return tracker->report(tracker->context, kind, line->text);
 }
@@ -423,9 +423,9 @@ static int release(struct qres_layout_tracker *tracker) {
         memcpy(&size, tracker->held.data + at, sizeof size);
         text.size = size;
         at += sizeof size + size;
-        result = is_head
-                     ? tracker->report(tracker->context, QRES_LINE_HEAD, text)
-                     : split(tracker, &tracker->line, text);
+        result =
+            is_head ? tracker->report(tracker->context, QRES_TRACKED_HEAD, text)
+                    : split(tracker, &tracker->line, text);
         if (result == QRES_OK && !is_head) {
             result = report_line(tracker);
         }
@@ -542,7 +542,7 @@ int qres_layout_tracker_put(struct qres_layout_tracker *tracker,
     if (text.text[text.size - 1] != '\n' && !is_last) {
         result = qres_layout_tracker_end(tracker);
         return result == QRES_OK ? tracker->report(tracker->context,
-                                                   QRES_LINE_MALFORMED, text)
+                                                   QRES_TRACKED_MALFORMED, text)
                                  : result;
     }
     if (!tracker->columns.dialect->header || line->row.size != text.size ||

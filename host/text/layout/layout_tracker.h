@@ -11,21 +11,21 @@
 
 #include "layout_columns.h"
 
-enum qres_line_kind {
-    QRES_LINE_ROW, /* `line` has its cells, and `order` their columns */
-    QRES_LINE_BLANK,
-    QRES_LINE_HEAD,      /* a repeated header row, its preamble or units */
-    QRES_LINE_UNMATCHED, /* below a header row with a column beyond the limit */
-    QRES_LINE_MALFORMED
+enum qres_tracked_kind {
+    QRES_TRACKED_ROW, /* `line` has its cells, and `order` their columns */
+    QRES_TRACKED_BLANK,
+    QRES_TRACKED_HEAD,      /* a repeated header row, its preamble or units */
+    QRES_TRACKED_UNMATCHED, /* below a header row with a column beyond the limit */
+    QRES_TRACKED_MALFORMED
 };
 
-typedef int qres_line_report(void *context, enum qres_line_kind kind,
-                             struct qres_cell text);
+typedef int qres_tracked_report(void *context, enum qres_tracked_kind kind,
+                                struct qres_cell text);
 
 /* The caller zeroes it, opens and samples `columns`, and sets `report`. */
 struct qres_layout_tracker {
     struct qres_layout_columns columns;
-    qres_line_report *report;
+    qres_tracked_report *report;
     void *context;
 
     struct qres_split_line line;
