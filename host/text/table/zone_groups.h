@@ -1,5 +1,5 @@
 /*
- * zone_groups.h: ends a row group where the time zone of its timestamps changes.
+ * zone_groups.h: ends a row group where the time zone changes.
  *
  * Module: text/table. Spec: spec/table.md 3.6.
  *

@@ -1,7 +1,7 @@
 /*
  * arrow_schema.h: builds the Arrow schema of exported columns.
  *
- * Module: library.
+ * Module: arrow.
  */
 #ifndef QRES_ARROW_SCHEMA_H
 #define QRES_ARROW_SCHEMA_H

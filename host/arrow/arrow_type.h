@@ -1,7 +1,7 @@
 /*
  * arrow_type.h: maps Arrow format strings to kinds and logical types.
  *
- * Module: library. The mapping is listed in docs/reference/data-types.md.
+ * Module: arrow. The mapping is listed in docs/reference/data-types.md.
  */
 #ifndef QRES_ARROW_TYPE_H
 #define QRES_ARROW_TYPE_H

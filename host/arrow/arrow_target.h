@@ -1,7 +1,7 @@
 /*
  * arrow_target.h: chooses the Arrow type of an exported column, and applies it.
  *
- * Module: library. A column has the type that was written, unless appended rows
+ * Module: arrow. A column has the type that was written, unless appended rows
  * no longer fit it. A stream states its schema first, so columns for which that
  * can happen are inspected before. Functions return 0 or QRES_E_*.
  */

@@ -1,7 +1,7 @@
 /*
  * arrow_target.c: chooses the Arrow type of an exported column, and applies it.
  *
- * Module: library.
+ * Module: arrow.
  */
 #include "arrow_target.h"
 

@@ -1,7 +1,7 @@
 /*
  * arrow_source.c: reads one column of an Arrow stream as cells.
  *
- * Module: library. Buffers may be unaligned, and values under nulls are
+ * Module: arrow. Buffers may be unaligned, and values under nulls are
  * arbitrary. The interface does not state the sizes of buffers, so offsets are
  * trusted once they are in order.
  */

@@ -1,7 +1,7 @@
 /*
  * arrow_array.h: builds Arrow arrays from cells.
  *
- * Module: library. An array owns copies of its values, because the consumer may
+ * Module: arrow. An array owns copies of its values, because the consumer may
  * keep it as long as it likes. Children and dictionaries can be moved out and
  * released alone, from any thread. After an error `out` must still be released
  * unless its `release` is NULL.

@@ -1,7 +1,7 @@
 /*
  * arrow_values.c: values as their bytes, and an ordered set of distinct ones.
  *
- * Module: library.
+ * Module: arrow.
  */
 #include "arrow_values.h"
 

@@ -1,7 +1,7 @@
 /*
  * arrow_origin.h: the parts of an Arrow schema that logical types lack.
  *
- * Module: library. They are stored in qres_logical.origin and, for the metadata
+ * Module: arrow. They are stored in qres_logical.origin and, for the metadata
  * of the schema, in the note, as "arrow" followed by ";KEY=VALUE" items:
  *
  *   type=FORMAT   of the values, if it is not the default of the logical type

@@ -1,7 +1,7 @@
 /*
  * arrow_origin.c: the parts of an Arrow schema that logical types lack.
  *
- * Module: library.
+ * Module: arrow.
  */
 #include "arrow_origin.h"
 

@@ -1,7 +1,7 @@
 /*
  * arrow_plan.h: derives fields and logical types from an Arrow schema.
  *
- * Module: library.
+ * Module: arrow.
  */
 #ifndef QRES_ARROW_PLAN_H
 #define QRES_ARROW_PLAN_H

@@ -1,7 +1,7 @@
 /*
  * arrow_schema.c: builds the Arrow schema of exported columns.
  *
- * Module: library. Each child and dictionary owns its strings, so that it can
+ * Module: arrow. Each child and dictionary owns its strings, so that it can
  * be moved out and released alone.
  */
 #include "arrow_schema.h"

@@ -1,7 +1,7 @@
 /*
  * group_spool.c: stores columns of row groups as differences, and loads them.
  *
- * Module: file/write. Evenly spaced timestamps take one byte per row.
+ * Module: file/container. Evenly spaced timestamps take one byte per row.
  */
 #include "group_spool.h"
 

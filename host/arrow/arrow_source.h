@@ -1,7 +1,7 @@
 /*
  * arrow_source.h: reads one column of an Arrow stream as cells.
  *
- * Module: library. Functions return 0, or a fault that names the column.
+ * Module: arrow. Functions return 0, or a fault that names the column.
  */
 #ifndef QRES_ARROW_SOURCE_H
 #define QRES_ARROW_SOURCE_H

@@ -2,7 +2,7 @@
  * typed_page.c: turns the values of a column into the cells of a page and its
  * side data.
  *
- * Module: file/write. Spec: spec/table.md 10.2.
+ * Module: file/typed. Spec: spec/table.md 10.2.
  */
 #include "typed_page.h"
 

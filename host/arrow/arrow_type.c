@@ -1,7 +1,7 @@
 /*
  * arrow_type.c: maps Arrow format strings to kinds and logical types.
  *
- * Module: library.
+ * Module: arrow.
  */
 #include "arrow_type.h"
 

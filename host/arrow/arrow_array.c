@@ -1,7 +1,7 @@
 /*
  * arrow_array.c: builds Arrow arrays from cells.
  *
- * Module: library.
+ * Module: arrow.
  */
 #include "arrow_array.h"
 

@@ -2,7 +2,7 @@
  * typed_page.h: turns the values of a column into the cells of a page and its
  * side data.
  *
- * Module: file/write. Spec: spec/table.md 10.2.
+ * Module: file/typed. Spec: spec/table.md 10.2.
  */
 #ifndef QRES_TYPED_PAGE_H
 #define QRES_TYPED_PAGE_H

@@ -1,7 +1,7 @@
 /*
  * arrow_plan.c: derives fields and logical types from an Arrow schema.
  *
- * Module: library.
+ * Module: arrow.
  */
 #include "arrow_plan.h"
 

@@ -1,7 +1,7 @@
 /*
  * arrow_values.h: values as their bytes, and an ordered set of distinct ones.
  *
- * Module: library. A value is a qres_cell with the bytes of a number or a
+ * Module: arrow. A value is a qres_cell with the bytes of a number or a
  * string; its text is NULL for null. Unlike a batch_value, it keeps every bit
  * of a NaN. Functions return 0 or QRES_E_MEMORY.
  */

@@ -1,7 +1,7 @@
 /*
  * arrow_abi.h: the three structs of the Arrow C data and stream interfaces.
  *
- * Host room: file. Their layout is fixed by the Arrow specification; programs
+ * Module: arrow. Their layout is fixed by the Arrow specification; programs
  * that exchange them need no common library. The guards are those that the
  * specification asks for, as other headers may define the same.
  */
