@@ -57,18 +57,43 @@ struct qres_sensors_found {
 };
 
 /*
- * Reads tables, aligns them by timestamp and detects faulty sensors.
+ * Reads tables, aligns them by timestamp and detects faulty sensors. Rows may
+ * be in any order. A long table, with one row per sensor and timestamp, is
+ * detected and gives one column per sensor. Files with a column in common that
+ * follow each other in time are read as one table.
  *
  *   sensors  out  release it with qres_sensors_close
  *   paths    in   [path_count] files in any format that qres_open accepts
- *   options  in   only `time`, `time_format` and `hints` are used; or NULL
+ *   options  in   only `time`, `time_format`, `hints`, `notice` and `context`
+ *                 are used; may be NULL
  *
  * Returns 0, an error from reading a table, QRES_E_ARG if a table has no valid
- * timestamps, or QRES_E_RANGE if the timestamps span more than 100 years.
+ * timestamps, QRES_E_RANGE if the timestamps span more than 100 years, or
+ * QRES_E_LIMIT if there are more than 16,384 sensors.
  */
 int qres_sensors_open(struct qres_sensors **sensors, const char *const *paths,
                       uint64_t path_count, const struct qres_options *options,
                       struct qres_error *error);
+
+/*
+ * Like qres_sensors_open, with a choice of how rows are assigned to sensors.
+ *
+ *   sensor  in  the columns that name the sensor in each row, such as
+ *               "host,_field"; "none": the tables are wide; NULL: detect them
+ *
+ * Also returns QRES_E_ARG if a table lacks one of these columns.
+ */
+int qres_sensors_open_long(struct qres_sensors **sensors,
+                           const char *const *paths, uint64_t path_count,
+                           const char *sensor,
+                           const struct qres_options *options,
+                           struct qres_error *error);
+
+/*
+ * Describes, for display, how long tables or consecutive files were turned into
+ * sensors; "" if each column is one sensor. Valid until qres_sensors_close.
+ */
+const char *qres_sensors_layout(const struct qres_sensors *sensors);
 
 /* Returns the results, which are valid until qres_sensors_close. */
 const struct qres_sensors_found *

@@ -234,7 +234,8 @@ const struct cli_command command_table[COMMAND_COUNT] = {
          "stuck\tthe value has stopped changing (\"still\" in JSON)\n"
          "offline\tthere are no readings for six hours or more (\"missing\" in "
          "JSON)\n"
-         "FILE may be a .qres file or any file that compress accepts.",
+         "FILE may be a .qres file or any file that compress accepts, with "
+         "rows in any order and with a column or a row for each sensor.",
          1, SIZE_MAX,
          "qres watch stations.csv\n"
          "# Impute missing values and plot each column against its estimate\n"
@@ -390,7 +391,8 @@ const char manual_tail[] =
     ".TP\n2\nThe command line is invalid.\n"
     ".TP\n3\nA file cannot be found, read or written, or already exists.\n"
     ".TP\n4\nThe input is malformed or truncated.\n"
-    ".TP\n5\nInternal error, or a feature that this build does not "
+    ".TP\n5\nOut of memory, an internal error, or a feature that this build "
+    "does not "
     "include.\n"
     ".SH SEE ALSO\n"
     ".BR qres\\-sim (1),\n"

@@ -366,6 +366,10 @@ static const struct cli_option last_option_table[] = {
      FIELD(svg), KNOWN_BY(NEURON), 0, OPTION_TEXT},
     {"svg", "FILE", NULL, "plot each column and its estimate in FILE",
      FIELD(svg), KNOWN_BY(WATCH), 0, OPTION_TEXT},
+    {"sensor", "A,B", NULL,
+     "columns that name the sensor in each row of a long table, or none "
+     "(default: detected)",
+     FIELD(sensor), KNOWN_BY(WATCH), 0, OPTION_TEXT},
     {"fill", "OUT", NULL,
      "write the table with missing values imputed to OUT, a .csv or .qres "
      "file; requires a single FILE",
@@ -455,15 +459,16 @@ const struct cli_program qres_program = {
     .help_head = "Usage: qres COMMAND [OPTION...] [ARGUMENT...]\n"
                  "\n"
                  "Lossless compression and analysis of sensor time series.\n",
-    .help_tail = "Run `qres COMMAND --help` for the options and examples of a "
-                 "command, and\n"
-                 "`qres --version` for the version. The file name - means "
-                 "standard input or\n"
-                 "output.\n"
-                 "\n"
-                 "Exit status: 0 success, 1 failed check or incomplete result, "
-                 "2 usage error,\n"
-                 "3 I/O error, 4 malformed input, 5 internal error.\n",
+    .help_tail =
+        "Run `qres COMMAND --help` for the options and examples of a "
+        "command, and\n"
+        "`qres --version` for the version. The file name - means "
+        "standard input or\n"
+        "output.\n"
+        "\n"
+        "Exit status: 0 success, 1 failed check or incomplete result, "
+        "2 usage error,\n"
+        "3 I/O error, 4 malformed input, 5 out of memory or internal error.\n",
     .examples = "qres compress weather.csv\n"
                 "qres cat weather.qres --from 2016-02-01 --to 2016-02-02\n"
                 "qres decompress weather.qres -o restored.csv\n",

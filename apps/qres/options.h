@@ -61,6 +61,7 @@ struct options {
     const char *device;
     const char *header; /* a line, or none; NULL: to be found */
     const char *encoding;
+    const char *sensor;           /* columns of sensor names, or none */
     struct qres_text_hints hints; /* header, skip and encoding, together */
     const char *source;           /* name of a column; NULL: none */
     const char *state;            /* folder of a recorder; NULL: the default */

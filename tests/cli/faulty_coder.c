@@ -8,6 +8,7 @@
  * two cells of the first column change places. With FAULTY_MEMORY=N there is
  * no memory when it is asked for the Nth time.
  */
+#include <errno.h>
 #include <stdatomic.h>
 #include <stdlib.h>
 
@@ -35,8 +36,12 @@ static int is_there(void) {
     static atomic_uint asked;
     const char *number = getenv("FAULTY_MEMORY");
 
-    return number == NULL ||
-           atomic_fetch_add(&asked, 1) + 1 != strtoul(number, NULL, 10);
+    if (number == NULL ||
+        atomic_fetch_add(&asked, 1) + 1 != strtoul(number, NULL, 10)) {
+        return 1;
+    }
+    errno = ENOMEM;
+    return 0;
 }
 
 void *__wrap_malloc(size_t size) {

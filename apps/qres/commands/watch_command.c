@@ -11,7 +11,10 @@
 #include "interrupt.h"
 #include "options.h"
 #include "reading.h"
+#include "say_counts.h"
+#include "unconverted.h"
 #include "watch_fill.h"
+#include "watch_layout.h"
 #include "watch_report.h"
 #include "watch_svg.h"
 #include "written_files.h"
@@ -114,25 +117,42 @@ static int write_files(const struct watch_tables *all,
     return result;
 }
 
-static void say_timeless(const struct watch_tables *all) {
+static void say_notice(void *context, const struct qres_error *what) {
+    if (strstr(what->text, UNCONVERTED_REMEDY) != NULL) {
+        say_unconverted(context, what);
+    } else {
+        say("%s", what->text);
+    }
+}
+
+static void say_reading(const struct watch_tables *all) {
+    char layout[WATCH_LAYOUT_SIZE];
+
+    watch_layout_describe(all, layout);
+    if (layout[0] != '\0' && all->count == 1) {
+        say("%s: %s", all->tables[0].path, layout);
+    } else if (layout[0] != '\0') {
+        say("%s", layout);
+    }
     if (all->date_warning.text[0] != '\0') {
         say("%s", all->date_warning.text);
     }
     for (size_t i = 0; i < all->count; i++) {
         const struct watch_table *table = &all->tables[i];
+        size_t timeless = table->order.row_count - table->order.count;
 
         say_encoding(table->file, table->path);
-        if (table->timeless != 0) {
+        if (timeless != 0) {
             say("%s: skipped %zu row%s with a missing or implausible "
                 "timestamp; if that is unexpected, check --time and "
                 "--time-format",
-                table->path, table->timeless, table->timeless == 1 ? "" : "s");
+                table->path, timeless, timeless == 1 ? "" : "s");
         }
     }
 }
 
 enum exit_code run_watch(const struct options *options) {
-    const struct qres_options reading = choice_of_reading(options);
+    struct qres_options reading = choice_of_reading(options);
     struct watch_tables all;
     struct qres_error error = {0};
     enum exit_code code = check(options);
@@ -141,8 +161,9 @@ enum exit_code run_watch(const struct options *options) {
     if (code != EXIT_CODE_DONE) {
         return code;
     }
+    reading.notice = options->quiet ? NULL : say_notice;
     result = watch_tables_read(&all, options->operands, options->operand_count,
-                               &reading, &error);
+                               &reading, options->sensor, &error);
     if (result == QRES_OK) {
         result = watcher_judge(&all.watcher);
         if (result != QRES_OK) {
@@ -158,7 +179,7 @@ enum exit_code run_watch(const struct options *options) {
         watch_print(&all);
     }
     if (result == QRES_OK && !options->quiet) {
-        say_timeless(&all);
+        say_reading(&all);
     }
     watch_tables_free(&all);
     if (result != QRES_OK) {

@@ -44,23 +44,10 @@ static int write_span(const struct watch_tables *all,
 }
 
 /* What several columns have in common is said once. */
-static bool is_common(const struct watcher *watcher,
-                      const struct watch_event *event) {
-    size_t count = 0;
-
-    for (size_t i = 0; i < watcher->event_count; i++) {
-        const struct watch_event *other = &watcher->events[i];
-
-        count += other->kind == WATCH_MISSING && event->kind == other->kind &&
-                 event->from_s == other->from_s && event->to_s == other->to_s;
-    }
-    return watcher->sensor_count > 1 && count == watcher->sensor_count;
-}
-
 static const char *name_of(const struct watcher *watcher,
                            const struct watch_event *event) {
-    return is_common(watcher, event) ? "all columns"
-                                     : watcher->sensors[event->sensor].name;
+    return event->is_common ? "all columns"
+                            : watcher->sensors[event->sensor].name;
 }
 
 static void print_words(const struct watch_tables *all,
@@ -80,14 +67,14 @@ static void print_words(const struct watch_tables *all,
 static size_t count_gaps(const struct watcher *watcher,
                          const struct watch_event *event, bool *is_longest) {
     int64_t length = event->to_s - event->from_s;
+    size_t end = watcher_first_event(watcher, event->sensor + 1);
     size_t count = 0;
 
     *is_longest = true;
-    for (size_t i = 0; i < watcher->event_count; i++) {
+    for (size_t i = watcher_first_event(watcher, event->sensor); i < end; i++) {
         const struct watch_event *other = &watcher->events[i];
 
-        if (other->sensor == event->sensor && other->kind == WATCH_MISSING &&
-            !is_common(watcher, other)) {
+        if (other->kind == WATCH_MISSING && !other->is_common) {
             int64_t theirs = other->to_s - other->from_s;
 
             *is_longest = *is_longest && (theirs < length ||
@@ -108,7 +95,7 @@ static bool is_told(const struct watcher *watcher,
     if (event->kind != WATCH_MISSING) {
         return true;
     }
-    if (is_common(watcher, event)) {
+    if (event->is_common) {
         return event->sensor == 0;
     }
     gaps = count_gaps(watcher, event, &is_longest);
@@ -130,10 +117,10 @@ static void print_event(const struct watch_tables *all,
 
     print_padded(name, name_width);
     print_visible("  %-7s  %s", kind_labels[event->kind], span);
-    if (has_more && !is_common(watcher, event)) {
+    if (has_more && !event->is_common) {
         (void)printf("%*s  ", span_width - width, "");
     }
-    if (event->kind == WATCH_SUSPECT || !is_common(watcher, event)) {
+    if (event->kind == WATCH_SUSPECT || !event->is_common) {
         print_words(all, event);
     }
     if (others != 0) {
@@ -164,7 +151,7 @@ static void print_events(const struct watch_tables *all) {
         const struct watch_event *event =
             &watcher->events[i % watcher->event_count];
 
-        if (is_common(watcher, event) == (i < watcher->event_count) &&
+        if (event->is_common == (i < watcher->event_count) &&
             is_told(watcher, event, &others)) {
             print_event(all, event, others, name_width, span_width);
         }
@@ -177,6 +164,7 @@ enum standing { CALM, HAS_EVENTS, TOO_SHORT, ONE_NEIGHBOUR, NO_NEIGHBOUR };
 
 static enum standing standing_of(const struct watcher *watcher, size_t sensor) {
     size_t neighbours = watcher->posts[sensor].neighbour_count;
+    size_t end = watcher_first_event(watcher, sensor + 1);
 
     if (!watcher_is_ready(watcher, sensor)) {
         return TOO_SHORT;
@@ -184,9 +172,8 @@ static enum standing standing_of(const struct watcher *watcher, size_t sensor) {
     if (neighbours < 2) {
         return neighbours == 1 ? ONE_NEIGHBOUR : NO_NEIGHBOUR;
     }
-    for (size_t i = 0; i < watcher->event_count; i++) {
-        if (watcher->events[i].sensor == sensor &&
-            !is_common(watcher, &watcher->events[i])) {
+    for (size_t i = watcher_first_event(watcher, sensor); i < end; i++) {
+        if (!watcher->events[i].is_common) {
             return HAS_EVENTS;
         }
     }
@@ -312,10 +299,9 @@ void watch_print_json(const struct watch_tables *all) {
         }
         json_close(&json, ']');
         json_open(&json, "events", '[');
-        for (size_t k = 0; k < watcher->event_count; k++) {
-            if (watcher->events[k].sensor == i) {
-                put_event(all, &json, &watcher->events[k]);
-            }
+        for (size_t k = watcher_first_event(watcher, i);
+             k < watcher_first_event(watcher, i + 1); k++) {
+            put_event(all, &json, &watcher->events[k]);
         }
         json_close(&json, ']');
         json_close(&json, '}');

@@ -9,7 +9,7 @@ import numpy as np
 
 from ._native import ffi, lib
 from .calls import Calls, name_of
-from .errors import ColumnError, UsageError, visible
+from .errors import ColumnError, UsageError, own_words, visible
 from .listing import PathLike, find_files
 from .names import listed_names
 from .tables import File, Table
@@ -55,6 +55,8 @@ class Watched:
     Attributes:
         columns: The names of the columns that were compared.
         events: A list of `Event`, ordered by column and then by time.
+        layout: How a long table or consecutive files were turned into sensors, or `""`
+            if each column is one sensor.
     """
 
     def __init__(self, sensors: Any) -> None:
@@ -62,6 +64,7 @@ class Watched:
         info = lib.qres_sensors_info(sensors)
         stored = [ffi.string(name) for name in info.columns[0:info.column_count]]
         self.columns = listed_names(stored, {})
+        self.layout = own_words(name_of(lib.qres_sensors_layout(sensors)))
         names = dict(zip(stored, self.columns))
         self.events = [
             Event(names[ffi.string(event.column)], TROUBLES[event.trouble],
@@ -72,7 +75,8 @@ class Watched:
             for event in info.events[0:info.event_count]]
 
     def __str__(self) -> str:
-        return "\n".join(map(str, self.events)) or "no faults detected"
+        events = "\n".join(map(str, self.events)) or "no faults detected"
+        return f"{visible(self.layout)}\n{events}" if self.layout else events
 
     __repr__ = __str__
 
@@ -119,23 +123,28 @@ def is_empty(path: str) -> bool:
     return bool(info.field_count and not info.row_count)
 
 
-def watch_files(paths: list[str], hints: dict[str, Any]) -> Watched:
+def watch_files(paths: list[str], hints: dict[str, Any],
+                sensor: Optional[str]) -> Watched:
     if len(paths) > 1:  # a day may have a header row and nothing else yet
         paths = [path for path in paths if not is_empty(path)] or paths
     calls = Calls("watch")
     listed = ffi.new("char *[]", [calls.text(path) for path in paths])
     place = ffi.new("struct qres_sensors **")
-    calls.run(lib.qres_sensors_open, place, listed, len(paths), calls.options(**hints))
+    calls.run(lib.qres_sensors_open_long, place, listed, len(paths),
+              calls.text(sensor, "sensor"), calls.options(**hints))
     return Watched(place[0])
 
 
 def watch(table: Union[Table, PathLike, Any], *, time: Optional[str] = None,
           time_format: Optional[str] = None, header: Union[int, str, None] = None,
-          skip: int = 0, encoding: Optional[str] = None) -> Watched:
+          skip: int = 0, encoding: Optional[str] = None,
+          sensor: Optional[str] = None) -> Watched:
     """Detects offline, stuck and faulty sensors by comparing related columns.
 
-    Requires a timestamp column and several days of readings. With several files,
-    columns of the same name are compared.
+    Requires a timestamp column and several days of readings, in any order. A long
+    table, with one row per sensor and timestamp, gives one column per sensor. Files
+    that follow each other in time are one table; otherwise their columns of the same
+    name are compared.
 
     Args:
         table: A `Table`, a path, a directory, a glob pattern, or any frame that `write`
@@ -148,6 +157,8 @@ def watch(table: Union[Table, PathLike, Any], *, time: Optional[str] = None,
         skip: The data rows start after this line. By default that is detected.
         encoding: Character encoding of the text, such as `"windows-1252"`. By default
             it is detected.
+        sensor: The columns that name the sensor in each row of a long table, separated
+            by commas, or `"none"`. By default they are detected.
 
     Returns:
         A `Watched` object with the detected events.
@@ -161,10 +172,11 @@ def watch(table: Union[Table, PathLike, Any], *, time: Optional[str] = None,
     if isinstance(table, Table):  # with the hints that it was opened with
         opened = table._files[0].options
         return watch_files(table.paths, {name: opened.get(name) if value in (None, 0)
-                                         else value for name, value in given.items()})
+                                         else value for name, value in given.items()},
+                           sensor)
     if isinstance(table, (str, os.PathLike)):
-        return watch_files(find_files(table), given)
+        return watch_files(find_files(table), given, sensor)
     with tempfile.TemporaryDirectory(prefix="qres-") as folder:
         path = os.path.join(folder, "frame.qres")
         write(path, table, level="fast")
-        return watch_files([path], given)
+        return watch_files([path], given, sensor)

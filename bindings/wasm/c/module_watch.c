@@ -38,6 +38,22 @@ EXPORT("watch_free") void module_watch_free(struct suspicions *found) {
     }
 }
 
+/* The sensors of a long table share a column, so the text names the sensor. */
+static void describe(const struct watch_tables *all,
+                     const struct watch_event *event,
+                     char out[WATCH_WORDS_SIZE]) {
+    char words[WATCH_WORDS_SIZE];
+
+    watch_event_words(&all->watcher, event, out);
+    if (watch_table_is_long(all->tables)) {
+        memcpy(words, out, sizeof words);
+        (void)snprintf(out, WATCH_WORDS_SIZE, "%.80s%s%.*s",
+                       all->columns[event->sensor].name,
+                       words[0] != '\0' ? ": " : "", WATCH_WORDS_SIZE - 84,
+                       words);
+    }
+}
+
 static int take_events(struct suspicions *found,
                        const struct watch_tables *all) {
     const struct watcher *watcher = &all->watcher;
@@ -53,9 +69,9 @@ static int take_events(struct suspicions *found,
         next->from_ms = (double)event->from_s * 1000;
         next->to_ms = event->to_s == WATCH_LASTS ? (double)INFINITY
                                                  : (double)event->to_s * 1000;
-        next->column = all->tables[0].fields[event->sensor];
+        next->column = all->columns[event->sensor].field;
         next->kind = event->kind;
-        watch_event_words(watcher, event, next->words);
+        describe(all, event, next->words);
     }
     for (size_t i = 0; i < watcher->sensor_count; i++) {
         found->judged += watcher_is_ready(watcher, i);
@@ -71,7 +87,7 @@ struct suspicions *module_watch(const struct module_table *table) {
     int result;
 
     lend_file(NAME, table->bytes, table->size);
-    result = watch_tables_read(&all, names, 1, NULL, &module_error);
+    result = watch_tables_read(&all, names, 1, NULL, NULL, &module_error);
     if (result == QRES_OK) {
         result = found != NULL ? watcher_judge(&all.watcher) : QRES_E_MEMORY;
         if (result == QRES_OK) {

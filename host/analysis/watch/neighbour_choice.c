@@ -6,6 +6,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "shortlist.h"
 #include "watcher_parts.h"
 
 #define HOURS      672 /* that are compared: four weeks */
@@ -15,6 +16,7 @@
 #define BLOCKS_MAX 32
 #define WORSE      2    /* times as far off as at best is no beginning */
 #define PAIRS_MAX  4096 /* more would take too long */
+#define EXACT_MAX  128  /* sensors; more are compared with a shortlist only */
 
 static bool is_same(const char *a, const char *b) {
     return a == NULL || b == NULL || strcmp(a, b) == 0;
@@ -95,21 +97,55 @@ static uint32_t distance(const struct pair *pair, uint32_t alone) {
     return off > UINT32_MAX ? UINT32_MAX : (uint32_t)off;
 }
 
+/* The sensors that one is compared with. */
+struct choice {
+    struct qres_watch_peer *candidates; /* [sensor_count] */
+    size_t *others;                     /* [count] indices of sensors */
+    size_t count;
+};
+
+static void list_all(const struct watcher *watcher, size_t own,
+                     struct choice *choice) {
+    choice->count = 0;
+    for (size_t i = 0; i < watcher->sensor_count; i++) {
+        if (i != own &&
+            may_match(&watcher->sensors[own], &watcher->sensors[i])) {
+            choice->others[choice->count++] = i;
+        }
+    }
+}
+
+/* Keeps the nearest, by insertion into the front of the list. */
+static void keep_nearest(const float *distances, struct choice *choice) {
+    size_t *others = choice->others;
+    size_t kept = 0;
+
+    for (size_t i = 0; i < choice->count; i++) {
+        size_t other = others[i];
+        size_t at = kept;
+
+        for (; at != 0 && distances[others[at - 1]] > distances[other]; at--) {
+            others[at] = others[at - 1];
+        }
+        others[at] = other;
+        kept += kept < SHORTLIST_COUNT;
+    }
+    choice->count = kept;
+}
+
 /* The neighbours from an hour on; returns how far off the second one is. */
 static uint32_t choose_from(struct watcher *watcher, size_t own, size_t from,
-                            struct qres_watch_peer *candidates) {
+                            const struct choice *choice) {
+    struct qres_watch_peer *candidates = choice->candidates;
     struct watch_post *post = &watcher->posts[own];
     size_t count = watcher->sensor_count;
     uint32_t alone = compare(watcher, own, own, from).alone.off;
 
     memset(candidates, 0, count * sizeof *candidates);
-    for (size_t i = 0; i < count; i++) {
-        if (i != own &&
-            may_match(&watcher->sensors[own], &watcher->sensors[i])) {
-            struct pair pair = compare(watcher, own, i, from);
+    for (size_t i = 0; i < choice->count; i++) {
+        struct pair pair = compare(watcher, own, choice->others[i], from);
 
-            candidates[i].off = distance(&pair, alone);
-        }
+        candidates[choice->others[i]].off = distance(&pair, alone);
     }
     post->start = from;
     post->neighbour_count =
@@ -124,8 +160,8 @@ static uint32_t choose_from(struct watcher *watcher, size_t own, size_t from,
  * that are.
  */
 static void choose(struct watcher *watcher, size_t own,
-                   struct qres_watch_peer *candidates) {
-    uint32_t offs[BLOCKS_MAX] = {choose_from(watcher, own, 0, candidates)};
+                   const struct choice *choice) {
+    uint32_t offs[BLOCKS_MAX] = {choose_from(watcher, own, 0, choice)};
     uint32_t best = offs[0];
     size_t pairs = watcher->sensor_count * watcher->sensor_count;
     size_t count = 1;
@@ -133,7 +169,7 @@ static void choose(struct watcher *watcher, size_t own,
 
     while (pairs <= PAIRS_MAX && count < BLOCKS_MAX &&
            (count + 1) * BLOCK <= watcher->hour_count) {
-        offs[count] = choose_from(watcher, own, count * BLOCK, candidates);
+        offs[count] = choose_from(watcher, own, count * BLOCK, choice);
         best = offs[count] < best ? offs[count] : best;
         count++;
     }
@@ -141,20 +177,36 @@ static void choose(struct watcher *watcher, size_t own,
         first++;
     }
     if (count > 1) {
-        (void)choose_from(watcher, own, first * BLOCK, candidates);
+        (void)choose_from(watcher, own, first * BLOCK, choice);
     }
 }
 
 int watch_choose_neighbours(struct watcher *watcher) {
-    struct qres_watch_peer *candidates =
-        calloc(watcher->sensor_count + 1, sizeof *candidates);
+    size_t count = watcher->sensor_count;
+    struct shortlist list = {0};
+    struct choice choice = {0};
+    int result = QRES_OK;
 
-    if (candidates == NULL) {
-        return QRES_E_MEMORY;
+    if (watcher->hour_count < LEAST) {
+        return QRES_OK; /* no pair has enough hours in common */
     }
-    for (size_t i = 0; i < watcher->sensor_count; i++) {
-        choose(watcher, i, candidates);
+    choice.candidates = calloc(count + 1, sizeof *choice.candidates);
+    choice.others = calloc(count + 1, sizeof *choice.others);
+    if (choice.candidates == NULL || choice.others == NULL) {
+        result = QRES_E_MEMORY;
+    } else if (count > EXACT_MAX) {
+        result = shortlist_open(&list, watcher);
     }
-    free(candidates);
-    return QRES_OK;
+    for (size_t i = 0; i < count && result == QRES_OK; i++) {
+        list_all(watcher, i, &choice);
+        if (count > EXACT_MAX && choice.count > SHORTLIST_COUNT) {
+            shortlist_measure(&list, i, HOURS);
+            keep_nearest(list.distances, &choice);
+        }
+        choose(watcher, i, &choice);
+    }
+    shortlist_close(&list);
+    free(choice.candidates);
+    free(choice.others);
+    return result;
 }

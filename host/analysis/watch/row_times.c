@@ -9,6 +9,7 @@
 #include <string.h>
 
 #include "date_order.h"
+#include "files_door.h"
 
 #define BILLION    INT64_C(1000000000)
 #define BATCH_ROWS 16384
@@ -95,6 +96,18 @@ static int64_t read_typed_time(const struct qres_field *field,
     return time > -limit && time < limit ? time * unit_ns : ROW_TIME_NONE;
 }
 
+static void say_malformed(const struct qres_file *file, uint64_t count) {
+    char text[100];
+
+    if (count != 0) {
+        (void)snprintf(text, sizeof text,
+                       "skipped %llu malformed row%s (not matching the columns "
+                       "of the table)",
+                       (unsigned long long)count, count == 1 ? "" : "s");
+        files_notice(file, text);
+    }
+}
+
 int row_times_read(const struct qres_file *file, const struct time_key *key,
                    row_time_put *put, void *context, struct qres_error *error) {
     const struct qres_field *fields = qres_file_info(file)->fields;
@@ -104,7 +117,7 @@ int row_times_read(const struct qres_file *file, const struct time_key *key,
                                        .as =
                                            is_text ? QRES_AS_TEXT : QRES_AS_IS,
                                        .batch_rows = BATCH_ROWS};
-    const struct qres_batch *batch;
+    const struct qres_batch *batch = NULL;
     struct qres_rows *rows = NULL;
     int result;
 
@@ -126,6 +139,9 @@ int row_times_read(const struct qres_file *file, const struct time_key *key,
 
             result = put(context, time_ns, &moment);
         }
+    }
+    if (result == QRES_OK) {
+        say_malformed(file, batch->left_out);
     }
     qres_rows_close(rows);
     return result;

@@ -21,7 +21,10 @@ struct time_key row_times_key(const struct qres_file *file, const char *name);
 typedef int row_time_put(void *context, int64_t time_ns,
                          const struct qres_moment *moment);
 
-/* Returns 0, an error of reading, or the first error of `put`. */
+/*
+ * Returns 0, an error of reading, or the first error of `put`. Malformed rows
+ * are reported as a notice.
+ */
 int row_times_read(const struct qres_file *file, const struct time_key *key,
                    row_time_put *put, void *context, struct qres_error *error);
 

@@ -12,6 +12,7 @@
 
 #include "c_locale.h"
 #include "event_words.h"
+#include "watch_layout.h"
 #include "watch_tables.h"
 
 struct qres_sensors {
@@ -20,6 +21,7 @@ struct qres_sensors {
     struct qres_trouble_event *events; /* [info.event_count] */
     char (*words)[WATCH_WORDS_SIZE];   /* the same */
     const char **columns;              /* [info.column_count] */
+    char layout[WATCH_LAYOUT_SIZE];
 };
 
 static int fill_info(struct qres_sensors *sensors) {
@@ -52,6 +54,7 @@ static int fill_info(struct qres_sensors *sensors) {
             event->low,
             event->high};
     }
+    watch_layout_describe(&sensors->tables, sensors->layout);
     sensors->info =
         (struct qres_sensors_found){sensors->events, watcher->event_count,
                                     sensors->columns, watcher->sensor_count};
@@ -61,6 +64,15 @@ static int fill_info(struct qres_sensors *sensors) {
 int qres_sensors_open(struct qres_sensors **sensors, const char *const *paths,
                       uint64_t path_count, const struct qres_options *options,
                       struct qres_error *error) {
+    return qres_sensors_open_long(sensors, paths, path_count, NULL, options,
+                                  error);
+}
+
+int qres_sensors_open_long(struct qres_sensors **sensors,
+                           const char *const *paths, uint64_t path_count,
+                           const char *sensor,
+                           const struct qres_options *options,
+                           struct qres_error *error) {
     struct qres_sensors *made = calloc(1, sizeof *made);
     struct qres_error found = {0};
     struct c_locale locale;
@@ -69,7 +81,7 @@ int qres_sensors_open(struct qres_sensors **sensors, const char *const *paths,
     c_locale_enter(&locale);
     if (made != NULL) {
         result = watch_tables_read(&made->tables, paths, (size_t)path_count,
-                                   options, &found);
+                                   options, sensor, &found);
     }
     if (result == QRES_OK) {
         result = watcher_judge(&made->tables.watcher);
@@ -100,6 +112,10 @@ int qres_sensors_open(struct qres_sensors **sensors, const char *const *paths,
 const struct qres_sensors_found *
 qres_sensors_info(const struct qres_sensors *sensors) {
     return &sensors->info;
+}
+
+const char *qres_sensors_layout(const struct qres_sensors *sensors) {
+    return sensors->layout;
 }
 
 int qres_sensors_expect(const struct qres_sensors *sensors, uint64_t column,

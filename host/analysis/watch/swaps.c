@@ -37,11 +37,13 @@ static bool fits(const struct watcher *watcher, size_t sensor, size_t other,
 
 static struct watch_event *find_beside(struct watcher *watcher, size_t sensor,
                                        int64_t from_s) {
-    for (size_t i = 0; i < watcher->event_count; i++) {
+    size_t end = watcher_first_event(watcher, sensor + 1);
+
+    for (size_t i = watcher_first_event(watcher, sensor); i < end; i++) {
         struct watch_event *event = &watcher->events[i];
         int64_t apart = event->from_s - from_s;
 
-        if (event->sensor == sensor && event->kind == WATCH_SUSPECT &&
+        if (event->kind == WATCH_SUSPECT &&
             (apart < 0 ? -apart : apart) <= 3 * 86400) {
             return event;
         }

@@ -18,11 +18,11 @@ struct fill {
     struct output *out;             /* of .csv */
     struct qres_appender *appender; /* of .qres; or NULL */
     struct qres_buffer text;        /* on its way there */
-    uint32_t *sensors;              /* [field_count] of a field, or NO_SENSOR */
+    uint32_t *places; /* of each field among table->fields, or NOT_WATCHED */
     char separator;
     struct qres_error *error;
 };
-#define NO_SENSOR UINT32_MAX
+#define NOT_WATCHED UINT32_MAX
 
 static int fail(struct fill *fill, int result, const char *path,
                 const char *reason) {
@@ -59,16 +59,17 @@ static int put_cell(struct fill *fill, const char *text, size_t size) {
 static bool estimate(const struct fill *fill, uint32_t field, size_t row,
                      char out[64]) {
     const struct watch_table *table = fill->table;
-    uint32_t index = fill->sensors[field];
+    uint32_t index = watch_table_sensor(table, row, fill->places[field]);
+    int64_t time_s = table->order.stamps[row].time_s;
     struct watch_estimate expected;
     char *point;
 
-    if (row >= table->row_count || table->times[row] == NO_TIME ||
-        !watcher_expect(&fill->all->watcher, index, table->times[row],
-                        &expected)) {
+    if (time_s == NO_TIME ||
+        !watcher_expect(&fill->all->watcher, index, time_s, &expected)) {
         return false;
     }
-    (void)snprintf(out, 64, "%.*f", (int)table->sensors[index].decimals,
+    (void)snprintf(out, 64, "%.*f",
+                   (int)fill->all->watcher.sensors[index].decimals,
                    expected.value);
     point = strchr(out, '.');
     if (point != NULL) {
@@ -77,17 +78,31 @@ static bool estimate(const struct fill *fill, uint32_t field, size_t row,
     return true;
 }
 
-/* A cell, and its status if the column is watched. */
+/* A row of a long table has a sensor only if it has a timestamp. */
+static uint32_t find_sensor(const struct fill *fill, uint32_t field,
+                            size_t row) {
+    const struct watch_table *table = fill->table;
+
+    return row >= table->order.row_count ||
+                   (watch_table_is_long(table) &&
+                    table->order.stamps[row].time_s == NO_TIME)
+               ? NO_SENSOR
+               : watch_table_sensor(table, row, fill->places[field]);
+}
+
+/* A cell of a watched column, and its status; none if it has no sensor. */
 static int put_field(struct fill *fill, uint32_t field, size_t row,
                      const char *text, size_t size, double value) {
-    bool is_there =
-        isfinite(value) &&
-        !absent_is(&fill->table->absents[fill->sensors[field]], value);
+    uint32_t sensor = find_sensor(fill, field, row);
+    bool is_missing =
+        sensor != NO_SENSOR &&
+        (!isfinite(value) || absent_is(&fill->all->absents[sensor], value));
     char guess[64];
-    bool is_known = !is_there && estimate(fill, field, row, guess);
-    const char *status = is_there   ? "exact"
-                         : is_known ? "estimated"
-                                    : "unknown";
+    bool is_known = is_missing && estimate(fill, field, row, guess);
+    const char *status = sensor == NO_SENSOR ? ""
+                         : !is_missing       ? "exact"
+                         : is_known          ? "estimated"
+                                             : "unknown";
     int result = is_known ? put_cell(fill, guess, strlen(guess))
                           : put_cell(fill, text, size);
 
@@ -130,7 +145,7 @@ static int put_names(struct fill *fill) {
         if (result == QRES_OK) {
             result = put_cell(fill, name, strlen(name));
         }
-        if (result == QRES_OK && fill->sensors[i] != NO_SENSOR) {
+        if (result == QRES_OK && fill->places[i] != NOT_WATCHED) {
             (void)snprintf(status, sizeof status, "%.480s.status", name);
             result = put(fill, &fill->separator, 1);
             if (result == QRES_OK) {
@@ -159,10 +174,10 @@ static int put_rows(struct fill *fill, const struct qres_batch *texts,
             if (result != QRES_OK) {
                 break;
             }
-            if (fill->sensors[i] == NO_SENSOR) {
+            if (fill->places[i] == NOT_WATCHED) {
                 result = put_cell(fill, text, size);
             } else {
-                const double *column = values->cells[fill->sensors[i]].values;
+                const double *column = values->cells[fill->places[i]].values;
 
                 result =
                     put_field(fill, i, first + row, text, size, column[row]);
@@ -203,7 +218,7 @@ static int copy_rows(struct fill *fill, struct qres_rows *texts,
 static int write_table(struct fill *fill) {
     const struct watch_table *table = fill->table;
     const struct qres_info *info = qres_file_info(table->file);
-    const char **names = calloc(table->sensor_count + 1, sizeof *names);
+    const char **names = calloc(table->field_count + 1, sizeof *names);
     struct qres_selection as_text = {.as = QRES_AS_TEXT, .batch_rows = BATCH};
     struct qres_selection as_values = {
         .names = names, .as = QRES_AS_F64, .batch_rows = BATCH};
@@ -214,7 +229,7 @@ static int write_table(struct fill *fill) {
     if (result != QRES_OK) {
         result = fail(fill, result, "--fill", "out of memory");
     }
-    for (size_t i = 0; i < table->sensor_count && result == QRES_OK; i++) {
+    for (size_t i = 0; i < table->field_count && result == QRES_OK; i++) {
         names[i] = info->fields[table->fields[i]].name;
     }
     if (result == QRES_OK) {
@@ -240,23 +255,23 @@ static int begin(struct fill *fill, const char *path) {
 
     QRES_ASSERT(fill->all->count == 1);
     fill->separator = files_text_delimiter(table->file);
-    fill->sensors =
-        malloc((size_t)(info->field_count + 1) * sizeof *fill->sensors);
-    if (fill->sensors == NULL) {
+    fill->places =
+        malloc((size_t)(info->field_count + 1) * sizeof *fill->places);
+    if (fill->places == NULL) {
         return fail(fill, QRES_E_MEMORY, path, "out of memory");
     }
     for (uint32_t i = 0; i < info->field_count; i++) {
-        fill->sensors[i] = NO_SENSOR;
+        fill->places[i] = NOT_WATCHED;
     }
-    for (uint32_t i = 0; i < table->sensor_count; i++) {
-        fill->sensors[table->fields[i]] = i;
+    for (uint32_t i = 0; i < table->field_count; i++) {
+        fill->places[table->fields[i]] = i;
     }
     return QRES_OK;
 }
 
 static void end(struct fill *fill) {
     qres_buffer_free(&fill->text);
-    free(fill->sensors);
+    free(fill->places);
 }
 
 int watch_fill_csv(const struct watch_tables *all, struct output *out,

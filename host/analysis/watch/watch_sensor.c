@@ -265,7 +265,10 @@ int64_t sensor_interval(const struct sensor *sensor,
     int64_t before = -1;
     int64_t median = 0;
 
-    for (size_t i = 0; gaps != NULL && i < sensor->hour_count; i++) {
+    if (gaps == NULL) {
+        return QRES_E_MEMORY;
+    }
+    for (size_t i = 0; i < sensor->hour_count; i++) {
         const struct sensor_hour *hour = &sensor->hours[i];
         int64_t start = (int64_t)i * clock->hour_s;
 

@@ -74,7 +74,7 @@ void sensor_free(struct sensor *sensor);
 int64_t sensor_mean(const struct sensor *sensor, size_t hour);
 /* A number of steps as a value. */
 double sensor_value(const struct sensor *sensor, double steps);
-/* Seconds between readings, mostly; 0: there are fewer than two. */
+/* Seconds between readings, mostly; 0: fewer than two; or QRES_E_MEMORY. */
 int64_t sensor_interval(const struct sensor *sensor,
                         const struct sensor_clock *clock);
 

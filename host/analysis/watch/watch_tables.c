@@ -1,28 +1,39 @@
 /*
  * watch_tables.c: the columns of tables as sensors with a common clock.
  *
- * Host room: sensors.
+ * Module: analysis/watch.
  */
 #include "watch_tables.h"
 
+#include <stdarg.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
-#include "files_door.h"
 #include "files_dates.h"
+#include "long_table.h"
 #include "row_times.h"
+#include "watch_columns.h"
+#include "watch_readings.h"
 
-#define HOUR_S  3600
-#define YEAR_S  (366 * 86400)
-#define BILLION INT64_C(1000000000)
-#define BATCH   16384
+#define HOUR_S    3600
+#define QUARTER_S 900
+#define JITTER_S  60 /* between sensors that are read together */
+#define YEAR_S    (366 * 86400)
+#define BILLION   INT64_C(1000000000)
 
-static int fail(struct qres_error *error, int result, const char *path,
-                const char *reason) {
+int watch_table_fail(const struct watch_table *table, struct qres_error *error,
+                     int result, const char *format, ...) {
+    int size =
+        snprintf(error->text, sizeof error->text, "%.200s: ", table->path);
+    va_list arguments;
+
     error->code = result;
-    (void)snprintf(error->text, sizeof error->text, "%.200s: %.280s", path,
-                   reason);
+    va_start(arguments, format);
+    /* NOLINTNEXTLINE(clang-analyzer-valist.Uninitialized): clang 14 errs */
+    (void)vsnprintf(error->text + size, sizeof error->text - (size_t)size,
+                    format, arguments);
+    va_end(arguments);
     return result;
 }
 
@@ -41,32 +52,14 @@ static int find_key(struct watch_table *table,
     }
     table->key = row_times_key(table->file, options->time);
     if (table->key.count == 0) {
-        return fail(error, QRES_E_ARG, table->path,
-                    options->time != NULL
-                        ? "cannot parse the --time column as timestamps; "
-                          "specify the format with --time-format"
-                        : "no timestamp column found; select one with --time "
-                          "and specify its format with --time-format");
+        return watch_table_fail(
+            table, error, QRES_E_ARG, "%s",
+            options->time != NULL
+                ? "cannot parse the --time column as timestamps; "
+                  "specify the format with --time-format"
+                : "no timestamp column found; select one with --time "
+                  "and specify its format with --time-format");
     }
-    return QRES_OK;
-}
-
-static int note_zone(struct watch_tables *all, const struct qres_moment *moment,
-                     int64_t time_s) {
-    struct zone_change *zones;
-
-    all->has_zone = all->has_zone || moment->has_zone;
-    if (all->zone_count != 0 &&
-        all->zones[all->zone_count - 1].offset_s == moment->offset_s) {
-        return QRES_OK;
-    }
-    zones = realloc(all->zones, (all->zone_count + 1) * sizeof *zones);
-    if (zones == NULL) {
-        return QRES_E_MEMORY;
-    }
-    all->zones = zones;
-    all->zones[all->zone_count++] =
-        (struct zone_change){time_s, moment->offset_s};
     return QRES_OK;
 }
 
@@ -75,35 +68,24 @@ static int64_t floor_divide(int64_t a, int64_t b) {
 }
 
 struct time_reader {
-    struct watch_tables *all;
-    struct watch_table *table;
-    struct qres_buffer times;
+    struct qres_buffer stamps;
+    bool has_zone;
 };
 
 static int put_time(void *context, int64_t time_ns,
                     const struct qres_moment *moment) {
     struct time_reader *reader = context;
-    int64_t time =
-        time_ns != ROW_TIME_NONE ? floor_divide(time_ns, BILLION) : NO_TIME;
-    int result = qres_buffer_put(&reader->times, &time, sizeof time);
+    struct row_stamp stamp = {.time_s = NO_TIME};
 
-    return result == QRES_OK && time != NO_TIME &&
-                   reader->table == reader->all->tables
-               ? note_zone(reader->all, moment, time)
-               : result;
-}
-
-static int read_times(struct watch_tables *all, struct watch_table *table,
-                      struct qres_error *error) {
-    struct time_reader reader = {.all = all, .table = table};
-    int result =
-        row_times_read(table->file, &table->key, put_time, &reader, error);
-
-    table->times = (void *)reader.times.data;
-    table->row_count = reader.times.size / sizeof *table->times;
-    return result == QRES_E_MEMORY
-               ? fail(error, result, table->path, "out of memory")
-               : result;
+    if (time_ns != ROW_TIME_NONE) {
+        stamp.time_s = floor_divide(time_ns, BILLION);
+        stamp.fraction_ns = (uint32_t)((time_ns % BILLION + BILLION) % BILLION);
+        stamp.offset_s = moment->offset_s;
+        reader->has_zone = reader->has_zone || moment->has_zone;
+    }
+    return reader->stamps.size / sizeof stamp < UINT32_MAX
+               ? qres_buffer_put(&reader->stamps, &stamp, sizeof stamp)
+               : QRES_E_MEMORY;
 }
 
 static int by_size(const void *a, const void *b) {
@@ -118,16 +100,16 @@ static int by_size(const void *a, const void *b) {
  * from the middle of 98 of 100 others than these are from each other, and a
  * year more.
  */
-static void drop_strays(struct watch_tables *all, struct watch_table *table) {
+static void drop_strays(struct row_order *order) {
     int64_t sorted[1001] = {0};
-    size_t stride = table->row_count / 1000 + 1;
+    size_t stride = order->row_count / 1000 + 1;
     size_t count = 0;
     int64_t least = INT64_MIN + 1;
     int64_t most = INT64_MAX;
 
-    for (size_t i = 0; i < table->row_count; i += stride) {
-        if (table->times[i] != NO_TIME) {
-            sorted[count++] = table->times[i];
+    for (size_t i = 0; i < order->row_count; i += stride) {
+        if (order->stamps[i].time_s != NO_TIME) {
+            sorted[count++] = order->stamps[i].time_s;
         }
     }
     qsort(sorted, count, sizeof *sorted, by_size);
@@ -138,52 +120,138 @@ static void drop_strays(struct watch_tables *all, struct watch_table *table) {
         least = low - (high - low) - YEAR_S;
         most = high + (high - low) + YEAR_S;
     }
-    for (size_t i = 0; i < table->row_count; i++) {
-        int64_t time = table->times[i];
+    for (size_t i = 0; i < order->row_count; i++) {
+        int64_t time = order->stamps[i].time_s;
 
         if (time < least || time > most) {
-            table->times[i] = NO_TIME;
-            table->timeless++;
-        } else {
-            all->first_s = time < all->first_s ? time : all->first_s;
-            table->last_s = time > table->last_s ? time : table->last_s;
+            order->stamps[i].time_s = NO_TIME;
         }
     }
 }
 
+static int read_times(struct watch_table *table, struct qres_error *error) {
+    struct row_order *order = &table->order;
+    struct time_reader reader = {0};
+    int result =
+        row_times_read(table->file, &table->key, put_time, &reader, error);
+
+    order->stamps = (void *)reader.stamps.data;
+    order->row_count = reader.stamps.size / sizeof *order->stamps;
+    table->has_zone = reader.has_zone;
+    if (result == QRES_OK) {
+        drop_strays(order);
+        result = row_order_sort(order);
+    }
+    if (result == QRES_OK && order->count == 0) {
+        return watch_table_fail(
+            table, error, QRES_E_ARG,
+            "no row has a valid timestamp; check --time and --time-format");
+    }
+    if (result == QRES_OK) {
+        table->first_s = order->stamps[order->rows[0]].time_s;
+        table->last_s = order->stamps[order->rows[order->count - 1]].time_s;
+    }
+    return result;
+}
+
 /* ---- the clock ---------------------------------------------------------- */
 
-/* Seconds between rows, mostly. */
-static int64_t usual_interval(const struct watch_table *table) {
+/* The median of a sample of the gaps between rows with the same label. */
+static int find_interval(struct watch_table *table) {
+    const struct row_order *order = &table->order;
+    int64_t *before =
+        calloc((size_t)row_labels_count(&table->labels) + 1, sizeof *before);
     int64_t gaps[1001] = {0};
+    size_t stride = order->count / 1000 + 1;
     size_t count = 0;
-    size_t stride = table->row_count / 1000 + 1;
 
-    for (size_t i = 1; i < table->row_count; i += stride) {
-        if (table->times[i] > table->times[i - 1] &&
-            table->times[i - 1] != NO_TIME) {
-            gaps[count++] = table->times[i] - table->times[i - 1];
+    if (before == NULL) {
+        return QRES_E_MEMORY;
+    }
+    for (uint32_t i = 0; i < row_labels_count(&table->labels); i++) {
+        before[i] = NO_TIME;
+    }
+    for (size_t i = 0; i < order->count; i++) {
+        int64_t *last = &before[row_labels_of(&table->labels, order->rows[i])];
+        int64_t time_s = order->stamps[order->rows[i]].time_s;
+
+        if (*last != NO_TIME && time_s > *last && i >= count * stride) {
+            gaps[count++] = time_s - *last;
+        }
+        *last = time_s;
+    }
+    free(before);
+    qsort(gaps, count, sizeof *gaps, by_size);
+    table->interval_s = count != 0 ? gaps[count / 2] : HOUR_S;
+    return QRES_OK;
+}
+
+/* The nearest multiple of a quarter of an hour, if that is near. */
+static int64_t snap(int64_t time_s) {
+    int64_t quarter =
+        floor_divide(time_s + QUARTER_S / 2, QUARTER_S) * QUARTER_S;
+
+    return llabs(time_s - quarter) <= JITTER_S ? quarter : time_s;
+}
+
+/* Readings at 05:59:58 and 06:00:03 must count towards the same hour. */
+static void align_times(struct watch_table *table) {
+    const struct row_order *order = &table->order;
+
+    if (!watch_table_is_long(table) || snap(table->interval_s) < QUARTER_S) {
+        return;
+    }
+    for (size_t i = 0; i < order->count; i++) {
+        int64_t *time_s = &order->stamps[order->rows[i]].time_s;
+
+        *time_s = snap(*time_s);
+    }
+    table->first_s = snap(table->first_s);
+    table->last_s = snap(table->last_s);
+    table->interval_s = snap(table->interval_s);
+}
+
+static int find_zones(struct watch_tables *all) {
+    struct qres_buffer zones = {0};
+    struct zone_change zone = {0};
+    int result = QRES_OK;
+
+    for (size_t i = 0; i < (all->is_one_table ? all->count : 1); i++) {
+        const struct row_order *order = &all->tables[i].order;
+
+        all->has_zone = all->has_zone || all->tables[i].has_zone;
+        for (size_t k = 0; k < order->count && result == QRES_OK; k++) {
+            const struct row_stamp *stamp = &order->stamps[order->rows[k]];
+
+            if (zones.size == 0 || stamp->offset_s != zone.offset_s) {
+                zone = (struct zone_change){stamp->time_s, stamp->offset_s};
+                result = qres_buffer_put(&zones, &zone, sizeof zone);
+            }
         }
     }
-    qsort(gaps, count, sizeof *gaps, by_size);
-    return count != 0 ? gaps[count / 2] : HOUR_S;
+    all->zones = (void *)zones.data;
+    all->zone_count = zones.size / sizeof zone;
+    return result;
 }
 
 /* Hours begin with those of the first table's clock. */
 static void set_clock(struct watch_tables *all) {
     struct sensor_clock *clock = &all->watcher.clock;
     int64_t offset = all->zone_count != 0 ? all->zones[0].offset_s : 0;
+    int64_t first_s = INT64_MAX;
 
     clock->hour_s = INT64_MAX;
     for (size_t i = 0; i < all->count; i++) {
-        int64_t interval = usual_interval(&all->tables[i]);
+        const struct watch_table *table = &all->tables[i];
 
-        clock->hour_s = interval < clock->hour_s ? interval : clock->hour_s;
+        first_s = table->first_s < first_s ? table->first_s : first_s;
+        if (table->interval_s < clock->hour_s) {
+            clock->hour_s = table->interval_s;
+        }
     }
     clock->hour_s = clock->hour_s < HOUR_S ? HOUR_S : clock->hour_s;
     clock->start_s =
-        floor_divide(all->first_s + offset, clock->hour_s) * clock->hour_s -
-        offset;
+        floor_divide(first_s + offset, clock->hour_s) * clock->hour_s - offset;
 }
 
 struct qres_moment watch_tables_moment(const struct watch_tables *all,
@@ -198,182 +266,101 @@ struct qres_moment watch_tables_moment(const struct watch_tables *all,
                                 all->has_zone};
 }
 
-/* ---- columns ------------------------------------------------------------ */
+/* ---- files that are parts of one table ---------------------------------- */
 
-static bool is_watched(const struct watch_table *table, uint32_t field) {
-    uint64_t kind = qres_file_info(table->file)->fields[field].kind;
+static int by_first_time(const void *left, const void *right) {
+    const struct watch_table *a = left;
+    const struct watch_table *b = right;
 
-    for (uint32_t i = 0; i < table->key.count; i++) {
-        if (table->key.columns[i] == field) {
-            return false;
-        }
-    }
-    return kind < QRES_TEXT || files_spells_numbers(table->file, field);
+    return by_size(&a->first_s, &b->first_s);
 }
 
-/* "T", or "a.csv:T" where there are several tables. */
-static char *make_name(const struct watch_tables *all,
-                       const struct watch_table *table, const char *name) {
-    size_t size = strlen(table->path) + strlen(name) + 2;
-    char *out = malloc(size);
+/* Whether the tables have a column in common, and none with another unit. */
+static bool is_continued(const struct watch_table *a,
+                         const struct watch_table *b) {
+    const struct qres_field *a_fields = qres_file_info(a->file)->fields;
+    const struct qres_field *b_fields = qres_file_info(b->file)->fields;
+    bool shares = false;
 
-    if (out != NULL) {
-        (void)snprintf(out, size, "%s%s%s", all->count > 1 ? table->path : "",
-                       all->count > 1 ? ":" : "", name);
-    }
-    return out;
-}
+    for (size_t i = 0; i < a->field_count; i++) {
+        const struct qres_field *own = &a_fields[a->fields[i]];
 
-static int choose_columns(struct watch_tables *all, struct watch_table *table) {
-    const struct qres_info *info = qres_file_info(table->file);
-    size_t room = (size_t)info->field_count + 1;
+        for (size_t k = 0; k < b->field_count; k++) {
+            /* Usually the columns are in the same order. */
+            const struct qres_field *other =
+                &b_fields[b->fields[(i + k) % b->field_count]];
 
-    table->fields = calloc(room, sizeof *table->fields);
-    table->names = calloc(room, sizeof *table->names);
-    table->units = calloc(room, sizeof *table->units);
-    table->absents = calloc(room, sizeof *table->absents);
-    if (table->fields == NULL || table->names == NULL || table->units == NULL ||
-        table->absents == NULL) {
-        return QRES_E_MEMORY;
-    }
-    for (uint32_t i = 0; i < info->field_count; i++) {
-        if (is_watched(table, i)) {
-            table->fields[table->sensor_count] = i;
-            table->names[table->sensor_count] =
-                make_name(all, table, info->fields[i].name);
-            if (table->names[table->sensor_count++] == NULL) {
-                return QRES_E_MEMORY;
+            if (strcmp(own->name, other->name) != 0) {
+                continue;
             }
-        }
-    }
-    return QRES_OK;
-}
-
-static int make_sensors(struct watch_tables *all) {
-    struct watcher *watcher = &all->watcher;
-    size_t count = 0;
-
-    for (size_t i = 0; i < all->count; i++) {
-        count += all->tables[i].sensor_count;
-    }
-    watcher->sensors = calloc(count + 1, sizeof *watcher->sensors);
-    if (watcher->sensors == NULL) {
-        return QRES_E_MEMORY;
-    }
-    for (size_t i = 0; i < all->count; i++) {
-        struct watch_table *table = &all->tables[i];
-        const struct qres_info *info = qres_file_info(table->file);
-
-        table->sensors = watcher->sensors + watcher->sensor_count;
-        for (size_t k = 0; k < table->sensor_count; k++) {
-            const struct qres_field *field = &info->fields[table->fields[k]];
-
-            table->units[k] = sensor_unit_of(field->name);
-            table->sensors[k].name = table->names[k];
-            table->sensors[k].unit =
-                field->unit != NULL ? field->unit : table->units[k];
-            table->sensors[k].quantity = all->count > 1 ? field->name : NULL;
-            table->sensors[k].end_s = table->last_s;
-        }
-        watcher->sensor_count += table->sensor_count;
-    }
-    if (all->count > 1) {
-        watcher_drop_lone(watcher);
-    }
-    return QRES_OK;
-}
-
-/* What is done with a batch of values whose first row is `first`. */
-typedef int take_values(struct watch_tables *all, struct watch_table *table,
-                        const struct qres_batch *batch, size_t first);
-
-static int look_for_absent(struct watch_tables *all, struct watch_table *table,
-                           const struct qres_batch *batch, size_t first) {
-    (void)all;
-    (void)first;
-    for (size_t k = 0; k < table->sensor_count; k++) {
-        absent_look(&table->absents[k], batch->cells[k].values,
-                    (size_t)batch->row_count);
-    }
-    return QRES_OK;
-}
-
-static int give_to_sensors(struct watch_tables *all, struct watch_table *table,
-                           const struct qres_batch *batch, size_t first) {
-    int result = QRES_OK;
-
-    for (size_t k = 0; k < table->sensor_count; k++) {
-        const double *values = batch->cells[k].values;
-
-        for (size_t i = 0; i < batch->row_count && result == QRES_OK; i++) {
-            if (first + i < table->row_count &&
-                table->times[first + i] != NO_TIME &&
-                !absent_is(&table->absents[k], values[i])) {
-                result = sensor_read(&table->sensors[k], &all->watcher.clock,
-                                     table->times[first + i], values[i]);
+            if (own->unit != NULL && other->unit != NULL &&
+                strcmp(own->unit, other->unit) != 0) {
+                return false;
             }
-        }
-    }
-    return result;
-}
-
-static int read_values(struct watch_tables *all, struct watch_table *table,
-                       take_values *take, struct qres_error *error) {
-    const struct qres_info *info = qres_file_info(table->file);
-    const char **names = calloc(table->sensor_count + 1, sizeof *names);
-    struct qres_selection selection = {
-        .names = names, .as = QRES_AS_F64, .batch_rows = BATCH};
-    const struct qres_batch *batch;
-    struct qres_rows *rows = NULL;
-    size_t first = 0;
-    int result = names != NULL
-                     ? QRES_OK
-                     : fail(error, QRES_E_MEMORY, table->path, "out of memory");
-
-    for (size_t i = 0; i < table->sensor_count && result == QRES_OK; i++) {
-        names[i] = info->fields[table->fields[i]].name;
-    }
-    if (result == QRES_OK && table->sensor_count != 0) {
-        result = qres_file_read(table->file, &selection, &rows, error);
-    }
-    while (result == QRES_OK && rows != NULL) {
-        result = qres_rows_next(rows, &batch, error);
-        if (result != QRES_OK || batch->row_count == 0) {
+            shares = true;
             break;
         }
-        result = take(all, table, batch, first);
-        first += (size_t)batch->row_count;
-        if (result != QRES_OK) {
-            (void)fail(error, result, table->path,
-                       result == QRES_E_RANGE
-                           ? "timestamps span more than 100 years; check the "
-                             "timestamp column"
-                           : "out of memory");
-        }
     }
-    qres_rows_close(rows);
-    free(names);
-    return result;
+    return shares;
+}
+
+/* Files that do not overlap in time cannot be devices to compare. */
+static int join_parts(struct watch_tables *all) {
+    struct watch_table *sorted = calloc(all->count + 1, sizeof *sorted);
+
+    if (sorted == NULL) {
+        return QRES_E_MEMORY;
+    }
+    memcpy(sorted, all->tables, all->count * sizeof *sorted);
+    qsort(sorted, all->count, sizeof *sorted, by_first_time);
+    all->is_one_table = all->count > 1;
+    for (size_t i = 1; i < all->count && all->is_one_table; i++) {
+        all->is_one_table = sorted[i].first_s >= sorted[i - 1].last_s &&
+                            sorted[i].first_s > sorted[i - 1].first_s &&
+                            is_continued(&sorted[i - 1], &sorted[i]);
+    }
+    if (all->is_one_table) {
+        memcpy(all->tables, sorted, all->count * sizeof *sorted);
+    }
+    free(sorted);
+    return QRES_OK;
 }
 
 /* ---- all of them -------------------------------------------------------- */
 
+/* A file is read several times, but each notice is for the user only once. */
+static void pass_notice(void *context, const struct qres_error *what) {
+    struct watch_tables *all = context;
+
+    if (!all->is_muted && all->options.notice != NULL &&
+        strcmp(what->text, all->notice.text) != 0) {
+        all->notice = *what;
+        all->options.notice(all->options.context, what);
+    }
+}
+
 /* All files are open before any is read, because they share a date order. */
-static int open_files(struct watch_tables *all, const char *const *paths,
-                      const struct qres_options *options,
-                      struct qres_error *error) {
+static int open_files(struct watch_tables *all, struct qres_error *error) {
+    const struct qres_options options = {.time = all->options.time,
+                                         .time_format =
+                                             all->options.time_format,
+                                         .hints = all->options.hints,
+                                         .notice = pass_notice,
+                                         .context = all};
     struct files_dates dates = {0};
     uint8_t order;
 
     for (size_t i = 0; i < all->count; i++) {
-        const char *path = strcmp(paths[i], "-") == 0 ? "/dev/stdin" : paths[i];
-        int result = qres_open(&all->tables[i].file, path, options, error);
+        struct watch_table *table = &all->tables[i];
+        const char *path =
+            strcmp(table->path, "-") == 0 ? "/dev/stdin" : table->path;
+        int result = qres_open(&table->file, path, &options, error);
 
         if (result != QRES_OK) {
             return result;
         }
         if (all->count > 1) {
-            (void)files_dates_add(&dates, all->tables[i].file);
+            (void)files_dates_add(&dates, table->file);
         }
     }
     order = files_dates_decide(&dates, "--time-format", &all->date_warning);
@@ -384,93 +371,121 @@ static int open_files(struct watch_tables *all, const char *const *paths,
 }
 
 static int open_table(struct watch_tables *all, struct watch_table *table,
-                      const struct qres_options *options,
-                      struct qres_error *error) {
-    int result = find_key(table, options, error);
+                      const char *sensor, struct qres_error *error) {
+    int result;
 
+    all->is_muted = false;
+    result = find_key(table, &all->options, error);
     if (result == QRES_OK && all->date_warning.text[0] == '\0') {
         (void)files_dates_warning(table->file, "--time-format",
                                   &all->date_warning);
     }
     if (result == QRES_OK) {
-        result = read_times(all, table, error);
-        drop_strays(all, table);
+        result = read_times(table, error);
     }
-    if (result == QRES_OK && table->timeless == table->row_count) {
-        result = fail(
-            error, QRES_E_ARG, table->path,
-            "no row has a valid timestamp; check --time and --time-format");
+    all->is_muted = true;
+    if (result != QRES_OK) {
+        return result;
+    }
+    return sensor != NULL ? long_table_choose(table, sensor, error)
+                          : long_table_detect(table, error);
+}
+
+static int read_labels(struct watch_table *table, struct qres_error *error) {
+    int result =
+        watch_table_is_long(table)
+            ? row_labels_read(&table->labels, table->file, &table->label_fields,
+                              &table->order, error)
+            : QRES_OK;
+
+    if (result == QRES_E_RANGE) {
+        return watch_columns_refuse(table, error);
     }
     if (result == QRES_OK) {
-        result = choose_columns(all, table);
-        if (result != QRES_OK) {
-            (void)fail(error, result, table->path, "out of memory");
-        }
+        result = find_interval(table);
+    }
+    if (result == QRES_OK) {
+        align_times(table);
+        result = watch_columns_choose(table);
     }
     return result;
+}
+
+static int open_tables(struct watch_tables *all, const char *sensor,
+                       struct qres_error *error) {
+    const struct watch_table *longest = all->tables;
+    int result = open_files(all, error);
+
+    for (size_t i = 0; i < all->count && result == QRES_OK; i++) {
+        result = open_table(all, &all->tables[i], sensor, error);
+        if (all->tables[i].label_fields.count > longest->label_fields.count) {
+            longest = &all->tables[i];
+        }
+    }
+    for (size_t i = 0; i < all->count && result == QRES_OK; i++) {
+        /* A short file may have the rows of only one sensor. */
+        long_table_imitate(&all->tables[i], longest);
+        result = read_labels(&all->tables[i], error);
+    }
+    return result == QRES_OK ? join_parts(all) : result;
+}
+
+static int read_sensors(struct watch_tables *all, struct qres_error *error) {
+    int result = find_zones(all);
+
+    set_clock(all);
+    if (result == QRES_OK) {
+        result = watch_columns_list(all, error);
+    }
+    if (result == QRES_OK) {
+        result = watch_readings_survey(all, error);
+    }
+    if (result == QRES_OK) {
+        result = watch_columns_finish(all, error);
+    }
+    return result == QRES_OK ? watch_readings_feed(all, error) : result;
 }
 
 int watch_tables_read(struct watch_tables *all, const char *const *paths,
                       size_t count, const struct qres_options *options,
-                      struct qres_error *error) {
-    const struct qres_options time = {
-        .time = options != NULL ? options->time : NULL,
-        .time_format = options != NULL ? options->time_format : NULL,
-        .notice = options != NULL ? options->notice : NULL,
-        .context = options != NULL ? options->context : NULL,
-        .hints = options != NULL ? options->hints : NULL};
-    int result = QRES_OK;
+                      const char *sensor, struct qres_error *error) {
+    const struct watch_table first = {.path = count != 0 ? paths[0] : "watch"};
+    int result = QRES_E_MEMORY;
 
     memset(all, 0, sizeof *all);
-    all->first_s = INT64_MAX;
+    if (count == 0) {
+        return watch_table_fail(&first, error, QRES_E_ARG,
+                                "no input; specify at least one file");
+    }
+    if (options != NULL) {
+        all->options = *options;
+    }
     all->tables = calloc(count, sizeof *all->tables);
-    if (all->tables == NULL) {
-        return fail(error, QRES_E_MEMORY, paths[0], "out of memory");
-    }
-    all->count = count;
-    result = open_files(all, paths, &time, error);
-    for (size_t i = 0; i < count && result == QRES_OK; i++) {
-        all->tables[i].path = paths[i];
-        all->tables[i].last_s = INT64_MIN;
-        result = open_table(all, &all->tables[i], &time, error);
-    }
-    if (result == QRES_OK && make_sensors(all) != QRES_OK) {
-        result = fail(error, QRES_E_MEMORY, paths[0], "out of memory");
+    if (all->tables != NULL) {
+        all->count = count;
+        for (size_t i = 0; i < count; i++) {
+            all->tables[i].path = paths[i];
+        }
+        result = open_tables(all, sensor, error);
     }
     if (result == QRES_OK) {
-        set_clock(all);
+        result = read_sensors(all, error);
     }
-    for (size_t i = 0; i < count && result == QRES_OK; i++) {
-        struct watch_table *table = &all->tables[i];
-
-        result = read_values(all, table, look_for_absent, error);
-        if (result == QRES_OK) {
-            absent_decide(table->absents, table->sensor_count);
-            result = read_values(all, table, give_to_sensors, error);
-        }
-    }
-    return result;
+    return result == QRES_E_MEMORY
+               ? watch_table_fail(&first, error, result, "out of memory")
+               : result;
 }
 
 void watch_tables_free(struct watch_tables *all) {
     watcher_free(&all->watcher);
-    for (size_t i = 0; i < all->watcher.sensor_count; i++) {
-        sensor_free(&all->watcher.sensors[i]);
-    }
-    free(all->watcher.sensors);
-    for (size_t i = 0; all->tables != NULL && i < all->count; i++) {
+    watch_columns_free(all);
+    for (size_t i = 0; i < all->count; i++) {
         struct watch_table *table = &all->tables[i];
 
-        for (size_t k = 0; table->names != NULL && k < table->sensor_count;
-             k++) {
-            free(table->names[k]);
-            free(table->units != NULL ? table->units[k] : NULL);
-        }
-        free(table->units);
-        free(table->absents);
-        free(table->names);
+        free(table->sensors);
         free(table->fields);
-        free(table->times);
+        row_labels_free(&table->labels);
+        row_order_free(&table->order);
         qres_file_close(table->file);
     }
     free(all->tables);

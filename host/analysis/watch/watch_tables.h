@@ -1,16 +1,19 @@
 /*
  * watch_tables.h: the columns of tables as sensors with a common clock.
  *
- * Host room: sensors.
+ * Module: analysis/watch. Rows may be in any order. Each sensor is a column of
+ * a wide table, or a value column for one label of a long table.
  */
 #ifndef QRES_SENSORS_WATCH_TABLES_H
 #define QRES_SENSORS_WATCH_TABLES_H
 
 #include "files_text.h"
-#include "watcher.h"
+#include "row_labels.h"
 #include "watch_absent.h"
+#include "watcher.h"
 
-#define NO_TIME INT64_MIN
+#define WATCH_SENSORS_MAX 16384
+#define NO_SENSOR         UINT32_MAX
 
 /* From this instant on the rows' clock shows so much more than UTC. */
 struct zone_change {
@@ -22,40 +25,86 @@ struct watch_table {
     const char *path;
     struct qres_file *file;
     struct time_key key; /* timestamp columns; no format: they are typed */
-    int64_t *times;      /* [row_count] seconds since 1970, or NO_TIME */
-    size_t row_count;
-    size_t timeless;        /* rows without a time */
-    uint32_t *fields;       /* [sensor_count] of the file */
-    struct sensor *sensors; /* [sensor_count], within those of the watcher */
-    char **names;           /* [sensor_count] */
-    char **units;           /* [sensor_count] that names tell; or NULL */
-    struct absent *absents; /* [sensor_count] */
-    size_t sensor_count;
-    int64_t last_s; /* of its rows */
+    struct row_order order;
+    int64_t first_s; /* of its rows */
+    int64_t last_s;
+    int64_t interval_s; /* between readings, mostly */
+    bool has_zone;
+    struct label_fields label_fields; /* none: the table is wide */
+    struct row_labels labels;
+    uint32_t *fields; /* [field_count] of the file, which hold readings */
+    size_t field_count;
+    uint32_t *sensors; /* [labels][field_count] index, or NO_SENSOR */
+};
+
+/* The successive readings of a sensor, as far as they have been read. */
+struct watch_steps {
+    int64_t last_s;
+    double last;
+    bool has_last;         /* false after a missing value */
+    size_t repeats;        /* readings equal to the one before */
+    size_t late;           /* readings that come after the usual interval */
+    double smallest;       /* change between two readings; 0: none yet */
+    size_t by_smallest[2]; /* such changes downwards and upwards */
+};
+
+/* What the tables contribute to a sensor. */
+struct watch_column {
+    char *name;
+    char *unit;     /* or NULL */
+    char *quantity; /* or NULL */
+    uint32_t field; /* in the first table that has the sensor */
+    int64_t end_s;
+    struct watch_steps steps;
 };
 
 struct watch_tables {
     struct watch_table *tables;
     size_t count;
+    bool is_one_table; /* the files follow each other in time, in this order */
+    bool is_on_change; /* long tables have rows only when a value changes */
+    struct watch_column *columns; /* [column_count], like watcher.sensors */
+    struct absent *absents;       /* likewise */
+    size_t column_count;
+    size_t skipped; /* labels without numeric readings */
     struct watcher watcher;
-    int64_t first_s;           /* of all rows */
     struct zone_change *zones; /* of the first table */
     size_t zone_count;
     bool has_zone;
     struct qres_error date_warning; /* no text: the dates are not ambiguous */
+    struct qres_options options;    /* the caller's */
+    bool is_muted;                  /* notices are not passed on */
+    struct qres_error notice;       /* the last that was */
 };
 
 /*
  * Reads all files. Errors have their file's name; the caller frees in any case.
- * `options` may be NULL; only `time`, `time_format` and `hints` are used.
+ * `options` may be NULL; only `time`, `time_format`, `hints`, `notice` and
+ * `context` are used. `sensor` is the value of --sensor, or NULL.
  */
 int watch_tables_read(struct watch_tables *all, const char *const *paths,
                       size_t count, const struct qres_options *options,
-                      struct qres_error *error);
+                      const char *sensor, struct qres_error *error);
 void watch_tables_free(struct watch_tables *all);
 
 /* An instant as the first table's clock shows it. */
 struct qres_moment watch_tables_moment(const struct watch_tables *all,
                                        int64_t time_s);
+
+/* The sensor of a row's cell in table->fields[index], or NO_SENSOR. */
+static inline uint32_t watch_table_sensor(const struct watch_table *table,
+                                          size_t row, size_t index) {
+    return table
+        ->sensors[row_labels_of(&table->labels, row) * table->field_count +
+                  index];
+}
+
+static inline bool watch_table_is_long(const struct watch_table *table) {
+    return table->label_fields.count != 0;
+}
+
+/* Writes "PATH: reason" to `error` and returns `result`. */
+int watch_table_fail(const struct watch_table *table, struct qres_error *error,
+                     int result, const char *format, ...) PRINTF_LIKE(4, 5);
 
 #endif

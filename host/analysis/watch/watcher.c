@@ -178,6 +178,9 @@ static int open_posts(struct watcher *watcher) {
         }
         post->interval_s =
             sensor_interval(&watcher->sensors[i], &watcher->clock);
+        if (post->interval_s < 0) {
+            return QRES_E_MEMORY;
+        }
         post->is_fine = 2 * post->interval_s <= watcher->clock.hour_s;
         result = view_choose(&post->view, &watcher->sensors[i]);
     }
@@ -226,6 +229,46 @@ static int by_time(const void *a, const void *b) {
                                     : (int)x->kind - (int)y->kind;
 }
 
+size_t watcher_first_event(const struct watcher *watcher, size_t sensor) {
+    size_t low = 0;
+    size_t high = watcher->event_count;
+
+    while (low < high) {
+        size_t middle = low + (high - low) / 2;
+
+        if (watcher->events[middle].sensor < sensor) {
+            low = middle + 1;
+        } else {
+            high = middle;
+        }
+    }
+    return low;
+}
+
+static bool is_same_gap(const struct watch_event *a,
+                        const struct watch_event *b) {
+    return a->kind == WATCH_MISSING && b->kind == WATCH_MISSING &&
+           a->from_s == b->from_s && a->to_s == b->to_s;
+}
+
+/* A common gap is among the events of the first sensor. */
+static void mark_common_gaps(struct watcher *watcher) {
+    struct watch_event *events = watcher->events;
+    size_t first_end = watcher_first_event(watcher, 1);
+
+    for (size_t i = 0; i < first_end && watcher->sensor_count > 1; i++) {
+        size_t count = 0;
+
+        for (size_t k = 0; k < watcher->event_count; k++) {
+            count += is_same_gap(&events[i], &events[k]);
+        }
+        for (size_t k = 0;
+             k < watcher->event_count && count == watcher->sensor_count; k++) {
+            events[k].is_common |= is_same_gap(&events[i], &events[k]);
+        }
+    }
+}
+
 int watcher_judge(struct watcher *watcher) {
     int result = open_posts(watcher);
 
@@ -251,6 +294,7 @@ int watcher_judge(struct watcher *watcher) {
         qsort(watcher->events, watcher->event_count, sizeof *watcher->events,
               by_time);
         watch_find_swaps(watcher);
+        mark_common_gaps(watcher);
         for (size_t i = 0; i < watcher->event_count; i++) {
             watch_describe(watcher, &watcher->events[i]);
         }

@@ -38,6 +38,7 @@ struct watch_event {
     double low;        /* the least that was expected; NaN as above */
     double high;
     size_t swapped_with; /* the sensor that reads what this one should */
+    bool is_common;      /* a gap that all of several sensors have */
 };
 
 /* What is known of an hour of a sensor. */
@@ -83,6 +84,8 @@ struct watcher {
 void watcher_drop_lone(struct watcher *watcher);
 /* Returns 0 or QRES_E_MEMORY. */
 QRES_MUST_CHECK int watcher_judge(struct watcher *watcher);
+/* The index of a sensor's first event, or else of the next sensor's. */
+size_t watcher_first_event(const struct watcher *watcher, size_t sensor);
 /* Whether there were hours enough for a verdict about it. */
 bool watcher_is_ready(const struct watcher *watcher, size_t sensor);
 /* Leaves the sensors, which are the caller's. */

@@ -18,6 +18,12 @@ static int write_down(struct fault *fault, int result, const char *format,
                       va_list arguments) {
     if (fault->result == QRES_OK) {
         fault->result = result;
+        if (result == QRES_E_MEMORY) {
+            /* Whatever the caller suspected, the file is not at fault. */
+            fault->has_offset = false;
+            memcpy(fault->reason, "out of memory", sizeof "out of memory");
+            return result;
+        }
         /* NOLINTNEXTLINE(clang-analyzer-valist.Uninitialized): clang 14 errs */
         (void)vsnprintf(fault->reason, sizeof fault->reason, format, arguments);
     }
@@ -65,6 +71,7 @@ int fault_magic(struct fault *fault, const uint8_t *magic,
 int fault_system(struct fault *fault, const char *action) {
     int result = errno == EEXIST   ? QRES_E_EXISTS
                  : errno == ENOENT ? QRES_E_FOUND
+                 : errno == ENOMEM ? QRES_E_MEMORY
                                    : QRES_E_IO;
 
     return fault_set(fault, result, "%s: %s", action, strerror(errno));
@@ -159,6 +166,10 @@ const char *fault_remedy(const struct fault *fault, const char *corrupt,
     }
     if (strcmp(fault->reason, "file is empty") == 0) {
         return "; copy or create it again";
+    }
+    if (fault->result == QRES_E_MEMORY) {
+        return "; free some memory, raise the process's limit, or use fewer "
+               "threads";
     }
     if (!is_damage(fault)) {
         return is_generic(fault) ? generic_remedy(fault->result) : "";

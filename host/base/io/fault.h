@@ -26,7 +26,10 @@ struct fault {
 #define PRINTF_LIKE(text, first)
 #endif
 
-/* Both return `result`, and keep what was written down before. */
+/*
+ * Both return `result`, and keep what was written down before. The reason for
+ * QRES_E_MEMORY is always "out of memory".
+ */
 int fault_set(struct fault *fault, int result, const char *format, ...)
     PRINTF_LIKE(3, 4);
 int fault_at(struct fault *fault, int result, uint64_t offset,
@@ -41,7 +44,7 @@ int fault_magic(struct fault *fault, const uint8_t *magic,
                 const char *otherwise);
 /* Whether a file or its data can cause it; else the caller or memory does. */
 bool fault_is_outside(int result);
-/* QRES_E_IO (or _EXISTS, _FOUND) from errno: "cannot open: ...". */
+/* QRES_E_IO (or _EXISTS, _FOUND, _MEMORY) from errno: "cannot open: ...". */
 int fault_system(struct fault *fault, const char *action);
 
 /*

@@ -58,7 +58,7 @@ int file_meanings_take(struct file_meanings *meanings,
     qres_meanings_choose(&meanings->known, &meanings->table.group);
     result = table_restorer_group(&meanings->table, reader, chunk,
                                   meanings->known.wanted, &ignored);
-    if (result != QRES_OK) {
+    if (result != QRES_OK && result != QRES_E_MEMORY) {
         keep_texts(meanings);
         result = table_restorer_group(&meanings->table, reader, chunk,
                                       meanings->known.wanted, &ignored);
@@ -82,9 +82,10 @@ static int take_at(struct file_meanings *meanings, struct file_reader *reader,
     struct file_chunk chunk;
 
     file_reader_seek(reader, offset);
-    return file_reader_next(reader, &chunk, &ignored) == QRES_OK
-               ? file_meanings_take(meanings, reader, &chunk, fault)
-               : QRES_OK;
+    if (file_reader_next(reader, &chunk, &ignored) == QRES_OK) {
+        return file_meanings_take(meanings, reader, &chunk, fault);
+    }
+    return ignored.result == QRES_E_MEMORY ? no_memory(fault) : QRES_OK;
 }
 
 static int take_places(struct file_meanings *meanings,
@@ -121,6 +122,8 @@ int file_meanings_read(struct file_meanings *meanings, struct input *in,
         group_index_read(&index, in, GROUP_INDEX_NO_COLUMN, &ignored) ==
             QRES_OK) {
         result = take_places(meanings, &reader, &index, fault);
+    } else if (ignored.result == QRES_E_MEMORY) {
+        result = no_memory(fault);
     }
     file_meanings_decide(meanings);
     group_index_free(&index);

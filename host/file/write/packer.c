@@ -108,8 +108,7 @@ int packer_open(struct packer *packer, const struct pack_job *job,
     }
     packer->memory = malloc(size);
     if (packer->memory == NULL) {
-        return fault_set(fault, QRES_E_MEMORY,
-                         "out of memory: cannot allocate %zu bytes", size);
+        return fault_set(fault, QRES_E_MEMORY, "out of memory");
     }
     result = qres_encoder_init(&packer->encoder, config, packer->memory, size);
     if (result != QRES_OK) {

@@ -97,7 +97,8 @@ int table_check_group(struct table_check *check,
     }
     if (result != QRES_OK) {
         check->expected = NULL; /* what is held back is of no use */
-        result = qres_table_decoder_finish(check->decoder) != QRES_OK
+        result = qres_table_decoder_finish(check->decoder) != QRES_OK ||
+                         result == QRES_E_MEMORY
                      ? QRES_E_MEMORY
                      : QRES_E_STATE;
     }
