@@ -10,6 +10,7 @@
 #include <string.h>
 
 #include "packer.h"
+#include "table_limits.h"
 #include "unconverted.h"
 #include "time_warning.h"
 
@@ -70,6 +71,14 @@ void say_ambiguous(const char *path, const char *column, const char *format,
 
     time_warning_ambiguous(column, format, other, "--time-format", text);
     say("%s: %s", path, text);
+}
+
+void say_unsplit(const char *name, const struct pack_counts *counts) {
+    char warning[TABLE_LIMITS_TEXT_SIZE];
+
+    if (table_limits_warning(counts, warning)) {
+        say("%s: %s", name, warning);
+    }
 }
 
 void say_left_out(const struct qres_counts *counts, const char *path) {

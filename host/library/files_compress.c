@@ -10,6 +10,7 @@
 #include "files_door.h"
 #include "preamble_look.h"
 #include "fold_replace.h"
+#include "table_limits.h"
 
 struct making {
     struct qres_file *from;
@@ -167,6 +168,16 @@ static int open_output(struct making *making, const char *to,
     return result;
 }
 
+struct qres_threads *files_threads(const struct qres_file *file) {
+    uint64_t count = file->options.threads;
+    struct qres_threads *threads = NULL;
+
+    count = count < QRES_WORKERS_MAX ? count + 1 : QRES_WORKERS_MAX;
+    return count > 1 && qres_threads_open(&threads, (uint32_t)count) == QRES_OK
+               ? threads
+               : NULL;
+}
+
 static int write_all(struct making *making, struct fault *fault) {
     struct qres_threads *threads = files_threads(making->from);
     int result;
@@ -178,8 +189,18 @@ static int write_all(struct making *making, struct fault *fault) {
                              : result;
 }
 
+void files_say_unsplit(const struct qres_file *file,
+                       const struct pack_counts *counts) {
+    char warning[TABLE_LIMITS_TEXT_SIZE];
+
+    if (table_limits_warning(counts, warning)) {
+        files_notice(file, warning);
+    }
+}
+
 static void tell(const struct making *making, struct qres_compressed *made) {
-    const char *uncut = table_head_uncut(&making->job.head, &making->job.pack);
+    const char *uncut =
+        table_limits_exceeded(&making->job.head, &making->job.pack);
     char doubt[PREAMBLE_DOUBT_SIZE];
 
     if (preamble_describe_doubt(&making->job.head.dialect,
@@ -190,6 +211,7 @@ static void tell(const struct making *making, struct qres_compressed *made) {
         files_notice(making->from, "gzip input was unpacked; decompression "
                                    "restores the contents, not the gzip file");
     }
+    files_say_unsplit(making->from, &making->counts);
     if (uncut != NULL) {
         files_notice(making->from, uncut);
     }

@@ -71,8 +71,8 @@ static uint8_t read_rewrite(const struct source_format *source) {
 }
 
 /* What it was, and where its names and rows were. */
-static void describe_source(const struct source_format *source,
-                            struct qres_details *known) {
+static int describe_source(const struct source_format *source,
+                           struct qres_details *known) {
     static const char *const origins[] = {"raw", "npy",
                                           "csv", [SOURCE_TYPED] = "typed"};
     static const char *const words[] = {"raw samples", "NumPy array",
@@ -81,6 +81,7 @@ static void describe_source(const struct source_format *source,
         NULL, "space-delimited text", "JSON Lines"};
     uint8_t rewrite = read_rewrite(source);
     struct qres_dialect dialect = {0};
+    int result = QRES_OK;
 
     known->origin = origins[source->kind];
     known->words = rewrite != QRES_REWRITE_BYTES ? rewritten[rewrite]
@@ -91,13 +92,15 @@ static void describe_source(const struct source_format *source,
     /* Objects of JSON have names, and no line has them all. */
     if (source->kind == SOURCE_CSV && rewrite != QRES_REWRITE_JSON) {
         known->first_line = 1;
-        if (qres_dialect_unpack(&dialect, source->detail,
-                                source->detail_size) == QRES_OK) {
+        result =
+            qres_dialect_unpack(&dialect, source->detail, source->detail_size);
+        if (result == QRES_OK) {
             known->header_line = qres_dialect_header(&dialect);
             known->first_line = (uint64_t)qres_dialect_lines(&dialect) + 1;
         }
         qres_dialect_free(&dialect);
     }
+    return result == QRES_E_MEMORY ? result : QRES_OK;
 }
 
 /* ---- chunks ------------------------------------------------------------- */
@@ -125,7 +128,9 @@ static int take_schema(struct walk *walk, struct fault *fault) {
         /* At once: its bytes go with the schema, also if the next is bad. */
         walk->kind = source.kind;
         walk->has_layouts = source_has_layouts(&source);
-        describe_source(&source, walk->known);
+        result = fault_code(fault, describe_source(&source, walk->known));
+    }
+    if (result == QRES_OK) {
         result = table_encoding_schema(&walk->encoding, &walk->reader, fault);
         table_encoding_settle(&walk->encoding);
     }
@@ -403,7 +408,7 @@ static void read_details(const struct qres_file *file,
     char warning[ENCODING_WARNING_SIZE];
     int result = files_input(file, false, &walk.in, fault);
 
-    describe_source(&unknown, walk.known);
+    (void)describe_source(&unknown, walk.known);
     if (result == QRES_OK) {
         input_seek(&walk.in, 0);
         result =

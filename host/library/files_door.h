@@ -93,6 +93,10 @@ void files_notice_markup(const struct qres_file *file);
 void files_warn_of_encoding(const struct qres_file *file, const char *text);
 void files_check_encoding(const struct qres_file *file,
                           const struct text_converter *converter);
+/* files_compress.c: warns of rows that could not be split into cells. */
+struct pack_counts;
+void files_say_unsplit(const struct qres_file *file,
+                       const struct pack_counts *counts);
 /* files_export.c: what was chosen by time may lack rows that have none. */
 void files_say_times(const struct qres_file *file,
                      const struct qres_counts *counts);

@@ -13,6 +13,7 @@
 #include "foreign_format.h"
 #include "preamble_look.h"
 #include "recorded.h"
+#include "table_limits.h"
 #include "threads.h"
 #include "unpacker.h"
 
@@ -120,16 +121,6 @@ static int open_input(struct qres_file *file, const char *path,
     return result;
 }
 
-struct qres_threads *files_threads(const struct qres_file *file) {
-    uint64_t count = file->options.threads;
-    struct qres_threads *threads = NULL;
-
-    count = count < QRES_WORKERS_MAX ? count + 1 : QRES_WORKERS_MAX;
-    return count > 1 && qres_threads_open(&threads, (uint32_t)count) == QRES_OK
-               ? threads
-               : NULL;
-}
-
 /* ---- other kinds of files ----------------------------------------------- */
 
 /*
@@ -146,11 +137,12 @@ static int convert(struct qres_file *file, struct input *in,
                  .level = QRES_LEVEL_FAST,
                  .no_check = true}};
     struct qres_threads *threads = NULL;
-    struct pack_counts counts;
+    struct pack_counts counts = {0};
     char doubt[PREAMBLE_DOUBT_SIZE];
     int result = compress_job_open(&job, &choice, fault);
 
     if (result == QRES_OK) {
+        result = table_limits_check(&job.head, &job.pack, fault);
         threads = files_threads(file);
         job.pack.crew = qres_threads_crew(threads);
         job.pack.time = file->time; /* an array ignores it */
@@ -166,6 +158,7 @@ static int convert(struct qres_file *file, struct input *in,
     }
     if (result == QRES_OK) {
         result = pack(&job.pack, &counts, fault);
+        files_say_unsplit(file, &counts);
     }
     if (result == QRES_OK && file->kept.in_memory) {
         input_memory(&file->qres, file->kept.memory, (size_t)file->kept.size);

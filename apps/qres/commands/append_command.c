@@ -188,6 +188,9 @@ enum exit_code run_append(const struct options *options) {
                 "duplicate rows",
                 path, counts.repeated, about);
         }
+        if (!options->quiet) {
+            say_unsplit(about, &counts);
+        }
         say_mended(path, &counts);
         if (!options->quiet) {
             say_dates(path, &task.prior.prior, &counts);

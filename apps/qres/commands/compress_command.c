@@ -23,6 +23,7 @@
 #include "format_table.h"
 #include "preamble_look.h"
 #include "prior_file.h"
+#include "table_limits.h"
 #include "unpacker.h"
 #include "thread_option.h"
 #include "written_files.h"
@@ -312,6 +313,9 @@ static void report_all(const struct task *task, const struct pack_job *job,
         !task->options->quiet) {
         say_rounded(task->out.name, counts);
     }
+    if (!task->options->quiet) {
+        say_unsplit(task->joined != NULL ? task->out.name : task->path, counts);
+    }
     say_mended(task->out.name, counts);
     if (!task->options->quiet && task->out.is_named) {
         say_dates(task->out_name, &task->prior, counts);
@@ -349,7 +353,7 @@ static enum exit_code compress_one(struct task *task) {
         result = commit_output(task, &fault);
     }
     if (result == QRES_OK) {
-        say_uncut(task, table_head_uncut(&job.head, &job.pack));
+        say_uncut(task, table_limits_exceeded(&job.head, &job.pack));
         if (job.head.json.notice[0] != '\0') {
             say("%s: warning: %s", task->path, job.head.json.notice);
         }

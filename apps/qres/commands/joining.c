@@ -132,6 +132,9 @@ static enum exit_code look_at_all(struct joined *joined,
         enum exit_code code;
 
         if (joined_add(joined, path, NULL, &fault) != QRES_OK) {
+            if (fault.result == QRES_E_MEMORY) {
+                return fault_say(&fault, path); /* and nothing is written */
+            }
             told = fault;
             told.reason[0] = '\0';
             told.result = QRES_OK;
@@ -259,7 +262,7 @@ enum exit_code joining_open(struct joined **joined,
         return fault_say(&fault, options->output);
     }
     worst = look_at_all(made, options);
-    if (joined_count(made, &bytes) == 0) {
+    if (worst != EXIT_CODE_INTERNAL && joined_count(made, &bytes) == 0) {
         say("%s: not written, because all input files were skipped",
             options->output);
         report_none(made, options);

@@ -14,8 +14,7 @@
 #include "preamble_look.h"
 #include "table_restorer.h"
 
-#define LONG_LINE_CELLS 64                /* prose has fewer commas */
-#define LAST_SIZE       ((size_t)1 << 15) /* bytes of the last rows */
+#define LAST_SIZE ((size_t)1 << 15) /* bytes of the last rows */
 
 /* ---- --header and --skip ------------------------------------------------ */
 
@@ -199,44 +198,6 @@ int table_head_detect(struct table_head *head, struct pack_job *job,
     head->start.skip = head->dialect.head.size;
     job->start = &head->start;
     return fault->result != QRES_OK ? result : explain(result, fault);
-}
-
-/* Cells of the widest line, as far as it can be seen. */
-static size_t count_cells(const uint8_t *text, size_t size) {
-    static const char separators[] = {',', ';', '\t', '|'};
-    size_t widest = 0;
-
-    for (size_t i = 0; i < sizeof separators; i++) {
-        size_t cells = 1;
-
-        for (size_t at = 0; at < size; at++) {
-            cells = text[at] == '\n' ? 1 : cells;
-            cells += text[at] == (uint8_t)separators[i];
-            widest = cells > widest ? cells : widest;
-        }
-    }
-    return widest;
-}
-
-const char *table_head_uncut(const struct table_head *head,
-                             const struct pack_job *job) {
-    size_t cells;
-
-    if (job->kind != SOURCE_CSV || job->before == NULL ||
-        head->dialect.columns != 1 || head->dialect.separator != 0) {
-        return NULL;
-    }
-    if (head->json.survey.refusal != NULL) {
-        return NULL; /* head->json.notice has the reason */
-    }
-    cells = count_cells(job->before, job->before_size);
-    if (cells > QRES_TABLE_COLUMNS_MAX) {
-        return "the table exceeds the limit of 4,095 columns";
-    }
-    return cells >= LONG_LINE_CELLS && job->before_size == PACK_DETECT_SIZE &&
-                   memchr(job->before, '\n', job->before_size) == NULL
-               ? "the first line exceeds the limit of 64 KiB"
-               : NULL;
 }
 
 /* ---- the file's last rows ----------------------------------------------- */

@@ -32,9 +32,6 @@ int table_head_choose(struct table_head *head, const char *header,
 /* Sets job->start from the first bytes of its input, by that wish. */
 int table_head_detect(struct table_head *head, struct pack_job *job,
                       struct fault *fault);
-/* Why a text that looks like a table is not cut into columns; or NULL. */
-const char *table_head_uncut(const struct table_head *head,
-                             const struct pack_job *job);
 /* Reads the file's last rows; its last SCHEMA for them is in `walk`. */
 int table_head_last(struct table_head *head, struct file_reader *reader,
                     const struct group_place *last, struct fault *fault);

@@ -290,6 +290,7 @@ static void begin_record(struct table_packer *table,
 }
 
 static int finish_table(struct table_packer *table) {
+    table->counts->unsplit = qres_table_encoder_unsplit(table->source);
     bound_table_list(&table->bound, table->counts);
     if (table->job->tail != NULL ||
         table->counts->bytes >= record_text_min(table->job)) {

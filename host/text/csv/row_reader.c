@@ -209,6 +209,7 @@ static void begin_group(struct qres_row_reader *rows_in) {
     }
     rows_in->text.size = rest;
     rows_in->used = 0;
+    rows_in->rows_before += rows_in->rows;
     rows_in->rows = 0;
     rows_in->open = false;
     rows_in->spans.size = 0;
@@ -250,7 +251,8 @@ static int keep_row(struct qres_row_reader *rows_in,
 static int cut_next(struct qres_row_reader *rows_in,
                     const struct qres_dialect *dialect, struct qres_row *row,
                     struct qres_span *spans) {
-    struct qres_cut cut = {dialect->separator, rows_in->flat, false};
+    struct qres_cut cut = {dialect->separator,
+                           rows_in->flat || rows_in->is_inside, false};
     size_t want = CHUNK_SIZE;
     int result = QRES_OK;
 
@@ -269,6 +271,21 @@ static int cut_next(struct qres_row_reader *rows_in,
         rows_in->flat = true;
     }
     return result;
+}
+
+/* The rest of a line that is too long is no row, even if it looks like one. */
+static void note_unsplit(struct qres_row_reader *rows_in,
+                         struct qres_row *row) {
+    const uint8_t *text = rows_in->text.data + rows_in->used + rows_in->lead;
+    bool is_piece = row->irregular && row->size == QRES_TABLE_LINE_MAX &&
+                    text[row->size - 1] != '\n';
+
+    if (row->irregular && rows_in->unsplit.first == 0) {
+        rows_in->unsplit = (struct qres_unsplit_rows){
+            rows_in->rows_before + rows_in->rows + 1, is_piece};
+    }
+    row->irregular = row->irregular || rows_in->is_inside;
+    rows_in->is_inside = is_piece;
 }
 
 static bool row_fits(const struct qres_dialect *dialect,
@@ -317,7 +334,8 @@ int qres_row_reader_group(struct qres_row_reader *rows_in,
             rows_in->text.size == rows_in->used + rows_in->lead) {
             break;
         }
-        if (rows_in->lead == 0 && dialect->columns != 0) {
+        if (rows_in->lead == 0 && dialect->columns != 0 &&
+            !rows_in->is_inside) {
             uint32_t before = rows_in->rows;
 
             result = take_run(rows_in, dialect, rows - before);
@@ -340,6 +358,7 @@ int qres_row_reader_group(struct qres_row_reader *rows_in,
             rows_in->used + rows_in->lead + row.size > rows_in->most) {
             break;
         }
+        note_unsplit(rows_in, &row);
         row.size += rows_in->lead;
         result = row_fits(dialect, &row) && rows_in->lead == 0
                      ? keep_row(rows_in, dialect, spans, &row)

@@ -342,6 +342,13 @@ struct qres_table_start {
 QRES_MUST_CHECK int qres_table_encoder_start(
     struct qres_table_encoder **encoder, const struct qres_table_start *start,
     uint32_t group_rows, qres_table_read *read, void *context);
+/* The first row that could not be split into cells. */
+struct qres_unsplit_rows {
+    uint64_t first;   /* counted from 1; 0: there is none */
+    bool is_too_long; /* otherwise its quotes do not match */
+};
+struct qres_unsplit_rows
+qres_table_encoder_unsplit(const struct qres_table_encoder *encoder);
 /*
  * Groups from here on have at most so many bytes of text, 2^20 and more: for
  * a caller that makes cells longer. QRES_TABLE_TEXT_MAX holds for what comes

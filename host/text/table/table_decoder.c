@@ -25,6 +25,8 @@ struct qres_table_decoder {
     const bool *wanted;              /* of cells that are told; NULL: all */
     qres_table_cell *cell;           /* NULL: cells go into the text */
     uint32_t cell_row;
+    uint32_t
+        piece_row; /* the last that is a piece of a line that is too long */
     uint32_t cell_column;
     size_t room; /* bytes that the group may still write */
     bool open;   /* the group's last row has no line ending */
@@ -182,7 +184,12 @@ static int tell_odd(struct qres_table_decoder *decoder, uint32_t row,
 
     line.text += lead;
     line.size -= lead;
-    spans = cut_odd(decoder, line, lead != 0);
+    /* The rest of a line that is too long may look like a row. */
+    spans = row == decoder->piece_row + 1 ? NULL
+                                          : cut_odd(decoder, line, lead != 0);
+    if (line.size == QRES_TABLE_LINE_MAX && line.text[line.size - 1] != '\n') {
+        decoder->piece_row = row;
+    }
     if (spans == NULL) {
         struct qres_span *members = (void *)decoder->spans.data;
 
@@ -378,6 +385,7 @@ int qres_table_decoder_group(struct qres_table_decoder *decoder,
         return QRES_E_LIMIT;
     }
     decoder->room = QRES_TABLE_TEXT_MAX;
+    decoder->piece_row = QRES_TABLE_ROWS_MAX;
     result = open_odd(decoder, group);
     for (uint32_t i = 0; i < group->columns && result == QRES_OK; i++) {
         if (is_wanted(decoder, i)) {

@@ -1,0 +1,113 @@
+/*
+ * table_limits.c: reports text that exceeds the limits of a table.
+ *
+ * Module: file/write.
+ */
+#include "table_limits.h"
+
+#include <stdio.h>
+#include <string.h>
+
+#define LONG_LINE_CELLS 64 /* prose has fewer commas */
+#define LONG_FIRST_LINE "the first line exceeds the limit of 64 KiB"
+
+/* Cells of the widest line, as far as it can be seen. */
+static size_t count_cells(const uint8_t *text, size_t size) {
+    static const char separators[] = {',', ';', '\t', '|'};
+    size_t widest = 0;
+
+    for (size_t i = 0; i < sizeof separators; i++) {
+        size_t cells = 1;
+
+        for (size_t at = 0; at < size; at++) {
+            cells = text[at] == '\n' ? 1 : cells;
+            cells += text[at] == (uint8_t)separators[i];
+            widest = cells > widest ? cells : widest;
+        }
+    }
+    return widest;
+}
+
+/* Unlike prose, a table has as many words in one line as in the next. */
+static bool has_too_many_words(const uint8_t *text, size_t size) {
+    size_t before = 0;
+    size_t words = 0;
+
+    for (size_t at = 0; at < size; at++) {
+        words += text[at] > ' ' && (at == 0 || text[at - 1] <= ' ');
+        if (text[at] != '\n') {
+            continue;
+        }
+        if (words > QRES_TABLE_COLUMNS_MAX && words == before) {
+            return true;
+        }
+        before = words;
+        words = 0;
+    }
+    return false;
+}
+
+static bool is_one_column(const struct table_head *head,
+                          const struct pack_job *job) {
+    /* If JSON was refused, head->json.notice has the reason. */
+    return job->kind == SOURCE_CSV && job->before != NULL &&
+           head->dialect.columns == 1 && head->dialect.separator == 0 &&
+           head->json.survey.refusal == NULL;
+}
+
+static bool has_long_first_line(const struct pack_job *job) {
+    return job->before_size >= PACK_DETECT_SIZE &&
+           memchr(job->before, '\n', PACK_DETECT_SIZE) == NULL;
+}
+
+const char *table_limits_exceeded(const struct table_head *head,
+                                  const struct pack_job *job) {
+    size_t cells;
+
+    if (!is_one_column(head, job)) {
+        return NULL;
+    }
+    cells = count_cells(job->before, job->before_size);
+    if (cells > QRES_TABLE_COLUMNS_MAX ||
+        has_too_many_words(job->before, job->before_size)) {
+        return "the table exceeds the limit of 4,095 columns";
+    }
+    return cells >= LONG_LINE_CELLS && has_long_first_line(job)
+               ? LONG_FIRST_LINE
+               : NULL;
+}
+
+int table_limits_check(const struct table_head *head,
+                       const struct pack_job *job, struct fault *fault) {
+    const char *reason = table_limits_exceeded(head, job);
+
+    /* Rewritten text, such as lines that end in CR, needs no LF. */
+    if (reason == NULL && is_one_column(head, job) && job->rewrite == NULL &&
+        has_long_first_line(job)) {
+        reason = LONG_FIRST_LINE;
+    }
+    return reason == NULL
+               ? QRES_OK
+               : fault_set(fault, QRES_E_LIMIT,
+                           "%s; split it into tables with fewer columns, and "
+                           "check the line endings",
+                           reason);
+}
+
+bool table_limits_warning(const struct pack_counts *counts,
+                          char out[TABLE_LIMITS_TEXT_SIZE]) {
+    const struct qres_unsplit_rows *unsplit = &counts->unsplit;
+
+    if (unsplit->first == 0) {
+        return false;
+    }
+    (void)snprintf(
+        out, TABLE_LIMITS_TEXT_SIZE,
+        "data row %llu %s; such rows are kept in the original text, "
+        "but are not part of the table",
+        (unsigned long long)unsplit->first,
+        unsplit->is_too_long
+            ? "exceeds the limit of 1 MiB"
+            : "has a quote that does not close at the end of a cell");
+    return true;
+}
