@@ -1,7 +1,7 @@
 /*
  * row_order.c: the timestamps of a table's rows, and their order in time.
  *
- * Module: analysis/watch.
+ * Module: analysis/labels.
  */
 #include "row_order.h"
 

@@ -1,7 +1,7 @@
 /*
  * label_pattern.c: how the labels of a table's rows alternate in time.
  *
- * Module: analysis/watch.
+ * Module: analysis/labels.
  */
 #include "label_pattern.h"
 
