@@ -10,7 +10,7 @@
 #include <string.h>
 
 #include "packer.h"
-#include "table_limits.h"
+#include "table_head.h"
 #include "unconverted.h"
 #include "time_warning.h"
 
@@ -131,5 +131,13 @@ void say_unconverted(void *context, const struct qres_error *notice) {
     if (remedy != NULL && !was_said(notice->text)) {
         say("%.*s; CSV output keeps the original text",
             (int)(remedy - notice->text), notice->text);
+    }
+}
+
+void say_any_notice(void *context, const struct qres_error *notice) {
+    if (strstr(notice->text, UNCONVERTED_REMEDY) != NULL) {
+        say_unconverted(context, notice);
+    } else {
+        say("%s", notice->text);
     }
 }

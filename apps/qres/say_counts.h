@@ -29,5 +29,7 @@ void say_dates(const char *path, const struct qres_prior *prior,
 /* Warns that a column is parsed as `format`, but also fits `other`. */
 void say_ambiguous(const char *path, const char *column, const char *format,
                    const char *other);
+/* A `notice` callback that prints all notices. */
+void say_any_notice(void *context, const struct qres_error *notice);
 
 #endif

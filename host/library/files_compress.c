@@ -10,7 +10,7 @@
 #include "files_door.h"
 #include "preamble_look.h"
 #include "fold_replace.h"
-#include "table_limits.h"
+#include "table_head.h"
 
 struct making {
     struct qres_file *from;

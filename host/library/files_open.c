@@ -13,7 +13,7 @@
 #include "foreign_format.h"
 #include "preamble_look.h"
 #include "recorded.h"
-#include "table_limits.h"
+#include "table_head.h"
 #include "threads.h"
 #include "unpacker.h"
 

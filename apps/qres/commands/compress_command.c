@@ -23,7 +23,7 @@
 #include "format_table.h"
 #include "preamble_look.h"
 #include "prior_file.h"
-#include "table_limits.h"
+#include "table_head.h"
 #include "unpacker.h"
 #include "thread_option.h"
 #include "written_files.h"

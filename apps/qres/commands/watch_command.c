@@ -12,7 +12,6 @@
 #include "options.h"
 #include "reading.h"
 #include "say_counts.h"
-#include "unconverted.h"
 #include "watch_fill.h"
 #include "watch_layout.h"
 #include "watch_report.h"
@@ -117,14 +116,6 @@ static int write_files(const struct watch_tables *all,
     return result;
 }
 
-static void say_notice(void *context, const struct qres_error *what) {
-    if (strstr(what->text, UNCONVERTED_REMEDY) != NULL) {
-        say_unconverted(context, what);
-    } else {
-        say("%s", what->text);
-    }
-}
-
 static void say_reading(const struct watch_tables *all) {
     char layout[WATCH_LAYOUT_SIZE];
 
@@ -161,7 +152,7 @@ enum exit_code run_watch(const struct options *options) {
     if (code != EXIT_CODE_DONE) {
         return code;
     }
-    reading.notice = options->quiet ? NULL : say_notice;
+    reading.notice = options->quiet ? NULL : say_any_notice;
     result = watch_tables_read(&all, options->operands, options->operand_count,
                                &reading, options->sensor, &error);
     if (result == QRES_OK) {

@@ -22,7 +22,7 @@ int long_table_detect(struct watch_table *table, struct qres_error *error);
 int long_table_choose(struct watch_table *table, const char *columns,
                       struct qres_error *error);
 
-/* Adopts the label columns of `other` if they are more and the table has them. */
+/* Adopts the label columns of `other` if they are more and all present. */
 void long_table_imitate(struct watch_table *table,
                         const struct watch_table *other);
 

@@ -3,7 +3,7 @@
  *
  * Module: file/write.
  */
-#include "table_limits.h"
+#include "table_head.h"
 
 #include <stdio.h>
 #include <string.h>
