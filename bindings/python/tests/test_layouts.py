@@ -49,10 +49,12 @@ def check_same(folder, text, clean_text):
     for source, expected in (path, clean), (packed, clean), ([path, packed], [clean] * 2):
         table, frame = qres.open(source), qres.open(expected).to_pandas()
         assert table.to_pandas().equals(frame) and table.shape == frame.shape
-    frame = qres.open(clean).to_pandas()
-    qres.append(packed, frame[-2:])
-    assert qres.open(packed).to_pandas()[-2:].reset_index(drop=True).equals(
-        frame[-2:].reset_index(drop=True))
+    plain = folder / "clean.qres"
+    subprocess.run([QRES, "compress", "-qf", clean, "-o", plain], check=True)
+    more = qres.open(clean).to_pandas().tail(2).reset_index(drop=True)
+    qres.append(packed, more)
+    qres.append(plain, more)
+    assert qres.open(packed).to_pandas().equals(qres.open(plain).to_pandas())
 
 
 if __name__ == "__main__":
