@@ -95,7 +95,7 @@ nav:
       - reference/javascript-api.md
       - reference/errors.md
       - reference/data-types.md
-      - Text tables: reference/text-tables.md
+      - reference/text-tables.md
       - reference/limits.md
       - reference/compatibility.md
       - reference/firmware-footprint.md
@@ -125,6 +125,7 @@ nav:
       - Design decisions:
           - DESIGN.md
           - contributing/design-codec.md
+          - contributing/design-input.md
           - contributing/design-performance.md
           - contributing/design-storage.md
           - contributing/design-series.md
