@@ -10,6 +10,9 @@ if(Python3_FOUND AND TARGET qres AND NOT CMAKE_CROSSCOMPILING)
   qres_test(bench.tables LABELS long:sets TIMEOUT 600
     COMMAND ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/run_tables.py
             $<TARGET_FILE:qres> --check)
+  qres_test(bench.exports LABELS long:sets TIMEOUT 600
+    COMMAND ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/run_exports.py
+            $<TARGET_FILE:qres>)
   qres_test(bench.packets LABELS long:sets TIMEOUT 600
     COMMAND ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/run_packets.py
             $<TARGET_FILE:qres>)

@@ -265,7 +265,7 @@ def read_texts(page, count):
         texts = [data.take(data.varint()) for _ in range(count)]
         data.finish("the last text")
         return texts
-    size = data.varint(2**25 if form == 1 else 2**16, "size of a text page")
+    size = data.varint(2**25 if form == 1 else 2**20, "size of a text page")
     require(size <= 128 * data.left() + 127, "DATA", "size of a text page")
     read = read_modelled if form == 1 else read_mixed
     texts = unstuff(read(data.take(data.left()), size))

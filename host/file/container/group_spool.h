@@ -1,7 +1,7 @@
 /*
  * group_spool.h: compact copies in memory of some columns of row groups.
  *
- * Module: file/container. For inference that has to revisit row groups after they
+ * Module: file/container. For inference that revisits row groups after they
  * were written, possibly to a pipe.
  */
 #ifndef QRES_FILE_GROUP_SPOOL_H

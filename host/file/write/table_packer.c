@@ -185,8 +185,10 @@ static int begin(struct table_packer *table,
     }
     if (result == QRES_OK && job.tail == NULL && job.level >= QRES_LEVEL_BEST &&
         (job.format == 0 || job.format >= QRES_FORMAT(1, 2))) {
-        result =
-            small_table_remix(table->source, group, &table->head, &is_mixed);
+        result = small_table_remix(table->source, group,
+                                   job.rewrite != NULL &&
+                                       job.rewrite->kind == QRES_REWRITE_JSON,
+                                   &table->head, &is_mixed);
     }
     if (result == QRES_OK && group != NULL) {
         result = bound_table_look(&table->bound, group);

@@ -22,9 +22,10 @@
 #define TEXT_END   0
 #define TEXT_SHIFT 1
 
-#define MODEL_SMALL 32 /* fewer bytes than that are not worth a model */
-#define TABLE_LEAST 12 /* bits of the table's index */
-#define TABLE_MOST  20
+#define MODEL_SMALL     32 /* fewer bytes than that are not worth a model */
+#define LONG_STRING_MIN 40
+#define TABLE_LEAST     12 /* bits of the table's index */
+#define TABLE_MOST      20
 /* A coded byte stands for at most so many: little input, little work. */
 #define EXPANSION_MAX 128
 
@@ -422,6 +423,28 @@ static int pack_mixed(struct qres_buffer *stuffed, size_t limit,
     return result;
 }
 
+/* Long strings have structure that two bytes of context cannot capture. */
+static bool has_long_strings(const struct qres_buffer *stuffed) {
+    size_t strings = 0;
+
+    for (size_t i = 0; i < stuffed->size; i++) {
+        strings += stuffed->data[i] == TEXT_END;
+    }
+    return strings * LONG_STRING_MIN <= stuffed->size;
+}
+
+/* Takes the text from the budgets; false if it exceeds them. */
+static bool spend_budget(struct qres_remix *remix,
+                         const struct qres_buffer *stuffed) {
+    if (stuffed->size <= remix->budget) {
+        remix->budget -= stuffed->size;
+    } else if (!has_long_strings(stuffed)) {
+        return false;
+    }
+    remix->long_budget -= stuffed->size;
+    return true;
+}
+
 int qres_text_remix(struct qres_buffer *part, size_t from,
                     struct qres_remix *remix) {
     struct qres_buffer stuffed = {0};
@@ -434,14 +457,15 @@ int qres_text_remix(struct qres_buffer *part, size_t from,
         return QRES_OK;
     }
     qres_reader_init(&reader, part->data + from + 1, size - 1);
-    if (qres_reader_varint(&reader) > remix->budget) {
+    if (qres_reader_varint(&reader) > remix->long_budget) {
         return QRES_OK;
     }
     reader.position = 0;
     result = get_stuffed(&reader, PAGE_MODEL, &stuffed);
-    remix->budget -= stuffed.size;
     if (result == QRES_OK) {
-        result = pack_mixed(&stuffed, size - remix->gain_min, &page);
+        result = spend_budget(remix, &stuffed)
+                     ? pack_mixed(&stuffed, size - remix->gain_min, &page)
+                     : QRES_E_SPACE;
     }
     if (result == QRES_OK) {
         memcpy(part->data + from, page.data, page.size);

@@ -8,7 +8,7 @@
 
 #include "qres/range.h"
 
-#define QRES_MIXER_TEXT_MAX ((size_t)1 << 16) /* bytes of stuffed text */
+#define QRES_MIXER_TEXT_MAX ((size_t)1 << 20) /* bytes of stuffed text */
 
 /*
  * Encodes text[size] if `encoder` is not NULL, and otherwise decodes it from

@@ -12,16 +12,22 @@
 #include "text_mixer.h"
 
 #define SMALL_TEXT_MAX ((size_t)256 << 10)
+#define SMALL_BUDGET   ((size_t)64 << 10) /* an eighth of a second */
 #define GAIN_MIN       128 /* bytes per page that justify format 1.2 */
 
 int small_table_remix(struct qres_table_encoder *source,
-                      const struct qres_table_group *group,
+                      const struct qres_table_group *group, bool is_json,
                       struct qres_buffer *note, bool *is_mixed) {
-    struct qres_remix remix = {.budget = QRES_MIXER_TEXT_MAX};
+    struct qres_remix remix = {SMALL_BUDGET, SMALL_BUDGET, 0, 0};
+    size_t text_max = SMALL_TEXT_MAX;
     int result;
 
     *is_mixed = false;
-    if (group == NULL || group->text_size > SMALL_TEXT_MAX) {
+    if (group != NULL && (is_json || group->columns <= 1)) {
+        remix.budget = group->text_size <= text_max ? remix.budget : 0;
+        remix.long_budget = text_max = QRES_MIXER_TEXT_MAX;
+    }
+    if (group == NULL || group->text_size > text_max) {
         return QRES_OK;
     }
     remix.gain_min = GAIN_MIN + group->text_size / 512;

@@ -19,7 +19,7 @@
  * now needs format 1.2.
  */
 int small_table_remix(struct qres_table_encoder *source,
-                      const struct qres_table_group *group,
+                      const struct qres_table_group *group, bool is_json,
                       struct qres_buffer *note, bool *is_mixed);
 
 /*
