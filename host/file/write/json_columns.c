@@ -9,6 +9,9 @@
 #include <string.h>
 
 #include "cell_form.h"
+#include "data_run.h"
+#include "dialect_line.h"
+#include "json_document.h"
 
 #define KEY_SHOWN_MAX 60
 
@@ -118,6 +121,36 @@ int json_columns_find(struct json_columns *columns, struct pack_job *job,
                        survey->warning);
     }
     return result;
+}
+
+static struct qres_cell skip_comments(struct qres_cell text) {
+    while (text.size != 0 && (text.text[0] == '\n' || text.text[0] == '\r' ||
+                              qres_line_marker_size(text) != 0)) {
+        const uint8_t *end = memchr(text.text, '\n', text.size);
+        size_t size = end != NULL ? (size_t)(end - text.text) + 1 : text.size;
+
+        text = (struct qres_cell){text.text + size, text.size - size};
+    }
+    return text;
+}
+
+void json_columns_check_comments(struct json_columns *columns,
+                                 struct qres_cell start) {
+    struct qres_cell text = qres_line_unmarked(start);
+    struct qres_cell rest = skip_comments(text);
+    struct qres_json_document document = {0};
+    struct qres_json_array array;
+
+    if (rest.size == text.size || !qres_json_document_begins(rest)) {
+        return;
+    }
+    qres_json_document_put(&document, rest);
+    if (document.foreign_from == 0 &&
+        qres_json_document_end(&document, &array)) {
+        (void)snprintf(columns->notice, sizeof columns->notice,
+                       "the JSON array follows a comment, so it is read as "
+                       "plain text; remove the comment to query its objects");
+    }
 }
 
 /* ---- append ---------------------------------------------------------- */

@@ -42,6 +42,9 @@ int json_columns_find(struct json_columns *columns, struct pack_job *job,
  */
 int json_columns_follow(struct json_columns *columns, struct pack_job *job,
                         struct qres_rewrite *rewrite, struct fault *fault);
+/* Sets the notice if only leading comments keep `start` from being an array. */
+void json_columns_check_comments(struct json_columns *columns,
+                                 struct qres_cell start);
 void json_columns_close(struct json_columns *columns);
 
 #endif

@@ -144,6 +144,8 @@ static int find_rewrite(struct table_head *head, struct pack_job *job,
     if (result == QRES_OK && !is_chosen(head) &&
         qres_json_needs_survey(&head->rewrite, *text)) {
         result = find_json(head, job, &is_found, fault);
+    } else if (!is_chosen(head)) {
+        json_columns_check_comments(&head->json, *text);
     }
     if (result != QRES_OK || !is_found ||
         head->rewrite.kind == QRES_REWRITE_JSON) {
