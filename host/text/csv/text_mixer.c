@@ -58,7 +58,7 @@ static void count_bit(struct counter *counter, unsigned bit, unsigned limit) {
         (int16_t)(counter->p + 2 * ((bit ? 32767 : -32768) - counter->p) /
                                    (2 * counter->count + 3));
     counter->count = (uint8_t)(counter->count + (counter->count < limit));
-    counter->history = (uint8_t)(counter->history << 1 | bit);
+    counter->history = (uint8_t)((unsigned)counter->history << 1 | bit);
 }
 
 /* One of two neighbours; a new context replaces the less used one. */
