@@ -161,6 +161,32 @@ static int find_rewrite(struct table_head *head, struct pack_job *job,
     return result;
 }
 
+/* A CR that is not part of CRLF. */
+static bool has_lone_cr(struct qres_cell text) {
+    for (size_t i = 0; i < text.size; i++) {
+        if (text.text[i] == '\r' &&
+            (i + 1 == text.size || text.text[i + 1] != '\n')) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* `text` becomes the rewritten start of the input, if there is a rewrite. */
+static int detect_dialect(struct table_head *head, struct pack_job *job,
+                          struct qres_cell *text, struct fault *fault) {
+    int result =
+        qres_dialect_detect_as(&head->dialect, &head->choice, text->text,
+                               text->size, text->size < PACK_DETECT_SIZE);
+    /* Lines that end in CR can only be counted after the rewrite. */
+    bool lacks_lines = result == QRES_E_RANGE && has_lone_cr(*text);
+
+    if ((result == QRES_OK || lacks_lines) && head->choice.separator == 0) {
+        result = find_rewrite(head, job, text, fault);
+    }
+    return lacks_lines && !head->rewrite.swaps ? QRES_E_RANGE : result;
+}
+
 int table_head_detect(struct table_head *head, struct pack_job *job,
                       struct fault *fault) {
     struct qres_cell text = {job->before, job->before_size};
@@ -181,12 +207,7 @@ int table_head_detect(struct table_head *head, struct pack_job *job,
         return result;
     }
     text = (struct qres_cell){job->before, job->before_size};
-    result = qres_dialect_detect_as(&head->dialect, &head->choice, job->before,
-                                    job->before_size,
-                                    job->before_size < PACK_DETECT_SIZE);
-    if (result == QRES_OK && head->choice.separator == 0) {
-        result = find_rewrite(head, job, &text, fault);
-    }
+    result = detect_dialect(head, job, &text, fault);
     if (result == QRES_OK && head->dialect.crlf && job->in->can_seek &&
         !head->rewrite.swaps && head->dialect.json_depth == 0) {
         uint64_t crlf;
@@ -345,6 +366,23 @@ static int follow_layouts(struct table_head *head, struct qres_cell text) {
     return result;
 }
 
+/* In a file whose lines end in CR, an LF would become part of a cell. */
+static int check_endings(const struct table_head *head, struct qres_cell text,
+                         struct fault *fault) {
+    if (!head->rewrite.swaps || text.size == 0) {
+        return QRES_OK;
+    }
+    /* The LF after a last CR may not have been read yet. */
+    text.size -=
+        text.size >= PACK_DETECT_SIZE && text.text[text.size - 1] == '\r';
+    return memchr(text.text, '\n', text.size) == NULL || has_lone_cr(text)
+               ? QRES_OK
+               : fault_set(fault, QRES_E_DATA,
+                           "the lines end in LF or CRLF, but those of the "
+                           "existing file end in CR; convert them, or compress "
+                           "the input to a new file");
+}
+
 int table_head_follow(struct table_head *head, struct pack_job *job,
                       struct fault *fault) {
     const struct source_format *source = &job->tail->source;
@@ -359,6 +397,10 @@ int table_head_follow(struct table_head *head, struct pack_job *job,
     if (result == QRES_OK && source->rewrite != NULL) {
         result = qres_rewrite_unpack(&head->rewrite, source->rewrite,
                                      source->rewrite_size);
+        /* Rows from a log are already accepted and cannot be refused. */
+        if (result == QRES_OK && job->watches_layout) {
+            result = check_endings(head, text, fault);
+        }
         if (result == QRES_OK && !source_is_json(source)) {
             result = rewrite_first(head, job, &text);
         }
