@@ -5,8 +5,6 @@ text table whose types are only in its note, or for a column whose type differs 
 files. Such columns are decoded as NumPy arrays, as for `to_numpy`.
 """
 
-import contextlib
-import threading
 from collections.abc import Iterator
 from dataclasses import dataclass, replace
 from typing import TYPE_CHECKING, Any, Callable, Optional
@@ -44,17 +42,6 @@ def export(file: "File", choice: "Choice", requests: list[Request]) -> Any:
         struct.is_for_polars = request.is_for_polars
     return make_capsule(lambda stream: file.calls.run(
         lib.files_arrow, file.file, file.lend(choice, keep), structs, stream))
-
-
-@contextlib.contextmanager
-def consuming(file: "File") -> Iterator[None]:
-    """Raises the exception of a callback instead of the consumer's report of it."""
-    try:
-        yield
-    finally:
-        raised = file.calls.raised.pop(threading.get_ident(), None)
-        if raised is not None:
-            raise raised from None
 
 
 def written_name(field: Field) -> str:
@@ -116,7 +103,7 @@ class Selection:
                 continue
             capsule = export(file, choice,
                              [request(self.fields[name]) for name in choice.names])
-            with consuming(file):
+            with file.calls.raising():
                 table = consume(Producer(capsule))
             yield list(choice.names), table
 

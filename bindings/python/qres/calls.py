@@ -4,14 +4,17 @@ The library calls back between groups of rows. An exception there, such as that 
 Ctrl-C, ends its work and is raised where the call was made.
 """
 
+import contextlib
 import os
 import sys
 import threading
 import time
+import warnings
+from collections.abc import Iterator
 from typing import Any, Callable, Optional, Union
 
 from ._native import ffi, lib
-from .errors import UsageError, make_error, notify, own_words
+from .errors import Notice, UsageError, make_error, notify, own_words
 from .names import decode
 
 Progress = Callable[[int, int], Any]
@@ -54,10 +57,13 @@ def usual_progress(what: str) -> Optional[Line]:
 class Calls:
     """Who is told, during all calls that belong to a file."""
 
-    def __init__(self, what: str, progress: Optional[Progress] = None) -> None:
+    def __init__(self, what: str, progress: Optional[Progress] = None, *,
+                 repeats_notices: bool = True) -> None:
         self.line = usual_progress(what) if progress is None else None
         self.progress = progress or self.line
         self.raised: dict[int, BaseException] = {}
+        self.waiting: list[int] = []  # threads inside `raising`
+        self.notices: Optional[set[str]] = None if repeats_notices else set()
         self.bytes: list[bytes] = []
         self.keep: list[Any] = []
         self.handle = ffi.new_handle(self)
@@ -112,17 +118,38 @@ class Calls:
         self.keep.append(hints)
         return hints
 
+    @contextlib.contextmanager
+    def raising(self) -> Iterator[None]:
+        """Raises the exception of a callback at the end, instead of any other."""
+        thread = threading.get_ident()
+        self.waiting.append(thread)
+        try:
+            yield
+        finally:
+            self.waiting.remove(thread)
+            raised = self.raised.pop(thread, None)
+            if raised is not None:
+                raise raised from None
+
     def run(self, function: Any, *arguments: Any) -> None:
         """Calls a function whose last argument is the error."""
         error = ffi.new("struct qres_error *")
-        code = function(*arguments, error)
-        if self.line is not None:
-            self.line.end()
-        raised = self.raised.pop(threading.get_ident(), None)
-        if raised is not None:
-            raise raised
+        with self.raising():
+            code = function(*arguments, error)
+            if self.line is not None:
+                self.line.end()
         if code != 0:
             raise make_error(code, text_of(error.text))
+
+    def create(self, place: Any, close: Any, function: Any, *arguments: Any) -> Any:
+        """Runs a function that stores a handle in `place`, and owns the handle."""
+        try:
+            self.run(function, *arguments)
+        except BaseException:
+            if place[0]:  # the call succeeded, but a warning was raised
+                close(place[0])
+            raise
+        return ffi.gc(place[0], close)
 
 
 def text_of(place: Any) -> str:
@@ -152,8 +179,19 @@ def on_progress(context: Any, done: int, total: int) -> int:
 
 
 def on_notice(context: Any, what: Any) -> None:
-    del context
-    notify(own_words(text_of(what.text)))
+    """The library cannot be stopped here, so an exception waits for the call's end."""
+    calls, text = ffi.from_handle(context), own_words(text_of(what.text))
+    if calls.notices is not None:
+        if text in calls.notices:
+            return
+        calls.notices.add(text)
+    try:
+        notify(text)
+    except BaseException as error:
+        if threading.get_ident() in calls.waiting:
+            calls.raised.setdefault(threading.get_ident(), error)
+        else:  # another library reads an Arrow stream, and nothing can raise it
+            warnings.showwarning(str(error), Notice, __file__, 0)
 
 
 def on_write(context: Any, data: Any, size: int) -> int:
@@ -161,6 +199,6 @@ def on_write(context: Any, data: Any, size: int) -> int:
     return 0
 
 
-for _function in (on_progress, on_notice, on_write):
-    ffi.def_extern(error=1 if _function is not on_notice else None,
-                   onerror=_keep_raised)(_function)
+ffi.def_extern()(on_notice)
+for _function in (on_progress, on_write):
+    ffi.def_extern(error=1, onerror=_keep_raised)(_function)

@@ -8,7 +8,6 @@ from typing import Any, Optional
 
 from ._native import ffi, lib
 from .arrow import Producer, require
-from .arrow_reading import consuming
 from .arrow_writing import Source
 from .errors import ColumnError, DataError, QresError, notify
 from .tables import Choice, File, Table
@@ -111,7 +110,7 @@ def read_table(file: File, names: list[str], name: str) -> Stream:
 
     def native_batches() -> Iterator[Any]:
         try:
-            with consuming(file):
+            with file.calls.raising():
                 for batch in open_reader():
                     yield pyarrow.RecordBatch.from_arrays(batch.columns, schema=schema)
         except pyarrow.ArrowInvalid as error:

@@ -133,11 +133,12 @@ class File:
             held = self.calls.hold(self.data)
             given.bytes, given.size = held, len(held)
         place = ffi.new("struct qres_file **")
-        self.calls.run(lib.qres_open, place, self.calls.text(self.source), given)
-        lib.files_dates_apply(place[0], date_order)
+        handle = self.calls.create(place, lib.qres_file_close, lib.qres_open, place,
+                                   self.calls.text(self.source), given)
+        lib.files_dates_apply(handle, date_order)
         for column in self.text_places:
-            lib.files_read_as_text(place[0], column)
-        return ffi.gc(place[0], lib.qres_file_close)
+            lib.files_read_as_text(handle, column)
+        return handle
 
     def read_as_text(self, place: int) -> None:
         """Makes strings of a column of a text table."""
@@ -230,9 +231,8 @@ class File:
         batch = ffi.new("const struct qres_batch **")
         behind = Choice([self.fields[0].name], first=self.row_count)
         try:
-            self.calls.run(lib.qres_file_read, self.file, self.lend(behind, keep),
-                           place)
-            rows = ffi.gc(place[0], lib.qres_rows_close)
+            rows = self.calls.create(place, lib.qres_rows_close, lib.qres_file_read,
+                                     self.file, self.lend(behind, keep), place)
             self.calls.run(lib.qres_rows_next, rows, batch)
             ffi.release(rows)
         except DataError as error:
@@ -271,8 +271,8 @@ class File:
     def gather(self, choice: Choice, columns: list[Gathered]) -> None:
         keep: list[Any] = []
         place = ffi.new("struct qres_rows **")
-        self.calls.run(lib.qres_file_read, self.file, self.lend(choice, keep), place)
-        rows = ffi.gc(place[0], lib.qres_rows_close)
+        rows = self.calls.create(place, lib.qres_rows_close, lib.qres_file_read,
+                                 self.file, self.lend(choice, keep), place)
         batch = ffi.new("const struct qres_batch **")
         while True:
             self.calls.run(lib.qres_rows_next, rows, batch)

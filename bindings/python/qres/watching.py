@@ -60,7 +60,7 @@ class Watched:
     """
 
     def __init__(self, sensors: Any) -> None:
-        self._sensors = ffi.gc(sensors, lib.qres_sensors_close)
+        self._sensors = sensors
         info = lib.qres_sensors_info(sensors)
         stored = [ffi.string(name) for name in info.columns[0:info.column_count]]
         self.columns = listed_names(stored, {})
@@ -127,12 +127,12 @@ def watch_files(paths: list[str], hints: dict[str, Any],
                 sensor: Optional[str]) -> Watched:
     if len(paths) > 1:  # a day may have a header row and nothing else yet
         paths = [path for path in paths if not is_empty(path)] or paths
-    calls = Calls("watch")
+    calls = Calls("watch", repeats_notices=False)  # it reads each file several times
     listed = ffi.new("char *[]", [calls.text(path) for path in paths])
     place = ffi.new("struct qres_sensors **")
-    calls.run(lib.qres_sensors_open_long, place, listed, len(paths),
-              calls.text(sensor, "sensor"), calls.options(**hints))
-    return Watched(place[0])
+    return Watched(calls.create(
+        place, lib.qres_sensors_close, lib.qres_sensors_open_long, place, listed,
+        len(paths), calls.text(sensor, "sensor"), calls.options(**hints)))
 
 
 def watch(table: Union[Table, PathLike, Any], *, time: Optional[str] = None,

@@ -145,9 +145,8 @@ def declare_types(calls: Calls, appender: Any, columns: list[Column]) -> None:
 def push(path: PathLike, calls: Calls, plan: Plan, columns: list[Column],
          rows: int, options: Any) -> None:
     place = ffi.new("struct qres_appender **")
-    calls.run(lib.qres_appender_open, place, calls.text(path), plan.plan,
-              options)
-    appender = ffi.gc(place[0], lib.qres_appender_close)
+    appender = calls.create(place, lib.qres_appender_close, lib.qres_appender_open,
+                            place, calls.text(path), plan.plan, options)
     # Each push is atomic, but an earlier one may already be in a file that grows.
     batch = max(rows, 1) if plan.plan.mode == lib.QRES_APPEND else BATCH
     try:

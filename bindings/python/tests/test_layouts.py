@@ -46,7 +46,8 @@ def check_same(folder, text, clean_text):
     path.write_text(text)
     clean.write_text(clean_text)
     subprocess.run([QRES, "compress", "-qf", path, "-o", packed], check=True)
-    for source, expected in (path, clean), (packed, clean), ([path, packed], [clean] * 2):
+    for source, expected in ((path, clean), (packed, clean),
+                             ([path, packed], [clean] * 2)):
         table, frame = qres.open(source), qres.open(expected).to_pandas()
         assert table.to_pandas().equals(frame) and table.shape == frame.shape
     plain = folder / "clean.qres"
