@@ -222,6 +222,23 @@ CASES = [
     Case("restart", "x,y\n1.0,2.0\nx,y\n", "{a},{b}", "x|y", kept=2, repeated=1),
     Case("rows above the names", table("{t},{a}", 2) + "time,temp\n", "{t},{a}",
          "", kept=3, warning="line 3 resembles a header row"),
+    Case("word among the first values", "v\n1.5\n\n2.5\nhuh\n", "{a}", "v",
+         kept=4),
+    Case("word after an integer", "v\n0\nhuh\n", "{a}", "v", kept=2),
+    Case("message below one name", "v\nwarming up\n", "{a}", "warming up",
+         warning="line 2 was read as the header row"),
+    Case("status first", "x,y\n" + "offline,offline\n" * 2, "{a},{b}", "x|y",
+         kept=2),
+    Case("status second", "x,y\n1.5,2.5\noffline,offline\n", "{a},{b}", "x|y",
+         kept=2),
+    Case("comments that fit by chance", "* Upload Time = Jun 13\n"
+         "* Local time was used here\n" + repeat("* cal {i} = {j}", 5)
+         + "#  <!-- spare channel two -->\n# <Sensor/>\n*END*\n",
+         "{i:>11}{a:>11}{b:>11}{n:>11}{a:>11}", ""),
+    Case("comment above indented rows", "# x y z w\n",
+         "{i:>9}{a:>9}{b:>9}{n:>9}", "x|y|z|w"),
+    Case("list of names", "// Fields\nField1 :  Depth (m)\nField2 :  Speed\n"
+         "// Data\n", "{a}\t{b}", "", warning="line 2 lists a column name"),
 ]
 LONG_CASES = [
     Case("long comments", repeat("* setting {i} = {j}, checked", 9000)
@@ -304,6 +321,25 @@ def check_options(runner: Runner) -> None:
     runner.expect(Case("", "\n" * 9002, "", "1|2|3"), 20)
 
 
+def check_sections(runner: Runner) -> None:
+    """A later table adds its own columns, and does not replace the first."""
+    top = "Report,,,\nOwner:,Ada,,\nkind,start,low,high\n"
+    text = (top + table("{room},{t},{a},{b}", 9) + ",,,\nEpochs,,,\n"
+            "line,count,when,level\n,,,\n" + table("{i},{n},{t},{a}", 60))
+    packed, _ = runner.run("compress", "-q", "-", data=text.encode())
+    lines = runner.run("cat", "--jsonl", "-", data=packed)[0].splitlines()
+    first, last = json.loads(lines[0]), json.loads(lines[-1])
+    assert (len(lines), first["kind"], first["line"]) == (69, "hall", None), first
+    assert (last["kind"], last["line"]) == (None, 59), last
+    top = "TAG\tCV\nREST\tTABLE\n\tPt\tT\tVf\n\t#\ts\tV\n"
+    text = (top + table("\t{i}\t{x}\t{a}", 40) + repeat("K{i}\tINT\t{j}", 40)
+            + "\tPt\tT\tVf\tIm\n\t#\ts\tV\tA\n"
+            + table("\t{i}\t{x}\t{a}\t{b}", 9))
+    packed, _ = runner.run("compress", "-q", "-", data=text.encode())
+    info = json.loads(runner.run("info", "--json", "-", data=packed)[0])[0]
+    assert (info["header_line"], info["lines_above_rows"]) == (3, 4), info
+
+
 def check_limit(runner: Runner) -> None:
     text = repeat("# remark {i}", 50000) + "x,y\n1,2\n"
     packed, errors = runner.run("compress", "-q", "-", data=text.encode())
@@ -329,7 +365,8 @@ def main() -> int:
             except AssertionError as error:
                 print(f"{case.name} ({step}): {error!r}")
                 failures += 1
-        for check in (check_metadata, check_options, check_limit):
+        for check in (check_metadata, check_options, check_sections,
+                      check_limit):
             check(runner)
     return 1 if failures else 0
 

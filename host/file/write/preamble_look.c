@@ -53,7 +53,10 @@ bool preamble_describe_doubt(const struct qres_dialect *dialect,
         [QRES_DOUBT_NAMES] = "resembles a header row but follows data rows",
         [QRES_DOUBT_SETTING] =
             "was read as the header row but may be a setting",
-        [QRES_DOUBT_WIDTH] = "has fewer names than the rows have cells"};
+        [QRES_DOUBT_WIDTH] = "has fewer names than the rows have cells",
+        [QRES_DOUBT_LIST] =
+            "lists a column name, but only a header row names columns",
+        [QRES_DOUBT_TABLE] = "resembles the header row of another table"};
 
     if (dialect->doubt == QRES_DOUBT_NONE || choice->header != 0 ||
         choice->skip != 0) {

@@ -10,6 +10,7 @@
 #include "cell_form.h"
 #include "dialect_line.h"
 #include "header.h"
+#include "preamble_line.h"
 
 #define SHAPE_CELLS    32   /* leading cells that describe a line */
 #define KEY_COUNT      32   /* leading rows in which a key may repeat */
@@ -107,7 +108,7 @@ bool qres_line_next_bare(struct qres_cell *line, uint8_t separator,
     return true;
 }
 
-size_t qres_line_marker_size(struct qres_cell line) {
+static size_t marker_size(struct qres_cell line) {
     uint8_t first = line.size != 0 ? line.text[0] : 0;
     size_t size = 0;
     uint8_t next;
@@ -131,6 +132,17 @@ size_t qres_line_marker_size(struct qres_cell line) {
         size++;
     }
     return size;
+}
+
+size_t qres_line_marker_size(struct qres_cell line) {
+    size_t size;
+
+    if (line.size == 0 || line.text[0] != '\f') {
+        return marker_size(line);
+    }
+    /* rewrite_spaces.c marks a line that lacks the indentation of the rows. */
+    size = marker_size((struct qres_cell){line.text + 1, line.size - 1});
+    return size != 0 && line.text[size] == ' ' ? size + 1 : 0;
 }
 
 bool qres_line_is_remark(struct qres_cell line) {
@@ -476,6 +488,37 @@ void qres_data_run_find(struct qres_data_run *run, struct qres_cell text) {
          !continues_as_table(text, &search.best))) {
         run->rows = 0;
     }
+}
+
+static bool is_other_table(struct qres_cell text, const struct candidate *first,
+                           const struct candidate *later) {
+    return later->has_header && is_mostly_values(later) &&
+           (later->shape.times != first->shape.times ||
+            leads_with_value(&later->shape) !=
+                leads_with_value(&first->shape)) &&
+           !qres_lines_share_names(
+               qres_line_next(text, &(size_t){first->place.above}),
+               qres_line_next(text, &(size_t){later->place.above}),
+               first->shape.separator);
+}
+
+size_t qres_data_run_next_table(struct qres_cell text,
+                                const struct qres_data_run *run) {
+    struct search search = begin_search(text);
+    struct candidate first = {.place = *run};
+
+    first.shape =
+        shape_of(qres_line_next(text, &(size_t){run->from}), run->separator);
+    search.at = run->to;
+    while (search.at < text.size && search.at < run->to + QRES_LOOK_SIZE) {
+        search.is_settled = false;
+        read_line(&search);
+        if ((search.is_settled || search.open.place.rows == SHORT_RUN_ROWS) &&
+            is_other_table(text, &first, &search.open)) {
+            return search.open.place.above;
+        }
+    }
+    return SIZE_MAX;
 }
 
 static bool begins_as_json(struct qres_cell text) {

@@ -64,6 +64,13 @@ struct qres_data_run {
 void qres_data_run_find(struct qres_data_run *run, struct qres_cell text);
 
 /*
+ * The line of words above a later table of another kind, within QRES_LOOK_SIZE
+ * bytes after the run; else SIZE_MAX.
+ */
+size_t qres_data_run_next_table(struct qres_cell text,
+                                const struct qres_data_run *run);
+
+/*
  * Whether the first QRES_LOOK_SIZE bytes of a longer text may all be preamble,
  * so that detection needs QRES_LONG_LOOK_SIZE bytes.
  */

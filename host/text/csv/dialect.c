@@ -13,6 +13,7 @@
 #include "cell_form.h"
 #include "nmea_log.h"
 #include "preamble.h"
+#include "table_sections.h"
 #include "text_coder.h"
 #include "qres/bits.h"
 
@@ -311,7 +312,10 @@ static void find_run_separator(struct qres_dialect *dialect,
     if (run->rows < 3 && run->above == 0) {
         return;
     }
-    if (dialect->separator == 0 && run->separator != QRES_BLANKS) {
+    /* A later table must not set the number of cells for a long run. */
+    if (run->separator != QRES_BLANKS &&
+        (dialect->separator == 0 ||
+         qres_sections_is_later_width(dialect, text, run))) {
         find_separator(dialect, cut, 0, text.text + run->from,
                        run->to - run->from);
     }
@@ -430,6 +434,9 @@ static int find_layout(struct qres_dialect *dialect, struct qres_cut *cut,
     if (!found.is_decided) {
         header->rows_from += run.above;
         return find_header(header, cut, dialect->columns, text.text, text.size);
+    }
+    if (found.doubt == QRES_DOUBT_NONE) {
+        qres_sections_doubt(&found, dialect, rest, &run);
     }
     *header = found.header;
     header->from += from;

@@ -9,7 +9,6 @@
  */
 #include "preamble.h"
 
-#include <stdlib.h>
 #include <string.h>
 
 #include "cell_form.h"
@@ -88,7 +87,9 @@ static bool is_like_data(const struct upper_lines *lines,
         !line->has_data_word) {
         return false;
     }
-    return line->matches == line->values &&
+    return (line->matches == line->values ||
+            (profile->columns == 1 && qres_cell_is_single_word(line->key) &&
+             line->key_role == profile->column[0].role)) &&
            line->values * 2 > profile->value_columns &&
            (line->key_role != QRES_ROLE_WORD ||
             profile->column[0].role != QRES_ROLE_NULL ||
@@ -188,15 +189,6 @@ static bool is_complete(const struct upper_lines *lines,
              !lines->profile.has_times));
 }
 
-static bool is_single_word(struct qres_cell cell) {
-    for (size_t i = 0; i < cell.size; i++) {
-        if (strchr(" =:" QRES_SEPARATORS, cell.text[i]) != NULL) {
-            return false;
-        }
-    }
-    return true;
-}
-
 static uint32_t choose_in_block(const struct upper_lines *lines,
                                 uint32_t last) {
     struct qres_line_facts best = facts_at(lines, last);
@@ -207,7 +199,8 @@ static uint32_t choose_in_block(const struct upper_lines *lines,
         bool is_candidate = has_labels(lines, i, &line);
 
         if ((!is_candidate && !continues_block(lines, &line)) ||
-            (lines->profile.columns == 1 && !is_single_word(line.key)) ||
+            (lines->profile.columns == 1 &&
+             !qres_cell_is_single_word(line.key)) ||
             (line.marker != 0 && best.marker == 0 &&
              !qres_line_is_units_row(&best))) {
             break;
@@ -233,6 +226,15 @@ static uint32_t choose_in_block(const struct upper_lines *lines,
     return names;
 }
 
+/* A sentence split at its spaces may mention a time and fit by chance. */
+static bool is_distant_header(const struct upper_lines *lines,
+                              const struct qres_line_facts *line,
+                              uint32_t distance) {
+    return line->has_time_name && line->values == 0 &&
+           (lines->profile.separator != '\t' ||
+            (distance <= BLOCK_LINES && qres_cell_starts_time_name(line->key)));
+}
+
 /* The nearest block above line `below`; comments count only if adjacent. */
 static uint32_t find_header_row(const struct upper_lines *lines,
                                 uint32_t below) {
@@ -252,7 +254,7 @@ static uint32_t find_header_row(const struct upper_lines *lines,
             }
             if (line.marker != 0 && commented == NO_LINE &&
                 (is_exact || line.has_time_name) &&
-                (is_adjacent || line.has_time_name)) {
+                (is_adjacent || is_distant_header(lines, &line, below - i))) {
                 commented = choose_in_block(lines, i);
             }
         }
@@ -309,6 +311,12 @@ static uint32_t find_like_data(const struct upper_lines *lines, uint32_t from) {
     return from;
 }
 
+/* "offline,offline,offline" is a row, unlike "V,V,V". */
+static bool is_status_row(const struct qres_line_facts *line) {
+    return line->units == 0 && line->known == 0 && line->distinct == 1 &&
+           line->filled == line->cells;
+}
+
 /* After the last line below the names that describes the columns. */
 static uint32_t skip_descriptions(const struct upper_lines *lines,
                                   uint32_t names, uint32_t first) {
@@ -321,7 +329,7 @@ static uint32_t skip_descriptions(const struct upper_lines *lines,
         if (line.marker != 0 || qres_line_is_filler(&line, line_at(lines, i)) ||
             (line.values == 0 && line.labels != 0 && !line.has_data_word &&
              line.cells * 2 > lines->profile.columns &&
-             (line.filled > 1 || line.units != 0) &&
+             (line.filled > 1 || line.units != 0) && !is_status_row(&line) &&
              (i == rows || (qres_line_is_units_row(&line) && settings == 0) ||
               qres_cell_is_unit_label(line.key)) &&
              !share_names(lines, i, names))) {
@@ -384,7 +392,7 @@ static uint32_t skip_titles(const struct upper_lines *lines, uint32_t first) {
 
 /*
  * One or two lines of numbers above a complete header row are settings. With a
- * timestamp, or if there are more, they are rows that precede a restart.
+ * timestamp, with names of their own, or if there are more, they are rows.
  */
 static uint32_t skip_numeric_settings(const struct upper_lines *lines,
                                       uint32_t first) {
@@ -411,33 +419,17 @@ static uint32_t skip_numeric_settings(const struct upper_lines *lines,
         }
         return first;
     }
+    if (!line.has_time_name && find_header_row(lines, first) != NO_LINE) {
+        /* A message among the first rows, or a second header row. */
+        if (line.distinct > 1 || line.known != 0) {
+            doubt(lines, QRES_DOUBT_NAMES, names);
+        }
+        return first;
+    }
     if (!line.has_time_name) {
         doubt(lines, QRES_DOUBT_ROW, first);
     }
     return find_like_data(lines, names);
-}
-
-/* Station and channel codes above the rows: "94255,2018,1000". */
-static bool has_numeric_title(const struct upper_lines *lines, uint32_t index) {
-    struct qres_row_profile *below = malloc(sizeof *below);
-    size_t at = start_of(lines, index);
-    struct qres_cell line = qres_line_next(lines->text, &at);
-    struct qres_line_facts facts = {0};
-    bool is_title = false;
-
-    if (below != NULL) {
-        qres_row_profile_read(
-            below,
-            (struct qres_cell){lines->text.text + at, lines->text.size - at},
-            lines->profile.separator, lines->profile.columns);
-        qres_line_facts_read(&facts, below, line);
-        is_title = below->row_count == QRES_PROFILE_ROWS && !below->has_times &&
-                   facts.oversized >= 3 && facts.distinct > facts.oversized &&
-                   facts.oversized * 2 >= below->value_columns &&
-                   facts.key.size >= below->column[0].digits_max + 2;
-    }
-    free(below);
-    return is_title;
 }
 
 /* Whether the lines above `names` are a table of text with its own header. */
@@ -475,6 +467,12 @@ static uint32_t confirm_header_row(const struct upper_lines *lines,
          profile->column[line.cells].role != QRES_ROLE_NULL) &&
         (line.cells >= 64 || (profile->other_widths >> line.cells & 1) == 0)) {
         doubt(lines, QRES_DOUBT_WIDTH, names);
+    }
+    if (names != 0 && profile->columns == 1 && line.known == 0 &&
+        above.labels != 0 && above.marker == 0 &&
+        qres_cell_is_single_word(above.key) &&
+        !qres_cell_is_single_word(line.key)) {
+        doubt(lines, QRES_DOUBT_SETTING, names);
     }
     /* "operator,Bob" below "gain,10" has the form of a header row. */
     if (names != 0 && line.known == 0 && line.units == 0 && line.width == 2 &&
@@ -530,7 +528,9 @@ static void choose_lines(const struct upper_lines *lines) {
         rows = skip_descriptions(lines, names, first);
     } else {
         rows = skip_titles(lines, first);
-        if (rows == first && has_numeric_title(lines, rows)) {
+        if (rows == first &&
+            qres_line_is_numeric_title(&lines->profile, lines->text,
+                                       start_of(lines, rows))) {
             size_t at = start_of(lines, rows);
 
             doubt(lines, QRES_DOUBT_ROW, rows);

@@ -5,9 +5,11 @@
  */
 #include "preamble_line.h"
 
+#include <stdlib.h>
 #include <string.h>
 
 #include "cell_form.h"
+#include "header.h"
 
 static bool has_byte(struct qres_cell cell, uint8_t byte) {
     return cell.size != 0 && memchr(cell.text, byte, cell.size) != NULL;
@@ -277,4 +279,34 @@ bool qres_lines_share_names(struct qres_cell first, struct qres_cell line,
         shared += is_shared;
     }
     return shared * 2 > count;
+}
+
+bool qres_line_is_numeric_title(const struct qres_row_profile *profile,
+                                struct qres_cell text, size_t at) {
+    struct qres_row_profile *below = malloc(sizeof *below);
+    struct qres_cell line = qres_line_next(text, &at);
+    struct qres_line_facts facts = {0};
+    bool is_title = false;
+
+    if (below != NULL) {
+        qres_row_profile_read(
+            below, (struct qres_cell){text.text + at, text.size - at},
+            profile->separator, profile->columns);
+        qres_line_facts_read(&facts, below, line);
+        is_title = below->row_count == QRES_PROFILE_ROWS && !below->has_times &&
+                   facts.oversized >= 3 && facts.distinct > facts.oversized &&
+                   facts.oversized * 2 >= below->value_columns &&
+                   facts.key.size >= below->column[0].digits_max + 2;
+    }
+    free(below);
+    return is_title;
+}
+
+bool qres_cell_is_single_word(struct qres_cell cell) {
+    for (size_t i = 0; i < cell.size; i++) {
+        if (strchr(" =:" QRES_SEPARATORS, cell.text[i]) != NULL) {
+            return false;
+        }
+    }
+    return true;
 }

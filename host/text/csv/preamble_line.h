@@ -69,5 +69,10 @@ bool qres_line_is_filler(const struct qres_line_facts *line,
 /* Whether most cells of `first` are also in `line`, in any order. */
 bool qres_lines_share_names(struct qres_cell first, struct qres_cell line,
                             uint8_t separator);
+/* Station and channel codes above the rows, at `at`: "94255,2018,1000". */
+bool qres_line_is_numeric_title(const struct qres_row_profile *profile,
+                                struct qres_cell text, size_t at);
+/* Without spaces, delimiters and the signs of an assignment. */
+bool qres_cell_is_single_word(struct qres_cell cell);
 
 #endif
