@@ -168,16 +168,6 @@ static int open_output(struct making *making, const char *to,
     return result;
 }
 
-struct qres_threads *files_threads(const struct qres_file *file) {
-    uint64_t count = file->options.threads;
-    struct qres_threads *threads = NULL;
-
-    count = count < QRES_WORKERS_MAX ? count + 1 : QRES_WORKERS_MAX;
-    return count > 1 && qres_threads_open(&threads, (uint32_t)count) == QRES_OK
-               ? threads
-               : NULL;
-}
-
 static int write_all(struct making *making, struct fault *fault) {
     struct qres_threads *threads = files_threads(making->from);
     int result;
@@ -187,15 +177,6 @@ static int write_all(struct making *making, struct fault *fault) {
     qres_threads_close(threads);
     return result == QRES_OK ? fold_replace(&making->out, &making->tail, fault)
                              : result;
-}
-
-void files_say_unsplit(const struct qres_file *file,
-                       const struct pack_counts *counts) {
-    char warning[TABLE_LIMITS_TEXT_SIZE];
-
-    if (table_limits_warning(counts, warning)) {
-        files_notice(file, warning);
-    }
 }
 
 static void tell(const struct making *making, struct qres_compressed *made) {

@@ -93,7 +93,7 @@ void files_notice_markup(const struct qres_file *file);
 void files_warn_of_encoding(const struct qres_file *file, const char *text);
 void files_check_encoding(const struct qres_file *file,
                           const struct text_converter *converter);
-/* files_compress.c: warns of rows that could not be split into cells. */
+/* Warns of rows that could not be split into cells. */
 struct pack_counts;
 void files_say_unsplit(const struct qres_file *file,
                        const struct pack_counts *counts);

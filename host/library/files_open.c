@@ -121,7 +121,26 @@ static int open_input(struct qres_file *file, const char *path,
     return result;
 }
 
+struct qres_threads *files_threads(const struct qres_file *file) {
+    uint64_t count = file->options.threads;
+    struct qres_threads *threads = NULL;
+
+    count = count < QRES_WORKERS_MAX ? count + 1 : QRES_WORKERS_MAX;
+    return count > 1 && qres_threads_open(&threads, (uint32_t)count) == QRES_OK
+               ? threads
+               : NULL;
+}
+
 /* ---- other kinds of files ----------------------------------------------- */
+
+void files_say_unsplit(const struct qres_file *file,
+                       const struct pack_counts *counts) {
+    char warning[TABLE_LIMITS_TEXT_SIZE];
+
+    if (table_limits_warning(counts, warning)) {
+        files_notice(file, warning);
+    }
+}
 
 /*
  * A table of text or an array is coded into memory, or a temporary file if it
