@@ -24,6 +24,7 @@ endif()
 set(root ${PROJECT_SOURCE_DIR})
 set(wasm_flags --target=wasm32-wasi -nostdlibinc
   -isystem ${WASM_LIBC_HEADERS}/wasm32-wasi -std=c11
+  -mbulk-memory -msign-ext -mnontrapping-fptoint
   -ffile-prefix-map=${root}/= -ffunction-sections -fdata-sections
   -D_POSIX_C_SOURCE=200809L -D_FILE_OFFSET_BITS=64 -DF_WRLCK=1 -DF_SETLK=6
   -DF_DUPFD_CLOEXEC=1030 -D_Thread_local= -DQRES_COMPUTED_TABLES
@@ -60,29 +61,42 @@ function(add_wasm_module name)
   set(module ${CMAKE_CURRENT_BINARY_DIR}/${name}.wasm)
   add_custom_command(OUTPUT ${module}
     COMMAND ${WASM_LINKER} --no-entry --gc-sections --strip-all
-            -mllvm -disable-lsr ${link_flags} -z stack-size=1048576
+            -mllvm -disable-lsr -mllvm -enable-pre=false ${link_flags}
+            -z stack-size=1048576
             -o ${module}.linked ${ARGN} ${WASM_LIBC} ${WASM_BUILTINS}
-    COMMAND ${WASM_OPT} -Oz ${smaller} -o ${module} ${module}.linked
+    COMMAND ${WASM_OPT} --enable-bulk-memory --enable-sign-ext
+            --enable-nontrapping-float-to-int -Oz ${smaller}
+            -o ${module} ${module}.linked
     DEPENDS ${ARGN} VERBATIM COMMENT "Linking ${name}.wasm")
   set_property(GLOBAL APPEND PROPERTY wasm_modules ${module})
 endfunction()
 
-# Core does the work; all else is to be small.
+# All code is compiled for size, except the mixing model, which would take a
+# third longer. The decoder compiles that model again.
+set(small -Oz -flto -fmerge-all-constants)
 file(GLOB sources CONFIGURE_DEPENDS ${root}/core/*/*.c)
 list(FILTER sources EXCLUDE REGEX "/logistic\\.c$")
-set(decoding "/core/(base|bits|codec|file|fix|front|grid|hash|lanes|mix|model|\
+set(decoding "/core/(base|bits|codec|file|fix|front|grid|hash|lanes|model|\
 range|residual)/[a-z_0-9]+\\.c$")
-set(decoding_sources ${sources})
-list(FILTER decoding_sources INCLUDE REGEX ${decoding})
-list(FILTER sources EXCLUDE REGEX ${decoding})
+set(mixing "/core/mix/[a-z_0-9]+\\.c$")
+foreach(part decoding mixing)
+  set(${part}_sources ${sources})
+  list(FILTER ${part}_sources INCLUDE REGEX ${${part}})
+  list(FILTER sources EXCLUDE REGEX ${${part}})
+endforeach()
 set(optimise -Os -flto)
-add_wasm_objects(core_objects core ${decoding_sources})
-set(optimise -Oz -flto)
-add_wasm_objects(other_objects core ${sources})
-list(APPEND core_objects ${other_objects})
+add_wasm_objects(mixing_objects core ${mixing_sources})
+set(optimise ${small})
+add_wasm_objects(small_objects core ${decoding_sources})
+add_wasm_objects(core_objects core ${sources})
+list(PREPEND core_objects ${small_objects} ${mixing_objects})
 set(optimise -Oz) # without LTO, which could fill the tables at link time
 add_wasm_objects(table_objects port port/computed_tables.c)
-set(optimise -Oz -flto)
+# Without LTO: code generation adds calls of these functions.
+set(optimise -Oz -fno-builtin)
+add_wasm_objects(port_objects port port/port_math.c port/port_stdlib.c
+  port/port_string.c)
+set(optimise ${small})
 
 # Code that writes files or uses sockets is left out; c/no_files.c returns errors
 # in its place. So is code that only native programs call.
@@ -100,20 +114,25 @@ add_wasm_objects(host_objects host ${sources} c/no_files.c
   port/no_decode_ahead.c port/port_float.c port/port_print.c)
 
 file(GLOB module_sources CONFIGURE_DEPENDS c/module_*.c)
-add_wasm_objects(module_objects module ${module_sources})
-set(smaller --low-memory-unused -ocimfs=0 --flatten --rereloop -Oz -Oz)
+add_wasm_objects(module_objects module ${module_sources} port/no_link_extras.c)
+set(smaller --low-memory-unused -ocimfs=40 --flatten --rereloop -Oz --dealign -Oz)
+# LLVM grants a function with one caller 15,000; inline only the small ones.
+set(link_flags -mllvm -inline-threshold=-14700)
+foreach(name gene_unpack gene_program vm_install vm_follow packet_series
+        packet_seeker_open learner_series)
+  list(APPEND link_flags --wrap=qres_${name}) # port/no_link_extras.c
+endforeach()
 add_wasm_module(qres ${module_objects} ${host_objects} ${core_objects}
-  ${table_objects})
+  ${table_objects} ${port_objects})
 
 # Columns alone, for pages that only show files. The little that it needs of a C
 # library is its own, and what threads and large tables would do is left out.
-# Core is compiled again, smaller by 3 %: those rooms that decode.
-add_wasm_objects(small_objects small ${decoding_sources})
 file(GLOB sources CONFIGURE_DEPENDS decoder/*.c)
 set(flags_before ${wasm_flags})
-list(APPEND wasm_flags -I${CMAKE_CURRENT_SOURCE_DIR}/decoder -mbulk-memory
-  -DQRES_WITHOUT_THREES)
-set(libc_pattern "/decoder_(memory|system)\\.c$")
+list(APPEND wasm_flags -I${CMAKE_CURRENT_SOURCE_DIR}/decoder
+  -DQRES_WITHOUT_THREES -DMIX_ENCODES=0)
+add_wasm_objects(mixing_objects decoder ${mixing_sources})
+set(libc_pattern "/decoder_memory\\.c$")
 set(libc_sources ${sources})
 list(FILTER sources EXCLUDE REGEX ${libc_pattern})
 add_wasm_objects(decoder_objects decoder ${sources}
@@ -122,15 +141,15 @@ add_wasm_objects(decoder_objects decoder ${sources}
 set(optimise -Oz -fno-builtin)
 list(FILTER libc_sources INCLUDE REGEX ${libc_pattern})
 add_wasm_objects(libc_objects decoder ${libc_sources} port/computed_tables.c)
-set(decoder_rooms ${host_objects} ${small_objects})
+set(decoder_rooms ${host_objects} ${small_objects} ${mixing_objects})
 list(FILTER decoder_rooms EXCLUDE REGEX "/(batch_cast|cell_writer|\
-column_cells|input|no_files|pipeline|result|table_decoder|text_pipeline|threads)\\.o$")
+column_cells|fault|input|json_rows|no_files|pipeline|result|table_decoder|\
+text_pipeline|threads)\\.o$")
 set(WASM_LIBC "")
-list(APPEND smaller --enable-bulk-memory --flatten --local-cse --rereloop -Oz -Oz)
-# LLVM grants a function with one caller 15,000; inline only the small ones.
-set(link_flags -mllvm -inline-threshold=-14000)
+list(APPEND smaller --flatten --local-cse --rereloop -Oz -Oz --converge)
+set(link_flags -mllvm -inline-threshold=-10000)
 add_wasm_module(qres-decoder ${decoder_objects} ${libc_objects}
-  ${decoder_rooms})
+  ${port_objects} ${decoder_rooms})
 set(smaller)
 set(link_flags)
 unset(WASM_LIBC) # that of the cache again

@@ -11,6 +11,13 @@
 #include "qres/codec.h"
 #include "qres/nudge.h"
 
+/* Small builds omit the fast path of page_narrow.c. */
+#ifdef QRES_SMALL
+#define NARROW_LEFT_OUT 1
+#else
+#define NARROW_LEFT_OUT 0
+#endif
+
 /* What a row of a page is. */
 enum mark {
     MARK_NORMAL,  /* in the model, coded by its residual */

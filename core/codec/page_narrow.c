@@ -25,13 +25,6 @@
 #endif
 #endif
 
-/* A second way to the same samples: small builds do without. */
-#ifdef QRES_SMALL
-#define NARROW_LEFT_OUT 1
-#else
-#define NARROW_LEFT_OUT 0
-#endif
-
 /* Floats of the integers from `least` on, in the memory of the lanes. */
 struct list {
     const uint32_t *floats;

@@ -213,7 +213,7 @@ void qres_page_signal_put(const struct page *page) {
     for (size_t i = 0; i < page->count; i++) {
         size_t end = qres_page_next_mark(page, i);
 
-        if (end != i && page->narrow != NULL) {
+        if (!NARROW_LEFT_OUT && end != i && page->narrow != NULL) {
             put_narrow_steps(page->narrow + j, end - i, j == 0, shift,
                              signal + i);
         } else if (end != i) {

@@ -11,6 +11,13 @@
 #define CELLS_VECTORS 1
 #endif
 
+/* Small builds omit the fast paths for binary32. */
+#ifdef QRES_SMALL
+#define CELLS_SHORTCUTS 0
+#else
+#define CELLS_SHORTCUTS 1
+#endif
+
 #define RUN 64 /* integers between two tries to be quick */
 
 #if CELLS_VECTORS && defined(QRES_AVX2)
@@ -186,7 +193,8 @@ void qres_cells_map(const struct qres_front_map *map, int64_t *cells,
     if (map->base == QRES_BASE_NATIVE) {
         return;
     }
-    if (map->base == QRES_BASE_ORDERED && !map->wide && !map->narrow) {
+    if (CELLS_SHORTCUTS && map->base == QRES_BASE_ORDERED && !map->wide &&
+        !map->narrow) {
         unorder32(cells, count);
         return;
     }
@@ -195,7 +203,7 @@ void qres_cells_map(const struct qres_front_map *map, int64_t *cells,
         size_t end = i + done + RUN < count ? i + done + RUN : count;
 
         i += done;
-        if (is_plain && !map->wide) {
+        if (CELLS_SHORTCUTS && is_plain && !map->wide) {
             round_cells(map->decimal, cells + i, end - i);
             i = end;
         }

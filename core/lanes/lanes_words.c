@@ -110,7 +110,9 @@ static inline const uint8_t *get_group(struct lanes *lanes,
     uint64_t tokens[LANES_GROUP];
     uint64_t any = 0;
 
+#ifndef QRES_SMALL
 #pragma GCC unroll 8
+#endif
     for (unsigned l = 0; l < LANES_GROUP; l++) {
         uint32_t state = states[l];
         uint32_t means = (uint32_t)(lanes->means.slow[first + l] +

@@ -9,6 +9,7 @@
 #include <string.h>
 
 #include "meaning.h"
+#include "native_only.h"
 #include "row_reader.h"
 
 #define CSV_DETECT_SIZE 65536
@@ -275,7 +276,7 @@ const struct format_entry csv_format = {.name = "csv",
                                         .extensions = ".csv ",
                                         .keeps_text = true,
                                         .detect = csv_detect,
-                                        .read = csv_read,
+                                        .read = NATIVE_FUNCTION(csv_read),
                                         .begin = csv_begin,
                                         .write = csv_write,
                                         .close = csv_close};

@@ -8,6 +8,7 @@
 #include <string.h>
 
 #include "json_text.h"
+#include "native_only.h"
 #include "value_printer.h"
 
 struct jsonl_state {
@@ -122,6 +123,7 @@ static void jsonl_close(struct format_writer *writer) {
 const struct format_entry jsonl_format = {.name = "jsonl",
                                           .extensions = ".jsonl .ndjson ",
                                           .keeps_text = true,
-                                          .begin = jsonl_begin,
-                                          .write = jsonl_write,
-                                          .close = jsonl_close};
+                                          .begin = NATIVE_FUNCTION(jsonl_begin),
+                                          .write = NATIVE_FUNCTION(jsonl_write),
+                                          .close =
+                                              NATIVE_FUNCTION(jsonl_close)};

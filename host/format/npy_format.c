@@ -12,6 +12,7 @@
 #include "array.h"
 #include "batch_cast.h"
 #include "format_table.h"
+#include "native_only.h"
 
 #define NPY_PREFIX_SIZE 12    /* magic, version and length in version 3 */
 #define NPY_HEADER_MAX  10000 /* bytes that np.load() accepts by default */
@@ -357,7 +358,7 @@ static void npy_close(struct format_writer *writer) {
 const struct format_entry npy_format = {.name = "npy",
                                         .extensions = ".npy ",
                                         .detect = npy_detect,
-                                        .survey = npy_survey,
-                                        .begin = npy_begin,
-                                        .write = npy_write,
-                                        .close = npy_close};
+                                        .survey = NATIVE_FUNCTION(npy_survey),
+                                        .begin = NATIVE_FUNCTION(npy_begin),
+                                        .write = NATIVE_FUNCTION(npy_write),
+                                        .close = NATIVE_FUNCTION(npy_close)};

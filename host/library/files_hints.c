@@ -11,6 +11,8 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "native_only.h"
+
 static bool copy_hint(const char *text, char **copy) {
     *copy = text != NULL ? strdup(text) : NULL;
     return text == NULL || *copy != NULL;
@@ -21,7 +23,7 @@ int files_hints_copy(struct files_hints *hints,
     struct text_encoding encoding;
     uint64_t later = 0;
 
-    if (given == NULL) {
+    if (!NATIVE_ONLY(given != NULL)) {
         return QRES_OK;
     }
     for (size_t i = 0; i < sizeof given->later / sizeof given->later[0]; i++) {

@@ -11,6 +11,7 @@
 #include "compress_job.h"
 #include "files_door.h"
 #include "foreign_format.h"
+#include "native_only.h"
 #include "preamble_look.h"
 #include "recorded.h"
 #include "table_head.h"
@@ -105,7 +106,7 @@ static int open_input(struct qres_file *file, const char *path,
                 "no input: specify a path, options.bytes or options.read");
         }
         input_memory(&file->in, options->bytes, (size_t)options->size);
-    } else if (options->read != NULL) {
+    } else if (NATIVE_ONLY(options->read != NULL)) {
         file->in.fd = -1;
         file->in.source = read_by_call;
         file->in.context = file;
@@ -234,7 +235,8 @@ static int check_head(struct qres_file *file, struct fault *fault) {
 
     printer_close(&printer);
     input_seek(&file->qres, 0);
-    if (result != QRES_OK || file->time.columns == NULL || !is_table) {
+    if (result != QRES_OK || !NATIVE_ONLY(file->time.columns != NULL) ||
+        !is_table) {
         return result;
     }
     result = table_groups_open(&groups, &file->qres, &file->prior.prior, fault);
@@ -284,13 +286,15 @@ static int find_reader(struct qres_file *file, struct fault *fault) {
 
     file->in.encoding = file->hints.encoding;
     file->qres = file->in;
-    if (result == QRES_OK && !is_qres && file->options.only_qres == 0) {
+    if (result == QRES_OK && !is_qres &&
+        NATIVE_ONLY(file->options.only_qres == 0)) {
         if (!file->in.can_seek) {
             result = keep_whole(file, fault);
         }
         return result == QRES_OK ? convert(file, &file->in, fault) : result;
     }
-    if (result == QRES_OK && files_hints_place_rows(&file->hints)) {
+    if (result == QRES_OK &&
+        NATIVE_ONLY(files_hints_place_rows(&file->hints))) {
         return reinterpret(file, fault);
     }
     if (result == QRES_OK && !is_qres) {
@@ -306,7 +310,7 @@ int files_input(const struct qres_file *file, bool whole, struct input *in,
     int result = QRES_OK;
 
     (void)pthread_mutex_lock(&self->lock);
-    if (!self->qres.can_seek && (whole || self->is_spent)) {
+    if (NATIVE_ONLY(!self->qres.can_seek) && (whole || self->is_spent)) {
         result = keep_whole(self, fault);
     }
     self->is_spent = !self->qres.can_seek;
@@ -331,7 +335,7 @@ static int look(struct qres_file *file, struct fault *fault) {
     file->job.take = take_nothing;
     file->job.time = file->time;
     file->job.prior = &file->prior.prior;
-    if (!file->qres.can_seek) {
+    if (NATIVE_ONLY(!file->qres.can_seek)) {
         result = keep_whole(file, fault);
     }
     if (result == QRES_OK) {

@@ -11,6 +11,7 @@
 #include "data_run.h"
 #include "files_door.h"
 #include "header.h"
+#include "native_only.h"
 #include "preamble_parts.h"
 #include "rewrite.h"
 
@@ -171,7 +172,7 @@ int files_preamble_read(struct files_preamble *preamble,
     if (result == QRES_OK) {
         result = read_units(preamble, &own);
     }
-    if (result == QRES_OK) {
+    if (NATIVE_ONLY(result == QRES_OK)) {
         result = read_lines(preamble, &own);
     }
     if (result == QRES_OK) {

@@ -16,6 +16,7 @@
 #include "json_text.h"
 #include "json_token.h"
 #include "meaning.h"
+#include "native_only.h"
 #include "number_text.h"
 
 /* ---- cells -------------------------------------------------------------- */
@@ -250,7 +251,7 @@ int files_rows_next(struct qres_rows *rows) {
     }
     while (rows->more && rows->count < wanted && result == QRES_OK) {
         result = gather(rows);
-        if (result == QRES_OK && !rows->more && !rows->is_export) {
+        if (result == QRES_OK && !rows->more && NATIVE_ONLY(!rows->is_export)) {
             files_say_times(rows->file, &rows->counts);
             files_say_cells(rows->file, &rows->unconverted, "read as null");
             if (rows->as != QRES_AS_TEXT && rows->counts.rows != 0) {

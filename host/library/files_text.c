@@ -9,6 +9,7 @@
 #include <string.h>
 
 #include "files_door.h"
+#include "native_only.h"
 
 static bool is_made_from_text(const struct qres_file *file) {
     return file->has_printer && file->printer.source.kind == SOURCE_CSV;
@@ -78,7 +79,7 @@ void files_check_encoding(const struct qres_file *file,
                           const struct text_converter *converter) {
     char text[ENCODING_WARNING_SIZE];
 
-    if (text_converter_warning(converter, text)) {
+    if (NATIVE_ONLY(text_converter_warning(converter, text))) {
         files_warn_of_encoding(file, text);
     }
 }

@@ -11,6 +11,8 @@
 #include <time.h>
 
 #include "describe.h"
+#include "native_only.h"
+#include "power_of_ten.h"
 #include "quantum.h"
 #include "telemetry.h"
 
@@ -41,7 +43,7 @@ double telemetry_unit(const struct qres_column *column) {
     double step = front->step != 0 ? (double)front->step : 1;
 
     if (front->base == QRES_BASE_NATIVE) {
-        return step * pow(10, -column->scale);
+        return step * qres_power_of_ten(-column->scale);
     }
     return front->base == QRES_BASE_DECIMAL ? step * decimal_unit(front) : 0;
 }
@@ -394,7 +396,7 @@ int telemetry_ends_open(struct telemetry_ends *ends,
             qres_stream_receiver_init(&ends->receiver, &link->stream,
                                       ends->receiver_memory, receiver_size);
     }
-    if (result == QRES_OK && choice->gene != NULL) {
+    if (result == QRES_OK && NATIVE_ONLY(choice->gene != NULL)) {
         return give_gene(ends, columns, choice, fault);
     }
     return outcome(fault, result);

@@ -12,10 +12,12 @@ endif()
 if(TARGET wasm)
   set(port ${PROJECT_SOURCE_DIR}/bindings/wasm/port)
   set(sources ${port}/port_float.c ${port}/port_print.c
-      ${port}/computed_tables.c)
+      ${port}/port_stdlib.c ${port}/computed_tables.c)
   set_source_files_properties(${sources} PROPERTIES
     COMPILE_OPTIONS "-U_FORTIFY_SOURCE;-fno-builtin;-Wno-cast-qual"
     COMPILE_DEFINITIONS "strtod=decoder_strtod;strtof=decoder_strtof;\
+strtol=decoder_strtol;strtoll=decoder_strtoll;strtoul=decoder_strtoul;\
+strtoull=decoder_strtoull;qsort=decoder_qsort;\
 snprintf=decoder_snprintf;vsnprintf=decoder_vsnprintf;\
 qres_logistic_stretch_table=decoder_stretch_table;\
 qres_logistic_squash_table=decoder_squash_table;qres_threes=decoder_threes;\

@@ -27,6 +27,19 @@ extern struct qres_decimal decoder_decimal_table[QRES_DECIMAL_PLACES_MAX + 1];
 double decoder_strtod(const char *text, char **end);
 float decoder_strtof(const char *text, char **end);
 int decoder_snprintf(char *out, size_t size, const char *format, ...);
+long long decoder_strtoll(const char *text, char **end, int base);
+unsigned long long decoder_strtoull(const char *text, char **end, int base);
+void decoder_qsort(void *list, size_t count, size_t size,
+                   int (*compare)(const void *, const void *));
+
+/* Renamed here, because the macros of math.h need the original names. */
+double decoder_log2(double value);
+double decoder_exp2(double value);
+#define log2 decoder_log2
+#define exp2 decoder_exp2
+#include "port_math.c" /* NOLINT(bugprone-suspicious-include) */
+#undef log2
+#undef exp2
 
 static unsigned compare_tables(void) {
     computed_tables_fill();
@@ -143,6 +156,71 @@ static unsigned compare_conversions(void) {
     return 1;
 }
 
+static unsigned compare_integers(void) {
+    static const char *const texts[] = {"",
+                                        "-",
+                                        "+7x",
+                                        "-0012,",
+                                        "9223372036854775807",
+                                        "9223372036854775808",
+                                        "-9223372036854775808",
+                                        "-9223372036854775809",
+                                        "18446744073709551615",
+                                        "99999999999999999999999"};
+    unsigned wrong = 0;
+
+    for (size_t i = 0; i < sizeof texts / sizeof *texts; i++) {
+        const char *text = texts[i];
+        char *ends[2];
+
+        if (decoder_strtoll(text, &ends[0], 10) !=
+                strtoll(text, &ends[1], 10) ||
+            ends[0] != ends[1] ||
+            (text[0] != '-' &&
+             decoder_strtoull(text, NULL, 10) != strtoull(text, NULL, 10))) {
+            printf("wrong integer for \"%s\"\n", text);
+            wrong++;
+        }
+    }
+    return wrong;
+}
+
+static int compare_triples(const void *a, const void *b) {
+    return memcmp(a, b, 3);
+}
+
+static unsigned compare_sorting(struct qres_rng *random) {
+    for (size_t count = 0; count < SIZE; count++) {
+        uint8_t lists[2][3 * SIZE] = {{0}};
+
+        for (size_t i = 0; i < 3 * count; i++) {
+            lists[0][i] = lists[1][i] = (uint8_t)qres_rng_below(random, 7);
+        }
+        decoder_qsort(lists[0], count, 3, compare_triples);
+        qsort(lists[1], count, 3, compare_triples);
+        if (memcmp(lists[0], lists[1], sizeof lists[0]) != 0) {
+            printf("wrong order of %zu elements\n", count);
+            return 1;
+        }
+    }
+    return 0;
+}
+
+static unsigned compare_powers(void) {
+    for (int i = -CASES; i < CASES; i++) {
+        double exponent = i / 199.0;
+        double power = exp2(exponent);
+
+        if (!(fabs(decoder_exp2(exponent) - power) <= 1e-15 * power &&
+              fabs(decoder_log2(power) - log2(power)) <=
+                  1e-15 * fabs(exponent))) {
+            printf("wrong exp2 or log2 at %.17g\n", exponent);
+            return 1;
+        }
+    }
+    return 0;
+}
+
 int main(void) {
     unsigned wrong = compare_tables();
     struct qres_rng random;
@@ -153,5 +231,6 @@ int main(void) {
     for (unsigned i = 0; i < CASES && wrong < 10; i++) {
         wrong += (unsigned)compare_value(make_value(&random, i), i);
     }
+    wrong += compare_integers() + compare_sorting(&random) + compare_powers();
     return wrong != 0;
 }

@@ -175,7 +175,11 @@ function makeTable() {
   );
   rows[50] = `${rows[50]}\r`;
   rows[60] = "# the logger was moved";
-  const text = Buffer.from(`${Object.keys(columns).join(",")}\n${rows.join("\n")}\n`);
+  return compress(`${Object.keys(columns).join(",")}\n${rows.join("\n")}\n`);
+}
+
+function compress(table) {
+  const text = Buffer.from(table);
 
   qres.compress(put(qres, Buffer.from("made\0")), put(qres, text), text.length, 0, 0);
   return Buffer.from(new Uint8Array(qres.memory.buffer, qres.bytes(), qres.bytes_size()));
@@ -207,6 +211,26 @@ checkColumns(
   decoder,
   [readFileSync(join(released, "../../golden/1.2/mixed.qres"))],
   '{"same":40,"refused":0,"text":1,"noText":0,"differs":0}',
+);
+checkColumns(
+  "refuses JSON objects that are stored verbatim",
+  decoder,
+  [compress(`${'{"a": 1, "b": 2}\n'.repeat(300)}{ "a" :3,"b" :4 }\n`)],
+  '{"same":0,"refused":2,"text":0,"noText":1,"differs":0}',
+);
+checkColumns(
+  "skips a truncated JSON object",
+  decoder,
+  [compress(`${'{"a": 1, "b": 2}\n'.repeat(300)}{"a": 3,`)],
+  '{"same":2,"refused":0,"text":0,"noText":1,"differs":0}',
+);
+const damaged = makeTable();
+damaged[damaged.length >> 1] ^= 1;
+check(
+  "qres-decoder: reports damage",
+  decoder.open(put(decoder, damaged), damaged.length) === 0 &&
+    string(decoder, decoder.error()).startsWith("a checksum does not match"),
+  string(decoder, decoder.error()),
 );
 const cut = readFileSync(join(released, readdirSync(released)[0], "rows.txt"));
 check(

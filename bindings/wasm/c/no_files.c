@@ -241,6 +241,11 @@ char *getenv(const char *name) {
     (void)name;
     return NULL;
 }
+/* Nothing is buffered, so the streams need not be linked. */
+void __stdio_exit(void) {
+}
+void __stdio_exit_needed(void) {
+}
 _Noreturn void abort(void) {
     __builtin_trap();
 }

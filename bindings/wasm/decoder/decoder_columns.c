@@ -137,7 +137,7 @@ static int take_schema(struct decoded *file) {
         file->wanted = calloc(file->columns + 1, sizeof *file->wanted);
         file->columns -= source_has_layouts(&file->source);
         if (file->wanted == NULL) {
-            result = fault_set(&fault, QRES_E_MEMORY, "out of memory");
+            result = QRES_E_MEMORY;
         }
     }
     return result == QRES_OK && file->source.kind == SOURCE_CSV &&
@@ -256,6 +256,14 @@ static bool take_numbers(const struct qres_meaning *meaning,
     return is_done;
 }
 
+/* Whether a malformed row may be a complete JSON object. */
+static bool ends_as_object(struct qres_cell row) {
+    while (row.size != 0 && row.text[row.size - 1] <= ',') {
+        row.size--;
+    }
+    return row.size != 0 && row.text[row.size - 1] == '}';
+}
+
 /* Of the column that is read; a line that is no row has none. */
 static int take_cell(void *context, uint32_t row, uint32_t column,
                      struct qres_cell cell) {
@@ -263,7 +271,10 @@ static int take_cell(void *context, uint32_t row, uint32_t column,
 
     (void)row;
     if (column == QRES_TABLE_ODD) {
-        return QRES_OK;
+        return file->table.dialect.json_depth != 0 && ends_as_object(cell)
+                   ? fault_set(&fault, QRES_E_RANGE,
+                               "the JSON objects are irregular; " USE_WHOLE)
+                   : QRES_OK;
     }
     file->done++;
     if (file->reading == READ_NUMBERS) {
@@ -318,7 +329,7 @@ static int take_samples(struct decoded *file, const struct file_group *group,
     free(file->samples);
     file->samples = malloc(group->view.row_count * sizeof *file->samples);
     if (file->samples == NULL) {
-        return fault_set(&fault, QRES_E_MEMORY, "out of memory");
+        return QRES_E_MEMORY;
     }
     for (uint32_t i = 0; i <= column; i++) {
         file_group_page(&pages, &page);
@@ -416,9 +427,7 @@ static int walk(struct decoded *file, enum reading reading, uint32_t column) {
     }
     qres_table_decoder_close(file->text);
     file->text = NULL;
-    return result == QRES_OK
-               ? result
-               : fault_set(&fault, result, "%s", qres_result_text(result));
+    return fault_code(&fault, result);
 }
 
 EXPORT("close") void decoder_close(struct decoded *file) {

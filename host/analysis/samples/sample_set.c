@@ -10,6 +10,7 @@
 
 #include "encoding_guess.h"
 #include "packed_input.h"
+#include "power_of_ten.h"
 #include "sample_set.h"
 #include "source_format.h"
 
@@ -42,7 +43,7 @@ uint32_t own_width(const double *values, size_t count, uint32_t otherwise,
     double high;
 
     for (int places = 0; places <= 9; places++) {
-        *scale = pow(10, places);
+        *scale = qres_power_of_ten(places);
         if (!has_places(values, count, *scale, &low, &high)) {
             continue;
         }

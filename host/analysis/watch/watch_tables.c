@@ -12,6 +12,7 @@
 
 #include "files_dates.h"
 #include "long_table.h"
+#include "native_only.h"
 #include "row_times.h"
 #include "watch_columns.h"
 #include "watch_readings.h"
@@ -359,7 +360,7 @@ static int open_files(struct watch_tables *all, struct qres_error *error) {
         if (result != QRES_OK) {
             return result;
         }
-        if (all->count > 1) {
+        if (NATIVE_ONLY(all->count > 1)) {
             (void)files_dates_add(&dates, table->file);
         }
     }

@@ -9,6 +9,8 @@
 #include <string.h>
 #include <strings.h>
 
+#include "native_only.h"
+
 #define SIGNATURE_SIZE  16
 #define ZIP_NAME_OFFSET 30    /* of the first member's name */
 #define ZIP_WINDOW_SIZE 16384 /* bytes searched at each end of an archive */
@@ -329,7 +331,7 @@ const char *foreign_name_files(const char *reason, const char *input,
     text.bytes = out;
     if ((strstr(reason, UNSUPPORTED) == NULL && reason != markup_advice &&
          reason != output_advice) ||
-        input == NULL || strcmp(input, "standard input") == 0 ||
+        !NATIVE_ONLY(input != NULL) || strcmp(input, "standard input") == 0 ||
         strcmp(input, "-") == 0 || strcmp(input, "memory") == 0 ||
         strncmp(input, "/dev/fd/", 8) == 0) {
         return reason;

@@ -13,6 +13,8 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "native_only.h"
+
 int input_open(struct input *input, const char *path, struct fault *fault) {
     struct stat status;
     bool is_standard = strcmp(path, "-") == 0;
@@ -78,7 +80,7 @@ int input_read_at(const struct input *input, uint64_t offset, void *out,
     if (input->source != NULL) {
         return input->source(input->context, offset, out, size, got, fault);
     }
-    if (input->memory != NULL || input->fd < 0) {
+    if (!NATIVE_ONLY(input->memory == NULL && input->fd >= 0)) {
         *got = copy_memory(input, offset, out, size);
         return QRES_OK;
     }

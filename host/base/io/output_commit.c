@@ -15,6 +15,7 @@
 #include <unistd.h>
 
 #include "folder.h"
+#include "native_only.h"
 #include "output_inner.h"
 
 /* ---- reverting ---------------------------------------------------------- */
@@ -151,7 +152,7 @@ static int write_out(struct output *output, struct fault *fault) {
                          "an earlier write failed; write the file again");
     }
     result = output_flush(output, fault);
-    if (result == QRES_OK && output->fd > STDERR_FILENO) {
+    if (result == QRES_OK && NATIVE_ONLY(output->fd > STDERR_FILENO)) {
         if (output->temporary != NULL) {
             permissions_give(&output->permissions, output->fd, output->spare);
         }
@@ -168,11 +169,11 @@ int output_commit(struct output *output, struct fault *fault) {
         return QRES_OK;
     }
     result = write_out(output, fault);
-    if (result == QRES_OK && output->temporary != NULL) {
+    if (result == QRES_OK && NATIVE_ONLY(output->temporary != NULL)) {
         result = give_name(output, fault);
     }
     output->is_committed = result == QRES_OK;
-    if (result != QRES_OK) {
+    if (NATIVE_ONLY(result != QRES_OK)) {
         output_revert(output, fault);
     }
     return result;
@@ -181,7 +182,7 @@ int output_commit(struct output *output, struct fault *fault) {
 /* ---- closing ------------------------------------------------------------ */
 
 void output_close(struct output *output) {
-    if (output->is_appending && !output->is_committed) {
+    if (NATIVE_ONLY(output->is_appending) && !output->is_committed) {
         (void)undo_append(output);
     }
     output->is_appending = false;

@@ -8,6 +8,7 @@
 #include <math.h>
 #include <stdio.h>
 
+#include "power_of_ten.h"
 #include "table.h"
 
 const char *method_name(enum qres_method method) {
@@ -39,7 +40,7 @@ const char *method_words(enum qres_method method) {
 double decimal_unit(const struct qres_front *front) {
     return front->unit.power != 0
                ? ldexp(1 / (double)front->unit.power, -front->unit.places)
-               : pow(10, -front->places);
+               : qres_power_of_ten(-front->places);
 }
 
 static int is_float(const struct qres_column *column) {
@@ -98,7 +99,8 @@ void describe_front(const struct qres_column *column, char out[DESCRIBE_SIZE]) {
                        (unsigned)front->alphabet_count);
     } else if (front->step != 0 && front->unit.power == 0) {
         (void)snprintf(out + size, DESCRIBE_SIZE - size, ", in steps of %.10g",
-                       (double)front->step / pow(10, places_of(column)));
+                       (double)front->step /
+                           qres_power_of_ten((int)places_of(column)));
     }
 }
 

@@ -11,6 +11,8 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "native_only.h"
+
 #define STEP_SIZE ((size_t)1 << 16)
 #define STEP_MIN  ((size_t)1 << 12) /* opening a file needs only its head */
 #define HEAD_SIZE (1 + QRES_VARINT_MAX)
@@ -76,7 +78,8 @@ static void borrow(struct file_reader *reader) {
 static int fill(struct file_reader *reader, size_t size, struct fault *fault) {
     int result = QRES_OK;
 
-    if (reader->in->memory != NULL && reader->in->source == NULL) {
+    if (!NATIVE_ONLY(reader->in->memory == NULL ||
+                     reader->in->source != NULL)) {
         borrow(reader);
         return QRES_OK;
     }
@@ -114,7 +117,8 @@ static int read_magic(struct file_reader *reader, struct fault *fault) {
                    ? fault_at(fault, QRES_E_END, 0, "file is empty")
                    : fault_at(fault, QRES_E_DATA, 0, "not a .qres file");
     }
-    is_tail = memcmp(reader->bytes, "qres tail", QRES_MAGIC_SIZE) == 0;
+    is_tail =
+        NATIVE_ONLY(memcmp(reader->bytes, "qres tail", QRES_MAGIC_SIZE) == 0);
     result = fault_magic(
         fault, reader->bytes,
         is_tail ? "this is a write-ahead log, which is read together with its "

@@ -8,6 +8,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "native_only.h"
 #include "qres/hash.h"
 #include "input.h"
 
@@ -78,7 +79,7 @@ int prior_file_load(struct prior_file *file, const char *path,
     int result;
 
     memset(&file->prior, 0, sizeof file->prior);
-    if (path == NULL) {
+    if (!NATIVE_ONLY(path != NULL)) {
         return QRES_OK;
     }
     result = input_open(&in, path, fault);
@@ -110,7 +111,7 @@ void prior_name(const struct qres_prior *prior, char name[PRIOR_NAME_SIZE]) {
     name[0] = '\0';
     if (prior->digest != NULL) {
         memcpy(digest, prior->digest, sizeof digest);
-    } else if (prior->bytes != NULL) {
+    } else if (NATIVE_ONLY(prior->bytes != NULL)) {
         prior_digest(prior->bytes, digest);
     } else {
         return;

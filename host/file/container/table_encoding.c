@@ -11,6 +11,7 @@
 #include "column_cells.h"
 #include "dialect_line.h"
 #include "group_index.h"
+#include "native_only.h"
 #include "rewrite.h"
 #include "text_layer.h"
 #include "utf8.h"
@@ -237,7 +238,7 @@ static int override(struct text_encoding *stored, const char *name,
     struct text_encoding chosen;
     int result = text_encoding_choose(&chosen, name, fault);
 
-    if (result != QRES_OK || name == NULL) {
+    if (result != QRES_OK || !NATIVE_ONLY(name != NULL)) {
         return result;
     }
     if (chosen.kind < ENCODING_UTF16 && stored->kind < ENCODING_UTF16) {

@@ -13,6 +13,8 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "native_only.h"
+
 /* The header of an array to which rows were appended is in the last note. */
 static int find_last_note(struct restorer *restorer, struct qres_array *array,
                           struct fault *fault) {
@@ -119,7 +121,7 @@ static int take_text(void *context, const struct text_group *group,
 static int restore_rows(struct restorer *restorer, struct fault *fault) {
     int result;
 
-    if (restorer->is_parallel) {
+    if (NATIVE_ONLY(restorer->is_parallel)) {
         return text_pipeline_run(&restorer->reader, &restorer->chunk,
                                  restorer->job->threads, take_text, restorer,
                                  fault);

@@ -9,6 +9,7 @@
 #include <string.h>
 
 #include "field_names.h"
+#include "native_only.h"
 
 /* ---- rows of a table ---------------------------------------------------- */
 
@@ -526,7 +527,7 @@ int print_rows(const struct print_job *job, struct qres_counts *counts,
         (void)fault_set(fault, result, "cannot read rows: %s",
                         qres_result_text(result));
     }
-    if (job->encoding_warning != NULL) {
+    if (NATIVE_ONLY(job->encoding_warning != NULL)) {
         (void)text_converter_warning(&printer.encoding.converter,
                                      job->encoding_warning);
     }

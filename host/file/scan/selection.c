@@ -6,6 +6,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "native_only.h"
 #include "near_word.h"
 #include "printer.h"
 
@@ -108,7 +109,7 @@ static int choose_columns(struct printer *printer, struct fault *fault) {
              result == QRES_OK && i < printer->job->chosen_count; i++) {
             result = take_column(printer, printer->job->chosen[i], fault);
         }
-    } else if (printer->job->columns != NULL) {
+    } else if (NATIVE_ONLY(printer->job->columns != NULL)) {
         result = take_list(printer, printer->job->columns, fault);
     } else {
         uint32_t count = printer->column_count - hides_last_column(printer);
@@ -147,7 +148,7 @@ static int choose_row_range(struct printer *printer, struct fault *fault) {
     printer->first_row = printer->job->first_row;
     printer->end_row =
         printer->job->end_row != 0 ? printer->job->end_row : UINT64_MAX;
-    if (at == NULL) {
+    if (!NATIVE_ONLY(at != NULL)) {
         return QRES_OK;
     }
     good = *at != '\0' && read_row(&at, 0, &printer->first_row);
@@ -190,8 +191,9 @@ int selection_rows(struct printer *printer, uint32_t rows) {
     if (first < end) {
         memset(printer->mask + first, 1, (size_t)(end - first));
     }
-    return printer->filter_count != 0 ? selection_rows_by_time(printer)
-                                      : QRES_OK;
+    return NATIVE_ONLY(printer->filter_count != 0)
+               ? selection_rows_by_time(printer)
+               : QRES_OK;
 }
 
 bool selection_has_place(const struct printer *printer,

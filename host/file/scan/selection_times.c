@@ -9,6 +9,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "native_only.h"
 #include "printer.h"
 #include "time_span.h"
 
@@ -165,7 +166,7 @@ static int find_times(struct printer *printer, struct time_columns *times,
         table_groups_close(&groups);
     }
     return result == QRES_OK && times->key.count == 0 && has_rows &&
-                   (job->from != NULL || job->to != NULL)
+                   NATIVE_ONLY(job->from != NULL || job->to != NULL)
                ? refuse(printer, times, fault)
                : result;
 }
@@ -211,7 +212,7 @@ static void note_times(struct printer *printer,
 static int find_typed_times(struct printer *printer, struct fault *fault) {
     const struct print_job *job = printer->job;
     struct typed_times *typed = &printer->typed_times;
-    bool is_span = job->from != NULL || job->to != NULL;
+    bool is_span = NATIVE_ONLY(job->from != NULL || job->to != NULL);
     bool has_rows = printer->index.count != 0;
     struct time_key noted;
     int result =
@@ -251,7 +252,7 @@ static int find_typed_times(struct printer *printer, struct fault *fault) {
 
 int selection_times(struct printer *printer, struct fault *fault) {
     const struct print_job *job = printer->job;
-    bool is_span = job->from != NULL || job->to != NULL;
+    bool is_span = NATIVE_ONLY(job->from != NULL || job->to != NULL);
     struct time_columns *times = &printer->times;
     int result;
 

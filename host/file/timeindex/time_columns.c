@@ -10,6 +10,7 @@
 #include <string.h>
 #include <strings.h>
 
+#include "native_only.h"
 #include "time_guess.h"
 #include "time_numbers.h"
 #include "time_trial.h"
@@ -448,12 +449,12 @@ static int read_wish(struct time_key *key, const struct table_groups *groups,
                 "corrupt META chunk: the timestamp column does not exist");
         }
     }
-    if (result == QRES_OK && choice->columns != NULL) {
+    if (result == QRES_OK && NATIVE_ONLY(choice->columns != NULL)) {
         key->format[0] = '\0';
         result = time_key_columns(key, &groups->reader.schema,
                                   groups->column_count, choice->columns, fault);
     }
-    if (result == QRES_OK && choice->format != NULL &&
+    if (result == QRES_OK && NATIVE_ONLY(choice->format != NULL) &&
         !qres_moment_format(choice->format, key->format)) {
         result = fault_set(fault, QRES_E_ARG,
                            "invalid --time-format value '%.60s': expected a "

@@ -9,6 +9,7 @@
 
 #include "batch_text.h"
 #include "date_order.h"
+#include "native_only.h"
 
 #define KEY_TEXT_SIZE (TIME_COLUMNS_MAX * (BATCH_TEXT_SIZE + 1))
 
@@ -22,7 +23,7 @@ int typed_times_choose(struct typed_times *times,
     struct time_key *key = &times->key;
     int result = QRES_OK;
 
-    if (choice->columns != NULL) {
+    if (NATIVE_ONLY(choice->columns != NULL)) {
         result =
             time_key_columns(key, names, schema->count, choice->columns, fault);
     } else {
@@ -31,7 +32,7 @@ int typed_times_choose(struct typed_times *times,
     for (uint32_t i = 0; i < key->count; i++) {
         key->count = key->columns[i] < schema->count ? key->count : 0;
     }
-    if (result == QRES_OK && choice->format != NULL &&
+    if (result == QRES_OK && NATIVE_ONLY(choice->format != NULL) &&
         !qres_moment_format(choice->format, key->format)) {
         result = fault_set(fault, QRES_E_ARG,
                            "invalid --time-format value '%.60s': expected a "

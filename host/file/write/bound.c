@@ -9,6 +9,8 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "native_only.h"
+
 #define VALUES_MAX ((size_t)1 << 20)
 #define PIECE_SIZE ((size_t)1 << 16)
 
@@ -218,7 +220,7 @@ int bounds_measure_samples(struct bounds *bounds, const struct input *in,
     size_t got = size;
     int result;
 
-    if (!is_relative(bounds)) {
+    if (!NATIVE_ONLY(is_relative(bounds))) {
         return QRES_OK;
     }
     result = begin_measure(bounds, in, &spreads, fault);
@@ -310,7 +312,7 @@ int bounds_measure_table(struct bounds *bounds, const struct input *in,
     struct spread *spreads = NULL;
     int result = QRES_OK;
 
-    if (is_relative(bounds)) {
+    if (NATIVE_ONLY(is_relative(bounds))) {
         result = begin_measure(bounds, in, &spreads, fault);
         if (spreads == NULL) {
             return result;

@@ -8,6 +8,8 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "native_only.h"
+
 /* The rewrite record has the layer, even if the lines stay as they are. */
 static void record_layer(struct compress_job *job) {
     if (job->pack.rewrite == NULL) {
@@ -37,13 +39,13 @@ int compress_job_open(struct compress_job *job,
                              job->first, &job->encoding, fault);
     }
     if (result == QRES_OK && job->pack.kind != SOURCE_CSV &&
-        choice->encoding != NULL) {
+        NATIVE_ONLY(choice->encoding != NULL)) {
         result = fault_set(
             fault, QRES_E_ARG,
             "--encoding applies only to text tables such as CSV; omit it");
     }
     if (result == QRES_OK && job->pack.kind != SOURCE_CSV &&
-        (time->columns != NULL || time->format != NULL)) {
+        NATIVE_ONLY(time->columns != NULL || time->format != NULL)) {
         result = fault_set(fault, QRES_E_ARG,
                            "--time and --time-format apply only to text tables "
                            "such as CSV; omit them");

@@ -9,6 +9,7 @@
 #include <string.h>
 
 #include "layout_converter.h"
+#include "native_only.h"
 #include "rewritten_input.h"
 
 /* Of a pipe, if the output can be rewound; otherwise the first row group. */
@@ -146,7 +147,7 @@ static int read_converted(void *context, struct pack_counts *counts, void *out,
     if (input->fault.result != QRES_OK) {
         *fault = input->fault;
     }
-    if (result != QRES_OK || input->source.tail == NULL) {
+    if (result != QRES_OK || !NATIVE_ONLY(input->source.tail != NULL)) {
         return result;
     }
     if (converter->tracker.is_unmatched) {
@@ -290,7 +291,7 @@ int layout_pack(const struct pack_job *job, struct pack_counts *counts,
                                        output_can_restart(job->out)};
     int result;
 
-    if (kind == QRES_REWRITE_LAYOUT) {
+    if (NATIVE_ONLY(kind == QRES_REWRITE_LAYOUT)) {
         struct pack_job appending = *job;
 
         return fail(&packer, pack_converted(&packer, &appending, NULL));

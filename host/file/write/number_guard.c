@@ -9,6 +9,7 @@
 #include <string.h>
 
 #include "meaning_counts.h"
+#include "native_only.h"
 #include "number_text.h"
 
 /* The end of the file is sampled until either limit is reached. */
@@ -94,7 +95,7 @@ int number_guard_open(struct number_guard *guard, const struct pack_job *job,
     bool has_commas = false;
     int result;
 
-    if (job->tail == NULL || !job->checks_numbers) {
+    if (!NATIVE_ONLY(job->tail != NULL && job->checks_numbers)) {
         return QRES_OK;
     }
     result = qres_meanings_open(&guard->old, dialect);
@@ -212,7 +213,7 @@ int number_guard_check(struct number_guard *guard,
     struct qres_meanings *added = &guard->added;
     int result;
 
-    if (added->counts == NULL) {
+    if (!NATIVE_ONLY(added->counts != NULL)) {
         return QRES_OK;
     }
     memset(added->counts, 0, group->columns * sizeof *added->counts);

@@ -15,6 +15,8 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "native_only.h"
+
 #define PIECE_SIZE ((size_t)1 << 18)
 
 /* A group's pages must fit a chunk that any reader takes. */
@@ -64,7 +66,7 @@ static int check_group(const struct pack_job *job,
         most = QRES_CELLS_MAX / config->column_count;
     }
     most = most < QRES_ROWS_MAX ? most : QRES_ROWS_MAX;
-    if (job->group > most) {
+    if (NATIVE_ONLY(job->group > most)) {
         return fault_set(fault, QRES_E_ARG,
                          "invalid --group value '%u': expected at most %zu "
                          "rows for %u column(s)",
@@ -95,7 +97,7 @@ int packer_open(struct packer *packer, const struct pack_job *job,
     config->crew = job->crew;
     config->prior = job->prior;
     config->format = job->format;
-    if (job->tail != NULL) {
+    if (NATIVE_ONLY(job->tail != NULL)) {
         config->offset = job->tail->offset;
         config->index_offset = job->tail->index_offset;
         config->row_offset = job->tail->rows;
@@ -228,7 +230,7 @@ static int read_header(const struct pack_job *job, struct pack_counts *counts,
     counts->bytes = samples->array.head.size;
     result = qres_buffer_put(&samples->note, &kind, 1);
     samples->row_limit = samples->array.rows;
-    if (result == QRES_OK && job->tail != NULL) {
+    if (result == QRES_OK && NATIVE_ONLY(job->tail != NULL)) {
         result = extend_header(job->tail, &samples->array);
     }
     if (result == QRES_OK) {
@@ -330,7 +332,7 @@ static int code_samples(const struct pack_job *wanted,
     }
     for (uint32_t i = 0; i < samples->array.channels; i++) {
         columns[i].type = (uint8_t)samples->array.type;
-        if (job.tail != NULL) {
+        if (NATIVE_ONLY(job.tail != NULL)) {
             columns[i] = job.tail->schema->columns[i];
             /* What is appended is not rounded. */
             columns[i].note_size = 0;
@@ -369,7 +371,7 @@ static int compare_arrays(const struct pack_job *job,
                           const struct samples *samples, struct fault *fault) {
     const struct qres_array *array = &samples->array;
 
-    if (job->tail == NULL ||
+    if (!NATIVE_ONLY(job->tail != NULL) ||
         (array->type == job->type && array->channels == job->channels)) {
         return QRES_OK;
     }

@@ -11,6 +11,7 @@
 #include <string.h>
 
 #include "dialect_line.h"
+#include "native_only.h"
 #include "preamble_look.h"
 #include "table_restorer.h"
 
@@ -24,7 +25,7 @@ int table_head_choose(struct table_head *head, const char *header,
     char *end = NULL;
 
     head->choice.skip = skip;
-    if (header == NULL) {
+    if (!NATIVE_ONLY(header != NULL)) {
         return QRES_OK;
     }
     if (strcmp(header, "none") == 0) {

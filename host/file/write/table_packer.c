@@ -7,6 +7,7 @@
 #include <string.h>
 
 #include "bound_table.h"
+#include "native_only.h"
 #include "number_guard.h"
 #include "preamble_look.h"
 #include "repeat.h"
@@ -236,7 +237,7 @@ static int remember_times(struct table_packer *table,
     uint8_t note[TIME_NOTE_SIZE];
     int result;
 
-    if (choice->columns == NULL && choice->format == NULL) {
+    if (!NATIVE_ONLY(choice->columns != NULL || choice->format != NULL)) {
         return QRES_OK;
     }
     result = time_choice_check(choice, key, names, table->dialect, group,
@@ -280,7 +281,7 @@ static void begin_record(struct table_packer *table,
     if (job->tail == NULL && first != NULL && may_need_record(table, first)) {
         schema_builder_begin(&table->schema, table->dialect, names, given,
                              first);
-    } else if (job->tail != NULL && given->count == 0 &&
+    } else if (NATIVE_ONLY(job->tail != NULL) && given->count == 0 &&
                given->format[0] == '\0') {
         schema_builder_resume(&table->schema, table->dialect, job->tail->file);
     }
@@ -432,7 +433,7 @@ static int put_group(struct table_packer *table,
                      const struct qres_table_group *group, bool changes) {
     int result = changes ? change_columns(table, group) : QRES_OK;
 
-    if (table->job->tail != NULL) {
+    if (NATIVE_ONLY(table->job->tail != NULL)) {
         count_repeated(table, repeat_find(group, table->job->tail->last_row));
     }
     if (result == QRES_OK) {
@@ -547,7 +548,7 @@ int pack_table(const struct pack_job *job, struct pack_counts *counts,
     table.text.job = job;
     table.text.counts = counts;
     table.text.fault = fault;
-    if (job->group > QRES_TABLE_ROWS_MAX) {
+    if (NATIVE_ONLY(job->group > QRES_TABLE_ROWS_MAX)) {
         return fault_set(fault, QRES_E_ARG,
                          "invalid --group value '%u': expected at most %d rows",
                          (unsigned)job->group, QRES_TABLE_ROWS_MAX);

@@ -11,6 +11,7 @@
 
 #include "header.h"
 #include "cell_form.h"
+#include "native_only.h"
 #include "nmea_log.h"
 #include "preamble.h"
 #include "table_sections.h"
@@ -435,7 +436,7 @@ static int find_layout(struct qres_dialect *dialect, struct qres_cut *cut,
         header->rows_from += run.above;
         return find_header(header, cut, dialect->columns, text.text, text.size);
     }
-    if (found.doubt == QRES_DOUBT_NONE) {
+    if (NATIVE_ONLY(found.doubt == QRES_DOUBT_NONE)) {
         qres_sections_doubt(&found, dialect, rest, &run);
     }
     *header = found.header;

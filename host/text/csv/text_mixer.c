@@ -36,7 +36,6 @@ struct bucket {
 };
 
 struct text_mixer {
-    struct qres_range_encoder *encoder;
     struct qres_range_decoder *decoder;
     uint32_t contexts[CONTEXTS];
     uint32_t word;      /* hash of the letters since the last other byte */
@@ -78,6 +77,7 @@ static struct bucket *find_bucket(struct text_mixer *mixer, uint32_t hash) {
 }
 
 static unsigned mix_bit(struct text_mixer *mixer,
+                        struct qres_range_encoder *encoder,
                         struct bucket *const buckets[CONTEXTS], unsigned node,
                         unsigned bit) {
     struct counter *counters[INPUTS];
@@ -108,8 +108,8 @@ static unsigned mix_bit(struct text_mixer *mixer,
         sum += (int64_t)logits[i] * (weights[i] + WEIGHT_FIRST);
     }
     p = qres_logistic_squash(sum / 65536);
-    if (mixer->encoder != NULL) {
-        qres_range_put_at(mixer->encoder, p, bit);
+    if (encoder != NULL) {
+        qres_range_put_at(encoder, p, bit);
     } else {
         bit = qres_range_get_at(mixer->decoder, p);
     }
@@ -127,7 +127,8 @@ static unsigned mix_bit(struct text_mixer *mixer,
 }
 
 /* Codes four bits; `half` is 0, or 16 plus the high half of the byte. */
-static unsigned mix_half(struct text_mixer *mixer, unsigned half,
+static unsigned mix_half(struct text_mixer *mixer,
+                         struct qres_range_encoder *encoder, unsigned half,
                          unsigned value) {
     struct bucket *buckets[CONTEXTS];
     unsigned node = 1;
@@ -138,7 +139,8 @@ static unsigned mix_half(struct text_mixer *mixer, unsigned half,
             qres_text_hash(qres_text_hash(mixer->contexts[i]) + 32 * i + half));
     }
     for (unsigned i = 4; i-- > 0;) {
-        node = node << 1 | mix_bit(mixer, buckets, node, value >> i & 1u);
+        node =
+            node << 1 | mix_bit(mixer, encoder, buckets, node, value >> i & 1u);
     }
     return node - 16;
 }
@@ -181,15 +183,15 @@ int qres_text_mix(uint8_t *text, size_t size,
     if (mixer == NULL) {
         return QRES_E_MEMORY;
     }
-    mixer->encoder = encoder;
     mixer->decoder = decoder;
     for (size_t i = 0; i < size; i++) {
         unsigned byte = encoder != NULL ? text[i] : 0;
         unsigned high;
 
         mixer->rate = (int32_t)(2 + 8192 / (1024 + i));
-        high = mix_half(mixer, 0, byte >> 4);
-        text[i] = (uint8_t)(high << 4 | mix_half(mixer, 16 + high, byte));
+        high = mix_half(mixer, encoder, 0, byte >> 4);
+        text[i] =
+            (uint8_t)(high << 4 | mix_half(mixer, encoder, 16 + high, byte));
         find_contexts(mixer, text, i + 1);
     }
     free(mixer);

@@ -8,6 +8,8 @@
 
 #include <string.h>
 
+#include "native_only.h"
+
 #define FIELDS_ENOUGH 32
 
 static bool is_in(uint8_t byte, const char *set) {
@@ -243,7 +245,7 @@ bool encoding_survey_warning(const struct encoding_survey *survey,
                    : text_encoding_is_legacy(encoding)  ? 0
                                                         : survey->legacy};
 
-    return text_converter_warning(&outcome, out);
+    return NATIVE_ONLY(text_converter_warning(&outcome, out));
 }
 
 /* ---- UTF-16 ------------------------------------------------------------- */

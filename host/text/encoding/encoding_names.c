@@ -5,6 +5,7 @@
  */
 #include <string.h>
 
+#include "native_only.h"
 #include "system_iconv.h"
 
 /* In upper case, without punctuation. */
@@ -93,7 +94,7 @@ int text_encoding_choose(struct text_encoding *encoding, const char *name,
     bool is_usable;
 
     memset(encoding, 0, sizeof *encoding);
-    if (name == NULL) {
+    if (!NATIVE_ONLY(name != NULL)) {
         return QRES_OK;
     }
     if (text_encoding_parse(encoding, (struct qres_cell){(const uint8_t *)name,

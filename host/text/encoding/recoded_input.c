@@ -10,6 +10,7 @@
 #include <string.h>
 
 #include "encoding_guess.h"
+#include "native_only.h"
 #include "text_layer.h"
 
 #define PIECE_SIZE 65536
@@ -167,7 +168,7 @@ static int refill(struct recoder *recoder, struct fault *fault) {
     }
     recoder->raw.size = 0;
     complete = cell_of(text);
-    if (result == QRES_OK && recoder->how.goal != RECODING_EXACT) {
+    if (result == QRES_OK && NATIVE_ONLY(recoder->how.goal != RECODING_EXACT)) {
         if (!recoder->is_ended && text->size < FIELD_MAX) {
             complete.size = text_complete_size(complete);
         }

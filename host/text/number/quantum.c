@@ -12,6 +12,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "power_of_ten.h"
 #include "qres/fix.h"
 
 #define DIGITS_MIN 1e5 /* of a step: it is so fine below what is allowed */
@@ -138,7 +139,7 @@ static double free_step(double width, uint8_t *places) {
 
     *places = 0;
     while (step < DIGITS_MIN && *places < 18) {
-        step = width * pow(10, ++*places);
+        step = width * qres_power_of_ten(++*places);
     }
     return step >= 2 && step < WHOLE_MAX ? floor(step) : 0;
 }
@@ -153,7 +154,7 @@ static void choose_real(const struct qres_quantum *quantum,
 
     front->base = QRES_BASE_DECIMAL;
     if (found->base == QRES_BASE_DECIMAL && found->unit.power == 0) {
-        double scale = pow(10, found->places);
+        double scale = qres_power_of_ten(found->places);
         double every = found->step != 0 ? (double)found->step : 1;
         double own = real_step(width / 2 * scale, every);
 
@@ -301,7 +302,7 @@ int qres_quantum_init(struct qres_quantum *quantum,
     quantum->type = type;
     quantum->scale = is_float(type) ? 0 : goal->scale;
     quantum->is_narrow = goal->is_narrow;
-    quantum->unit = pow(10, quantum->scale);
+    quantum->unit = qres_power_of_ten((int)quantum->scale);
     quantum->bound = goal->bound;
     if (!(goal->bound > 0) || type >= QRES_TYPE_BYTES) {
         return QRES_OK;
@@ -390,8 +391,8 @@ static int64_t round_whole(const struct qres_quantum *quantum, int64_t cell) {
 
 static int64_t round_real(const struct qres_quantum *quantum, int64_t cell) {
     double value = qres_quantum_value(quantum->type, 1, cell);
-    double scaled =
-        value * pow(10, quantum->front.places) / (double)quantum->front.step;
+    double scaled = value * qres_power_of_ten(quantum->front.places) /
+                    (double)quantum->front.step;
 
     if (!(fabs(scaled) < WHOLE_MAX)) {
         return cell;

@@ -1,13 +1,10 @@
 /*
- * decoder_system.c: what else rooms below ask of a C library.
+ * port_string.c: small versions of the functions of string.h.
  *
- * Bindings: wasm, decoder.
+ * Bindings: wasm.
  */
 #include <stdint.h>
-#include <stdlib.h>
 #include <string.h>
-
-#include "port_float.h"
 
 /* One instruction each, as these files are compiled with -mbulk-memory. */
 void *memcpy(void *out, const void *bytes, size_t size) {
@@ -79,30 +76,4 @@ char *strstr(const char *text, const char *part) {
         }
     }
     return NULL;
-}
-
-/* Only decimal exponents are read. */
-long strtol(const char *text, char **end, int base) {
-    (void)end;
-    (void)base;
-    return float_read_integer(&text);
-}
-
-/* Heapsort would be as short; what is sorted here is nearly in order. */
-void qsort(void *list, size_t count, size_t size,
-           int (*compare)(const void *, const void *)) {
-    uint8_t *first = list;
-    uint8_t *end = first + count * size;
-
-    for (uint8_t *next = first; next < end; next += size) {
-        for (uint8_t *at = next; at > first && compare(at - size, at) > 0;
-             at -= size) {
-            for (size_t i = 0; i < size; i++) {
-                uint8_t byte = at[i];
-
-                at[i] = at[i - size];
-                at[i - size] = byte;
-            }
-        }
-    }
 }
