@@ -58,11 +58,16 @@ struct qres_cell qres_split_cell(const struct qres_split_line *line,
 struct qres_cell qres_split_name(const struct qres_split_line *line,
                                  uint32_t index) {
     struct qres_cell name = qres_split_cell(line, index);
-    uint32_t skip = (uint32_t)qres_dialect_mark_size(name.text, name.size);
+    uint32_t skip;
 
     if (index != 0) {
         return name;
     }
+    /* A power failure leaves zero bytes before the logger's next header row. */
+    while (name.size != 0 && name.text[0] == 0) {
+        name = (struct qres_cell){name.text + 1, name.size - 1};
+    }
+    skip = (uint32_t)qres_dialect_mark_size(name.text, name.size);
     while (skip + 1 < name.size && name.text[skip] == '#') {
         skip++;
     }
