@@ -299,6 +299,8 @@ def append_cases(test, seed):
                    lambda s=source, w=samples: appended_by_qres(
                        test, s, s, w + w))
     for source in list(tables.text_sources(seed))[::3]:
+        if "JSON array" in source.name:  # no lines; see cli.json_array_table
+            continue
         ending = b"\r\n" if b"\r\n" in source.content else b"\n"
         source.content = source.content.rstrip(b"\r\n") + ending
         rows = source.content[source.content.index(b"\n") + 1:]

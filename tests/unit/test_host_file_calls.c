@@ -431,7 +431,7 @@ static void keep_notice(void *context, const struct qres_error *what) {
 
 /* Rows and columns that an export lacks are told. */
 static void exports_tell(void **state) {
-    static const char table[] = "a,b\n1,x\n2,y\n3\n4,z\n";
+    static const char table[] = "a,b\n1,x\n2,y\n3,?,?\n4,z\n";
     char told[401] = "";
     struct qres_options options = {.bytes = table,
                                    .size = sizeof table - 1,

@@ -216,7 +216,7 @@ static const struct note_row note_rows[] = {
      "{\"t\":1,\"a\":{\"v\":2.5}}\n{\"a\":{\"v\":3}}\n{\"t\":4}\n"},
     {"CR and LF", {0x10}, 1, QRES_OK, "a\nb\r", "a\rb\n"},
     {"nothing", {0}, 0, QRES_E_END, NULL, NULL},
-    {"a kind to come", {4}, 1, QRES_E_VERSION, NULL, NULL},
+    {"a kind to come", {7}, 1, QRES_E_VERSION, NULL, NULL},
     {"a layer to come", {0x80, 9}, 2, QRES_E_VERSION, NULL, NULL},
     {"no columns", {1, 1, 0}, 3, QRES_E_DATA, NULL, NULL},
     {"gaps that run out", {1, 3, 0x0f}, 3, QRES_E_END, NULL, NULL},
