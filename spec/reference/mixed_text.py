@@ -1,5 +1,6 @@
 """mixed_text.py: text pages of the mixed form, spec/table.md 4.1."""
 from dataclasses import dataclass, field
+from typing import Any, cast
 
 from direct import STRETCH, squash
 from entropy import RangeDecoder
@@ -25,7 +26,7 @@ class Counter:
     history: int = 0
 
     def logit(self) -> int:
-        return int(STRETCH[(self.p + 32768) >> 4 | 1])
+        return cast(int, STRETCH[(self.p + 32768) >> 4 | 1])
 
     def learn(self, bit: int, limit: int) -> None:
         goal = 32767 if bit else -32768
@@ -45,7 +46,7 @@ class Bucket:
 
 class Mixer:
     def __init__(self, coded: bytes) -> None:
-        self.coder = RangeDecoder(coded)
+        self.coder: Any = RangeDecoder(coded)  # type: ignore[no-untyped-call]
         self.text = bytearray()
         self.word = self.last = self.classes = 0
         self.buckets: dict[int, Bucket] = {}
@@ -79,7 +80,8 @@ class Mixer:
         s = [counter.logit() if own[j % 10].n else 0
              for j, counter in enumerate(own + shared)]
         w = self.weights[sum(counter.n > 0 for counter in own)]
-        p = squash(towards_zero(sum(s[j] * (w[j] + 8192) for j in range(20)), 65536))
+        logit = towards_zero(sum(s[j] * (w[j] + 8192) for j in range(20)), 65536)
+        p = squash(logit)  # type: ignore[no-untyped-call]
         bit: int = self.coder.get_at(p)
         rate = 2 + 8192 // (1024 + len(self.text))
         for j, counter in enumerate(own + shared):

@@ -1,8 +1,11 @@
 """text_layers.py: UTF-16 and double-byte text, by spec/table.md 8.9."""
 import re
+from collections.abc import Callable
 from typing import Optional
 
-from entropy import require
+import entropy
+
+require: Callable[[object, str, str], None] = entropy.require
 
 SEQUENCE = re.compile(rb"[\xc0-\xdf\xf8-\xfb][\x80-\xbf]|[\xe0-\xef][\x80-\xbf]{2}"
                       rb"|(?:[\xf0-\xf3][\x80-\xbf]|\xf4[\x80-\x8f])[\x80-\xbf]{2}|.",

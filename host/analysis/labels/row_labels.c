@@ -119,7 +119,11 @@ const char *row_labels_text(const struct row_labels *labels, uint32_t label) {
 
 void row_labels_free(struct row_labels *labels) {
     for (uint32_t i = 0; i < labels->words.count; i++) {
-        free((void *)(uintptr_t)row_labels_text(labels, i));
+        const char *text = row_labels_text(labels, i);
+        void *owned;
+
+        memcpy(&owned, &text, sizeof owned); /* drops the const */
+        free(owned);
     }
     qres_words_free(&labels->words);
     free(labels->of);

@@ -184,7 +184,9 @@ static int add_column(struct column_list *list, const struct watch_table *table,
                      : QRES_E_RANGE;
         all->columns = (void *)list->columns.data;
         all->column_count = list->columns.size / sizeof column;
-        column = result == QRES_OK ? (struct watch_column){0} : column;
+        if (result == QRES_OK) {
+            memset(&column, 0, sizeof column); /* the list owns it now */
+        }
     }
     free_column(&column);
     if (result == QRES_OK) {

@@ -496,10 +496,9 @@ static bool is_other_table(struct qres_cell text, const struct candidate *first,
            (later->shape.times != first->shape.times ||
             leads_with_value(&later->shape) !=
                 leads_with_value(&first->shape)) &&
-           !qres_lines_share_names(
-               qres_line_next(text, &(size_t){first->place.above}),
-               qres_line_next(text, &(size_t){later->place.above}),
-               first->shape.separator);
+           !qres_lines_share_names(qres_line_at(text, first->place.above),
+                                   qres_line_at(text, later->place.above),
+                                   first->shape.separator);
 }
 
 size_t qres_data_run_next_table(struct qres_cell text,
@@ -507,8 +506,7 @@ size_t qres_data_run_next_table(struct qres_cell text,
     struct search search = begin_search(text);
     struct candidate first = {.place = *run};
 
-    first.shape =
-        shape_of(qres_line_next(text, &(size_t){run->from}), run->separator);
+    first.shape = shape_of(qres_line_at(text, run->from), run->separator);
     search.at = run->to;
     while (search.at < text.size && search.at < run->to + QRES_LOOK_SIZE) {
         search.is_settled = false;

@@ -34,6 +34,9 @@ static inline bool qres_role_is_value(enum qres_cell_role role) {
  * may contain line breaks.
  */
 struct qres_cell qres_line_next(struct qres_cell text, size_t *at);
+static inline struct qres_cell qres_line_at(struct qres_cell text, size_t at) {
+    return qres_line_next(text, &at);
+}
 /* Takes the next cell off a line, without quotes and padding. */
 bool qres_line_next_bare(struct qres_cell *line, uint8_t separator,
                          struct qres_cell *cell);

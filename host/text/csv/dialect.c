@@ -323,8 +323,8 @@ static void find_run_separator(struct qres_dialect *dialect,
     if (dialect->separator == 0 && run->separator != QRES_BLANKS &&
         run->above != run->from) {
         /* No number of cells prevails, so the first row sets it. */
-        size_t cells = qres_row_count_cells(
-            qres_line_next(text, &(size_t){run->from}), run->separator);
+        size_t cells =
+            qres_row_count_cells(qres_line_at(text, run->from), run->separator);
 
         if (cells <= QRES_TABLE_COLUMNS_MAX) {
             dialect->separator = cut->separator = run->separator;

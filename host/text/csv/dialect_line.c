@@ -326,7 +326,7 @@ static int look_above_units(struct qres_header *found, struct qres_cell text,
     int result;
 
     if (!found->is_there || found->from == 0 || found->rows_from >= text.size ||
-        !describes_columns(qres_line_next(text, &(size_t){found->from}))) {
+        !describes_columns(qres_line_at(text, found->from))) {
         return QRES_OK;
     }
     run.from = found->rows_from;

@@ -31,9 +31,7 @@ static size_t start_of(const struct upper_lines *lines, uint32_t index) {
 
 static struct qres_cell line_at(const struct upper_lines *lines,
                                 uint32_t index) {
-    size_t at = start_of(lines, index);
-
-    return qres_line_next(lines->text, &at);
+    return qres_line_at(lines->text, start_of(lines, index));
 }
 
 static struct qres_line_facts facts_at(const struct upper_lines *lines,

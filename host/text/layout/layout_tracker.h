@@ -15,7 +15,7 @@ enum qres_tracked_kind {
     QRES_TRACKED_ROW, /* `line` has its cells, and `order` their columns */
     QRES_TRACKED_BLANK,
     QRES_TRACKED_HEAD,      /* a repeated header row, its preamble or units */
-    QRES_TRACKED_UNMATCHED, /* below a header row with a column beyond the limit */
+    QRES_TRACKED_UNMATCHED, /* below a header row with too many columns */
     QRES_TRACKED_MALFORMED
 };
 

@@ -51,7 +51,7 @@ static const char *find_spellings(uint8_t unit) {
     char word[16] = " ";
     const char *found;
 
-    memcpy(word + 1, name, strlen(name));
+    memcpy(word + 1, name, strlen(name) + 1);
     word[strlen(name) + 1] = ' ';
     found = strstr(groups, word);
     return found != NULL ? strchr(found, '|') : NULL;
@@ -64,9 +64,9 @@ bool qres_number_text_same_unit(uint8_t a, uint8_t b) {
 }
 
 uint8_t qres_number_text_find_unit(const char *name) {
-    for (uint8_t i = 1; i < UNIT_COUNT; i++) {
+    for (size_t i = 1; i < UNIT_COUNT; i++) {
         if (strcmp(name, units[i]) == 0) {
-            return i;
+            return (uint8_t)i;
         }
     }
     return 0;
