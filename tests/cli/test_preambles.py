@@ -40,6 +40,7 @@ class Case(NamedTuple):
     units: str = ""
     warning: str = ""
     repeated: int = 0  # of the kept lines, header rows, which are not counted
+    is_listed: bool = False  # the names come from a list, not a header row
 
 
 def repeat(line: str, count: int) -> str:
@@ -238,7 +239,38 @@ CASES = [
     Case("comment above indented rows", "# x y z w\n",
          "{i:>9}{a:>9}{b:>9}{n:>9}", "x|y|z|w"),
     Case("list of names", "// Fields\nField1 :  Depth (m)\nField2 :  Speed\n"
-         "// Data\n", "{a}\t{b}", "", warning="line 2 lists a column name"),
+         "// Data\n", "{a}\t{b}", "Depth (m)|Speed", is_listed=True),
+    Case("list in comments", "* Probe\n# name 0 = scan: Count\n"
+         "# name 1 = prM: Pressure, raw [db]\n# name 2 = t90\n"
+         + repeat("# span {i} = 1, {j}", 200) + "*END*\n",
+         "{i:>11}{a:>11}{b:>11}", "scan|prM|t90", is_listed=True),
+    Case("list split at spaces", "Survey\nColumn 1: n\nColumn 2: air temp\n"
+         "Column 3: rh\nColumn 4: gate\n", "{i} {a} {b} {n}",
+         "n|air temp|rh|gate", is_listed=True),
+    Case("list of too many names", repeat("# Field{i}: v{i}", 3), "{a},{b}", ""),
+    Case("label", "Site: Mill\nColumns: time,temp,hum\n", "{t},{a},{b}",
+         "time|temp|hum"),
+    Case("label in the first line", "Fields: time,temp\n", "{t},{a}", "time|temp"),
+    Case("label in a comment", "#Version: 1.0\n#Fields: stamp temp hum\n",
+         "{iso} {a} {b}", "stamp|temp|hum"),
+    Case("label and a spare cell", "<Run>\nType=2\nDefinition=Point #, E(V), I(A), 0\n",
+         "{i},{a},{x}", "Point #|E(V)|I(A)"),
+    Case("label among channel settings", "Start: 2025-06-13 00:00:00 GMT\n\n"
+         "Serial:,ab,ab\nName:,Motion,Light\n\nRate:,10,10\nMode:,Sum,Mean\n"
+         "Bins:,0,0\n\n", "{t},{i},{n}", "|Motion|Light"),
+    Case("label below the names", "Rig 4\ntime,ch1,ch2\nName:,Oven,Room\n",
+         "{t},{a},{b}", "time|ch1|ch2"),
+    Case("borehole log", "~Curve\nDEPT.M : depth\nGR.API : gamma\nRHO.K : mass\n"
+         "~A DEPT GR RHO\n", "{i:>9}{a:>9}{b:>9}", "DEPT|GR|RHO"),
+    Case("times in settings", "Start: 2025-06-13 00:00:00\n"
+         "End: 2025-06-14 00:00:00\nRate,1,1\n", "{t},{a},{n}", ""),
+    Case("section below the names", "[Columns]\ntime,temp\n[Data]\n", "{t},{a}",
+         "time|temp"),
+    Case("title that fits by chance", "Data of the well.\n"
+         + repeat("  Gain of input {i}    =on", 12) + "[Data]\n60\n",
+         "{t}     {a}     {b}", ""),
+    Case("qualifiers below the names", "取得\n\n,北,北,北\n年月日時,気温,気温,気温\n"
+         ",,品質,番号\n", "{t},{a},{n},{n}", "年月日時"),
 ]
 LONG_CASES = [
     Case("long comments", repeat("* setting {i} = {j}, checked", 9000)
@@ -266,7 +298,8 @@ class Runner:
         columns = info["columns"][:-1]
         names = case.names.split("|") if case.names else []
         found = [column["name"] for column in columns]
-        assert bool(info["header_line"]) == bool(names), found
+        assert bool(info["header_line"]) == bool(names and not case.is_listed), found
+        assert names or found[0] == "c0", found
         # Trailing named columns without cells may or may not be listed.
         assert found[:len(names)] == [
             name or f"c{i}" for i, name in enumerate(names)], found
@@ -340,6 +373,22 @@ def check_sections(runner: Runner) -> None:
     assert (info["header_line"], info["lines_above_rows"]) == (3, 4), info
 
 
+def check_other_list(runner: Runner) -> None:
+    """Rows are not stored below the names of another list."""
+    for row in ("{a},{b}", "{a:>9}{b:>9}"):
+        for name, order in (("a", "xy"), ("b", "yx")):
+            top = "* Probe\n# name 0 = {}\n# name 1 = {}\n*END*\n".format(*order)
+            (runner.directory / name).write_text(top + table(row, ROWS))
+        runner.run("compress", "-qf", "a", "-o", "x.qres")
+        for words in (["append", "x.qres"], ["append", "--join", "x.qres"],
+                      ["compress", "-fo", "x.qres", "--join", "a"]):
+            done = subprocess.run([runner.qres, *words, "b"], cwd=runner.directory,
+                                  capture_output=True, check=False)
+            assert done.returncode != 0, words
+            assert row != "{a},{b}" or b"lists other columns" in done.stderr, done
+            runner.expect(Case("", top, "", "x|y", is_listed=True), ROWS)
+
+
 def check_limit(runner: Runner) -> None:
     text = repeat("# remark {i}", 50000) + "x,y\n1,2\n"
     packed, errors = runner.run("compress", "-q", "-", data=text.encode())
@@ -366,7 +415,7 @@ def main() -> int:
                 print(f"{case.name} ({step}): {error!r}")
                 failures += 1
         for check in (check_metadata, check_options, check_sections,
-                      check_limit):
+                      check_other_list, check_limit):
             check(runner)
     return 1 if failures else 0
 

@@ -54,8 +54,6 @@ bool preamble_describe_doubt(const struct qres_dialect *dialect,
         [QRES_DOUBT_SETTING] =
             "was read as the header row but may be a setting",
         [QRES_DOUBT_WIDTH] = "has fewer names than the rows have cells",
-        [QRES_DOUBT_LIST] =
-            "lists a column name, but only a header row names columns",
         [QRES_DOUBT_TABLE] = "resembles the header row of another table"};
 
     if (dialect->doubt == QRES_DOUBT_NONE || choice->header != 0 ||

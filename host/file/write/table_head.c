@@ -337,6 +337,11 @@ static int compare(const struct table_head *head, const struct pack_job *job,
         follow->other != UINT32_MAX) {
         return refuse_columns(head, fault);
     }
+    if (follow->has_other_list) {
+        return fault_set(fault, QRES_E_DATA,
+                         "the preamble lists other columns than that of the "
+                         "existing file; compress the input to a new file");
+    }
     return follow->units == 0
                ? QRES_OK
                : fault_set(fault, QRES_E_DATA,

@@ -102,7 +102,6 @@ static int note_columns(struct table_packer *table,
         struct qres_column *column = &table->columns[i];
 
         column->type = QRES_TYPE_BYTES;
-        table_name_column(table->dialect, i, column);
         if (group != NULL) {
             result = describe_column(table, i, group, column);
         }
@@ -114,6 +113,7 @@ static int note_columns(struct table_packer *table,
         table->columns[i].note = at < notes->size ? notes->data + at : NULL;
         at += table->columns[i].note_size;
     }
+    table_names_store(&table->names, table->dialect, table->columns);
     table_side_column(&table->job->encoding,
                       &table->columns[table->dialect->columns]);
     return result;
@@ -197,7 +197,8 @@ static int begin(struct table_packer *table,
     if (result == QRES_OK) {
         result = note_columns(table, group, &notes);
     }
-    if (result == QRES_OK && is_mixed && job.rewrite == NULL) {
+    if (result == QRES_OK && is_mixed && job.rewrite == NULL &&
+        table->names.listed.size == 0) {
         abbreviated = small_table_abbreviate(table->columns, group);
     }
     table->is_abbreviated = abbreviated != NULL;

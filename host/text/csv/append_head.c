@@ -13,6 +13,7 @@
 #include "cell_form.h"
 #include "data_run.h"
 #include "dialect_line.h"
+#include "name_list.h"
 
 #define TOP_LINES  40 /* of the text that are looked at */
 #define LAST_LINES 60 /* rows of the table below them */
@@ -388,6 +389,7 @@ int qres_dialect_append(const struct qres_dialect *dialect,
             head.size != 0 && head.text[head.size - 1] != '\n'; /* cut */
         follow->columns = count_columns(dialect, text, own.head.size);
         follow->strange = find_strange(head, head_of(dialect, 0), 0);
+        follow->has_other_list = qres_name_lists_conflict(dialect, &own);
         if (own.header && dialect->header) {
             uint32_t names = qres_dialect_header(&own);
             size_t at = own.header_from;

@@ -17,6 +17,7 @@ struct qres_append_head {
     uint32_t columns;      /* that most rows have */
     uint32_t other;        /* the first column whose name is another */
     struct qres_cell name; /* that one in the text */
+    bool has_other_list;   /* see qres_name_lists_conflict */
 };
 
 /*

@@ -332,6 +332,30 @@ bool qres_cell_is_unit_label(struct qres_cell cell) {
                      (struct qres_cell){cell.text + from, cell.size - from});
 }
 
+size_t qres_cell_column_key_size(struct qres_cell cell) {
+    struct qres_cell word = first_word(cell);
+
+    return is_listed(" name field column col ", word) ? word.size : 0;
+}
+
+size_t qres_cell_names_label_size(struct qres_cell cell) {
+    struct qres_cell word = first_word(cell);
+    size_t size = word.size;
+
+    if (cell.size > 3 && memcmp(cell.text, "~A ", 3) == 0) {
+        return 3; /* the Log ASCII Standard of boreholes */
+    }
+    if (!is_listed(" fields columns definition variables name names labels ",
+                   word)) {
+        return 0;
+    }
+    size += size < cell.size && cell.text[size] == ' ';
+    return size < cell.size &&
+                   (cell.text[size] == ':' || cell.text[size] == '=')
+               ? size + 1
+               : 0;
+}
+
 bool qres_cell_is_setting(struct qres_cell cell) {
     struct qres_cell word = first_word(cell);
 

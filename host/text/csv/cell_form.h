@@ -41,6 +41,10 @@ bool qres_cell_is_type(struct qres_cell cell);
 bool qres_cell_is_unit_label(struct qres_cell cell);
 /* A usual key of an instrument setting: "Model", "Serial number". */
 bool qres_cell_is_setting(struct qres_cell cell);
+/* The size of a leading word such as "field" or "column"; otherwise 0. */
+size_t qres_cell_column_key_size(struct qres_cell cell);
+/* The size of a leading "Fields:", "Columns=" or "~A "; otherwise 0. */
+size_t qres_cell_names_label_size(struct qres_cell cell);
 /* The offset of the comma in a number such as -12,5 or 1,5e-3; otherwise 0. */
 size_t qres_cell_decimal_comma(struct qres_cell cell);
 

@@ -289,15 +289,6 @@ static int find_header(struct qres_header *header, const struct qres_cut *cut,
     return result;
 }
 
-static uint32_t count_lines(const uint8_t *text, size_t size) {
-    uint32_t lines = 0;
-
-    for (size_t i = 0; i < size; i++) {
-        lines += text[i] == '\n';
-    }
-    return lines;
-}
-
 /* The line above the rows votes too: "a,b" above "1,x;y". */
 static void find_run_separator(struct qres_dialect *dialect,
                                struct qres_cut *cut, struct qres_cell text,
@@ -385,7 +376,7 @@ static int find_text_header(struct qres_dialect *dialect, struct qres_cut *cut,
 
     if (from + last > QRES_TABLE_PREAMBLE_MAX) {
         dialect->doubt = QRES_DOUBT_LENGTH;
-    } else if (count_lines(text.text + from, last) > PROBE_ROWS / 8) {
+    } else if (qres_lines_count(text.text + from, last) > PROBE_ROWS / 8) {
         from = header->rows_from += last;
     }
     dialect->separator = 0;
@@ -414,14 +405,15 @@ static int find_layout(struct qres_dialect *dialect, struct qres_cut *cut,
     }
     find_run_separator(dialect, cut, rest, &run);
     /* A single line above the rows is judged cell by cell. */
-    if (count_lines(rest.text, run.from) <= 1) {
+    if (qres_lines_count(rest.text, run.from) <= 1 &&
+        qres_line_label_size(rest) == 0) {
         struct qres_header plain = *header;
 
         result =
             find_header(&plain, cut, dialect->columns, text.text, text.size);
         if (result != QRES_OK ||
             (plain.is_there && plain.from == from &&
-             count_lines(rest.text, plain.rows_from - from) == 1)) {
+             qres_lines_count(rest.text, plain.rows_from - from) == 1)) {
             *header = plain;
             return result;
         }
@@ -437,14 +429,15 @@ static int find_layout(struct qres_dialect *dialect, struct qres_cut *cut,
         return find_header(header, cut, dialect->columns, text.text, text.size);
     }
     if (NATIVE_ONLY(found.doubt == QRES_DOUBT_NONE)) {
-        qres_sections_doubt(&found, dialect, rest, &run);
+        qres_sections_doubt(&found, rest, &run);
     }
     *header = found.header;
     header->from += from;
     header->rows_from += from;
     dialect->is_located = true;
     dialect->doubt = (uint8_t)found.doubt;
-    dialect->doubt_line = count_lines(text.text, from + found.doubt_from) + 1;
+    dialect->doubt_line =
+        qres_lines_count(text.text, from + found.doubt_from) + 1;
     return QRES_OK;
 }
 
@@ -585,12 +578,12 @@ const uint8_t *qres_dialect_name(const struct qres_dialect *dialect,
 }
 
 uint32_t qres_dialect_lines(const struct qres_dialect *dialect) {
-    return count_lines(dialect->head.data, dialect->head.size);
+    return qres_lines_count(dialect->head.data, dialect->head.size);
 }
 
 uint32_t qres_dialect_header(const struct qres_dialect *dialect) {
     return dialect->header
-               ? count_lines(dialect->head.data, dialect->header_from) + 1
+               ? qres_lines_count(dialect->head.data, dialect->header_from) + 1
                : 0;
 }
 

@@ -228,6 +228,9 @@ void qres_line_facts_read(struct qres_line_facts *facts,
         }
         cells[i] = cell;
         if (cell.size != 0) {
+            facts->has_lone_sign |=
+                cell.text[0] == ':' ||
+                (cell.text[0] == '=' && !has_byte(cell, '"'));
             compare_cell(facts, profile, i, cell);
             /* Numbers beside the table are settings. */
             if (profile->column[i].role != QRES_ROLE_NULL ||

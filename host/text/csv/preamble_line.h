@@ -54,6 +54,7 @@ struct qres_line_facts {
     bool has_time_name;  /* above a column of values */
     bool has_rising_numbers; /* all cells after the first, as in "t,1,2" */
     bool is_assignment;      /* contains " = " or a key that ends in ':' */
+    bool has_lone_sign;      /* a cell starts with ':' or '=' */
     struct qres_cell key;    /* the first cell */
     enum qres_cell_role key_role;
 };

@@ -93,49 +93,6 @@ bool qres_preamble_setting(struct qres_cell line, uint8_t separator,
     return is_key(*key) && (value->size != 0 || at != 0);
 }
 
-static bool is_column_key(struct qres_cell key) {
-    static const char *const words[] = {"name", "field", "column"};
-    size_t size = key.size;
-
-    while (size != 0 && (uint8_t)(key.text[size - 1] - '0') <= 9) {
-        size--;
-    }
-    if (size == key.size) {
-        return false;
-    }
-    key = bare_part(key, 0, size);
-    for (size_t i = 0; i < sizeof words / sizeof *words; i++) {
-        size_t same = 0;
-
-        while (same < key.size && (key.text[same] | 0x20) == words[i][same]) {
-            same++;
-        }
-        if (same == key.size && words[i][same] == '\0') {
-            return true;
-        }
-    }
-    return false;
-}
-
-size_t qres_preamble_name_list(struct qres_cell head, uint32_t columns) {
-    size_t first = 0;
-    uint32_t count = 0;
-
-    for (size_t at = 0; at < head.size;) {
-        struct qres_cell line = qres_line_next(head, &at);
-        size_t marker = qres_line_marker_size(line);
-
-        line = (struct qres_cell){line.text + marker, line.size - marker};
-        if (!is_column_key(bare_part(line, 0, find_assignment(line)))) {
-            first = at;
-            count = 0;
-        } else if (++count == columns) {
-            return first;
-        }
-    }
-    return SIZE_MAX;
-}
-
 /* ---- units --------------------------------------------------------------- */
 
 /* The unit in a cell of a units row, or an empty cell. */

@@ -22,10 +22,4 @@ bool qres_preamble_setting(struct qres_cell line, uint8_t separator,
 uint32_t qres_preamble_units(const struct qres_dialect *dialect,
                              struct qres_cell *units);
 
-/*
- * The offset of a list with one line for each column, such as "Field1: time" or
- * "# name 0 = time"; else SIZE_MAX.
- */
-size_t qres_preamble_name_list(struct qres_cell head, uint32_t columns);
-
 #endif

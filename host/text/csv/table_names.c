@@ -8,15 +8,55 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "name_list.h"
 #include "utf8.h"
 
-void table_name_column(const struct qres_dialect *dialect, uint32_t index,
-                       struct qres_column *column) {
-    size_t size;
+/* Copies the listed names, with one space for each run of white space. */
+static int copy_listed(const struct qres_dialect *dialect,
+                       struct qres_buffer *out) {
+    struct qres_cell list = qres_name_list_find(dialect);
+    size_t at = 0;
+    size_t size = 0;
 
-    column->name = qres_dialect_name(dialect, index, &size);
-    column->name_size =
-        (uint16_t)utf8_prefix_size(column->name, size, QRES_NAME_MAX);
+    if (list.size == 0) {
+        return QRES_OK;
+    }
+    if (qres_buffer_put(out, NULL, list.size) != QRES_OK) {
+        return QRES_E_MEMORY;
+    }
+    for (uint32_t i = 0; i < dialect->columns; i++) {
+        struct qres_cell name = qres_name_list_next(list, &at);
+
+        for (size_t j = 0; j < name.size; j++) {
+            if (name.text[j] > ' ') {
+                out->data[size++] = name.text[j];
+            } else if (name.text[j + 1] > ' ') { /* names are trimmed */
+                out->data[size++] = ' ';
+            }
+        }
+        out->data[size++] = 0;
+    }
+    out->size = size;
+    return QRES_OK;
+}
+
+void table_names_store(const struct table_names *names,
+                       const struct qres_dialect *dialect,
+                       struct qres_column *columns) {
+    size_t at = 0;
+
+    for (uint32_t i = 0; i < dialect->columns; i++) {
+        size_t size;
+
+        columns[i].name = qres_dialect_name(dialect, i, &size);
+        if (at < names->listed.size) {
+            columns[i].name = names->listed.data + at;
+            size = strlen((const char *)columns[i].name);
+            at += size + 1;
+        }
+        columns[i].name_size =
+            (uint16_t)utf8_prefix_size(columns[i].name, size, QRES_NAME_MAX);
+    }
 }
 
 void table_side_column(const struct text_encoding *encoding,
@@ -110,12 +150,11 @@ int table_names_open(struct table_names *names,
 
     names->columns =
         calloc((size_t)dialect->columns + 1, sizeof *names->columns);
-    if (names->columns == NULL) {
+    if (names->columns == NULL ||
+        copy_listed(dialect, &names->listed) != QRES_OK) {
         return QRES_E_MEMORY;
     }
-    for (uint32_t i = 0; i < dialect->columns; i++) {
-        table_name_column(dialect, i, &names->columns[i]);
-    }
+    table_names_store(names, dialect, names->columns);
     names->schema.column_count = dialect->columns;
     names->schema.columns = names->columns;
     result = column_names_to_utf8(&converter, names->columns, dialect->columns,
@@ -127,4 +166,5 @@ int table_names_open(struct table_names *names,
 void table_names_close(struct table_names *names) {
     free(names->columns);
     qres_buffer_free(&names->texts);
+    qres_buffer_free(&names->listed);
 }

@@ -15,6 +15,7 @@ struct table_names {
     struct qres_schema schema; /* only its columns' names are set */
     struct qres_column *columns;
     struct qres_buffer texts;
+    struct qres_buffer listed; /* from name_list.h; each name ends in 0 */
 };
 
 /* `dialect` must outlive the names. Returns 0 or QRES_E_MEMORY. */
@@ -23,9 +24,10 @@ int table_names_open(struct table_names *names,
                      const struct text_encoding *encoding);
 void table_names_close(struct table_names *names);
 
-/* Sets the stored name of a column, which points into `dialect`. */
-void table_name_column(const struct qres_dialect *dialect, uint32_t index,
-                       struct qres_column *column);
+/* Sets the stored names of `columns`, which point into the other arguments. */
+void table_names_store(const struct table_names *names,
+                       const struct qres_dialect *dialect,
+                       struct qres_column *columns);
 /* Describes the column of side data; its note points into `encoding`. */
 void table_side_column(const struct text_encoding *encoding,
                        struct qres_column *column);

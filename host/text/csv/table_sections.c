@@ -5,8 +5,6 @@
  */
 #include "table_sections.h"
 
-#include "preamble_parts.h"
-
 #define LONG_RUN_ROWS 25
 
 bool qres_sections_is_later_width(const struct qres_dialect *dialect,
@@ -29,17 +27,12 @@ static bool has_several_lines(struct qres_cell text) {
 }
 
 void qres_sections_doubt(struct qres_preamble_choice *found,
-                         const struct qres_dialect *dialect,
                          struct qres_cell text,
                          const struct qres_data_run *run) {
     struct qres_cell head = {text.text, found->header.rows_from};
     size_t at = SIZE_MAX;
 
-    if (!found->header.is_there) {
-        at = qres_preamble_name_list(head, dialect->columns);
-        found->doubt = at != SIZE_MAX ? QRES_DOUBT_LIST : QRES_DOUBT_NONE;
-    }
-    if (at == SIZE_MAX && has_several_lines(head)) {
+    if (has_several_lines(head)) {
         at = qres_data_run_next_table(text, run);
         found->doubt = at != SIZE_MAX ? QRES_DOUBT_TABLE : QRES_DOUBT_NONE;
     }

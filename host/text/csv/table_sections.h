@@ -13,12 +13,8 @@ bool qres_sections_is_later_width(const struct qres_dialect *dialect,
                                   struct qres_cell text,
                                   const struct qres_data_run *run);
 
-/*
- * Sets the doubt if the preamble lists the column names, or if a table with a
- * preamble is followed by one of another kind.
- */
+/* Sets the doubt if a table with a preamble precedes one of another kind. */
 void qres_sections_doubt(struct qres_preamble_choice *found,
-                         const struct qres_dialect *dialect,
                          struct qres_cell text,
                          const struct qres_data_run *run);
 

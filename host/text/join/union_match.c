@@ -9,6 +9,7 @@
 #include "append_head.h"
 #include "header.h"
 #include "cell_form.h"
+#include "name_list.h"
 #include "union_parts.h"
 
 #define TOP_LINES  40 /* of a table, where its names may be */
@@ -176,6 +177,13 @@ static int match_order(struct qres_union_candidate *candidate) {
     struct qres_cell row = first_row(candidate);
     struct qres_row found;
 
+    if (qres_name_lists_conflict(&table->layouts[table->titled].dialect,
+                                 &layout->dialect)) {
+        return qres_union_refuse(
+            candidate->problem, UINT64_MAX,
+            "the preamble lists other columns than that of the first file; "
+            "compress this file separately");
+    }
     if (qres_row_cut(&found, &cut, row.text, row.size, NULL, 0) &&
         !found.irregular && found.cells == recent->dialect.columns) {
         candidate->is_known = true;

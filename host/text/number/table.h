@@ -41,7 +41,6 @@ enum qres_head_doubt {
     QRES_DOUBT_NAMES,   /* a line among the first rows resembles a header row */
     QRES_DOUBT_SETTING, /* the header row resembles the settings above it */
     QRES_DOUBT_WIDTH,   /* a line of names has fewer cells than the rows */
-    QRES_DOUBT_LIST,    /* the preamble lists the names, one in each line */
     QRES_DOUBT_TABLE,   /* a table of another kind follows */
     QRES_DOUBT_LENGTH   /* the preamble exceeds QRES_TABLE_PREAMBLE_MAX */
 };

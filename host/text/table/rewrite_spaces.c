@@ -182,6 +182,7 @@ static bool has_mark(struct qres_cell line) {
     size_t size = qres_line_marker_size(line);
 
     return (size > 1 && line.text[size - 1] == ' ') ||
+           qres_line_label_size(line) != 0 ||
            (line.size > 1 && (line.text[0] == '#' || line.text[0] == '%') &&
             is_space(line.text[1]));
 }
