@@ -52,6 +52,7 @@ static int inspect_group(void *context, struct qres_row_reader *group) {
         (packer->copy.size > PIPE_COPY_SIZE || !packer->is_rewindable)) {
         packer->copying.is_on = false;
         packer->may_restart = false;
+        qres_buffer_free(&packer->copy);
     }
     return result == QRES_OK && guard->misplaced != 0 &&
                    (guard->is_exposed || packer->job.tail != NULL)
@@ -77,10 +78,17 @@ static int pack_guarded(struct layout_packer *packer) {
     start.inspect = inspect_group;
     start.inspector = packer;
     job.start = &start;
-    if (packer->may_restart && !job.in->can_seek && result == QRES_OK) {
+    if (packer->may_restart && NATIVE_ONLY(!job.in->can_seek) &&
+        result == QRES_OK) {
         packer->copying = (struct pack_copy){&packer->copy, true};
         job.copy = &packer->copying;
-        result = qres_buffer_put(&packer->copy, job.before, job.before_size);
+        /* Growing by steps would need the old and the new memory at once. */
+        result = qres_buffer_put(&packer->copy, NULL, 2 * PIPE_COPY_SIZE);
+        packer->copy.size = 0;
+        if (result == QRES_OK) {
+            result =
+                qres_buffer_put(&packer->copy, job.before, job.before_size);
+        }
     }
     if (result == QRES_OK) {
         result = pack_table(&job, packer->counts, packer->fault);
@@ -247,7 +255,7 @@ static int restart(struct layout_packer *packer) {
     struct pack_job *job = &packer->job;
 
     memset(packer->fault, 0, sizeof *packer->fault);
-    if (!job->in->can_seek) {
+    if (NATIVE_ONLY(!job->in->can_seek)) {
         int result = packer->is_rewindable ? extend_copy(packer) : QRES_OK;
 
         if (result != QRES_OK) {
