@@ -17,7 +17,7 @@ static const struct {
                {0x83, 0xca, "μ"}};
 #define SYMBOL_COUNT (sizeof symbols / sizeof symbols[0])
 
-static struct qres_cell convert(struct qres_cell cell, uint8_t *room) {
+struct qres_cell number_symbols_to_utf8(struct qres_cell cell, uint8_t *room) {
     size_t used = 0;
 
     for (size_t at = 0; at < cell.size; at++) {
@@ -41,13 +41,4 @@ static struct qres_cell convert(struct qres_cell cell, uint8_t *room) {
         }
     }
     return (struct qres_cell){room, used};
-}
-
-struct qres_cell number_symbols_to_utf8(struct qres_cell cell, uint8_t *room) {
-    for (size_t at = 0; at < cell.size; at++) {
-        if (cell.text[at] >= 0x80) {
-            return convert(cell, room);
-        }
-    }
-    return cell;
 }

@@ -340,7 +340,7 @@ static void take_frame(struct pen *pen, struct qres_number_text *figure) {
 
     take_sign(pen, figure);
     rest = (struct qres_cell){pen->at, (size_t)(pen->end - pen->at)};
-    if (rest.size != 0) {
+    if (rest.size != 0 && (!is_digit(rest.text[0]) || may_have_unit(rest))) {
         figure->unit = take_unit(&rest, &figure->tight);
         pen->at = rest.text;
         pen->end = rest.text + rest.size;
@@ -353,6 +353,7 @@ bool qres_number_text_read(struct qres_number_text *figure,
                            char out[QRES_SHAPE_CELL_MAX]) {
     uint8_t narrow[FIGURE_MAX];
     uint8_t converted[NUMBER_SYMBOLS_BOUND(FIGURE_MAX)];
+    size_t ascii = 0;
     struct pen pen;
 
     memset(figure, 0, sizeof *figure);
@@ -360,10 +361,12 @@ bool qres_number_text_read(struct qres_number_text *figure,
     if (cell.size == 0 || cell.size > FIGURE_MAX) {
         return false;
     }
-    if (cell.text[0] >= 0xe2 || memchr(cell.text, 0xe2, cell.size) != NULL) {
-        cell = to_narrow(cell, narrow);
+    while (ascii < cell.size && cell.text[ascii] < 0x80) {
+        ascii++;
     }
-    cell = number_symbols_to_utf8(cell, converted);
+    if (ascii != cell.size) {
+        cell = number_symbols_to_utf8(to_narrow(cell, narrow), converted);
+    }
     if (!is_digit(cell.text[cell.size - 1]) &&
         take_infinity(cell, figure, out)) {
         return true;
