@@ -48,5 +48,8 @@ bool files_dates_warning(const struct qres_file *file, const char *option,
 /* Passes a notice for each ambiguous timestamp column that `printer` reads. */
 void files_dates_notify(const struct qres_file *file,
                         const struct printer *printer);
+/* Only the notice of Unix times in a column that is not named like a time. */
+void files_dates_notify_guess(const struct qres_file *file,
+                              const struct printer *printer);
 
 #endif

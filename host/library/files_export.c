@@ -7,6 +7,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 
+#include "files_dates.h"
 #include "files_rows.h"
 #include "unpacker.h"
 
@@ -207,6 +208,7 @@ static int write_batches(struct export *export, struct qres_selection selection,
     }
     if (result == QRES_OK) {
         files_say_cells(export->file, &rows->unconverted, "written as null");
+        files_dates_notify_guess(export->file, &rows->printer);
     }
     if (rows != NULL) {
         *counts = rows->counts;

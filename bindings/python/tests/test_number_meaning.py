@@ -51,6 +51,26 @@ def test_time_option_makes_timestamps(tmp_path):
     assert first == np.datetime64(1_500_000_000, "s")
 
 
+def test_guessed_unix_times_are_reported(tmp_path):
+    path = tmp_path / "a.csv"
+    rows = "".join(f"{1_500_000_000 + 117 * i + i % 5},{i}\n" for i in range(48))
+    for top, options, count in [("E1,v\n", {}, 1), ("E1,v\n", {"time": "E1"}, 0),
+                                ("ts,v\n", {}, 0), ("", {}, 0)]:
+        path.write_text(top + rows)
+        with warnings.catch_warnings(record=True) as caught:
+            warnings.simplefilter("always", qres.Notice)
+            assert qres.open(path, **options).to_pandas().dtypes.iloc[0].kind == "M"
+        assert ["may be a counter" in str(w.message) for w in caught] == [True] * count
+
+
+def test_possible_thousands_are_text(tmp_path):
+    for first in (100, 900, 990):
+        cells = [f"{first + 7 * i:,}".replace(",", ".") for i in range(300)]
+        assert READERS[1](qres.open(write_csv(tmp_path / "a.csv", cells)), "v") == cells
+        table = qres.open(write_csv(tmp_path / "a.csv", ["0.125", *cells]))
+        assert READERS[1](table, "v")[1:] == [float(cell) for cell in cells]
+
+
 def test_unconverted_cells_are_reported(tmp_path):
     cells = [f"{i}.5 W" for i in range(900)]
     cells[50], cells[60], cells[70], cells[80] = "1.02 kW", "−0.4 W", "<0.5 W", "NA"

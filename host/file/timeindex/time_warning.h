@@ -9,7 +9,8 @@
 
 #include "time_columns.h"
 
-#define TIME_WARNING_SIZE 400
+#define TIME_GUESS_WARNING "is read as Unix time, but may be a counter"
+#define TIME_WARNING_SIZE  400
 
 /* For the column `name`, which is parsed as `format` but also fits `other`. */
 void time_warning_ambiguous(const char *name, const char *format,

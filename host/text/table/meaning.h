@@ -71,7 +71,7 @@ bool qres_meaning_rounds(const struct qres_meaning *meaning,
 
 /* ---- all columns of a table --------------------------------------------- */
 
-#define QRES_MEANING_COUNT_MAX 22
+#define QRES_MEANING_COUNT_MAX 23
 
 /* What was seen of a column; zeroed: nothing. */
 struct qres_meaning_counts {

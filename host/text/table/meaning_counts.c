@@ -157,6 +157,8 @@ void qres_meaning_count_cell(struct qres_meaning_counts *counts,
     } else if (point.marked) {
         add(counts, COUNT_POINT, true, weight);
         add(counts, COUNT_DECIMALS, point.decimals != 0, weight);
+    } else {
+        add(counts, COUNT_HUNDREDS, point.whole == 3, weight);
     }
 }
 
@@ -231,7 +233,10 @@ static bool settle_marks(const struct qres_meaning_counts *counts,
     switch (choose_of(counts, COUNT_POINT_3, COUNT_COMMA_3)) {
     case 1:
         *comma = !by_commas && marks->commas;
-        return !*comma || !marks->points;
+        /* Between semicolons, 950 and 1.020 may well be close. */
+        return *comma ? !marks->points
+                      : marks->points || marks->separator != ';' ||
+                            !is_common(counts, COUNT_HUNDREDS);
     case 2:
         *comma = !by_commas && !marks->points &&
                  (marks->commas || marks->separator == ';');

@@ -31,6 +31,7 @@ enum qres_meaning_count {
     COUNT_UNIT,
     COUNT_NO_UNIT,
     COUNT_OTHER_UNIT, /* cells outvoted by those with the column's unit */
+    COUNT_HUNDREDS,   /* 950, without a mark */
     COUNT_GROUPED     /* 1.237,5 and 1,234,567: surely thousands */
 };
 _Static_assert(COUNT_GROUPED + 1 == QRES_MEANING_COUNT_MAX, "see meaning.h");

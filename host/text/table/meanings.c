@@ -313,7 +313,11 @@ void qres_meanings_choose(struct qres_meanings *meanings,
     }
     for (uint32_t i = 0; i < group->columns; i++) {
         meanings->wanted[i] =
-            is_wanted(&meanings->counts[i], &group->column[i].shape, commas);
+            is_wanted(&meanings->counts[i], &group->column[i].shape, commas) ||
+            (meanings->dialect->separator == ';' &&
+             group->column[i].shape.scale == 3 &&
+             group->column[i].shape.kind == QRES_SHAPE_DECIMAL &&
+             meanings->counts[i].count[COUNT_POINT] == 0);
     }
 }
 
