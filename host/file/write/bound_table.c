@@ -72,6 +72,7 @@ int bound_table_open(struct bound_table *table, const struct pack_job *job,
     if (!table->is_chosen) {
         return QRES_OK;
     }
+    table->columns = columns->columns;
     table->quanta = calloc(columns->column_count, sizeof *table->quanta);
     table->outcomes = calloc(columns->column_count, sizeof *table->outcomes);
     table->kinds = malloc(columns->column_count);
@@ -114,7 +115,8 @@ static bool should_spare(const struct bound_table *table, uint32_t index,
         }
     }
     survey.has_fraction |= table->meanings.of[index].kind == QRES_MEANING_REAL;
-    name.text = qres_dialect_name(table->meanings.dialect, index, &name.size);
+    name = (struct qres_cell){table->columns[index].name,
+                              table->columns[index].name_size};
     return bound_survey_is_exact(&survey, name, index, group->columns);
 }
 
@@ -320,10 +322,10 @@ int bound_table_round(struct bound_table *table, uint32_t index,
 }
 
 static void add_name(struct bound_names *names,
-                     const struct qres_dialect *dialect, uint32_t column) {
+                     const struct qres_column *columns, uint32_t column) {
     size_t used = strlen(names->text);
-    size_t size = 0;
-    const char *name = (const char *)qres_dialect_name(dialect, column, &size);
+    size_t size = columns[column].name_size;
+    const char *name = (const char *)columns[column].name;
     char number[16];
 
     if (size == 0) {
@@ -344,12 +346,12 @@ void bound_table_list(const struct bound_table *table,
         uint8_t kind = table->meanings.of[i].kind;
 
         if (table->outcomes[i].is_rounded) {
-            add_name(&counts->rounded, table->meanings.dialect, i);
+            add_name(&counts->rounded, table->columns, i);
         } else if (table->outcomes[i].is_spared &&
                    table->bounds.absolute[i] > 0 &&
                    (kind == QRES_MEANING_INTEGER ||
                     kind == QRES_MEANING_REAL)) {
-            add_name(&counts->spared, table->meanings.dialect, i);
+            add_name(&counts->spared, table->columns, i);
         }
     }
 }

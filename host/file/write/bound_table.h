@@ -17,7 +17,8 @@ struct bound_outcome {
 struct bound_table {
     bool is_chosen;
     struct bounds bounds;
-    struct qres_quantum *quanta; /* [bounds.count] */
+    const struct qres_column *columns; /* their names, in UTF-8 */
+    struct qres_quantum *quanta;       /* [bounds.count] */
     uint8_t *kinds; /* [bounds.count] enum qres_kind of the original values */
     struct bound_outcome *outcomes; /* [bounds.count] */
     struct qres_meanings meanings;
@@ -29,7 +30,7 @@ struct bound_table {
 /* Of a group's text before it is rounded: a quarter is left free. */
 #define BOUND_TABLE_TEXT_MAX (QRES_TABLE_TEXT_MAX / 4 * 3)
 
-/* `columns` have their names; `dialect` outlives the table. */
+/* `columns` have their names; they and `dialect` outlive the table. */
 int bound_table_open(struct bound_table *table, const struct pack_job *job,
                      const struct qres_dialect *dialect,
                      const struct qres_schema *columns, struct fault *fault);
