@@ -22,12 +22,10 @@
  * doubt stays exact, unless the user names the column.
  */
 static bool may_be_decimals(const struct qres_dialect *dialect,
+                            const struct qres_column *columns,
                             const struct bound_choice *choice) {
-    size_t size = 0;
-
     if (dialect->separator == ',' && dialect->columns == 2) {
-        (void)qres_dialect_name(dialect, 1, &size);
-        return size == 0 &&
+        return columns[1].name_size == 0 &&
                !(choice->absolute != NULL && strchr(choice->absolute, '=')) &&
                !(choice->relative != NULL && strchr(choice->relative, '='));
     }
@@ -84,7 +82,8 @@ int bound_table_open(struct bound_table *table, const struct pack_job *job,
         table->quanta != NULL && table->kinds != NULL && table->outcomes != NULL
             ? bounds_read(&table->bounds, &job->choice, columns, fault)
             : fault_set(fault, QRES_E_MEMORY, "out of memory");
-    if (result == QRES_OK && may_be_decimals(dialect, &job->choice)) {
+    if (result == QRES_OK &&
+        may_be_decimals(dialect, table->columns, &job->choice)) {
         memset(table->bounds.absolute, 0, 2 * sizeof *table->bounds.absolute);
         memset(table->bounds.relative, 0, 2 * sizeof *table->bounds.relative);
     }
