@@ -10,10 +10,27 @@
 #include "table.h"
 
 #include "../unit/table_round.h"
+#include "table_names.h"
 
 static bool is_inside(struct qres_cell part, struct qres_cell text) {
     return part.size == 0 || (part.text >= text.text &&
                               part.text + part.size <= text.text + text.size);
+}
+
+/* A list in the preamble names every column. */
+static void check_names(const struct qres_dialect *dialect) {
+    static const struct text_encoding utf8;
+    struct table_names names = {0};
+
+    if (table_names_open(&names, dialect, &utf8) == QRES_OK) {
+        size_t count = 0;
+
+        for (size_t i = 0; i < names.listed.size; i++) {
+            count += names.listed.data[i] == 0;
+        }
+        QRES_ASSERT(count == 0 || count == dialect->columns);
+    }
+    table_names_close(&names);
 }
 
 /* Settings and units are parts of the preamble. */
@@ -26,6 +43,7 @@ static void check_preamble(const uint8_t *data, size_t size) {
     head = (struct qres_cell){dialect.head.data, dialect.head.size};
     units = calloc((size_t)dialect.columns + 1, sizeof *units);
     FUZZ_REQUIRE(units != NULL);
+    check_names(&dialect);
     (void)qres_preamble_units(&dialect, units);
     for (uint32_t i = 0; i < dialect.columns; i++) {
         FUZZ_REQUIRE(is_inside(units[i], head));
