@@ -328,6 +328,11 @@ static int cut_checked(struct qres_rewriter *rewriter, struct qres_cell line,
         return result;
     }
     cells = (struct qres_cell){out->data + start, out->size - start};
+    /* Without the spaces that followed it, a CR would join the line ending. */
+    if (cells.size != 0 && cells.text[cells.size - 1] == '\r' &&
+        line.text[line.size - 1] != '\r') {
+        return QRES_E_RANGE;
+    }
     rewriter->line.size = 0;
     result = is_json && !is_marked(cells)
                  ? qres_json_join(how, cells, &rewriter->line)
