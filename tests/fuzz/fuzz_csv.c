@@ -28,7 +28,7 @@ static void check_names(const struct qres_dialect *dialect) {
         for (size_t i = 0; i < names.listed.size; i++) {
             count += names.listed.data[i] == 0;
         }
-        QRES_ASSERT(count == 0 || count == dialect->columns);
+        FUZZ_REQUIRE(count == 0 || count == dialect->columns);
     }
     table_names_close(&names);
 }

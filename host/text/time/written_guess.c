@@ -75,10 +75,11 @@ static void spell_name(struct walk *walk, char letter) {
 
 static void spell_number(struct walk *walk, char letter) {
     size_t most = letter == 'Y' ? 4 : letter == 'j' ? 3 : 2;
+    bool is_padded = byte_at(walk->cell, 0) == ' ';
     size_t size = 0;
 
     put(walk, '%');
-    if (byte_at(walk->cell, 0) == ' ') {
+    if (is_padded) {
         put(walk, '_');
         skip(walk, 1);
     }
@@ -86,8 +87,7 @@ static void spell_number(struct walk *walk, char letter) {
            is_digit(byte_at(walk->cell, size))) {
         size++;
     }
-    if (size == 1 && most == 2 && letter != 'D' &&
-        walk->out[walk->size - 1] == '%') {
+    if (size == 1 && most == 2 && letter != 'D' && !is_padded) {
         put(walk, '-');
     }
     put(walk, letter);
