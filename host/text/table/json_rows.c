@@ -160,6 +160,9 @@ int qres_json_row_cut(const struct qres_dialect *dialect, struct qres_cell row,
     skip = qres_json_lead_size(row);
     skip += skip + 1 < row.size && row.text[skip] == QRES_JSON_ESCAPE;
     row = (struct qres_cell){row.text + skip, row.size - skip};
+    if (row.size == 0) {
+        return QRES_E_RANGE;
+    }
     text->size = 0;
     result = qres_json_line_unescape(row, text);
     memset(spans, 0, dialect->columns * sizeof *spans);
