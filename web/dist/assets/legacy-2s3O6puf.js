@@ -1,1 +1,0 @@
-import{vt as e}from"./index-W4uY7S2a.js";e();

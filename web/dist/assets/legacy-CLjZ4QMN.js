@@ -1,0 +1,1 @@
+import{vt as e}from"./index-BPnpA67R.js";e();
