@@ -207,9 +207,10 @@ int text_to_utf8(struct text_converter *converter, struct qres_cell text,
 /* The byte for a character that is not ASCII; 0 if there is none. */
 static uint8_t find_windows_1252(const uint8_t *character, size_t size) {
     for (uint8_t byte = 0xff; byte >= 0x80; byte--) {
+        const uint8_t text[4] = {byte}; /* cppcheck overlooks the size of 1 */
         uint8_t own[WINDOWS_1252_BOUND(1)];
 
-        if (windows_1252_to_utf8(&byte, 1, own) == size &&
+        if (windows_1252_to_utf8(text, 1, own) == size &&
             memcmp(own, character, size) == 0) {
             return byte;
         }
