@@ -109,5 +109,5 @@ void conform_neighbourhood(struct conform *c) {
         }
         fold_verdicts(c, hood);
     }
-    QRES_ASSERT(next == (ROUNDS - policy.ripening) * HOURS);
+    QRES_ASSERT(next == (uint64_t)(ROUNDS - policy.ripening) * HOURS);
 }
