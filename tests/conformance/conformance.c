@@ -136,6 +136,7 @@ int main(void) {
     conform_privacy(&c);
     conform_vector(&c);
     conform_start_gene(&c);
+    conform_anomaly(&c);
     conform_section(&c, NULL);
     return 0;
 }

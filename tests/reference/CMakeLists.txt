@@ -57,3 +57,11 @@ if(TARGET qres_host_frames AND NOT CMAKE_CROSSCOMPILING)
   qres_test(long.reference.uplink TIMEOUT 3600 LABELS long:reference
     COMMAND ${uplink} 1000)
 endif()
+
+# An interpreter cannot load a library that is built with a sanitizer.
+if(TARGET libqres_shared AND NOT CMAKE_CROSSCOMPILING AND NOT QRES_SANITIZE
+   AND NOT QRES_FUZZ)
+  qres_test(reference.anomaly LABELS reference
+    COMMAND ${Python3_EXECUTABLE} tests/reference/reference_anomaly.py
+            $<TARGET_FILE:libqres_shared>)
+endif()

@@ -1,0 +1,219 @@
+/*
+ * anomaly.c: prepares samples for the baseline, and turns scores into events.
+ *
+ * Module: anomaly. Spec: spec/anomaly.md 1 to 3 and 6.
+ */
+#include "anomaly_state.h"
+
+#include <string.h>
+
+#define UNIT_BITS     38 /* of the value that chooses the unit */
+#define UNIT_BITS_MIN 26 /* a shorter value votes against a new unit */
+#define VOTES_SETTLED 32
+#define VOTES_MAX     1024
+
+#define COUNTER_RISES     32 /* for each fall, to become a counter */
+#define COUNTER_FALLS_MAX 2
+#define FALL_COST         8 /* a counter repays 1 with each rise */
+#define FALL_DEBT_MAX     32
+
+#define EPISODE_HOLD  64
+#define BACKOFF_STEP  1024 /* per event; each sample removes 1 */
+#define BACKOFF_FREE  2048
+#define BACKOFF_MAX   16384
+#define ESCALATION    4
+#define PEAK_HELD_MAX 4096 /* a higher one decays, so that it hides little */
+#define HOUR_MS       INT64_C(3600000)
+#define DAY_MS        (QRES_ANOMALY_HOUR_COUNT * HOUR_MS)
+
+_Static_assert(sizeof(struct qres_anomaly) <= 1024, "at most 1 KB per series");
+
+/* ---- the unit ----------------------------------------------------------- */
+
+/* A majority vote, so that an outlier neither sets nor changes the unit. */
+static void vote_on_unit(struct qres_anomaly *detector, int32_t magnitude) {
+    int32_t bits = magnitude - detector->exponent;
+    int is_large = bits > ANOMALY_VALUE_BITS;
+    int has_outgrown =
+        is_large &&
+        qres_bit_length64(qres_abs64(detector->previous)) == ANOMALY_VALUE_BITS;
+
+    if (detector->votes != 0 &&
+        (is_large ||
+         (bits < UNIT_BITS_MIN && detector->votes < VOTES_SETTLED))) {
+        if (--detector->votes != 0 && !has_outgrown) {
+            return;
+        }
+        detector->votes = 0;
+        detector->previous = 0;
+        /* A history of zeros is valid in any unit. */
+        if (has_outgrown || detector->baseline.known_count > 1 ||
+            detector->baseline.known[0].low != 0) {
+            memset(detector, 0, sizeof *detector);
+        }
+    }
+    if (detector->votes == 0) {
+        detector->exponent = magnitude - UNIT_BITS;
+    }
+    if (detector->votes < VOTES_MAX) {
+        detector->votes++;
+    }
+}
+
+/* Rounds towards zero and saturates. */
+static int64_t convert_sample(struct qres_anomaly *detector,
+                              const struct qres_anomaly_sample *sample) {
+    uint64_t size = qres_abs64(sample->value);
+    int32_t length = (int32_t)qres_bit_length64(size);
+    int32_t shift;
+
+    if (size == 0) {
+        return 0;
+    }
+    vote_on_unit(detector, length + sample->exponent);
+    shift = sample->exponent - detector->exponent;
+    if (length + shift > ANOMALY_VALUE_BITS) {
+        size = ANOMALY_VALUE_MAX;
+    } else if (shift >= 0) {
+        size <<= shift;
+    } else {
+        size = shift > -64 ? size >> -shift : 0;
+    }
+    return sample->value < 0 ? -(int64_t)size : (int64_t)size;
+}
+
+/* ---- time --------------------------------------------------------------- */
+
+/* Returns whether samples seem to be missing before this one. */
+static uint8_t track_interval(struct qres_anomaly *detector, int64_t time_ms) {
+    int64_t usual = detector->interval;
+    int64_t elapsed =
+        16 * anomaly_clip(qres_sub64_sat(time_ms, detector->time_ms),
+                          ANOMALY_ELAPSED_MAX);
+
+    detector->time_ms = time_ms;
+    if (detector->mode == ANOMALY_NEW || elapsed < 0) {
+        return 1;
+    }
+    detector->interval +=
+        usual == 0 ? elapsed
+                   : (anomaly_min(elapsed, 2 * usual + 8) - usual) / 8;
+    return elapsed > usual + usual / 2;
+}
+
+static uint8_t hour_of_day(const struct qres_anomaly_sample *sample) {
+    int64_t ms = sample->time_ms % DAY_MS;
+
+    return sample->is_sequence
+               ? BASELINE_NO_HOUR
+               : (uint8_t)((ms < 0 ? ms + DAY_MS : ms) / HOUR_MS);
+}
+
+/* ---- counters ----------------------------------------------------------- */
+
+static void restart_in_mode(struct qres_anomaly *detector, uint8_t mode) {
+    memset(&detector->baseline, 0, sizeof detector->baseline);
+    detector->mode = mode;
+    detector->falls = 0;
+}
+
+static void track_mode(struct qres_anomaly *detector, int64_t change) {
+    /* A counter that seldom moves, such as a rain gauge, needs fewer. */
+    int rises = detector->baseline.samples < QRES_ANOMALY_WARM_UP
+                    ? COUNTER_RISES
+                    : COUNTER_RISES / 4;
+
+    if (detector->mode == ANOMALY_NEW) {
+        detector->mode = ANOMALY_UNDECIDED;
+    } else if (detector->mode == ANOMALY_UNDECIDED) {
+        if (change < 0 && ++detector->falls > COUNTER_FALLS_MAX) {
+            detector->mode = ANOMALY_GAUGE;
+        } else if (change > 0 &&
+                   ++detector->rises >= rises * (detector->falls + 1)) {
+            restart_in_mode(detector, ANOMALY_COUNTER);
+        }
+    } else if (detector->mode != ANOMALY_GAUGE) {
+        if (change < 0 && detector->falls + FALL_COST > FALL_DEBT_MAX) {
+            restart_in_mode(detector, ANOMALY_GAUGE);
+        } else if (change < 0) {
+            detector->falls += FALL_COST;
+        } else if (change > 0 && detector->falls != 0) {
+            detector->falls--;
+        }
+    }
+}
+
+static void score_counter(struct qres_anomaly *detector,
+                          struct baseline_input input,
+                          struct qres_anomaly_event *best) {
+    if (input.value >= detector->previous && !input.follows_gap) {
+        input.value =
+            anomaly_min(input.value - detector->previous, ANOMALY_VALUE_MAX);
+        qres_baseline_step(&detector->baseline, &input, best);
+        best->is_counter = 1;
+    } else if (input.value < detector->previous &&
+               detector->mode == ANOMALY_COUNTER &&
+               detector->baseline.samples >= QRES_ANOMALY_WARM_UP &&
+               detector->previous - input.value >
+                   2 * baseline_highest(&detector->baseline)) {
+        /* A smaller decrease can be the peak of a smooth signal. */
+        detector->mode = ANOMALY_WRAPPING;
+        *best = (struct qres_anomaly_event){.observed = input.value,
+                                            .nearest = detector->previous,
+                                            .score = 2 * QRES_ANOMALY_ONE,
+                                            .kind = QRES_ANOMALY_RESET};
+    }
+}
+
+/* ---- events ------------------------------------------------------------- */
+
+/* Returns whether the score starts or escalates an episode. */
+static int track_episode(struct qres_anomaly *detector, uint32_t score,
+                         uint32_t sensitivity) {
+    int is_event = score > (uint64_t)ESCALATION * detector->peak;
+    uint64_t threshold = QRES_ANOMALY_ONE;
+
+    if (detector->backoff != 0 && --detector->backoff > BACKOFF_FREE) {
+        threshold = threshold * detector->backoff / BACKOFF_FREE;
+    }
+    if ((uint64_t)score * sensitivity <= threshold * QRES_ANOMALY_ONE) {
+        if (detector->hold == 0 || --detector->hold == 0) {
+            detector->peak = 0;
+        } else if (detector->peak > PEAK_HELD_MAX) {
+            detector->peak -= detector->peak / 4;
+        }
+        return 0;
+    }
+    qres_baseline_accept_level(&detector->baseline);
+    detector->hold = EPISODE_HOLD;
+    detector->peak = score > detector->peak ? score : detector->peak;
+    if (is_event) {
+        detector->backoff = (uint16_t)anomaly_min(
+            (int64_t)detector->backoff + BACKOFF_STEP, BACKOFF_MAX);
+    }
+    return is_event;
+}
+
+int qres_anomaly_step(struct qres_anomaly *detector,
+                      const struct qres_anomaly_sample *sample,
+                      uint32_t sensitivity, struct qres_anomaly_event *event) {
+    struct baseline_input input = {convert_sample(detector, sample),
+                                   hour_of_day(sample), 0};
+    struct qres_anomaly_event best = {0};
+
+    input.follows_gap = track_interval(detector, sample->time_ms);
+    track_mode(detector, input.value - detector->previous);
+    if (detector->mode >= ANOMALY_COUNTER) {
+        score_counter(detector, input, &best);
+    } else {
+        qres_baseline_step(&detector->baseline, &input, &best);
+    }
+    detector->previous = input.value;
+    if (!track_episode(detector, best.score,
+                       sensitivity != 0 ? sensitivity : QRES_ANOMALY_ONE)) {
+        return 0;
+    }
+    best.exponent = detector->exponent;
+    *event = best;
+    return 1;
+}

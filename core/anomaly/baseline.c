@@ -1,0 +1,301 @@
+/*
+ * baseline.c: scores a value against the recent behaviour of its series.
+ *
+ * Module: anomaly. Spec: spec/anomaly.md 5, which fixes all constants.
+ */
+#include "baseline.h"
+
+#include <string.h>
+
+#define SIGNALS_START   16 /* samples, by which `scale` ignores outliers */
+#define ENVELOPES_START 48 /* samples, by which the means have settled */
+#define ENVELOPE_BLOCK  16
+#define DRIFT_BLOCKS    16  /* in the remembered samples */
+#define MATURE_SAMPLES  512 /* a younger baseline gives lower scores */
+#define MEAN_WINDOW     64
+#define DAILY_WINDOW    16
+#define PROFILE_DAYS    4
+#define OUTLIERS_MAX    3 /* that a generation does not learn */
+#define EARLY_MARGIN    128
+#define FAR_RUN_MAX     3
+
+#define GENERATION_MIN   4096
+#define GENERATION_HOURS 168 /* so that a fast series remembers a week */
+
+/* The tolerance is the span of earlier values divided by these. */
+#define VALUE_DIVISOR 128
+static const uint8_t signal_divisors[QRES_ANOMALY_SIGNAL_COUNT] = {4, 8, 4, 8,
+                                                                   4};
+
+static const struct qres_anomaly_range empty_range = {1, 0};
+
+static void count_up(uint8_t *count) {
+    *count = (uint8_t)(*count + (*count != UINT8_MAX));
+}
+
+static void join_range(struct qres_anomaly_range *range,
+                       struct qres_anomaly_range other) {
+    if (range->low > range->high) {
+        *range = other;
+    } else if (other.low <= other.high) {
+        range->low = anomaly_min(range->low, other.low);
+        range->high = range->high > other.high ? range->high : other.high;
+    }
+}
+
+/* ---- scores ------------------------------------------------------------- */
+
+static uint32_t score_distance(uint64_t distance, uint64_t tolerance) {
+    uint64_t score;
+
+    if (distance >> 48 != 0) {
+        distance >>= 16;
+        tolerance >>= 16;
+    }
+    score = distance * QRES_ANOMALY_ONE / (tolerance + 1);
+    return score < QRES_ANOMALY_SCORE_MAX ? (uint32_t)score
+                                          : QRES_ANOMALY_SCORE_MAX;
+}
+
+/* A distance that quantisation explains. */
+static int64_t dead_band(const struct qres_anomaly_baseline *baseline) {
+    return anomaly_min(baseline->resolution + baseline->resolution / 2,
+                       baseline->scale / 2) +
+           ANOMALY_ROUNDING;
+}
+
+static void run_test(const struct qres_anomaly_baseline *baseline,
+                     struct qres_anomaly_event test, int64_t tolerance,
+                     struct qres_anomaly_event *best) {
+    int64_t distance = anomaly_abs(test.observed - test.nearest);
+
+    if (baseline->samples < QRES_ANOMALY_WARM_UP ||
+        distance <= dead_band(baseline)) {
+        return;
+    }
+    test.score = score_distance((uint64_t)distance, (uint64_t)tolerance);
+    if (baseline->samples < MATURE_SAMPLES) {
+        test.score = test.score * baseline->samples / MATURE_SAMPLES;
+    }
+    if (test.score > best->score) {
+        *best = test;
+    }
+}
+
+/* ---- the value ---------------------------------------------------------- */
+
+/* A drifting series sets records all the time; its level is tested instead. */
+static int is_drift(const struct qres_anomaly_baseline *baseline,
+                    int64_t value) {
+    return anomaly_abs(value - baseline->level) / 4 < baseline->noise ||
+           anomaly_abs(value - baseline->last) / 2 < baseline->noise;
+}
+
+/* A smooth series reaches new values through steps of its usual size. */
+static int is_smooth_step(const struct qres_anomaly_baseline *baseline,
+                          int64_t value) {
+    const struct qres_anomaly_range *steps =
+        &baseline->envelopes[QRES_ANOMALY_STEP].known;
+    int64_t span = steps->high - steps->low;
+
+    return span < baseline->scale / 2 &&
+           anomaly_abs(value - baseline->last) <= span;
+}
+
+/* Returns 0 for an outlier that is not learned. */
+static int check_value(struct qres_anomaly_baseline *baseline, int64_t value,
+                       struct qres_anomaly_event *best) {
+    struct qres_anomaly_range *known = baseline->known;
+    struct qres_anomaly_event test = {
+        .observed = value,
+        .nearest = qres_range_set_nearest(known, baseline->known_count, value)};
+    int is_inside = value > known[0].low && value < baseline_highest(baseline);
+
+    if (test.nearest != value && !is_smooth_step(baseline, value) &&
+        (is_inside || !is_drift(baseline, value))) {
+        test.kind = is_inside ? QRES_ANOMALY_RARE : QRES_ANOMALY_RANGE;
+        run_test(baseline, test,
+                 baseline->scale / VALUE_DIVISOR +
+                     anomaly_min(baseline->noise, baseline->scale) / 3,
+                 best);
+    }
+    if (best->score != 0 && baseline->outliers < OUTLIERS_MAX &&
+        anomaly_abs(value - test.nearest) > baseline->scale / 2) {
+        baseline->outliers++;
+        return 0;
+    }
+    if (test.nearest != value || baseline->known_count == 0) {
+        qres_range_set_add(known, &baseline->known_count, value);
+        baseline->scale = qres_range_set_scale(known, baseline->known_count);
+    }
+    qres_range_set_add(baseline->next, &baseline->next_count, value);
+    return 1;
+}
+
+/* ---- derived signals ---------------------------------------------------- */
+
+/* Without `best`, the signal is only learned. */
+static void check_signal(struct qres_anomaly_baseline *baseline, uint8_t kind,
+                         int64_t signal, struct qres_anomaly_event *best) {
+    struct qres_anomaly_envelope *envelope = &baseline->envelopes[kind];
+    const struct qres_anomaly_range known = envelope->known;
+    const struct qres_anomaly_range point = {signal, signal};
+
+    if (best != NULL && known.low <= known.high &&
+        (signal < known.low || signal > known.high)) {
+        const struct qres_anomaly_event test = {
+            .observed = signal,
+            .nearest = signal < known.low ? known.low : known.high,
+            .kind = kind};
+        int64_t span = known.high - known.low;
+
+        /* A young envelope underestimates the span. */
+        run_test(baseline, test,
+                 span / signal_divisors[kind] +
+                     span / (baseline->samples / EARLY_MARGIN + 1),
+                 best);
+    }
+    join_range(&envelope->block, point);
+}
+
+static void end_hour(struct qres_anomaly_baseline *baseline) {
+    int64_t *usual = &baseline->profile[baseline->hour];
+    uint8_t *days = &baseline->days[baseline->hour];
+
+    if (*days != 0) {
+        count_up(&baseline->daily_hours);
+    }
+    *days = *days < PROFILE_DAYS ? (uint8_t)(*days + 1) : PROFILE_DAYS;
+    *usual += (baseline->hour_mean - *usual) / *days;
+    baseline->hour_samples = 0;
+    count_up(&baseline->age_hours);
+}
+
+static void check_daily(struct qres_anomaly_baseline *baseline,
+                        const struct baseline_input *input,
+                        struct qres_anomaly_event *best) {
+    int is_ready;
+
+    if (input->hour != baseline->hour && baseline->hour_samples != 0) {
+        end_hour(baseline);
+    }
+    baseline->hour = input->hour;
+    baseline->hour_samples += baseline->hour_samples != UINT32_MAX;
+    baseline->hour_mean +=
+        (input->value - baseline->hour_mean) / baseline->hour_samples;
+    if (baseline->days[input->hour] == 0) {
+        return;
+    }
+    baseline->daily +=
+        (input->value - baseline->profile[input->hour] - baseline->daily) /
+        DAILY_WINDOW;
+    is_ready = baseline->daily_samples >= QRES_ANOMALY_WARM_UP &&
+               baseline->daily_hours >= QRES_ANOMALY_HOUR_COUNT;
+    check_signal(baseline, QRES_ANOMALY_DAILY, baseline->daily,
+                 is_ready ? best : NULL);
+    /* A deviation shifts the profile, and so returns inverted a day later. */
+    check_signal(baseline, QRES_ANOMALY_DAILY, -baseline->daily / 2, NULL);
+    count_up(&baseline->daily_samples);
+}
+
+static void check_signals(struct qres_anomaly_baseline *baseline,
+                          const struct baseline_input *input,
+                          struct qres_anomaly_event *best) {
+    int64_t step = input->value - baseline->last;
+    int64_t size = anomaly_abs(step);
+    int64_t window = anomaly_min((int64_t)baseline->samples - SIGNALS_START + 1,
+                                 MEAN_WINDOW);
+    int is_far = size > 2 * baseline->scale;
+
+    /* An error code such as -9999 would dominate the means for a long time. */
+    if (is_far && baseline->far_run < FAR_RUN_MAX) {
+        baseline->far_run++;
+        return;
+    }
+    baseline->far_run = 0;
+    baseline->last = input->value;
+    if (window <= 0) {
+        baseline->level = input->value;
+        return;
+    }
+    if (!is_far && !input->follows_gap) {
+        baseline->noise += (size - baseline->noise) / window;
+        check_signal(baseline, QRES_ANOMALY_STEP, step, best);
+    }
+    baseline->level += (input->value - baseline->level) / window;
+    if (baseline->samples >= ENVELOPES_START) {
+        check_signal(baseline, QRES_ANOMALY_LEVEL, baseline->level, best);
+        check_signal(baseline, QRES_ANOMALY_NOISE, baseline->noise, best);
+        check_signal(baseline, QRES_ANOMALY_DRIFT, baseline->level, best);
+    }
+    if (input->hour != BASELINE_NO_HOUR) {
+        check_daily(baseline, input, best);
+    }
+    if (size > ANOMALY_ROUNDING &&
+        (baseline->resolution == 0 || size < baseline->resolution)) {
+        baseline->resolution = size;
+    }
+}
+
+/* ---- ageing ------------------------------------------------------------- */
+
+/* The delay keeps a slow signal from marking its own path as normal. */
+static void end_block(struct qres_anomaly_envelope *envelope) {
+    join_range(&envelope->known, envelope->waiting);
+    join_range(&envelope->next, envelope->waiting);
+    envelope->waiting = envelope->block;
+    envelope->block = empty_range;
+}
+
+static void end_generation(struct qres_anomaly_baseline *baseline) {
+    memcpy(baseline->known, baseline->next, sizeof baseline->known);
+    memset(baseline->next, 0, sizeof baseline->next);
+    baseline->known_count = baseline->next_count;
+    baseline->next_count = 0;
+    baseline->scale =
+        qres_range_set_scale(baseline->known, baseline->known_count);
+    for (unsigned i = 0; i < QRES_ANOMALY_SIGNAL_COUNT; i++) {
+        baseline->envelopes[i].known = baseline->envelopes[i].next;
+        baseline->envelopes[i].next = empty_range;
+    }
+    baseline->outliers = 0;
+    baseline->samples = baseline->age;
+    baseline->age = 0;
+    baseline->age_hours = 0;
+}
+
+void qres_baseline_step(struct qres_anomaly_baseline *baseline,
+                        const struct baseline_input *input,
+                        struct qres_anomaly_event *best) {
+    QRES_ASSERT(anomaly_abs(input->value) <= ANOMALY_VALUE_MAX);
+    QRES_ASSERT(input->hour <= BASELINE_NO_HOUR && best->score == 0);
+    for (unsigned i = 0;
+         baseline->samples == 0 && i < QRES_ANOMALY_SIGNAL_COUNT; i++) {
+        baseline->envelopes[i] = (struct qres_anomaly_envelope){
+            empty_range, empty_range, empty_range, empty_range};
+    }
+    if (check_value(baseline, input->value, best)) {
+        check_signals(baseline, input, best);
+    }
+    baseline->samples++;
+    if (++baseline->age % ENVELOPE_BLOCK == 0) {
+        for (unsigned i = 0; i < QRES_ANOMALY_DRIFT; i++) {
+            end_block(&baseline->envelopes[i]);
+        }
+    }
+    if (++baseline->drift_age > baseline->samples / DRIFT_BLOCKS) {
+        end_block(&baseline->envelopes[QRES_ANOMALY_DRIFT]);
+        baseline->drift_age = 0;
+    }
+    if (baseline->age >= BASELINE_AGE_MAX ||
+        (baseline->age >= GENERATION_MIN &&
+         (input->hour == BASELINE_NO_HOUR ||
+          baseline->age_hours >= GENERATION_HOURS))) {
+        end_generation(baseline);
+    }
+}
+
+void qres_baseline_accept_level(struct qres_anomaly_baseline *baseline) {
+    join_range(&baseline->envelopes[QRES_ANOMALY_DRIFT].known,
+               (struct qres_anomaly_range){baseline->level, baseline->level});
+}

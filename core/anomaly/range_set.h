@@ -1,0 +1,41 @@
+/*
+ * range_set.h: a set of values, approximated by a few disjoint ranges.
+ *
+ * Module: anomaly. Spec: spec/anomaly.md 4. The ranges are in ascending order,
+ * and both ends of each are values that were added.
+ */
+#ifndef QRES_RANGE_SET_H
+#define QRES_RANGE_SET_H
+
+#include "qres/anomaly.h"
+
+/* Of a value. The widest intermediate result is 6 times as large. */
+#define ANOMALY_VALUE_BITS 60
+#define ANOMALY_VALUE_MAX  (INT64_C(1) << ANOMALY_VALUE_BITS)
+#define ANOMALY_ROUNDING   64 /* units; the error of a moving average */
+
+static inline int64_t anomaly_abs(int64_t x) {
+    return x < 0 ? -x : x;
+}
+
+static inline int64_t anomaly_min(int64_t a, int64_t b) {
+    return a < b ? a : b;
+}
+
+static inline int64_t anomaly_clip(int64_t x, int64_t limit) {
+    return x < -limit ? -limit : anomaly_min(x, limit);
+}
+
+/* `value` itself if a range contains it or the set is empty. */
+int64_t qres_range_set_nearest(const struct qres_anomaly_range *ranges,
+                               unsigned count, int64_t value);
+
+/* A full set closes its narrowest gap. */
+void qres_range_set_add(struct qres_anomaly_range *ranges, uint8_t *count,
+                        int64_t value);
+
+/* The span of the set, in which a remote range has limited weight. */
+int64_t qres_range_set_scale(const struct qres_anomaly_range *ranges,
+                             unsigned count);
+
+#endif
