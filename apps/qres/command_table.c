@@ -221,6 +221,18 @@ const struct cli_command command_table[COMMAND_COUNT] = {
          "qres stream simulate weather.csv --bound 0.1 --loss 0.3\n"
          "qres stream send weather.csv --bound 0.1 -o weather.qst\n"
          "qres stream receive weather.qst -o received.csv\n"},
+    [COMMAND_ANOMALIES] =
+        {"anomalies", "FILE...", "find unusual readings in each column",
+         "Compares each number with the earlier values of its column, and "
+         "prints the time, row (from 0), score and reason of each anomaly: an "
+         "unusual value or step, a change of level or noise, or a departure "
+         "from the daily pattern. The first 150 values are only learned. FILE "
+         "may be a .qres file or any table that compress accepts, with or "
+         "without timestamps.",
+         1, SIZE_MAX,
+         "qres anomalies stations.csv\n"
+         "# Plot only the clear cases\n"
+         "qres anomalies stations.csv --sensitivity 0.3 --svg anomalies.svg\n"},
     [COMMAND_WATCH] =
         {"watch", "FILE...", "detect drifting, stuck and offline sensors",
          "Compares columns that measure the same quantity, either in one table "
@@ -399,15 +411,16 @@ const char manual_tail[] =
     ".BR qresd (8)\n";
 
 command_run *const command_runs[COMMAND_COUNT] = {
-    [COMMAND_COMPRESS] = run_compress, [COMMAND_DECOMPRESS] = run_decompress,
-    [COMMAND_APPEND] = run_append,     [COMMAND_INFO] = run_info,
-    [COMMAND_VERIFY] = run_verify,     [COMMAND_CAT] = run_cat,
-    [COMMAND_BENCH] = run_bench,       [COMMAND_PACKETS] = run_packets,
-    [COMMAND_TRAIN] = run_train,       [COMMAND_NEURON] = run_neuron,
-    [COMMAND_GENE] = run_gene,         [COMMAND_STREAM] = run_stream,
-    [COMMAND_WATCH] = run_watch,       [COMMAND_QUERY] = run_query,
-    [COMMAND_FORECAST] = run_forecast, [COMMAND_NODE] = run_node,
-    [COMMAND_SWARM] = run_swarm,       [COMMAND_CERT] = run_cert,
-    [COMMAND_PROOF] = run_proof,       [COMMAND_PRIVACY] = run_privacy,
-    [COMMAND_HELP] = run_help,         [COMMAND_UPLINK] = run_uplink,
+    [COMMAND_COMPRESS] = run_compress,   [COMMAND_DECOMPRESS] = run_decompress,
+    [COMMAND_APPEND] = run_append,       [COMMAND_INFO] = run_info,
+    [COMMAND_VERIFY] = run_verify,       [COMMAND_CAT] = run_cat,
+    [COMMAND_BENCH] = run_bench,         [COMMAND_PACKETS] = run_packets,
+    [COMMAND_TRAIN] = run_train,         [COMMAND_NEURON] = run_neuron,
+    [COMMAND_GENE] = run_gene,           [COMMAND_STREAM] = run_stream,
+    [COMMAND_WATCH] = run_watch,         [COMMAND_QUERY] = run_query,
+    [COMMAND_FORECAST] = run_forecast,   [COMMAND_NODE] = run_node,
+    [COMMAND_SWARM] = run_swarm,         [COMMAND_CERT] = run_cert,
+    [COMMAND_PROOF] = run_proof,         [COMMAND_PRIVACY] = run_privacy,
+    [COMMAND_HELP] = run_help,           [COMMAND_UPLINK] = run_uplink,
+    [COMMAND_ANOMALIES] = run_anomalies,
 };

@@ -19,13 +19,14 @@
 #define SAMPLE_READERS                                                         \
     (CODERS | KNOWN_BY(PACKETS) | KNOWN_BY(TRAIN) | KNOWN_BY(NEURON) |         \
      KNOWN_BY(STREAM))
+#define DETECTORS (KNOWN_BY(ANOMALIES) | KNOWN_BY(WATCH))
 #define TABLE_READERS                                                          \
     (SAMPLE_READERS | KNOWN_BY(FORECAST) | KNOWN_BY(CAT) | KNOWN_BY(INFO) |    \
-     KNOWN_BY(WATCH) | KNOWN_BY(UPLINK))
+     DETECTORS | KNOWN_BY(UPLINK))
 #define WRITERS                                                                \
     (SELECTORS | KNOWN_BY(COMPRESS) | KNOWN_BY(DECOMPRESS) | KNOWN_BY(BENCH) | \
      KNOWN_BY(PACKETS) | KNOWN_BY(TRAIN) | KNOWN_BY(NEURON) | KNOWN_BY(GENE) | \
-     KNOWN_BY(STREAM) | KNOWN_BY(WATCH) | KNOWN_BY(PROOF))
+     KNOWN_BY(STREAM) | DETECTORS | KNOWN_BY(PROOF))
 #define ALL ((1u << COMMAND_COUNT) - 1)
 
 #define LEVEL_CHOICES   "0=0 1=1 2=2 3=3 fast=0 edge=1 best=2 archive=3"
@@ -166,7 +167,7 @@ static const struct cli_option option_table[] = {
     /* Selection */
     {"columns", "A,B", NULL,
      "select columns by name, or by index from 0 (default: all)",
-     FIELD(columns), SELECTORS, 0, OPTION_TEXT},
+     FIELD(columns), SELECTORS | KNOWN_BY(ANOMALIES), 0, OPTION_TEXT},
     {"column", "A", NULL, "analyse one column, by name or by index from 0",
      FIELD(column), KNOWN_BY(NEURON), 0, OPTION_TEXT},
     {"column", "A", NULL,
@@ -366,10 +367,16 @@ static const struct cli_option last_option_table[] = {
      FIELD(svg), KNOWN_BY(NEURON), 0, OPTION_TEXT},
     {"svg", "FILE", NULL, "plot each column and its estimate in FILE",
      FIELD(svg), KNOWN_BY(WATCH), 0, OPTION_TEXT},
+    {"sensitivity", "S", NULL,
+     "report scores above 1/S; from 0.01 to 10, and higher values give more "
+     "findings (default: 1)",
+     FIELD(sensitivity), KNOWN_BY(ANOMALIES), 0, OPTION_TEXT},
+    {"svg", "FILE", NULL, "plot each column and its anomalies in FILE",
+     FIELD(svg), KNOWN_BY(ANOMALIES), 0, OPTION_TEXT},
     {"sensor", "A,B", NULL,
      "columns that name the sensor in each row of a long table, or none "
      "(default: detected)",
-     FIELD(sensor), KNOWN_BY(WATCH), 0, OPTION_TEXT},
+     FIELD(sensor), DETECTORS, 0, OPTION_TEXT},
     {"fill", "OUT", NULL,
      "write the table with missing values imputed to OUT, a .csv or .qres "
      "file; requires a single FILE",
@@ -400,8 +407,8 @@ static const struct cli_option last_option_table[] = {
     {"json", NULL, NULL, "print the report as JSON on standard output",
      FIELD(json),
      CODERS | KNOWN_BY(FORECAST) | KNOWN_BY(INFO) | KNOWN_BY(VERIFY) |
-         KNOWN_BY(PACKETS) | KNOWN_BY(TRAIN) | KNOWN_BY(WATCH) |
-         KNOWN_BY(PROOF) | KNOWN_BY(PRIVACY),
+         KNOWN_BY(PACKETS) | KNOWN_BY(TRAIN) | DETECTORS | KNOWN_BY(PROOF) |
+         KNOWN_BY(PRIVACY),
      0, OPTION_FLAG},
     {"json", NULL, NULL,
      "print one line of JSON per row, or a JSON report with --summary",

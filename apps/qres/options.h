@@ -51,6 +51,7 @@ struct options {
     const char *fill;
     const char *store; /* NULL: the default folder */
     const char *column;
+    const char *sensitivity;
     const char *gene;
     const char *prior;
     const char *bound;
@@ -149,6 +150,7 @@ enum command_id {
     COMMAND_NEURON,
     COMMAND_GENE,
     COMMAND_STREAM,
+    COMMAND_ANOMALIES,
     COMMAND_WATCH,
     COMMAND_QUERY,
     COMMAND_FORECAST,
@@ -188,6 +190,7 @@ enum exit_code run_gene(const struct options *options);
 enum exit_code run_stream(const struct options *options);
 enum exit_code run_watch(const struct options *options);
 enum exit_code run_query(const struct options *options);
+enum exit_code run_anomalies(const struct options *options);
 enum exit_code run_forecast(const struct options *options);
 enum exit_code run_node(const struct options *options);
 enum exit_code run_swarm(const struct options *options);

@@ -28,3 +28,16 @@ void written_note(struct written *file, const char *path) {
         file->number = status.st_ino;
     }
 }
+
+bool written_is_input(const char *path, const char *const *inputs,
+                      size_t count) {
+    struct written file = {0};
+
+    written_note(&file, path);
+    for (size_t i = 0; i < count; i++) {
+        if (written_has(&file, 1, inputs[i])) {
+            return true;
+        }
+    }
+    return false;
+}

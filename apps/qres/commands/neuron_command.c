@@ -183,6 +183,25 @@ static size_t end_of(const struct trace *trace, size_t from,
     return to;
 }
 
+/* They are too frequent to list beside the other events. */
+static void print_trends(const struct trace *trace) {
+    size_t counts[2] = {0};
+    size_t last = 0;
+
+    for (size_t i = 1; i < trace->count; i++) {
+        if (trace->rows[i].trend != 0 &&
+            trace->rows[i].trend != trace->rows[i - 1].trend) {
+            counts[trace->rows[i].trend > 0]++;
+            last = i;
+        }
+    }
+    if (last != 0) {
+        (void)printf("  trends    prestorm warnings: %zu rising, %zu falling; "
+                     "the last at row %zu\n",
+                     counts[1], counts[0], last);
+    }
+}
+
 static void print_events(const struct trace *trace) {
     size_t count = 0;
 
@@ -236,6 +255,7 @@ static void print_column(const struct trace *trace, const char *gene,
     print_gene(trace, gene);
     if (!only_figures) {
         print_timeline(trace, coloured);
+        print_trends(trace);
         print_events(trace);
     }
 }
@@ -254,10 +274,12 @@ static void print_rows(const struct trace *trace) {
         json_exact(&json, "prediction", row->prediction);
         json_real(&json, "surprise", row->surprise / 256.0, 4);
         json_real(&json, "alarm", row->alarm / 256.0, 3);
-        json_text(&json, "regime",
-                  qres_regime_policy((enum qres_regime)row->regime)->name);
+        json_text(&json, "regime", qres_regime_policy(trace_regime(row))->name);
         json_bool(&json, "spike", row->is_spike);
         json_bool(&json, "still", row->is_still);
+        json_integer(&json, "trend", row->trend);
+        json_text(&json, "error_regime",
+                  qres_regime_policy((enum qres_regime)row->regime)->name);
         json_close(&json, '}');
     }
 }

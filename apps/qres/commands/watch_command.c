@@ -25,19 +25,6 @@ static bool ends_with(const char *path, const char *ending) {
            strcmp(path + size - strlen(ending), ending) == 0;
 }
 
-/* What is read is not written over, -f or not. */
-static bool is_input(const struct options *options, const char *path) {
-    struct written file = {0};
-
-    written_note(&file, path);
-    for (size_t i = 0; i < options->operand_count; i++) {
-        if (written_has(&file, 1, options->operands[i])) {
-            return true;
-        }
-    }
-    return false;
-}
-
 static enum exit_code check(const struct options *options) {
     const char *const outputs[] = {options->fill, options->svg};
 
@@ -54,7 +41,9 @@ static enum exit_code check(const struct options *options) {
                          options->fill);
     }
     for (size_t i = 0; i < 2; i++) {
-        if (outputs[i] != NULL && is_input(options, outputs[i])) {
+        if (outputs[i] != NULL &&
+            written_is_input(outputs[i], options->operands,
+                             options->operand_count)) {
             return say_usage("watch",
                              "%s: cannot overwrite an input file; choose "
                              "another output name",

@@ -8,6 +8,9 @@
 #include <math.h>
 #include <stdarg.h>
 #include <stdio.h>
+#include <string.h>
+
+#include "utf8.h"
 
 void svg_begin(struct svg *svg, double width, double height) {
     svg_print(svg,
@@ -41,11 +44,17 @@ void svg_print(struct svg *svg, const char *format, ...) {
 void svg_print_escaped(struct svg *svg, const char *text) {
     for (; *text != '\0'; text++) {
         unsigned char byte = (unsigned char)*text;
+        size_t size =
+            utf8_sequence_size((const uint8_t *)text, strnlen(text, 4));
 
         if (byte == '<' || byte == '>' || byte == '&') {
             svg_print(svg, "&#%u;", byte);
         } else if (byte >= 32 && byte < 127) {
             svg_print(svg, "%c", byte);
+        } else if (size > 1 && strncmp(text, "\xef\xbf", 2) != 0) {
+            /* XML forbids two characters that start with those bytes. */
+            svg_print(svg, "%.*s", (int)size, text);
+            text += size - 1;
         } else {
             svg_print(svg, "?");
         }

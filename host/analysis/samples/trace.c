@@ -11,7 +11,9 @@
 #include <string.h>
 
 #include "describe.h"
+#include "native_only.h"
 #include "qres/residual.h"
+#include "qres/trend.h"
 
 #define SPREAD_MAX    ((uint64_t)1 << 54)
 #define CODED_MAX     13 /* bytes of a residual, at most */
@@ -49,6 +51,7 @@ struct run {
     struct qres_detector detector;
     struct qres_spike spike;
     struct qres_still still;
+    struct qres_trend trend;
 };
 
 static void close_run(struct run *run) {
@@ -289,6 +292,16 @@ static int begin(struct run *run, const struct trace_plan *plan, size_t rows,
     return result;
 }
 
+/* Ranks in an alphabet would distort the slope. */
+static int8_t follow_trend(struct run *run, int64_t sample) {
+    int64_t top = (int64_t)run->front.alphabet_count - 1;
+
+    if (!run->is_scaled && top >= 0) {
+        sample = run->alphabet[sample < top ? sample : top];
+    }
+    return (int8_t)qres_trend_step(&run->trend, sample);
+}
+
 static void follow(struct run *run, struct trace *trace, struct trace_row *row,
                    int64_t sample) {
     const struct qres_neuron_ops *neuron = run->neuron;
@@ -315,7 +328,10 @@ static void follow(struct run *run, struct trace *trace, struct trace_row *row,
     run->step = qres_sub64_wrap(sample, run->last);
     run->last = sample;
     trace->surprise += bits;
-    trace->regimes[row->regime]++;
+    if (NATIVE_ONLY(true)) {
+        row->trend = follow_trend(run, sample);
+    }
+    trace->regimes[trace_regime(row)]++;
 }
 
 static void show_model(const struct run *run, const struct trace_plan *plan,
@@ -341,6 +357,7 @@ static void run_model(struct run *run, struct trace *trace,
 
         row->value = row->prediction = NAN;
         row->regime = run->detector.regime;
+        row->trend = run->trend.direction;
         row->is_still = run->still.is_still;
         if (!run->present[i]) {
             continue;

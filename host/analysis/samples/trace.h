@@ -26,16 +26,24 @@ struct trace_row {
     uint16_t surprise; /* Q8.8 bits */
     uint8_t regime;    /* enum qres_regime */
     uint8_t cause;     /* enum qres_gauge_kind, of what is not calm */
+    int8_t trend;      /* see qres_trend_step */
     uint8_t is_spike;
     uint8_t is_still; /* see qres_still_step */
     uint32_t alarm;   /* Q8.8, see qres_detector_alarm */
 };
 
+/* The regime to show: a trend is a warning too (spec/anomaly.md 8). */
+static inline enum qres_regime trace_regime(const struct trace_row *row) {
+    return row->trend != 0 && row->regime != QRES_REGIME_STORM
+               ? QRES_REGIME_PRESTORM
+               : (enum qres_regime)row->regime;
+}
+
 /* What a row looks like in a timeline: its regime, or that it stands still. */
 enum { TRACE_STILL = QRES_REGIME_COUNT, TRACE_SHADES };
 
 static inline unsigned trace_shade(const struct trace_row *row) {
-    return row->is_still ? (unsigned)TRACE_STILL : row->regime;
+    return row->is_still ? (unsigned)TRACE_STILL : (unsigned)trace_regime(row);
 }
 
 struct trace {

@@ -146,3 +146,36 @@ int row_times_read(const struct qres_file *file, const struct time_key *key,
     qres_rows_close(rows);
     return result;
 }
+
+int row_times_number(const struct qres_file *file, row_time_put *put,
+                     void *context, struct qres_error *error) {
+    const struct qres_info *info = qres_file_info(file);
+    const char *names[] = {info->field_count != 0 ? info->fields[0].name : NULL,
+                           NULL};
+    const struct qres_selection selection = {.names = names,
+                                             .batch_rows = BATCH_ROWS};
+    const struct qres_moment moment = {0};
+    const struct qres_batch *batch = NULL;
+    struct qres_rows *rows = NULL;
+    int64_t row = 0;
+    int result;
+
+    if (info->field_count == 0) {
+        return QRES_OK;
+    }
+    result = qres_file_read(file, &selection, &rows, error);
+    while (result == QRES_OK) {
+        result = qres_rows_next(rows, &batch, error);
+        if (result != QRES_OK || batch->row_count == 0) {
+            break;
+        }
+        for (size_t i = 0; i < batch->row_count && result == QRES_OK; i++) {
+            result = put(context, row++ * BILLION, &moment);
+        }
+    }
+    if (result == QRES_OK) {
+        say_malformed(file, batch->left_out);
+    }
+    qres_rows_close(rows);
+    return result;
+}

@@ -27,5 +27,8 @@ typedef int row_time_put(void *context, int64_t time_ns,
  */
 int row_times_read(const struct qres_file *file, const struct time_key *key,
                    row_time_put *put, void *context, struct qres_error *error);
+/* The same for a table without timestamps: row N has the time N seconds. */
+int row_times_number(const struct qres_file *file, row_time_put *put,
+                     void *context, struct qres_error *error);
 
 #endif

@@ -10,6 +10,8 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "native_only.h"
+
 #define BATCH_ROWS 16384
 #define LOADED_MAX ((size_t)1 << 25) /* values, unless one column has more */
 #define HOLD_MIN_S 300               /* between repetitions of a held value */
@@ -23,6 +25,8 @@ struct pass {
     struct watch_tables *all;
     const struct watch_table *table;
     take_reading *take;
+    watch_visitor *visit; /* replaces `take`; or NULL */
+    void *context;
     size_t first; /* the index of the first of the fields that are read */
     size_t count;
     double *loaded;     /* [count][row_count]; NULL while streaming */
@@ -37,9 +41,15 @@ static int take_cell(struct pass *pass, size_t row, size_t index,
     int64_t time_s = table->order.stamps[row].time_s;
     uint32_t sensor = watch_table_sensor(table, row, pass->first + index);
 
-    return time_s != NO_TIME && sensor != NO_SENSOR
-               ? pass->take(pass, sensor, time_s, value)
-               : QRES_OK;
+    if (time_s == NO_TIME || sensor == NO_SENSOR) {
+        return QRES_OK;
+    }
+    if (NATIVE_ONLY(pass->visit != NULL)) {
+        const struct watch_reading reading = {table, row, sensor, value};
+
+        return pass->visit(pass->context, &reading);
+    }
+    return pass->take(pass, sensor, time_s, value);
 }
 
 static int take_batch(struct pass *pass, const struct qres_batch *batch,
@@ -115,7 +125,8 @@ static int read_unsorted(struct pass *pass, struct qres_error *error) {
 
 static int read_table(struct pass *pass, const struct watch_table *table,
                       struct qres_error *error) {
-    bool is_sorted = table->order.is_sorted;
+    bool is_sorted =
+        table->order.is_sorted || NATIVE_ONLY(table->keeps_file_order);
     size_t most = is_sorted ? table->field_count
                             : LOADED_MAX / table->order.row_count + 1;
     int result = QRES_OK;
@@ -128,6 +139,17 @@ static int read_table(struct pass *pass, const struct watch_table *table,
         pass->count = rest < most ? rest : most;
         result =
             is_sorted ? read_fields(pass, error) : read_unsorted(pass, error);
+    }
+    return result;
+}
+
+int watch_readings_visit(struct watch_tables *all, watch_visitor *visit,
+                         void *context, struct qres_error *error) {
+    struct pass pass = {.all = all, .visit = visit, .context = context};
+    int result = QRES_OK;
+
+    for (size_t i = 0; i < all->count && result == QRES_OK; i++) {
+        result = read_table(&pass, &all->tables[i], error);
     }
     return result;
 }

@@ -14,4 +14,16 @@ int watch_readings_survey(struct watch_tables *all, struct qres_error *error);
 /* The second pass, once the watcher has its sensors and its clock. */
 int watch_readings_feed(struct watch_tables *all, struct qres_error *error);
 
+struct watch_reading {
+    const struct watch_table *table;
+    size_t row;
+    uint32_t sensor;
+    double value; /* NaN: missing */
+};
+typedef int watch_visitor(void *context, const struct watch_reading *reading);
+
+/* Instead of those passes: gives every reading, as it is, to `visit`. */
+int watch_readings_visit(struct watch_tables *all, watch_visitor *visit,
+                         void *context, struct qres_error *error);
+
 #endif

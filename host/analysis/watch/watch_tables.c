@@ -40,9 +40,9 @@ int watch_table_fail(const struct watch_table *table, struct qres_error *error,
 
 /* ---- times -------------------------------------------------------------- */
 
-static int find_key(struct watch_table *table,
-                    const struct qres_options *options,
+static int find_key(const struct watch_tables *all, struct watch_table *table,
                     struct qres_error *error) {
+    const struct qres_options *options = &all->options;
     struct qres_rows *rows = NULL;
     /* Unlike qres_file_info, this reports why a file cannot be read. */
     int result = qres_file_read(table->file, NULL, &rows, error);
@@ -52,7 +52,8 @@ static int find_key(struct watch_table *table,
         return result;
     }
     table->key = row_times_key(table->file, options->time);
-    if (table->key.count == 0) {
+    if (table->key.count == 0 &&
+        !NATIVE_ONLY(all->is_unaligned && options->time == NULL)) {
         return watch_table_fail(
             table, error, QRES_E_ARG, "%s",
             options->time != NULL
@@ -130,18 +131,28 @@ static void drop_strays(struct row_order *order) {
     }
 }
 
-static int read_times(struct watch_table *table, struct qres_error *error) {
+static int read_times(const struct watch_tables *all, struct watch_table *table,
+                      struct qres_error *error) {
     struct row_order *order = &table->order;
     struct time_reader reader = {0};
-    int result =
-        row_times_read(table->file, &table->key, put_time, &reader, error);
+    int result = NATIVE_ONLY(table->key.count == 0)
+                     ? row_times_number(table->file, put_time, &reader, error)
+                     : row_times_read(table->file, &table->key, put_time,
+                                      &reader, error);
 
     order->stamps = (void *)reader.stamps.data;
     order->row_count = reader.stamps.size / sizeof *order->stamps;
     table->has_zone = reader.has_zone;
     if (result == QRES_OK) {
-        drop_strays(order);
+        if (!NATIVE_ONLY(all->is_unaligned)) {
+            drop_strays(order);
+        }
         result = row_order_sort(order);
+    }
+    if (result == QRES_OK &&
+        NATIVE_ONLY(all->is_unaligned && order->row_count == 0)) {
+        return watch_table_fail(table, error, QRES_E_ARG,
+                                "no rows found; expected a table");
     }
     if (result == QRES_OK && order->count == 0) {
         return watch_table_fail(
@@ -376,23 +387,25 @@ static int open_table(struct watch_tables *all, struct watch_table *table,
     int result;
 
     all->is_muted = false;
-    result = find_key(table, &all->options, error);
+    result = find_key(all, table, error);
     if (result == QRES_OK && all->date_warning.text[0] == '\0') {
         (void)files_dates_warning(table->file, "--time-format",
                                   &all->date_warning);
     }
     if (result == QRES_OK) {
-        result = read_times(table, error);
+        result = read_times(all, table, error);
     }
     all->is_muted = true;
-    if (result != QRES_OK) {
+    if (result != QRES_OK ||
+        NATIVE_ONLY(table->key.count == 0 && sensor == NULL)) {
         return result;
     }
     return sensor != NULL ? long_table_choose(table, sensor, error)
                           : long_table_detect(table, error);
 }
 
-static int read_labels(struct watch_table *table, struct qres_error *error) {
+static int read_labels(const struct watch_tables *all,
+                       struct watch_table *table, struct qres_error *error) {
     int result =
         watch_table_is_long(table)
             ? row_labels_read(&table->labels, table->file, &table->label_fields,
@@ -406,7 +419,9 @@ static int read_labels(struct watch_table *table, struct qres_error *error) {
         result = find_interval(table);
     }
     if (result == QRES_OK) {
-        align_times(table);
+        if (!NATIVE_ONLY(all->is_unaligned)) {
+            align_times(table);
+        }
         result = watch_columns_choose(table);
     }
     return result;
@@ -426,7 +441,7 @@ static int open_tables(struct watch_tables *all, const char *sensor,
     for (size_t i = 0; i < all->count && result == QRES_OK; i++) {
         /* A short file may have the rows of only one sensor. */
         long_table_imitate(&all->tables[i], longest);
-        result = read_labels(&all->tables[i], error);
+        result = read_labels(all, &all->tables[i], error);
     }
     return result == QRES_OK ? join_parts(all) : result;
 }
@@ -436,9 +451,6 @@ static int read_sensors(struct watch_tables *all, struct qres_error *error) {
 
     set_clock(all);
     if (result == QRES_OK) {
-        result = watch_columns_list(all, error);
-    }
-    if (result == QRES_OK) {
         result = watch_readings_survey(all, error);
     }
     if (result == QRES_OK) {
@@ -447,13 +459,12 @@ static int read_sensors(struct watch_tables *all, struct qres_error *error) {
     return result == QRES_OK ? watch_readings_feed(all, error) : result;
 }
 
-int watch_tables_read(struct watch_tables *all, const char *const *paths,
+int watch_tables_open(struct watch_tables *all, const char *const *paths,
                       size_t count, const struct qres_options *options,
                       const char *sensor, struct qres_error *error) {
-    const struct watch_table first = {.path = count != 0 ? paths[0] : "watch"};
+    const struct watch_table first = {.path = "watch"};
     int result = QRES_E_MEMORY;
 
-    memset(all, 0, sizeof *all);
     if (count == 0) {
         return watch_table_fail(&first, error, QRES_E_ARG,
                                 "no input; specify at least one file");
@@ -469,6 +480,17 @@ int watch_tables_read(struct watch_tables *all, const char *const *paths,
         }
         result = open_tables(all, sensor, error);
     }
+    return result == QRES_OK ? watch_columns_list(all, error) : result;
+}
+
+int watch_tables_read(struct watch_tables *all, const char *const *paths,
+                      size_t count, const struct qres_options *options,
+                      const char *sensor, struct qres_error *error) {
+    const struct watch_table first = {.path = count != 0 ? paths[0] : ""};
+    int result;
+
+    memset(all, 0, sizeof *all);
+    result = watch_tables_open(all, paths, count, options, sensor, error);
     if (result == QRES_OK) {
         result = read_sensors(all, error);
     }

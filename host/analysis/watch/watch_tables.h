@@ -30,6 +30,7 @@ struct watch_table {
     int64_t last_s;
     int64_t interval_s; /* between readings, mostly */
     bool has_zone;
+    bool keeps_file_order;            /* its readings are not sorted by time */
     struct label_fields label_fields; /* none: the table is wide */
     struct row_labels labels;
     uint32_t *fields; /* [field_count] of the file, which hold readings */
@@ -61,6 +62,8 @@ struct watch_column {
 struct watch_tables {
     struct watch_table *tables;
     size_t count;
+    /* Timestamps stay as they are; without any, time_s is the row number. */
+    bool is_unaligned;
     bool is_one_table; /* the files follow each other in time, in this order */
     bool is_on_change; /* long tables have rows only when a value changes */
     struct watch_column *columns; /* [column_count], like watcher.sensors */
@@ -83,6 +86,12 @@ struct watch_tables {
  * `context` are used. `sensor` is the value of --sensor, or NULL.
  */
 int watch_tables_read(struct watch_tables *all, const char *const *paths,
+                      size_t count, const struct qres_options *options,
+                      const char *sensor, struct qres_error *error);
+/*
+ * The first part of that: opens the files and lists their columns. `all` must be zeroed, except for `is_unaligned`. Does not set `error` for QRES_E_MEMORY.
+ */
+int watch_tables_open(struct watch_tables *all, const char *const *paths,
                       size_t count, const struct qres_options *options,
                       const char *sensor, struct qres_error *error);
 void watch_tables_free(struct watch_tables *all);

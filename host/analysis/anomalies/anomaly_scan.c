@@ -1,0 +1,246 @@
+/*
+ * anomaly_scan.c: runs an anomaly detector over each series of some tables.
+ *
+ * Module: analysis/anomalies.
+ */
+#include "anomaly_scan.h"
+
+#include <math.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "c_locale.h"
+#include "watch_readings.h"
+
+/* ---- columns ------------------------------------------------------------ */
+
+/* A field of a long table selects all of its series. */
+static bool select_in_table(struct anomaly_scan *scan,
+                            const struct watch_table *table, const char *name,
+                            bool is_index) {
+    const struct qres_field *fields = qres_file_info(table->file)->fields;
+    size_t count = row_labels_count(&table->labels) * table->field_count;
+    bool is_found = false;
+
+    for (size_t i = 0; i < count; i++) {
+        uint32_t field = table->fields[i % table->field_count];
+        const char *series = scan->tables.columns[table->sensors[i]].name;
+        char index[16];
+
+        (void)snprintf(index, sizeof index, "%lu", (unsigned long)field);
+        if (name == NULL || strcmp(name, series) == 0 ||
+            strcmp(name, is_index ? index : fields[field].name) == 0) {
+            scan->series[table->sensors[i]].name = series;
+            is_found = true;
+        }
+    }
+    return is_found;
+}
+
+static int select_series(struct anomaly_scan *scan, const char *name,
+                         struct qres_error *error) {
+    const struct watch_tables *all = &scan->tables;
+    bool is_found = false;
+
+    for (unsigned pass = 0; pass < 2 && !is_found; pass++) {
+        for (size_t i = 0; i < all->count; i++) {
+            is_found |= select_in_table(scan, &all->tables[i], name, pass == 1);
+        }
+    }
+    return is_found ? QRES_OK
+                    : watch_table_fail(all->tables, error, QRES_E_ARG,
+                                       "no numeric column \"%.80s\"; expected "
+                                       "a name such as \"%.80s\"",
+                                       name, all->columns[0].name);
+}
+
+static int list_series(struct anomaly_scan *scan, const char *const *names,
+                       struct qres_error *error) {
+    int result = QRES_OK;
+
+    if (scan->tables.column_count == 0) {
+        return watch_table_fail(
+            scan->tables.tables, error, QRES_E_ARG,
+            "no numeric columns; `qres info` shows how the table was read");
+    }
+    scan->series = calloc(scan->tables.column_count, sizeof *scan->series);
+    if (scan->series == NULL) {
+        return QRES_E_MEMORY;
+    }
+    scan->series_count = scan->tables.column_count;
+    if (names == NULL) {
+        return select_series(scan, NULL, error);
+    }
+    for (; *names != NULL && result == QRES_OK; names++) {
+        result = select_series(scan, *names, error);
+    }
+    return result;
+}
+
+/* ---- rows --------------------------------------------------------------- */
+
+/*
+ * Sorting would let a later row change earlier events, and would interleave the
+ * hour that a local clock repeats. It is left to reversed or shuffled tables.
+ */
+static int prefer_file_order(struct watch_table *table) {
+    struct row_order *order = &table->order;
+    /* For each label, its previous row plus 1. */
+    uint32_t *before =
+        calloc((size_t)row_labels_count(&table->labels) + 1, sizeof *before);
+    size_t forwards = 0;
+    size_t backwards = 0;
+
+    if (before == NULL) {
+        return QRES_E_MEMORY;
+    }
+    for (uint32_t row = 0; !order->is_sorted && row < order->row_count; row++) {
+        if (order->stamps[row].time_s != NO_TIME) {
+            uint32_t *last = &before[row_labels_of(&table->labels, row)];
+            double gap = *last != 0 ? row_order_gap(order, *last - 1, row) : 0;
+
+            forwards += gap > 0;
+            backwards += gap < 0;
+            *last = row + 1;
+        }
+    }
+    free(before);
+    table->keeps_file_order = backwards <= forwards / 9;
+    return QRES_OK;
+}
+
+static int add_finding(struct anomaly_scan *scan,
+                       const struct watch_reading *reading,
+                       const struct qres_anomaly_event *event) {
+    const struct watch_table *table = reading->table;
+    const struct row_stamp *stamp = &table->order.stamps[reading->row];
+    struct anomaly_series *series = &scan->series[reading->sensor];
+    struct anomaly_finding finding = {
+        .row = reading->row,
+        .time_ns = table->key.count != 0
+                       ? stamp->time_s * 1000000000 + stamp->fraction_ns
+                       : NO_TIME,
+        .offset_s = stamp->offset_s,
+        .has_zone = table->has_zone,
+        .value = reading->value,
+        .score = (double)event->score / QRES_ANOMALY_ONE,
+        .kind = anomaly_kind_name(event)};
+    int result;
+
+    while (scan->tables.is_one_table && table != scan->tables.tables) {
+        finding.row += (--table)->order.row_count;
+    }
+    anomaly_reason(event, reading->value, finding.reason);
+    result = qres_buffer_put(&series->storage, &finding, sizeof finding);
+    series->findings = (const void *)series->storage.data;
+    series->finding_count = series->storage.size / sizeof finding;
+    return result;
+}
+
+static int check_reading(void *context, const struct watch_reading *reading) {
+    struct anomaly_scan *scan = context;
+    struct anomaly_series *series = &scan->series[reading->sensor];
+    const struct row_stamp *stamp = &reading->table->order.stamps[reading->row];
+    struct qres_anomaly_sample sample;
+    struct qres_anomaly_event event;
+
+    if (series->name == NULL || !isfinite(reading->value)) {
+        return QRES_OK;
+    }
+    sample = anomaly_sample(reading->value, stamp->time_s * 1000 +
+                                                stamp->fraction_ns / 1000000);
+    sample.is_sequence = reading->table->key.count == 0;
+    series->samples++;
+    return qres_anomaly_step(&series->detector, &sample, scan->sensitivity,
+                             &event)
+               ? add_finding(scan, reading, &event)
+               : QRES_OK;
+}
+
+/* ---- the scan ----------------------------------------------------------- */
+
+static void report_notices(const struct watch_tables *all) {
+    const struct qres_options *options = &all->options;
+
+    if (all->date_warning.text[0] != '\0') {
+        options->notice(options->context, &all->date_warning);
+    }
+    for (size_t i = 0; i < all->count; i++) {
+        const struct watch_table *table = &all->tables[i];
+        size_t skipped = table->order.row_count - table->order.count;
+        struct qres_error notice = {0};
+
+        if (skipped != 0) {
+            (void)watch_table_fail(
+                table, &notice, QRES_OK,
+                "skipped %zu row%s without a valid timestamp; if that is "
+                "unexpected, check --time and --time-format",
+                skipped, skipped == 1 ? "" : "s");
+            options->notice(options->context, &notice);
+        }
+    }
+}
+
+static int run_scan(struct anomaly_scan *scan,
+                    const struct anomaly_request *request,
+                    struct qres_error *error) {
+    struct watch_tables *all = &scan->tables;
+    int result;
+
+    scan->sensitivity = request->sensitivity;
+    all->is_unaligned = true;
+    result = watch_tables_open(all, request->paths, request->path_count,
+                               request->options, request->sensor, error);
+    if (result == QRES_OK) {
+        result = list_series(scan, request->columns, error);
+    }
+    for (size_t i = 0; i < all->count && result == QRES_OK; i++) {
+        result = prefer_file_order(&all->tables[i]);
+    }
+    if (result == QRES_OK) {
+        /* In a long table, text among the numbers is usual. */
+        all->is_muted = watch_table_is_long(all->tables);
+        result = watch_readings_visit(all, check_reading, scan, error);
+        all->is_muted = true;
+    }
+    return result;
+}
+
+int anomaly_scan_open(struct anomaly_scan **scan,
+                      const struct anomaly_request *request,
+                      struct qres_error *error) {
+    struct anomaly_scan *made = calloc(1, sizeof *made);
+    struct c_locale locale;
+    int result = QRES_E_MEMORY;
+
+    if (made != NULL) {
+        c_locale_enter(&locale);
+        result = run_scan(made, request, error);
+        c_locale_leave(&locale);
+    }
+    if (result == QRES_E_MEMORY) {
+        *error = (struct qres_error){.code = result, .text = "out of memory"};
+    }
+    if (result != QRES_OK) {
+        anomaly_scan_close(made);
+        return result;
+    }
+    if (made->tables.options.notice != NULL) {
+        report_notices(&made->tables);
+    }
+    *scan = made;
+    return QRES_OK;
+}
+
+void anomaly_scan_close(struct anomaly_scan *scan) {
+    if (scan == NULL) {
+        return;
+    }
+    for (size_t i = 0; i < scan->series_count; i++) {
+        qres_buffer_free(&scan->series[i].storage);
+    }
+    free(scan->series);
+    watch_tables_free(&scan->tables);
+    free(scan);
+}

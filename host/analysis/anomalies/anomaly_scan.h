@@ -1,0 +1,62 @@
+/*
+ * anomaly_scan.h: runs an anomaly detector over each series of some tables.
+ *
+ * Module: analysis/anomalies. The tables are interpreted as by `qres watch`,
+ * except that timestamps are optional.
+ */
+#ifndef QRES_ANOMALY_SCAN_H
+#define QRES_ANOMALY_SCAN_H
+
+#include "anomaly_value.h"
+#include "watch_tables.h"
+
+/* The Python package declares these structs too. */
+struct anomaly_request {
+    const char *const *paths; /* [path_count] */
+    size_t path_count;
+    const struct qres_options *options; /* as for watch_tables_read() */
+    const char *sensor;                 /* likewise */
+    const char *const
+        *columns;         /* NULL-terminated names or indices; NULL: all */
+    uint32_t sensitivity; /* Q8; 0: the default */
+};
+
+struct anomaly_finding {
+    uint64_t row;    /* from 0; continues through consecutive files */
+    int64_t time_ns; /* since 1970 UTC, or NO_TIME */
+    int32_t offset_s;
+    bool has_zone;
+    double value;
+    double score;
+    const char *kind;
+    char reason[ANOMALY_REASON_SIZE];
+};
+
+struct anomaly_series {
+    const char *name; /* NULL: not selected */
+    uint64_t samples;
+    const struct anomaly_finding *findings; /* [finding_count] */
+    size_t finding_count;
+    struct qres_buffer storage; /* of `findings` */
+    struct qres_anomaly detector;
+};
+
+struct anomaly_scan {
+    struct watch_tables tables;
+    struct anomaly_series *series; /* [series_count], like tables.columns */
+    size_t series_count;
+    uint32_t sensitivity;
+};
+
+/*
+ * Returns 0, an error of watch_tables_open(), or QRES_E_ARG if a selected
+ * column is missing or no column is numeric. Skipped rows and ambiguous dates
+ * are notices. The paths must outlive the scan, unless only `series` is used.
+ */
+int anomaly_scan_open(struct anomaly_scan **scan,
+                      const struct anomaly_request *request,
+                      struct qres_error *error);
+/* Accepts NULL. */
+void anomaly_scan_close(struct anomaly_scan *scan);
+
+#endif
