@@ -18,8 +18,8 @@ from cffi import FFI
 HERE = Path(__file__).resolve().parent
 TREE = HERE / "tree" if (HERE / "tree").is_dir() else HERE.parent.parent
 DOORS = ("qres-files.h", "qres-schema.h", "qres-sensors.h")
-HOST_MODULE = "watch"  # and the modules that it uses
-CORE_ROOMS = ("file", "watch")  # and what lies below them
+HOST_MODULE = "anomalies"  # and the modules that it uses
+CORE_ROOMS = ("anomaly", "file", "watch")  # and what lies below them
 
 # What is not in the door: the Arrow C stream interface, calls into Python, and the
 # rule for listing a stream's files (host/file/wal/recorded_names.h).
@@ -68,6 +68,34 @@ _Bool files_dates_add(struct files_dates *, const struct qres_file *);
 uint8_t files_dates_decide(const struct files_dates *, const char *option,
                            struct qres_error *warning);
 void files_dates_apply(struct qres_file *, uint8_t order);
+struct anomaly_request {
+    const char *const *paths;
+    size_t path_count;
+    const struct qres_options *options;
+    const char *sensor;
+    const char *const *columns;
+    uint32_t sensitivity;
+};
+struct anomaly_finding {
+    uint64_t row;
+    int64_t time_ns;
+    double value;
+    double score;
+    const char *kind;
+    char reason[...];
+    ...;
+};
+struct anomaly_series {
+    const char *name;
+    const struct anomaly_finding *findings;
+    size_t finding_count;
+    ...;
+};
+struct anomaly_scan { struct anomaly_series *series; size_t series_count; ...; };
+uint32_t anomaly_sensitivity(double);
+int anomaly_scan_open(struct anomaly_scan **, const struct anomaly_request *,
+                      struct qres_error *);
+void anomaly_scan_close(struct anomaly_scan *);
 static char *const QRES_VERSION_TEXT;
 extern "Python" int on_progress(void *, uint64_t, uint64_t);
 extern "Python" void on_notice(void *, const struct qres_error *);
@@ -76,6 +104,7 @@ extern "Python" int on_write(void *, const void *, size_t);
 
 CODE = """
 #include <stdlib.h>
+#include "anomaly_scan.h"
 #include "arrow_abi.h"
 #include "files_arrow.h"
 #include "files_dates.h"

@@ -9,6 +9,7 @@
 
 from ._native import ffi as _ffi
 from ._native import lib as _lib
+from .anomaly_detection import Anomaly, anomalies
 from .arrays import compress, decompress
 from .converting import Converted, convert
 from .errors import (
@@ -39,9 +40,9 @@ compress_adaptive = compress
 decompress_adaptive = decompress
 
 __all__ = [
-    "ColumnError", "Converted", "DataError", "Event", "Field", "FileError",
+    "Anomaly", "ColumnError", "Converted", "DataError", "Event", "Field", "FileError",
     "FileTakenError", "MissingFileError", "Notice", "QresError", "Rows", "SpaceError",
     "Swarm", "SwarmAccessError", "SwarmConnectionError", "SwarmModel",
-    "SwarmTimeoutError", "Table", "UsageError", "Watched", "append", "compress",
-    "compress_adaptive", "convert", "decompress", "decompress_adaptive", "open",
-    "watch", "write"]
+    "SwarmTimeoutError", "Table", "UsageError", "Watched", "anomalies", "append",
+    "compress", "compress_adaptive", "convert", "decompress", "decompress_adaptive",
+    "open", "watch", "write"]

@@ -2,6 +2,8 @@
 
 import os
 import tempfile
+from collections.abc import Iterator
+from contextlib import contextmanager
 from dataclasses import dataclass
 from typing import Any, Optional, Union
 
@@ -123,10 +125,30 @@ def is_empty(path: str) -> bool:
     return bool(info.field_count and not info.row_count)
 
 
-def watch_files(paths: list[str], hints: dict[str, Any],
-                sensor: Optional[str]) -> Watched:
+@contextmanager
+def input_files(table: Any, given: dict[str, Any]
+                ) -> Iterator[tuple[list[str], dict[str, Any]]]:
+    """The paths and reading hints of a table. A frame becomes a temporary file."""
+    if isinstance(table, Table):  # with the hints that it was opened with
+        opened = table._files[0].options
+        paths = table.paths
+        given = {name: opened.get(name) if value in (None, 0) else value
+                 for name, value in given.items()}
+    elif isinstance(table, (str, os.PathLike)):
+        paths = find_files(table)
+    else:
+        with tempfile.TemporaryDirectory(prefix="qres-") as folder:
+            path = os.path.join(folder, "frame.qres")
+            write(path, table, level="fast")
+            yield [path], given
+        return
     if len(paths) > 1:  # a day may have a header row and nothing else yet
         paths = [path for path in paths if not is_empty(path)] or paths
+    yield paths, given
+
+
+def watch_files(paths: list[str], hints: dict[str, Any],
+                sensor: Optional[str]) -> Watched:
     calls = Calls("watch", repeats_notices=False)  # it reads each file several times
     listed = ffi.new("char *[]", [calls.text(path) for path in paths])
     place = ffi.new("struct qres_sensors **")
@@ -169,14 +191,5 @@ def watch(table: Union[Table, PathLike, Any], *, time: Optional[str] = None,
     """
     given = {"time": time, "time_format": time_format, "header": header, "skip": skip,
              "encoding": encoding}
-    if isinstance(table, Table):  # with the hints that it was opened with
-        opened = table._files[0].options
-        return watch_files(table.paths, {name: opened.get(name) if value in (None, 0)
-                                         else value for name, value in given.items()},
-                           sensor)
-    if isinstance(table, (str, os.PathLike)):
-        return watch_files(find_files(table), given, sensor)
-    with tempfile.TemporaryDirectory(prefix="qres-") as folder:
-        path = os.path.join(folder, "frame.qres")
-        write(path, table, level="fast")
-        return watch_files([path], given, sensor)
+    with input_files(table, given) as (paths, hints):
+        return watch_files(paths, hints, sensor)

@@ -1,0 +1,142 @@
+"""anomaly_detection.py: detection of unusual readings in each column."""
+
+import numbers
+from collections.abc import Iterator, Sequence
+from dataclasses import dataclass
+from typing import Any, Optional, Union
+
+import numpy as np
+
+from ._native import ffi, lib
+from .calls import Calls, name_of
+from .errors import UsageError, visible
+from .listing import PathLike
+from .names import listed_names
+from .tables import Table
+from .watching import input_files
+
+NO_TIME = -(1 << 63)
+
+
+@dataclass(frozen=True)
+class Anomaly:
+    """An unusual reading.
+
+    Attributes:
+        column: The name of its column, or of its series in a long table.
+        row: Its position in the table, counting from 0.
+        time: Its timestamp in UTC, or None if the table has none.
+        value: The reading.
+        score: Its distance from earlier behaviour, as a multiple of the tolerance.
+        kind: The test that found it, such as `"range"` or `"step"`.
+        reason: An explanation for people.
+    """
+
+    column: str
+    row: int
+    time: Optional[np.datetime64]
+    value: float
+    score: float
+    kind: str
+    reason: str
+
+    def __str__(self) -> str:
+        return visible(f"{self.column}  row {self.row}  {self.reason}")
+
+
+def as_table(data: Any, time: Optional[str]) -> Any:
+    if isinstance(data, np.ndarray) and data.ndim == 1 and not data.dtype.names:
+        return {"value": data}
+    if hasattr(data, "to_frame") and hasattr(data, "name"):
+        data = data.to_frame(str(data.name or "value"))
+    # The numeric index of a filtered pandas frame is not a sensor.
+    if hasattr(data, "reset_index") and data.index.dtype.kind in "iuf":
+        return data.reset_index(drop=time is None or data.index.name != time)
+    return data
+
+
+def list_findings(scan: Any) -> Iterator[Anomaly]:
+    selected = [each for each in scan.series[0 : scan.series_count] if each.name]
+    names = listed_names([ffi.string(each.name) for each in selected], {})
+    for name, series in zip(names, selected):
+        for index in range(series.finding_count):
+            found = series.findings[index]
+            has_time = found.time_ns != NO_TIME
+            yield Anomaly(
+                name,
+                found.row,
+                np.datetime64(found.time_ns, "ns") if has_time else None,
+                found.value,
+                found.score,
+                name_of(found.kind),
+                name_of(found.reason),
+            )
+
+
+def anomalies(
+    table: Union[Table, PathLike, Any],
+    *,
+    sensitivity: float = 1,
+    columns: Union[str, Sequence[str], None] = None,
+    time: Optional[str] = None,
+    time_format: Optional[str] = None,
+    header: Union[int, str, None] = None,
+    skip: int = 0,
+    encoding: Optional[str] = None,
+    sensor: Optional[str] = None,
+) -> list[Anomaly]:
+    """Finds readings that depart from the earlier values of their column.
+
+    The results are those of `qres anomalies`. The first 150 values of a column are only
+    learned. Timestamps are optional.
+
+    Args:
+        table: A `Table`, a path, a directory, a glob pattern, any frame that `write`
+            accepts, or a series or one-dimensional array.
+        sensitivity: From 0.01 to 10. Scores above its reciprocal are reported.
+        columns: The names of the columns to check. By default all numeric ones are.
+        time: As for `watch`.
+        time_format: As for `watch`.
+        header: As for `watch`.
+        skip: As for `watch`.
+        encoding: As for `watch`.
+        sensor: As for `watch`.
+
+    Returns:
+        A list of `Anomaly`, ordered by column and then by time. `pandas.DataFrame`
+        accepts it.
+
+    Raises:
+        UsageError: The sensitivity is out of range, or a numeric column is missing.
+        QresError: The input cannot be read.
+    """
+    request = ffi.new("struct anomaly_request *")
+    if isinstance(sensitivity, (int, float, numbers.Real)):
+        request.sensitivity = lib.anomaly_sensitivity(float(sensitivity))
+    if not request.sensitivity:
+        raise UsageError(
+            f"invalid sensitivity {sensitivity!r}: expected a number from 0.01 to 10"
+        )
+    calls = Calls("anomalies", repeats_notices=False)
+    if columns is not None:
+        wanted = [columns] if isinstance(columns, str) else columns
+        names = [calls.text(name, "column") for name in wanted]
+        calls.keep.append(ffi.new("char *[]", [*names, ffi.NULL]))
+        request.columns = calls.keep[-1]
+    given = {
+        "time": time,
+        "time_format": time_format,
+        "header": header,
+        "skip": skip,
+        "encoding": encoding,
+    }
+    with input_files(as_table(table, time), given) as (paths, hints):
+        listed = ffi.new("char *[]", [calls.text(path) for path in paths])
+        options = calls.options(**hints)
+        request.paths, request.path_count = listed, len(paths)
+        request.options, request.sensor = options, calls.text(sensor, "sensor")
+        place = ffi.new("struct anomaly_scan **")
+        with calls.create(
+            place, lib.anomaly_scan_close, lib.anomaly_scan_open, place, request
+        ) as scan:
+            return list(list_findings(scan))
