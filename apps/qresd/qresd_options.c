@@ -148,6 +148,9 @@ static const struct cli_option qresd_option_table[] = {
     {"max-series", "N", NULL,
      "limit on active series, each one field of one device (default: 100000)",
      SETTING},
+    {"anomaly-sensitivity", "S", NULL,
+     "sensitivity of `anomaly` events, from 0.01 to 10, or off (default: 1)",
+     SETTING},
     {"mqtt", "URL", NULL,
      "connect to the MQTT broker at mqtt://HOST[:PORT], or with TLS at "
      "mqtts://HOST[:PORT]",

@@ -61,6 +61,12 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "{{ $labels.instance }}: {{ $value }} devices of stream {{ $labels.stream }} have stopped reporting"
+      - alert: QresAnomaly
+        expr: increase(qres_stream_anomalies_total[15m]) > 0
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }}: unusual readings in stream {{ $labels.stream }}"
+          description: "qres_anomalies_total names the column or series. The recorder's log gives the reason."
       - alert: QresStorm
         expr: count by (instance, stream) (qres_regime == 2) > 0
         for: 5m

@@ -10,6 +10,8 @@ tests:
       - {series: 'qres_stream_last_timestamp_seconds{instance="hut", stream="oven"}', values: '0x100'}
       - {series: 'qres_regime{instance="hut", stream="oven", column="temp"}', values: '0x5 2x20'}
       - {series: 'qres_regime{instance="hut", stream="oven", column="wind"}', values: '0x25'}
+      - {series: 'qres_stream_anomalies_total{instance="hut", stream="oven"}', values: '3x10 4x15'}
+      - {series: 'qres_stream_anomalies_total{instance="hut", stream="cellar"}', values: '3x25'}
       - {series: 'qres_peers{instance="hut", swarm="hill"}', values: '0x25'}
       - {series: 'qres_bans_total{instance="hut", swarm="hill", reason="equivocation"}', values: '0x5 1x20'}
       - {series: 'qres_privacy_releases_left{instance="hut", swarm="hill"}', values: '1x5 0x20'}
@@ -21,6 +23,7 @@ tests:
         exp_samples:
           - {labels: '{alertname="QresDown"}', value: 1}
           - {labels: '{alertname="QresCannotWrite"}', value: 1}
+          - {labels: '{alertname="QresAnomaly"}', value: 1}
           - {labels: '{alertname="QresStorm"}', value: 1}
           - {labels: '{alertname="QresAlone"}', value: 1}
           - {labels: '{alertname="QresMemberBanned"}', value: 1}

@@ -140,6 +140,11 @@ SECTIONS = {
             "Limit on the active series of all streams. A series is one field "
             "of one set of tags. Rows that would exceed it are rejected.",
         ),
+        "anomaly-sensitivity": Key(
+            "number",
+            "Sensitivity of [`anomaly` events](../guides/find-anomalies.md), from 0.01 "
+            "to 10. `off` disables them and saves 1 KB of memory per series.",
+        ),
         "exec": Key(
             "command",
             "Program to run for each [event](metrics-and-events.md), "

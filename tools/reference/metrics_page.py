@@ -27,6 +27,9 @@ NAMED_METRIC = re.compile(r'(name\[\] = ("\w+");.*?metric_begin\( ?out, )name')
 
 EVENTS = {
     "Stream events": {
+        "anomaly": "One column or series has an "
+        "[unusual reading](../guides/find-anomalies.md). The text has its name, the "
+        "timestamp, the reason and the score. No event marks its end.",
         "storm": "An anomaly has begun: at least a quarter of the columns, or of one "
         "device's numeric series, are in the storm regime, or one that trains the "
         "swarm node or has a custom predictor. The text names them. While such a "
@@ -88,7 +91,9 @@ stuck values. A device that is idle for one to two days is forgotten, and raises
 
 Series and devices raise at most 10 events per minute in each stream, and 60 in all.
 The rest are counted, and reported as one event per kind and stream, at most once a
-minute and 60 per minute in all.""",
+minute and 60 per minute in all. `anomaly` events, also those of columns, have a
+separate allowance of the same size, and are only counted while eight `exec` programs
+are running.""",
     "Sensor events": """\
 These come from the hourly comparison of the recorder's columns, or from
 [neighbour checks](../guides/neighbour-checks.md). In the latter case, `stream` is the
@@ -116,7 +121,8 @@ label `swarm` require `join`, and those for privacy and secure aggregation requi
 `privacy` and `masked` respectively. Those for submissions require a vector swarm.
 The counters `qres_uplink_*` are kept in the journal and continue after a restart.
 
-Devices choose their own names, so `qres_regime` has these limits. They also apply to
+Devices choose their own names, so metrics with a `column` label have these limits.
+They also apply to
 `/api/analytics` and `/api/brain/wisdom`.
 
 | Topic | Rule |
@@ -164,7 +170,6 @@ def metric_rows(root: Path) -> Iterator[list[str]]:
         ],
         "qres_predictive_bytes_total": ["`stream`", "`device`"],
         "qres_predictive_rejected_total": ["`stream`"],
-        "qres_regime": ["`stream`", "`column`"],
         "qres_members": [
             "`swarm`",
             label("state", literals(initialiser(code, "states"))),
@@ -179,6 +184,10 @@ def metric_rows(root: Path) -> Iterator[list[str]]:
     labels |= {
         found[1]: ["`stream`", "`device`"]
         for found in METRIC.finditer(initialiser(code, "figures"))
+    }
+    labels |= {
+        found[1]: ["`stream`", "`column`"]
+        for found in METRIC.finditer(initialiser(code, "column_metrics"))
     }
     labels |= {name: [] for name in re.findall(r'write_one\( ?out, "(\w+)"', code)}
     metrics = {found[1]: found for found in METRIC.finditer(code) if found[3]}

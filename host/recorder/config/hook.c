@@ -15,8 +15,6 @@
 #include "visible.h"
 #include "wall_clock.h"
 
-#define RUNNING_MOST 16 /* a program that hangs must not fill the machine */
-
 void news(const char *format, ...) {
     char now[40];
     va_list arguments;
@@ -79,10 +77,10 @@ void hook_pass(struct hook *hook, const char *kind, const char *stream,
             listener->on_event(listener->context, kind, stream, text);
         }
     }
-    if (hook->exec != NULL && hook->running == RUNNING_MOST) {
+    if (hook->exec != NULL && hook->running == HOOK_RUNNING_MAX) {
         news("%s: not run for the %s event of %s: %u instances are still "
              "running; make the exec program finish sooner",
-             hook->exec, kind, stream, RUNNING_MOST);
+             hook->exec, kind, stream, HOOK_RUNNING_MAX);
     } else if (hook->exec != NULL) {
         run(hook, kind, stream, text);
     }

@@ -13,6 +13,7 @@
 #define HOOK_TEXT_SIZE 400 /* of an event; more is cut */
 
 #define HOOK_LISTENER_MAX 4
+#define HOOK_RUNNING_MAX  16 /* hanging programs must not fill the machine */
 
 typedef void hook_event_callback(void *context, const char *kind,
                                  const char *stream, const char *text);
@@ -39,6 +40,7 @@ struct hook {
     void (*has_written)(void *context);
     void *context;
     struct hook_quota device_events;
+    struct hook_quota anomalies;
     struct hook_quota summaries;
 };
 

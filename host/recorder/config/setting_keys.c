@@ -9,6 +9,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "anomaly_value.h"
 #include "byte_size.h"
 #include "input_settings.h"
 #include "predictor_settings.h"
@@ -151,6 +152,18 @@ uint64_t settings_sync_ms(const struct settings *settings) {
                                                     : SYNC_DEFAULT);
 }
 
+static bool check_sensitivity(const char *value, char reason[REASON_SIZE]) {
+    return strcmp(value, "off") == 0 || anomaly_sensitivity_parse(value) != 0 ||
+           refuse_value(reason, "anomaly-sensitivity", value,
+                        "expected " ANOMALY_SENSITIVITY_RANGE ", or off");
+}
+
+uint32_t settings_anomaly_sensitivity(const struct settings *settings) {
+    return settings->anomaly_sensitivity != NULL
+               ? anomaly_sensitivity_parse(settings->anomaly_sensitivity)
+               : QRES_ANOMALY_ONE;
+}
+
 static bool check_hosts(const char *value, char reason[REASON_SIZE]) {
     static const char allowed[] = "abcdefghijklmnopqrstuvwxyz"
                                   "ABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789.-_, ";
@@ -254,6 +267,8 @@ const struct setting_key setting_keys[] = {
     {"max-rate", VALUE(put_count, max_rate)},
     {"http-hosts", TEXT(http_hosts), .check = check_hosts},
     {"predictor", .put = predictor_settings_put, .can_repeat = true},
+    {"anomaly-sensitivity", TEXT(anomaly_sensitivity),
+     .check = check_sensitivity},
     {"by-name", STREAM_VALUE(put_by_name, by_name)},
     {"key", STREAM_TEXT(key), .check = input_settings_check_key},
     {"time", STREAM_TEXT(time), .check = input_settings_check_time},

@@ -119,6 +119,7 @@ struct settings {
     unsigned keep_days;
     unsigned watch_days;          /* see settings_watch_days */
     unsigned max_streams;         /* 0: MAX_STREAMS_DEFAULT */
+    char *anomaly_sensitivity;    /* or NULL */
     unsigned max_series;          /* 0: MAX_SERIES_DEFAULT */
     uint64_t seen;                /* keys outside streams, a bit each */
     struct setting_origin origin; /* of keys that are put from now on */
@@ -182,6 +183,9 @@ static inline unsigned settings_max_streams(const struct settings *settings) {
     return settings->max_streams != 0 ? settings->max_streams
                                       : MAX_STREAMS_DEFAULT;
 }
+
+/* Q8; 0: off. */
+uint32_t settings_anomaly_sensitivity(const struct settings *settings);
 
 static inline unsigned settings_max_series(const struct settings *settings) {
     return settings->max_series != 0 ? settings->max_series

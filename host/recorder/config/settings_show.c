@@ -209,6 +209,10 @@ void settings_show(const struct settings *settings, const char *state,
                 settings_max_series(settings));
     show_text(&shown, "sync", "sync",
               settings->sync != NULL ? settings->sync : SYNC_DEFAULT);
+    show_text(&shown, "anomaly-sensitivity", "anomaly-sensitivity",
+              settings->anomaly_sensitivity != NULL
+                  ? settings->anomaly_sensitivity
+                  : "1");
     show_text(&shown, "exec", "exec", settings->exec);
     show_mqtt(&shown);
     show_members(&shown);

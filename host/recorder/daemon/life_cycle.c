@@ -226,6 +226,8 @@ int recorder_open(struct recorder *recorder) {
     recorder->status.learners = &recorder->learners;
     recorder->learners.settings = &recorder->settings;
     recorder->learners.state = recorder->is_test ? NULL : recorder->state;
+    recorder->detectors.state = recorder->learners.state;
+    recorder->sink_context.detectors = &recorder->detectors;
     recorder->group = (struct group_commit){
         .state = recorder->state,
         .hook = &recorder->hook,

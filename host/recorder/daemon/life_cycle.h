@@ -24,6 +24,7 @@ struct recorder {
     struct hook hook;
     struct sink_context sink_context;
     struct learner_set learners;
+    struct detector_saver detectors;
     struct tending tending;
     char *state;
     unsigned last_ticks; /* in vain, since all sources are over */

@@ -23,11 +23,18 @@ static bool take_quota(struct hook_quota *quota, unsigned max, int64_t now_s) {
     return true;
 }
 
+/* Anomalies leave half of the `exec` instances to the other kinds. */
+static bool has_room(const struct hook *hook, enum device_event kind) {
+    return kind != EVENT_ANOMALY || hook->running < HOOK_RUNNING_MAX / 2;
+}
+
 bool event_limit_admit(struct event_limit *limit, struct hook *hook,
                        enum device_event kind, int64_t now_s) {
-    bool is_admitted =
-        take_quota(&limit->events, STREAM_EVENTS_MAX, now_s) &&
-        take_quota(&hook->device_events, RECORDER_EVENTS_MAX, now_s);
+    bool is_admitted = has_room(hook, kind) &&
+                       take_quota(&limit->events, STREAM_EVENTS_MAX, now_s) &&
+                       take_quota(kind == EVENT_ANOMALY ? &hook->anomalies
+                                                        : &hook->device_events,
+                                  RECORDER_EVENTS_MAX, now_s);
 
     limit->omitted[kind] += !is_admitted;
     return is_admitted;
@@ -36,14 +43,15 @@ bool event_limit_admit(struct event_limit *limit, struct hook *hook,
 void event_limit_summarise(struct event_limit *limit, struct hook *hook,
                            const char *stream, int64_t now_s) {
     static const char *const kinds[DEVICE_EVENT_COUNT] = {
-        "storm", "calm", "still", "moves", "silent", "back"};
+        "storm", "calm", "still", "moves", "silent", "back", "anomaly"};
     static const char *const texts[DEVICE_EVENT_COUNT] = {
         "devices with an anomaly",
         "devices whose anomaly ended",
         "stuck series",
         "series that are no longer stuck",
         "silent devices",
-        "devices that report again"};
+        "devices that report again",
+        "anomalies"};
 
     if (is_within_minute(limit->summarised_s, now_s)) {
         return;

@@ -21,6 +21,7 @@ enum device_event {
     EVENT_MOVES,
     EVENT_SILENT,
     EVENT_BACK,
+    EVENT_ANOMALY,
     DEVICE_EVENT_COUNT
 };
 

@@ -32,6 +32,9 @@ void gauge_bind(struct gauge *gauge, struct learner *learner) {
 }
 
 void gauge_unbind(struct gauge *gauge) {
+    if (gauge->anomaly != NULL) {
+        gauge->anomaly->is_released = true;
+    }
     if (gauge->has_learner) {
         learner_unbind(gauge->learner);
     }
@@ -46,6 +49,7 @@ void gauge_skip(struct gauge *gauge) {
 void gauge_set_decimals(struct gauge *gauge, uint32_t decimals) {
     if (decimals != gauge->decimals) {
         gauge->still = (struct qres_still){0};
+        gauge->trend = (struct qres_trend){0};
         gauge->seen = 0;
         gauge->decimals = (uint8_t)decimals;
     }
@@ -78,5 +82,6 @@ bool gauge_step(struct gauge *gauge, int64_t sample) {
             start_model(gauge, sample);
         }
     }
+    (void)qres_trend_step(&gauge->trend, sample);
     return qres_still_step(&gauge->still, sample) != 0;
 }

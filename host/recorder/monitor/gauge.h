@@ -9,10 +9,12 @@
 
 #include <stdbool.h>
 
+#include "anomaly_monitor.h"
 #include "column_learner.h"
 #include "qres/model.h"
 #include "qres/regime.h"
 #include "qres/still.h"
+#include "qres/trend.h"
 
 #define GAUGE_FIRST 16 /* samples that set a model's scale */
 
@@ -27,9 +29,11 @@ struct gauge {
         struct learner *learner; /* if `has_learner` */
     };
     struct qres_still still;
-    uint8_t seen;     /* up to GAUGE_FIRST */
-    uint8_t decimals; /* of a sample's unit */
-    bool was_still;   /* as last reported; the caller sets it */
+    struct qres_trend trend;
+    struct stored_detector *anomaly; /* or NULL */
+    uint8_t seen;                    /* up to GAUGE_FIRST */
+    uint8_t decimals;                /* of a sample's unit */
+    bool was_still;                  /* as last reported; the caller sets it */
     bool has_learner;
     bool is_matched; /* the caller has looked for a learner */
 };

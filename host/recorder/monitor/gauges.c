@@ -216,6 +216,7 @@ static void move_columns(struct gauges *gauges, struct qres_cell head,
             columns[first[number]] = gauges->columns[i];
             gauges->columns[i].summary = (struct hour_summary){0};
             gauges->columns[i].gauge.has_learner = false;
+            gauges->columns[i].gauge.anomaly = NULL;
             first[number] = next[first[number]];
         }
     }
@@ -295,6 +296,8 @@ void gauges_row(struct gauges *gauges, struct qres_cell head,
             match_column(gauges, &column->gauge, name, cell, stream);
         }
         take_cell(column, name, cell, second, hook, stream);
+        anomaly_monitor_cell(gauges->anomalies, &column->gauge.anomaly, name,
+                             cell);
     }
     if (gauges->count > 1 && hook != NULL) {
         say_regime(gauges, head, hook, stream);

@@ -24,7 +24,8 @@ struct column_gauge {
 
 /* Zeroed is a start. */
 struct gauges {
-    struct learner_set *learners; /* NULL: no column has one */
+    struct learner_set *learners;      /* NULL: no column has one */
+    struct anomaly_monitor *anomalies; /* or NULL */
     struct column_gauge *columns;
     size_t count;
     uint32_t head; /* checksum of their names */

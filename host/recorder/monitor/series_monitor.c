@@ -193,6 +193,10 @@ static void check_value(const struct arrival *arrival, uint32_t number,
         return;
     }
     gauge = &own->gauge;
+    if (is_exact) {
+        anomaly_monitor_field(arrival->monitor->anomalies, &gauge->anomaly,
+                              arrival->row, field);
+    }
     decimals = gauge->decimals;
     if (!reading_from_value(&field->value, &decimals, &sample)) {
         gauge_skip(gauge);

@@ -44,9 +44,10 @@ struct monitor_counts {
 struct series_monitor {
     const struct series_index *index;
     const char *stream;
-    struct learner_set *learners; /* NULL: no series has one */
-    bool is_predictive;           /* then only stuck values are reported */
-    uint64_t approximate_fields;  /* of the next row; they are not checked */
+    struct learner_set *learners;      /* NULL: no series has one */
+    struct anomaly_monitor *anomalies; /* or NULL */
+    bool is_predictive;          /* its senders report storms and silence */
+    uint64_t approximate_fields; /* of the next row; they are not checked */
     struct qres_buffer series;  /* struct series_slot, numbered as in `index` */
     struct qres_buffer devices; /* struct device, numbered like the keys */
     struct monitor_counts counts;

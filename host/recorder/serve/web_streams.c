@@ -104,6 +104,11 @@ static bool devices_silent(const struct stream *stream, double *value) {
     return stream->series.keys.count != 0;
 }
 
+static bool anomaly_count(const struct stream *stream, double *value) {
+    *value = (double)monitor_sink_anomaly_count(stream);
+    return true;
+}
+
 static const struct stream_metric stream_metrics[] = {
     {"qres_stream_rows_read_total", "counter",
      "Rows read from the source since the recorder started.", rows_read},
@@ -139,6 +144,9 @@ static const struct stream_metric stream_metrics[] = {
     {"qres_stream_series_stuck", "gauge",
      "Series whose value has repeated for longer than ever before.",
      series_stuck},
+    {"qres_stream_anomalies_total", "counter",
+     "Anomalies in all columns and series since the recorder started.",
+     anomaly_count},
     {"qres_stream_devices", "gauge",
      "Distinct keys (sets of tags) of those series.", device_count},
     {"qres_stream_devices_silent", "gauge",
@@ -173,45 +181,81 @@ static void write_streams(const struct source_set *set, FILE *out) {
 
 /* ---- columns and series ------------------------------------------------- */
 
-struct regime_output {
+struct column_metric {
+    const char *name;
+    const char *type;
+    const char *help;
+    double (*read)(const struct gauge *gauge);
+};
+
+static double read_regime(const struct gauge *gauge) {
+    return gauge_regime(gauge);
+}
+
+static double read_anomalies(const struct gauge *gauge) {
+    return gauge->anomaly != NULL ? gauge->anomaly->event_count : 0;
+}
+
+static double read_trend(const struct gauge *gauge) {
+    return gauge->trend.direction;
+}
+
+static const struct column_metric column_metrics[] = {
+    {"qres_anomalies_total", "counter",
+     "Anomalies in the column or series since the recorder started.",
+     read_anomalies},
+    {"qres_trend", "gauge",
+     "Early warning: 1 during a sustained rise of the column or series, -1 "
+     "during a sustained fall, otherwise 0.",
+     read_trend},
+    {"qres_regime", "gauge",
+     "Regime of the column or series: 0 calm, 1 prestorm, 2 storm (anomaly), 3 "
+     "adapting.",
+     read_regime}};
+
+struct metric_output {
+    const struct column_metric *metric;
     FILE *out;
     struct metric_label stream;
 };
 
-static void put_regime(const struct regime_output *output, const void *column,
-                       size_t size, const struct gauge *gauge) {
+static void put_column_metric(const struct metric_output *output,
+                              const void *column, size_t size,
+                              const struct gauge *gauge) {
     const struct metric_label labels[] = {output->stream,
                                           {"column", column, size}};
 
-    metric_put(output->out, "qres_regime", labels, 2, gauge_regime(gauge));
+    metric_put(output->out, output->metric->name, labels, 2,
+               output->metric->read(gauge));
 }
 
-static void put_series_regime(void *context, const char *label,
+static void put_series_metric(void *context, const char *label,
                               const struct gauge *gauge) {
-    put_regime(context, label, strlen(label), gauge);
+    put_column_metric(context, label, strlen(label), gauge);
 }
 
 /* Returns the number of series that were left out. */
-static size_t write_regimes(const struct source_set *set, FILE *out) {
+static size_t write_column_metric(const struct source_set *set,
+                                  const struct column_metric *metric,
+                                  FILE *out) {
     struct series_listing listing = series_listing_begin(set);
 
-    metric_begin(out, "qres_regime", "gauge",
-                 "Regime of the column or series: 0 calm, 1 prestorm, 2 storm "
-                 "(anomaly), 3 adapting.");
+    metric_begin(out, metric->name, metric->type, metric->help);
     for (size_t i = 0; i < set->count; i++) {
         const struct stream *stream = &set->sources[i].stream;
         const struct gauges *gauges = monitor_sink_gauges(stream);
         struct unique_names columns = web_column_names(gauges);
         char name[STREAM_NAME_SIZE];
-        struct regime_output output = {out, label_stream(stream, name)};
+        struct metric_output output = {metric, out, label_stream(stream, name)};
 
         for (size_t k = 0; k < columns.count; k++) {
             if (gauge_has_model(&gauges->columns[k].gauge)) {
-                put_regime(&output, columns.names[k].data,
-                           columns.names[k].size, &gauges->columns[k].gauge);
+                put_column_metric(&output, columns.names[k].data,
+                                  columns.names[k].size,
+                                  &gauges->columns[k].gauge);
             }
         }
-        series_listing_visit(&listing, stream, &columns, put_series_regime,
+        series_listing_visit(&listing, stream, &columns, put_series_metric,
                              &output);
         unique_names_free(&columns);
     }
@@ -220,10 +264,13 @@ static size_t write_regimes(const struct source_set *set, FILE *out) {
 
 void web_write_stream_metrics(const struct source_set *set, FILE *out) {
     const struct settings *settings = set->settings;
-    size_t omitted;
+    size_t omitted = 0;
 
     write_streams(set, out);
-    omitted = write_regimes(set, out);
+    for (size_t i = 0; i < sizeof column_metrics / sizeof *column_metrics;
+         i++) {
+        omitted = write_column_metric(set, &column_metrics[i], out);
+    }
     metric_write_one(out, "qres_regime_omitted_series", "gauge",
                      "Series left out of qres_regime by the limits on labels.",
                      (double)omitted);

@@ -11,7 +11,29 @@
 struct monitor_state {
     struct gauges table;
     struct series_monitor series;
+    struct anomaly_monitor anomalies;
 };
+
+static struct anomaly_monitor *anomalies_of(const struct sink *sink) {
+    return &((struct monitor_state *)sink->state)->anomalies;
+}
+
+/* Prepares for a row. Returns NULL if anomaly detection is off. */
+static struct anomaly_monitor *prepare_anomalies(const struct sink *sink,
+                                                 int64_t now_s) {
+    struct anomaly_monitor *monitor = anomalies_of(sink);
+    const struct stream *stream = sink->stream;
+
+    if (monitor->store.saver == NULL && sink->context->detectors != NULL) {
+        monitor->store.saver = sink->context->detectors;
+        monitor->store.stream = stream->config.name;
+        monitor->sensitivity =
+            settings_anomaly_sensitivity(sink->context->settings);
+    }
+    monitor->hook = stream->is_history ? NULL : stream->config.hook;
+    monitor->now_s = now_s;
+    return monitor->sensitivity != 0 ? monitor : NULL;
+}
 
 static struct gauges *table_of(const struct sink *sink) {
     return &((struct monitor_state *)sink->state)->table;
@@ -63,6 +85,8 @@ static void put_row(struct sink *sink, const struct stream_row *row) {
     const struct stream *stream = sink->stream;
 
     table_of(sink)->learners = learners_of(sink);
+    table_of(sink)->anomalies = prepare_anomalies(sink, wall_clock_s());
+    anomalies_of(sink)->time_s = row->time_s;
     gauges_row(table_of(sink), row->header, row->cells, row->time_s,
                stream->is_history ? NULL : stream->config.hook,
                stream->config.name);
@@ -73,9 +97,11 @@ static void put_series(struct sink *sink, const struct series_row *row,
                        const uint32_t *numbers) {
     const struct stream *stream = sink->stream;
     struct series_monitor *monitor = series_of(sink);
+    int64_t now_s = wall_clock_s();
 
+    monitor->anomalies = prepare_anomalies(sink, now_s);
     monitor->learners = learners_of(sink);
-    series_monitor_put(monitor, row, numbers, wall_clock_s(),
+    series_monitor_put(monitor, row, numbers, now_s,
                        stream->is_history ? NULL : stream->config.hook);
 }
 
@@ -85,8 +111,13 @@ static void renumber_series(struct sink *sink, const uint32_t *moved,
 }
 
 static void tick_monitor(struct sink *sink) {
-    series_monitor_tick(series_of(sink), wall_clock_s(),
-                        sink->stream->config.hook);
+    const struct stream_config *config = &sink->stream->config;
+    int64_t now_s = wall_clock_s();
+
+    series_monitor_tick(series_of(sink), now_s, config->hook);
+    event_limit_summarise(&anomalies_of(sink)->limit, config->hook,
+                          config->name, now_s);
+    detector_store_tick(&anomalies_of(sink)->store, config->hook->loop);
 }
 
 /* The current hour is stored too, although it is incomplete. */
@@ -98,11 +129,15 @@ static void close_monitor(struct sink *sink) {
     series->limit.summarised_s = 0; /* there is no next minute */
     event_limit_summarise(&series->limit, sink->stream->config.hook,
                           series->stream, wall_clock_s());
+    anomalies_of(sink)->limit.summarised_s = 0;
+    event_limit_summarise(&anomalies_of(sink)->limit, sink->stream->config.hook,
+                          series->stream, wall_clock_s());
 }
 
 static void release_monitor(struct sink *sink) {
     gauges_free(table_of(sink));
     series_monitor_free(series_of(sink));
+    detector_store_close(&anomalies_of(sink)->store);
 }
 
 const struct sink_type monitor_sink = {
@@ -127,4 +162,11 @@ const struct series_monitor *monitor_sink_series(const struct stream *stream) {
 
     QRES_ASSERT(sink != NULL);
     return series_of(sink);
+}
+
+uint64_t monitor_sink_anomaly_count(const struct stream *stream) {
+    const struct sink *sink = sink_find(stream, &monitor_sink);
+
+    QRES_ASSERT(sink != NULL);
+    return anomalies_of(sink)->event_count;
 }

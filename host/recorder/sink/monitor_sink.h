@@ -14,5 +14,7 @@
 const struct gauges *monitor_sink_gauges(const struct stream *stream);
 /* The same for its series. */
 const struct series_monitor *monitor_sink_series(const struct stream *stream);
+/* The anomalies of both since the recorder started. */
+uint64_t monitor_sink_anomaly_count(const struct stream *stream);
 
 #endif

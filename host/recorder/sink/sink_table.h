@@ -6,6 +6,7 @@
 #ifndef QRESD_SINK_TABLE_H
 #define QRESD_SINK_TABLE_H
 
+#include "detector_store.h"
 #include "membership.h"
 #include "settings.h"
 #include "sink.h"
@@ -14,7 +15,8 @@
 struct sink_context {
     const struct settings *settings;
     struct learner_set *learners;
-    struct membership *membership; /* NULL while it is in no swarm */
+    struct membership *membership;    /* NULL while it is in no swarm */
+    struct detector_saver *detectors; /* NULL: no anomaly detection */
 };
 
 extern const struct sink_type monitor_sink;

@@ -1,0 +1,336 @@
+/*
+ * detector_store.c: owns and saves the anomaly detectors of one stream.
+ *
+ * Module: recorder/monitor. Spec: spec/anomaly.md 9.
+ *
+ * The file is replaced by renaming but is not synced: a recorder can have
+ * thousands of streams, and a record that a power failure damages only costs
+ * its series a new warm-up.
+ */
+#include "detector_store.h"
+
+#include <errno.h>
+#include <limits.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/stat.h>
+
+#include "hook.h"
+#include "qres/hash.h"
+
+enum {
+    RECORD_TIME_AT = DETECTOR_ID_SIZE,
+    RECORD_IDLE_AT = RECORD_TIME_AT + 8,
+    RECORD_CHECKSUM_AT = RECORD_IDLE_AT + 4,
+    RECORD_STATE_AT = RECORD_CHECKSUM_AT + 4,
+    RECORD_SIZE = RECORD_STATE_AT + QRES_ANOMALY_PACKED_SIZE
+};
+
+#define CHUNK_RECORDS 64 /* copied for the worker at a time */
+#define SAVE_MIN_S    2
+#define SAVE_MAX_S    3600
+#define SWEEP_S       10
+#define IDLE_MAX_S    (30 * 86400)
+
+struct detector_save {
+    uv_work_t work;
+    char directory[PATH_MAX];
+    char temporary[PATH_MAX];
+    char path[PATH_MAX];
+    FILE *file;
+    int error; /* errno */
+    bool is_last;
+    size_t next; /* detector */
+    size_t record_count;
+    uint8_t records[CHUNK_RECORDS][RECORD_SIZE];
+};
+
+static struct stored_detector **
+detectors_of(const struct detector_store *store) {
+    return (void *)store->detectors.data;
+}
+
+static size_t count_detectors(const struct detector_store *store) {
+    return store->detectors.size / sizeof(struct stored_detector *);
+}
+
+static struct stored_detector *
+add_detector(struct detector_store *store, const struct stored_detector *from) {
+    struct stored_detector *detector = malloc(sizeof *detector);
+
+    if (detector == NULL ||
+        qres_buffer_put(&store->detectors, NULL,
+                        sizeof(struct stored_detector *)) != QRES_OK) {
+        free(detector);
+        return NULL;
+    }
+    *detector = *from;
+    detectors_of(store)[count_detectors(store) - 1] = detector;
+    return detector;
+}
+
+static bool name_file(const struct detector_store *store, const char *name,
+                      const char *extension, char out[PATH_MAX]) {
+    return snprintf(out, PATH_MAX, "%s/detectors/%s%s", store->saver->state,
+                    name, extension) < PATH_MAX;
+}
+
+/* ---- loading ------------------------------------------------------------ */
+
+static bool parse_record(const uint8_t *record,
+                         struct stored_detector *detector) {
+    memcpy(detector->id, record, DETECTOR_ID_SIZE);
+    detector->last_ns = qres_int64(qres_load64(record + RECORD_TIME_AT));
+    detector->idle_s = qres_load32(record + RECORD_IDLE_AT);
+    return qres_load32(record + RECORD_CHECKSUM_AT) ==
+               qres_crc32c(0, record, RECORD_CHECKSUM_AT) &&
+           qres_anomaly_unpack(&detector->state, record + RECORD_STATE_AT) ==
+               QRES_OK;
+}
+
+static int compare_detectors(const void *left, const void *right) {
+    const struct stored_detector *a = *(struct stored_detector *const *)left;
+    const struct stored_detector *b = *(struct stored_detector *const *)right;
+    int order = memcmp(a->id, b->id, DETECTOR_ID_SIZE);
+
+    return order != 0
+               ? order
+               : (a->position > b->position) - (a->position < b->position);
+}
+
+static void load_detectors(struct detector_store *store) {
+    struct stored_detector detector = {0};
+    uint8_t record[RECORD_SIZE];
+    char path[PATH_MAX];
+    FILE *file = name_file(store, store->stream, ".bin", path)
+                     ? fopen(path, "rbe")
+                     : NULL;
+    bool is_intact = file != NULL || errno == ENOENT || errno == ENOTDIR;
+    size_t size;
+
+    while (file != NULL &&
+           (size = fread(record, 1, sizeof record, file)) != 0) {
+        is_intact &= size == sizeof record && parse_record(record, &detector) &&
+                     add_detector(store, &detector) != NULL;
+        detector.position++;
+    }
+    if (file != NULL) {
+        is_intact &= !ferror(file);
+        (void)fclose(file);
+    }
+    store->restored_count = count_detectors(store);
+    if (store->restored_count != 0) {
+        qsort(store->detectors.data, store->restored_count,
+              sizeof(struct stored_detector *), compare_detectors);
+    }
+    if (!is_intact) {
+        news("%s: damaged or unreadable; restored detectors: %zu; the others "
+             "learn again, and no action is needed",
+             path, store->restored_count);
+    }
+}
+
+static struct stored_detector *find_restored(const struct detector_store *store,
+                                             const uint8_t *id) {
+    struct stored_detector **all = detectors_of(store);
+    size_t at = 0;
+
+    for (size_t end = store->restored_count; at < end;) {
+        size_t middle = at + (end - at) / 2;
+        int order = memcmp(all[middle]->id, id, DETECTOR_ID_SIZE);
+
+        if (order < 0 || (order == 0 && all[middle]->is_claimed)) {
+            at = middle + 1;
+        } else {
+            end = middle;
+        }
+    }
+    return at < store->restored_count &&
+                   memcmp(all[at]->id, id, DETECTOR_ID_SIZE) == 0
+               ? all[at]
+               : NULL;
+}
+
+/* Frees the detectors that are released or have been idle for too long. */
+static void sweep_detectors(struct detector_store *store, uint32_t elapsed_s) {
+    struct stored_detector **all = detectors_of(store);
+    size_t restored_count = store->restored_count;
+    size_t kept = 0;
+
+    for (size_t i = 0; i < count_detectors(store); i++) {
+        all[i]->idle_s = all[i]->is_claimed ? 0 : all[i]->idle_s + elapsed_s;
+        if (all[i]->is_released || all[i]->idle_s > IDLE_MAX_S) {
+            store->restored_count -= i < restored_count;
+            free(all[i]);
+        } else {
+            all[kept++] = all[i];
+        }
+    }
+    store->detectors.size = kept * sizeof(struct stored_detector *);
+}
+
+struct stored_detector *detector_store_claim(struct detector_store *store,
+                                             struct qres_cell name) {
+    struct stored_detector fresh = {.last_ns = INT64_MIN, .is_claimed = true};
+    struct stored_detector *found;
+    struct qres_blake3 hash;
+
+    if (!store->is_loaded && store->saver->state != NULL) {
+        load_detectors(store);
+    }
+    store->is_loaded = true;
+    /* Header rows that keep changing release detectors faster than ticks. */
+    if (store->save == NULL &&
+        ++store->claim_count > count_detectors(store) / 2) {
+        store->claim_count = 0;
+        sweep_detectors(store, 0);
+    }
+    qres_blake3_init(&hash);
+    qres_blake3_push(&hash, name.text, name.size);
+    qres_blake3_pull(&hash, 0, fresh.id, sizeof fresh.id);
+    found = find_restored(store, fresh.id);
+    if (found == NULL) {
+        return add_detector(store, &fresh);
+    }
+    found->is_claimed = true;
+    return found;
+}
+
+/* ---- saving ------------------------------------------------------------- */
+
+static bool begin_save(struct detector_store *store) {
+    struct detector_save *save;
+
+    if (!store->has_changed || store->saver->state == NULL) {
+        return false;
+    }
+    save = calloc(1, sizeof *save);
+    if (save == NULL) {
+        return false;
+    }
+    if (!name_file(store, "", "", save->directory) ||
+        !name_file(store, store->stream, ".bin", save->path) ||
+        !name_file(store, store->stream, ".new", save->temporary)) {
+        save->error = ENAMETOOLONG;
+    }
+    sweep_detectors(store, 0);
+    save->work.data = store;
+    store->save = save;
+    store->saver->is_busy = true;
+    store->saved_s = store->age_s;
+    store->has_changed = false;
+    return true;
+}
+
+static void fill_chunk(const struct detector_store *store) {
+    struct detector_save *save = store->save;
+
+    save->record_count = 0;
+    while (save->record_count < CHUNK_RECORDS &&
+           save->next < count_detectors(store)) {
+        const struct stored_detector *detector =
+            detectors_of(store)[save->next++];
+        uint8_t *record = save->records[save->record_count++];
+
+        memcpy(record, detector->id, DETECTOR_ID_SIZE);
+        qres_store64(record + RECORD_TIME_AT, (uint64_t)detector->last_ns);
+        qres_store32(record + RECORD_IDLE_AT, detector->idle_s);
+        qres_store32(record + RECORD_CHECKSUM_AT,
+                     qres_crc32c(0, record, RECORD_CHECKSUM_AT));
+        qres_anomaly_pack(&detector->state, record + RECORD_STATE_AT);
+    }
+    save->is_last = save->next == count_detectors(store);
+}
+
+/* Leaves `file` open only if another chunk is expected. */
+static void write_chunk(struct detector_save *save) {
+    if (save->file == NULL && save->error == 0) {
+        (void)mkdir(save->directory, 0777);
+        save->file = fopen(save->temporary, "wbe");
+        save->error = save->file == NULL ? errno : 0;
+    }
+    if (save->file == NULL) {
+        return;
+    }
+    if (fwrite(save->records, RECORD_SIZE, save->record_count, save->file) !=
+        save->record_count) {
+        save->error = errno;
+    } else if (!save->is_last) {
+        return;
+    }
+    if (fclose(save->file) != 0 ||
+        (save->error == 0 && rename(save->temporary, save->path) != 0)) {
+        save->error = errno;
+    }
+    save->file = NULL;
+    if (save->error != 0) {
+        (void)remove(save->temporary);
+    }
+}
+
+static void end_save(struct detector_store *store) {
+    int error = store->save->error;
+
+    if (error != 0 && !store->saver->has_failed) {
+        news("%s: cannot save the detectors (%s), so they may have to learn "
+             "again after a restart; check the free space and permissions",
+             store->save->path, strerror(error));
+    }
+    store->saver->has_failed = error != 0;
+    store->saver->is_busy = false;
+    store->has_changed |= error != 0;
+    free(store->save);
+    store->save = NULL;
+}
+
+static void on_chunk(uv_work_t *work) {
+    write_chunk(((struct detector_store *)work->data)->save);
+}
+
+static void on_chunk_written(uv_work_t *work, int status) {
+    struct detector_store *store = work->data;
+
+    (void)status; /* never cancelled */
+    if (store->save->file == NULL) {
+        end_save(store);
+        return;
+    }
+    fill_chunk(store);
+    (void)uv_queue_work(work->loop, work, on_chunk, on_chunk_written);
+}
+
+void detector_store_tick(struct detector_store *store, uv_loop_t *loop) {
+    /* The interval doubles at first. A second per detector limits the wear. */
+    size_t interval_s =
+        SAVE_MIN_S + count_detectors(store) +
+        (store->saved_s < SAVE_MAX_S ? store->saved_s : SAVE_MAX_S);
+
+    if (!store->is_loaded || store->save != NULL) {
+        return;
+    }
+    if (++store->age_s % SWEEP_S == 0) {
+        sweep_detectors(store, SWEEP_S);
+    }
+    if (!store->saver->is_busy && store->age_s - store->saved_s >= interval_s &&
+        begin_save(store)) {
+        fill_chunk(store);
+        (void)uv_queue_work(loop, &store->save->work, on_chunk,
+                            on_chunk_written);
+    }
+}
+
+void detector_store_close(struct detector_store *store) {
+    QRES_ASSERT(store->save == NULL);
+    if (begin_save(store)) {
+        do {
+            fill_chunk(store);
+            write_chunk(store->save);
+        } while (store->save->file != NULL);
+        end_save(store);
+    }
+    for (size_t i = 0; i < count_detectors(store); i++) {
+        free(detectors_of(store)[i]);
+    }
+    qres_buffer_free(&store->detectors);
+}

@@ -1,0 +1,57 @@
+/*
+ * detector_store.h: owns and saves the anomaly detectors of one stream.
+ *
+ * Module: recorder/monitor. Spec: spec/anomaly.md 9.
+ */
+#ifndef QRESD_DETECTOR_STORE_H
+#define QRESD_DETECTOR_STORE_H
+
+#include <stdbool.h>
+#include <uv.h>
+
+#include "buffer.h"
+#include "qres/anomaly.h"
+
+#define DETECTOR_ID_SIZE 16
+
+struct stored_detector {
+    uint8_t id[DETECTOR_ID_SIZE]; /* a hash of the column or series name */
+    int64_t last_ns;              /* see series_is_next() */
+    struct qres_anomaly state;
+    uint32_t event_count; /* in this run */
+    uint32_t idle_s;      /* running time for which nobody has claimed it */
+    uint32_t position;    /* in the file; orders columns of the same name */
+    bool is_claimed;
+    bool is_released; /* set by the claimant, which must then forget it */
+};
+
+/* What the stores of a recorder share. */
+struct detector_saver {
+    const char *state; /* directory; NULL: nothing is saved */
+    bool is_busy;      /* one save at a time leaves threads for the rows */
+    bool has_failed;   /* and logged that */
+};
+
+/* Zeroed, with the first two filled in, is a start. */
+struct detector_store {
+    struct detector_saver *saver;
+    const char *stream;
+    bool has_changed; /* set by the caller */
+    bool is_loaded;
+    struct qres_buffer detectors; /* struct stored_detector * */
+    size_t restored_count;        /* the first ones, which are sorted */
+    size_t claim_count;           /* since they last caused a sweep */
+    uint32_t age_s;
+    uint32_t saved_s;
+    struct detector_save *save; /* in progress, or NULL */
+};
+
+/* The saved detector of that name, or else a new one. NULL without memory. */
+struct stored_detector *detector_store_claim(struct detector_store *store,
+                                             struct qres_cell name);
+/* Once a second: saves the detectors on a worker thread when that is due. */
+void detector_store_tick(struct detector_store *store, uv_loop_t *loop);
+/* Saves and frees all. Call it after the loop has ended. */
+void detector_store_close(struct detector_store *store);
+
+#endif
