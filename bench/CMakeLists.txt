@@ -33,6 +33,13 @@ if(Python3_FOUND AND TARGET qres AND NOT CMAKE_CROSSCOMPILING)
     COMMAND ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/run_bound.py
             $<TARGET_FILE:qres> --check)
 
+  qres_test(bench.anomalies LABELS long:sets TIMEOUT 600
+    COMMAND ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/run_anomalies.py
+            $<TARGET_FILE:qres> --check)
+
+  qres_test(bench.warnings LABELS long:sets TIMEOUT 600
+    COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/run_warnings.py $<TARGET_FILE:qres>)
+
   qres_test(bench.regimes LABELS long:sets TIMEOUT 600
     COMMAND ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/run_regimes.py
             $<TARGET_FILE:qres> --check)

@@ -42,7 +42,7 @@ OURS = [0.5 + 0.05 * i for i in range(50)]
 SCORES = [2 + 0.1 * i for i in range(81)]
 SUMS = [2 + 0.25 * i for i in range(153)] + list(range(45, 200, 5))
 COLOURS = {"qres": "#0b62d6", "z-score": "#8a929c", "CUSUM": "#d07a12"}
-LINE = re.compile(r'"alarm": ([0-9.]+), "regime": "(\w+)"')
+LINE = re.compile(r'"alarm": ([0-9.]+), .*"error_regime": "(\w+)"')
 
 
 # ---- the three detectors ----------------------------------------------------
@@ -254,20 +254,6 @@ def measure_labelled(qres, streams, grids):
             for key, (inside, alarm_count, hit) in sums.items()}, windows
 
 
-def falls(data, least):
-    """Jena: spans of rows around a fall of `least` hPa in 3 hours."""
-    rows = list(csv.reader(open(data / "jena_2016h1.csv", newline="")))
-    at = next(i for i, name in enumerate(rows[0]) if name.startswith("p_"))
-    # Some rows hold a fill far below any pressure of this place.
-    values = [float(row[at]) for row in rows[1:]]
-    values = [v for v in values if v > 900]
-    onsets = [i for i in range(18, len(values))
-              if values[i] - values[i - 18] <= -least]
-    firsts = [i for n, i in enumerate(onsets)
-              if n == 0 or i - onsets[n - 1] > 18]
-    return values, [list(range(i - 18, i + 19)) for i in firsts]
-
-
 # ---- tables and drawing -----------------------------------------------------
 
 
@@ -393,14 +379,16 @@ CALM_LABELS = {"white": "white noise", "Laplace": "Laplace noise",
                "correlated": "autocorrelated noise", "walk": "random walk",
                "daily": "daily cycle with noise"}
 RAMPS_TEXT = """\
-# Anomaly detection: warning time and false alarms
+# Regimes: warning time and false alarms
 
 Written by `bench/run_regimes.py build/release/qres`.
 
 QRES assigns a *regime* to each sample of a stream: *calm* (normal), *prestorm* (an
 early warning), *storm* (an anomaly) or *adapting*. This benchmark compares these
 alarms with two standard detectors, a z-score and Page's CUSUM. The figure varies
-each detector's threshold, and `regimes.csv` contains its data.
+each detector's threshold, and `regimes.csv` contains its data. Only alarms from
+prediction errors count here; [trend warnings](warnings.md) and
+[`qres anomalies`](anomalies.md) have their own benchmarks.
 
 ![Warning time, false alarms, precision and recall by threshold](regimes.svg)
 
@@ -446,8 +434,7 @@ CUSUM alarm by this many samples:
 The first 15% of each stream (at least 800 rows) is used only for training. The
 z-score and CUSUM use the threshold whose number of alarms is closest to that of
 QRES. *Precision* is the fraction of alarms inside an anomaly window, and *recall* is
-the fraction of windows that contain an alarm. NAB is the Numenta Anomaly Benchmark.
-In the Jena weather data, a window extends 3 hours either side of a pressure drop."""
+the fraction of windows that contain an alarm. NAB is the Numenta Anomaly Benchmark."""
 
 
 def write_report(calm, ramps, delay, sets, out):
@@ -488,11 +475,6 @@ def main():
         grids = {"qres": OURS, "z-score": SCORES, "CUSUM": SUMS}
         labelled, windows = measure_labelled(qres, nab(data), grids)
         sets = [("NAB", labelled, windows)]
-        for least in (1.6, 3.6):
-            values, spans = falls(data, least)
-            sets.append((f"Jena: pressure drops of {least} hPa in 3 hours",
-                         *measure_labelled(qres, [("", values, spans)],
-                                           grids)))
     least = 1e4 / ticks["white"]  # what can be counted at all
     delay = delays(ramps, max(shipped["white"][1], least),
                    rates["CUSUM"]["white"])

@@ -1,0 +1,203 @@
+#!/usr/bin/env python3
+"""run_anomalies.py: scores `qres anomalies` on labelled data.
+
+Writes bench/results/anomalies.md. Exits with 77 if NAB or the public datasets are
+missing. Without SKAB, the report is only printed.
+"""
+
+import argparse
+import csv
+import json
+import statistics
+import subprocess
+import sys
+from collections.abc import Callable
+from pathlib import Path
+from typing import Any
+
+import nab_score
+
+HERE = Path(__file__).resolve().parent
+SHARED = HERE.parent.parent / "shared"
+PUBLISHED = {
+    "ARTime": (74.854, 65.154, 80.36),
+    "Numenta HTM": (70.10, 63.12, 74.32),
+    "CAD OSE": (69.90, 66.98, 73.18),
+    "Windowed Gaussian": (39.65, 20.87, 47.41),
+}
+YEAR_HOURS = 8766
+SKAB_TRAINING = 400  # rows
+
+NAB_TEXT = """\
+# Anomaly detection on labelled data
+
+Written by `bench/run_anomalies.py build/release/qres`, which runs
+`qres anomalies FILE --json` on each file. The results do not depend on the hardware.
+
+## Numenta Anomaly Benchmark
+
+NAB (Lavin and Ahmad, 2015; numenta/NAB) has 58 series. Numenta labelled their anomaly
+windows. A detector without alarms scores 0, and a perfect one 100.
+
+**NAB informed the design**, which descends from a prototype that was tuned on all
+files. The settings were fixed on the *tuning half*: every second file in order of path,
+starting with the first. The held-out half is the better guide to new data. Published
+scores use the best threshold for each profile; QRES uses one for all three.
+
+The script's own Windowed Gaussian detector checks the scorer against a published score.
+
+| Detector | Standard | Low FP | Low FN | Windows found | False alarms |
+|---|---:|---:|---:|---:|---:|"""
+RATE_TEXT = """
+## Alarms on ordinary data
+
+Hourly readings of the Beijing stations (UCI), in the three years after the first. The
+first station of each file was watched during tuning.
+
+| Quantity | Stations | Alarms per year, mean | Worst station |
+|---|---:|---:|---:|"""
+SKAB_TEXT = """
+## Skoltech Anomaly Benchmark
+
+SKAB (Katser and Kozitsin, 2020; waico/SKAB) was not used for tuning. It has recordings
+of a pump with eight sensors at 1 Hz, each with one fault that its authors labelled. An
+alarm in any sensor counts. The first 400 rows are for learning; alarms between them and
+the fault are false. *By chance* is the number of faults that random alarms at the same
+false-alarm rate would find within 60 rows.
+
+| Detector | Faults found | Within 60 rows | By chance | Median delay, rows \
+| False alarms per 1,000 rows |
+|---|---:|---:|---:|---:|---:|"""
+
+
+def run_json(*command: str | Path) -> Any:
+    done = subprocess.run([*command, "--json"], stdout=subprocess.PIPE, check=True)
+    return json.loads(done.stdout)
+
+
+def find_alarms(qres: str, path: Path, *options: str) -> list[list[int]]:
+    columns = run_json(qres, "anomalies", path, *options)["columns"]
+    return [[event["row"] for event in column["events"]] for column in columns]
+
+
+def table_row(*cells: object) -> str:
+    texts = (f"{cell:.1f}" if isinstance(cell, float) else str(cell) for cell in cells)
+    return "| " + " | ".join(texts) + " |"
+
+
+def measure_nab(qres: str, root: Path, lines: list[str]) -> bool:
+    corpus = nab_score.load(root)
+
+    def report(name: str, alarms: list[list[int]], part: slice) -> list[float]:
+        tally = nab_score.Tally()
+        for series, rows in zip(corpus[part], alarms[part]):
+            tally.add(series, rows)
+        found = f"{tally.found} of {tally.windows}"
+        lines.append(table_row(name, *tally.scores(), found, tally.false_alarms))
+        return tally.scores()
+
+    def detect(*options: str) -> list[list[int]]:
+        return [find_alarms(qres, series.path, *options)[0] for series in corpus]
+
+    lines.append(NAB_TEXT)
+    everything, default = slice(None), detect()
+    overall = report("**QRES, all files**", default, everything)
+    report("QRES, tuning half", default, slice(0, None, 2))
+    held_out = report("**QRES, held-out half**", default, slice(1, None, 2))
+    for level in ("0.1", "0.3", "2"):
+        alarms = detect("--sensitivity", level)
+        report(f"QRES, `--sensitivity {level}`", alarms, everything)
+    for name, scores in PUBLISHED.items():
+        lines.append(table_row(f"{name}, published", *scores, "", ""))
+    alarms = [nab_score.windowed_gaussian(series.values) for series in corpus]
+    ours = report("Windowed Gaussian, reproduced", alarms, everything)
+    if any(abs(a - b) > 0.01 for a, b in zip(ours, PUBLISHED["Windowed Gaussian"])):
+        sys.exit(f"the scorer does not reproduce the published scores: {ours}")
+    return overall[0] >= 68 and held_out[0] >= 65
+
+
+def measure_rates(qres: str, data: Path, lines: list[str]) -> bool:
+    lines.append(RATE_TEXT)
+    worst = 0.0
+    for quantity, name in (("Temperature", "temperature_c"), ("PM2.5", "pm25_ug")):
+        path = data / "fleet" / f"beijing_{name}.csv"
+        years = (len(path.read_text().splitlines()) - 1) / YEAR_HOURS - 1
+        rates = [
+            sum(row >= YEAR_HOURS for row in rows) / years
+            for rows in find_alarms(qres, path)
+        ]
+        mean = statistics.mean(rates)
+        lines.append(table_row(quantity, len(rates), mean, max(rates)))
+        worst = max(worst, *rates)
+    return worst <= 5
+
+
+def read_skab(path: Path) -> list[list[float]]:
+    """The eight sensors, then the labels."""
+    rows = csv.reader(path.read_text().splitlines()[1:], delimiter=";")
+    return [list(map(float, column)) for column in list(zip(*rows))[1:10]]
+
+
+def score_skab(root: Path, name: str, detect: Callable[[Path], list[list[int]]]) -> str:
+    paths = sorted(root.glob("data/*/[0-9]*.csv"))
+    delays: list[int] = []
+    false_alarms = normal_rows = 0
+    for path in paths:
+        fault = [row for row, label in enumerate(read_skab(path)[8]) if label]
+        alarms = sorted({row for rows in detect(path) for row in rows})
+        delays += [row - fault[0] for row in alarms if row in fault][:1]
+        false_alarms += sum(SKAB_TRAINING <= row < fault[0] for row in alarms)
+        normal_rows += max(fault[0] - SKAB_TRAINING, 0)
+    rate = false_alarms / normal_rows
+    return table_row(
+        name,
+        f"{len(delays)} of {len(paths)}",
+        sum(delay < 60 for delay in delays),
+        len(paths) * (1 - (1 - rate) ** 60),
+        statistics.median_high(delays),
+        1000 * rate,
+    )
+
+
+def measure_skab(qres: str, root: Path, lines: list[str]) -> None:
+    def detect(level: str) -> Callable[[Path], list[list[int]]]:
+        options = ("--columns", "1,2,3,4,5,6,7,8", "--sensitivity", level)
+        return lambda path: find_alarms(qres, path, *options)
+
+    def baseline(path: Path) -> list[list[int]]:
+        return list(map(nab_score.windowed_gaussian, read_skab(path)[:8]))
+
+    lines += [
+        SKAB_TEXT,
+        score_skab(root, "**QRES**", detect("1")),
+        score_skab(root, "QRES, `--sensitivity 0.3`", detect("0.3")),
+        score_skab(root, "Windowed Gaussian", baseline),
+    ]
+
+
+def main() -> int:
+    parser = argparse.ArgumentParser(description=__doc__)
+    parser.add_argument("qres")
+    parser.add_argument("data", nargs="?", type=Path, default=SHARED / "data")
+    parser.add_argument("--nab", type=Path, default=SHARED / "corpus/nab")
+    parser.add_argument("--skab", type=Path, default=SHARED / "corpus/skab")
+    parser.add_argument("--check", action="store_true", help="fail on a missed target")
+    args = parser.parse_args()
+    for directory in (args.data, args.nab):
+        if not directory.is_dir():
+            print(f"SKIPPED: dataset directory {directory} not found", file=sys.stderr)
+            return 77
+    lines: list[str] = []
+    is_met = measure_nab(args.qres, args.nab, lines)
+    is_met &= measure_rates(args.qres, args.data, lines)
+    if args.skab.is_dir():
+        measure_skab(args.qres, args.skab, lines)
+        (HERE / "results/anomalies.md").write_text("\n".join(lines) + "\n")
+    else:
+        print("SKIPPED: SKAB; pass a copy of waico/SKAB as --skab", file=sys.stderr)
+    print("\n".join(lines))
+    return int(args.check and not is_met)
+
+
+if __name__ == "__main__":
+    sys.exit(main())
