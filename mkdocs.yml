@@ -52,6 +52,7 @@ nav:
           - guides/monitor-the-recorder.md
           - guides/monitor-devices.md
       - Faults and anomalies:
+          - guides/find-anomalies.md
           - guides/faulty-sensors.md
           - guides/predictors-and-genes.md
           - guides/custom-predictors.md
@@ -133,6 +134,7 @@ nav:
           - contributing/design-nodes.md
           - contributing/design-swarm.md
           - contributing/design-learning.md
+          - contributing/design-detection.md
           - contributing/design-cryptography.md
           - contributing/design-browser.md
       - Dashboard: web/README.md
