@@ -17,6 +17,7 @@
 #define PROFILE_DAYS    4
 #define OUTLIERS_MAX    3 /* that a generation does not learn */
 #define EARLY_MARGIN    128
+#define CONSTANT_MIN    4 /* samples */
 #define FAR_RUN_MAX     3
 
 #define GENERATION_MIN   4096
@@ -73,6 +74,13 @@ static void run_test(const struct qres_anomaly_baseline *baseline,
         distance <= dead_band(baseline)) {
         return;
     }
+    if (tolerance <= ANOMALY_ROUNDING) {
+        /* Any change of a constant counts, but a small one scores only 2. */
+        tolerance =
+            test.kind < QRES_ANOMALY_RANGE
+                ? distance / 2
+                : anomaly_min(distance / 2, anomaly_abs(test.nearest) / 16);
+    }
     test.score = score_distance((uint64_t)distance, (uint64_t)tolerance);
     if (baseline->samples < MATURE_SAMPLES) {
         test.score = test.score * baseline->samples / MATURE_SAMPLES;
@@ -119,7 +127,10 @@ static int check_value(struct qres_anomaly_baseline *baseline, int64_t value,
                      anomaly_min(baseline->noise, baseline->scale) / 3,
                  best);
     }
-    if (best->score != 0 && baseline->outliers < OUTLIERS_MAX &&
+    /* A constant is evidence enough, even during the warm-up. */
+    if ((best->score != 0 ||
+         (baseline->known_count == 1 && baseline->samples >= CONSTANT_MIN)) &&
+        baseline->outliers < OUTLIERS_MAX &&
         anomaly_abs(value - test.nearest) > baseline->scale / 2) {
         baseline->outliers++;
         return 0;
@@ -277,7 +288,13 @@ void qres_baseline_step(struct qres_anomaly_baseline *baseline,
     if (check_value(baseline, input->value, best)) {
         check_signals(baseline, input, best);
     }
-    baseline->samples++;
+    if (++baseline->samples == QRES_ANOMALY_WARM_UP) {
+        baseline->outliers = 0;
+        qres_range_set_trim(baseline->known, &baseline->known_count);
+        qres_range_set_trim(baseline->next, &baseline->next_count);
+        baseline->scale =
+            qres_range_set_scale(baseline->known, baseline->known_count);
+    }
     if (++baseline->age % ENVELOPE_BLOCK == 0) {
         for (unsigned i = 0; i < QRES_ANOMALY_DRIFT; i++) {
             end_block(&baseline->envelopes[i]);
@@ -296,6 +313,8 @@ void qres_baseline_step(struct qres_anomaly_baseline *baseline,
 }
 
 void qres_baseline_accept_level(struct qres_anomaly_baseline *baseline) {
-    join_range(&baseline->envelopes[QRES_ANOMALY_DRIFT].known,
-               (struct qres_anomaly_range){baseline->level, baseline->level});
+    const struct qres_anomaly_range level = {baseline->level, baseline->level};
+
+    join_range(&baseline->envelopes[QRES_ANOMALY_DRIFT].known, level);
+    join_range(&baseline->envelopes[QRES_ANOMALY_DRIFT].next, level);
 }

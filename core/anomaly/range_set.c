@@ -7,6 +7,8 @@
 
 #include <string.h>
 
+#define REMOTE_SPANS 32
+
 /* The first range that is not below the value, or `count`. */
 static unsigned locate_range(const struct qres_anomaly_range *ranges,
                              unsigned count, int64_t value) {
@@ -60,6 +62,24 @@ void qres_range_set_add(struct qres_anomaly_range *ranges, uint8_t *count,
         memmove(all + at, all + at + 1, (*count - at) * sizeof *all);
     }
     memcpy(ranges, all, *count * sizeof *all);
+}
+
+void qres_range_set_trim(struct qres_anomaly_range *ranges, uint8_t *count) {
+    struct qres_anomaly_range *top;
+
+    if (*count < 3) {
+        return;
+    }
+    top = ranges + *count - 1;
+    if (ranges->low == ranges->high &&
+        gap_after(ranges) / REMOTE_SPANS > top->high - ranges[1].low) {
+        memmove(ranges, ranges + 1, (*count - 1u) * sizeof *ranges);
+    } else if (top->low != top->high || gap_after(top - 1) / REMOTE_SPANS <=
+                                            top[-1].high - ranges->low) {
+        return;
+    }
+    *top = (struct qres_anomaly_range){0, 0};
+    --*count;
 }
 
 int64_t qres_range_set_scale(const struct qres_anomaly_range *ranges,

@@ -34,6 +34,9 @@ int64_t qres_range_set_nearest(const struct qres_anomaly_range *ranges,
 void qres_range_set_add(struct qres_anomaly_range *ranges, uint8_t *count,
                         int64_t value);
 
+/* Removes a single value that is far above or below all the others. */
+void qres_range_set_trim(struct qres_anomaly_range *ranges, uint8_t *count);
+
 /* The span of the set, in which a remote range has limited weight. */
 int64_t qres_range_set_scale(const struct qres_anomaly_range *ranges,
                              unsigned count);

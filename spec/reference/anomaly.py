@@ -13,6 +13,7 @@ Range = tuple[int, int]
 EMPTY = (1, 0)
 STEP, LEVEL, NOISE, DAILY, DRIFT, RANGE, RARE, RESET = range(8)
 NEW, UNDECIDED, GAUGE, COUNTER, WRAPPING = range(5)
+FELL, JUMPED = 1, 2
 
 
 class Result(NamedTuple):
@@ -50,6 +51,16 @@ def add(ranges: list[Range], x: int) -> None:
     if len(ranges) > 8:
         at = gaps(ranges).index(min(gaps(ranges)))
         ranges[at : at + 2] = [hull(*ranges[at : at + 2])]
+
+
+def trim(ranges: list[Range]) -> None:
+    if len(ranges) < 3:
+        return
+    for end, others in ((0, ranges[1:]), (-1, ranges[:-1])):
+        low, high = hull(*others)
+        if ranges[end][0] == ranges[end][1] and gaps(ranges)[end] // 32 > high - low:
+            del ranges[end]
+            return
 
 
 @dataclass
@@ -95,6 +106,10 @@ class Baseline:
             return
         if distance <= min(self.resolution * 3 // 2, self.scale() // 2) + 64:
             return
+        if tolerance <= 64:
+            tolerance = distance // 2
+            if kind >= RANGE:
+                tolerance = min(tolerance, abs(near) // 16)
         if distance >= 2**48:
             distance, tolerance = distance >> 16, tolerance >> 16
         score = min(256 * distance // (tolerance + 1), 256000)
@@ -120,7 +135,8 @@ class Baseline:
         if not smooth and (inside or not drifting):
             tolerance = scale // 128 + min(self.noise, scale) // 3
             self.test(RARE if inside else RANGE, x, near, tolerance)
-        if self.best.score and self.outliers < 3 and abs(x - near) > scale // 2:
+        is_odd = self.best.score or (len(self.known) == 1 and self.samples >= 4)
+        if is_odd and self.outliers < 3 and abs(x - near) > scale // 2:
             self.outliers += 1
         else:
             add(self.known, x)
@@ -174,6 +190,10 @@ class Baseline:
         self.samples += 1
         self.age += 1
         self.drift_age += 1
+        if self.samples == 150:
+            trim(self.known)
+            trim(self.next)
+            self.outliers = 0
         if self.age % 16 == 0:
             for signal in self.signals[:DRIFT]:
                 signal.advance()
@@ -199,26 +219,36 @@ class Detector:
 
     def vote(self, magnitude: int) -> None:
         bits = magnitude - self.exponent
-        if self.votes and (bits > 60 or (bits < 26 and self.votes < 32)):
+        warm = self.base.samples >= 150
+        small = bits < 26
+        if self.votes >= 32 or (warm and len(self.base.known) > 1):
+            small = bits < 8 and self.base.scale() <= 64
+        if not self.votes:
+            self.exponent = magnitude - 38
+        elif bits > 60 or small:
             outgrown = bits > 60 and self.previous.bit_length() == 60
-            self.votes -= 1
-            if self.votes and not outgrown:
+            self.votes -= 1 if small else 4
+            if self.votes > 0 and not outgrown:
                 return
             self.votes = self.previous = 0
             if outgrown or any(map(any, self.base.known)):
                 self.reset()
-        if not self.votes:
+                self.votes = 32 if warm and not small else 0
             self.exponent = magnitude - 38
         self.votes = min(self.votes + 1, 1024)
 
-    def is_gap(self, time: int) -> bool:
+    def count_intervals(self, time: int) -> int:
         elapsed, usual = 16 * clip(time - self.time, 2**40), self.interval
         self.time = time
         if self.mode == NEW or elapsed < 0:
-            return True
-        pull = div(min(elapsed, 2 * usual + 8) - usual, 8)
-        self.interval += pull if usual else elapsed
-        return elapsed > usual * 3 // 2
+            return 0
+        if not elapsed:
+            return 1
+        if not usual:
+            self.interval = elapsed
+            return 0
+        self.interval += div(min(elapsed, 2 * usual + 8) - usual, 8)
+        return 1 if elapsed <= usual * 3 // 2 else elapsed // usual + 1
 
     def classify(self, change: int) -> None:
         if self.mode == NEW:
@@ -235,17 +265,38 @@ class Detector:
             if self.falls > 32:
                 self.base, self.mode, self.falls = Baseline(), GAUGE, 0
 
-    def score(self, x: int, hour: int | None, gap: bool) -> Result:
-        change = x - self.previous
+    def score(self, x: int, hour: int | None, intervals: int) -> Result:
+        change, was_counter = x - self.previous, self.mode >= COUNTER
+        self.previous = x
         self.classify(change)
         if self.mode < COUNTER:
-            return self.base.step(x, hour, gap)
-        if change >= 0 and not gap:
-            return self.base.step(min(change, 2**60), hour, gap)
-        is_ready = self.mode == COUNTER and self.base.samples >= 150
-        if is_ready and -change > 2 * self.base.known[-1][1]:
-            self.mode = WRAPPING
-            return Result(512, RESET, x, self.previous)
+            return self.base.step(x, hour, intervals != 1)
+        if was_counter:
+            return self.score_counter(change, hour, intervals)
+        self.rises = FELL
+        if change < 2**14 and abs(x) < 2**40 and self.exponent > -65522:
+            self.previous, self.exponent = x << 14, self.exponent - 14
+        else:
+            self.base.step(min(change, 2**60), None, True)
+        return Result()
+
+    def score_counter(self, change: int, hour: int | None, intervals: int) -> Result:
+        limit = 2 * self.base.known[-1][1] if self.base.samples >= 150 else 2**63
+        before = self.rises
+        if change < 0:
+            self.rises = FELL
+            if self.mode == COUNTER and before != JUMPED and -change > limit:
+                self.mode = WRAPPING
+                return Result(512, RESET, self.previous, self.previous - change)
+        elif intervals:
+            rate = min(change // intervals, 2**60)
+            self.rises = JUMPED if rate > limit and before != FELL else 0
+            if before == FELL:
+                self.mode = COUNTER if rate > limit else self.mode
+            elif rate > limit or intervals == 1:
+                result = self.base.step(rate, hour, intervals != 1)
+                if abs(result.observed - result.nearest) >= rate // 128:
+                    return result
         return Result()
 
     def step(
@@ -256,8 +307,7 @@ class Detector:
         shift = exponent - self.exponent
         x = clip(value << shift if shift >= 0 else div(value, 1 << -shift), 2**60)
         hour = None if is_sequence else time // 3600000 % 24
-        result = self.score(x, hour, self.is_gap(time))
-        self.previous = x
+        result = self.score(x, hour, self.count_intervals(time))
         self.backoff = max(self.backoff - 1, 0)
         if result.score * sensitivity <= 256 * max(self.backoff // 8, 256):
             self.hold = max(self.hold - 1, 0)
@@ -266,9 +316,11 @@ class Detector:
             return None
         is_event = result.score > 4 * self.peak
         self.backoff = min(self.backoff + 1024 * is_event, 16384)
-        self.peak, self.hold = max(self.peak, result.score), 64
+        self.peak = max(self.peak, result.score)
+        self.hold = 2 if is_event and result.score > 4096 else 64
         drift = self.base.signals[DRIFT]
         drift.known = hull(drift.known, (self.base.level, self.base.level))
+        drift.next = hull(drift.next, (self.base.level, self.base.level))
         return result if is_event else None
 
     def pack(self) -> bytes:

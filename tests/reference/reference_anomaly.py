@@ -50,11 +50,13 @@ def samples(seed):
         value, exponent = round(level + cycle + draw.gauss(0, noise)), seed - 8
         if seed % 4 == 1 and row < 7000:
             total = value = (total + abs(value)) * (row % 2500 != 0)
+        if seed == 5:
+            value += 10**13
         if seed == 2:
             exponent += row // 100
         if seed == 6 and row < 3000:
             value = 0
-        if draw.random() < (0.5 if seed == 3 else 0.001):
+        if row == 20 * seed or draw.random() < (0.5 if seed == 3 else 0.001):
             value, exponent = draw.randrange(-(2**63), 2**63), draw.randint(-150, 30)
         yield value, time, exponent, seed % 5 == 0
 

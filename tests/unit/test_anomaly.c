@@ -23,7 +23,17 @@ static int64_t draw_noise(uint64_t *rng) {
     return sum * 100 / 209;
 }
 
-enum shape { CYCLE, COARSE, NOISE, ZERO, CONSTANT, COUNTER, WRAPPING };
+enum shape {
+    CYCLE,
+    COARSE,
+    NOISE,
+    ZERO,
+    CONSTANT,
+    COUNTER,
+    WRAPPING,
+    LARGE,
+    ON_OFF
+};
 enum fault { SPIKE, SHIFT, RAMP, NOISY, STUCK };
 
 static const struct scenario {
@@ -68,6 +78,14 @@ static const struct scenario {
      .wild_count = 1},
     {"wild value just before", .size = 9000, .wild_at = 11860, .wild_count = 1},
     {"fifty wild values", .size = 1500, .wild_at = 11000, .wild_count = 50},
+    {"shift just after a wild value", .shape = NOISE, .fault = SHIFT,
+     .size = 1000, .wild_at = 11876, .wild_count = 1},
+    {"fill values at the start", .size = 1500, .wild_at = 1, .wild_count = 40},
+    {"counter with a wild warm-up", .shape = COUNTER, .fault = STUCK,
+     .wild_at = 90, .wild_count = 1},
+    {"large counter", .shape = LARGE, .fault = STUCK},
+    {"half power", .shape = ON_OFF, .size = 50, .wild_at = 500,
+     .wild_count = 1},
     {"spike at 1 Hz", .size = 1500, .is_fast = 1},
     {"coarse sensor at 1 Hz", .shape = COARSE, .size = 3000, .is_fast = 1},
     {"slow drift at 1 Hz", .fault = RAMP, .size = 2, .delay = 3600,
@@ -83,7 +101,9 @@ static int64_t normal_value(enum shape shape, int64_t time_s, int64_t noise) {
                               0,
                               500,
                               30 * time_s + noise,
-                              time_s / 60 % 256};
+                              time_s / 60 % 256,
+                              INT64_C(1000000000000) + time_s / 10,
+                              time_s / 3000 % 2 * 100};
 
     return values[shape];
 }
