@@ -55,7 +55,7 @@ static const struct cli_option qresd_option_table[] = {
      SETTING},
     {"exec", "PROGRAM", NULL,
      "run PROGRAM with the arguments KIND STREAM TEXT for each event; KIND is "
-     "one of "
+     "one of anomaly, "
      "storm, calm, still, moves, silent, back, unwritten, written, new-file, "
      "suspect, frozen, missing, healthy, replaced, joined, banned, healed, "
      "expiring, expired, renewed, revoked, "

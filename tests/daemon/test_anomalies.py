@@ -90,6 +90,28 @@ def layout_does_not_change_events(node):
     ]
 
 
+def each_fault_is_reported_once(node):
+    """A shift just before a new generation; a bad reading, then a real reset."""
+    rows = [f"{2 + (i >= 8000)},{20 * (i % 5000) * (i != 1000)}" for i in range(9000)]
+    found = scan("-", text=table(rows, "level,total"))
+    assert [event["row"] for event in found["level"]] == [8000], found
+    assert [event["row"] for event in found["total"]] == [1000, 5000], found
+
+
+def follows_fast_counters_and_changing_columns(node):
+    rows = [f"{stamp(i // 10)},{20 * i + 5000 * (i >= 600)}" for i in range(700)]
+    text = table(rows[:550]) + table([f"{stamp(54)},1"], "time,u") + table(rows[550:])
+    assert node.record(text) == 0
+    assert [event[:2] for event in logged(node)] == [("t", stamp(60))], node.said
+    node.state = node.folder / "json"
+    objects = [
+        {"t": 99 if i == 600 else i % 5, **({f"k{i}": 1} if i % 20 == 0 else {})}
+        for i in range(601)
+    ]
+    assert node.record("".join(json.dumps(each) + "\n" for each in objects)) == 0
+    assert [event[2][:13] for event in logged(node)] == ["99 is outside"], node.said
+
+
 def plot_marks_each_event(node):
     path = node.folder / "plot.svg"
     found = scan("-", "--svg", path, text=table(eventful(3000), "time,<°C&,total"))
@@ -187,6 +209,8 @@ if __name__ == "__main__":
             (
                 truncation_never_changes_earlier_events,
                 layout_does_not_change_events,
+                each_fault_is_reported_once,
+                follows_fast_counters_and_changing_columns,
                 plot_marks_each_event,
                 restarted_recorder_agrees_with_the_command,
                 survives_a_crash_and_counts_events,

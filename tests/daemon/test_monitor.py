@@ -198,9 +198,10 @@ def limits_labels_and_names_stuck_series(node):
         "Küche +1101 series, 12 devices, .*1 series stuck", status_text(node)
     )
     assert node.end(process) == 0, node.said
-    assert (node.folder / "events").read_text() == (
-        'still K%C3%BCche series t{d=a"\\x1b} is stuck at 3\n'
-    )
+    *anomalies, stuck = sorted((node.folder / "events").read_text().splitlines())
+    series = 'K%C3%BCche series t{d=a"\\x1b}'
+    assert stuck == f"still {series} is stuck at 3"
+    assert {text.split(" at ")[0] for text in anomalies} == {f"anomaly {series}"}
 
 
 def reports_the_status_of_thousands_of_streams(node):

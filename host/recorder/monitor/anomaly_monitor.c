@@ -72,7 +72,7 @@ void anomaly_monitor_cell(struct anomaly_monitor *monitor,
         return;
     }
     if (*detector == NULL) {
-        *detector = detector_store_claim(&monitor->store, name);
+        *detector = detector_store_claim(&monitor->store, name, CLAIM_COLUMN);
     }
     if (*detector != NULL &&
         detect(monitor, *detector, value, monitor->time_s * 1000, &event)) {
@@ -101,7 +101,8 @@ void anomaly_monitor_field(struct anomaly_monitor *monitor,
         uint8_t text[SERIES_FULL_NAME_SIZE];
 
         *detector = detector_store_claim(
-            &monitor->store, series_name_join(field->name, row->key, text));
+            &monitor->store, series_name_join(field->name, row->key, text),
+            CLAIM_SERIES);
     }
     if (*detector != NULL &&
         series_is_next(&(*detector)->last_ns, row, monitor->now_s) &&

@@ -30,6 +30,7 @@ enum {
 #define CHUNK_RECORDS 64 /* copied for the worker at a time */
 #define SAVE_MIN_S    2
 #define SAVE_MAX_S    3600
+#define RELEASED_MAX  64 /* kept in case their columns return */
 #define SWEEP_S       10
 #define IDLE_MAX_S    (30 * 86400)
 
@@ -70,6 +71,24 @@ add_detector(struct detector_store *store, const struct stored_detector *from) {
     return detector;
 }
 
+/* The detector with the identifier of `from`, or else a copy of that. */
+static struct stored_detector *find_or_add(struct detector_store *store,
+                                           const struct stored_detector *from) {
+    struct qres_cell id = {NULL, DETECTOR_ID_SIZE};
+    uint32_t number;
+
+    while (store->ids.count < count_detectors(store)) {
+        id.text = detectors_of(store)[store->ids.count]->id;
+        if (name_table_add(&store->ids, id) == NAME_NONE) {
+            return NULL;
+        }
+    }
+    id.text = from->id;
+    number = name_table_find(&store->ids, id);
+    return number != NAME_NONE ? detectors_of(store)[number]
+                               : add_detector(store, from);
+}
+
 static bool name_file(const struct detector_store *store, const char *name,
                       const char *extension, char out[PATH_MAX]) {
     return snprintf(out, PATH_MAX, "%s/detectors/%s%s", store->saver->state,
@@ -89,18 +108,8 @@ static bool parse_record(const uint8_t *record,
                QRES_OK;
 }
 
-static int compare_detectors(const void *left, const void *right) {
-    const struct stored_detector *a = *(struct stored_detector *const *)left;
-    const struct stored_detector *b = *(struct stored_detector *const *)right;
-    int order = memcmp(a->id, b->id, DETECTOR_ID_SIZE);
-
-    return order != 0
-               ? order
-               : (a->position > b->position) - (a->position < b->position);
-}
-
 static void load_detectors(struct detector_store *store) {
-    struct stored_detector detector = {0};
+    struct stored_detector detector = {.is_restored = true};
     uint8_t record[RECORD_SIZE];
     char path[PATH_MAX];
     FILE *file = name_file(store, store->stream, ".bin", path)
@@ -112,67 +121,46 @@ static void load_detectors(struct detector_store *store) {
     while (file != NULL &&
            (size = fread(record, 1, sizeof record, file)) != 0) {
         is_intact &= size == sizeof record && parse_record(record, &detector) &&
-                     add_detector(store, &detector) != NULL;
-        detector.position++;
+                     find_or_add(store, &detector) != NULL;
     }
     if (file != NULL) {
         is_intact &= !ferror(file);
         (void)fclose(file);
     }
-    store->restored_count = count_detectors(store);
-    if (store->restored_count != 0) {
-        qsort(store->detectors.data, store->restored_count,
-              sizeof(struct stored_detector *), compare_detectors);
-    }
     if (!is_intact) {
         news("%s: damaged or unreadable; restored detectors: %zu; the others "
              "learn again, and no action is needed",
-             path, store->restored_count);
+             path, count_detectors(store));
     }
 }
 
-static struct stored_detector *find_restored(const struct detector_store *store,
-                                             const uint8_t *id) {
-    struct stored_detector **all = detectors_of(store);
-    size_t at = 0;
-
-    for (size_t end = store->restored_count; at < end;) {
-        size_t middle = at + (end - at) / 2;
-        int order = memcmp(all[middle]->id, id, DETECTOR_ID_SIZE);
-
-        if (order < 0 || (order == 0 && all[middle]->is_claimed)) {
-            at = middle + 1;
-        } else {
-            end = middle;
-        }
-    }
-    return at < store->restored_count &&
-                   memcmp(all[at]->id, id, DETECTOR_ID_SIZE) == 0
-               ? all[at]
-               : NULL;
-}
-
-/* Frees the detectors that are released or have been idle for too long. */
+/* Frees the detectors that have been idle for too long, or are too many. */
 static void sweep_detectors(struct detector_store *store, uint32_t elapsed_s) {
     struct stored_detector **all = detectors_of(store);
-    size_t restored_count = store->restored_count;
+    size_t released = 0;
     size_t kept = 0;
 
     for (size_t i = 0; i < count_detectors(store); i++) {
-        all[i]->idle_s = all[i]->is_claimed ? 0 : all[i]->idle_s + elapsed_s;
-        if (all[i]->is_released || all[i]->idle_s > IDLE_MAX_S) {
-            store->restored_count -= i < restored_count;
+        bool is_released = all[i]->claims == 0 && !all[i]->is_restored;
+
+        all[i]->idle_s = all[i]->claims != 0 ? 0 : all[i]->idle_s + elapsed_s;
+        if (all[i]->idle_s > IDLE_MAX_S ||
+            (is_released && ++released > RELEASED_MAX)) {
             free(all[i]);
         } else {
             all[kept++] = all[i];
         }
     }
-    store->detectors.size = kept * sizeof(struct stored_detector *);
+    if (kept != count_detectors(store)) {
+        name_table_free(&store->ids);
+        store->detectors.size = kept * sizeof(struct stored_detector *);
+    }
 }
 
 struct stored_detector *detector_store_claim(struct detector_store *store,
-                                             struct qres_cell name) {
-    struct stored_detector fresh = {.last_ns = INT64_MIN, .is_claimed = true};
+                                             struct qres_cell name,
+                                             enum detector_claim claim) {
+    struct stored_detector fresh = {.last_ns = INT64_MIN};
     struct stored_detector *found;
     struct qres_blake3 hash;
 
@@ -189,11 +177,15 @@ struct stored_detector *detector_store_claim(struct detector_store *store,
     qres_blake3_init(&hash);
     qres_blake3_push(&hash, name.text, name.size);
     qres_blake3_pull(&hash, 0, fresh.id, sizeof fresh.id);
-    found = find_restored(store, fresh.id);
-    if (found == NULL) {
-        return add_detector(store, &fresh);
+    /* Columns of the same name get consecutive identifiers. */
+    while ((found = find_or_add(store, &fresh)) != NULL &&
+           (found->claims & claim) != 0) {
+        qres_store32(fresh.id, qres_load32(fresh.id) + 1);
     }
-    found->is_claimed = true;
+    if (found != NULL) {
+        found->claims |= (uint8_t)claim;
+        found->is_restored = false;
+    }
     return found;
 }
 
@@ -333,4 +325,5 @@ void detector_store_close(struct detector_store *store) {
         free(detectors_of(store)[i]);
     }
     qres_buffer_free(&store->detectors);
+    name_table_free(&store->ids);
 }

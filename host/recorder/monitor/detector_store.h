@@ -9,10 +9,13 @@
 #include <stdbool.h>
 #include <uv.h>
 
-#include "buffer.h"
+#include "name_table.h"
 #include "qres/anomaly.h"
 
 #define DETECTOR_ID_SIZE 16
+
+/* A column shares its detector with the untagged series of the same name. */
+enum detector_claim { CLAIM_COLUMN = 1, CLAIM_SERIES = 2 };
 
 struct stored_detector {
     uint8_t id[DETECTOR_ID_SIZE]; /* a hash of the column or series name */
@@ -20,9 +23,8 @@ struct stored_detector {
     struct qres_anomaly state;
     uint32_t event_count; /* in this run */
     uint32_t idle_s;      /* running time for which nobody has claimed it */
-    uint32_t position;    /* in the file; orders columns of the same name */
-    bool is_claimed;
-    bool is_released; /* set by the claimant, which must then forget it */
+    uint8_t claims; /* a claimant clears its bit when it forgets the detector */
+    bool is_restored; /* and not claimed since */
 };
 
 /* What the stores of a recorder share. */
@@ -39,16 +41,17 @@ struct detector_store {
     bool has_changed; /* set by the caller */
     bool is_loaded;
     struct qres_buffer detectors; /* struct stored_detector * */
-    size_t restored_count;        /* the first ones, which are sorted */
+    struct name_table ids;        /* numbered like the detectors */
     size_t claim_count;           /* since they last caused a sweep */
     uint32_t age_s;
     uint32_t saved_s;
     struct detector_save *save; /* in progress, or NULL */
 };
 
-/* The saved detector of that name, or else a new one. NULL without memory. */
+/* The existing detector of that name, or else a new one. NULL without memory. */
 struct stored_detector *detector_store_claim(struct detector_store *store,
-                                             struct qres_cell name);
+                                             struct qres_cell name,
+                                             enum detector_claim claim);
 /* Once a second: saves the detectors on a worker thread when that is due. */
 void detector_store_tick(struct detector_store *store, uv_loop_t *loop);
 /* Saves and frees all. Call it after the loop has ended. */

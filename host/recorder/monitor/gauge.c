@@ -31,9 +31,9 @@ void gauge_bind(struct gauge *gauge, struct learner *learner) {
     }
 }
 
-void gauge_unbind(struct gauge *gauge) {
+void gauge_unbind(struct gauge *gauge, enum detector_claim claim) {
     if (gauge->anomaly != NULL) {
-        gauge->anomaly->is_released = true;
+        gauge->anomaly->claims &= (uint8_t) ~(unsigned)claim;
     }
     if (gauge->has_learner) {
         learner_unbind(gauge->learner);

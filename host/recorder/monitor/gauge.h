@@ -101,7 +101,7 @@ struct gauge_view gauge_view(const struct gauge *gauge);
 /* Replaces the compact model with a learner, unless that is NULL. */
 void gauge_bind(struct gauge *gauge, struct learner *learner);
 /* The gauge is about to be discarded, because its column is gone. */
-void gauge_unbind(struct gauge *gauge);
+void gauge_unbind(struct gauge *gauge, enum detector_claim claim);
 /* A row has no number for the column. */
 void gauge_skip(struct gauge *gauge);
 /* Restarts the detectors if the unit of the samples has changed. */

@@ -236,7 +236,7 @@ static void change_head(struct gauges *gauges, struct qres_cell head,
         gauges_end_hour(gauges); /* of the columns that are gone */
     }
     for (size_t i = 0; gauges->columns != NULL && i < gauges->count; i++) {
-        gauge_unbind(&gauges->columns[i].gauge);
+        gauge_unbind(&gauges->columns[i].gauge, CLAIM_COLUMN);
     }
     free(gauges->columns);
     gauges->columns = columns;

@@ -457,7 +457,7 @@ void series_monitor_renumber(struct series_monitor *monitor,
     }
     for (uint32_t i = 0; i < count_slots(&old); i++) {
         if (slot_at(&old, i)->gauge != NULL) {
-            gauge_unbind(&slot_at(&old, i)->gauge->gauge);
+            gauge_unbind(&slot_at(&old, i)->gauge->gauge, CLAIM_SERIES);
         }
     }
     series_monitor_free(&old);

@@ -421,6 +421,10 @@ void web_write_settings(struct web *web, struct json *json) {
     json_count(json, "watch-days", settings_watch_days(settings));
     json_bool(json, "influx", settings->influx);
     json_count(json, "max-streams", settings_max_streams(settings));
+    json_text(json, "anomaly-sensitivity",
+              settings->anomaly_sensitivity != NULL
+                  ? settings->anomaly_sensitivity
+                  : "1");
     json_count(json, "max-series", settings_max_series(settings));
     json_text(json, "sync",
               settings->sync != NULL ? settings->sync : SYNC_DEFAULT);
