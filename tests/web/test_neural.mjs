@@ -21,7 +21,7 @@ const say = (value) => value.toFixed(2).replace("-", "−");
 
 test("it opens where the calm of the temperature ends", () =>
   open("neural", async (page) => {
-    const first = rows.findIndex(({ regime }) => regime !== "calm");
+    const first = rows.findIndex((row) => row.error_regime !== "calm");
     await shows(page.locator("footer"), `reading ${first + 1} of 2,736`);
   }));
 
