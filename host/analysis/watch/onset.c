@@ -10,6 +10,12 @@
 #include "watcher_parts.h"
 
 /*
+ * The loss of fit, in residual variances, at the one-sided 95 % confidence
+ * limit of a drift's start: 1.645^2, with one independent residual per day.
+ */
+#define LOSS_MAX (2.7 * WATCH_DAY)
+
+/*
  * By how much the sum of squares falls if a constant becomes a constant and
  * `slope` times the distance from `at`, or a step there.
  */
@@ -37,9 +43,41 @@ static double gain(const double *y, size_t count, size_t at, bool grows) {
     return spread > 1e-9 ? xy * xy / spread : 0;
 }
 
+/* The variance that remains after a fit with the gain `best`. */
+static double residual_variance(const double *y, size_t count, double best) {
+    double n = 0;
+    double sum = 0;
+    double squares = 0;
+
+    for (size_t i = 0; i < count; i++) {
+        if (!isnan(y[i])) {
+            n++;
+            sum += y[i];
+            squares += y[i] * y[i];
+        }
+    }
+    return (squares - sum * sum / n - best) / n;
+}
+
+/*
+ * Noise hides the first days of a drift, so the best fit precedes the true
+ * start about half the time and would mark healthy readings as faulty.
+ */
+static size_t latest_start(const double *y, size_t count, size_t onset,
+                           double best) {
+    double least = best - LOSS_MAX * residual_variance(y, count, best);
+
+    for (size_t at = onset + 1; at < count && gain(y, count, at, true) > least;
+         at++) {
+        onset = isnan(y[at]) ? onset : at;
+    }
+    return onset;
+}
+
 size_t watch_onset(const double *differences, size_t count, bool may_grow) {
     double best = 0;
     size_t onset = count;
+    bool is_drift = false;
 
     for (size_t at = 1; at < count; at++) {
         double step = gain(differences, count, at, false);
@@ -48,7 +86,8 @@ size_t watch_onset(const double *differences, size_t count, bool may_grow) {
         if (!isnan(differences[at]) && fmax(step, bend) > best) {
             best = fmax(step, bend);
             onset = at;
+            is_drift = bend > step;
         }
     }
-    return onset;
+    return is_drift ? latest_start(differences, count, onset, best) : onset;
 }

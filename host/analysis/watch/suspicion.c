@@ -13,6 +13,7 @@
 #include "watcher_parts.h"
 
 #define BEFORE (3 * WATCH_WEEK) /* hours that are searched for the beginning */
+#define AFTER  (3 * WATCH_DAY)  /* hours after the alarm that show the slope */
 #define DAY    WATCH_DAY
 #define MONTH  (4 * WATCH_WEEK) /* after that a sensor is learned anew */
 #define PAUSE  (2 * DAY)        /* of a suspicion that goes on */
@@ -55,24 +56,12 @@ static bool find_span(const struct watcher *watcher, size_t start,
 
 /* ---- its beginning ------------------------------------------------------ */
 
-/* Own level - expected, as it was said then; NaN: unknown. */
-static double difference(const struct watcher *watcher, size_t sensor,
-                         size_t hour) {
-    const struct watch_word *word = &watcher->posts[sensor].words[hour];
-    int32_t own = watch_own_level(watcher, sensor, hour);
-
-    return own == QRES_WATCH_NONE || word->expected == QRES_WATCH_NONE ||
-                   (word->state & WORD_STILL) != 0
-               ? (double)NAN
-               : (double)own - word->expected;
-}
-
-static void find_begin(const struct watcher *watcher, size_t earliest,
+static void find_begin(struct watcher *watcher, size_t earliest,
                        struct span *span) {
     const struct watch_word *words = watcher->posts[span->sensor].words;
-    double y[BEFORE + DAY];
+    double y[BEFORE + AFTER];
     size_t from = span->noticed;
-    size_t end = span->noticed + DAY;
+    size_t end = span->noticed + AFTER;
     size_t onset;
 
     while (from > earliest && span->noticed - from < BEFORE &&
@@ -80,9 +69,7 @@ static void find_begin(const struct watcher *watcher, size_t earliest,
         from--;
     }
     end = end < span->calm ? end : span->calm;
-    for (size_t i = from; i < end; i++) {
-        y[i - from] = difference(watcher, span->sensor, i);
-    }
+    watch_residuals(watcher, span->sensor, from, span->noticed, end, y);
     onset = from + watch_onset(y, end - from, true);
     span->from = onset < span->noticed ? onset : span->noticed;
 }

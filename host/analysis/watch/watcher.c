@@ -105,9 +105,20 @@ static void learn_anew(struct watcher *watcher, size_t sensor, size_t hour) {
     }
 }
 
+/*
+ * Lowers the scores to just below their thresholds. The sensor keeps its vote
+ * and goes on learning, and a lasting deviation is tested again within hours.
+ */
+static void dismiss_alarm(struct qres_watch *watch) {
+    watch->suspect = 0;
+    watch->slow = (int16_t)(watch->slow - watch->slow / 32);
+    watch->rough = (uint16_t)(watch->rough - watch->rough / 32);
+}
+
 static void judge_hour(struct watcher *watcher, size_t sensor, size_t hour) {
     struct watch_post *post = &watcher->posts[sensor];
     struct watch_word *word = &post->words[hour];
+    bool was_suspect = post->watch.suspect != 0;
     struct qres_watch_answer answer;
     int32_t theirs[QRES_WATCH_PEERS];
     int32_t own = (word->state & WORD_STILL) != 0
@@ -123,6 +134,10 @@ static void judge_hour(struct watcher *watcher, size_t sensor, size_t hour) {
     }
     watch_hear(watcher, sensor, hour, theirs);
     qres_watch_step(&post->watch, own, theirs, &answer);
+    if (!was_suspect && answer.suspect != 0 &&
+        !watch_confirm(watcher, sensor, hour)) {
+        dismiss_alarm(&post->watch);
+    }
     if (own != QRES_WATCH_NONE && post->watch.hours == 0) {
         learn_anew(watcher, sensor, hour);
     }
@@ -130,7 +145,7 @@ static void judge_hour(struct watcher *watcher, size_t sensor, size_t hour) {
     word->expected =
         post->watch.hours < WATCH_DAY ? QRES_WATCH_NONE : answer.expected;
     word->bound = answer.bound;
-    word->state |= answer.suspect != 0 ? WORD_SUSPECT : 0;
+    word->state |= post->watch.suspect != 0 ? WORD_SUSPECT : 0;
 }
 
 static void judge_all(struct watcher *watcher) {
@@ -159,12 +174,13 @@ static int open_posts(struct watcher *watcher) {
                     : hours;
     }
     watcher->hour_count = hours;
+    watcher->fit = malloc(WATCH_FIT_COUNT * sizeof *watcher->fit);
     watcher->posts = calloc(watcher->sensor_count + 1, sizeof *watcher->posts);
     for (size_t i = 0; i < watcher->sensor_count && result == QRES_OK; i++) {
         struct watch_post *post =
             watcher->posts != NULL ? &watcher->posts[i] : NULL;
 
-        if (post == NULL) {
+        if (post == NULL || watcher->fit == NULL) {
             return QRES_E_MEMORY;
         }
         post->words = calloc(hours + 1, sizeof *post->words);
@@ -336,6 +352,8 @@ void watcher_free(struct watcher *watcher) {
     }
     free(watcher->posts);
     free(watcher->events);
+    free(watcher->fit);
+    watcher->fit = NULL;
     watcher->posts = NULL;
     watcher->events = NULL;
     watcher->event_count = 0;

@@ -75,6 +75,7 @@ struct watcher {
     struct watch_event *events; /* by sensor, then by time */
     size_t event_count;
     size_t event_room;
+    struct watch_fit_row *fit; /* workspace of residuals.c */
 };
 
 /*

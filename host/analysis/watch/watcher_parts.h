@@ -40,9 +40,33 @@ void watch_describe(const struct watcher *watcher, struct watch_event *event);
 /* swaps.c */
 void watch_find_swaps(struct watcher *watcher);
 
+#define WATCH_FIT_COUNT   (7 * WATCH_WEEK)
+#define WATCH_INPUT_COUNT (1 + QRES_WATCH_PEERS)
+
+/* residuals.c: one hour of the regression on the neighbours, in levels. */
+struct watch_fit_row {
+    double inputs[WATCH_INPUT_COUNT]; /* 1, then each neighbour's deviation */
+    double expected;
+    double residual;
+    size_t hour;
+};
+
 /*
- * onset.c: since which of the differences something is added to them, all at
- * once or growing; NaN stands for none. `count` where nothing is.
+ * Tests an alarm that the core check raised in `hour`. Returns false if the
+ * deviation is small and within the normal error of the regression.
+ */
+bool watch_confirm(struct watcher *watcher, size_t sensor, size_t hour);
+/*
+ * Writes the residuals of the hours from..end - 1, or NaN where there is none.
+ * The regression is fitted to the weeks before the hour `alarm`.
+ */
+void watch_residuals(struct watcher *watcher, size_t sensor, size_t from,
+                     size_t alarm, size_t end, double *residuals);
+
+/*
+ * onset.c: the index at which a step or, if `may_grow`, a drift starts in the
+ * differences, or `count` if there is neither. NaN marks a missing difference.
+ * For a drift, the result is the latest start that fits the data.
  */
 size_t watch_onset(const double *differences, size_t count, bool may_grow);
 
