@@ -11,13 +11,14 @@ DATA is the directory of public datasets (default: ../shared/data, relative to t
 source tree). If it is missing, nothing is measured and the exit code is 77.
 
 The evaluation starts in March 2015. The detector's constants were chosen on earlier
-months and on synthetic stations, with two exceptions that were tuned on the evaluated
-months: the allowance for a sensor's usual variation, and the smallest deviation that
-counts as the start of a fault.
+months and on synthetic stations, with three exceptions that were tuned on the
+evaluated months: the allowance for a sensor's usual variation, the smallest
+deviation that counts as the start of a fault, and the limits that confirm an
+alarm. stations/run_low_cost.py measures low-cost sensors.
 
   --all      also evaluate the earlier months
-  --between  evaluate the weeks halfway between the usual ones, which were not used
-             for tuning, and only print the results
+  --between  evaluate the weeks halfway between the usual ones, which were used
+             only to tune the confirmation limits, and only print the results
 
 If the titanlib package is installed, its buddy check and spatial consistency test run
 hourly as baselines, using the station coordinates. Each runs on the raw readings and
