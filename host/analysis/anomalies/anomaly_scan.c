@@ -48,11 +48,12 @@ static int select_series(struct anomaly_scan *scan, const char *name,
             is_found |= select_in_table(scan, &all->tables[i], name, pass == 1);
         }
     }
-    return is_found ? QRES_OK
-                    : watch_table_fail(all->tables, error, QRES_E_ARG,
-                                       "no numeric column \"%.80s\"; expected "
-                                       "a name such as \"%.80s\"",
-                                       name, all->columns[0].name);
+    return is_found || name == NULL
+               ? QRES_OK
+               : watch_table_fail(all->tables, error, QRES_E_ARG,
+                                  "no numeric column \"%.80s\"; expected "
+                                  "a name such as \"%.80s\"",
+                                  name, all->columns[0].name);
 }
 
 static int list_series(struct anomaly_scan *scan, const char *const *names,
