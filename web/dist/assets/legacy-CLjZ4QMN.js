@@ -1,1 +1,0 @@
-import{vt as e}from"./index-BPnpA67R.js";e();

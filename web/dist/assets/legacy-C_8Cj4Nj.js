@@ -1,0 +1,1 @@
+import{vt as e}from"./index-D12w4vBv.js";e();
