@@ -49,8 +49,7 @@ if(Python3_FOUND AND TARGET qres AND NOT CMAKE_CROSSCOMPILING)
             $<TARGET_FILE:qres> --check)
 
   qres_test(bench.watch_low_cost LABELS long:sets TIMEOUT 1800
-    COMMAND ${Python3_EXECUTABLE}
-            ${CMAKE_CURRENT_SOURCE_DIR}/stations/run_low_cost.py
+    COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/stations/run_low_cost.py
             $<TARGET_FILE:qres> --check)
 
   qres_test(bench.predictors LABELS long:sets TIMEOUT 600

@@ -41,7 +41,8 @@ windows. A detector without alarms scores 0, and a perfect one 100.
 
 **NAB informed the design**, which descends from a prototype that was tuned on all
 files. The settings were fixed on the *tuning half*: every second file in order of path,
-starting with the first. The held-out half is the better guide to new data. Published
+starting with the first. The held-out half determined no setting, although its score was
+known when the last safeguards against bad readings were added. Published
 scores use the best threshold for each profile; QRES uses one for all three.
 
 The script's own Windowed Gaussian detector checks the scorer against a published score.

@@ -43,7 +43,8 @@ regular and cover 30 days; each further 30 days of a recording become another de
 - Sizes are those of the files after a forced compaction and a clean shutdown:
   `qresd --tend`, `/internal/force_merge`, and for InfluxDB a full compaction after 5 s
   without writes. They include indexes; `qresd` computes hourly data from the rows.
-  Write-ahead logs and caches do not grow with the stored history.
+  Write-ahead logs and caches do not grow with the stored history. Nor does the state of
+  the anomaly detectors, 944 bytes per series, which `anomaly-sensitivity = off` omits.
 - CPU time is user and system time from start to exit, with compaction and child
   processes. It includes the anomaly detectors of `qresd`. Its hourly comparison of
   sensors, which the other servers lack and `watch-days = 0` disables, is listed apart.
@@ -79,7 +80,7 @@ class Result(NamedTuple):
         return sum(
             size
             for path, size in self.sizes.items()
-            if path.startswith(("wal/", "cache/"))
+            if path.startswith(("wal/", "cache/", "detectors/"))
         )
 
 
@@ -131,7 +132,7 @@ def results_table(results: list[Result], samples: int) -> str:
         "Bytes per sample, whole directory": [
             f"{each.size / samples:.2f}" for each in results
         ],
-        "Bytes per sample, without write-ahead logs and caches": [
+        "Bytes per sample, without logs, caches and detector state": [
             f"{(each.size - each.fixed_size) / samples:.2f}" for each in results
         ],
         "Samples per CPU second": [

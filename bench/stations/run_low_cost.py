@@ -1,4 +1,4 @@
-#!/usr/bin/env python3
+#!/usr/bin/python3
 """run_low_cost.py: measures `qres watch` on networks of low-cost sensors.
 
 Usage: run_low_cost.py QRES [STATIONS] [--check]
