@@ -103,7 +103,7 @@ static int64_t convert_sample(struct qres_anomaly *detector,
 
 /* ---- time --------------------------------------------------------------- */
 
-/* Returns the usual intervals since the last sample, or 0 if that is unknown. */
+/* Returns the usual intervals since the last sample, or 0 if unknown. */
 static int64_t track_interval(struct qres_anomaly *detector, int64_t time_ms) {
     int64_t usual = detector->interval;
     int64_t elapsed =

@@ -89,7 +89,9 @@ int watch_tables_read(struct watch_tables *all, const char *const *paths,
                       size_t count, const struct qres_options *options,
                       const char *sensor, struct qres_error *error);
 /*
- * The first part of that: opens the files and lists their columns. `all` must be zeroed, except for `is_unaligned`. Does not set `error` for QRES_E_MEMORY.
+ * The first part of that: opens the files and lists their columns. `all` must
+ * be zeroed, except for `is_unaligned`. Does not set `error` for
+ * QRES_E_MEMORY.
  */
 int watch_tables_open(struct watch_tables *all, const char *const *paths,
                       size_t count, const struct qres_options *options,

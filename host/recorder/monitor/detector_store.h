@@ -48,7 +48,7 @@ struct detector_store {
     struct detector_save *save; /* in progress, or NULL */
 };
 
-/* The existing detector of that name, or else a new one. NULL without memory. */
+/* The existing detector of that name, or a new one. NULL without memory. */
 struct stored_detector *detector_store_claim(struct detector_store *store,
                                              struct qres_cell name,
                                              enum detector_claim claim);

@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
-"""test_anomalies.py: qres.anomalies on frames, series, arrays and files.
+"""test_anomaly_frames.py: qres.anomalies on frames, series, arrays and files.
 
-Usage: test_anomalies.py TREE QRES. One TAP row a test.
+Usage: test_anomaly_frames.py TREE QRES. One TAP row a test.
 """
 
 import json
