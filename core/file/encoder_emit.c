@@ -147,10 +147,19 @@ static void write_group(struct qres_encoder *encoder,
     encoder->group_count++;
 }
 
+/*
+ * A single row group is found without an index. It gets one for its statistics
+ * if it has several columns and the index adds only about 0.5 %.
+ */
+static int needs_index(const struct qres_encoder *encoder) {
+    uint32_t count = encoder->schema.column_count;
+
+    return encoder->group_count > 1 || encoder->is_append ||
+           (count > 2 && encoder->offset / 4096 >= (count > 8 ? count : 8));
+}
+
 static void write_end(struct qres_encoder *encoder) {
-    /* A file of one group needs no index: walking it is as fast. */
-    if (encoder->index.group_count != 0 &&
-        (encoder->group_count > 1 || encoder->is_append)) {
+    if (encoder->index.group_count != 0 && needs_index(encoder)) {
         write_index(encoder);
     }
     QRES_ASSERT(encoder->out_size - encoder->out_end >= QRES_END_SIZE);

@@ -52,6 +52,35 @@ uint8_t *chunk_read(const struct input *in, uint64_t offset, size_t size,
     return NULL;
 }
 
+bool chunk_find_end(const struct input *in, uint64_t *index_offset,
+                    struct fault *fault) {
+    uint8_t bytes[QRES_END_SIZE];
+    struct qres_chunk_view view;
+    size_t got = 0;
+
+    *index_offset = 0;
+    return in->size >= QRES_MAGIC_SIZE + QRES_END_SIZE &&
+           input_read_at(in, in->size - QRES_END_SIZE, bytes, sizeof bytes,
+                         &got, fault) == QRES_OK &&
+           qres_chunk_unpack(bytes, got, 64, &view) == QRES_OK &&
+           qres_end_unpack(&view, index_offset) == QRES_OK;
+}
+
+int chunk_put_meta(struct qres_buffer *out, const uint8_t *payload,
+                   size_t size) {
+    size_t before = out->size;
+    size_t written = 0;
+    int result = qres_buffer_put(out, NULL, size + QRES_CHUNK_EXTRA);
+
+    if (result == QRES_OK) {
+        result =
+            qres_chunk_pack(QRES_CHUNK_META, payload, size, out->data + before,
+                            out->size - before, &written);
+    }
+    out->size = before + written;
+    return result;
+}
+
 /* Whether a GROUP with a good checksum stands there. */
 static bool is_group(const struct input *in, uint64_t offset,
                      struct fault *fault) {

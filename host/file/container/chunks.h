@@ -6,6 +6,7 @@
 #ifndef QRES_FILE_CHUNKS_H
 #define QRES_FILE_CHUNKS_H
 
+#include "buffer.h"
 #include "qres/file.h"
 #include "output.h"
 
@@ -21,6 +22,12 @@ bool chunk_head_read(const struct input *in, uint64_t offset,
 /* A whole chunk, which the caller frees; NULL if it is not good. */
 uint8_t *chunk_read(const struct input *in, uint64_t offset, size_t size,
                     struct qres_chunk_view *view, struct fault *fault);
+/* Whether the file ends with a valid END; the offset is 0 without an INDEX. */
+bool chunk_find_end(const struct input *in, uint64_t *index_offset,
+                    struct fault *fault);
+/* Appends a META chunk. Returns 0 or QRES_E_MEMORY. */
+int chunk_put_meta(struct qres_buffer *out, const uint8_t *payload,
+                   size_t size);
 /*
  * Whether whole groups stand behind an offset where no chunk begins: a cut
  * chunk is the last of its file, so that is damage.

@@ -12,6 +12,7 @@
 #include <string.h>
 
 #include "native_only.h"
+#include "page_directory.h"
 
 #define STEP_SIZE ((size_t)1 << 16)
 #define STEP_MIN  ((size_t)1 << 12) /* opening a file needs only its head */
@@ -85,8 +86,9 @@ static int fill(struct file_reader *reader, size_t size, struct fault *fault) {
     }
     while (result == QRES_OK && reader->end - reader->start < size) {
         size_t have = reader->end - reader->start;
-        size_t step = reader->has_schema ? STEP_SIZE : STEP_MIN;
-        size_t room = 2 * have + step; /* not what a length promises */
+        size_t step =
+            reader->has_schema && !reader->skips ? STEP_SIZE : STEP_MIN;
+        size_t room = 2 * have + STEP_SIZE; /* not what a length promises */
         size_t most = size < step ? step : size;
         size_t got = 0;
 
@@ -94,8 +96,9 @@ static int fill(struct file_reader *reader, size_t size, struct fault *fault) {
         result =
             make_room(reader, room > reader->room ? room : reader->room, fault);
         if (result == QRES_OK) {
+            room = reader->skips && most < reader->room ? most : reader->room;
             result = input_read(reader->in, reader->own + reader->end,
-                                reader->room - reader->end, &got, fault);
+                                room - reader->end, &got, fault);
             reader->end += got;
         }
         if (got == 0) {
@@ -135,6 +138,7 @@ static int read_magic(struct file_reader *reader, struct fault *fault) {
 void file_reader_seek(struct file_reader *reader, uint64_t offset) {
     QRES_ASSERT(reader->in->can_seek);
     input_seek(reader->in, offset);
+    reader->skips = NATIVE_ONLY(true);
     reader->start = 0;
     reader->end = 0;
     reader->current = 0;
@@ -279,6 +283,10 @@ static int take_chunk(struct file_reader *reader, struct file_chunk *chunk,
                             chunk_name(reader->bytes[reader->start]));
         }
         wanted = chunk->view.size;
+    }
+    if (NATIVE_ONLY(result == QRES_E_CHECKSUM &&
+                    chunk->view.type == QRES_CHUNK_GROUP)) {
+        page_report_damage(reader, chunk, fault);
     }
     if (result != QRES_OK) {
         return fault_at(fault, result, reader->offset,

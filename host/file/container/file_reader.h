@@ -46,6 +46,7 @@ struct file_reader {
     bool has_prior;
     bool lacks_prior; /* it is named, but not the one given */
     bool has_schema;
+    bool skips;            /* it has been moved, so it reads little ahead */
     bool is_complete;      /* the last chunk was END */
     uint64_t index_offset; /* that END's */
 };

@@ -69,21 +69,6 @@ static int walk_heads(struct group_index *index, const struct input *in,
 
 /* ---- indexes ------------------------------------------------------------ */
 
-/* Whether the last bytes are a good END, and its INDEX; 0: there is none. */
-static bool find_end(const struct input *in, uint64_t *index_offset,
-                     struct fault *fault) {
-    uint8_t bytes[QRES_END_SIZE];
-    struct qres_chunk_view view;
-    size_t got = 0;
-
-    *index_offset = 0;
-    return in->size >= QRES_MAGIC_SIZE + QRES_END_SIZE &&
-           input_read_at(in, in->size - QRES_END_SIZE, bytes, sizeof bytes,
-                         &got, fault) == QRES_OK &&
-           qres_chunk_unpack(bytes, got, 64, &view) == QRES_OK &&
-           qres_end_unpack(&view, index_offset) == QRES_OK;
-}
-
 static int read_entries(struct group_index *index,
                         struct qres_index_reader *reader, uint32_t watched,
                         struct fault *fault) {
@@ -237,7 +222,7 @@ static bool read_needed(struct group_index *index, const struct input *in,
     uint64_t first_row = 0;
     uint64_t offset;
 
-    (void)find_end(in, &offset, fault);
+    (void)chunk_find_end(in, &offset, fault);
     while (offset != 0 && behind > from) {
         size_t first = index->count;
 
@@ -287,7 +272,7 @@ int group_index_read_rows(struct group_index *index, const struct input *in,
 int group_index_read(struct group_index *index, const struct input *in,
                      uint32_t watched, struct fault *fault) {
     uint64_t last;
-    bool has_end = find_end(in, &last, fault);
+    bool has_end = chunk_find_end(in, &last, fault);
     int result = QRES_E_DATA;
 
     QRES_ASSERT(in->can_seek);

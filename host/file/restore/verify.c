@@ -11,6 +11,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "native_only.h"
 #include "source_format.h"
 
 void check_note(struct check *check, const struct fault *fault) {
@@ -179,6 +180,19 @@ static int check_group(struct check *check, struct fault *fault) {
     return result == QRES_OK && check->source.kind == SOURCE_TYPED
                ? check_typed(check, fault)
                : result;
+}
+
+static int check_page_checksums(const struct check *check,
+                                struct fault *fault) {
+    const struct file_reader *reader = &check->reader;
+    const struct indexed_group *group = page_directory_find(
+        &check->directory, check->chunk.offset, check->chunk.view.size);
+
+    return group == NULL || page_find_damage(group, reader->bytes +
+                                                        reader->start) == NULL
+               ? QRES_OK
+               : fault_at(fault, QRES_E_CHECKSUM, check->chunk.offset,
+                          "the page directory does not match this row group");
 }
 
 static int check_schema(struct check *check, struct fault *fault) {
@@ -350,11 +364,16 @@ static int check_end(const struct check *check, struct fault *fault) {
 /* ---- the file ----------------------------------------------------------- */
 
 static int check_chunk(struct check *check, struct fault *fault) {
+    int result;
+
     switch (check->chunk.view.type) {
     case QRES_CHUNK_SCHEMA:
         return check_schema(check, fault);
     case QRES_CHUNK_GROUP:
-        return check_group(check, fault);
+        result = check_group(check, fault);
+        return NATIVE_ONLY(result == QRES_OK)
+                   ? check_page_checksums(check, fault)
+                   : result;
     case QRES_CHUNK_INDEX:
         return check_index(check, fault);
     case QRES_CHUNK_END:
@@ -379,6 +398,11 @@ void check_all(struct check *check, struct input *in,
     struct fault fault = {0};
     int result = file_reader_open(&check->reader, in, prior, &fault);
 
+    if (NATIVE_ONLY(result == QRES_OK && in->can_seek) &&
+        page_directory_read(&check->directory, in, &fault) != QRES_OK) {
+        check_note(check, &fault);
+        return;
+    }
     while (result == QRES_OK || goes_on(check, result, lost && faulty)) {
         lost = faulty;
         memset(&fault, 0, sizeof fault);
@@ -422,4 +446,7 @@ void check_close(struct check *check) {
         free(check->groups[i].columns);
     }
     free(check->cells);
+    if (NATIVE_ONLY(check->directory.groups.size != 0)) {
+        page_directory_free(&check->directory);
+    }
 }

@@ -6,6 +6,7 @@
 #ifndef QRES_FILE_VERIFY_H
 #define QRES_FILE_VERIFY_H
 
+#include "page_directory.h"
 #include "table_restorer.h"
 #include "file_reader.h"
 #include "progress.h"
@@ -25,6 +26,7 @@ struct seen_group {
 
 struct check {
     struct file_reader reader;
+    struct page_directory directory;
     struct file_chunk chunk;
     struct fault faults[FAULTS_MAX];
     size_t fault_count;

@@ -156,7 +156,8 @@ static int fill_numbers(const struct typed_storage *storage,
                         struct qres_buffer *part) {
     uint64_t kind = storage->type.kind;
     const uint8_t *values = slice->cells->values;
-    int64_t missing = qres_type_missing(batch_page_type(kind));
+    enum qres_type type = batch_page_type(kind);
+    int64_t missing = qres_type_missing(type);
     bool is_ambiguous = batch_is_integer(kind) || storage->type.has_nan;
     size_t nulls = 0;
     size_t same = 0;
@@ -177,7 +178,10 @@ static int fill_numbers(const struct typed_storage *storage,
         cells[i] = typed_phase_remove(cells[i], storage->phase);
     }
     for (uint32_t i = 0; is_ambiguous && i < slice->count; i++) {
-        same += cells[i] == missing;
+        int64_t order;
+
+        /* Any NaN needs the record: its absence allows pruning (11.1). */
+        same += cells[i] == missing || !qres_type_order(type, cells[i], &order);
     }
     if (same <= nulls) {
         return QRES_OK;

@@ -18,6 +18,7 @@
 #include "native_only.h"
 
 #define PIECE_SIZE ((size_t)1 << 18)
+#define PULL_SIZE  16384
 
 /* A group's pages must fit a chunk that any reader takes. */
 #define GROUP_BYTES_MAX ((size_t)30 << 20)
@@ -103,6 +104,10 @@ int packer_open(struct packer *packer, const struct pack_job *job,
         config->row_offset = job->tail->rows;
         config->schema_version = job->tail->version;
     }
+    packer->directory.offset = config->offset;
+    packer->directory.column_count = config->column_count;
+    packer->directory.has_side_data =
+        config->columns[config->column_count - 1].type == QRES_TYPE_BYTES;
     result = qres_encoder_size(config, &size);
     if (result != QRES_OK) {
         return fault_set(fault, result, "cannot compress: %s",
@@ -123,16 +128,33 @@ int packer_open(struct packer *packer, const struct pack_job *job,
     return QRES_OK;
 }
 
-int packer_drain(struct packer *packer, struct fault *fault) {
-    uint8_t piece[16384];
-    size_t size;
-    int result = QRES_OK;
+static int pull_chunks(struct packer *packer) {
+    struct qres_buffer *pulled = &packer->pulled;
 
-    do {
-        size = qres_encoder_pull(packer->encoder, piece, sizeof piece);
-        result = output_write(packer->out, piece, size, fault);
-    } while (size != 0 && result == QRES_OK);
-    return result;
+    pulled->size = 0;
+    while (qres_encoder_waits(packer->encoder)) {
+        size_t before = pulled->size;
+
+        if (qres_buffer_put(pulled, NULL, PULL_SIZE) != QRES_OK) {
+            return QRES_E_MEMORY;
+        }
+        pulled->size =
+            before + qres_encoder_pull(packer->encoder, pulled->data + before,
+                                       PULL_SIZE);
+    }
+    return page_directory_add(&packer->directory, pulled->data, pulled->size);
+}
+
+static int write_pulled(struct packer *packer, int result,
+                        struct fault *fault) {
+    return result == QRES_OK && packer->pulled.size != 0
+               ? output_write(packer->out, packer->pulled.data,
+                              packer->pulled.size, fault)
+               : fault_code(fault, result);
+}
+
+int packer_drain(struct packer *packer, struct fault *fault) {
+    return write_pulled(packer, pull_chunks(packer), fault);
 }
 
 int packer_flush(struct packer *packer, struct fault *fault) {
@@ -143,25 +165,23 @@ int packer_flush(struct packer *packer, struct fault *fault) {
                                          qres_result_text(result));
 }
 
-/* Holds back the last bytes, which are END, until the trailer is written. */
-static int drain_to_end(struct packer *packer, struct fault *fault) {
-    uint8_t piece[16384];
-    size_t size = qres_encoder_pull(packer->encoder, piece, QRES_END_SIZE);
-    int result = QRES_OK;
+/* Inserts the page directory and the trailer before END. */
+static int pull_last_chunks(struct packer *packer) {
+    struct qres_buffer *pulled = &packer->pulled;
+    struct qres_buffer *trailer = &packer->trailer;
+    int result = pull_chunks(packer);
 
-    QRES_ASSERT(size == QRES_END_SIZE);
-    while (size != 0 && result == QRES_OK) {
-        size = qres_encoder_pull(packer->encoder, piece + QRES_END_SIZE,
-                                 sizeof piece - QRES_END_SIZE);
-        result = output_write(packer->out, piece, size, fault);
-        memmove(piece, piece + size, QRES_END_SIZE);
+    if (result == QRES_OK) {
+        QRES_ASSERT(pulled->size >= QRES_END_SIZE);
+        pulled->size -= QRES_END_SIZE;
+        result = qres_buffer_put(trailer, pulled->data + pulled->size,
+                                 QRES_END_SIZE);
     }
-    if (result == QRES_OK && packer->trailer.size != 0) {
-        result = output_write(packer->out, packer->trailer.data,
-                              packer->trailer.size, fault);
+    if (result == QRES_OK) {
+        result = page_directory_finish(&packer->directory, pulled);
     }
     return result == QRES_OK
-               ? output_write(packer->out, piece, QRES_END_SIZE, fault)
+               ? qres_buffer_put(pulled, trailer->data, trailer->size)
                : result;
 }
 
@@ -169,9 +189,10 @@ int packer_finish(struct packer *packer, struct pack_counts *counts,
                   struct fault *fault) {
     int result = qres_encoder_finish(packer->encoder);
 
-    result = result == QRES_OK ? drain_to_end(packer, fault)
-                               : fault_set(fault, result, "cannot compress: %s",
-                                           qres_result_text(result));
+    result = result == QRES_OK
+                 ? write_pulled(packer, pull_last_chunks(packer), fault)
+                 : fault_set(fault, result, "cannot compress: %s",
+                             qres_result_text(result));
     counts->mended += qres_encoder_mended(packer->encoder);
     return result;
 }
@@ -180,6 +201,9 @@ void packer_close(struct packer *packer) {
     free(packer->memory);
     packer->memory = NULL;
     qres_buffer_free(&packer->trailer);
+    qres_buffer_free(&packer->pulled);
+    qres_buffer_free(&packer->directory.payload);
+    qres_buffer_free(&packer->directory.chunks);
 }
 
 /* ---- samples ------------------------------------------------------------ */

@@ -7,6 +7,7 @@
 #define QRES_FILE_PACKER_H
 
 #include "bound.h"
+#include "page_directory.h"
 #include "source_format.h"
 #include "table.h"
 #include "output.h"
@@ -122,6 +123,8 @@ struct packer {
     struct output *out;
     const struct bound_samples *bound; /* of samples; or NULL */
     struct qres_buffer trailer;        /* chunks to write just before END */
+    struct qres_buffer pulled;         /* whole chunks from the encoder */
+    struct page_directory_writer directory;
 };
 /* Fills in what all kinds share (level, rows, append) and begins. */
 int packer_open(struct packer *packer, const struct pack_job *job,

@@ -9,6 +9,7 @@
 #include <string.h>
 
 #include "bound_roles.h"
+#include "chunks.h"
 /* A row group ends early when its strings reach this size. */
 #define GROUP_STRINGS_SIZE ((size_t)1 << 23)
 /* So that the pages of a row group fit into a chunk. */
@@ -381,21 +382,6 @@ int typed_packer_flush(struct typed_packer *packer, struct fault *fault) {
 
 /* ---- the end ------------------------------------------------------------ */
 
-static int put_meta_chunk(struct qres_buffer *out, const uint8_t *payload,
-                          size_t size) {
-    size_t before = out->size;
-    size_t written = 0;
-    int result = qres_buffer_put(out, NULL, size + QRES_CHUNK_EXTRA);
-
-    if (result == QRES_OK) {
-        result =
-            qres_chunk_pack(QRES_CHUNK_META, payload, size, out->data + before,
-                            out->size - before, &written);
-    }
-    out->size = before + written;
-    return result;
-}
-
 static int put_notes(const struct typed_packer *packer,
                      struct qres_buffer *out) {
     struct qres_buffer extras = {0};
@@ -403,54 +389,30 @@ static int put_notes(const struct typed_packer *packer,
     int result = typed_extras_pack(packer->schema, &extras);
 
     if (result == QRES_OK && extras.size != 0) {
-        result = put_meta_chunk(out, extras.data, extras.size);
+        result = chunk_put_meta(out, extras.data, extras.size);
     }
     if (result == QRES_OK &&
         (packer->time.count != 0 || packer->time.format[0] != '\0')) {
-        result = put_meta_chunk(out, time, time_note_pack(&packer->time, time));
+        result = chunk_put_meta(out, time, time_note_pack(&packer->time, time));
     }
     qres_buffer_free(&extras);
     return result;
-}
-
-/* The META chunks of a new file go between the last INDEX and END. */
-static int write_last_chunks(struct typed_packer *packer, struct fault *fault) {
-    struct qres_buffer *last = &packer->side;
-    uint8_t piece[16384];
-    size_t size;
-    int result = qres_encoder_finish(packer->packer.encoder);
-
-    last->size = 0;
-    while (result == QRES_OK &&
-           (size = qres_encoder_pull(packer->packer.encoder, piece,
-                                     sizeof piece)) != 0) {
-        result = qres_buffer_put(last, piece, size);
-    }
-    if (result == QRES_OK && packer->job.tail == NULL) {
-        QRES_ASSERT(last->size >= QRES_END_SIZE);
-        last->size -= QRES_END_SIZE;
-        memcpy(piece, last->data + last->size, QRES_END_SIZE);
-        result = put_notes(packer, last);
-        if (result == QRES_OK) {
-            result = qres_buffer_put(last, piece, QRES_END_SIZE);
-        }
-    }
-    return result == QRES_OK
-               ? output_write(packer->job.out, last->data, last->size, fault)
-               : result;
 }
 
 int typed_packer_finish(struct typed_packer *packer, struct pack_counts *counts,
                         struct fault *fault) {
     int result = encode_pending(packer, fault);
 
+    if (result == QRES_OK && packer->job.tail == NULL) {
+        result = put_notes(packer, &packer->packer.trailer);
+    }
     if (result == QRES_OK) {
-        result = write_last_chunks(packer, fault);
+        counts->mended = 0;
+        result = packer_finish(&packer->packer, counts, fault);
     }
     if (result == QRES_OK) {
         counts->rows = packer->rows;
         counts->columns = packer->schema->count;
-        counts->mended = qres_encoder_mended(packer->packer.encoder);
     }
     return fault_code(fault, result);
 }
