@@ -1,15 +1,15 @@
 # cmake/files.cmake: libqres-files, the hosted library of include/qres-files.h
 # and include/qres-sensors.h.
 #
-# It is made of the objects of host/analysis/watch and the modules that it uses,
-# which the programs link as well. Internal names have no prefix (`printer`,
+# It is made of the objects of host/dataset, host/analysis/watch and the modules
+# that they use. Internal names have no prefix (`printer`,
 # `unpack`), so only the public functions may be visible: the shared library
 # hides the others, and the static one is linked into a single object first,
 # where they become local.
 get_filename_component(doors ${CMAKE_CURRENT_LIST_DIR}/../include ABSOLUTE)
 set(files_objects)
 set(files_rooms) # what make waits for: it knows no objects of others
-foreach(room ${host_closure_watch})
+foreach(room ${host_closure_watch} dataset)
   set_target_properties(qres_host_${room} PROPERTIES
     C_VISIBILITY_PRESET hidden POSITION_INDEPENDENT_CODE ON)
   list(APPEND files_objects $<TARGET_OBJECTS:qres_host_${room}>)
@@ -62,7 +62,8 @@ endif()
 install(TARGETS ${files_libraries} EXPORT qres
         LIBRARY COMPONENT library NAMELINK_COMPONENT development)
 install(FILES ${doors}/qres-files.h ${doors}/qres-sensors.h
-              ${doors}/qres-schema.h ${doors}/qres_uplink.h
+              ${doors}/qres-schema.h ${doors}/qres-scan.h
+              ${doors}/qres_uplink.h
         DESTINATION ${CMAKE_INSTALL_INCLUDEDIR})
 configure_file(${CMAKE_CURRENT_LIST_DIR}/qres-files.pc.in qres-files.pc @ONLY)
 install(FILES ${PROJECT_BINARY_DIR}/qres-files.pc

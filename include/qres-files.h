@@ -38,6 +38,7 @@ extern "C" {
 struct qres_file;        /* a table that is open for reading */
 struct qres_rows;        /* an iterator over selected rows */
 struct qres_appender;    /* a table that is open for writing */
+struct qres_filter;      /* a condition on a column; see qres-scan.h */
 struct ArrowArrayStream; /* see the Arrow C stream interface */
 
 /* An error or a notice, with a message for the user. */
@@ -202,7 +203,10 @@ struct qres_selection {
     const char *rows;    /* instead of first_row and end_row: "10:20", "5:" */
     /* Updated with each batch, so it must outlive the iterator; or NULL. */
     struct qres_counts *counts;
-    uint64_t later[5]; /* reserved */
+    /* [filter_count] conditions that rows must satisfy; not for exports. */
+    const struct qres_filter *filters;
+    uint64_t filter_count;
+    uint64_t later[3]; /* reserved */
 };
 
 /* Consecutive selected rows, stored by column. */
@@ -241,7 +245,8 @@ int qres_open(struct qres_file **file, const char *path,
 const struct qres_info *qres_file_info(const struct qres_file *file);
 
 /*
- * Creates an iterator over the selected columns and rows.
+ * Creates an iterator over the selected columns and rows. With `threads`, it
+ * decodes row groups ahead of the caller, also between calls.
  *
  *   selection  in   NULL: the whole table
  *   rows       out  release it with qres_rows_close

@@ -17,8 +17,8 @@ from cffi import FFI
 
 HERE = Path(__file__).resolve().parent
 TREE = HERE / "tree" if (HERE / "tree").is_dir() else HERE.parent.parent
-DOORS = ("qres-files.h", "qres-schema.h", "qres-sensors.h")
-HOST_MODULE = "anomalies"  # and the modules that it uses
+DOORS = ("qres-files.h", "qres-schema.h", "qres-scan.h", "qres-sensors.h")
+HOST_MODULES = ("anomalies", "dataset")  # and the modules that they use
 CORE_ROOMS = ("anomaly", "file", "watch")  # and what lies below them
 
 # What is not in the door: the Arrow C stream interface, calls into Python, and the
@@ -110,7 +110,7 @@ CODE = """
 #include "files_dates.h"
 #include "files_door.h"
 #include "number_text.h"
-#include "qres-schema.h"
+#include "qres-scan.h"
 #include "qres-sensors.h"
 #include "recorded_names.h"
 
@@ -188,7 +188,7 @@ def rooms() -> "list[Path]":
     for room in CORE_ROOMS:
         below = re.search(rf"^{room}:(.*)$", layers, re.MULTILINE)
         names |= set(below[1].split() if below else ())
-    paths, wanted = [], {HOST_MODULE}
+    paths, wanted = [], set(HOST_MODULES)
     table = (TREE / "tools" / "host_layers.txt").read_text("utf-8")
     for path, uses in reversed(re.findall(r"^([a-z/]+):(.*)$", table, re.MULTILINE)):
         if Path(path).name in wanted:
@@ -235,7 +235,7 @@ def make() -> FFI:
         define_macros=[("_POSIX_C_SOURCE", "200809L"),
                        ("_FILE_OFFSET_BITS", "64"),
                        *([("QRES_HAVE_ZLIB", "1")] if zlib else [])],
-        extra_compile_args=["-std=c11", "-O2", "-g0", "-fvisibility=hidden"],
+        extra_compile_args=["-std=c11", "-O3", "-g0", "-fvisibility=hidden"],
         extra_link_args=["-Wl,-s"] if sys.platform == "linux" else [],
         libraries=["m", "pthread", *(["z"] if zlib else [])])
     return ffi

@@ -194,6 +194,14 @@ int batch_cast(const struct batch_view *from, const struct batch_type *to,
     return result;
 }
 
+bool batch_cast_keeps_scalars(const struct batch_type *from,
+                              const struct batch_type *to) {
+    return (from->kind == QRES_TEXT) == (to->kind == QRES_TEXT) &&
+           batch_is_time(from->kind) == batch_is_time(to->kind) &&
+           from->scale == to->scale &&
+           (!counts_time(from) || from->time_unit == to->time_unit);
+}
+
 int batch_cast_real(const struct batch_view *from, struct batch_column *out) {
     const struct batch_type real = {.kind = QRES_F64};
     double unit =

@@ -25,6 +25,10 @@ struct batch_view {
 int batch_cast(const struct batch_view *from, const struct batch_type *to,
                struct batch_column *out, size_t *row);
 
+/* Whether a value compares as equal to its cast (see struct qres_scalar). */
+bool batch_cast_keeps_scalars(const struct batch_type *from,
+                              const struct batch_type *to);
+
 /*
  * Appends the nearest float64 values: timestamps as seconds since 1970, and
  * null for strings that are not numbers. Returns 0 or QRES_E_MEMORY.

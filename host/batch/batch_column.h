@@ -27,6 +27,14 @@ static inline size_t batch_column_rows(const struct batch_column *column) {
     return column->marks.size;
 }
 
+static inline void batch_column_swap(struct batch_column *a,
+                                     struct batch_column *b) {
+    struct batch_column held = *a;
+
+    *a = *b;
+    *b = held;
+}
+
 /* The value must be null or fit the column's kind. */
 int batch_column_put(struct batch_column *column,
                      const struct batch_value *value);

@@ -255,7 +255,8 @@ static int copy_file(struct arrival *arrival, const struct qres_file *file,
         /* What comes first decides the kind of a new table. */
         is_text = appender->text.size != 0
                       ? appender->kind != ROWS_TYPED
-                      : rows->printer.source.kind == SOURCE_CSV;
+                      : rows->printer.source.kind == SOURCE_CSV &&
+                            selection->filter_count == 0;
     }
     result = is_text ? copy_text_rows(arrival, rows, selection, error)
                      : copy_batches(arrival, file, *selection, error);

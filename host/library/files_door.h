@@ -41,6 +41,8 @@ struct qres_file {
     struct files_details *details; /* what qres_file_details found; or NULL */
     bool has_inferred_times;
     struct time_columns inferred_times; /* see typed_infer_times */
+    bool has_directory;                 /* see files_directory */
+    struct page_directory directory;
     bool has_printer;
     struct print_job job;
     struct qres_counts counts;
@@ -111,6 +113,14 @@ void files_say_cells(const struct qres_file *file, struct unconverted *cells,
 struct qres_file *files_begin(const char *path,
                               const struct qres_options *options,
                               struct fault *fault);
+/* Like qres_open; the result is as for files_begin. */
+struct qres_file *files_open(const char *path,
+                             const struct qres_options *options,
+                             struct fault *fault);
+/* Reads the page directory on first use. That of a pipe is empty. */
+int files_directory(const struct qres_file *file,
+                    const struct page_directory **directory,
+                    struct fault *fault);
 /*
  * What the columns are: fills in info, fields and printer, once, for whoever
  * asks first. After an error they are empty.

@@ -9,6 +9,7 @@
 
 #include "files_dates.h"
 #include "files_rows.h"
+#include "native_only.h"
 #include "unpacker.h"
 
 struct export {
@@ -245,6 +246,11 @@ static int run(struct export *export, const struct qres_selection *selection,
     struct print_job job;
     int result = files_select(export->file, selection, &job, &export->fault);
 
+    if (result == QRES_OK && NATIVE_ONLY(selection->filter_count != 0)) {
+        result = fault_set(&export->fault, QRES_E_ARG,
+                           "filters do not apply to exports or to copies into "
+                           "a text table; use qres_file_read");
+    }
     if (result == QRES_OK &&
         ((format == NULL && form != QRES_ORIGINAL) || selection->as != 0)) {
         result = fault_set(&export->fault, QRES_E_ARG,

@@ -11,6 +11,7 @@
 #include "field_names.h"
 #include "fields_note.h"
 #include "files_door.h"
+#include "native_only.h"
 #include "time_numbers.h"
 #include "time_span.h"
 
@@ -522,9 +523,13 @@ int files_select(const struct qres_file *file,
 
     selection = selection != NULL ? selection : &all;
     memset(job, 0, sizeof *job);
-    result = check(selection, fault);
+    result = NATIVE_ONLY(selection != &all) ? check(selection, fault) : QRES_OK;
     if (result == QRES_OK && selection->names != NULL) {
         result = choose(file, selection->names, job, fault);
+    }
+    if (result == QRES_OK &&
+        NATIVE_ONLY(selection->names != NULL || selection->columns != NULL)) {
+        result = files_directory(file, &job->directory, fault);
     }
     job->known = known(file);
     job->time = file->time;

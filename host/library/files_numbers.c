@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "batch_cast.h"
+#include "batch_kernels.h"
 #include "column_numbers.h"
 #include "files_rows.h"
 
@@ -31,11 +32,16 @@ static int read_text(void *context, uint32_t index, int64_t *value,
     return result;
 }
 
+struct column_numbers files_rows_numbers(struct qres_rows *rows,
+                                         uint32_t index) {
+    return (struct column_numbers){
+        &rows->printer, index, rows->columns.of[index].kind, read_text, rows};
+}
+
 /* Behind the values that the column has. */
 static int take_column(struct qres_rows *rows, uint32_t index) {
     struct batch_column *column = &rows->columns.of[index];
-    struct column_numbers numbers = {&rows->printer, index, column->kind,
-                                     read_text, rows};
+    struct column_numbers numbers = files_rows_numbers(rows, index);
     uint32_t room = rows->printer.table.group.rows + 1; /* and that of a text */
     size_t values = column->values.size;
     size_t marks = column->marks.size;
@@ -101,8 +107,8 @@ static void count_rows(struct qres_rows *rows) {
     for (uint32_t i = 0; i < printer->chosen_count; i++) {
         is_whole = is_whole && rows->gathered[i].is_taken;
     }
-    for (uint32_t row = 0; is_whole && row < printer->group_rows; row++) {
-        rows->count += printer->mask[row] != 0;
+    if (is_whole) {
+        rows->count += kernel_count_marks(printer->mask, printer->group_rows);
     }
 }
 

@@ -367,6 +367,25 @@ int files_know(const struct qres_file *file, struct fault *fault) {
     return self->fault.result;
 }
 
+int files_directory(const struct qres_file *file,
+                    const struct page_directory **directory,
+                    struct fault *fault) {
+    struct qres_file *self = file->self;
+    int result = QRES_OK;
+
+    (void)pthread_mutex_lock(&self->lock);
+    if (!self->has_directory && self->qres.can_seek) {
+        result = page_directory_read(&self->directory, &self->qres, fault);
+    }
+    self->has_directory = result == QRES_OK;
+    if (result != QRES_OK) {
+        page_directory_free(&self->directory);
+    }
+    (void)pthread_mutex_unlock(&self->lock);
+    *directory = &self->directory;
+    return result;
+}
+
 /* What the program lent for the call may be gone after it. */
 static int copy_options(struct qres_file *file, struct fault *fault) {
     const struct qres_options *options = &file->options;
@@ -432,6 +451,17 @@ struct qres_file *files_begin(const char *path,
     return made;
 }
 
+struct qres_file *files_open(const char *path,
+                             const struct qres_options *options,
+                             struct fault *fault) {
+    struct qres_file *made = files_begin(path, options, fault);
+
+    if (fault->result == QRES_OK) {
+        (void)find_reader(made, fault);
+    }
+    return made;
+}
+
 int qres_open(struct qres_file **file, const char *path,
               const struct qres_options *options, struct qres_error *error) {
     struct fault fault = {0};
@@ -439,10 +469,7 @@ int qres_open(struct qres_file **file, const char *path,
     struct qres_file *made;
 
     files_enter(&locale);
-    made = files_begin(path, options, &fault);
-    if (fault.result == QRES_OK) {
-        (void)find_reader(made, &fault);
-    }
+    made = files_open(path, options, &fault);
     files_leave(&locale);
     if (made == NULL) {
         return files_fail_early(options, error);
@@ -481,6 +508,9 @@ void qres_file_close(struct qres_file *file) {
     }
     if (file->has_printer) {
         printer_close(&file->printer);
+    }
+    if (NATIVE_ONLY(file->has_directory)) {
+        page_directory_free(&file->directory);
     }
     files_details_free(file->details);
     output_close(&file->kept);

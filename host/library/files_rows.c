@@ -207,7 +207,9 @@ static int gather(struct qres_rows *rows) {
     if (result != QRES_OK) {
         return result;
     }
-    result = printer_next(&rows->printer, &rows->more, &rows->fault);
+    result = NATIVE_ONLY(rows->scan != NULL)
+                 ? files_scan_next(rows)
+                 : printer_next(&rows->printer, &rows->more, &rows->fault);
     if (result == QRES_OK && memory_of(rows) > options->memory_max) {
         result = fault_set(&rows->fault, QRES_E_LIMIT,
                            "a batch exceeds memory_max (%llu bytes); raise the "
@@ -221,6 +223,31 @@ static int gather(struct qres_rows *rows) {
         (void)fault_set(&rows->fault, result, "cannot read rows: %s",
                         qres_result_text(result));
     }
+    return result;
+}
+
+int files_rows_decode(struct qres_rows *rows, const struct qres_row_group *part,
+                      struct fault *fault) {
+    struct printer *printer = &rows->printer;
+    size_t last =
+        printer_find_place(printer, part->first_row + part->row_count - 1);
+    int result = batch_columns_reset(&rows->columns, rows->fields,
+                                     printer->chosen_count);
+
+    if (last == printer->index.count) {
+        return fault_set(
+            fault, QRES_E_DATA,
+            "the file has fewer rows than when it was opened; open it again");
+    }
+    memset(&rows->counts, 0, offsetof(struct qres_counts, time_name));
+    rows->count = 0;
+    printer->first_row = part->first_row;
+    printer->end_row = part->first_row + part->row_count;
+    printer->next_place = printer_find_place(printer, part->first_row);
+    while (result == QRES_OK && printer->next_place <= last) {
+        result = gather(rows);
+    }
+    *fault = rows->fault;
     return result;
 }
 
@@ -363,8 +390,8 @@ static int copy_text(const char *text, char **copy) {
     return QRES_OK;
 }
 
-static int begin(struct qres_rows *rows,
-                 const struct qres_selection *selection) {
+static int prepare_job(struct qres_rows *rows,
+                       const struct qres_selection *selection) {
     struct print_job *job = &rows->job;
     int result = files_know(rows->file, &rows->fault);
 
@@ -387,15 +414,30 @@ static int begin(struct qres_rows *rows,
     job->take = take_row;
     job->take_columns = files_rows_columns;
     job->context = rows;
-    job->progress.call = rows->file->options.progress;
-    job->progress.context = rows->file->options.context;
+    return result;
+}
+
+static int open_printer(struct qres_rows *rows) {
+    int result =
+        printer_open(&rows->printer, &rows->job, &rows->counts, &rows->fault);
+
+    return result == QRES_OK ? open_columns(rows) : result;
+}
+
+static int begin(struct qres_rows *rows,
+                 const struct qres_selection *selection) {
+    const struct qres_options *options = &rows->file->options;
+    int result = prepare_job(rows, selection);
+
+    rows->job.progress = (struct progress){options->progress, options->context};
     if (result == QRES_OK) {
-        result = printer_open(&rows->printer, job, &rows->counts, &rows->fault);
+        result = open_printer(rows);
     }
-    if (result == QRES_OK) {
-        result = open_columns(rows);
+    if (result == QRES_OK && NATIVE_ONLY(!rows->is_export) &&
+        (selection->filter_count != 0 || options->threads != 0)) {
+        result = files_scan_open(rows, selection);
     }
-    if (result == QRES_OK) {
+    if (result == QRES_OK && NATIVE_ONLY(rows->scan == NULL)) {
         lend_threads(rows);
     }
     return result == QRES_OK
@@ -404,27 +446,65 @@ static int begin(struct qres_rows *rows,
                            qres_result_text(result));
 }
 
+static struct qres_rows *make_rows(const struct qres_file *file,
+                                   const struct qres_selection *selection) {
+    struct qres_rows *made = calloc(1, sizeof *made);
+
+    if (made != NULL) {
+        made->file = files_share(file);
+        made->more = true;
+        made->as = selection->as;
+        made->batch_rows = selection->batch_rows;
+        made->told = selection->counts;
+    }
+    return made;
+}
+
 int files_rows_open(const struct qres_file *file,
                     const struct qres_selection *selection, bool is_export,
                     struct qres_rows **rows, struct fault *fault) {
-    struct qres_rows *made = calloc(1, sizeof *made);
+    static const struct qres_selection all;
+    const struct qres_selection *given = selection != NULL ? selection : &all;
+    struct qres_rows *made = make_rows(file, given);
 
     *rows = made;
     if (made == NULL) {
         return fault_code(fault, QRES_E_MEMORY);
     }
-    made->file = files_share(file);
-    made->more = true;
     made->is_export = is_export;
-    if (selection != NULL) {
-        made->as = selection->as;
-        made->batch_rows = selection->batch_rows;
-        made->told = selection->counts;
-    }
-    if (begin(made, selection) != QRES_OK) {
+    if (begin(made, given) != QRES_OK) {
         *fault = made->fault;
     }
     return made->fault.result;
+}
+
+int files_rows_open_columns(const struct qres_file *file,
+                            const struct qres_selection *selection,
+                            const uint32_t *chosen, uint32_t count,
+                            struct qres_rows **rows, struct fault *fault) {
+    struct qres_rows *made = make_rows(file, selection);
+    int result;
+
+    QRES_ASSERT(count != 0 && selection->names == NULL);
+    *rows = made;
+    if (made == NULL) {
+        return fault_code(fault, QRES_E_MEMORY);
+    }
+    result = prepare_job(made, selection);
+    if (result == QRES_OK) {
+        result = files_directory(file, &made->job.directory, &made->fault);
+    }
+    if (result == QRES_OK) {
+        made->job.chosen = malloc(count * sizeof *chosen);
+        made->job.chosen_count = count;
+        result = made->job.chosen != NULL ? QRES_OK : QRES_E_MEMORY;
+    }
+    if (result == QRES_OK) {
+        memcpy(made->job.chosen, chosen, count * sizeof *chosen);
+        result = open_printer(made);
+    }
+    *fault = made->fault;
+    return fault_code(fault, result);
 }
 
 int qres_file_read(const struct qres_file *file,
@@ -450,6 +530,9 @@ int qres_file_read(const struct qres_file *file,
 void qres_rows_close(struct qres_rows *rows) {
     if (rows == NULL) {
         return;
+    }
+    if (NATIVE_ONLY(rows->scan != NULL)) {
+        files_scan_close(rows);
     }
     batch_columns_free(&rows->columns);
     batch_column_free(&rows->stored);

@@ -6,7 +6,9 @@
 #ifndef QRES_FILE_FILES_ROWS_H
 #define QRES_FILE_FILES_ROWS_H
 
+#include "column_numbers.h"
 #include "files_door.h"
+#include "qres-scan.h"
 
 /* How a column of a text table is gathered. */
 struct gathered {
@@ -22,8 +24,9 @@ struct qres_rows {
     struct qres_counts *told; /* the program's copy; or NULL */
     struct printer printer;
     struct unconverted unconverted; /* reported after the last row */
-    struct qres_threads *threads;
-    char *start; /* copies: the selection may be gone */
+    struct qres_threads *threads;   /* for the pages of a single row group */
+    struct files_scan *scan;        /* reads instead of the printer; or NULL */
+    char *start;                    /* copies: the selection may be gone */
     char *stop;
     uint64_t batch_rows;
     uint64_t as;
@@ -49,6 +52,34 @@ int files_rows_open(const struct qres_file *file,
                     const struct qres_selection *selection, bool is_export,
                     struct qres_rows **rows, struct fault *fault);
 int files_rows_next(struct qres_rows *rows);
+
+/* An iterator for files_rows_decode, without filters or threads. */
+int files_rows_open_columns(const struct qres_file *file,
+                            const struct qres_selection *selection,
+                            const uint32_t *chosen, uint32_t count,
+                            struct qres_rows **rows, struct fault *fault);
+/* Replaces `columns`, `count` and `counts` by those of a range of rows. */
+int files_rows_decode(struct qres_rows *rows, const struct qres_row_group *part,
+                      struct fault *fault);
+
+/* files_scan.c. rows->scan stays NULL if the selection gains nothing by it. */
+int files_scan_open(struct qres_rows *rows,
+                    const struct qres_selection *selection);
+/* Like printer_next. */
+int files_scan_next(struct qres_rows *rows);
+void files_scan_close(struct qres_rows *rows);
+
+/* files_statistics.c. `index` is among the chosen columns. */
+int files_rows_statistics(struct qres_rows *rows, uint32_t index,
+                          const struct qres_row_group *part,
+                          struct qres_statistics *out, struct fault *fault);
+/* Whether the range is known to have no malformed rows. */
+bool files_rows_are_well_formed(const struct qres_rows *rows,
+                                const struct qres_row_group *part);
+
+/* Describes a chosen column of a text table for column_numbers.h. */
+struct column_numbers files_rows_numbers(struct qres_rows *rows,
+                                         uint32_t index);
 
 /* The cell of printer.row[index] behind its column's others, from its text. */
 int files_rows_cell(struct qres_rows *rows, uint32_t index);

@@ -7,10 +7,15 @@
  */
 #include "column_numbers.h"
 
+#include <math.h>
 #include <string.h>
 
+#include "batch_kernels.h"
+#include "native_only.h"
+#include "qres/cells.h"
 #include "qres/fix.h"
 #include "text_coder.h"
+#include "time_span.h"
 #include "ulp_offsets.h"
 
 #define MINUTE_NS INT64_C(60000000000)
@@ -29,9 +34,16 @@ static bool is_plain(const struct column_numbers *numbers,
         return false;
     }
     if (numbers->kind == QRES_TIME) {
+        const char *format =
+            printer->time_formats[printer->chosen[numbers->index]];
+        uint8_t order = shape->kind == QRES_SHAPE_TIME ? shape->layout.order
+                                                       : QRES_ORDER_NONE;
+
         /* 06/01/2025 may be coded as another day than it is. */
-        return shape->kind == QRES_SHAPE_TIME &&
-               shape->layout.order == QRES_ORDER_YMD;
+        return format[0] == '\0' ? order == QRES_ORDER_YMD
+                                 : (order != QRES_ORDER_NONE ||
+                                    shape->kind == QRES_SHAPE_EPOCH) &&
+                                       time_span_is_ordered(shape, format);
     }
     if (meaning->kind != QRES_MEANING_INTEGER &&
         meaning->kind != QRES_MEANING_REAL) {
@@ -52,9 +64,15 @@ static uint32_t choose_cells(const struct printer *printer,
                              const struct qres_table_column *column,
                              int64_t *values, uint8_t *marks) {
     int64_t missing = qres_type_missing((enum qres_type)column->shape.type);
+    uint32_t rows = printer->table.group.rows;
     uint32_t count = 0;
 
-    for (uint32_t row = 0; row < printer->table.group.rows; row++) {
+    if (NATIVE_ONLY(printer_mask(printer) == NULL)) {
+        memcpy(values, column->cells, rows * sizeof *values);
+        kernel_mark_present(values, rows, missing, marks);
+        return rows;
+    }
+    for (uint32_t row = 0; row < rows; row++) {
         values[count] = column->cells[row];
         marks[count] = column->cells[row] != missing;
         count += printer->mask[row] != 0;
@@ -80,9 +98,9 @@ static bool read_number(uint64_t kind, const struct qres_shape *shape,
     return true;
 }
 
-/* What a text says, the long way. */
-static int read_text(const struct column_numbers *numbers, const uint8_t *text,
-                     size_t size, int64_t *value, uint8_t *mark) {
+int column_numbers_parse(const struct column_numbers *numbers,
+                         const uint8_t *text, size_t size, int64_t *value,
+                         uint8_t *mark) {
     struct printer *printer = numbers->printer;
     int result;
 
@@ -121,7 +139,7 @@ static int compare(const struct column_numbers *numbers,
         if (size == 0 || !read_number(numbers->kind, shape, &value)) {
             return QRES_E_RANGE;
         }
-        result = read_text(numbers, text, size, &said, &mark);
+        result = column_numbers_parse(numbers, text, size, &said, &mark);
         if (result != QRES_OK) {
             return result;
         }
@@ -134,6 +152,116 @@ static int compare(const struct column_numbers *numbers,
         }
     }
     return QRES_OK;
+}
+
+/* Converts one cell, and checks it against its text; `shift` as in compare. */
+static bool convert_checked(const struct column_numbers *numbers,
+                            const struct qres_shape *shape, int64_t *cell,
+                            int64_t *shift) {
+    const uint8_t mark = 1;
+
+    if (compare(numbers, shape, cell, &mark, 1, shift) != QRES_OK ||
+        !read_number(numbers->kind, shape, cell)) {
+        return false;
+    }
+    *cell = qres_add64_wrap(*cell, *shift);
+    return true;
+}
+
+static bool convert_ends(const struct column_numbers *numbers,
+                         const struct qres_shape *shape, int64_t ends[2]) {
+    int64_t shifts[2];
+
+    return convert_checked(numbers, shape, &ends[0], &shifts[0]) &&
+           convert_checked(numbers, shape, &ends[1], &shifts[1]) &&
+           shifts[0] == shifts[1];
+}
+
+/* Floats that are printed with fewer digits keep their order. */
+static bool parse_rounded(const struct column_numbers *numbers,
+                          const struct qres_shape *shape, int64_t *cell) {
+    uint8_t text[QRES_SHAPE_CELL_MAX];
+    size_t size = qres_shape_write(shape, (uint64_t)*cell, 0, text);
+    uint8_t mark = 0;
+    double stored;
+    double parsed;
+
+    if (size == 0 || !qres_shape_value(shape, (uint64_t)*cell, &stored) ||
+        column_numbers_parse(numbers, text, size, cell, &mark) != QRES_OK) {
+        return false;
+    }
+    memcpy(&parsed, cell, sizeof parsed);
+    return mark != 0 && fabs(parsed - stored) <= fabs(stored) * 0x1p-22;
+}
+
+bool column_numbers_bound(const struct column_numbers *numbers,
+                          const struct qres_shape *shape, int64_t ends[2]) {
+    const struct printer *printer = numbers->printer;
+    const struct qres_meaning *meaning =
+        file_meanings_of(&printer->meanings, printer->chosen[numbers->index]);
+
+    for (unsigned i = 0; i < 2; i++) {
+        if (shape->type == QRES_TYPE_F64) {
+            ends[i] = qres_int64(qres_float64_unorder(ends[i]));
+        } else if (shape->type == QRES_TYPE_F32) {
+            ends[i] = qres_float32_unorder(qres_int32((uint32_t)ends[i]));
+        }
+    }
+    if (numbers->kind == QRES_TIME_US ||
+        ends[0] == qres_type_missing((enum qres_type)shape->type)) {
+        return false;
+    }
+    if (is_plain(numbers, shape)) {
+        return convert_ends(numbers, shape, ends);
+    }
+    return numbers->kind == QRES_F64 && meaning != NULL &&
+           meaning->kind == QRES_MEANING_REAL &&
+           shape->comma == meaning->comma && shape->dress.mark == 0 &&
+           !shape->nudged && parse_rounded(numbers, shape, &ends[0]) &&
+           parse_rounded(numbers, shape, &ends[1]);
+}
+
+/* A time is a linear function of its cell, so the extremes determine all. */
+static int convert_times(const struct column_numbers *numbers,
+                         const struct qres_shape *shape, int64_t *values,
+                         uint32_t count) {
+    struct key_range cells;
+    int64_t ends[2];
+    uint64_t factor;
+
+    kernel_find_range(values, count, &cells);
+    if (cells.low > cells.high) {
+        return QRES_OK;
+    }
+    ends[0] = cells.low;
+    ends[1] = cells.high;
+    if (!convert_ends(numbers, shape, ends)) {
+        return QRES_E_RANGE;
+    }
+    factor = (uint64_t)cells.high - (uint64_t)cells.low;
+    factor = factor != 0 ? ((uint64_t)ends[1] - (uint64_t)ends[0]) / factor : 0;
+    kernel_scale(values, count, qres_int64(factor),
+                 qres_int64((uint64_t)ends[0] - factor * (uint64_t)cells.low));
+    return QRES_OK;
+}
+
+/* Uses the vector kernel of the page decoder, which nulls would interrupt. */
+static int convert_decimals(const struct qres_shape *shape, int64_t *values,
+                            const uint8_t *marks, uint32_t count) {
+    const struct qres_front front = {.base = QRES_BASE_DECIMAL,
+                                     .places = shape->scale};
+    struct qres_front_map map;
+    int result = qres_front_map_init(&map, QRES_TYPE_F64, &front);
+
+    if (NATIVE_ONLY(memchr(marks, 0, count) != NULL)) {
+        for (uint32_t i = 0; i < count; i++) {
+            values[i] &= -(int64_t)marks[i];
+        }
+    }
+    if (result == QRES_OK) {
+        qres_cells_map(&map, values, count);
+    }
+    return result;
 }
 
 /* Of floats only the finite ones are numbers to every reader. */
@@ -151,23 +279,22 @@ static bool are_finite(const int64_t *values, const uint8_t *marks,
 /* All at once; what is missing becomes anything. */
 static int read_all(const struct column_numbers *numbers,
                     const struct qres_shape *shape, int64_t *values,
-                    const uint8_t *marks, uint32_t count, int64_t shift) {
+                    const uint8_t *marks, uint32_t count) {
     if (numbers->kind == QRES_I64) {
         return QRES_OK;
     }
-    if (numbers->kind == QRES_F64 && shape->type == QRES_TYPE_I64) {
-        return qres_decimal_to_float64_array(values, count, shape->scale,
-                                             (uint64_t *)values);
+    if (numbers->kind == QRES_TIME) {
+        return convert_times(numbers, shape, values, count);
     }
-    for (uint32_t i = 0; i < count; i++) {
+    if (shape->type == QRES_TYPE_I64) {
+        return convert_decimals(shape, values, marks, count);
+    }
+    for (uint32_t i = 0; shape->type == QRES_TYPE_F32 && i < count; i++) {
         if (marks[i] != 0 && !read_number(numbers->kind, shape, &values[i])) {
             return QRES_E_RANGE;
         }
-        values[i] = qres_add64_wrap(values[i], shift);
     }
-    return numbers->kind == QRES_TIME || are_finite(values, marks, count)
-               ? QRES_OK
-               : QRES_E_RANGE;
+    return are_finite(values, marks, count) ? QRES_OK : QRES_E_RANGE;
 }
 
 /* What the text of all missing cells says, which may be a number. */
@@ -182,8 +309,8 @@ static int fill_missing(const struct column_numbers *numbers,
         return QRES_OK;
     }
     if (shape->absent) {
-        result = read_text(numbers, shape->missing.text, shape->missing.size,
-                           &value, &mark);
+        result = column_numbers_parse(numbers, shape->missing.text,
+                                      shape->missing.size, &value, &mark);
     }
     for (uint32_t i = 0; result == QRES_OK && i < count; i++) {
         if (marks[i] == 0) {
@@ -217,8 +344,8 @@ static int take_side(const struct column_numbers *numbers,
         struct qres_cell cell;
 
         if (qres_roll_take(&escapes, row, &texts, &cell)) {
-            result = is_wanted ? read_text(numbers, cell.text, cell.size,
-                                           values, marks)
+            result = is_wanted ? column_numbers_parse(numbers, cell.text,
+                                                      cell.size, values, marks)
                                : QRES_OK;
         } else if (column->cells[row] == missing) {
             result = column->shape.absent ? QRES_OK : QRES_E_DATA;
@@ -255,8 +382,7 @@ int column_numbers_take(const struct column_numbers *numbers, int64_t *values,
     has_gaps = *count != 0 && memchr(marks, 0, *count) != NULL;
     result = compare(numbers, &column->shape, values, marks, *count, &shift);
     if (result == QRES_OK) {
-        result =
-            read_all(numbers, &column->shape, values, marks, *count, shift);
+        result = read_all(numbers, &column->shape, values, marks, *count);
     }
     if (result == QRES_OK) {
         result = fill_missing(numbers, &column->shape, values, marks, *count);

@@ -34,4 +34,15 @@ struct column_numbers {
 int column_numbers_take(const struct column_numbers *numbers, int64_t *values,
                         uint8_t *marks, uint32_t *count);
 
+/* Parses the text of one cell with `read`. */
+int column_numbers_parse(const struct column_numbers *numbers,
+                         const uint8_t *text, size_t size, int64_t *value,
+                         uint8_t *mark);
+/*
+ * Converts the range of an INDEX record to values as above, without ULP
+ * offsets. Returns false unless they bound all numbers in between.
+ */
+bool column_numbers_bound(const struct column_numbers *numbers,
+                          const struct qres_shape *shape, int64_t ends[2]);
+
 #endif

@@ -8,6 +8,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "batch_kernels.h"
 #include "field_names.h"
 #include "native_only.h"
 
@@ -76,12 +77,8 @@ static int print_text(struct printer *printer) {
 
 /* Without texts there are the rows still. */
 static void count_rows(struct printer *printer) {
-    uint64_t count = 0;
-
-    for (uint32_t row = 0; row < printer->group_rows; row++) {
-        count += printer->mask[row] != 0;
-    }
-    printer->counts->rows += count;
+    printer->counts->rows +=
+        kernel_count_marks(printer->mask, printer->group_rows);
 }
 
 /* Whole columns first; *has_others: some are left. */
@@ -280,9 +277,8 @@ static int go_to(struct printer *printer, uint64_t offset, unsigned type,
     return result;
 }
 
-static int adopt_schema_of(struct printer *printer,
-                           const struct group_place *place,
-                           struct fault *fault) {
+int printer_adopt(struct printer *printer, const struct group_place *place,
+                  struct fault *fault) {
     uint64_t offset = place->group.schema_offset;
     int result;
 
@@ -293,16 +289,49 @@ static int adopt_schema_of(struct printer *printer,
     return result == QRES_OK ? adopt_schema(printer, fault) : result;
 }
 
+size_t printer_find_place(const struct printer *printer, uint64_t row) {
+    size_t low = 0;
+    size_t high = printer->index.count;
+
+    while (low < high) {
+        size_t middle = low + (high - low) / 2;
+        const struct group_place *place = &printer->index.list[middle];
+
+        if (place->first_row + place->group.row_count > row) {
+            high = middle;
+        } else {
+            low = middle + 1;
+        }
+    }
+    return low;
+}
+
+static int load_place(struct printer *printer, const struct group_place *place,
+                      struct fault *fault) {
+    const struct page_directory *directory = printer->job->directory;
+
+    if (NATIVE_ONLY(directory != NULL && !printer->is_whole) &&
+        page_fetch(&printer->reader,
+                   page_directory_find(directory, place->group.offset,
+                                       place->group.size),
+                   printer->is_decoded, &printer->fetched, &printer->chunk)) {
+        return QRES_OK;
+    }
+    return go_to(printer, place->group.offset, QRES_CHUNK_GROUP, fault);
+}
+
 /* A group that may hold wanted rows. */
 static int print_place(struct printer *printer, const struct group_place *place,
                        struct fault *fault) {
-    int result = adopt_schema_of(printer, place, fault);
+    int result = printer_adopt(printer, place, fault);
 
     if (result != QRES_OK || !selection_has_place(printer, place)) {
         return result;
     }
     printer->group_row = place->first_row;
-    result = go_to(printer, place->group.offset, QRES_CHUNK_GROUP, fault);
+    printer->is_within_times =
+        NATIVE_ONLY(selection_covers_place(printer, place));
+    result = load_place(printer, place, fault);
     if (result == QRES_OK) {
         result = print_group(printer, fault);
     }
@@ -373,7 +402,7 @@ static int read_logical_schema(struct printer *printer, struct fault *fault) {
 static int read_needed_index(struct printer *printer, struct fault *fault) {
     const struct input *in = printer->job->in;
 
-    if (printer->filter_count != 0) {
+    if (NATIVE_ONLY(printer->filter_count != 0)) {
         group_index_free(&printer->index);
         return group_index_read(&printer->index, in,
                                 printer->filters[0].rows.key.columns[0], fault);
@@ -472,6 +501,7 @@ void printer_close(struct printer *printer) {
     time_rows_close(&printer->filters[1].rows);
     qres_buffer_free(&printer->texts);
     qres_buffer_free(&printer->line);
+    qres_buffer_free(&printer->fetched);
     qres_table_decoder_close(printer->text);
     table_restorer_close(&printer->table);
     table_encoding_close(&printer->encoding);

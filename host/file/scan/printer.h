@@ -8,6 +8,7 @@
 #define QRES_FILE_PRINTER_H
 
 #include "file_meanings.h"
+#include "page_directory.h"
 #include "source_format.h"
 #include "group_index.h"
 #include "output.h"
@@ -56,7 +57,8 @@ struct print_job {
     bool wants_times; /* they are looked for even if no span needs them */
     const struct qres_prior *prior; /* for a file that names it; or NULL */
 
-    struct unconverted *unconverted; /* of JSON Lines output; or NULL */
+    const struct page_directory *directory; /* to read single pages; or NULL */
+    struct unconverted *unconverted;        /* of JSON Lines output; or NULL */
 
     /* What programs say, instead of `columns` and `rows`. */
     uint32_t *chosen; /* [chosen_count] columns; NULL: see `columns` */
@@ -88,6 +90,11 @@ int printer_open(struct printer *printer, const struct print_job *job,
 int printer_begin_typed(struct printer *printer);
 /* *more becomes false when there was no group left. */
 int printer_next(struct printer *printer, bool *more, struct fault *fault);
+/* Puts the schema of a row group in force. */
+int printer_adopt(struct printer *printer, const struct group_place *place,
+                  struct fault *fault);
+/* The position in printer->index of the first group that ends after `row`. */
+size_t printer_find_place(const struct printer *printer, uint64_t row);
 void printer_close(struct printer *printer);
 
 /* ---- its state ---------------------------------------------------------- */
@@ -110,6 +117,7 @@ struct printer {
     struct fault *fault;
     struct file_reader reader;
     struct file_chunk chunk;
+    struct qres_buffer fetched; /* see page_fetch */
     struct source_format source;
     struct table_restorer table;    /* SOURCE_CSV */
     struct typed_table typed;       /* all other kinds */
@@ -145,7 +153,8 @@ struct printer {
 
     uint64_t group_row; /* first row of the group, in the file */
     uint32_t group_rows;
-    uint8_t *mask; /* [rows] of the group: 1: print */
+    bool is_within_times; /* the time range contains the whole group */
+    uint8_t *mask;        /* [rows] of the group: 1: print */
     size_t mask_room;
     struct printed_cell *row;  /* [chosen_count] */
     struct qres_buffer texts;  /* of one row */
@@ -169,6 +178,9 @@ int selection_find_format(struct printer *printer, struct table_groups *groups,
                           struct fault *fault);
 int selection_times(struct printer *printer, struct fault *fault);
 int selection_rows_by_time(struct printer *printer);
+/* Whether the statistics prove that every row is within the time range. */
+bool selection_covers_place(const struct printer *printer,
+                            const struct group_place *place);
 bool selection_has_place_by_time(const struct printer *printer,
                                  const struct group_place *place);
 

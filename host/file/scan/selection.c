@@ -191,7 +191,7 @@ int selection_rows(struct printer *printer, uint32_t rows) {
     if (first < end) {
         memset(printer->mask + first, 1, (size_t)(end - first));
     }
-    return NATIVE_ONLY(printer->filter_count != 0)
+    return NATIVE_ONLY(printer->filter_count != 0 && !printer->is_within_times)
                ? selection_rows_by_time(printer)
                : QRES_OK;
 }
@@ -200,5 +200,5 @@ bool selection_has_place(const struct printer *printer,
                          const struct group_place *place) {
     return place->first_row + place->group.row_count > printer->first_row &&
            place->first_row < printer->end_row &&
-           selection_has_place_by_time(printer, place);
+           !NATIVE_ONLY(!selection_has_place_by_time(printer, place));
 }

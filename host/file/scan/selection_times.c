@@ -241,6 +241,9 @@ static int find_typed_times(struct printer *printer, struct fault *fault) {
     if (printer->times.key.count == 0) {
         return refuse(printer, &printer->times, fault);
     }
+    for (uint32_t i = 0; i < typed->key.count; i++) {
+        printer->is_decoded[typed->key.columns[i]] = true;
+    }
     printer->filters[0].rows.key = typed->key;
     printer->filters[1].rows.key = printer->times.other;
     printer->filter_count = printer->times.other.count != 0 ? 2 : 1;
@@ -407,28 +410,46 @@ int selection_rows_by_time(struct printer *printer) {
 
 /* ---- groups ------------------------------------------------------------- */
 
-bool selection_has_place_by_time(const struct printer *printer,
-                                 const struct group_place *place) {
-    const struct time_filter *filter = &printer->filters[0];
-    const struct time_key *key = &filter->rows.key;
-    const struct print_job *job = printer->job;
+/* The earliest and the latest time of a row group, if its index record tells. */
+static bool find_place_times(const struct printer *printer,
+                             const struct group_place *place,
+                             struct qres_moment range[2]) {
+    const struct time_key *key = &printer->filters[0].rows.key;
     struct time_span span;
 
     if (printer->source.kind == SOURCE_TYPED && printer->filter_count != 0) {
-        struct qres_moment range[2];
-
-        return !typed_times_range(&printer->typed_times, &printer->typed, place,
-                                  range) ||
-               is_in_span(job, filter, &range[0], &range[1]);
+        return typed_times_range(&printer->typed_times, &printer->typed, place,
+                                 range);
     }
     if (printer->filter_count != 1 || key->count > 2 ||
         !time_span_place(&span, key,
                          &printer->table.group.column[key->columns[0]].shape,
                          place)) {
-        return true;
+        return false;
     }
     if (key->count == 2 && span.last.clock_ns < QRES_MOMENT_FAR - DAY_NS) {
         span.last.clock_ns += DAY_NS; /* the hour is in another column */
     }
-    return is_in_span(job, filter, &span.first, &span.last);
+    range[0] = span.first;
+    range[1] = span.last;
+    return true;
+}
+
+bool selection_covers_place(const struct printer *printer,
+                            const struct group_place *place) {
+    const struct time_filter *filter = &printer->filters[0];
+    struct qres_moment range[2];
+
+    return filter->rows.key.count == 1 &&
+           find_place_times(printer, place, range) &&
+           is_in_span(printer->job, filter, &range[0], &range[0]) &&
+           is_in_span(printer->job, filter, &range[1], &range[1]);
+}
+
+bool selection_has_place_by_time(const struct printer *printer,
+                                 const struct group_place *place) {
+    struct qres_moment range[2];
+
+    return !find_place_times(printer, place, range) ||
+           is_in_span(printer->job, &printer->filters[0], &range[0], &range[1]);
 }

@@ -55,18 +55,39 @@ static void quote(struct qres_cell text, char out[QUOTE_SIZE]) {
     out[size] = '\0';
 }
 
+static bool reserve_unconverted(struct unconverted *cells, uint32_t count) {
+    if (cells->columns == NULL) {
+        cells->columns = calloc(count, sizeof *cells->columns);
+        cells->count = cells->columns != NULL ? count : 0;
+    }
+    return cells->columns != NULL;
+}
+
+int unconverted_move(struct unconverted *to, uint32_t count, uint32_t target,
+                     struct unconverted *from, uint32_t index) {
+    if (from->columns == NULL || from->columns[index].count == 0) {
+        return QRES_OK;
+    }
+    if (!reserve_unconverted(to, count)) {
+        return QRES_E_MEMORY;
+    }
+    if (to->columns[target].count == 0) {
+        to->columns[target] = from->columns[index];
+    } else {
+        to->columns[target].count += from->columns[index].count;
+    }
+    from->columns[index].count = 0;
+    return QRES_OK;
+}
+
 int unconverted_add(struct unconverted *cells, const struct printer *printer,
                     uint32_t index, struct qres_cell cell, bool is_time) {
     struct unconverted_column *column;
     char room[COLUMN_NAME_SIZE];
 
     QRES_ASSERT(index < printer->chosen_count);
-    if (cells->columns == NULL) {
-        cells->columns = calloc(printer->chosen_count, sizeof *cells->columns);
-        if (cells->columns == NULL) {
-            return QRES_E_MEMORY;
-        }
-        cells->count = printer->chosen_count;
+    if (!reserve_unconverted(cells, printer->chosen_count)) {
+        return QRES_E_MEMORY;
     }
     column = &cells->columns[index];
     if (column->count++ == 0) {

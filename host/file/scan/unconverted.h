@@ -31,6 +31,13 @@ int unconverted_add(struct unconverted *cells, const struct printer *printer,
                     uint32_t index, struct qres_cell cell, bool is_time);
 
 /*
+ * Moves the cells of column `index` of `from` to column `target` of `to`, which
+ * has `count` columns. Returns 0 or QRES_E_MEMORY.
+ */
+int unconverted_move(struct unconverted *to, uint32_t count, uint32_t target,
+                     struct unconverted *from, uint32_t index);
+
+/*
  * Passes one sentence per column to `report`, and forgets the cells. `fate` is
  * what became of them, such as "read as null".
  */

@@ -8,16 +8,18 @@
 #include <stdlib.h>
 #include <string.h>
 
-/* Whether times rise with the numbers that the column is coded as. */
-static bool is_ordered(const struct qres_shape *shape, const char *format) {
+bool time_span_is_ordered(const struct qres_shape *shape, const char *format) {
     char first = shape->layout.order == QRES_ORDER_YMD   ? 'Y'
                  : shape->layout.order == QRES_ORDER_DMY ? 'd'
                                                          : 'm';
+    const char *day = strstr(format, "%d");
+    bool is_swapped = first == 'Y' && day != NULL && strstr(day, "%m") != NULL;
 
     /* 12:30 AM comes before 1:30 AM, and AM is no part of the number. */
     return (shape->kind == QRES_SHAPE_EPOCH && !shape->nudged) ||
            (shape->kind == QRES_SHAPE_TIME && strstr(format, "%p") == NULL &&
-            (shape->layout.order == QRES_ORDER_NONE || format[1] == first));
+            (shape->layout.order == QRES_ORDER_NONE ||
+             (format[1] == first && !is_swapped)));
 }
 
 static bool read_number(const struct qres_shape *shape, int64_t number,
@@ -35,7 +37,7 @@ bool time_span_place(struct time_span *span, const struct time_key *key,
     QRES_ASSERT(key->count != 0);
     span->known = 1;
     return place->has_range && place->missing == 0 &&
-           is_ordered(shape, key->format) &&
+           time_span_is_ordered(shape, key->format) &&
            read_number(shape, place->low, key->format, &span->first) &&
            read_number(shape, place->high, key->format, &span->last);
 }

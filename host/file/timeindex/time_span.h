@@ -40,4 +40,7 @@ int time_span_add(struct time_span *span, const struct time_key *key,
 /* The UTC offset in minutes; 0 also if the first and last offset differ. */
 int32_t time_span_zone(const struct time_span *span);
 
+/* Whether times rise with the numbers that the column is stored as. */
+bool time_span_is_ordered(const struct qres_shape *shape, const char *format);
+
 #endif

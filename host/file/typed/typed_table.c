@@ -10,7 +10,9 @@
 #include <string.h>
 
 #include "batch_cast.h"
+#include "batch_kernels.h"
 #include "chunks.h"
+#include "native_only.h"
 #include "text_coder.h"
 
 /* ---- schemas ------------------------------------------------------------ */
@@ -319,6 +321,12 @@ static int mark_nulls(const struct typed_table *table, uint32_t column,
     if (presence.size != 0 && presence.text[0] != 1) {
         return QRES_E_DATA;
     }
+    if (NATIVE_ONLY(presence.size == 0)) {
+        kernel_mark_present(cells, table->rows, missing, marks);
+        if (null == missing || memchr(marks, 0, table->rows) == NULL) {
+            return QRES_OK;
+        }
+    }
     for (uint32_t row = 0; row < table->rows; row++) {
         if (cells[row] != missing) {
             continue;
@@ -336,9 +344,9 @@ static int mark_nulls(const struct typed_table *table, uint32_t column,
 }
 
 static int expand_numbers(struct typed_table *table, uint32_t column,
-                          const uint8_t *mask, struct batch_column *out) {
+                          int64_t *cells, const uint8_t *mask,
+                          struct batch_column *out) {
     int64_t phase = table->storage[column].phase;
-    int64_t *cells = (void *)table->cells.data;
     size_t before = batch_column_rows(out);
     size_t count = mask != NULL ? 0 : table->rows;
     uint8_t *marks;
@@ -362,8 +370,11 @@ static int expand_numbers(struct typed_table *table, uint32_t column,
         result = qres_buffer_put(&out->values, NULL, count * out->width);
     }
     if (result == QRES_OK) {
-        batch_store(out->kind, cells, count,
-                    out->values.data + before * out->width);
+        void *values = out->values.data + before * out->width;
+
+        if (!NATIVE_ONLY(values == cells)) {
+            batch_store(out->kind, cells, count, values);
+        }
         out->marks.size += count;
     }
     return result;
@@ -390,16 +401,21 @@ int typed_table_read(struct typed_table *table, struct file_reader *reader,
     const struct typed_parts *parts = &table->parts[column];
     uint64_t kind = table->storage[column].type.kind;
     struct batch_column *stored = kind == out->kind ? out : &table->stored;
-    int result;
+    /* Values of 64 bits are decoded where they belong. */
+    struct qres_buffer *room =
+        NATIVE_ONLY(stored == out && out->width == sizeof(int64_t))
+            ? &out->values
+            : &table->cells;
+    size_t used = room->size;
+    int result = qres_buffer_put(room, NULL, table->rows * sizeof(int64_t));
+    int64_t *cells = NULL;
 
     QRES_ASSERT(out->kind == table->schema.fields[column].kind);
-    table->cells.size = 0;
-    result =
-        qres_buffer_put(&table->cells, NULL, table->rows * sizeof(int64_t));
     if (result == QRES_OK) {
-        result =
-            file_reader_decode(reader, &table->group, column, &parts->page,
-                               (int64_t *)(void *)table->cells.data, fault);
+        room->size = used;
+        cells = (void *)(room->data + used);
+        result = file_reader_decode(reader, &table->group, column, &parts->page,
+                                    cells, fault);
     }
     if (result == QRES_OK && stored != out) {
         result = batch_column_reset(stored, kind);
@@ -407,7 +423,7 @@ int typed_table_read(struct typed_table *table, struct file_reader *reader,
     if (result == QRES_OK) {
         result = kind == QRES_TEXT
                      ? expand_strings(table, parts->dictionary, mask, stored)
-                     : expand_numbers(table, column, mask, stored);
+                     : expand_numbers(table, column, cells, mask, stored);
     }
     if (result == QRES_OK && stored != out) {
         result = widen_stored(table, column, out);

@@ -1,0 +1,183 @@
+/*
+ * dataset_scan.c: runs a query on a dataset.
+ *
+ * Module: dataset; public header: qres-scan.h.
+ */
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "dataset.h"
+
+struct qres_scan {
+    struct qres_dataset *dataset;
+    struct group_scan groups;
+    struct qres_counts counts; /* omissions that have not been reported */
+    struct unconverted unconverted;
+    struct fault fault;
+    const char *path; /* of the latest row group */
+    struct qres_batch batch;
+};
+
+/* `chosen` has room for all fields. */
+static int resolve_query_names(const struct scan_table *table,
+                               const char *const *names, uint32_t *chosen,
+                               uint32_t *count, struct fault *fault) {
+    for (*count = 0; names == NULL && *count < table->field_count; ++*count) {
+        chosen[*count] = *count;
+    }
+    for (; names != NULL && *names != NULL; names++) {
+        uint32_t field =
+            scan_find_field(table->fields, table->field_count, *names, *count);
+
+        if (field == table->field_count) {
+            return fault_set(fault, QRES_E_FOUND, "unknown column \"%.80s\"",
+                             *names);
+        }
+        for (uint32_t i = 0; i < *count; i++) {
+            if (chosen[i] == field) {
+                return fault_set(
+                    fault, QRES_E_ARG,
+                    "column \"%.80s\" is listed twice; list each column once",
+                    *names);
+            }
+        }
+        chosen[(*count)++] = field;
+    }
+    return QRES_OK;
+}
+
+static int plan_query(struct scan_plan *plan, const struct qres_query *query,
+                      struct fault *fault) {
+    const struct qres_selection selection = {.start = query->start,
+                                             .stop = query->stop,
+                                             .filters = query->filters,
+                                             .filter_count =
+                                                 query->filter_count};
+    uint32_t *chosen;
+    uint32_t count;
+
+    for (size_t i = 0; i < sizeof query->later / sizeof *query->later; i++) {
+        if (query->later[i] != 0) {
+            return fault_set(fault, QRES_E_ARG,
+                             "query: the reserved field 'later' must be 0");
+        }
+    }
+    chosen = calloc(plan->table.field_count + 1u, sizeof *chosen);
+    if (chosen == NULL) {
+        return fault_code(fault, QRES_E_MEMORY);
+    }
+    if (resolve_query_names(&plan->table, query->names, chosen, &count,
+                            fault) == QRES_OK) {
+        (void)scan_plan_make(plan, &selection, chosen, count, fault);
+    }
+    free(chosen);
+    return fault->result;
+}
+
+int qres_scan_open(const struct qres_dataset *dataset,
+                   const struct qres_query *query, struct qres_scan **scan,
+                   struct qres_error *error) {
+    static const struct qres_query everything;
+    struct qres_scan *made = calloc(1, sizeof *made);
+    struct fault fault = {0};
+
+    if (made == NULL) {
+        return files_fail_early(&dataset->reporter.options, error);
+    }
+    made->dataset = dataset->self;
+    (void)atomic_fetch_add(&made->dataset->users, 1);
+    made->groups.plan.table = dataset_table(dataset);
+    if (plan_query(&made->groups.plan, query != NULL ? query : &everything,
+                   &fault) != QRES_OK ||
+        group_scan_open(&made->groups, &fault) != QRES_OK) {
+        (void)dataset_fail(dataset, dataset->reporter.name, &fault, error);
+        qres_scan_close(made);
+        return fault.result;
+    }
+    *scan = made;
+    return QRES_OK;
+}
+
+void qres_scan_seek(struct qres_scan *scan, uint64_t first, uint64_t end) {
+    group_scan_seek(&scan->groups, first, end);
+    memset(&scan->fault, 0, sizeof scan->fault);
+}
+
+static void report_omissions(struct qres_scan *scan) {
+    const struct qres_file *reporter = &scan->dataset->reporter;
+    char text[200];
+
+    if (scan->counts.odd_rows != 0) {
+        (void)snprintf(
+            text, sizeof text,
+            "skipped %llu malformed row(s); `qres decompress` restores them",
+            (unsigned long long)scan->counts.odd_rows);
+        files_notice(reporter, text);
+    }
+    files_say_times(reporter, &scan->counts);
+    files_say_cells(reporter, &scan->unconverted, "read as null");
+    memset(&scan->counts, 0, sizeof scan->counts);
+}
+
+static int advance_scan(struct qres_scan *scan) {
+    const struct qres_dataset *dataset = scan->dataset;
+    const struct qres_options *options = &dataset->reporter.options;
+    const struct progress progress = {options->progress, options->context};
+    struct group_scan *groups = &scan->groups;
+    struct scan_batch *found;
+    int result;
+
+    scan->path = dataset->info.paths[dataset->info.groups[groups->next].file];
+    result = progress_tell(&progress, groups->next, groups->end, &scan->fault);
+    if (result == QRES_OK) {
+        result = group_scan_next(groups, &found, &scan->counts,
+                                 &scan->unconverted, &scan->fault);
+    }
+    if (result != QRES_OK) {
+        return result;
+    }
+    files_warn_of_encoding(&dataset->reporter, found->encoding_warning);
+    scan->batch.cells = found->columns.cells;
+    scan->batch.row_count = found->counts.rows;
+    scan->batch.left_out += found->counts.odd_rows;
+    return found->counts.rows != 0
+               ? fault_code(&scan->fault,
+                            batch_columns_lend(&found->columns,
+                                               (size_t)found->counts.rows))
+               : QRES_OK;
+}
+
+int qres_scan_next(struct qres_scan *scan, const struct qres_batch **batch,
+                   struct qres_error *error) {
+    struct files_locale locale;
+
+    if (scan->fault.result == QRES_E_CANCEL) {
+        memset(&scan->fault, 0, sizeof scan->fault);
+    }
+    scan->batch.row_count = 0;
+    files_enter(&locale);
+    while (scan->fault.result == QRES_OK && scan->batch.row_count == 0 &&
+           scan->groups.next < scan->groups.end) {
+        (void)advance_scan(scan);
+    }
+    files_leave(&locale);
+    if (scan->fault.result != QRES_OK) {
+        return dataset_fail(scan->dataset, scan->path, &scan->fault, error);
+    }
+    if (scan->batch.row_count == 0) {
+        report_omissions(scan);
+    }
+    *batch = &scan->batch;
+    return QRES_OK;
+}
+
+void qres_scan_close(struct qres_scan *scan) {
+    if (scan == NULL) {
+        return;
+    }
+    group_scan_close(&scan->groups);
+    unconverted_free(&scan->unconverted);
+    qres_dataset_close(scan->dataset);
+    free(scan);
+}

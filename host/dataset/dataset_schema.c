@@ -1,0 +1,193 @@
+/*
+ * dataset_schema.c: finds a common type for each column of many files.
+ *
+ * Module: dataset. The rules are in docs/reference/data-types.md.
+ */
+#include <stdio.h>
+#include <string.h>
+
+#include "dataset.h"
+#include "number_text.h"
+
+#define LARGER(a, b) ((a) > (b) ? (a) : (b))
+
+struct column_traits {
+    bool has_values;   /* otherwise its type is only a placeholder */
+    uint8_t cell_unit; /* written in the cells of a text table; 0: none */
+    bool was_reported;
+};
+
+struct merged_column {
+    struct qres_field *field;
+    struct qres_logical *type;
+    struct column_traits *traits;
+};
+
+static const char *keep_schema_string(struct dataset_schema *schema,
+                                      const char *text) {
+    return batch_schema_keep(&schema->strings, text,
+                             text != NULL ? strlen(text) : 0);
+}
+
+static bool counts_units(const struct qres_logical *type) {
+    return type->type == QRES_LOGICAL_DURATION ||
+           type->type == QRES_LOGICAL_CLOCK;
+}
+
+static uint64_t find_common_kind(uint64_t a, uint64_t b) {
+    if (a == b) {
+        return a;
+    }
+    if (batch_is_time(a)) {
+        return QRES_TIME;
+    }
+    if (batch_is_real(a) || batch_is_real(b)) {
+        return QRES_F64;
+    }
+    return (a < QRES_U8) == (b < QRES_U8) ? LARGER(a, b) : QRES_I64;
+}
+
+static void widen_column_type(struct merged_column column, uint64_t kind,
+                              const struct qres_logical *other) {
+    const struct qres_logical own = *column.type;
+    struct qres_logical common = {0};
+
+    if (!scalar_kinds_compare(column.field->kind, kind) ||
+        (own.type != other->type &&
+         (counts_units(&own) || counts_units(other)))) {
+        kind = QRES_TEXT;
+    } else if (own.type != other->type &&
+               (own.type == QRES_LOGICAL_DECIMAL ||
+                other->type == QRES_LOGICAL_DECIMAL)) {
+        kind = QRES_F64;
+    } else {
+        kind = find_common_kind(column.field->kind, kind);
+        common.type = own.type == other->type ? own.type : QRES_LOGICAL_PLAIN;
+        common.scale = LARGER(own.scale, other->scale);
+        common.precision =
+            own.scale == other->scale && own.precision * other->precision != 0
+                ? LARGER(own.precision, other->precision)
+                : 0;
+        common.time_unit = own.time_unit * other->time_unit != 0
+                               ? LARGER(own.time_unit, other->time_unit)
+                               : 0;
+    }
+    if (own.type == QRES_LOGICAL_BINARY || other->type == QRES_LOGICAL_BINARY) {
+        common.type = QRES_LOGICAL_BINARY;
+    }
+    common.has_nan = batch_is_real(kind) && (own.has_nan || other->has_nan);
+    column.field->kind = kind;
+    *column.type = common;
+}
+
+static void report_column(struct merged_column column,
+                          const struct qres_file *file, const char *problem) {
+    char text[300];
+
+    if (!column.traits->was_reported) {
+        column.traits->was_reported = true;
+        (void)snprintf(text, sizeof text, "column \"%.80s\" %s",
+                       column.field->name, problem);
+        files_notice(file, text);
+    }
+}
+
+/* Cells such as 20 °C and 68 °F must not become comparable numbers. */
+static void compare_column_units(struct merged_column column,
+                                 const struct qres_file *file, const char *unit,
+                                 uint8_t cell_unit) {
+    uint8_t known = column.traits->cell_unit;
+
+    if (known != 0 && cell_unit != 0) {
+        if (!qres_number_text_same_unit(known, cell_unit)) {
+            column.field->kind = QRES_TEXT;
+            *column.type = (struct qres_logical){0};
+            report_column(column, file,
+                          "has another unit than in earlier files, so it is "
+                          "read as text");
+        }
+    } else if (column.field->unit != NULL && unit != NULL &&
+               strcmp(column.field->unit, unit) != 0) {
+        report_column(column, file,
+                      "has another unit than in earlier files; the numbers are "
+                      "not converted");
+    }
+    column.traits->cell_unit = known != 0 ? known : cell_unit;
+}
+
+static void merge_column(struct dataset_schema *schema,
+                         struct merged_column column,
+                         const struct qres_file *file, uint32_t index) {
+    const struct qres_meaning *meaning =
+        file_meanings_of(&file->printer.meanings, index);
+    const struct qres_field *field = &file->fields[index];
+    bool has_values = file->info.row_count != 0 &&
+                      (meaning == NULL || meaning->kind != QRES_MEANING_EMPTY);
+
+    if (!column.traits->has_values) {
+        *column.field = (struct qres_field){.name = column.field->name,
+                                            .kind = field->kind};
+        *column.type = file->types[index];
+    } else if (!has_values) {
+        return;
+    } else if (batch_is_time(field->kind) &&
+               batch_is_time(column.field->kind) &&
+               (field->zone == NULL) != (column.field->zone == NULL)) {
+        report_column(column, file,
+                      "has a time zone in only some files; timestamps without "
+                      "one are assumed to be UTC");
+    }
+    column.traits->has_values = has_values;
+    widen_column_type(column, field->kind, &file->types[index]);
+    compare_column_units(
+        column, file, field->unit,
+        meaning != NULL && !meaning->is_unit_rare ? meaning->unit : 0);
+    if (column.field->unit == NULL) {
+        column.field->unit = keep_schema_string(schema, field->unit);
+    }
+    if (!batch_is_time(column.field->kind)) {
+        column.field->zone = NULL;
+    } else if (column.field->zone == NULL) {
+        column.field->zone = keep_schema_string(schema, field->zone);
+    }
+}
+
+static bool append_column(struct dataset_schema *schema, const char *name) {
+    const struct qres_field field = {.name = keep_schema_string(schema, name)};
+    const struct qres_logical type = {0};
+    const struct column_traits traits = {0};
+
+    schema->count++;
+    return field.name != NULL &&
+           qres_buffer_put(&schema->fields, &field, sizeof field) == QRES_OK &&
+           qres_buffer_put(&schema->types, &type, sizeof type) == QRES_OK &&
+           qres_buffer_put(&schema->traits, &traits, sizeof traits) == QRES_OK;
+}
+
+int dataset_schema_add(struct dataset_schema *schema,
+                       const struct qres_file *file, struct fault *fault) {
+    for (uint32_t i = 0; i < file->info.field_count; i++) {
+        const char *name = file->fields[i].name;
+        uint32_t at = scan_find_field((void *)schema->fields.data,
+                                      schema->count, name, i);
+        struct merged_column column;
+
+        if (at == schema->count && !append_column(schema, name)) {
+            return fault_code(fault, QRES_E_MEMORY);
+        }
+        column.field = (struct qres_field *)(void *)schema->fields.data + at;
+        column.type = (struct qres_logical *)(void *)schema->types.data + at;
+        column.traits =
+            (struct column_traits *)(void *)schema->traits.data + at;
+        merge_column(schema, column, file, i);
+    }
+    return schema->strings.lacks_memory ? fault_code(fault, QRES_E_MEMORY)
+                                        : QRES_OK;
+}
+
+void dataset_schema_free(struct dataset_schema *schema) {
+    qres_buffer_free(&schema->fields);
+    qres_buffer_free(&schema->types);
+    qres_buffer_free(&schema->traits);
+    batch_schema_free(&schema->strings);
+}
