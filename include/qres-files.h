@@ -77,7 +77,7 @@ struct qres_text_hints {
  */
 struct qres_options {
     const void *bytes; /* [size] input in memory; NULL: use the path */
-    uint64_t size;     /* length of `bytes` */
+    uint64_t size;     /* length of `bytes`; with `read`, a hint or 0 */
     struct ArrowArrayStream *arrow; /* must be NULL; see qres_arrow_write */
     /*
      * Input callback, as an alternative to `bytes`. Returns the number of bytes

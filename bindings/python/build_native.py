@@ -18,7 +18,7 @@ from cffi import FFI
 HERE = Path(__file__).resolve().parent
 TREE = HERE / "tree" if (HERE / "tree").is_dir() else HERE.parent.parent
 DOORS = ("qres-files.h", "qres-schema.h", "qres-scan.h", "qres-sensors.h")
-HOST_MODULES = ("anomalies", "dataset")  # and the modules that they use
+HOST_MODULES = ("anomalies", "dataset", "store")  # and the modules that they use
 CORE_ROOMS = ("anomaly", "file", "watch")  # and what lies below them
 
 # What is not in the door: the Arrow C stream interface, calls into Python, and the
@@ -33,7 +33,7 @@ struct ArrowSchema {
     void (*release)(struct ArrowSchema *);
     ...;
 };
-struct ArrowArray;
+struct ArrowArray { void (*release)(struct ArrowArray *); ...; };
 struct ArrowArrayStream {
     int (*get_schema)(struct ArrowArrayStream *, struct ArrowSchema *out);
     int (*get_next)(struct ArrowArrayStream *, struct ArrowArray *out);
@@ -43,10 +43,13 @@ struct ArrowArrayStream {
 };
 struct ArrowArrayStream *arrow_stream_new(void);
 void *arrow_capsule_end(void);
+void arrow_stream_hold(struct ArrowArrayStream *, uintptr_t object);
+const struct qres_error *files_arrow_error(const struct ArrowArrayStream *);
 struct arrow_request {
     const char *name;
     const char *zone;
     _Bool is_for_polars;
+    _Bool is_plain;
 };
 int files_arrow(const struct qres_file *, const struct qres_selection *,
                 const struct arrow_request *, struct ArrowArrayStream *,
@@ -96,9 +99,31 @@ uint32_t anomaly_sensitivity(double);
 int anomaly_scan_open(struct anomaly_scan **, const struct anomaly_request *,
                       struct qres_error *);
 void anomaly_scan_close(struct anomaly_scan *);
+_Bool files_may_have_grown(const struct qres_file *file);
+struct series_request {
+    const char *state;
+    const char *stream;
+    int64_t from_ns;
+    int64_t to_ns;
+};
+struct series_column { const char *name; uint32_t role; uint32_t kind; };
+struct series_table {
+    struct series_column *columns;
+    uint32_t column_count;
+    const int64_t *cuts_ns;
+    size_t cut_count;
+    struct qres_batch batch;
+    ...;
+};
+int series_table_plan(struct series_table **, const struct series_request *,
+                      struct qres_error *);
+int series_table_read(struct series_table **, const struct series_request *,
+                      const struct series_column *, uint32_t, struct qres_error *);
+void series_table_close(struct series_table *);
 static char *const QRES_VERSION_TEXT;
 extern "Python" int on_progress(void *, uint64_t, uint64_t);
 extern "Python" void on_notice(void *, const struct qres_error *);
+extern "Python" int64_t on_read(void *, uint64_t, void *, size_t);
 extern "Python" int on_write(void *, const void *, size_t);
 """
 
@@ -113,11 +138,21 @@ CODE = """
 #include "qres-scan.h"
 #include "qres-sensors.h"
 #include "recorded_names.h"
+#include "series_table.h"
 
 /* Whether it is a typed table; neither a text table nor an array. */
 static _Bool files_is_typed(const struct qres_file *file) {
     return qres_file_info(file)->field_count != 0 &&
            file->printer.source.kind == SOURCE_TYPED;
+}
+
+/* Whether rows may have been appended after the categories were stored. */
+static _Bool files_may_have_grown(const struct qres_file *file) {
+    const struct group_index *index = &file->printer.index;
+
+    return !files_is_typed(file) ||
+           (index->count != 0 &&
+            index->list[index->count - 1].group.offset > index->fields_offset);
 }
 
 /* How the numbers in a column of a text table are written. */
@@ -150,6 +185,24 @@ static void files_read_as_text(struct qres_file *file, uint32_t field) {
 
 static struct ArrowArrayStream *arrow_stream_new(void) {
     return calloc(1, sizeof(struct ArrowArrayStream));
+}
+
+static void drop_object(void *object) {
+    if (Py_IsInitialized()) {
+        PyGILState_STATE state = PyGILState_Ensure();
+
+        Py_DecRef(object);
+        PyGILState_Release(state);
+    }
+}
+
+/* A stream may outlive its table, but still calls back into this object. */
+static void arrow_stream_hold(struct ArrowArrayStream *stream, uintptr_t object) {
+    PyGILState_STATE state = PyGILState_Ensure();
+
+    Py_IncRef((PyObject *)object);
+    PyGILState_Release(state);
+    files_arrow_on_release(stream, drop_object, (void *)object);
 }
 
 /* Who took the stream out of the capsule has set its `release` to NULL. */

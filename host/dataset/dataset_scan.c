@@ -3,7 +3,6 @@
  *
  * Module: dataset; public header: qres-scan.h.
  */
-#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -106,15 +105,8 @@ void qres_scan_seek(struct qres_scan *scan, uint64_t first, uint64_t end) {
 
 static void report_omissions(struct qres_scan *scan) {
     const struct qres_file *reporter = &scan->dataset->reporter;
-    char text[200];
 
-    if (scan->counts.odd_rows != 0) {
-        (void)snprintf(
-            text, sizeof text,
-            "skipped %llu malformed row(s); `qres decompress` restores them",
-            (unsigned long long)scan->counts.odd_rows);
-        files_notice(reporter, text);
-    }
+    files_say_malformed(reporter, scan->counts.odd_rows);
     files_say_times(reporter, &scan->counts);
     files_say_cells(reporter, &scan->unconverted, "read as null");
     memset(&scan->counts, 0, sizeof scan->counts);

@@ -23,7 +23,10 @@ struct arrow_export {
     uint32_t count;
     /* Without rows, an empty batch still delivers the dictionaries. */
     bool owes_batch;
+    bool has_ended;
     struct qres_error error;
+    void (*on_release)(void *context);
+    void *context;
 };
 
 static int fail_arrow_export(const struct qres_file *file, int result,
@@ -94,6 +97,11 @@ static int open_arrow_column(struct arrow_export *own, uint32_t i,
     result = arrow_target_open(target, field->kind, logical);
     if (request.is_for_polars) {
         arrow_target_suit_polars(target);
+    }
+    if (request.is_plain) {
+        target->logical.categories = NULL;
+        target->origin = NULL;
+        target->is_required = false;
     }
     own->owes_batch |= logical->categories != NULL;
     return result;
@@ -226,6 +234,10 @@ static int on_get_next(struct ArrowArrayStream *stream,
         own->owes_batch = false;
         result = make_arrow_batch(own, batch, &made);
     }
+    if (result == QRES_OK && batch->row_count == 0 && !own->has_ended) {
+        own->has_ended = true;
+        files_say_malformed(own->file, batch->left_out);
+    }
     if (result == QRES_OK) {
         *out = made;
     }
@@ -244,6 +256,9 @@ static void close_arrow_export(struct arrow_export *own) {
     }
     qres_rows_close(own->rows);
     qres_file_close(own->file);
+    if (own->on_release != NULL) {
+        own->on_release(own->context);
+    }
     free(own->targets);
     free(own);
 }
@@ -300,6 +315,19 @@ int files_arrow(const struct qres_file *file,
                                         .release = on_stream_release,
                                         .private_data = own};
     return QRES_OK;
+}
+
+const struct qres_error *
+files_arrow_error(const struct ArrowArrayStream *stream) {
+    return &((const struct arrow_export *)stream->private_data)->error;
+}
+
+void files_arrow_on_release(struct ArrowArrayStream *stream,
+                            void (*call)(void *context), void *context) {
+    struct arrow_export *own = stream->private_data;
+
+    own->on_release = call;
+    own->context = context;
 }
 
 int qres_file_arrow(const struct qres_file *file,

@@ -15,6 +15,7 @@ struct arrow_request {
     const char *name;
     const char *zone;
     bool is_for_polars;
+    bool is_plain; /* nullable and not categorical, which saves a pass */
 };
 
 /*
@@ -26,5 +27,12 @@ int files_arrow(const struct qres_file *file,
                 const struct qres_selection *selection,
                 const struct arrow_request *requests,
                 struct ArrowArrayStream *stream, struct qres_error *error);
+
+/* The next two accept only streams of files_arrow. */
+const struct qres_error *
+files_arrow_error(const struct ArrowArrayStream *stream);
+/* Sets a function that is called after the stream has been released. */
+void files_arrow_on_release(struct ArrowArrayStream *stream,
+                            void (*call)(void *context), void *context);
 
 #endif

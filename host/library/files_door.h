@@ -102,6 +102,7 @@ void files_say_unsplit(const struct qres_file *file,
 /* files_export.c: what was chosen by time may lack rows that have none. */
 void files_say_times(const struct qres_file *file,
                      const struct qres_counts *counts);
+void files_say_malformed(const struct qres_file *file, uint64_t row_count);
 /* One notice per column; see unconverted_report. */
 void files_say_cells(const struct qres_file *file, struct unconverted *cells,
                      const char *fate);

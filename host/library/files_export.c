@@ -55,6 +55,18 @@ static int export_original(struct export *export,
     return result;
 }
 
+void files_say_malformed(const struct qres_file *file, uint64_t row_count) {
+    char text[100];
+
+    if (row_count != 0) {
+        (void)snprintf(
+            text, sizeof text,
+            "skipped %llu malformed row(s); `qres decompress` restores them",
+            (unsigned long long)row_count);
+        files_notice(file, text);
+    }
+}
+
 void files_say_times(const struct qres_file *file,
                      const struct qres_counts *counts) {
     uint64_t timeless = counts->timeless_rows + counts->unread_rows;

@@ -71,13 +71,23 @@ static int read_by_call(void *context, uint64_t offset, void *out, size_t size,
 }
 
 /* Where the end is: nobody says it, so its bytes are tried for. */
-static int find_size(struct input *in, struct fault *fault) {
+static int find_size(struct input *in, uint64_t hint, struct fault *fault) {
     uint64_t low = 0; /* so many bytes there are */
     uint64_t high = 1;
     uint8_t byte;
     size_t got = 1;
     int result = QRES_OK;
 
+    if (hint != 0 && hint < INT64_MAX) {
+        uint8_t last[2];
+
+        result = input_read_at(in, hint - 1, last, sizeof last, &got, fault);
+        if (result != QRES_OK || got == 1) {
+            in->size = hint;
+            return result;
+        }
+        got = 1;
+    }
     while (result == QRES_OK && got != 0 && high <= (uint64_t)INT64_MAX / 2) {
         result = input_read_at(in, high - 1, &byte, 1, &got, fault);
         low = got != 0 ? high : low;
@@ -111,7 +121,8 @@ static int open_input(struct qres_file *file, const char *path,
         file->in.source = read_by_call;
         file->in.context = file;
         file->in.can_seek = options->in_order == 0;
-        result = file->in.can_seek ? find_size(&file->in, fault) : QRES_OK;
+        result = file->in.can_seek ? find_size(&file->in, options->size, fault)
+                                   : QRES_OK;
     } else if (strcmp(path, "-") == 0) {
         /* For a library this is a name as any other. */
         result = recorded_open(&file->in, "./-", fault);

@@ -12,6 +12,7 @@ from ._native import lib as _lib
 from .anomaly_detection import Anomaly, anomalies
 from .arrays import compress, decompress
 from .converting import Converted, convert
+from .dask_frames import read_dask
 from .errors import (
                      ColumnError,
                      DataError,
@@ -27,6 +28,7 @@ from .errors import (
                      UsageError,
 )
 from .fields import Field
+from .polars_scan import scan_polars
 from .swarm_client import Swarm, SwarmModel
 from .tables import Rows, Table
 from .tables import open_table as open
@@ -45,4 +47,4 @@ __all__ = [
     "Swarm", "SwarmAccessError", "SwarmConnectionError", "SwarmModel",
     "SwarmTimeoutError", "Table", "UsageError", "Watched", "anomalies", "append",
     "compress", "compress_adaptive", "convert", "decompress", "decompress_adaptive",
-    "open", "watch", "write"]
+    "open", "read_dask", "scan_polars", "watch", "write"]

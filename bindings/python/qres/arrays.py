@@ -143,6 +143,27 @@ def read_head(data: bytes) -> tuple[int, np.ndarray, tuple[int, ...], bool]:
     return stream.tell(), np.empty(0, dtype), shape, is_fortran
 
 
+class Restored:
+    """Receives a .npy file in pieces, and puts its samples straight into an array."""
+
+    def __init__(self) -> None:
+        self.array: Optional[np.ndarray] = None
+        self.rest = memoryview(b"")
+
+    def write(self, piece: Any) -> None:
+        data = memoryview(piece)
+        if self.array is None:  # the header arrives whole
+            begin, kind, shape, is_fortran = read_head(bytes(data[:1 << 16]))
+            samples = np.empty(math.prod(shape) * kind.itemsize, "u1")
+            self.array = samples.view(kind.dtype).reshape(
+                shape, order="F" if is_fortran else "C")
+            self.rest, data = samples.data, data[begin:]
+        if len(data) > len(self.rest):
+            raise DataError("corrupt array: it has more samples than its header states")
+        self.rest[:len(data)] = data
+        self.rest = self.rest[len(data):]
+
+
 def decompress(data: Any, *, threads: Optional[int] = None,
                progress: Optional[Progress] = None) -> np.ndarray:
     """Restores an array from the result of `compress`.
@@ -171,11 +192,12 @@ def decompress(data: Any, *, threads: Optional[int] = None,
     file = ffi.gc(place[0], lib.qres_file_close)
     if lib.files_is_typed(file):
         return unpack_masked(data, threads, progress)
+    restored = Restored()
+    calls.write = restored.write
     calls.run(lib.qres_file_export, file, ffi.NULL, lib.QRES_ORIGINAL,
               lib.on_write, calls.handle)
     ffi.release(file)
-    whole = bytearray().join(calls.bytes)
-    begin, kind, shape, is_fortran = read_head(bytes(whole[:1 << 16]))
-    count = math.prod(shape)
-    return np.frombuffer(whole, kind.dtype, count, begin).reshape(
-        shape, order="F" if is_fortran else "C")
+    calls.write = None  # `calls` is freed only by the cycle collector
+    if restored.array is None or len(restored.rest):
+        raise DataError("the data is not a complete array; read it with qres.open")
+    return restored.array

@@ -7,14 +7,17 @@ the library stores in a column's origin and in the note.
 import ctypes
 import importlib
 import re
+from collections.abc import Iterator
 from dataclasses import dataclass
 from typing import Any, Callable, Optional
 from urllib.parse import unquote
 
 from ._native import ffi, lib
-from .calls import text_of
+from .calls import Calls, text_of
+from .errors import make_error
 
 NAME = b"arrow_array_stream"  # a capsule does not copy its name
+BATCH_NAMES = (b"arrow_schema", b"arrow_array")
 VERSIONS_MIN = {"pyarrow": (15, 0), "polars": (1, 3)}
 
 _new_capsule = ctypes.PYFUNCTYPE(
@@ -60,6 +63,39 @@ class Producer:
 
     def __arrow_c_stream__(self, requested_schema: Any = None) -> Any:
         return self.capsule
+
+
+class Batch:
+    """One record batch. Its capsules are valid as long as this object."""
+
+    def __init__(self) -> None:
+        self.schema = ffi.new("struct ArrowSchema *")
+        self.array = ffi.new("struct ArrowArray *")
+
+    def __arrow_c_array__(self, requested_schema: Any = None) -> Any:
+        return tuple(_new_capsule(int(ffi.cast("uintptr_t", part)), name, None)
+                     for part, name in zip((self.schema, self.array), BATCH_NAMES))
+
+    def __del__(self) -> None:
+        for part in (self.schema, self.array):
+            if part.release:
+                part.release(part)
+
+
+def read_batches(capsule: Any, calls: Calls) -> Iterator[Batch]:
+    """The batches of a stream of the library, whose errors keep their types."""
+    stream = stream_in(capsule)
+    while True:
+        batch = Batch()
+        with calls.raising():
+            if stream.get_next(stream, batch.array) != 0:
+                error = lib.files_arrow_error(stream)
+                raise make_error(error.code, text_of(error.text))
+        if not batch.array.release:
+            return
+        if stream.get_schema(stream, batch.schema) != 0:
+            raise MemoryError
+        yield batch
 
 
 @dataclass(frozen=True)

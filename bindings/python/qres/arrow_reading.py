@@ -12,7 +12,7 @@ from typing import TYPE_CHECKING, Any, Callable, Optional
 import numpy as np
 
 from ._native import ffi, lib
-from .arrow import Producer, make_capsule, origin_item
+from .arrow import Producer, make_capsule, origin_item, read_batches, stream_in
 from .casting import Array
 from .columns import DTYPES
 from .fields import Field
@@ -29,6 +29,7 @@ class Request:
     name: str
     zone: Optional[str]
     is_for_polars: bool = False
+    is_plain: bool = False
 
 
 def export(file: "File", choice: "Choice", requests: list[Request]) -> Any:
@@ -39,9 +40,11 @@ def export(file: "File", choice: "Choice", requests: list[Request]) -> Any:
         keep += [ffi.new("char[]", text.encode("utf-8", "backslashreplace"))
                  for text in (request.name, request.zone or "")]
         struct.name, struct.zone = keep[-2:]
-        struct.is_for_polars = request.is_for_polars
-    return make_capsule(lambda stream: file.calls.run(
+        struct.is_for_polars, struct.is_plain = request.is_for_polars, request.is_plain
+    capsule = make_capsule(lambda stream: file.calls.run(
         lib.files_arrow, file.file, file.lend(choice, keep), structs, stream))
+    lib.arrow_stream_hold(stream_in(capsule), id(file.calls))
+    return capsule
 
 
 def written_name(field: Field) -> str:
@@ -82,6 +85,25 @@ class Selection:
         file, choice = self.parts[0]
         return export(file, choice, [Request(written_name(field), field.zone)
                                      for field in self.fields.values()])
+
+    def is_uniform(self) -> bool:
+        """Whether every file exports the same schema, whatever its values."""
+        return bool(self.fields) and all(
+            len(sources) == len(self.parts) and not self.needs_array(name) and all(
+                field == sources[0][1] and field.categories is None
+                and not origin_item(field.logical.origin, "required")
+                and (origin_item(field.logical.origin, "type") or "?")[0] not in "nw"
+                and field.logical.type != "clock" for _, field in sources)
+            for name, sources in self.sources.items())
+
+    def chain(self, pyarrow: Any) -> Any:
+        """A reader of uniform files that holds one batch at a time."""
+        requests = [Request(written_name(field), field.zone)
+                    for field in self.fields.values()]
+        first = pyarrow.RecordBatchReader.from_stream(Producer(self.native_stream()))
+        return pyarrow.RecordBatchReader.from_batches(first.schema, (
+            pyarrow.record_batch(batch) for file, choice in self.parts
+            for batch in read_batches(export(file, choice, requests), file.calls)))
 
     def arrays(self) -> dict[str, Array]:
         """The columns that the library cannot export in their type."""

@@ -65,6 +65,8 @@ class Calls:
         self.waiting: list[int] = []  # threads inside `raising`
         self.notices: Optional[set[str]] = None if repeats_notices else set()
         self.bytes: list[bytes] = []
+        self.write: Optional[Callable[[Any], None]] = None  # instead of `bytes`
+        self.source: Any = None  # see sources.py
         self.keep: list[Any] = []
         self.handle = ffi.new_handle(self)
 
@@ -195,7 +197,11 @@ def on_notice(context: Any, what: Any) -> None:
 
 
 def on_write(context: Any, data: Any, size: int) -> int:
-    ffi.from_handle(context).bytes.append(ffi.buffer(data, size)[:])
+    calls = ffi.from_handle(context)
+    if calls.write is not None:
+        calls.write(ffi.buffer(data, size))
+    else:
+        calls.bytes.append(ffi.buffer(data, size)[:])
     return 0
 
 

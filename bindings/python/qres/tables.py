@@ -7,6 +7,7 @@ from importlib.util import find_spec
 from typing import (
     TYPE_CHECKING,
     Any,
+    BinaryIO,
     Optional,
     Union,
     overload,
@@ -15,7 +16,7 @@ from typing import (
 import numpy as np
 
 from ._native import ffi, lib
-from .arrow import origin_item
+from .arrow import origin_item, require
 from .arrow_pandas import restore_index, stored_index
 from .arrow_reading import Selection
 from .calls import Calls, Progress, text_of
@@ -30,7 +31,9 @@ from .names import decode, listed_names, stored_names
 from .notes import Note, read_note, restore
 from .pandas_frames import to_pandas
 from .polars_frames import to_polars
+from .pushdown import Clause, lend_filters
 from .pyarrow_tables import to_arrow
+from .sources import ObjectSource, Source, find_urls, is_url
 from .units import reconcile
 
 if TYPE_CHECKING:
@@ -51,6 +54,7 @@ class Choice:
     first: int = 0
     end: Optional[int] = None
     as_text: bool = False
+    clauses: tuple[Clause, ...] = ()  # see pushdown.py
 
     def lend(self, keep: list[Any]) -> Any:
         """For the library; `keep` holds what it points to."""
@@ -109,7 +113,8 @@ class File:
     def release(self) -> None:
         """Closes the file between reads. Rows that are appended later stay unread."""
         self.layout = layout_of(self.look().handle)
-        self.source, self.handle = os.path.abspath(self.path), None
+        self.source = os.path.abspath(self.path) if self.data is None else self.path
+        self.handle = None
 
     def encoding(self) -> str:
         """Empty unless the file was made from text."""
@@ -129,7 +134,11 @@ class File:
         options = dict(self.options)
         date_order = options.pop("date_order", 0)
         given = self.calls.options(**options)
-        if self.data is not None:
+        if isinstance(self.data, Source):
+            # Other threads could wait forever for the GIL of an Arrow consumer.
+            given.read, given.size, given.threads = lib.on_read, self.data.size, 0
+            self.calls.source = self.data
+        elif self.data is not None:
             held = self.calls.hold(self.data)
             given.bytes, given.size = held, len(held)
         place = ffi.new("struct qres_file **")
@@ -162,7 +171,8 @@ class File:
                    else value for name, value in self.options.items()}
         return reopen, (self.path if self.data is not None else
                         os.path.abspath(self.source),
-                        None if self.data is None else bytes(self.data),
+                        self.data if self.data is None or isinstance(self.data, Source)
+                        else bytes(self.data),
                         options, self.row_count >= 0, self.handle is None
                         ), self.text_places
 
@@ -173,7 +183,8 @@ class File:
         """
         if self.row_count >= 0:
             return self
-        info = lib.qres_file_info(self.file)
+        with self.calls.raising():
+            info = lib.qres_file_info(self.file)
         if not info.field_count:  # who reads is told the reason
             place = ffi.new("struct qres_rows **")
             self.calls.run(lib.qres_file_read, self.file, ffi.NULL, place)
@@ -195,6 +206,8 @@ class File:
         damage = self.look_behind() if self.fields else None
         if damage is not None:
             notify(f"{damage}; only the first {self.row_count} rows are {fate}")
+        if isinstance(self.data, Source):
+            self.data.is_opening = False
         return self
 
     def read_arrow_schema(self, info: Any, types: Any) -> None:
@@ -222,7 +235,24 @@ class File:
         names = [self.stored[self.places[name]] for name in choice.names]
         if choice.end is not None and choice.end <= choice.first:
             choice = replace(choice, first=self.row_count, end=self.row_count)
-        return replace(choice, names=names).lend(keep)
+        selection = replace(choice, names=names).lend(keep)
+        if choice.clauses:
+            lend_filters(self, choice.clauses, selection, keep)
+        return selection
+
+    def row_groups(self, choice: Choice) -> list[tuple[int, int]]:
+        """The row ranges of the row groups that statistics cannot rule out."""
+        keep: list[Any] = []
+        file, count = self.file, ffi.new("uint64_t *")
+        groups = ffi.new("struct qres_row_group[]", lib.qres_file_group_count(file))
+        self.calls.run(lib.qres_file_groups, file, self.lend(choice, keep), groups,
+                       count)
+        return [(one.first_row, min(one.first_row + one.row_count, self.row_count))
+                for one in groups[0:count[0]]]
+
+    def has_values(self, name: str) -> bool:
+        """False if the column's type is only a placeholder."""
+        return self.row_count > 0 and not self.is_null[self.places[name]]
 
     def look_behind(self) -> Optional[DataError]:
         """A file that was cut or damaged has fewer rows than were written."""
@@ -242,7 +272,8 @@ class File:
     def read(self, choice: Choice) -> dict[str, np.ndarray]:
         """Columns as arrays, in the types that they were written from."""
         end = self.row_count if choice.end is None else choice.end
-        count = 0 if choice.start or choice.stop else max(end - choice.first, 0)
+        is_filtered = choice.start or choice.stop or choice.clauses
+        count = 0 if is_filtered else max(end - choice.first, 0)
         fields = [self.fields[self.places[name]] for name in choice.names]
         columns = [Gathered(self.kinds[field.name], count, self.note.is_python,
                             field.logical) for field in fields]
@@ -432,7 +463,9 @@ class Rows:
         selection = self._selection()
         if not selection.is_native():
             if find_spec("pyarrow"):
-                return to_arrow(selection).__arrow_c_stream__(requested_schema)
+                found = (selection.chain(require("pyarrow")) if selection.is_uniform()
+                         else to_arrow(selection))
+                return found.__arrow_c_stream__(requested_schema)
             if len(self._files) > 1 or find_spec("polars"):
                 return to_polars(selection).__arrow_c_stream__(requested_schema)
         return selection.native_stream()
@@ -722,13 +755,35 @@ def open_listed(path: PathLike, progress: Optional[Progress],
     return files
 
 
-def open_table(path: Union[PathLike, bytes, Sequence[PathLike]], *,
+def list_sources(given: list[Any], storage_options: Optional[dict[str, Any]]
+                 ) -> Iterator[tuple[str, Optional[Source]]]:
+    """The name of each file, with its source unless it is a local path."""
+    if not any(map(is_external, given)):
+        yield from ((path, None) for path in given_files(given))
+        return
+    for one in given:
+        if is_url(one):
+            yield from ((url.name, url) for url in find_urls(one, storage_options))
+        elif is_external(one):
+            source = ObjectSource(one)
+            yield source.name, source
+        else:
+            yield os.fspath(one), None
+
+
+def is_external(path: Any) -> bool:
+    return is_url(path) or hasattr(path, "read") and (
+        hasattr(path, "seek") or not isinstance(path, os.PathLike))
+
+
+def open_table(path: Union[PathLike, bytes, BinaryIO, Sequence[PathLike]], *,
                time: Optional[str] = None, time_format: Optional[str] = None,
                prior: Optional[PathLike] = None, threads: Optional[int] = None,
                memory_max: int = 0,
                progress: Optional[Progress] = None,
                header: Union[int, str, None] = None, skip: int = 0,
-               encoding: Optional[str] = None) -> Table:
+               encoding: Optional[str] = None,
+               storage_options: Optional[dict[str, Any]] = None) -> Table:
     """Opens one or more files as a table.
 
     The columns of a .qres file are decoded only when they are requested. A directory or
@@ -737,7 +792,8 @@ def open_table(path: Union[PathLike, bytes, Sequence[PathLike]], *,
 
     Args:
         path: A .qres, CSV or .npy file, a directory, a glob pattern, a list of paths,
-            or the contents of a file as bytes.
+            the contents of a file as bytes, a seekable binary file object, or a URL
+            that fsspec supports. File objects and URLs are read on one thread.
         time: Name of the timestamp column. By default it is detected.
         time_format: Format of the timestamps, such as `"%d/%m/%Y %H:%M"`. By default it
             is detected.
@@ -752,6 +808,7 @@ def open_table(path: Union[PathLike, bytes, Sequence[PathLike]], *,
         skip: The data rows start after this line. By default that is detected.
         encoding: Character encoding of the text, such as `"windows-1252"`. By default
             it is detected.
+        storage_options: Arguments for the fsspec file system of a URL.
 
     Returns:
         A `Table` with the rows of all files.
@@ -767,16 +824,15 @@ def open_table(path: Union[PathLike, bytes, Sequence[PathLike]], *,
                "skip": skip, "encoding": encoding}
     if isinstance(path, (bytes, bytearray, memoryview)):
         return Table([File("memory", path, progress, options)])
-    if hasattr(path, "read") or not hasattr(path, "__iter__") and not isinstance(
-            path, os.PathLike):
+    given: Any = [path] if is_external(path) else path
+    if isinstance(given, (str, os.PathLike)):
+        return Table(open_listed(given, progress, options))
+    if not hasattr(given, "__iter__"):
         raise UsageError(f"invalid path of type {type(path).__name__}: expected a "
-                         "path, a list of paths or bytes; for a file object, pass "
-                         "the result of .read()")
-    if isinstance(path, (str, os.PathLike)):
-        return Table(open_listed(path, progress, options))
+                         "path, a list of paths, bytes or a file object")
     files: list[File] = []
     dates = DateOrder()
-    for one in given_files(path):
-        add_file(files, File(one, None, progress, options), dates)
+    for name, source in list_sources(list(given), storage_options):
+        add_file(files, File(name, source, progress, options), dates)
     dates.apply()
     return Table(files)

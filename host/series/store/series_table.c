@@ -1,0 +1,282 @@
+/*
+ * series_table.c: a time range of a stream as columns.
+ *
+ * Module: series/store.
+ */
+#include "series_table.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+#include "batch_text.h"
+#include "files_door.h"
+#include "segment_list.h"
+
+#define PARTITION_SIZE ((uint64_t)1 << 20) /* compressed bytes */
+
+static const uint8_t kinds_of_types[SERIES_TYPE_COUNT] = {
+    QRES_F64, QRES_F64, QRES_I64, QRES_U64, QRES_U8, QRES_TEXT};
+
+/* ---- planning ----------------------------------------------------------- */
+
+static uint32_t choose_field_kind(unsigned types) {
+    for (unsigned type = SERIES_FLOAT; type < SERIES_STRING; type++) {
+        if ((types & ~1u) == 1u << type) {
+            return kinds_of_types[type];
+        }
+    }
+    return (types >> SERIES_STRING & 1) != 0 ? QRES_TEXT : QRES_F64;
+}
+
+static int list_series_columns(struct series_table *table) {
+    const struct series_schema *schema = series_scan_schema(table->scan);
+    uint32_t count = 1 + schema->tags.count + schema->fields.count;
+    struct series_column *next = calloc(count, sizeof *next);
+
+    if (next == NULL) {
+        return QRES_E_MEMORY;
+    }
+    table->columns = next;
+    table->column_count = count;
+    *next++ = (struct series_column){"time", SERIES_ROLE_TIME, QRES_TIME};
+    for (uint32_t i = 0; i < schema->tags.count; i++) {
+        *next++ = (struct series_column){
+            (const char *)name_table_at(&schema->tags, i).text, SERIES_ROLE_TAG,
+            QRES_TEXT};
+    }
+    for (uint32_t i = 0; i < schema->fields.count; i++) {
+        *next++ = (struct series_column){
+            (const char *)name_table_at(&schema->fields, i).text,
+            SERIES_ROLE_FIELD, choose_field_kind(schema->types[i])};
+    }
+    return QRES_OK;
+}
+
+/* Divides the days of a segment evenly, by its size. */
+static int cut_segment(struct series_table *table,
+                       const struct segment *segment) {
+    const struct series_schema *schema = series_scan_schema(table->scan);
+    int64_t first_s = segment_day_start(segment->first_day);
+    int64_t span_s = segment_day_start(segment->last_day) + 86400 - first_s;
+    int64_t count = (int64_t)(segment->size / PARTITION_SIZE) + 1;
+    int result = QRES_OK;
+
+    for (int64_t i = 0; i < count && result == QRES_OK; i++) {
+        int64_t cut = first_s + span_s / count * i;
+
+        if (cut > series_seconds(schema->first_ns) &&
+            cut <= series_seconds(schema->last_ns)) {
+            cut *= SERIES_SECOND_NS;
+            result = qres_buffer_put(&table->cuts, &cut, sizeof cut);
+        }
+    }
+    table->cuts_ns = (const void *)table->cuts.data;
+    table->cut_count = table->cuts.size / sizeof *table->cuts_ns;
+    return result;
+}
+
+static int open_series_table(struct series_table **table,
+                             const struct series_request *request,
+                             const struct name_table *fields,
+                             struct fault *fault) {
+    struct series_scan *scan;
+    int result;
+
+    *table = calloc(1, sizeof **table);
+    if (*table == NULL) {
+        return QRES_E_MEMORY;
+    }
+    (*table)->filter = (struct series_filter){
+        .from_ns = request->from_ns, .to_ns = request->to_ns, .fields = fields};
+    result = series_scan_open(&scan, request->state, request->stream,
+                              &(*table)->filter, fault);
+    (*table)->scan = result == QRES_OK ? scan : NULL;
+    return result;
+}
+
+int series_table_plan(struct series_table **table,
+                      const struct series_request *request,
+                      struct qres_error *error) {
+    struct segment_list list = {0};
+    struct fault fault = {0};
+    int result = open_series_table(table, request, NULL, &fault);
+
+    if (result == QRES_OK) {
+        result = list_series_columns(*table);
+    }
+    if (result == QRES_OK) {
+        result =
+            segment_list_read(&list, request->state, request->stream, &fault);
+    }
+    for (size_t i = 0; i < list.count && result == QRES_OK; i++) {
+        result = cut_segment(*table, &list.segments[i]);
+    }
+    segment_list_free(&list);
+    (void)fault_code(&fault, result);
+    return files_fail(request->stream, &fault, error);
+}
+
+/* ---- reading ------------------------------------------------------------ */
+
+/* The requested columns of one role. */
+struct named_columns {
+    struct name_table names;
+    struct qres_buffer places; /* uint32_t, by the number of the name */
+};
+
+static int put_series_value(struct batch_column *column,
+                            const struct series_value *value) {
+    const struct batch_type type = {.kind = kinds_of_types[value->type],
+                                    .logical = value->type == SERIES_BOOLEAN
+                                                   ? QRES_LOGICAL_BOOLEAN
+                                                   : QRES_LOGICAL_PLAIN};
+    struct batch_value cell = {.form = BATCH_INTEGER};
+    char text[BATCH_TEXT_SIZE];
+
+    if (value->type == SERIES_STRING) {
+        cell = (struct batch_value){.form = BATCH_TEXT, .text = value->text};
+    } else if (value->type == SERIES_FLOAT) {
+        cell = (struct batch_value){.form = BATCH_REAL, .real = value->real};
+    } else {
+        bool is_large = value->type == SERIES_UNSIGNED && value->integer < 0;
+
+        cell.form = is_large ? BATCH_LARGE : BATCH_INTEGER;
+        cell.integer = value->integer;
+        cell.real = is_large ? (double)value->natural : (double)value->integer;
+    }
+    if (column->kind == QRES_TEXT && type.kind != QRES_TEXT) {
+        cell.text.size = batch_text_write(&type, &cell, 0, text);
+        cell.text.text = (const uint8_t *)text;
+    } else if (column->kind != type.kind &&
+               (column->kind != QRES_F64 || type.kind == QRES_TEXT)) {
+        return QRES_E_DATA;
+    }
+    return batch_column_put(column, &cell);
+}
+
+static int put_named_value(struct series_table *table,
+                           const struct named_columns *columns,
+                           const struct series_field *field,
+                           struct fault *fault) {
+    const uint32_t *places = (const void *)columns->places.data;
+    uint32_t number = name_table_find(&columns->names, field->name);
+    int result = QRES_OK;
+
+    if (number != NAME_NONE &&
+        batch_column_rows(&table->values.of[places[number]]) ==
+            table->batch.row_count) {
+        result =
+            put_series_value(&table->values.of[places[number]], &field->value);
+    }
+    return result != QRES_E_DATA
+               ? result
+               : fault_set(fault, result,
+                           "field \"%.*s\" has gained another type since the "
+                           "stream was opened; open it again",
+                           (int)field->name.size,
+                           (const char *)field->name.text);
+}
+
+static int put_series_row(struct series_table *table,
+                          const struct named_columns *roles,
+                          const struct series_row *row, struct fault *fault) {
+    struct series_key_reader key;
+    struct series_tag tag;
+    int result = QRES_OK;
+
+    key.rest = row->key;
+    while (result == QRES_OK && series_key_next(&key, &tag)) {
+        const struct series_field field = {
+            tag.name, {.type = SERIES_STRING, .text = tag.value}};
+
+        result = put_named_value(table, &roles[SERIES_ROLE_TAG], &field, fault);
+    }
+    for (size_t i = 0; i < row->field_count && result == QRES_OK; i++) {
+        result = put_named_value(table, &roles[SERIES_ROLE_FIELD],
+                                 &row->fields[i], fault);
+    }
+    for (uint32_t i = 0; i < table->values.count && result == QRES_OK; i++) {
+        struct batch_column *column = &table->values.of[i];
+        const struct batch_value rest = {
+            .form = column->kind == QRES_TIME ? BATCH_INTEGER : BATCH_NULL,
+            .integer = row->time_ns};
+
+        if (batch_column_rows(column) == table->batch.row_count) {
+            result = batch_column_put(column, &rest);
+        }
+    }
+    table->batch.row_count++;
+    return result;
+}
+
+static int gather_series_rows(struct series_table *table,
+                              const struct named_columns *roles,
+                              struct fault *fault) {
+    const struct series_row *row;
+    int result;
+
+    while ((result = series_scan_next(table->scan, &row, fault)) == QRES_OK &&
+           row != NULL) {
+        result = put_series_row(table, roles, row, fault);
+        if (result != QRES_OK) {
+            return result;
+        }
+    }
+    table->batch.cells = table->values.cells;
+    return result == QRES_OK
+               ? batch_columns_lend(&table->values,
+                                    (size_t)table->batch.row_count)
+               : result;
+}
+
+int series_table_read(struct series_table **table,
+                      const struct series_request *request,
+                      const struct series_column *columns, uint32_t count,
+                      struct qres_error *error) {
+    struct qres_field *fields = calloc((size_t)count + 1, sizeof *fields);
+    struct named_columns roles[SERIES_ROLE_FIELD + 1] = {0};
+    int result = fields != NULL ? QRES_OK : QRES_E_MEMORY;
+    struct files_locale locale;
+    struct fault fault = {0};
+
+    for (uint32_t i = 0; i < count && result == QRES_OK; i++) {
+        struct named_columns *role = &roles[columns[i].role];
+        const struct qres_cell name = {(const uint8_t *)columns[i].name,
+                                       strlen(columns[i].name)};
+
+        fields[i].kind = columns[i].kind;
+        result = name_table_add(&role->names, name) != NAME_NONE
+                     ? qres_buffer_put(&role->places, &i, sizeof i)
+                     : QRES_E_MEMORY;
+    }
+    files_enter(&locale);
+    if (result == QRES_OK) {
+        result = open_series_table(table, request,
+                                   &roles[SERIES_ROLE_FIELD].names, &fault);
+    }
+    if (result == QRES_OK) {
+        result = batch_columns_reset(&(*table)->values, fields, count);
+        result = result == QRES_OK ? gather_series_rows(*table, roles, &fault)
+                                   : result;
+        series_scan_close((*table)->scan);
+        (*table)->scan = NULL;
+    }
+    files_leave(&locale);
+    for (unsigned i = 0; i <= SERIES_ROLE_FIELD; i++) {
+        name_table_free(&roles[i].names);
+        qres_buffer_free(&roles[i].places);
+    }
+    free(fields);
+    (void)fault_code(&fault, result);
+    return files_fail(request->stream, &fault, error);
+}
+
+void series_table_close(struct series_table *table) {
+    if (table != NULL) {
+        series_scan_close(table->scan);
+        batch_columns_free(&table->values);
+        qres_buffer_free(&table->cuts);
+        free(table->columns);
+        free(table);
+    }
+}
