@@ -387,6 +387,9 @@ static int decode_any(struct page *page, struct qres_reader *in,
         if (error == QRES_OK) {
             error = decode_coded(page, method, head, in, cells);
         }
+        if (!NARROW_LEFT_OUT && page->side->omits_cells) {
+            return error;
+        }
         page->missing = head & PAGE_HAS_MISSING;
         page->escapes = head & PAGE_HAS_ESCAPES;
         if (error == QRES_OK && page->narrow != NULL) {
@@ -402,11 +405,8 @@ static int decode_any(struct page *page, struct qres_reader *in,
     return error;
 }
 
-int qres_page_decode_samples(const struct qres_page_output *output,
-                             const uint8_t *page, size_t size, void *work,
-                             uint8_t *samples, size_t stride) {
-    struct page state;
-    struct qres_reader in;
+static int begin_decoding(struct page *state,
+                          const struct qres_page_output *output, void *work) {
     int error;
 
     if (output->count == 0 || output->count > QRES_ROWS_MAX ||
@@ -414,14 +414,38 @@ int qres_page_decode_samples(const struct qres_page_output *output,
         !has_links(output->column, &output->links)) {
         return QRES_E_ARG;
     }
-    error = qres_page_init(&state, output->column, output->count, work);
+    error = qres_page_init(state, output->column, output->count, work);
+    state->links = &output->links;
+    state->level_end = output->level_end != 0 ? output->level_end : UINT8_MAX;
+    return error;
+}
+
+int qres_page_decode_samples(const struct qres_page_output *output,
+                             const uint8_t *page, size_t size, void *work,
+                             uint8_t *samples, size_t stride) {
+    struct page state;
+    struct qres_reader in;
+    int error = begin_decoding(&state, output, work);
+
     if (error != QRES_OK) {
         return error;
     }
-    state.links = &output->links;
     state.side->samples = samples;
     state.side->stride = stride;
-    state.level_end = output->level_end != 0 ? output->level_end : UINT8_MAX;
+    qres_reader_init(&in, page, size);
+    return decode_any(&state, &in, output->cells);
+}
+
+int qres_page_decode_signal(const struct qres_page_output *output,
+                            const uint8_t *page, size_t size, void *work) {
+    struct page state;
+    struct qres_reader in;
+    int error = begin_decoding(&state, output, work);
+
+    if (error != QRES_OK) {
+        return error;
+    }
+    state.side->omits_cells = 1;
     qres_reader_init(&in, page, size);
     return decode_any(&state, &in, output->cells);
 }

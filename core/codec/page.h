@@ -77,6 +77,7 @@ struct page_side_info {
     const struct page_start *start; /* encoders: NULL if there is none */
     uint8_t has_taps;
     uint8_t has_fixed;
+    uint8_t omits_cells;   /* decoders: only the signal is needed */
     struct page_pace pace; /* encoders: how RANGE did */
     uint8_t *samples;      /* decoders: where cells go as well, or NULL */
     size_t stride;

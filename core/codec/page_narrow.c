@@ -34,6 +34,9 @@ struct list {
 int qres_page_may_be_narrow(const struct page *page) {
     const struct qres_front_map *map = &page->map;
 
+    if (!NARROW_LEFT_OUT && page->side->omits_cells) {
+        return page->segment_count == 0;
+    }
     return !NARROW_LEFT_OUT && page->column->type == QRES_TYPE_F32 &&
            (map->base == QRES_BASE_DECIMAL || map->base == QRES_BASE_ORDERED) &&
            map->step <= INT32_MAX && page->segment_count == 0 &&

@@ -65,12 +65,11 @@ int qres_page_ulps_apply(struct page *page, int64_t *cells) {
 
     begin_ulps(page, &coder);
     for (size_t row = 0; row < page->count; row++) {
-        if (page->marks[row] == MARK_NORMAL) {
-            cells[row] =
-                qres_nudge_apply(&page->map, cells[row],
-                                 qres_nudge_get(&coder, page->corrections,
-                                                (uint64_t)cells[row]));
-        }
+        size_t end = qres_page_next_mark(page, row);
+
+        qres_nudge_restore(&coder, page->corrections, &page->map, cells + row,
+                           cells + row, end - row);
+        row = end;
     }
     return qres_range_decoder_is_done(page->corrections) ? QRES_OK
                                                          : QRES_E_DATA;

@@ -30,6 +30,9 @@ static size_t map_quickly(const struct qres_front_map *map, int64_t *cells,
     if ((qres_kernels_here() & QRES_KERNEL_AVX2) == 0) {
         return 0;
     }
+    if (map->base == QRES_BASE_DIGITS) {
+        return wide_round_digits((unsigned)map->decimal->places, cells, count);
+    }
     return map->wide ? wide_round64(map->decimal, cells, count)
                      : wide_round32(map->decimal, cells, count);
 }
@@ -175,10 +178,10 @@ static void round_cells32(const struct qres_decimal *decimal, uint32_t *cells,
     }
 }
 
-void qres_cells_map(const struct qres_front_map *map, int64_t *cells,
-                    size_t count) {
+static void map_cells(const struct qres_front_map *map, int64_t *cells,
+                      size_t count) {
     struct qres_front_map whole = *map; /* once the step is multiplied */
-    int is_plain = map->base == QRES_BASE_DECIMAL && !map->narrow;
+    int is_plain = map->base != QRES_BASE_ORDERED && !map->narrow;
     size_t i = 0;
 
     QRES_ASSERT(map->step != 0); /* qres_front_map_init made it */
@@ -211,6 +214,41 @@ void qres_cells_map(const struct qres_front_map *map, int64_t *cells,
             cells[i] = qres_front_map_backward(map, cells[i]);
         }
     }
+}
+
+/* From binary32 to binary64. Zeros and normal numbers need no branch. */
+static void widen_cells(int64_t *cells, size_t count) {
+    uint32_t is_special = 0;
+
+    for (size_t i = 0; i < count; i++) {
+        uint32_t size = (uint32_t)(uint64_t)cells[i] & 0x7fffffff;
+
+        is_special |=
+            (uint32_t)(size - 1 < 0x7fffff) | (uint32_t)(size >= 0x7f800000);
+    }
+    for (size_t i = 0; is_special && i < count; i++) {
+        cells[i] = qres_int64(qres_float32_widen((uint32_t)(uint64_t)cells[i]));
+    }
+    for (size_t i = 0; !is_special && i < count; i++) {
+        uint64_t size = (uint64_t)cells[i] & 0x7fffffff;
+        uint64_t bias = (0 - size) & (uint64_t)(1023 - 127) << 52;
+
+        cells[i] =
+            qres_int64((uint64_t)cells[i] >> 31 << 63 | ((size << 29) + bias));
+    }
+}
+
+void qres_cells_map(const struct qres_front_map *map, int64_t *cells,
+                    size_t count) {
+    struct qres_front_map single = *map;
+
+    if (!CELLS_SHORTCUTS || !map->narrow) {
+        map_cells(map, cells, count);
+        return;
+    }
+    single.narrow = 0;
+    map_cells(&single, cells, count);
+    widen_cells(cells, count);
 }
 
 void qres_cells_map32(const struct qres_front_map *map, uint32_t *cells,

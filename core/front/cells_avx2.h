@@ -110,4 +110,73 @@ QRES_AVX2 static size_t wide_round64(const struct qres_decimal *decimal,
     return i;
 }
 
+/*
+ * Numbers of so many significant digits (spec/format.md 4.3), whose divisor
+ * depends on their decade. Powers of ten are exact up to 10^22. With at most 12
+ * digits, a quotient cannot be rounded up into the next decade.
+ */
+QRES_AVX2 static size_t wide_divide_digits(const int64_t tens[23],
+                                           unsigned digits, int64_t *cells,
+                                           size_t count) {
+    const __m256i magic = _mm256_set1_epi64x(0x4330000000000000);
+    const __m256i zero = _mm256_setzero_si256();
+    __m256d least = _mm256_castsi256_pd(_mm256_set1_epi64x(tens[digits - 1]));
+    __m256d span = _mm256_sub_pd(
+        _mm256_castsi256_pd(_mm256_set1_epi64x(tens[digits])), least);
+    size_t i = 0;
+
+    if (digits > 12 || (_mm_getcsr() & WIDE_RULES) != 0) {
+        return 0;
+    }
+    for (; i + 4 <= count; i += 4) {
+        __m256i *at = (__m256i *)(void *)(cells + i);
+        __m256i base = _mm256_loadu_si256(at);
+        __m256i sign = _mm256_cmpgt_epi64(zero, base);
+        __m256i rank =
+            _mm256_add_epi64(_mm256_xor_si256(base, sign),
+                             _mm256_cmpeq_epi64(sign, zero)); /* |base| - 1 */
+        __m256d number;
+        __m256d decade;
+        uint64_t e[4];
+
+        if (!_mm256_testz_si256(rank,
+                                _mm256_set1_epi64x(-((int64_t)1 << 48)))) {
+            break;
+        }
+        number =
+            _mm256_sub_pd(_mm256_castsi256_pd(_mm256_or_si256(rank, magic)),
+                          _mm256_castsi256_pd(magic));
+        decade = _mm256_floor_pd(_mm256_div_pd(number, span));
+        _mm256_storeu_si256(
+            (__m256i *)(void *)e,
+            _mm256_sub_epi64(_mm256_add_epi64(magic, _mm256_set1_epi64x(27)),
+                             _mm256_castpd_si256(_mm256_add_pd(
+                                 decade, _mm256_castsi256_pd(magic)))));
+        if (e[0] > 22 || e[1] > 22 || e[2] > 22 || e[3] > 22) {
+            break;
+        }
+        number = _mm256_add_pd(
+            _mm256_sub_pd(number, _mm256_mul_pd(decade, span)), least);
+        number = _mm256_div_pd(
+            number, _mm256_castsi256_pd(_mm256_setr_epi64x(
+                        tens[e[0]], tens[e[1]], tens[e[2]], tens[e[3]])));
+        _mm256_storeu_si256(at, _mm256_or_si256(_mm256_castpd_si256(number),
+                                                _mm256_slli_epi64(sign, 63)));
+    }
+    return i;
+}
+
+QRES_AVX2 static size_t wide_round_digits(unsigned digits, int64_t *cells,
+                                          size_t count) {
+    int64_t tens[23]; /* as binary64 */
+
+    if (count < 32) {
+        return 0;
+    }
+    for (unsigned e = 0; e < 23; e++) {
+        tens[e] = (int64_t)wide_divisor(qres_decimal_at(e), 52, 1023);
+    }
+    return wide_divide_digits(tens, digits, cells, count);
+}
+
 #endif

@@ -101,6 +101,59 @@ int qres_nudge_get(struct qres_nudge_coder *coder,
     return nudge;
 }
 
+#ifndef QRES_SMALL
+/*
+ * Consumes the usual case, and returns its length: numbers that have long had
+ * no nudge, and have none again. These change only one model and the range,
+ * which stay in registers.
+ */
+static size_t skip_exact(struct qres_nudge_coder *coder,
+                         struct qres_range_decoder *in, const int64_t *numbers,
+                         size_t count) {
+    struct qres_bit_model *model = &coder->same[QRES_NUDGE_TRUST_MAX][0];
+    uint32_t code = (uint32_t)(in->code >> 32);
+    uint32_t least = code >> 24 != 0 ? code : ((uint32_t)1 << 24) - 1;
+    uint32_t range = in->range;
+    uint32_t fast = 65535u - model->fast; /* distances from certainty */
+    uint32_t slow = 65535u - model->slow;
+    size_t i = 0;
+
+    if (coder->is_off || model->fast < QRES_BIT_WARM_UP) {
+        return 0;
+    }
+    for (; i < count; i++) {
+        const struct qres_nudge_memory *memory =
+            recall(coder, (uint64_t)numbers[i]);
+        uint32_t bound = (range >> 12) * ((2 * 65535u - fast - slow) >> 5);
+
+        if (memory->nudge != 0 || memory->trust != QRES_NUDGE_TRUST_MAX ||
+            bound <= least) {
+            break;
+        }
+        range = bound;
+        fast -= fast >> QRES_BIT_FAST_SHIFT;
+        slow -= slow >> QRES_BIT_SLOW_SHIFT;
+    }
+    in->range = range;
+    model->fast = (uint16_t)(65535u - fast);
+    model->slow = (uint16_t)(65535u - slow);
+    return i;
+}
+#endif
+
+void qres_nudge_restore(struct qres_nudge_coder *coder,
+                        struct qres_range_decoder *in,
+                        const struct qres_front_map *map,
+                        const int64_t *numbers, int64_t *cells, size_t count) {
+    for (size_t i = 0; i < count; i++) {
+#ifndef QRES_SMALL
+        i += skip_exact(coder, in, numbers + i, count - i - 1);
+#endif
+        cells[i] = qres_nudge_apply(
+            map, cells[i], qres_nudge_get(coder, in, (uint64_t)numbers[i]));
+    }
+}
+
 /*
  * |k| of the decimal nearest to a binary64, as far as 64 bits of the product
  * tell: who asks compares the way back. 0 if it has more than 44 bits.

@@ -83,6 +83,10 @@ void qres_type_store(enum qres_type type, const int64_t *cells, size_t count,
     QRES_ASSERT(width != 0 && stride >= width);
     if (width == 4 && stride == 4) {
         store_cells(cells, 4, count, samples, 4);
+#ifndef QRES_SMALL
+    } else if (width == 8 && stride == 8) {
+        store_cells(cells, 8, count, samples, 8);
+#endif
     } else if (width == 1) {
         store_cells(cells, 1, count, samples, stride);
     } else if (width == 2) {

@@ -160,6 +160,15 @@ qres_page_decode_samples(const struct qres_page_output *output,
                          uint8_t *samples, size_t stride);
 
 /*
+ * Decodes only output->links.signal, which is faster, for a page that merely
+ * predicts others. output->cells is scratch memory. Corruption that would
+ * affect only the cells may go unreported.
+ */
+QRES_MUST_CHECK QRES_API int
+qres_page_decode_signal(const struct qres_page_output *output,
+                        const uint8_t *page, size_t size, void *work);
+
+/*
  * The signal of a page that is yet to be encoded, from input->cells alone.
  * Returns 0 or QRES_E_ARG.
  */

@@ -47,6 +47,16 @@ QRES_API void qres_nudge_put(struct qres_nudge_coder *coder,
 QRES_API int qres_nudge_get(struct qres_nudge_coder *coder,
                             struct qres_range_decoder *in, uint64_t bits);
 
+/*
+ * Decodes one nudge for each of `numbers`, as qres_nudge_get does, and applies
+ * it to the float in `cells` with qres_nudge_apply. The arrays may be the same.
+ */
+QRES_API void qres_nudge_restore(struct qres_nudge_coder *coder,
+                                 struct qres_range_decoder *in,
+                                 const struct qres_front_map *map,
+                                 const int64_t *numbers, int64_t *cells,
+                                 size_t count);
+
 /* How many floats of the column `to` is after `from`. */
 static inline int64_t qres_nudge_between(const struct qres_front_map *map,
                                          int64_t from, int64_t to) {

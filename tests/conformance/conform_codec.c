@@ -104,6 +104,19 @@ static void make_cells(struct conform *c, unsigned type, unsigned kind) {
     }
 }
 
+/* Whether the signal is the same with and without the cells. */
+static int has_one_signal(struct qres_page_output output, size_t size) {
+    static int16_t signals[2][ROWS];
+    int status;
+
+    output.links.signal = signals[0];
+    status = qres_page_decode_linked(&output, page, size, conform_scratch);
+    output.links.signal = signals[1];
+    return qres_page_decode_signal(&output, page, size, conform_scratch) ==
+               status &&
+           memcmp(signals[0], signals[1], output.count * sizeof **signals) == 0;
+}
+
 /* By way of samples: folded only where they are not what they should be. */
 static void fold_samples(struct conform *c, const struct qres_column *column,
                          size_t size, size_t count) {
@@ -113,6 +126,9 @@ static void fold_samples(struct conform *c, const struct qres_column *column,
     int status = qres_page_decode_samples(&output, page, size, conform_scratch,
                                           samples, 8);
 
+    if (status == QRES_OK && !has_one_signal(output, size)) {
+        conform_u32(c, 0);
+    }
     for (size_t i = 0; status == QRES_OK && i < count; i++) {
         int64_t cell;
 

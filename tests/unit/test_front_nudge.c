@@ -122,10 +122,42 @@ static void nudges_come_back(void **state) {
     assert_true(qres_range_decoder_is_done(&in));
 }
 
+static void runs_equal_single_nudges(void **state) {
+    static struct qres_nudge_memory memory[1 << 7];
+    static int64_t cells[2][60000];
+    static uint8_t bytes[60000];
+    const struct qres_front_map map = {.wide = 1};
+    struct qres_nudge_coder coder;
+    struct qres_range_encoder out;
+    struct qres_range_decoder in;
+    uint64_t seed = 12;
+
+    (void)state;
+    for (unsigned odds = 3; odds < 100000; odds *= 7) {
+        qres_nudge_init(&coder, memory, 7);
+        qres_range_encoder_init(&out, bytes, sizeof bytes);
+        for (unsigned i = 0; i < 60000; i++) {
+            uint64_t x = random_u64(&seed);
+            int nudge = x % odds == 0 ? (int)(x >> 62) - 2 : 0;
+
+            cells[0][i] = (int64_t)(x >> 20 & 63);
+            cells[1][i] = qres_nudge_apply(&map, cells[0][i], nudge);
+            qres_nudge_put(&coder, &out, (uint64_t)cells[0][i], nudge);
+        }
+        assert_int_equal(qres_range_encoder_finish(&out), QRES_OK);
+        qres_nudge_init(&coder, memory, 7);
+        qres_range_decoder_init(&in, bytes, out.position);
+        qres_nudge_restore(&coder, &in, &map, cells[0], cells[0], 60000);
+        assert_memory_equal(cells[0], cells[1], sizeof cells[0]);
+        assert_true(qres_range_decoder_is_done(&in));
+    }
+}
+
 int main(void) {
     static struct rows rows;
 
     ROWS_TABLE(&rows, finds_what_was_meant, found_rows);
+    ROWS_TEST(&rows, runs_equal_single_nudges);
     ROWS_TEST(&rows, knows_no_nudge_of_other_bases);
     ROWS_TEST(&rows, finds_all_multiples_of_a_gain);
     ROWS_TEST(&rows, nudges_come_back);

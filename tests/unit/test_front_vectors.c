@@ -155,9 +155,43 @@ static void points_equal_one_by_one(void **state) {
     }
 }
 
+/* Significant digits at the ends of each decade, and float32 as float64. */
+static void wide_cells_equal_single_ones(void **state) {
+    uint64_t seed = 5;
+    int64_t span = 9;
+
+    (void)state;
+    for (uint8_t digits = 1; digits <= QRES_BASE_DIGITS_MAX;
+         digits++, span *= 10) {
+        const struct qres_front fronts[] = {
+            {.base = QRES_BASE_DIGITS, .digits = digits},
+            {.base = QRES_BASE_DECIMAL, .narrow = 1, .places = digits},
+            {.base = QRES_BASE_ORDERED, .narrow = 1}};
+
+        for (int64_t round = 0; round < 90; round++) {
+            struct qres_front_map map;
+            int64_t cells[2][203];
+
+            assert_int_equal(
+                qres_front_map_init(&map, QRES_TYPE_F64, &fronts[round % 3]),
+                QRES_OK);
+            for (unsigned i = 0; i < 203; i++) {
+                int64_t x = (int64_t)(random_u64(&seed) >> 1);
+
+                cells[0][i] = (round / 3 * span + x % (i % 2 ? span : 3)) *
+                              (x >> 62 ? -1 : 1);
+                cells[1][i] = qres_front_map_backward(&map, cells[0][i]);
+            }
+            qres_cells_map(&map, cells[0], 203);
+            assert_memory_equal(cells[0], cells[1], sizeof cells[0]);
+        }
+    }
+}
+
 int main(void) {
     static struct rows rows;
 
+    ROWS_TEST(&rows, wide_cells_equal_single_ones);
     ROWS_TEST(&rows, cells_equal_one_by_one);
     ROWS_TEST(&rows, narrow_cells_equal_one_by_one);
     ROWS_TEST(&rows, points_equal_one_by_one);
