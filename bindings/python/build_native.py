@@ -99,7 +99,11 @@ uint32_t anomaly_sensitivity(double);
 int anomaly_scan_open(struct anomaly_scan **, const struct anomaly_request *,
                       struct qres_error *);
 void anomaly_scan_close(struct anomaly_scan *);
+_Bool files_is_complete(const struct qres_file *file);
 _Bool files_may_have_grown(const struct qres_file *file);
+int files_restore_array(void **, size_t *, const struct qres_options *,
+                        struct qres_error *);
+void free(void *);
 struct series_request {
     const char *state;
     const char *stream;
@@ -144,6 +148,10 @@ CODE = """
 static _Bool files_is_typed(const struct qres_file *file) {
     return qres_file_info(file)->field_count != 0 &&
            file->printer.source.kind == SOURCE_TYPED;
+}
+
+static _Bool files_is_complete(const struct qres_file *file) {
+    return file->printer.index.is_complete;
 }
 
 /* Whether rows may have been appended after the categories were stored. */
@@ -288,7 +296,9 @@ def make() -> FFI:
         define_macros=[("_POSIX_C_SOURCE", "200809L"),
                        ("_FILE_OFFSET_BITS", "64"),
                        *([("QRES_HAVE_ZLIB", "1")] if zlib else [])],
-        extra_compile_args=["-std=c11", "-O3", "-g0", "-fvisibility=hidden"],
+        extra_compile_args=["-std=c11", "-O3", "-g0", "-fvisibility=hidden",
+                            *(["-fno-semantic-interposition"] if sys.platform == "linux"
+                              else [])],
         extra_link_args=["-Wl,-s"] if sys.platform == "linux" else [],
         libraries=["m", "pthread", *(["z"] if zlib else [])])
     return ffi

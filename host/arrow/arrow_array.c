@@ -281,6 +281,34 @@ int64_t arrow_array_count_nulls(const uint8_t *present, uint64_t count) {
     return nulls;
 }
 
+static bool add_arrow_validity(struct ArrowArray *array,
+                               const uint8_t *present) {
+    if (array->null_count == 0) {
+        (void)adopt_arrow_buffer(array, NULL);
+        return true;
+    }
+    return add_arrow_buffer(array, present,
+                            ((uint64_t)array->length + 7) / 8) != NULL;
+}
+
+int arrow_array_adopt(struct qres_buffer *values, const uint8_t *present,
+                      uint64_t count, struct ArrowArray *out) {
+    struct qres_buffer empty = {0};
+
+    if (begin_arrow_array(count, out) != QRES_OK) {
+        return QRES_E_MEMORY;
+    }
+    out->null_count = arrow_array_count_nulls(present, count);
+    if (!add_arrow_validity(out, present) ||
+        qres_buffer_put(&empty, NULL, 1) != QRES_OK) {
+        return QRES_E_MEMORY;
+    }
+    (void)adopt_arrow_buffer(out, values->data);
+    *values = empty;
+    values->size = 0;
+    return QRES_OK;
+}
+
 int arrow_array_make(const struct arrow_type *type,
                      const struct qres_cells *cells, uint64_t count,
                      struct ArrowArray *out) {
@@ -291,9 +319,7 @@ int arrow_array_make(const struct arrow_type *type,
     if (type->layout == ARROW_LAYOUT_NULL) {
         return out->null_count == out->length ? QRES_OK : QRES_E_RANGE;
     }
-    if (out->null_count == 0) {
-        (void)adopt_arrow_buffer(out, NULL);
-    } else if (add_arrow_buffer(out, cells->present, (count + 7) / 8) == NULL) {
+    if (!add_arrow_validity(out, cells->present)) {
         return QRES_E_MEMORY;
     }
     return type->layout == ARROW_LAYOUT_OFFSETS ||

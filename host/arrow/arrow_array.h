@@ -16,6 +16,9 @@
 int arrow_array_make(const struct arrow_type *type,
                      const struct qres_cells *cells, uint64_t count,
                      struct ArrowArray *out);
+/* Like arrow_array_make for a verbatim type, but takes over the allocated values. */
+int arrow_array_adopt(struct qres_buffer *values, const uint8_t *present,
+                      uint64_t count, struct ArrowArray *out);
 /* A record batch whose children are yet to be made. */
 int arrow_array_make_batch(uint64_t row_count, size_t column_count,
                            struct ArrowArray *out);

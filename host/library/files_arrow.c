@@ -202,6 +202,16 @@ static int on_get_schema(struct ArrowArrayStream *stream,
         arrow_schema_make(own->targets, own->count, own->file->info.note, out));
 }
 
+/* Whether the iterator can give its values away, without much unused room. */
+static bool can_hand_over(const struct arrow_export *own, uint32_t i) {
+    const struct qres_buffer *values = &own->rows->columns.of[i].values;
+
+    return own->rows->given == own->rows->count &&
+           values->size >= values->capacity / 2 &&
+           own->targets[i].logical.categories == NULL &&
+           arrow_type_is_verbatim(&own->targets[i].type);
+}
+
 static int make_arrow_batch(struct arrow_export *own,
                             const struct qres_batch *batch,
                             struct ArrowArray *out) {
@@ -211,6 +221,12 @@ static int make_arrow_batch(struct arrow_export *own,
 
     for (uint32_t i = 0; i < own->count && result == QRES_OK; i++) {
         name = own->targets[i].name;
+        if (can_hand_over(own, i)) {
+            result = arrow_array_adopt(&own->rows->columns.of[i].values,
+                                       batch->cells[i].present,
+                                       batch->row_count, out->children[i]);
+            continue;
+        }
         result = arrow_target_array(&own->targets[i],
                                     batch->row_count != 0 ? &batch->cells[i]
                                                           : &no_cells,

@@ -273,7 +273,8 @@ int files_rows_next(struct qres_rows *rows) {
     int result = rows->fault.result;
 
     if (rows->given != 0) {
-        keep_rows(rows, rows->given, rows->count - rows->given);
+        /* An Arrow stream may have taken the values of a complete batch. */
+        keep_rows(rows, rows->given % rows->count, rows->count - rows->given);
         rows->given = 0;
     }
     while (rows->more && rows->count < wanted && result == QRES_OK) {

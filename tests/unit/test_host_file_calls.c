@@ -29,7 +29,7 @@ static const struct refused_case refused_cases[] = {
      QRES_E_ARG,
      "selection: the reserved field 'later' must be 0"},
     {"the last of later",
-     {.later = {[4] = 1}},
+     {.later = {[2] = 1}},
      QRES_E_ARG,
      "selection: the reserved field 'later' must be 0"},
     {"as", {.as = 3}, QRES_E_ARG, "selection: invalid 'as' value 3"},

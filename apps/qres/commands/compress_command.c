@@ -518,7 +518,8 @@ static int restore(struct task *task, enum source_kind kind, uint64_t *rows,
         name != NULL ? format_form_of_path(name) : QRES_ORIGINAL;
     struct unpack_job job = {
         &task->in, &task->out,    progress_bar_hook(&task->progress),
-        wanted,    task->threads, &task->prior};
+        wanted,    task->threads, &task->prior,
+        false};
     struct unpack_counts counts;
     int result;
 

@@ -18,8 +18,13 @@ from .calls import Calls, Progress
 from .casting import round_float16
 from .errors import DataError, UsageError
 from .masked import pack_masked, unpack_masked
+from .tables import File
 
 REMARK = re.compile(rb"# qres (.*)\n")
+# NumPy takes longer to parse this than a short array takes to decode.
+PLAIN_HEAD = re.compile(rb"\x93NUMPY\x01\x00..\{'descr': '([<|][fiu]\d)', "
+                        rb"'fortran_order': False, 'shape': \((\d+),( \d+)?\), \} *\n",
+                        re.DOTALL)
 COLUMNS_MAX = 4096
 # The bound of the real and of the imaginary part: just below 1 / sqrt(2).
 COMPLEX_SHARE = 0.7071
@@ -127,10 +132,12 @@ def compress(array: Any, *, max_error: Optional[float] = None,
                 for each in candidates), key=len)
 
 
-def read_head(data: bytes) -> tuple[int, np.ndarray, tuple[int, ...], bool]:
+def read_head(data: Any) -> tuple[int, np.ndarray, tuple[int, ...], bool]:
     """The samples' offset, an empty array of their type, the shape, Fortran order."""
-    if not data.startswith(b"\x93NUMPY"):
-        raise DataError("the data is not an array; read it with qres.open")
+    plain = PLAIN_HEAD.match(data)
+    if plain and plain.end() == 10 + int.from_bytes(data[8:10], "little"):
+        sizes = (int(plain[2]), int(plain[3])) if plain[3] else (int(plain[2]),)
+        return plain.end(), np.empty(0, plain[1]), sizes, False
     stream = io.BytesIO(data[:1 << 16])
     version = np.lib.format.read_magic(stream)
     read = (np.lib.format.read_array_header_1_0 if version == (1, 0)
@@ -141,27 +148,6 @@ def read_head(data: bytes) -> tuple[int, np.ndarray, tuple[int, ...], bool]:
         name, shape = ast.literal_eval(remark[1].decode("ascii"))
         dtype = np.dtype(name)
     return stream.tell(), np.empty(0, dtype), shape, is_fortran
-
-
-class Restored:
-    """Receives a .npy file in pieces, and puts its samples straight into an array."""
-
-    def __init__(self) -> None:
-        self.array: Optional[np.ndarray] = None
-        self.rest = memoryview(b"")
-
-    def write(self, piece: Any) -> None:
-        data = memoryview(piece)
-        if self.array is None:  # the header arrives whole
-            begin, kind, shape, is_fortran = read_head(bytes(data[:1 << 16]))
-            samples = np.empty(math.prod(shape) * kind.itemsize, "u1")
-            self.array = samples.view(kind.dtype).reshape(
-                shape, order="F" if is_fortran else "C")
-            self.rest, data = samples.data, data[begin:]
-        if len(data) > len(self.rest):
-            raise DataError("corrupt array: it has more samples than its header states")
-        self.rest[:len(data)] = data
-        self.rest = self.rest[len(data):]
 
 
 def decompress(data: Any, *, threads: Optional[int] = None,
@@ -187,17 +173,17 @@ def decompress(data: Any, *, threads: Optional[int] = None,
     options = calls.options(threads=threads)
     held = calls.hold(data)
     options.bytes, options.size, options.only_qres = held, len(held), 1
-    place = ffi.new("struct qres_file **")
-    calls.run(lib.qres_open, place, ffi.NULL, options)
-    file = ffi.gc(place[0], lib.qres_file_close)
-    if lib.files_is_typed(file):
+    place, size = ffi.new("void **"), ffi.new("size_t *")
+    try:
+        npy = calls.create(place, lib.free, lib.files_restore_array, place, size,
+                           options)
+    except UsageError:
+        if not File("memory", data, None, {}).look().is_typed:
+            raise DataError("the data is not an array; read it with "
+                            "qres.open") from None
         return unpack_masked(data, threads, progress)
-    restored = Restored()
-    calls.write = restored.write
-    calls.run(lib.qres_file_export, file, ffi.NULL, lib.QRES_ORIGINAL,
-              lib.on_write, calls.handle)
-    ffi.release(file)
-    calls.write = None  # `calls` is freed only by the cycle collector
-    if restored.array is None or len(restored.rest):
-        raise DataError("the data is not a complete array; read it with qres.open")
-    return restored.array
+    whole = ffi.buffer(npy, size[0])
+    begin, kind, shape, is_fortran = read_head(whole)
+    count = math.prod(shape)
+    return np.frombuffer(whole, kind.dtype, count, begin).reshape(
+        shape, order="F" if is_fortran else "C")

@@ -65,7 +65,6 @@ class Calls:
         self.waiting: list[int] = []  # threads inside `raising`
         self.notices: Optional[set[str]] = None if repeats_notices else set()
         self.bytes: list[bytes] = []
-        self.write: Optional[Callable[[Any], None]] = None  # instead of `bytes`
         self.source: Any = None  # see sources.py
         self.keep: list[Any] = []
         self.handle = ffi.new_handle(self)
@@ -108,7 +107,8 @@ class Calls:
         options.prior = self.text(prior, "prior")
         options.memory_max = memory_max
         options.only_qres = only_qres
-        options.hints = self.hints(header, skip, encoding)
+        if header is not None or skip or encoding is not None:
+            options.hints = self.hints(header, skip, encoding)
         return options
 
     def hints(self, header: Union[int, str, None], skip: int,
@@ -197,11 +197,7 @@ def on_notice(context: Any, what: Any) -> None:
 
 
 def on_write(context: Any, data: Any, size: int) -> int:
-    calls = ffi.from_handle(context)
-    if calls.write is not None:
-        calls.write(ffi.buffer(data, size))
-    else:
-        calls.bytes.append(ffi.buffer(data, size)[:])
+    ffi.from_handle(context).bytes.append(ffi.buffer(data, size)[:])
     return 0
 
 

@@ -7,13 +7,12 @@ import uuid
 from collections.abc import Sequence
 from typing import Any, Optional, Union
 
-from .arrow_pandas import UNNAMED
 from .dask_filters import Filters
 from .dask_parts import ColumnType, FilePart, column_type, split_file
-from .dask_series import SeriesPart, is_series_stream, split_stream
+from .dask_series import SeriesPart, find_series_stream, split_stream
 from .errors import ColumnError, UsageError
 from .sources import UrlSource
-from .tables import Choice, File, Table, open_table, time_text
+from .tables import Choice, File, Rows, Table, open_table, time_text
 
 Part = Union[FilePart, SeriesPart, None]  # None: no rows
 
@@ -54,8 +53,8 @@ def stored_index(file: File) -> dict[str, Optional[str]]:
     names = list(file.kinds)[:file.note.index] or file.arrow_index
     if len(names) != 1 or names[0] not in file.kinds:
         return {}
-    is_unnamed = UNNAMED.fullmatch(names[0]) or file.note.labels.get(0, "") is None
-    return {names[0]: None if is_unnamed else names[0]}
+    empty = Rows([file], names, [Choice(names, end=0)]).to_pandas()
+    return {names[0]: empty.index.name}
 
 
 def open_files(source: Any, options: dict[str, Any]) -> list[File]:
@@ -121,12 +120,13 @@ def read_dask(source: Any, columns: Union[str, Sequence[str], None] = None, *,
         UsageError: An argument is invalid.
         QresError: The table cannot be opened; see `qres.open`.
     """
-    if is_series_stream(source):
-        if glob.glob(os.path.join(glob.escape(os.fspath(source)), "*.qres*")):
+    if stream := find_series_stream(source):
+        if os.path.samefile(stream, source) and glob.glob(
+                glob.escape(stream) + "/*.qres*"):
             raise UsageError(f"{source}: the stream has both day files and series; "
-                             "export it with `qresd export`, or read the day files "
-                             "with the pattern *.qres")
-        types, ranges = split_stream(source, start, stop)
+                             "read its *.qres files and its series directory with "
+                             "separate calls")
+        types, ranges = split_stream(stream, start, stop)
         return make_frame(PartitionReader(types, {}, filters or []), ranges, columns)
     files = open_files(source, options)
     names = dict.fromkeys(name for file in files for name in file.kinds)

@@ -6,7 +6,8 @@ of time, within which the library merges them.
 
 import os
 from dataclasses import dataclass
-from typing import Any
+from pathlib import Path
+from typing import Any, Optional
 
 import numpy as np
 
@@ -31,10 +32,15 @@ class SeriesColumn:
     kind: int
 
 
-def is_series_stream(source: Any) -> bool:
-    return isinstance(source, (str, os.PathLike)) and os.path.isdir(
-        os.path.join(source, "series")) and os.path.basename(
-            os.path.dirname(os.path.realpath(source))) == "archive"
+def find_series_stream(source: Any) -> Optional[str]:
+    """STATE/archive/STREAM, given that or its `series` directory, if it has one."""
+    if not isinstance(source, (str, os.PathLike)):
+        return None
+    for path in (Path(os.path.abspath(source)), Path(source).resolve()):
+        for stream in (path, path.parent) if path.name == "series" else (path,):
+            if stream.parent.name == "archive" and os.path.isdir(stream / "series"):
+                return str(stream)
+    return None
 
 
 def to_nanoseconds(time: Any, default: int) -> int:
@@ -79,9 +85,9 @@ class SeriesPart:
         return arrays, count
 
 
-def split_stream(directory: Any, start: Any,
+def split_stream(directory: str, start: Any,
                  stop: Any) -> tuple[dict[str, ColumnType], list[SeriesPart]]:
-    whole = SeriesPart(os.path.realpath(directory), {}, to_nanoseconds(start, TIME_MIN),
+    whole = SeriesPart(directory, {}, to_nanoseconds(start, TIME_MIN),
                        to_nanoseconds(stop, TIME_MAX))
     table = whole.run(lib.series_table_plan)
     types: dict[str, ColumnType] = {}

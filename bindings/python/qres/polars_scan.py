@@ -6,8 +6,9 @@ from dataclasses import replace
 from typing import TYPE_CHECKING, Any, Optional
 
 from ._native import lib
-from .arrow import read_batches, require
+from .arrow import origin_item, read_batches, require
 from .arrow_reading import Request, Selection, export
+from .fields import Field
 from .polars_frames import polars_zone, to_polars
 from .polars_predicates import extract_clauses
 from .pushdown import NANOSECONDS, Clause
@@ -21,8 +22,21 @@ def read_eagerly(file: File, choice: Choice) -> Any:
     return to_polars(Selection([file], [choice], list(choice.names)))
 
 
+def plain_dtype(polars: Any, field: Field) -> Any:
+    """The type of ordinary floats and timestamps, without asking the library."""
+    if (field.logical.type != "plain" or field.categories is not None
+            or origin_item(field.logical.origin, "type")):
+        return None
+    if field.dtype.kind == "f":
+        return {4: polars.Float32, 8: polars.Float64}.get(field.dtype.itemsize)
+    return next((polars.Datetime(unit, polars_zone(polars, field.zone))
+                 for unit in ("ns", "us", "ms") if field.dtype == f"M8[{unit}]"), None)
+
+
 def file_schema(polars: Any, file: File) -> dict[str, Any]:
-    schema = dict(read_eagerly(file, Choice(list(file.kinds), end=0)).schema)
+    schema = {field.name: plain_dtype(polars, field) for field in file.fields}
+    if others := [name for name, dtype in schema.items() if dtype is None]:
+        schema.update(read_eagerly(file, Choice(others, end=0)).schema)
     for name, dtype in schema.items():
         # Appended rows may have values that the declared type lacks.
         if isinstance(dtype, (polars.Enum, polars.Null)) and lib.files_may_have_grown(
@@ -33,9 +47,10 @@ def file_schema(polars: Any, file: File) -> dict[str, Any]:
 
 def common_dtype(polars: Any, dtypes: list[Any]) -> Any:
     """A type for the values of all files; strings as a last resort."""
-    dtypes = [one for one in dict.fromkeys(dtypes) if one != polars.Null] or dtypes[:1]
-    if len(dtypes) == 1:
-        return dtypes[0]
+    if len(dtypes) > 1:
+        dtypes = [*dict.fromkeys(one for one in dtypes if one != polars.Null)]
+    if len(dtypes) < 2:
+        return dtypes[0] if dtypes else polars.Null
     unit = min((getattr(one, "time_unit", "ms") for one in dtypes),
                key=lambda one: NANOSECONDS[one])
     if all(one in (polars.Datetime, polars.Date) for one in dtypes):

@@ -66,7 +66,7 @@ class ObjectSource(Source):
                 is_binary = not isinstance(file.read(0), str)
                 size = file.seek(0, io.SEEK_END)
                 size = file.tell() if size is None else size
-        except (AttributeError, OSError, ValueError) as error:
+        except (AttributeError, NotImplementedError, OSError, ValueError) as error:
             raise UsageError(f"the file object must be open and seekable ({error}); "
                              "for a stream, pass the result of .read()") from error
         if not is_binary:

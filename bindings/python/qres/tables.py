@@ -256,6 +256,8 @@ class File:
 
     def look_behind(self) -> Optional[DataError]:
         """A file that was cut or damaged has fewer rows than were written."""
+        if lib.files_is_complete(self.file):
+            return None
         keep: list[Any] = []
         place = ffi.new("struct qres_rows **")
         batch = ffi.new("const struct qres_batch **")

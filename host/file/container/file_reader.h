@@ -36,6 +36,7 @@ struct file_reader {
     uint32_t work_rows;
     int64_t **early; /* [columns] cells decoded before their turn, or NULL */
     uint32_t early_count;
+    const bool *wanted;     /* [columns] the others only predict; NULL: all */
     int16_t *signals;       /* of a group, column after column, if any refers */
     uint8_t *marks;         /* [columns] which of them are known */
     uint64_t signals_start; /* that group's first page in the file, or 0 */
@@ -114,6 +115,7 @@ struct file_target {
     int64_t *cells; /* [rows], scratch if samples are wanted */
     uint8_t *samples;
     size_t stride;
+    bool is_scratch; /* only the signal is needed */
 };
 int file_reader_samples(struct file_reader *reader,
                         const struct file_group *group, uint32_t column,

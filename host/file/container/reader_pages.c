@@ -8,6 +8,8 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "native_only.h"
+
 #define MARK_REFERRED 1 /* another column refers to it */
 #define MARK_KNOWN    2 /* its signal of this group is there */
 
@@ -162,8 +164,8 @@ static int decode(struct file_reader *reader, const struct file_group *group,
     if (is_referred) {
         output.links.signal = reader->signals + column * rows;
     }
-    result = target->samples == NULL
-                 ? qres_page_decode_linked(&output, page->bytes, page->size,
+    result = NATIVE_ONLY(target->is_scratch)
+                 ? qres_page_decode_signal(&output, page->bytes, page->size,
                                            reader->work)
                  : qres_page_decode_samples(&output, page->bytes, page->size,
                                             reader->work, target->samples,
@@ -184,6 +186,8 @@ static int decode_signal(struct file_reader *reader,
     if ((reader->marks[column] & MARK_KNOWN) != 0) {
         return QRES_OK;
     }
+    target.is_scratch =
+        NATIVE_ONLY(reader->wanted != NULL && !reader->wanted[column]);
     target.cells =
         malloc(((size_t)group->view.row_count + 1) * sizeof *target.cells);
     if (target.cells == NULL) {
@@ -191,7 +195,7 @@ static int decode_signal(struct file_reader *reader,
     }
     page.bytes = qres_group_page(&group->view, column, &page.size);
     result = decode(reader, group, column, &page, &target);
-    if (result == QRES_OK) {
+    if (result == QRES_OK && !NATIVE_ONLY(target.is_scratch)) {
         reader->early[column] = target.cells;
     } else {
         free(target.cells);
@@ -300,7 +304,8 @@ static int read_columns(struct file_reader *reader, struct file_group group,
                         const struct file_samples *samples,
                         struct fault *fault) {
     const struct qres_schema *schema = &reader->schema;
-    struct file_target target = {samples->cells, NULL, samples->row_size};
+    struct file_target target = {samples->cells, NULL, samples->row_size,
+                                 false};
     size_t at = 0; /* in a row */
     int result = QRES_OK;
 

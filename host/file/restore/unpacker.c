@@ -70,6 +70,12 @@ static int write_head(struct restorer *restorer, struct fault *fault) {
         return fault_at(fault, QRES_E_DATA, restorer->chunk.offset,
                         "corrupt SCHEMA chunk: invalid NumPy header");
     }
+    if (NATIVE_ONLY(restorer->job->reserves) &&
+        array->rows < SIZE_MAX / 2 / qres_array_row_size(array)) {
+        (void)output_room(restorer->job->out,
+                          array->head.size +
+                              (size_t)array->rows * qres_array_row_size(array));
+    }
     return output_write(restorer->job->out, array->head.data, array->head.size,
                         fault);
 }

@@ -24,6 +24,7 @@ struct unpack_job {
     enum source_kind wanted;        /* SOURCE_COUNT: as the origin was */
     struct qres_threads *threads;   /* NULL: none */
     const struct qres_prior *prior; /* for a file that names it; or NULL */
+    bool reserves; /* memory for a whole array, trusting its header */
 };
 
 struct unpack_counts {

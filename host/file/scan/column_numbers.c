@@ -312,13 +312,30 @@ static int fill_missing(const struct column_numbers *numbers,
         result = column_numbers_parse(numbers, shape->missing.text,
                                       shape->missing.size, &value, &mark);
     }
-    for (uint32_t i = 0; result == QRES_OK && i < count; i++) {
-        if (marks[i] == 0) {
-            values[i] = value;
-            marks[i] = mark;
-        }
+    for (uint8_t *gap = marks;
+         result == QRES_OK &&
+         (gap = memchr(gap, 0, (size_t)(marks + count - gap))) != NULL;
+         gap++) {
+        values[gap - marks] = value;
+        *gap = mark;
     }
     return result;
+}
+
+/* The first row from `row` on that is an escape or has no number. */
+static uint32_t find_irregular(const struct qres_table_column *column,
+                               const struct qres_roll *escapes, uint32_t row,
+                               uint32_t end) {
+    int64_t missing = qres_type_missing((enum qres_type)column->shape.type);
+    const uint32_t *escaped = (const void *)escapes->rows.data;
+
+    if (escapes->next < escapes->count && escaped[escapes->next] < end) {
+        end = escaped[escapes->next];
+    }
+    while (row < end && column->cells[row] != missing) {
+        row++;
+    }
+    return row;
 }
 
 /*
@@ -331,6 +348,7 @@ static int take_side(const struct column_numbers *numbers,
     const struct printer *printer = numbers->printer;
     int64_t missing = qres_type_missing((enum qres_type)column->shape.type);
     uint32_t rows = printer->table.group.rows;
+    bool takes_all = NATIVE_ONLY(printer_mask(printer) == NULL);
     struct qres_ulp_offsets offsets = {0};
     struct qres_roll escapes = {0};
     struct qres_buffer texts = {0};
@@ -343,6 +361,15 @@ static int take_side(const struct column_numbers *numbers,
         bool is_wanted = printer->mask[row] != 0;
         struct qres_cell cell;
 
+        if (takes_all) {
+            uint32_t run =
+                find_irregular(column, &escapes, row, rows - 1) - row;
+
+            qres_ulp_offsets_apply(&offsets, column->cells + row, values, run);
+            row += run;
+            values += run;
+            marks += run;
+        }
         if (qres_roll_take(&escapes, row, &texts, &cell)) {
             result = is_wanted ? column_numbers_parse(numbers, cell.text,
                                                       cell.size, values, marks)

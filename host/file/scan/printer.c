@@ -455,6 +455,7 @@ static int begin(struct printer *printer, struct fault *fault) {
     if (result == QRES_OK) {
         read_record(printer);
         result = selection_begin(printer, fault);
+        printer->reader.wanted = printer->is_decoded;
     }
     if (result == QRES_OK && printer->job->known != NULL) {
         printer->meanings = printer->job->known->meanings;

@@ -80,6 +80,7 @@ int typed_table_schema(struct typed_table *table,
         return fault_code(fault, result);
     }
     table->is_array = is_first ? is_array : table->is_array;
+    table->first_offset = NATIVE_ONLY(is_first) ? reader->schema_offset : 0;
     if (count == 0 || count != table->schema.count ||
         is_array != table->is_array ||
         (!is_array && schema->columns[count].type != QRES_TYPE_BYTES)) {
@@ -153,6 +154,8 @@ int typed_table_finalize(struct typed_table *table, const struct input *in,
     struct fault damage = {0}; /* reported when its rows are read */
 
     if (index->count != 0 &&
+        !NATIVE_ONLY(index->list[index->count - 1].group.schema_offset ==
+                     table->first_offset) &&
         read_last_schema(&last, in, index, &damage) == QRES_OK &&
         last.schema.count == table->schema.count) {
         struct batch_schema first = table->schema;

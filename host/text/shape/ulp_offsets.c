@@ -34,6 +34,17 @@ int qres_ulp_offsets_get(struct qres_ulp_offsets *ulp_offsets, uint64_t bits) {
                : 0;
 }
 
+void qres_ulp_offsets_apply(struct qres_ulp_offsets *ulp_offsets,
+                            const int64_t *numbers, int64_t *floats,
+                            size_t count) {
+    const struct qres_front_map wide = {.wide = 1};
+
+    if (ulp_offsets->model != NULL) {
+        qres_nudge_restore(&ulp_offsets->model->coder, &ulp_offsets->decoder,
+                           &wide, numbers, floats, count);
+    }
+}
+
 int qres_ulp_offsets_put(struct qres_ulp_offsets *ulp_offsets, uint64_t bits,
                          int nudge) {
     struct nudge item;

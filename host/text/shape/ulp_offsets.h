@@ -30,6 +30,10 @@ int qres_ulp_offsets_open(struct qres_ulp_offsets *ulp_offsets,
                           const struct qres_buffer *packed);
 /* The nudge that belongs to the next number. */
 int qres_ulp_offsets_get(struct qres_ulp_offsets *ulp_offsets, uint64_t bits);
+/* Applies the next offsets, those of `numbers`, to the bits of float64s. */
+void qres_ulp_offsets_apply(struct qres_ulp_offsets *ulp_offsets,
+                            const int64_t *numbers, int64_t *floats,
+                            size_t count);
 void qres_ulp_offsets_free(struct qres_ulp_offsets *ulp_offsets);
 
 #endif
