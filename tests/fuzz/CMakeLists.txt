@@ -23,7 +23,7 @@ list(APPEND of_host query_clock dates)
 list(APPEND of_host mqtt)
 list(APPEND of_host predictive)
 list(APPEND of_host learner)
-list(APPEND of_host roster)
+list(APPEND of_host roster scan)
 
 # link_target(program library)
 function(link_target program library)

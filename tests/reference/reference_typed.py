@@ -13,6 +13,7 @@ import sys
 sys.dont_write_bytecode = True
 sys.path.insert(0, "spec/reference")
 
+from page_checksums import directory_chunk  # noqa: E402
 from typed import read_typed  # noqa: E402
 
 GOLDEN = "tests/golden/1.2/"
@@ -72,9 +73,21 @@ def strings_are_spelled_by_a_shape():
     assert read("strings.qres")[1] == [[b"2025-06-01 10:%02d" % i for i in range(40)]]
 
 
-print("1..3")
+print("1..4")
+def page_directories_are_as_specified():
+    """With side data, which the words and the escapes fill, and without."""
+    rows = "".join(f"{i * i * i % 99991 if i % 999 else 'ERR'},w{i * i % 7}\n"
+                   for i in range(30000)).encode()
+    for options in ([], ["--type", "u8", "--channels", "3"]):
+        made = subprocess.check_output(
+            [sys.argv[1], "compress", "-q", "--group", "9000", *options,
+             "-", "-o", "-"], input=rows[:len(rows) // 3 * 3])
+        assert made[:-16].endswith(directory_chunk(made))
+
+
 for number, case in enumerate((every_kind_matches_the_command,
                                logical_types_are_as_specified,
-                               strings_are_spelled_by_a_shape), 1):
+                               strings_are_spelled_by_a_shape,
+                               page_directories_are_as_specified), 1):
     case()
     print(f"ok {number} - {case.__name__}")

@@ -41,6 +41,10 @@ if [ $# -gt 4 ]; then
     "$folder/bin/python" -B "$package/tests/test_frames.py" "$5"
     "$folder/bin/python" -B "$package/tests/test_arrow_random.py" --frames 2000
     "$folder/bin/python" -B "$package/tests/convert_memory.py"
+    for test in scan_polars dask; do
+        QRES_SEEDS=10 "$folder/bin/python" -B "$package/tests/test_$test.py" \
+            "$tree" "$qres"
+    done
     QRES_MUTATIONS=3000 "$folder/bin/python" -B \
         "$package/tests/test_convert_xlsx.py" "$tree" "$qres"
     exec "$folder/bin/python" -B "$package/tests/test_boundaries.py" --seeds 10

@@ -1,0 +1,142 @@
+#!/usr/bin/env python3
+"""test_sources.py: file objects, URLs, and Arrow streams of many files.
+
+Usage: test_sources.py TREE QRES. One TAP row a test.
+"""
+
+import contextlib
+import gc
+import http.server
+import io
+import pickle
+import sys
+import threading
+import unittest
+import zipfile
+from concurrent.futures import ThreadPoolExecutor
+
+import fsspec
+import polars as pl
+import pyarrow as pa
+import qres
+from frame_checks import run_module
+from scan_samples import Counted, weather
+
+raises = unittest.TestCase().assertRaisesRegex
+FRAME = weather(140_000)
+
+
+def stored(directory):
+    qres.write(directory / "a.qres", FRAME)
+    return directory / "a.qres"
+
+
+@contextlib.contextmanager
+def served(data, has_ranges):
+    """Yields the server's URL and a list with the size of each body that it sent."""
+    sent = []
+
+    class Handler(http.server.BaseHTTPRequestHandler):
+        def do_GET(self):
+            wanted = has_ranges and self.headers["Range"]
+            first, last = map(int, wanted[6:].split("-")) if wanted else (0, len(data))
+            if not self.path.startswith("/a.qres"):
+                return self.send_error(404)
+            self.send_response(206 if wanted else 200)
+            self.send_header("Content-Length", len(body := data[first:last + 1]))
+            self.end_headers()
+            if self.command == "GET":
+                sent.append(len(body))
+                self.wfile.write(body)
+
+        do_HEAD = do_GET
+
+        def log_message(self, *_):
+            pass
+
+    with http.server.ThreadingHTTPServer(("127.0.0.1", 0), Handler) as server:
+        threading.Thread(target=server.serve_forever, args=[0.01], daemon=True).start()
+        yield f"http://127.0.0.1:{server.server_port}", sent
+        server.shutdown()
+
+
+def test_file_objects(directory):
+    class Short(io.BytesIO):
+        def read(self, size):
+            return super().read(min(size, 1000))
+
+    path = stored(directory)
+    with path.open("rb") as file, ThreadPoolExecutor(4) as pool:
+        for source in (file, Short(path.read_bytes()), pa.OSFile(str(path))):
+            assert qres.open(source).to_polars().equals(FRAME)
+        assert all(pool.map(lambda name: (qres.open(file)[name] == FRAME[name].to_numpy()
+                                          ).all(), FRAME.columns))
+        assert len(qres.open([path, file])) == 2 * len(FRAME) and not file.closed
+    assert qres.open(io.BytesIO(b"a,b\n1,2\n3,4\n"))["b"].tolist() == [2, 4]
+
+
+def test_unusable_file_objects(directory):
+    path = stored(directory)
+    with path.open() as file, raises(qres.UsageError, "text mode"):
+        qres.open(file)
+    with raises(qres.UsageError, "seekable"):
+        qres.open(io.RawIOBase())
+    table = qres.open(source := Counted(path))
+    assert len(table) == len(FRAME)
+    with raises(qres.UsageError, "another process"):
+        pickle.dumps(table)
+    source.truncate(100_000)
+    with raises(qres.FileError, "may have changed"):
+        table["a"]
+    source.close()
+    for read in (table.to_numpy, table.to_arrow, qres.scan_polars(table).collect):
+        with raises(Exception, "closed file"):
+            read()
+
+
+def test_urls(directory):
+    data = stored(directory).read_bytes()
+    with zipfile.ZipFile(directory / "a.zip", "w") as archive:
+        for name in ("1.qres", "2.qres"):
+            archive.writestr(name, data)
+            fsspec.filesystem("memory").pipe(f"/logs/{name}", data)
+    for url in ("memory://logs", "memory://logs/*.qres",
+                f"zip://*.qres::{directory}/a.zip", [f"file://{directory}/a.qres"] * 2):
+        table = pickle.loads(pickle.dumps(qres.open(url)))
+        assert table["a"].tolist() == 2 * FRAME["a"].to_list(), url
+    with raises(qres.MissingFileError, "no matching"):
+        qres.open("memory://logs/*.npy")
+    with raises(qres.UsageError, "nonesuch"):
+        qres.open("nonesuch://a.qres")
+
+
+def test_http_ranges(directory):
+    data = stored(directory).read_bytes()
+    for has_ranges in (True, False):
+        with served(data, has_ranges) as (url, sent):
+            scan = qres.scan_polars(f"{url}/a.qres?signature=secret")
+            assert scan.filter(pl.col("temp") > 99).select("temp").collect().item() == 150
+            assert len(sent) <= 3 and sum(sent) <= len(data) / (12 if has_ranges else 1)
+            with raises(qres.MissingFileError, r"/b\.qres: not found"):
+                qres.open(f"{url}/b.qres?signature=secret")
+
+
+def test_many_files_are_streamed(directory):
+    path = stored(directory)
+    sources = [Counted(path) for _ in range(3)]
+    reader = pa.RecordBatchReader.from_stream(qres.open(sources))
+    first = reader.read_next_batch()
+    assert sources[0].bytes < 0.6 * path.stat().st_size and sources[1].bytes < 16_000
+    assert pl.from_arrow(pa.Table.from_batches([first, *reader])).equals(
+        pl.concat([FRAME] * 3))
+
+
+def test_a_stream_outlives_its_table(directory):
+    for source in (stored(directory), Counted(directory / "a.qres")):
+        reader = pa.RecordBatchReader.from_stream(qres.open(source))
+        gc.collect()
+        assert pl.from_arrow(reader.read_all()).equals(FRAME)
+
+
+if __name__ == "__main__":
+    sys.exit(run_module(globals()))
