@@ -17,7 +17,7 @@ from .errors import DataError, UsageError, notify
 from .logical import Logical
 from .names import listed_names
 from .notes import Note
-from .tables import Choice, File
+from .table_files import Choice, File
 from .zones import OFFSET
 
 CLASSES = {"O": "strings", "M": "timestamps", "m": "durations"}

@@ -18,7 +18,7 @@ from .calls import Calls, Progress
 from .casting import round_float16
 from .errors import DataError, UsageError
 from .masked import pack_masked, unpack_masked
-from .tables import File
+from .table_files import File
 
 REMARK = re.compile(rb"# qres (.*)\n")
 # NumPy takes longer to parse this than a short array takes to decode.

@@ -19,7 +19,7 @@ from .fields import Field
 from .joining import common_field
 
 if TYPE_CHECKING:
-    from .tables import Choice, File
+    from .table_files import Choice, File
 
 
 @dataclass(frozen=True)

@@ -13,7 +13,8 @@ from .calls import Calls, Progress
 from .errors import DataError, UsageError
 from .listing import PathLike
 from .names import stored_names
-from .tables import File, Rows, Table
+from .table_files import File
+from .tables import Rows, Table
 
 # Formats by the classes of appending.py.
 CLASSES = {"numbers": r"[bcCsSiIlLefg]|d:.*", "strings": r"v?[uU]",

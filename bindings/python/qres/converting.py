@@ -34,7 +34,8 @@ from .streams import (
     report_malformed,
     write_table,
 )
-from .tables import Choice, File, Table
+from .table_files import Choice, File
+from .tables import Table
 from .xlsx_reading import read_xlsx
 from .xlsx_writing import write_xlsx
 

@@ -12,7 +12,8 @@ from .dask_parts import ColumnType, FilePart, column_type, split_file
 from .dask_series import SeriesPart, find_series_stream, split_stream
 from .errors import ColumnError, UsageError
 from .sources import UrlSource
-from .tables import Choice, File, Rows, Table, open_table, time_text
+from .table_files import Choice, File
+from .tables import Rows, Table, open_table, time_text
 
 Part = Union[FilePart, SeriesPart, None]  # None: no rows
 

@@ -15,7 +15,7 @@ from .joining import as_objects, common_field, common_flavor, unify
 from .labels import Traits
 from .pandas_frames import to_column
 from .pushdown import Condition
-from .tables import Choice, File, layout_of
+from .table_files import Choice, File, layout_of
 
 Arrays = tuple[dict[str, Array], int]  # the columns that exist, and the row count
 

@@ -10,7 +10,7 @@ from .calls import text_of
 from .errors import notify
 
 if TYPE_CHECKING:
-    from .tables import File
+    from .table_files import File
 
 
 class DateOrder:

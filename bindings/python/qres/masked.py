@@ -16,7 +16,7 @@ from ._native import lib
 from .calls import Calls, Progress, text_of
 from .casting import Array
 from .errors import DataError
-from .tables import Choice, File
+from .table_files import Choice, File
 from .values import from_array
 from .writing import Plan, push
 

@@ -12,7 +12,8 @@ from .fields import Field
 from .polars_frames import polars_zone, to_polars
 from .polars_predicates import extract_clauses
 from .pushdown import NANOSECONDS, Clause
-from .tables import Choice, File, Table, open_table
+from .table_files import Choice, File
+from .tables import Table, open_table
 
 if TYPE_CHECKING:
     import polars

@@ -15,7 +15,7 @@ from .columns import DTYPES
 from .logical import Logical
 
 if TYPE_CHECKING:
-    from .tables import File
+    from .table_files import File
 
 COMPARISONS = {"==": lib.QRES_EQUAL, "!=": lib.QRES_NOT_EQUAL, "<": lib.QRES_LESS,
                "<=": lib.QRES_LESS_EQUAL, ">": lib.QRES_GREATER,

@@ -10,7 +10,8 @@ from ._native import ffi, lib
 from .arrow import Producer, require
 from .arrow_writing import Source
 from .errors import ColumnError, DataError, QresError, notify
-from .tables import Choice, File, Table
+from .table_files import Choice, File
+from .tables import Table
 
 BATCH_CELLS = 1 << 19
 # The library keeps a text input of up to a quarter of this in memory.

@@ -6,7 +6,7 @@ from ._native import lib
 from .errors import notify
 
 if TYPE_CHECKING:
-    from .tables import File
+    from .table_files import File
 
 
 def is_same_unit(name: str, first: "File", second: "File") -> bool:

@@ -14,7 +14,8 @@ from .calls import Calls, name_of
 from .errors import ColumnError, UsageError, own_words, visible
 from .listing import PathLike, find_files
 from .names import listed_names
-from .tables import File, Table
+from .table_files import File
+from .tables import Table
 from .writing import write
 
 TROUBLES = {lib.QRES_TROUBLE_MISSING: "missing", lib.QRES_TROUBLE_STILL: "still",

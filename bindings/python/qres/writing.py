@@ -18,7 +18,8 @@ from .frames import columns_of
 from .listing import PathLike, is_absent
 from .names import listed_names
 from .notes import Note
-from .tables import File, Rows, Table
+from .table_files import File
+from .tables import Rows, Table
 
 BATCH = 1 << 16  # rows; a multiple of 8
 OTHERS = (".csv", ".tsv", ".txt", ".json", ".jsonl", ".npy", ".npz", ".parquet",

@@ -29,7 +29,8 @@ from .arrow import require
 from .errors import DataError, QresError, UsageError, notify
 from .names import make_unique
 from .streams import MEMORY_MAX, Stream, find_columns
-from .tables import File, Table
+from .table_files import File
+from .tables import Table
 from .xlsx_cells import Row, Sheet, Unreadable, Verbatim, Workbook, is_blank
 
 CHUNK_CELLS = 1 << 16
