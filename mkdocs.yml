@@ -36,8 +36,11 @@ nav:
           - guides/recovery.md
       - Libraries:
           - guides/dataframes.md
+          - guides/duckdb.md
+          - guides/polars-and-dask.md
           - guides/numpy-and-zarr.md
           - guides/c-tables.md
+          - guides/c-scans.md
           - guides/c-write-tables.md
           - guides/c-codec.md
       - Recorder:
@@ -129,6 +132,8 @@ nav:
           - contributing/design-input.md
           - contributing/design-performance.md
           - contributing/design-storage.md
+          - contributing/design-queries.md
+          - contributing/design-duckdb.md
           - contributing/design-series.md
           - contributing/design-uplink.md
           - contributing/design-nodes.md

@@ -25,6 +25,12 @@ qres_test(example.read_column LABELS example COMMAND read_column
           samples/jena.csv "T (degC)" 2016-01-22 2016-01-23)
 set_tests_properties(example.read_column PROPERTIES
   PASS_REGULAR_EXPRESSION "^-7\\.67\n$")
+add_executable(scan_files scan_files.c)
+target_link_libraries(scan_files PRIVATE qres::files qres_flags)
+qres_test(example.scan_files LABELS example COMMAND scan_files
+          "samples/j*.csv" "T (degC)" 10)
+set_tests_properties(example.scan_files PROPERTIES
+  PASS_REGULAR_EXPRESSION "^449 rows\n$")
 
 if(TARGET qres_host_library AND TARGET qres)
   add_executable(record record.c)

@@ -10,42 +10,32 @@ import sys
 import tempfile
 from pathlib import Path
 
-import dask
 import numpy as np
 import qres
 
 
-def make_fleet(folder: Path, count: int) -> list[str]:
+def make_fleet(folder: Path, count: int) -> None:
     """A day of each sensor, a reading every ten minutes."""
     draw = np.random.default_rng(1)
     time = np.datetime64("2025-06-01", "s") + np.arange(144) * 600
-    paths = []
     for number in range(count):
         temp = 15 + 8 * np.sin(np.arange(144) / 23) + draw.normal(0, .1, 144)
-        paths.append(str(folder / f"sensor{number:04}.qres"))
-        qres.write(paths[-1], {"time": time, "temp_c": temp.round(2)},
-                   threads=1)
-    return paths
+        qres.write(folder / f"sensor{number:04}.qres",
+                   {"time": time, "temp_c": temp.round(2)}, threads=1)
 
 
-def add_up(path: str) -> tuple[int, int]:
-    """Hundredths of a degree, and how many readings there are."""
-    temp = np.ma.compressed(qres.open(path, threads=1)["temp_c"])
-    return int(np.rint(temp * 100).astype("i8").sum()), len(temp)
-
-
-def mean(paths: list[str], processes: int) -> float:
-    parts = dask.compute(*map(dask.delayed(add_up), paths),
-                         scheduler="processes" if processes > 1 else "sync",
-                         num_workers=processes)
-    return sum(part[0] for part in parts) / sum(part[1] for part in parts) / 100
+def mean(folder: str, processes: int) -> float:
+    hundredths = (qres.read_dask(folder)["temp_c"] * 100).round()
+    return float(hundredths.mean().compute(
+        scheduler="processes" if processes > 1 else "sync",
+        num_workers=processes)) / 100
 
 
 def main() -> None:
     count = int(sys.argv[1]) if len(sys.argv) > 1 else 1000
     with tempfile.TemporaryDirectory() as folder:
-        paths = make_fleet(Path(folder), count)
-        alone, together = mean(paths, 1), mean(paths, 4)
+        make_fleet(Path(folder), count)
+        alone, together = mean(folder, 1), mean(folder, 4)
     print(f"mean of {count} files: {alone:.6f} with one process, "
           f"{together:.6f} with four")
     if alone != together:

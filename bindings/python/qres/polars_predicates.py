@@ -30,6 +30,7 @@ class Node:
     def __init__(self, expression: Any) -> None:
         self.expression = expression
         self.tree = json.loads(expression.meta.serialize(format="json"))
+        self.body: Any
         self.kind, self.body = (next(iter(self.tree.items()))
                                 if isinstance(self.tree, dict) else (self.tree, None))
         self.function = self.body["function"] if self.kind == "Function" else {}

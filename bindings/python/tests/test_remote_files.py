@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
-"""test_sources.py: file objects, URLs, and Arrow streams of many files.
+"""test_remote_files.py: file objects, URLs, and Arrow streams of many files.
 
-Usage: test_sources.py TREE QRES. One TAP row a test.
+Usage: test_remote_files.py TREE QRES. One TAP row a test.
 """
 
 import contextlib
@@ -69,8 +69,8 @@ def test_file_objects(directory):
     with path.open("rb") as file, ThreadPoolExecutor(4) as pool:
         for source in (file, Short(path.read_bytes()), pa.OSFile(str(path))):
             assert qres.open(source).to_polars().equals(FRAME)
-        assert all(pool.map(lambda name: (qres.open(file)[name] == FRAME[name].to_numpy()
-                                          ).all(), FRAME.columns))
+        columns = pool.map(lambda name: qres.open(file)[name], "abcdefg")
+        assert pl.DataFrame(dict(zip("abcdefg", columns))).equals(FRAME[:, "a":"g"])
         assert len(qres.open([path, file])) == 2 * len(FRAME) and not file.closed
     assert qres.open(io.BytesIO(b"a,b\n1,2\n3,4\n"))["b"].tolist() == [2, 4]
 
@@ -115,7 +115,7 @@ def test_http_ranges(directory):
     for has_ranges in (True, False):
         with served(data, has_ranges) as (url, sent):
             scan = qres.scan_polars(f"{url}/a.qres?signature=secret")
-            assert scan.filter(pl.col("temp") > 99).select("temp").collect().item() == 150
+            assert scan.filter(temp=150).select("temp").collect().item() == 150
             assert len(sent) <= 3 and sum(sent) <= len(data) / (12 if has_ranges else 1)
             with raises(qres.MissingFileError, r"/b\.qres: not found"):
                 qres.open(f"{url}/b.qres?signature=secret")
