@@ -10,6 +10,8 @@
 #include "conform.h"
 #include "scratch.h"
 
+#include <string.h>
+
 #define ROWS     320
 #define ROWS_MAX 640 /* enough that coefficients are looked for */
 

@@ -108,6 +108,9 @@ class FilePart:
     recipe: FileRecipe
     choice: Choice
 
+    def __dask_tokenize__(self) -> str:
+        return f"{self.recipe.token}-{self.choice.first}"
+
     def read(self, names: list[str]) -> Arrays:
         file = open_recipe(self.recipe)
         if file.row_count < (self.choice.end or 0) or (
