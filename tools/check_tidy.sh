@@ -9,7 +9,7 @@ tools=$(cd "$(dirname "$0")" && pwd)
 build=$1
 work=$(mktemp -d)
 trap 'rm -rf "$work"' EXIT
-checks='' sources='/(core|host|sim|apps)/.*\.c$'
+checks='' sources='/(core|host|sim|apps|bindings/duckdb)/.*\.c$'
 if [ "${2:-}" = quick ]; then
     "$tools/join_sources.py" "$work" "$tools/.." "$build"
     cp "$tools/../.clang-tidy" "$work"

@@ -15,7 +15,8 @@ from pathlib import Path
 
 from tree import bare, files, own_names, text
 
-PART = re.compile(r"(core|host|(?:tests/)?sim|apps/[^/]+|examples)/.*\.c")
+PART = re.compile(
+    r"(core|host|(?:tests/)?sim|apps/[^/]+|bindings/duckdb|examples)/.*\.c")
 MACRO = re.compile(r"^[ \t]*#[ \t]*define[ \t]+(\w+)", re.MULTILINE)
 INCLUDE = re.compile(r'^#include "(?:.*/)?([^"/]+)"', re.MULTILINE)
 FUNCTION = re.compile(r"\b(\w+)\(")

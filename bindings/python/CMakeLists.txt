@@ -13,5 +13,8 @@ if(Python3_FOUND)
     COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/tests/run_installed.sh
             ${Python3_EXECUTABLE} ${PROJECT_SOURCE_DIR}
             ${PROJECT_BINARY_DIR}/python $<TARGET_FILE:qres> 2000)
+  qres_test(long.duckdb_api LABELS long:python
+    COMMAND ${Python3_EXECUTABLE}
+            ${PROJECT_SOURCE_DIR}/bindings/duckdb/tests/check_duck_api.py)
   set_tests_properties(python long.python PROPERTIES RESOURCE_LOCK python)
 endif()

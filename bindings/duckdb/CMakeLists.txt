@@ -1,0 +1,30 @@
+# CMakeLists.txt: qres.duckdb_extension, which contains the libraries it uses.
+file(GLOB sources CONFIGURE_DEPENDS *.c)
+add_library(qres_duckdb MODULE ${sources})
+set_target_properties(qres_duckdb PROPERTIES
+  PREFIX "" OUTPUT_NAME qres SUFFIX .duckdb_extension
+  LIBRARY_OUTPUT_DIRECTORY ${PROJECT_BINARY_DIR} C_VISIBILITY_PRESET hidden
+  LINK_DEPENDS ${CMAKE_CURRENT_SOURCE_DIR}/add_trailer.sh)
+target_compile_definitions(qres_duckdb PRIVATE
+  _POSIX_C_SOURCE=200809L _FILE_OFFSET_BITS=64)
+# LINK_ONLY keeps the internal headers out of reach.
+add_library(qres_duckdb_needs INTERFACE)
+target_link_libraries(qres_duckdb_needs INTERFACE $<LINK_ONLY:qres_host_dataset>)
+target_link_libraries(qres_duckdb PRIVATE qres_duckdb_needs libqres qres_flags)
+if(APPLE)
+  target_link_options(qres_duckdb PRIVATE
+    LINKER:-dead_strip,-exported_symbol,_qres_init_c_api_v2)
+else()
+  target_link_options(qres_duckdb PRIVATE LINKER:--gc-sections
+    LINKER:--version-script=${CMAKE_CURRENT_SOURCE_DIR}/duck_exports.map)
+endif()
+add_custom_command(TARGET qres_duckdb POST_BUILD VERBATIM
+  COMMAND sh ${CMAKE_CURRENT_SOURCE_DIR}/add_trailer.sh
+          $<TARGET_FILE:qres_duckdb>)
+
+# Installed as a plain file, because stripping would remove the trailer. For the
+# same reason, no Debian package contains this component.
+if(QRES_INSTALL)
+  install(FILES $<TARGET_FILE:qres_duckdb> COMPONENT duckdb
+          DESTINATION ${CMAKE_INSTALL_LIBDIR}/qres)
+endif()

@@ -1,0 +1,245 @@
+/*
+ * duck_columns.c: maps columns to SQL types and copies batches into vectors.
+ *
+ * Module: duckdb. The types are those that DuckDB gives to Parquet columns.
+ */
+#include <assert.h>
+#include <string.h>
+
+#include "duck_extension.h"
+
+#define DECIMAL_DIGITS_MAX 38
+#define STRING_PREFIX_SIZE 4
+
+/* ---- types --------------------------------------------------------------- */
+
+static void map_decimal(struct duck_column *column,
+                        const struct qres_logical *logical) {
+    uint64_t digits =
+        logical->precision != 0 ? logical->precision : DECIMAL_DIGITS_MAX;
+
+    digits = digits > logical->scale ? digits : logical->scale;
+    column->precision = (int32_t)digits;
+    column->scale = (int32_t)logical->scale;
+    for (int32_t i = 0; i < column->scale; i++) {
+        column->factor *= 10;
+    }
+    if (digits > DECIMAL_DIGITS_MAX) {
+        column->type = DUCK_TYPE_DOUBLE;
+        column->conversion = CONVERT_DECIMAL_TO_DOUBLE;
+        return;
+    }
+    column->type = DUCK_TYPE_DECIMAL;
+    column->width = digits <= 4 ? 2 : digits <= 9 ? 4 : digits <= 18 ? 8 : 16;
+    column->conversion = column->width == 8 ? CONVERT_COPY : CONVERT_DECIMAL;
+}
+
+static void map_clock(struct duck_column *column, uint64_t unit) {
+    column->type =
+        unit == QRES_TIME_UNIT_NS ? DUCK_TYPE_TIME_NS : DUCK_TYPE_TIME;
+    if (unit == QRES_TIME_UNIT_S || unit == QRES_TIME_UNIT_MS) {
+        column->conversion = CONVERT_CLOCK;
+        column->factor = unit == QRES_TIME_UNIT_S ? 1000000 : 1000;
+    }
+}
+
+static void map_timestamp(struct duck_column *column, bool has_zone,
+                          bool is_ns) {
+    if (column->kind == QRES_TIME && is_ns) {
+        column->type =
+            has_zone ? DUCK_TYPE_TIMESTAMP_TZ_NS : DUCK_TYPE_TIMESTAMP_NS;
+        return;
+    }
+    column->type = has_zone ? DUCK_TYPE_TIMESTAMP_TZ : DUCK_TYPE_TIMESTAMP;
+    column->conversion =
+        column->kind == QRES_TIME ? CONVERT_NS_TO_US : CONVERT_COPY;
+}
+
+static const struct {
+    uint8_t type;
+    uint8_t width;
+} plain_types[] = {[QRES_F64] = {DUCK_TYPE_DOUBLE, 8},
+                   [QRES_F32] = {DUCK_TYPE_FLOAT, 4},
+                   [QRES_I8] = {DUCK_TYPE_TINYINT, 1},
+                   [QRES_I16] = {DUCK_TYPE_SMALLINT, 2},
+                   [QRES_I32] = {DUCK_TYPE_INTEGER, 4},
+                   [QRES_I64] = {DUCK_TYPE_BIGINT, 8},
+                   [QRES_U8] = {DUCK_TYPE_UTINYINT, 1},
+                   [QRES_U16] = {DUCK_TYPE_USMALLINT, 2},
+                   [QRES_U32] = {DUCK_TYPE_UINTEGER, 4},
+                   [QRES_U64] = {DUCK_TYPE_UBIGINT, 8},
+                   [QRES_TEXT] = {DUCK_TYPE_VARCHAR, 16},
+                   [QRES_TIME] = {DUCK_TYPE_TIMESTAMP, 8},
+                   [QRES_TIME_US] = {DUCK_TYPE_TIMESTAMP, 8}};
+
+struct duck_column duck_column_of(const struct qres_field *field,
+                                  const struct qres_logical *logical,
+                                  bool keeps_ns) {
+    struct duck_column column = {
+        .kind = field->kind,
+        .type = plain_types[field->kind].type,
+        .conversion = field->kind == QRES_TEXT ? CONVERT_STRING : CONVERT_COPY,
+        .width = plain_types[field->kind].width,
+        .factor = 1};
+
+    if (logical->type == QRES_LOGICAL_BOOLEAN) {
+        column.type = DUCK_TYPE_BOOLEAN;
+    } else if (logical->type == QRES_LOGICAL_BINARY) {
+        column.type = DUCK_TYPE_BLOB;
+    } else if (logical->type == QRES_LOGICAL_DECIMAL) {
+        map_decimal(&column, logical);
+    } else if (logical->type == QRES_LOGICAL_CLOCK) {
+        map_clock(&column, logical->time_unit);
+    } else if (logical->type == QRES_LOGICAL_DATE) {
+        column.type = DUCK_TYPE_DATE;
+        column.conversion = CONVERT_DATE;
+        column.width = sizeof(int32_t);
+        column.factor = DUCK_DAY_US * (field->kind == QRES_TIME ? 1000 : 1);
+    } else if (column.type == DUCK_TYPE_TIMESTAMP) {
+        map_timestamp(&column, field->zone != NULL,
+                      logical->time_unit == QRES_TIME_UNIT_NONE
+                          ? keeps_ns
+                          : logical->time_unit == QRES_TIME_UNIT_NS);
+    }
+    return column;
+}
+
+/* ---- values -------------------------------------------------------------- */
+
+static bool has_value(const struct qres_cells *cells, size_t row) {
+    return cells->present == NULL ||
+           (cells->present[row / 8] & (1u << row % 8)) != 0;
+}
+
+static bool check_utf8(const struct duck_column *column, struct duck_call call,
+                       const struct duck_slice *slice) {
+    const int64_t *offsets = slice->cells->offsets + slice->first;
+    const char *bytes = slice->cells->values;
+    uint8_t bits = 0;
+
+    for (int64_t at = offsets[0]; at < offsets[slice->count]; at++) {
+        bits |= (uint8_t)bytes[at];
+    }
+    for (size_t i = 0; bits >= 0x80 && i < slice->count; i++) {
+        struct duck_str text = {bytes + offsets[i],
+                                (uint64_t)(offsets[i + 1] - offsets[i])};
+
+        if (has_value(slice->cells, slice->first + i) &&
+            duck.validate_utf8(&text, NULL) != 0) {
+            return duck_fail(call, DUCK_ERROR_INPUT_INVALID,
+                             "%s: column \"%s\" contains a string that is not "
+                             "valid UTF-8; write it as a binary column",
+                             slice->path, column->name);
+        }
+    }
+    return true;
+}
+
+static bool fill_strings(struct duck_call call, const struct duck_slice *slice,
+                         duck_vector vector, struct duck_bytes *out) {
+    const int64_t *offsets = slice->cells->offsets + slice->first;
+    const char *bytes = slice->cells->values;
+    duck_arena arena = NULL;
+
+    duck.vector_get_arena(vector, &arena, call.error);
+    memset(out, 0, slice->count * sizeof *out);
+    for (size_t i = 0; i < slice->count; i++) {
+        size_t size = (size_t)(offsets[i + 1] - offsets[i]);
+        uint8_t *copy;
+
+        if (size > sizeof out->head) {
+            if (duck.arena_allocate(arena, size, &copy, call.error) != 0) {
+                return false;
+            }
+            memcpy(copy, bytes + offsets[i], size);
+            memcpy(out[i].head, copy, STRING_PREFIX_SIZE);
+            memcpy(out[i].head + STRING_PREFIX_SIZE, &copy, sizeof copy);
+        } else if (size != 0) {
+            memcpy(out[i].head, bytes + offsets[i], size);
+        }
+        out[i].size = (uint32_t)size; /* a batch has at most 1 GiB */
+    }
+    return true;
+}
+
+static bool fill_microseconds(const struct duck_column *column,
+                              struct duck_call call,
+                              const struct duck_slice *slice, int64_t *out) {
+    const int64_t *values =
+        (const int64_t *)slice->cells->values + slice->first;
+    size_t count = slice->count;
+
+    for (size_t i = 0; i < count; i++) {
+        int64_t ns = values[i];
+
+        out[i] = ns / 1000;
+        if (ns % 1000 != 0 && ns != INT64_MIN) {
+            return duck_fail(
+                call, DUCK_ERROR_INPUT_INVALID,
+                "%s: column \"%s\" has timestamps finer than a "
+                "microsecond; use read_qres(..., nanoseconds=true)",
+                slice->path, column->name);
+        }
+    }
+    return true;
+}
+
+static void fill_rescaled(struct duck_column column, const int64_t *values,
+                          size_t count, void *out) {
+    for (size_t i = 0; i < count; i++) {
+        int64_t value = values[i];
+
+        if (column.conversion == CONVERT_DATE) {
+            ((int32_t *)out)[i] = (int32_t)(value / column.factor);
+        } else if (column.conversion == CONVERT_CLOCK) {
+            ((uint64_t *)out)[i] = (uint64_t)value * (uint64_t)column.factor;
+        } else if (column.conversion == CONVERT_DECIMAL_TO_DOUBLE) {
+            ((double *)out)[i] = (double)value / (double)column.factor;
+        } else if (column.width == sizeof(int16_t)) {
+            ((int16_t *)out)[i] = (int16_t)value;
+        } else if (column.width == sizeof(int32_t)) {
+            ((int32_t *)out)[i] = (int32_t)value;
+        } else {
+            ((struct duck_hugeint *)out)[i] =
+                (struct duck_hugeint){(uint64_t)value, value < 0 ? -1 : 0};
+        }
+    }
+}
+
+bool duck_column_fill(const struct duck_column *column, struct duck_call call,
+                      const struct duck_slice *slice, duck_vector vector) {
+    const struct qres_cells *cells = slice->cells;
+    uint64_t *validity;
+    void *out;
+
+    assert(slice->first % 8 == 0);
+    if (duck.vector_set_size(vector, slice->count, call.error) != 0 ||
+        duck.vector_get_data_mutable(vector, &out, call.error) != 0) {
+        return false;
+    }
+    if (cells->present != NULL) {
+        if (duck.vector_flat_get_validity_mutable(vector, &validity,
+                                                  call.error) != 0) {
+            return false;
+        }
+        /* DuckDB's platforms are little-endian, so the bitmaps agree. */
+        memcpy(validity, cells->present + slice->first / 8,
+               (slice->count + 7) / 8);
+    }
+    if (column->conversion == CONVERT_STRING) {
+        return (column->type == DUCK_TYPE_BLOB ||
+                check_utf8(column, call, slice)) &&
+               fill_strings(call, slice, vector, out);
+    }
+    if (column->conversion == CONVERT_NS_TO_US) {
+        return fill_microseconds(column, call, slice, out);
+    }
+    if (column->conversion == CONVERT_COPY) {
+        memcpy(out, (const char *)cells->values + slice->first * column->width,
+               slice->count * column->width);
+    } else {
+        fill_rescaled(*column, (const int64_t *)cells->values + slice->first,
+                      slice->count, out);
+    }
+    return true;
+}

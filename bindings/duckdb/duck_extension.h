@@ -1,0 +1,151 @@
+/*
+ * duck_extension.h: what the sources of the DuckDB extension share.
+ *
+ * Module: duckdb. Functions that return bool return false after they have put
+ * an error in the slot of their `call`.
+ */
+#ifndef QRES_DUCK_EXTENSION_H
+#define QRES_DUCK_EXTENSION_H
+
+#include "duck_api.h"
+#include "qres-scan.h"
+
+#define DUCK_FILTERS_MAX      256
+#define DUCK_FILTER_TEXT_SIZE 4096
+#define DUCK_DAY_US           INT64_C(86400000000)
+
+/* The callback that is running. */
+struct duck_call {
+    duck_context context;
+    duck_error *error;
+};
+
+/* The parameters of read_qres in order: the path, strings, then Booleans. */
+enum duck_parameter {
+    PARAMETER_PATH,
+    PARAMETER_START,
+    PARAMETER_STOP,
+    PARAMETER_TIME,
+    PARAMETER_TIME_FORMAT,
+    PARAMETER_PRIOR,
+    PARAMETER_FILENAME,
+    PARAMETER_NANOSECONDS,
+    PARAMETER_COUNT
+};
+
+/* How the values of a batch become those of a vector. */
+enum duck_conversion {
+    CONVERT_COPY,
+    CONVERT_STRING,
+    CONVERT_NS_TO_US,
+    CONVERT_DATE,
+    CONVERT_CLOCK,
+    CONVERT_DECIMAL,
+    CONVERT_DECIMAL_TO_DOUBLE
+};
+
+struct duck_column {
+    char *name;
+    char *label;   /* the name in SQL */
+    uint64_t kind; /* enum qres_kind */
+    uint32_t type; /* DUCK_TYPE_* */
+    enum duck_conversion conversion;
+    size_t width;   /* bytes per value in a vector */
+    int64_t factor; /* stored units per day, microseconds per unit, 10^scale */
+    int32_t precision; /* of a decimal */
+    int32_t scale;
+};
+
+/* Conditions that every row that satisfies the WHERE clause also satisfies. */
+struct duck_filters {
+    struct qres_filter list[DUCK_FILTERS_MAX];
+    size_t count;
+    char text[DUCK_FILTER_TEXT_SIZE]; /* their string constants */
+    size_t text_size;
+};
+
+/* A bound call of read_qres. */
+struct duck_table {
+    char **paths;                    /* NULL-terminated */
+    char *texts[PARAMETER_FILENAME]; /* the string arguments, or NULL */
+    bool has_filename;               /* that column follows `columns` */
+    bool has_nanoseconds;
+    struct duck_column *columns;
+    size_t column_count;
+    struct duck_filters filters;
+    struct qres_dataset *_Atomic dataset; /* until the first execution */
+    _Atomic uint64_t warning_count;
+};
+
+/* ---- duck_messages.c ----------------------------------------------------- */
+
+struct duck_str duck_str_of(const char *text);
+/* Replaces the non-ASCII bytes of `text` with '?' unless it is valid UTF-8. */
+struct duck_str duck_str_repair(char *text);
+bool duck_has_failed(struct duck_call call);
+/* These two return false, and keep an earlier error. */
+bool duck_fail(struct duck_call call, uint32_t code, const char *format, ...)
+    __attribute__((format(printf, 3, 4)));
+bool duck_fail_library(struct duck_call call, const struct qres_error *error);
+/* These two report a lack of memory and return NULL. */
+void *duck_calloc(struct duck_call call, uint64_t count, size_t size);
+char *duck_strdup(struct duck_call call, struct duck_str text);
+/* Directs this thread's library notices to `call`; NULL discards them. */
+void duck_notices_route(const struct duck_call *call);
+void duck_on_notice(void *table, const struct qres_error *notice);
+
+/* ---- duck_files.c -------------------------------------------------------- */
+
+/* Replaces `*path` with its expansion, such as that of "~"; rejects URLs. */
+bool duck_path_expand(struct duck_call call, char **path);
+/* Opens the files if DuckDB's settings allow it; otherwise returns NULL. */
+struct qres_dataset *duck_table_open(struct duck_table *table,
+                                     struct duck_call call);
+
+/* ---- duck_columns.c ------------------------------------------------------ */
+
+/* `keeps_ns` applies to timestamps without a declared unit. Sets no name. */
+struct duck_column duck_column_of(const struct qres_field *field,
+                                  const struct qres_logical *logical,
+                                  bool keeps_ns);
+
+/* Consecutive rows of one column of a batch. */
+struct duck_slice {
+    const char *path; /* for messages */
+    const struct qres_cells *cells;
+    size_t first; /* a multiple of 8 */
+    size_t count;
+};
+
+bool duck_column_fill(const struct duck_column *column, struct duck_call call,
+                      const struct duck_slice *slice, duck_vector vector);
+
+/* ---- duck_constants.c ---------------------------------------------------- */
+
+/* Stored values outside low..high compare as unequal to a SQL constant. */
+struct duck_constant {
+    struct qres_scalar low;
+    struct qres_scalar high;
+    bool is_exact; /* `low` is the constant itself; `high` is unset */
+};
+
+/* Returns the DUCK_TYPE_* of a value. */
+uint32_t duck_value_type(duck_value value);
+
+/*
+ * Expresses a constant in the stored values of the column that it is compared
+ * with. If `is_cast`, the column is cast to the constant's type first. Returns
+ * false, which is not an error, if that is impossible. Strings are borrowed.
+ */
+bool duck_constant_convert(const struct duck_column *column,
+                           duck_context context, duck_value value, bool is_cast,
+                           struct duck_constant *constant);
+
+/* ---- callbacks: duck_bind.c, duck_filters.c and duck_scan.c -------------- */
+
+void duck_on_bind(duck_info arguments, duck_info result, duck_context context,
+                  duck_error *error);
+void duck_on_filters(duck_info info, duck_context context, duck_error *error);
+void duck_scan_register(duck_table_function function, duck_error *error);
+
+#endif

@@ -1,0 +1,122 @@
+#!/usr/bin/env python3
+"""check_duck_api.py: compares duck_api.h with DuckDB's own headers.
+
+Usage: check_duck_api.py [INCLUDE]. Without the directory of the headers, cargo
+fetches them in the crate libduckdb-sys; the exit status is 77 if it cannot.
+"""
+
+import json
+import os
+import re
+import subprocess
+import sys
+import tarfile
+import tempfile
+from pathlib import Path
+
+OURS = Path(__file__).resolve().parent.parent / "duck_api.h"
+HEADERS = ("duckdb_v2.h", "duckdb_extension_v2.h")
+ENUMS = {"TYPE": "LOGICAL_TYPE_ID", "NODE": "EXPRESSION_TYPE", "ERROR": "ERROR",
+         "PARAMETER": "FUNCTION_PARAMETER_KIND", "LOG": "LOG"}
+TYPES = [(r"duckdb_v2_error_info_handle", "duck_error"),
+         (r"duckdb_v2_\w+_info_handle", "duck_info"),
+         (r"duckdb_v2_(\w+)_handle", r"duck_\1"),
+         (r"duckdb_v2_identifier_t", "struct duck_str"),
+         (r"duckdb_v2_(str|opaque|hugeint)(_t)?\b", r"struct duck_\1"),
+         (r"DUCKDB_V2_\w+", "uint32_t"), (r"idx_t", "uint64_t")]
+STRUCTS = {
+    "str": {"text": "ptr", "size": "len"},
+    "hugeint_t": {"low": "lower", "high": "upper"},
+    "bytes": {"size": "value.inlined.length", "head": "value.inlined.inlined",
+              "head[4]": "value.pointer.ptr"},
+    "opaque": {"state": "ptr", "release": "destroy", "equals": "equals"},
+    "extension_input": {"get_api": "get_api", "extension": "extension",
+                        "context": "context", "error": "err"}}
+CALLBACK = re.compile(r"typedef void \(\*(\w+)\)\((.*?)\);", re.S)
+
+
+def fetch_headers(version, directory):
+    major, minor, patch = map(int, version.split("."))
+    (directory / "lib.rs").touch()
+    (directory / "Cargo.toml").write_text(
+        '[package]\nname = "headers"\nversion = "0.0.0"\n[lib]\npath = "lib.rs"\n'
+        f'[dependencies]\nlibduckdb-sys = "~1.{major}{minor:02}{patch:02}"\n')
+    try:
+        listing = subprocess.check_output(
+            ["cargo", "metadata", "-q", "--format-version=1"], cwd=directory)
+    except (OSError, subprocess.CalledProcessError) as error:
+        print(f"cannot fetch DuckDB's headers with cargo: {error}")
+        sys.exit(77)
+    crate, = (Path(package["manifest_path"]).parent
+              for package in json.loads(listing)["packages"]
+              if package["name"] == "libduckdb-sys")
+    with tarfile.open(crate / "duckdb.tar.gz") as archive:
+        for name in HEADERS:
+            (directory / name).write_bytes(
+                archive.extractfile(f"duckdb/src/include/{name}").read())
+    return directory
+
+
+def in_our_types(parameters):
+    for pattern, ours in TYPES:
+        parameters = re.sub(pattern, ours, parameters)
+    return ", ".join(" ".join(re.sub(r"\w+$", "", item).split())
+                     for item in parameters.split(","))
+
+
+def real_functions(ours, include):
+    """{name: (position, parameters)} of the functions that return an error code."""
+    declarations, table = ((include / name).read_text("utf-8") for name in HEADERS)
+    known = {parameters: name for name, parameters in CALLBACK.findall(ours)}
+    for name, parameters in CALLBACK.findall(declarations):
+        table = table.replace(name, known.get(in_our_types(parameters), name))
+    entries = re.findall(r"(\w+)\s*\(\*duckdb_v2_(\w+)\)\s*\((.*?)\);", table, re.S)
+    return {name: (position, in_our_types(parameters))
+            for position, (result, name, parameters) in enumerate(entries)
+            if result == "DUCKDB_V2_ERROR"}
+
+
+def function_claims(ours, include):
+    """Yields pairs of a C condition and the message for its failure."""
+    real = real_functions(ours, include)
+    entries = re.findall(r"X\((\d+), (\w+), (.*?)\)", re.sub(r"[\\\s]+", " ", ours))
+    yield (f"sizeof duck == {len(entries)} * sizeof(void *)", "unparsed functions")
+    for position, name, parameters in entries:
+        full = name if name in real else f"table_function_{name}"
+        found = real.get(full)
+        yield (f"{int(found == (int(position), parameters))} && "
+               f"offsetof(duckdb_ext_api_v2, duckdb_v2_{full}) == "
+               f"{position} * sizeof(void *)", f"{name}: expected {found}")
+
+
+def type_claims(ours):
+    for family, name in re.findall(r"DUCK_([A-Z]+)_(\w+) =", ours):
+        yield (f"(int)DUCK_{family}_{name} == (int)DUCKDB_V2_{ENUMS[family]}_{name}",
+               name)
+    for name, members in STRUCTS.items():
+        own, real = f"struct duck_{name.removesuffix('_t')}", f"struct duckdb_v2_{name}"
+        yield f"sizeof({own}) == sizeof({real})", own
+        for left, right in members.items():
+            yield f"offsetof({own}, {left}) == offsetof({real}, {right})", own
+
+
+def main():
+    ours = OURS.read_text("utf-8")
+    version = re.search(r'DUCK_VERSION "v(.*)"', ours)[1]
+    with tempfile.TemporaryDirectory() as directory:
+        include = (Path(sys.argv[1]) if sys.argv[1:] else
+                   fetch_headers(version, Path(directory)))
+        claims = [*function_claims(ours, include), *type_claims(ours)]
+        program = f'#include "{OURS}"\n#include <stddef.h>\n#include <{HEADERS[1]}>\n'
+        program += "".join(f'_Static_assert({claim}, "{text}");\n'
+                           for claim, text in claims)
+        status = subprocess.run(
+            [*os.environ.get("CC", "cc").split(), "-fsyntax-only", f"-I{include}",
+             "-DDUCKDB_V2_API_ALLOW_UNSTABLE=1", "-DDUCKDB_BUILD_STATIC_EXTENSION",
+             "-xc", "-"], input=program.encode(), check=False).returncode
+    print(f"{'not ok' if status else 'ok'} 1 - {len(claims)} declarations")
+    return status
+
+
+if __name__ == "__main__":
+    sys.exit(main())
