@@ -7,6 +7,8 @@ package carries a copy of them in `tree/`, so that it builds without a network.
 import os
 import re
 import shutil
+import subprocess
+import sys
 from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
@@ -15,7 +17,12 @@ from setuptools.command.build_ext import build_ext
 from setuptools.command.sdist import sdist
 
 HERE = Path(__file__).resolve().parent
-PARTS = ("core", "host", "include", "tools", "LICENSE")
+PARTS = ("bindings/duckdb", "core", "host", "include", "tools", "LICENSE")
+DUCKDB_EXTENSION = "qres.duckdb_extension"
+# The wheel contains the library twice, and -O3 makes code much larger. It is kept
+# for the codecs and the scan; these sources are compiled with -O2.
+COMPACT = re.compile(r'/host/(?!batch/|file/typed/)(\w+/){1,2}\w+\.c"$')
+COMPACT_SUFFIX = "-compact.c"
 
 
 def tree() -> Path:
@@ -32,19 +39,72 @@ def version() -> str:
     return found[1]
 
 
+def split_source(source: str) -> "list[str]":
+    """Divides the #include lines of a joined source by their optimisation level."""
+    parts: dict[str, str] = {}
+    for line in Path(source).read_text("utf-8").splitlines(keepends=True):
+        name = source[:-2] + (COMPACT_SUFFIX if COMPACT.search(line) else "-fast.c")
+        parts[name] = parts.get(name, "") + line
+    for name, text in parts.items():
+        Path(name).write_text(text, "utf-8")
+    return list(parts)
+
+
+def link_options(entry: str, directory: str) -> "list[str]":
+    """Exports one function, and omits the code that it does not reach."""
+    if sys.platform == "darwin":
+        return [f"-Wl,-dead_strip,-exported_symbol,_{entry}"]
+    script = Path(directory, f"{entry}.map")
+    script.write_text(f"{{ global: {entry}; local: *; }};\n")
+    return [f"-Wl,--gc-sections,--version-script={script}"]
+
+
 class ParallelBuild(build_ext):
-    """Compiles as many files at a time as there are processors."""
+    """Compiles on all processors, and links the module and the DuckDB extension."""
 
     def build_extensions(self):  # type: ignore
         compile_all = self.compiler.compile
 
-        def compile_each(sources, *arguments, **options):  # type: ignore
+        def compile_each(sources, extra_postargs, **options):  # type: ignore
+            def compile_one(source):  # type: ignore
+                level = ["-O2"] if source.endswith(COMPACT_SUFFIX) else []
+                return compile_all([source], extra_postargs=extra_postargs + level,
+                                   **options)
+
             with ThreadPoolExecutor(os.cpu_count()) as pool:
-                return sum(pool.map(lambda source: compile_all(
-                    [source], *arguments, **options), sources), [])
+                return sum(pool.map(compile_one, sources), [])
 
         self.compiler.compile = compile_each
+        native, = self.extensions
+        native.sources[1:] = sum(map(split_source, native.sources[1:]), [])
+        native.extra_compile_args += ["-ffunction-sections", "-fdata-sections"]
+        if sys.platform == "linux":  # no exception passes through the library
+            native.extra_compile_args.append("-fno-asynchronous-unwind-tables")
+        common = list(native.extra_link_args)
+        native.extra_link_args += link_options("PyInit__native", self.build_temp)
         super().build_extensions()
+        self.build_duckdb(native, common)  # type: ignore
+
+    def build_duckdb(self, native, link_arguments):  # type: ignore
+        """Reuses the objects of the module, except its first: the cffi wrapper."""
+        source = tree() / "bindings" / "duckdb"
+        target = Path(self.get_ext_fullpath(native.name)).with_name(DUCKDB_EXTENSION)
+        objects = self.compiler.compile(
+            sorted(map(str, source.glob("*.c"))), output_dir=self.build_temp,
+            macros=native.define_macros, include_dirs=[str(tree() / "include")],
+            extra_postargs=native.extra_compile_args)
+        objects += self.compiler.object_filenames(native.sources[1:],
+                                                  output_dir=self.build_temp)
+        exports = link_options("qres_init_c_api_v2", self.build_temp)
+        self.compiler.link_shared_object(
+            objects, str(target), libraries=native.libraries,
+            extra_postargs=link_arguments + exports)
+        subprocess.run(["sh", source / "add_trailer.sh", target], check=True)
+
+    def copy_extensions_to_source(self):  # type: ignore
+        """Completes an in-place or editable build."""
+        super().copy_extensions_to_source()
+        shutil.copy2(Path(self.build_lib, "qres", DUCKDB_EXTENSION), HERE / "qres")
 
 
 class SourcePackage(sdist):

@@ -13,6 +13,7 @@ from .anomaly_detection import Anomaly, anomalies
 from .arrays import compress, decompress
 from .converting import Converted, convert
 from .dask_frames import read_dask
+from .duckdb_connection import connect_duckdb, duckdb_extension
 from .errors import (
                      ColumnError,
                      DataError,
@@ -46,5 +47,6 @@ __all__ = [
     "FileTakenError", "MissingFileError", "Notice", "QresError", "Rows", "SpaceError",
     "Swarm", "SwarmAccessError", "SwarmConnectionError", "SwarmModel",
     "SwarmTimeoutError", "Table", "UsageError", "Watched", "anomalies", "append",
-    "compress", "compress_adaptive", "convert", "decompress", "decompress_adaptive",
-    "open", "read_dask", "scan_polars", "watch", "write"]
+    "compress", "compress_adaptive", "connect_duckdb", "convert", "decompress",
+    "decompress_adaptive", "duckdb_extension", "open", "read_dask", "scan_polars",
+    "watch", "write"]

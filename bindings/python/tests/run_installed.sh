@@ -26,7 +26,7 @@ rm -rf "$folder/source"
 mkdir "$folder/source"
 cp -r "$package/qres" "$package"/*.py "$package"/*.toml "$package"/*.md \
     "$folder/source"
-rm -f "$folder"/source/qres/*.so
+rm -f "$folder"/source/qres/*.so "$folder"/source/qres/*.duckdb_extension
 ln -s "$tree" "$folder/source/tree"
 "$folder/bin/pip" wheel -q --disable-pip-version-check --no-deps \
     --no-build-isolation -w "$folder/source/dist" "$folder/source"
@@ -45,6 +45,8 @@ if [ $# -gt 4 ]; then
         QRES_SEEDS=10 "$folder/bin/python" -B "$package/tests/test_$test.py" \
             "$tree" "$qres"
     done
+    QRES_SEEDS=20 "$folder/bin/python" -B \
+        "$package/tests/test_duckdb.py" "$tree" "$qres"
     QRES_MUTATIONS=3000 "$folder/bin/python" -B \
         "$package/tests/test_convert_xlsx.py" "$tree" "$qres"
     exec "$folder/bin/python" -B "$package/tests/test_boundaries.py" --seeds 10
