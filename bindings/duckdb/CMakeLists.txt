@@ -1,6 +1,6 @@
 # CMakeLists.txt: qres.duckdb_extension, which contains the libraries it uses.
 file(GLOB sources CONFIGURE_DEPENDS *.c)
-add_library(qres_duckdb MODULE ${sources})
+add_library(qres_duckdb SHARED ${sources}) # Zig cannot link a MODULE for macOS
 set_target_properties(qres_duckdb PROPERTIES
   PREFIX "" OUTPUT_NAME qres SUFFIX .duckdb_extension
   LIBRARY_OUTPUT_DIRECTORY ${PROJECT_BINARY_DIR} C_VISIBILITY_PRESET hidden
@@ -12,8 +12,15 @@ add_library(qres_duckdb_needs INTERFACE)
 target_link_libraries(qres_duckdb_needs INTERFACE $<LINK_ONLY:qres_host_dataset>)
 target_link_libraries(qres_duckdb PRIVATE qres_duckdb_needs libqres qres_flags)
 if(APPLE)
-  target_link_options(qres_duckdb PRIVATE
-    LINKER:-dead_strip,-exported_symbol,_qres_init_c_api_v2)
+  # Zig's linker lacks this option. The public functions then stay visible,
+  # which is harmless because macOS binds symbols per library.
+  include(CheckLinkerFlag)
+  check_linker_flag(C LINKER:-exported_symbol,_main QRES_HAVE_EXPORTED_SYMBOL)
+  if(QRES_HAVE_EXPORTED_SYMBOL)
+    target_link_options(qres_duckdb PRIVATE
+      LINKER:-exported_symbol,_qres_init_c_api_v2)
+  endif()
+  target_link_options(qres_duckdb PRIVATE LINKER:-dead_strip)
 else()
   target_link_options(qres_duckdb PRIVATE LINKER:--gc-sections
     LINKER:--version-script=${CMAKE_CURRENT_SOURCE_DIR}/duck_exports.map)

@@ -51,9 +51,9 @@ def split_source(source: str) -> "list[str]":
 
 
 def link_options(entry: str, directory: str) -> "list[str]":
-    """Exports one function, and omits the code that it does not reach."""
-    if sys.platform == "darwin":
-        return [f"-Wl,-dead_strip,-exported_symbol,_{entry}"]
+    """Omits unreachable code and, except on macOS, exports only one function."""
+    if sys.platform == "darwin":  # binds symbols per library, so exports cannot clash
+        return ["-Wl,-dead_strip"]
     script = Path(directory, f"{entry}.map")
     script.write_text(f"{{ global: {entry}; local: *; }};\n")
     return [f"-Wl,--gc-sections,--version-script={script}"]
