@@ -203,9 +203,9 @@ struct qres_selection {
     const char *rows;    /* instead of first_row and end_row: "10:20", "5:" */
     /* Updated with each batch, so it must outlive the iterator; or NULL. */
     struct qres_counts *counts;
+    uint64_t filter_count;
     /* [filter_count] conditions that rows must satisfy; not for exports. */
     const struct qres_filter *filters;
-    uint64_t filter_count;
     uint64_t later[3]; /* reserved */
 };
 

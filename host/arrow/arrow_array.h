@@ -16,7 +16,7 @@
 int arrow_array_make(const struct arrow_type *type,
                      const struct qres_cells *cells, uint64_t count,
                      struct ArrowArray *out);
-/* Like arrow_array_make for a verbatim type, but takes over the allocated values. */
+/* Like arrow_array_make for a verbatim type, but takes over the values. */
 int arrow_array_adopt(struct qres_buffer *values, const uint8_t *present,
                       uint64_t count, struct ArrowArray *out);
 /* A record batch whose children are yet to be made. */

@@ -10,34 +10,34 @@
 
 #ifdef QRES_AVX2
 #define KERNEL_LOOP static inline __attribute__((always_inline)) void
-#define KERNEL(name, arguments, ...)                                           \
-    KERNEL_LOOP name##_loop(__VA_ARGS__);                                      \
-    QRES_AVX2 static void name##_avx2(__VA_ARGS__) {                           \
+#define KERNEL(name, arguments, parameters)                                    \
+    KERNEL_LOOP name##_loop parameters;                                        \
+    QRES_AVX2 static void name##_avx2 parameters {                             \
         name##_loop arguments;                                                 \
     }                                                                          \
-    void name(__VA_ARGS__) {                                                   \
+    void name parameters {                                                     \
         if ((qres_kernels_here() & QRES_KERNEL_AVX2) != 0) {                   \
             name##_avx2 arguments;                                             \
         } else {                                                               \
             name##_loop arguments;                                             \
         }                                                                      \
     }                                                                          \
-    KERNEL_LOOP name##_loop(__VA_ARGS__)
+    KERNEL_LOOP name##_loop parameters
 #else
-#define KERNEL(name, arguments, ...) void name(__VA_ARGS__)
+#define KERNEL(name, arguments, parameters) void name parameters
 #endif
 
 KERNEL(kernel_mark_present, (cells, count, null, marks),
-       const int64_t *restrict cells, size_t count, int64_t null,
-       uint8_t *restrict marks) {
+       (const int64_t *restrict cells, size_t count, int64_t null,
+        uint8_t *restrict marks)) {
     for (size_t i = 0; i < count; i++) {
         marks[i] = cells[i] != null;
     }
 }
 
 KERNEL(kernel_mark_range, (keys, marks, count, range, matches),
-       const int64_t *restrict keys, const uint8_t *restrict marks,
-       size_t count, struct key_range range, uint8_t *restrict matches) {
+       (const int64_t *restrict keys, const uint8_t *restrict marks,
+        size_t count, struct key_range range, uint8_t *restrict matches)) {
     uint8_t flip = range.is_inverted;
 
     for (size_t i = 0; i < count; i++) {
@@ -47,8 +47,8 @@ KERNEL(kernel_mark_range, (keys, marks, count, range, matches),
     }
 }
 
-KERNEL(kernel_find_range, (cells, count, range), const int64_t *cells,
-       size_t count, struct key_range *range) {
+KERNEL(kernel_find_range, (cells, count, range),
+       (const int64_t *cells, size_t count, struct key_range *range)) {
     int64_t below = INT64_MAX - 1; /* INT64_MIN - 1 wraps to above this */
     int64_t high = INT64_MIN;
 
@@ -61,16 +61,16 @@ KERNEL(kernel_find_range, (cells, count, range), const int64_t *cells,
     *range = (struct key_range){below + 1, high, false};
 }
 
-KERNEL(kernel_scale, (cells, count, factor, offset), int64_t *cells,
-       size_t count, int64_t factor, int64_t offset) {
+KERNEL(kernel_scale, (cells, count, factor, offset),
+       (int64_t * cells, size_t count, int64_t factor, int64_t offset)) {
     for (size_t i = 0; i < count; i++) {
         cells[i] = qres_int64((uint64_t)cells[i] * (uint64_t)factor +
                               (uint64_t)offset);
     }
 }
 
-KERNEL(kernel_order_floats, (cells, count, magnitude, infinity), int64_t *cells,
-       size_t count, int64_t magnitude, int64_t infinity) {
+KERNEL(kernel_order_floats, (cells, count, magnitude, infinity),
+       (int64_t * cells, size_t count, int64_t magnitude, int64_t infinity)) {
     for (size_t i = 0; i < count; i++) {
         int64_t size = cells[i] & magnitude;
         int64_t key = size == cells[i] ? size : ~size;

@@ -168,7 +168,7 @@ static int examine_file(struct qres_dataset *dataset, uint64_t index,
         file->has_ambiguous_dates = files_dates_add(dates, file->open);
     }
     mute_callbacks(&file->open->options);
-    /* The last files stay open, because a recorder is likeliest to change them. */
+    /* The last files stay open, because a recorder may change them. */
     if (!file->has_ambiguous_dates) {
         if (dataset->info.file_count - index <= DATASET_OPEN_MAX) {
             return QRES_OK;

@@ -1,5 +1,5 @@
 /*
- * files_scan.c: runs the iterator of one file on a scan, for filters and threads.
+ * files_scan.c: filters and threads for the iterator of one file.
  *
  * Module: library; public headers: qres-files.h, qres-scan.h.
  */

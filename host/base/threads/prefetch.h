@@ -27,7 +27,7 @@ struct prefetch_job {
 /* Starts the threads. Returns 0 or QRES_E_MEMORY. */
 QRES_MUST_CHECK int prefetch_open(struct prefetch **prefetch,
                                   const struct prefetch_job *job);
-/* Returns the slot of the next item, which is the caller's until the next call. */
+/* Returns the next item's slot, which is the caller's until the next call. */
 uint32_t prefetch_take(struct prefetch *prefetch);
 /* Waits for the items in progress, and drops the others. Accepts NULL. */
 void prefetch_close(struct prefetch *prefetch);

@@ -410,7 +410,7 @@ int selection_rows_by_time(struct printer *printer) {
 
 /* ---- groups ------------------------------------------------------------- */
 
-/* The earliest and the latest time of a row group, if its index record tells. */
+/* The earliest and the latest time of a row group, if the index tells. */
 static bool find_place_times(const struct printer *printer,
                              const struct group_place *place,
                              struct qres_moment range[2]) {
