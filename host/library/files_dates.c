@@ -10,6 +10,7 @@
 
 #include "column_role.h"
 #include "files_door.h"
+#include "native_only.h"
 
 static void describe_file(const struct qres_file *file,
                           const struct time_key *key,
@@ -58,6 +59,19 @@ static bool add_times(struct files_dates *dates, const struct dated_file *own,
     return false;
 }
 
+/* Whether the schema record already shows that there is no evidence. */
+static bool has_fixed_order(const struct qres_file *file,
+                            const struct table_groups *groups) {
+    struct schema_record record = {0};
+    bool is_fixed = file->time.columns == NULL &&
+                    schema_record_read(&record, &groups->in,
+                                       groups->column_count) == QRES_OK &&
+                    !is_evidence(record.times.key.format);
+
+    schema_record_close(&record);
+    return is_fixed;
+}
+
 bool files_dates_add(struct files_dates *dates, const struct qres_file *file) {
     struct table_groups groups = {0};
     struct fault ignored = {0};
@@ -72,6 +86,7 @@ bool files_dates_add(struct files_dates *dates, const struct qres_file *file) {
         files_input(file, true, &in, &ignored) == QRES_OK &&
         table_groups_open(&groups, &in, &file->prior.prior, &ignored) ==
             QRES_OK &&
+        !NATIVE_ONLY(has_fixed_order(file, &groups)) &&
         time_columns_find(&times, &groups, &file->time, &ignored) == QRES_OK &&
         is_evidence(times.key.format)) {
         describe_file(file, &times.key, &groups.reader.schema, &own);

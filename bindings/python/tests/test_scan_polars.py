@@ -148,6 +148,16 @@ def test_only_the_needed_bytes_are_read(directory):
                 path.name, i, source.bytes)
 
 
+def test_daily_files_from_text_are_pruned(directory):
+    sources = []
+    for i, part in enumerate(weather(45_000).iter_slices(15_000)):
+        part.write_csv(directory / f"{i}.csv")
+        command("compress", directory / f"{i}.csv")
+        sources.append(Counted(directory / f"{i}.qres"))
+    assert len(qres.scan_polars(sources).filter(col("temp") > 100).collect()) == 1
+    assert [one.bytes > 16_000 for one in sources] == [False, True, False]
+
+
 def test_a_column_costs_its_pages_and_those_of_its_predictors(directory):
     jena = pl.read_csv(Path(sys.argv[1]) / "samples/jena.csv").drop("Date Time")
     qres.write(directory / "a.qres", pl.concat([jena] * 30))

@@ -12,6 +12,9 @@
 
 /* Bytes of text from which a new file gets a record. */
 #define SCHEMA_RECORD_TEXT_MIN ((uint64_t)4 << 20)
+/* So does one of at least this compressed size, in all and per column. */
+#define SCHEMA_RECORD_FILE_MIN   65536
+#define SCHEMA_RECORD_COLUMN_MIN 8192
 
 /*
  * Raise it when inference gives other results or keeps other counts. Records

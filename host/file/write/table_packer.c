@@ -264,10 +264,12 @@ static uint64_t record_text_min(const struct pack_job *job) {
 static bool may_need_record(const struct table_packer *table,
                             const struct qres_table_group *first) {
     const struct pack_job *job = table->job;
+    uint64_t least =
+        job->record_min != 0 ? job->record_min : SCHEMA_RECORD_FILE_MIN;
 
-    return table->counts->bytes >= record_text_min(job) ||
+    return table->counts->bytes >= least ||
            (first->rows == group_rows(table) &&
-            (!job->in->can_seek || job->in->size >= record_text_min(job)));
+            (!job->in->can_seek || job->in->size >= least));
 }
 
 static void begin_record(struct table_packer *table,
@@ -293,10 +295,29 @@ static void begin_record(struct table_packer *table,
     }
 }
 
+/*
+ * Without a record, a query of one column would read all of them to infer the
+ * types. Ambiguous dates are left to inference, which warns of each column.
+ */
+static bool repays_record(const struct table_packer *table) {
+    const struct page_directory_writer *written = &table->packer.directory;
+
+    return table->schema.record.has_state &&
+           table->counts->bytes >= SCHEMA_RECORD_FILE_MIN &&
+           written->group_bytes >= SCHEMA_RECORD_FILE_MIN &&
+           written->group_bytes / SCHEMA_RECORD_COLUMN_MIN >=
+               written->column_count;
+}
+
 static int finish_table(struct table_packer *table) {
+    int result = packer_flush(&table->packer, table->fault);
+
+    if (result != QRES_OK) {
+        return result;
+    }
     table->counts->unsplit = qres_table_encoder_unsplit(table->source);
     bound_table_list(&table->bound, table->counts);
-    if (table->job->tail != NULL ||
+    if (table->job->tail != NULL || repays_record(table) ||
         table->counts->bytes >= record_text_min(table->job)) {
         schema_builder_finish(&table->schema, &table->packer.trailer);
     }
