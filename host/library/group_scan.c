@@ -7,6 +7,7 @@
 
 #include <stdlib.h>
 #include <string.h>
+#include <unistd.h>
 
 #include "prefetch.h"
 
@@ -51,9 +52,28 @@ int group_scan_open(struct group_scan *scan, struct fault *fault) {
     return QRES_OK;
 }
 
+/*
+ * A forked child has no workers, and their memory may be half written. It is
+ * abandoned, and the scan continues with new threads.
+ */
+static void recover_from_fork(struct group_scan *scan) {
+    if (scan->prefetch == NULL || scan->worker_count < 2 ||
+        scan->process == getpid()) {
+        return;
+    }
+    scan->prefetch = NULL;
+    for (uint32_t i = 0; i < scan->worker_count; i++) {
+        scan->cursors[i] = (struct scan_cursor){.plan = &scan->plan};
+    }
+    for (uint32_t i = 0; i < PREFETCH_SLOTS(scan->worker_count); i++) {
+        memset(&scan->slots[i], 0, sizeof *scan->slots);
+    }
+}
+
 void group_scan_seek(struct group_scan *scan, uint64_t first, uint64_t end) {
     uint64_t count = scan->plan.table.group_count;
 
+    recover_from_fork(scan);
     prefetch_close(scan->prefetch);
     scan->prefetch = NULL;
     scan->end = end < count ? end : count;
@@ -93,6 +113,8 @@ int group_scan_next(struct group_scan *scan, struct scan_batch **batch,
     int result = QRES_OK;
 
     QRES_ASSERT(scan->next < scan->end);
+    recover_from_fork(scan);
+    scan->process = getpid();
     if (scan->prefetch == NULL &&
         prefetch_open(&scan->prefetch, &job) != QRES_OK) {
         (void)fault_code(fault, QRES_E_MEMORY);
@@ -113,6 +135,7 @@ int group_scan_next(struct group_scan *scan, struct scan_batch **batch,
 }
 
 void group_scan_close(struct group_scan *scan) {
+    recover_from_fork(scan);
     prefetch_close(scan->prefetch);
     for (uint32_t i = 0; i < scan->worker_count; i++) {
         scan_cursor_close(&scan->cursors[i]);

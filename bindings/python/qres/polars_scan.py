@@ -1,6 +1,10 @@
 """polars_scan.py: a table as a lazy polars frame."""
 
+import atexit
+import functools
 import importlib
+import time
+import weakref
 from collections.abc import Iterator
 from dataclasses import replace
 from typing import TYPE_CHECKING, Any, Optional
@@ -17,6 +21,19 @@ from .tables import Table, open_table
 
 if TYPE_CHECKING:
     import polars
+
+RUNNING: "weakref.WeakSet[Any]" = weakref.WeakSet()  # generators that polars holds
+register_once = functools.cache(atexit.register)
+
+
+def wait_for_scans() -> None:
+    """A thread of polars reads on after `head`, and aborts Python if it is exiting."""
+    idle = 0
+    for _ in range(1000):
+        time.sleep(0.005)
+        idle = 0 if any(one.gi_running for one in list(RUNNING)) else idle + 1
+        if idle >= (20 if RUNNING else 4):
+            return
 
 
 def read_eagerly(file: File, choice: Choice) -> Any:
@@ -84,6 +101,12 @@ class Scan:
 
     def __call__(self, columns: Optional[list[str]], predicate: Any,
                  row_limit: Optional[int], batch_size: Optional[int]) -> Iterator[Any]:
+        register_once(wait_for_scans)
+        RUNNING.add(frames := self.run(columns, predicate, row_limit))
+        return frames
+
+    def run(self, columns: Optional[list[str]], predicate: Any,
+            row_limit: Optional[int]) -> Iterator[Any]:
         polars = require("polars")
         wanted = list(self.schema) if columns is None else columns
         tested: list[str] = []

@@ -9,6 +9,7 @@ import gc
 import http.server
 import io
 import pickle
+import subprocess
 import sys
 import threading
 import unittest
@@ -136,6 +137,19 @@ def test_a_stream_outlives_its_table(directory):
         reader = pa.RecordBatchReader.from_stream(qres.open(source))
         gc.collect()
         assert pl.from_arrow(reader.read_all()).equals(FRAME)
+
+
+def test_a_forked_child_continues_a_stream(directory):
+    script = """if True:
+        import os, sys, pyarrow, qres
+        rows = pyarrow.RecordBatchReader.from_stream(qres.open(sys.argv[1], threads=2))
+        count = len(rows.read_next_batch())
+        if os.fork():
+            assert os.wait()[1] == 0
+        print(count + sum(map(len, rows)))"""
+    qres.write(directory / "a.qres", FRAME, level="fast")
+    assert subprocess.check_output([sys.executable, "-c", script, directory / "a.qres"],
+                                   timeout=300).split() == [b"140000"] * 2
 
 
 if __name__ == "__main__":
