@@ -8,7 +8,8 @@
 
 #include "group_scan.h"
 
-#define DATASET_OPEN_MAX 8
+#define DATASET_OPEN_MAX  8
+#define DATASET_PATH_SIZE 4096
 
 /* The statistics of one column over a whole file. */
 struct column_summary {
@@ -22,6 +23,7 @@ struct dataset_file {
     /* [summary_count] by field of the dataset; NULL: nothing is known. */
     struct column_summary *summaries;
     uint32_t summary_count;
+    uint32_t names_checksum; /* to notice that it has been replaced */
     bool has_ambiguous_dates;
 };
 
@@ -41,8 +43,9 @@ struct qres_dataset {
     struct qres_file reporter;
     struct qres_text_hints hints;
     uint8_t date_order;
-    struct qres_buffer paths;  /* char * */
-    struct qres_buffer groups; /* struct qres_row_group */
+    char directory[DATASET_PATH_SIZE]; /* current when it was opened, or "" */
+    struct qres_buffer paths;          /* char * */
+    struct qres_buffer groups;         /* struct qres_row_group */
     struct dataset_file *files;
     struct dataset_schema schema;
     struct qres_dataset_info info;
@@ -54,7 +57,8 @@ int dataset_list_paths(const char *pattern, struct qres_buffer *paths,
 
 /* dataset_schema.c: adds the columns of a file, and widens known ones. */
 int dataset_schema_add(struct dataset_schema *schema,
-                       const struct qres_file *file, struct fault *fault);
+                       const struct qres_file *file, bool is_alone,
+                       struct fault *fault);
 void dataset_schema_free(struct dataset_schema *schema);
 
 /* dataset_open.c */

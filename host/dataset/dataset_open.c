@@ -3,13 +3,16 @@
  *
  * Module: dataset; public header: qres-scan.h.
  */
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <unistd.h>
 
 #include "batch_cast.h"
 #include "dataset.h"
 #include "date_order.h"
 #include "files_dates.h"
+#include "qres/hash.h"
 
 int dataset_fail(const struct qres_dataset *dataset, const char *path,
                  const struct fault *fault, struct qres_error *error) {
@@ -27,25 +30,50 @@ static void mute_callbacks(struct qres_options *options) {
     options->threads = 0;
 }
 
+static uint32_t checksum_names(const struct qres_file *file) {
+    uint32_t checksum = 0;
+
+    for (uint64_t i = 0; i < file->info.field_count; i++) {
+        const char *name = file->fields[i].name;
+
+        checksum =
+            qres_crc32c(checksum, (const uint8_t *)name, strlen(name) + 1);
+    }
+    return checksum;
+}
+
 static int reopen_dataset_file(const void *context, uint64_t index,
                                struct qres_file **file, struct fault *fault) {
     const struct qres_dataset *dataset = context;
     const struct dataset_file *own = &dataset->files[index];
     struct qres_options options = dataset->reporter.options;
+    const char *path = dataset->info.paths[index];
+    char absolute[2 * DATASET_PATH_SIZE];
 
     if (own->open != NULL) {
         *file = files_share(own->open);
         return QRES_OK;
     }
     mute_callbacks(&options);
-    *file = files_open(dataset->info.paths[index], &options, fault);
+    if (path[0] != '/' && dataset->directory[0] != '\0') {
+        (void)snprintf(absolute, sizeof absolute, "%s/%s", dataset->directory,
+                       path);
+        path = absolute;
+    }
+    *file = files_open(path, &options, fault);
     if (fault->result != QRES_OK) {
         return fault->result;
     }
     if (own->has_ambiguous_dates) {
         files_dates_apply(*file, dataset->date_order);
     }
-    return files_know(*file, fault);
+    if (files_know(*file, fault) == QRES_OK &&
+        checksum_names(*file) != own->names_checksum) {
+        return fault_set(fault, QRES_E_DATA,
+                         "the file has other columns than when it was opened; "
+                         "open it again");
+    }
+    return fault->result;
 }
 
 static struct qres_statistics get_file_summary(const void *context,
@@ -158,7 +186,8 @@ static int examine_file(struct qres_dataset *dataset, uint64_t index,
                             &dataset->reporter.options, fault);
     if (fault->result != QRES_OK || files_know(file->open, fault) != QRES_OK ||
         list_file_groups(dataset, index, fault) != QRES_OK ||
-        dataset_schema_add(&dataset->schema, file->open, fault) != QRES_OK) {
+        dataset_schema_add(&dataset->schema, file->open,
+                           dataset->info.file_count == 1, fault) != QRES_OK) {
         return fault->result;
     }
     if (dataset->info.file_count == 1) {
@@ -167,6 +196,7 @@ static int examine_file(struct qres_dataset *dataset, uint64_t index,
                QRES_ORDER_NONE) {
         file->has_ambiguous_dates = files_dates_add(dates, file->open);
     }
+    file->names_checksum = checksum_names(file->open);
     mute_callbacks(&file->open->options);
     /* The last files stay open, because a recorder may change them. */
     if (!file->has_ambiguous_dates) {
@@ -274,6 +304,9 @@ int qres_dataset_open(struct qres_dataset **dataset, const char *const *paths,
     }
     atomic_init(&made->users, 1);
     made->self = made;
+    if (getcwd(made->directory, sizeof made->directory) == NULL) {
+        made->directory[0] = '\0';
+    }
     made->reporter.self = &made->reporter;
     if (options != NULL) {
         made->reporter.options = *options;

@@ -117,11 +117,12 @@ static void compare_column_units(struct merged_column column,
 
 static void merge_column(struct dataset_schema *schema,
                          struct merged_column column,
-                         const struct qres_file *file, uint32_t index) {
+                         const struct qres_file *file, uint32_t index,
+                         bool is_null) {
     const struct qres_meaning *meaning =
         file_meanings_of(&file->printer.meanings, index);
     const struct qres_field *field = &file->fields[index];
-    bool has_values = file->info.row_count != 0 &&
+    bool has_values = !is_null && file->info.row_count != 0 &&
                       (meaning == NULL || meaning->kind != QRES_MEANING_EMPTY);
 
     if (!column.traits->has_values) {
@@ -164,8 +165,74 @@ static bool append_column(struct dataset_schema *schema, const char *name) {
            qres_buffer_put(&schema->traits, &traits, sizeof traits) == QRES_OK;
 }
 
+/* Whether the file would set or change the type of any column. */
+static bool affects_types(const struct dataset_schema *schema,
+                          const struct qres_file *file) {
+    const struct qres_field *fields = (const void *)schema->fields.data;
+    const struct qres_logical *types = (const void *)schema->types.data;
+    const struct column_traits *traits = (const void *)schema->traits.data;
+
+    for (uint32_t i = 0; i < file->info.field_count; i++) {
+        uint32_t at =
+            scan_find_field(fields, schema->count, file->fields[i].name, i);
+
+        if (at == schema->count || !traits[at].has_values ||
+            fields[at].kind != file->fields[i].kind ||
+            types[at].type != file->types[i].type) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* Only a first row group can lack statistics, and then it is decoded. */
+static int find_null_columns(struct qres_rows *rows, bool *is_null,
+                             struct fault *fault) {
+    const struct group_index *index = &rows->printer.index;
+    int result = files_directory(rows->file, &rows->job.directory, fault);
+
+    memset(is_null, true, rows->columns.count * sizeof *is_null);
+    for (size_t k = 0; k < index->count && result == QRES_OK; k++) {
+        const struct qres_index_group *stored = &index->list[k].group;
+        const struct qres_row_group group = {0, index->list[k].first_row,
+                                             stored->row_count};
+        bool decodes =
+            k == 0 && page_directory_find(rows->job.directory, stored->offset,
+                                          stored->size) == NULL;
+
+        result = decodes ? files_rows_decode(rows, &group, fault) : QRES_OK;
+        for (uint32_t i = 0; i < rows->columns.count && result == QRES_OK;
+             i++) {
+            const struct qres_buffer *marks = &rows->columns.of[i].marks;
+            struct qres_statistics statistics;
+
+            if (decodes) {
+                is_null[i] = memchr(marks->data, 1, marks->size) == NULL;
+            } else if (is_null[i]) {
+                result =
+                    files_rows_statistics(rows, i, &group, &statistics, fault);
+                is_null[i] = !statistics.may_have_values;
+            }
+        }
+    }
+    return result;
+}
+
 int dataset_schema_add(struct dataset_schema *schema,
-                       const struct qres_file *file, struct fault *fault) {
+                       const struct qres_file *file, bool is_alone,
+                       struct fault *fault) {
+    bool is_null[QRES_COLUMNS_MAX] = {false};
+    struct qres_rows *rows = NULL;
+
+    if (!is_alone && file->printer.source.kind == SOURCE_TYPED &&
+        affects_types(schema, file) &&
+        files_rows_open(file, NULL, true, &rows, fault) == QRES_OK) {
+        (void)find_null_columns(rows, is_null, fault);
+    }
+    qres_rows_close(rows);
+    if (fault->result != QRES_OK) {
+        return fault->result;
+    }
     for (uint32_t i = 0; i < file->info.field_count; i++) {
         const char *name = file->fields[i].name;
         uint32_t at = scan_find_field((void *)schema->fields.data,
@@ -179,7 +246,7 @@ int dataset_schema_add(struct dataset_schema *schema,
         column.type = (struct qres_logical *)(void *)schema->types.data + at;
         column.traits =
             (struct column_traits *)(void *)schema->traits.data + at;
-        merge_column(schema, column, file, i);
+        merge_column(schema, column, file, i, is_null[i]);
     }
     return schema->strings.lacks_memory ? fault_code(fault, QRES_E_MEMORY)
                                         : QRES_OK;

@@ -6,34 +6,56 @@ import math
 import operator
 from collections.abc import Sequence
 from decimal import Decimal
+from numbers import Number
 from typing import Any
 
 import numpy as np
 
+from .casting import null_mask
 from .errors import ColumnError, UsageError
+from .fields import Field
 from .pushdown import NANOSECONDS, Clause, Condition, Time, Value, either
+from .zones import make_zone
 
 OPERATORS = {"==": operator.eq, "!=": operator.ne, "<": operator.lt, "<=": operator.le,
              ">": operator.gt, ">=": operator.ge}
 Term = tuple[str, str, Any]
 
 
-def to_constant(column: Any, value: Any) -> Any:
+def to_timestamp(pandas: Any, field: Field, value: Any) -> Any:
+    """In UTC without a zone, like the decoded values."""
+    value = pandas.Timestamp(value)
+    if value.tz is None and field.zone is not None and field.logical.type != "date":
+        value = value.tz_localize(make_zone(field.zone, ""), "NaT", "NaT")
+    if value is pandas.NaT:
+        raise ValueError("the time is ambiguous or does not exist; add its UTC offset")
+    return value if value.tz is None else value.tz_convert(None)
+
+
+def to_constant(field: Field, value: Any) -> Any:
     """Rounds a value as pandas would, so that pruning agrees with the comparison."""
     import pandas
+    kind = field.dtype.kind
+    if not pandas.api.types.is_scalar(value):
+        raise TypeError('expected one value; for several, use "in"')
     if pandas.isna(value):
         raise ValueError("a null or NaN matches no row")
-    if column.dtype.kind == "M":
-        value = pandas.Timestamp(value)
-        return value.tz_localize(column.dt.tz) if value.tz is None else value
-    if column.dtype.kind == "m":
-        return pandas.Timedelta(value)
-    if column.dtype.kind in "biuf" and isinstance(value, (str, bytes, datetime.date)):
-        raise TypeError("expected a number")
-    if column.dtype.kind == "f":
+    is_number = isinstance(value, (Number, np.bool_)) and not isinstance(
+        value, np.timedelta64)
+    if is_number != (kind in "biuf" or field.logical.type == "decimal"):
+        raise TypeError("expected a " + (
+            "number" if not is_number else "string" if kind == "O" else "time"))
+    if kind == "M":
+        return to_timestamp(pandas, field, value)
+    if kind == "m":
+        return pandas.Timedelta(str(value) if isinstance(value, datetime.time)
+                                else value)
+    if kind == "f":
         with np.errstate(over="ignore"):
-            return float(np.dtype(f"f{column.dtype.itemsize}").type(value))
-    return value.item() if isinstance(value, np.number) else value
+            return float(field.dtype.type(value))
+    if field.logical.type == "decimal":
+        return Decimal(str(value))
+    return value.item() if isinstance(value, np.generic) else value
 
 
 def to_value(constant: Any) -> Value:
@@ -46,15 +68,30 @@ def to_value(constant: Any) -> Value:
 
 def evaluate(column: Any, comparison: str, value: Any) -> Any:
     """Null and NaN never match."""
-    matches = column.notna().to_numpy(bool, copy=True)
-    values = column[matches]
+    import pandas
+    matches = ~null_mask(column)
+    present = np.ma.getdata(column)[matches]
+    values = pandas.Series(present, dtype={"O": object, "f": "f8"}.get(
+        present.dtype.kind))
     found = (OPERATORS[comparison](values, value) if comparison in OPERATORS
              else values.isin(value) == (comparison == "in"))
     matches[matches.copy()] = found.to_numpy(bool)
     return matches
 
 
-def parse_term(term: Any, columns: dict[str, Any]) -> Term:
+def by_rank(field: Field, comparison: str, value: Any) -> tuple[str, Any]:
+    """Ordered categories compare by their position; appended values come last."""
+    if field.categories is None or not field.logical.is_ordered or (
+            comparison[0] not in "<>"):
+        return comparison, value
+    places = np.flatnonzero(evaluate(field.categories, "==", value))
+    if not len(places):
+        raise ValueError("the value is not a category")
+    lower = field.categories[:places[0] + (comparison in ("<=", ">"))]
+    return "in" if comparison[0] == "<" else "not in", list(lower)
+
+
+def parse_term(term: Any, columns: dict[str, Field]) -> Term:
     if not isinstance(term, (tuple, list)) or len(term) != 3 or term[1] not in (
             *OPERATORS, "=", "in", "not in"):
         raise UsageError(f"invalid filter {term!r}: expected (column, operator, value) "
@@ -70,15 +107,14 @@ def parse_term(term: Any, columns: dict[str, Any]) -> Term:
             raise TypeError("expected a list of values")
         else:
             value = [to_constant(columns[name], one) for one in value]
-        evaluate(columns[name], comparison, value)
+        return (name, *by_rank(columns[name], comparison, value))
     except (TypeError, ValueError) as error:
         raise UsageError(f"invalid filter {term!r}: {error}") from error
-    return name, comparison, value
 
 
-def term_clauses(term: Term, column: Any) -> list[Clause]:
+def term_clauses(term: Term, column: Field) -> list[Clause]:
     name, comparison, value = term
-    if comparison == "not in" or column.dtype == "category" and comparison[0] in "<>":
+    if comparison == "not in":
         return []
     if comparison == "in":
         return either([()], [tuple(Condition(name, "==", to_value(one))
@@ -92,8 +128,7 @@ def term_clauses(term: Term, column: Any) -> list[Clause]:
 class Filters:
     """Lists of terms, of which one must hold entirely."""
 
-    def __init__(self, given: Sequence[Any], columns: dict[str, Any]) -> None:
-        """`columns` has an empty series for each name."""
+    def __init__(self, given: Sequence[Any], columns: dict[str, Field]) -> None:
         is_nested = bool(given) and all(
             isinstance(one, list) and one and not isinstance(one[0], str)
             for one in given)

@@ -24,7 +24,8 @@ class PartitionReader:
     def __init__(self, types: dict[str, ColumnType], index: dict[str, Optional[str]],
                  filters: Sequence[Any]) -> None:
         self.types, self.index = types, index
-        self.filters = Filters(filters, self.read(None, list(types))[0])
+        self.filters = Filters(filters, {name: one.field
+                                         for name, one in types.items()})
         self.token = uuid.uuid4().hex  # the files may change between calls
 
     def __dask_tokenize__(self) -> str:
@@ -32,16 +33,17 @@ class PartitionReader:
 
     def read(self, part: Part, names: list[str]) -> tuple[dict[str, Any], int]:
         arrays, count = part.read(names) if part else ({}, 0)
-        return {name: self.types[name].to_series(
-            arrays[name] if name in arrays else self.types[name].nulls(count))
-            for name in names}, count
+        return {name: self.types[name].cast(arrays[name], part.path)
+                if part and name in arrays else self.types[name].nulls(count)
+                for name in names}, count
 
     def __call__(self, part: Part, columns: list[str]) -> Any:
         import pandas
         kept = [*self.index, *columns]
         found, count = self.read(part, list(dict.fromkeys(kept + self.filters.names)))
-        frame = pandas.DataFrame({name: found[name] for name in kept},
-                                 pandas.RangeIndex(count), copy=False)
+        frame = pandas.DataFrame(
+            {name: self.types[name].to_series(found[name]) for name in kept},
+            pandas.RangeIndex(count), copy=False)
         if self.filters.names:
             frame = frame[self.filters.match(found)].reset_index(drop=True)
         for name, label in self.index.items():

@@ -14,7 +14,6 @@ from .fields import Field
 from .joining import as_objects, common_field, common_flavor, unify
 from .labels import Traits
 from .pandas_frames import to_column
-from .pushdown import Condition
 from .table_files import Choice, File, layout_of
 
 Arrays = tuple[dict[str, Array], int]  # the columns that exist, and the row count
@@ -31,16 +30,18 @@ class ColumnType:
     def nulls(self, count: int) -> Array:
         return np.ma.MaskedArray(null_array(count, self.field.dtype), True)
 
-    def cast(self, array: Array) -> Array:
+    def cast(self, array: Array, path: str) -> Array:
+        if array.dtype == self.field.dtype:
+            return array
         dtype, mask = self.field.dtype, np.ma.getmaskarray(array)
         if mask.all():
             return self.nulls(len(array))
         values = (as_objects(array) if dtype.kind == "O"
                   else cast_exactly(np.ma.getdata(array), dtype))
         if values is None:
-            raise DataError(f"column \"{self.field.name}\" has a value that does not "
-                            f"fit {dtype}, the common type of all files; read the "
-                            "files separately")
+            raise DataError(f"{path}: column \"{self.field.name}\" has a value that "
+                            f"does not fit {dtype}, the common type of all files; read "
+                            "this file separately")
         if dtype.kind == "f":
             values[mask] = np.nan
         return np.ma.MaskedArray(values, mask)
@@ -48,8 +49,7 @@ class ColumnType:
     def to_series(self, array: Array) -> Any:
         import pandas
         field = self.field
-        series = to_column(pandas, array if array.dtype == field.dtype
-                           else self.cast(array), field, self.flavor, self.traits)
+        series = to_column(pandas, array, field, self.flavor, self.traits)
         is_string = field.dtype.kind == "O" and field.logical.type == "plain"
         if (is_string and not self.flavor and series.dtype == object
                 and null_mask(array).all()):  # nothing to infer the type from
@@ -58,27 +58,23 @@ class ColumnType:
 
 
 def column_type(files: list[File], name: str) -> ColumnType:
-    own = [file for file in files if name in file.kinds]
-    typed = [file for file in own if file.has_values(name)] or own[:1]
+    typed = [file for file in files if name in file.kinds]
+    if len({file.fields[file.places[name]] for file in typed}) > 1:
+        typed = [file for file in typed if file.has_values(name)] or typed[:1]
     fields = [file.fields[file.places[name]] for file in typed]
     dtypes = dict.fromkeys(field.dtype for field in fields)
     dtype = unify(name, [np.empty(0, one) for one in dtypes])[0].dtype
     field = common_field(fields, dtype)
     flavor = common_flavor([file.note.flavors[file.places[name]] for file in typed])
-    if dtype.kind == "O" and len(dtypes) > 1:
+    if dtype.kind == "O" and len({(one.dtype, one.logical.type, one.logical.scale)
+                                  for one in fields}) > 1:
         flavor = "object"
     elif dtype.kind in "biu" and not flavor and field.categories is None and (
-            len(typed) < len(files) or any(may_have_nulls(one, name) for one in typed)):
+            len(typed) < len(files)
+            or any(file.may_have(name, "null") for file in typed)):
         flavor = "masked"
     return ColumnType(field, flavor,
                       typed[0].note.traits.get(typed[0].places[name], {}))
-
-
-def may_have_nulls(file: File, name: str) -> bool:
-    """Decodes one doubtful row group at most, such as that of a small file."""
-    choice = Choice([name], end=file.row_count, clauses=((Condition(name, "null"),),))
-    groups = file.row_groups(choice)
-    return len(groups) > 1 or bool(groups) and np.ma.is_masked(file.read(choice)[name])
 
 
 @dataclass(frozen=True)
@@ -105,6 +101,7 @@ def open_recipe(recipe: FileRecipe) -> File:
 
 @dataclass(frozen=True)
 class FilePart:
+    path: str
     recipe: FileRecipe
     choice: Choice
 
@@ -133,5 +130,5 @@ def split_file(file: File, choice: Choice, rows_min: int) -> list[FilePart]:
             first = ranges.pop()[0]
         ranges.append((first, end))
     recipe = FileRecipe.of(file)
-    return [FilePart(recipe, replace(choice, first=first, end=end))
+    return [FilePart(file.path, recipe, replace(choice, first=first, end=end))
             for first, end in ranges]

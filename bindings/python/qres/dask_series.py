@@ -55,14 +55,14 @@ def to_nanoseconds(time: Any, default: int) -> int:
 
 @dataclass(frozen=True)
 class SeriesPart:
-    directory: str
+    path: str
     columns: dict[str, SeriesColumn]
     start_ns: int
     stop_ns: int
 
     def run(self, function: Any, *arguments: Any) -> Any:
         """Calls a function of series_table.h, and returns its table."""
-        archive, stream = os.path.split(self.directory)
+        archive, stream = os.path.split(self.path)
         calls = Calls(stream)
         request = ffi.new("struct series_request *", [
             calls.text(os.path.dirname(archive)), calls.text(stream), self.start_ns,
@@ -103,5 +103,5 @@ def split_stream(directory: str, start: Any,
     cuts = {table.cuts_ns[i] for i in range(table.cut_count)}
     bounds = sorted(one for one in {whole.start_ns, whole.stop_ns, *cuts}
                     if whole.start_ns <= one <= whole.stop_ns)
-    return types, [SeriesPart(whole.directory, whole.columns, *pair)
+    return types, [SeriesPart(whole.path, whole.columns, *pair)
                    for pair in zip(bounds, bounds[1:])]

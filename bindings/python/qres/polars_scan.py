@@ -1,6 +1,7 @@
 """polars_scan.py: a table as a lazy polars frame."""
 
 import atexit
+import contextlib
 import functools
 import importlib
 import time
@@ -12,7 +13,9 @@ from typing import TYPE_CHECKING, Any, Optional
 from ._native import lib
 from .arrow import origin_item, read_batches, require
 from .arrow_reading import Request, Selection, export
+from .errors import DataError
 from .fields import Field
+from .joining import common_field
 from .polars_frames import polars_zone, to_polars
 from .polars_predicates import extract_clauses
 from .pushdown import NANOSECONDS, Clause
@@ -83,13 +86,30 @@ def common_dtype(polars: Any, dtypes: list[Any]) -> Any:
 
 
 def table_schema(polars: Any, files: list[File]) -> dict[str, Any]:
-    found: dict[str, list[tuple[Any, bool]]] = {}
+    found: dict[str, dict[File, Any]] = {}
     for file in files:
         for name, dtype in file_schema(polars, file).items():
-            found.setdefault(name, []).append((dtype, file.has_values(name)))
-    return {name: common_dtype(polars, [dtype for dtype, has_values in own
-                                        if has_values] or [own[0][0]])
-            for name, own in found.items()}
+            found.setdefault(name, {})[file] = dtype
+    return {name: column_dtype(polars, name, own) for name, own in found.items()}
+
+
+def column_dtype(polars: Any, name: str, dtypes: dict[File, Any]) -> Any:
+    files = list(dtypes)
+    if len(files) > 1 and any(one != dtypes[files[0]] for one in dtypes.values()):
+        files = [file for file in files if file.has_values(name)] or files[:1]
+        fields = [file.fields[file.places[name]] for file in files]
+        common_field(fields, fields[0].dtype)  # warns of mixed time zones
+    return common_dtype(polars, [dtypes[file] for file in files])
+
+
+def cast_column(polars: Any, file: File, series: Any, dtype: Any) -> Any:
+    with contextlib.suppress(polars.exceptions.PolarsError):
+        cast = series.cast(dtype)
+        if not series.dtype.is_integer() or cast.cast(series.dtype).equals(series):
+            return cast
+    raise DataError(f"{file.path}: column \"{series.name}\" has a value that does not "
+                    f"fit {dtype}, the common type of all files; read this file "
+                    "separately")
 
 
 class Scan:
@@ -137,7 +157,7 @@ class Scan:
                                                       clauses=clauses)):
             if own != names or frame.dtypes != dtypes:
                 frame = polars.DataFrame({
-                    name: frame[name].cast(dtype)
+                    name: cast_column(polars, file, frame[name], dtype)
                     if name in own and frame[name].null_count() < len(frame)
                     else polars.Series(dtype=dtype).clear(len(frame))
                     for name, dtype in zip(names, dtypes)})

@@ -21,7 +21,7 @@ from .listing import PathLike
 from .logical import Logical, decode_values
 from .names import decode, listed_names
 from .notes import Note, read_note, restore
-from .pushdown import Clause, lend_filters
+from .pushdown import Clause, Condition, lend_filters
 from .sources import Source
 
 
@@ -232,8 +232,17 @@ class File:
                 for one in groups[0:count[0]]]
 
     def has_values(self, name: str) -> bool:
-        """False if the column's type is only a placeholder."""
-        return self.row_count > 0 and not self.is_null[self.places[name]]
+        """False if all rows are null. Decodes one row group at most."""
+        return not self.is_null[self.places[name]] and self.may_have(name, "not null")
+
+    def may_have(self, name: str, test: str) -> bool:
+        """Whether a row may be "null" or "not null". Small files lack statistics."""
+        choice = Choice([name], end=self.row_count, clauses=((Condition(name, test),),))
+        groups = self.row_groups(choice)
+        if len(groups) != 1:
+            return bool(groups)
+        nulls = np.ma.getmaskarray(self.read(choice)[name])
+        return bool((nulls == (test == "null")).any())
 
     def look_behind(self) -> Optional[DataError]:
         """A file that was cut or damaged has fewer rows than were written."""

@@ -98,6 +98,19 @@ def test_types_and_index(directory):
     same(computed(frame[["word", "n"]]), expected[["word", "n"]].reset_index(drop=True))
 
 
+def test_filters_on_dates_clocks_and_categories(directory):
+    days = pd.date_range("2025-01-01", periods=3, freq="25h")
+    qres.write(directory / "a.qres", pd.DataFrame({
+        "n": range(3), "date": days.date, "clock": days.time,
+        "arrow": pd.Series(days.date, dtype="date32[pyarrow]"),
+        "local": days.tz_localize("Asia/Tokyo"),
+        "level": pd.Categorical(np.float32([0, 0.1, 0.2]))}))
+    for name, value in (("date", "2025-01-02"), ("arrow", days.date[1]),
+                        ("clock", days.time[1]), ("local", days[1]), ("level", 0.1)):
+        frame = qres.read_dask(directory, filters=[(name, "==", value)])
+        assert frame["n"].compute().tolist() == [1], name
+
+
 def recorder(directory, stream):
     return subprocess.Popen(
         [Path(sys.argv[2]).with_name("qresd"), "--state", directory, "--stdin", stream],

@@ -190,6 +190,16 @@ def test_files_with_different_columns(directory):
         assert_frame_equal(scan.filter(predicate).collect(), whole.filter(predicate))
 
 
+def test_a_file_of_nulls_does_not_decide_the_type(directory):
+    qres.write(directory / "2.qres", {"x": [9.5, 10.5]})
+    for name, rows in (("1.qres", 2), ("3.qres", 70_000)):
+        qres.write(directory / name, pl.DataFrame({"x": [None] * rows}, {"x": str}))
+    assert qres.scan_polars(directory).filter(col("x") > 10).collect().item() == 10.5
+    assert qres.read_dask(directory)["x"].max().compute() == 10.5
+    assert qres.connect_duckdb().sql(
+        f"FROM '{directory}/*.qres' WHERE x > 10").fetchall() == [(10.5,)]
+
+
 def test_appended_categories_and_malformed_rows(directory):
     path = directory / "a.qres"
     qres.write(path, pl.DataFrame({"x": ["b"]}, {"x": pl.Enum(["b", "a"])}))
