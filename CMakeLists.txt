@@ -26,7 +26,7 @@ endif()
 
 option(QRES_PROGRAMS "build the programs" ${top_level})
 option(QRES_INSTALL "have rules to install what is built" ${top_level})
-option(QRES_WERROR "treat warnings as errors" ${top_level})
+option(QRES_WERROR "treat warnings as errors, as the presets do" OFF)
 option(QRES_CHECKED "keep the asserts of core" ON)
 option(QRES_FUZZ "build fuzz targets for libFuzzer (clang)" OFF)
 set(QRES_SANITIZE "" CACHE STRING "argument of -fsanitize=, or empty")

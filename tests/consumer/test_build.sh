@@ -72,6 +72,23 @@ optimised() {
         ! flags plain | grep NDEBUG
 }
 
+# A newer compiler's warnings must not stop a user's build.
+warnings_pass() {
+    flags plain | grep -e ' -Wall ' &&
+        ! grep -e -Werror "$work/plain/compile_commands.json"
+}
+
+warnings_fail_in_presets() {
+    presets=$("$cmake" -S "$tree" --list-presets | cut -s -d '"' -f 2)
+    [ -n "$presets" ] || return 1
+    for preset in $presets; do
+        "$cmake" -S "$tree" -B "$work/preset" --preset "$preset" -N |
+            grep 'QRES_WERROR="ON"' || return 1
+    done
+    configure preset --preset dev -DBUILD_TESTING=OFF -DQRES_PROGRAMS=OFF &&
+        flags preset | grep -e ' -Werror '
+}
+
 # What ./demo builds, with make: it is stricter than ninja about files that
 # another target makes. That depends on no code, which takes longest.
 files_by_make() {
@@ -119,12 +136,14 @@ alone() {
         [ ! -e "$work/empty" ]
 }
 
-echo 1..11
+echo 1..13
 row "a compiler alone" without_python
 row "no library but that of C" bare
 row "a level of optimisation in CFLAGS" level_of_cflags
 row "CMAKE_C_FLAGS_RELEASE" flags_of_release
 row "optimised, unless said otherwise" optimised
+row "no -Werror in a plain build" warnings_pass
+row "-Werror in every preset" warnings_fail_in_presets
 row "the file library by make" files_by_make
 row "libraries in lib/x86_64-linux-gnu" \
     installed multiarch -DCMAKE_INSTALL_LIBDIR=lib/x86_64-linux-gnu
