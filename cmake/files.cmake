@@ -24,7 +24,8 @@ set_target_properties(libqres_files_shared PROPERTIES
 target_link_libraries(libqres_files_shared PRIVATE m ${zlib} Threads::Threads
   PUBLIC libqres_shared)
 # It finds libqres.so beside it, wherever both are installed.
-set_target_properties(libqres_files_shared PROPERTIES INSTALL_RPATH $ORIGIN)
+set_target_properties(libqres_files_shared PROPERTIES
+  INSTALL_RPATH $<IF:$<PLATFORM_ID:Darwin>,@loader_path,$ORIGIN>)
 add_library(qres::files ALIAS libqres_files_shared)
 set(files_libraries libqres_files_shared)
 

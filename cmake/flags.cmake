@@ -22,6 +22,17 @@ if(top_level)
   endforeach()
 endif()
 
+# For every target, because modules share structs that contain these types.
+# No public header has a time_t or off_t, and none is passed to a library other
+# than libc, so programs and system libraries may use either width.
+if(hosted AND CMAKE_SIZEOF_VOID_P EQUAL 4)
+  add_compile_definitions(_FILE_OFFSET_BITS=64 _TIME_BITS=64)
+endif()
+# Without this, _POSIX_C_SOURCE hides flock, mkdtemp and F_FULLFSYNC.
+if(APPLE)
+  add_compile_definitions(_DARWIN_C_SOURCE)
+endif()
+
 # Linked privately by every target of this project.
 add_library(qres_flags INTERFACE)
 target_compile_options(qres_flags INTERFACE

@@ -295,6 +295,7 @@ def make() -> FFI:
         include_dirs=[str(path) for path in (TREE / "include", *rooms())],
         define_macros=[("_POSIX_C_SOURCE", "200809L"),
                        ("_FILE_OFFSET_BITS", "64"),
+                       ("_TIME_BITS", "64"), ("_DARWIN_C_SOURCE", "1"),
                        *([("QRES_HAVE_ZLIB", "1")] if zlib else [])],
         extra_compile_args=["-std=c11", "-O3", "-g0", "-fvisibility=hidden",
                             *(["-fno-semantic-interposition"] if sys.platform == "linux"

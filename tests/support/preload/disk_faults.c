@@ -20,6 +20,7 @@
  * stdio cannot be made to fail, but their syncs can.
  */
 #undef _FILE_OFFSET_BITS
+#undef _TIME_BITS
 #undef _FORTIFY_SOURCE
 #include <dirent.h>
 #include <errno.h>
