@@ -14,6 +14,7 @@
 #include <unistd.h>
 
 #include "folder.h"
+#include "writeback.h"
 
 #define NAME_MAX_SIZE 200
 
@@ -70,7 +71,7 @@ static int write_slot(void *context, unsigned slot, uint32_t offset,
 }
 
 static int sync_file(int file) {
-    while (fsync(file) != 0) {
+    while (writeback_sync(file) != 0) {
         if (errno != EINTR) {
             return QRES_E_IO;
         }

@@ -10,6 +10,9 @@
 #define QRES_C_LOCALE_H
 
 #include <locale.h>
+#if defined(__APPLE__)
+#include <xlocale.h> /* older SDKs declare locale_t only here */
+#endif
 
 struct c_locale {
     locale_t own; /* 0 in a nested scope */

@@ -12,6 +12,8 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "writeback.h"
+
 /* To be freed; "." for a bare name. */
 static char *folder_of(const char *path) {
     size_t size = strlen(path);
@@ -32,7 +34,7 @@ static char *folder_of(const char *path) {
 }
 
 int folder_sync_file(int file) {
-    while (fsync(file) != 0) {
+    while (writeback_sync(file) != 0) {
         if (errno != EINTR) {
             return errno == EINVAL || errno == ENOTSUP ? 0 : -1;
         }

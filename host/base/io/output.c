@@ -170,7 +170,11 @@ void output_like(struct output *output, const struct input *input,
     }
     permissions_limit(&output->permissions, &status);
     output->permissions.has_time = is_dated;
+#if defined(__APPLE__)
+    output->permissions.time = status.st_mtimespec;
+#else
     output->permissions.time = status.st_mtim;
+#endif
 }
 
 int output_append(struct output *output, const char *path, uint64_t size,

@@ -15,6 +15,7 @@
 #include "append_job.h"
 #include "chunks.h"
 #include "qres/hash.h"
+#include "writeback.h"
 
 #define PIECE_SIZE ((size_t)1 << 16)
 
@@ -54,7 +55,8 @@ static int find_chunks(const char *path, const struct tail_fold *fold,
 
 static bool truncate_durably(const char *path, uint64_t size) {
     int fd = open(path, O_WRONLY | O_CLOEXEC);
-    bool is_done = fd >= 0 && ftruncate(fd, (off_t)size) == 0 && fsync(fd) == 0;
+    bool is_done =
+        fd >= 0 && ftruncate(fd, (off_t)size) == 0 && writeback_sync(fd) == 0;
 
     if (fd >= 0) {
         (void)close(fd);
@@ -247,7 +249,8 @@ static int write_again(const char *path, uint64_t offset, uint64_t end,
     uint8_t *piece = malloc(PIECE_SIZE);
     int fd = piece == NULL ? -1 : open(path, O_RDWR | O_CLOEXEC);
     int result =
-        fd >= 0 && copy_in_place(fd, piece, offset, end) && fsync(fd) == 0
+        fd >= 0 && copy_in_place(fd, piece, offset, end) &&
+                writeback_sync(fd) == 0
             ? folder_keep(path, fault)
             : fault_system(fault, "cannot sync the rows of the previous run");
 

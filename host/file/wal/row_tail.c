@@ -21,6 +21,7 @@
 #include <unistd.h>
 
 #include "tail_link.h"
+#include "writeback.h"
 
 #define LINE_SIZE      64
 #define PIECE_SIZE     ((size_t)1 << 16)
@@ -398,13 +399,14 @@ int row_tail_add(struct row_tail *tail, const struct row_text *pieces,
     }
     tail->has_excess = true;
     if (row_tail_repair(tail, &ignored) == QRES_OK) {
-        (void)fdatasync(tail->fd); /* otherwise the next sync covers it */
+        (void)writeback_sync_data(
+            tail->fd); /* otherwise the next sync covers it */
     }
     return result;
 }
 
 int row_tail_sync(struct row_tail *tail, struct fault *fault) {
-    int result = fdatasync(tail->fd) == 0
+    int result = writeback_sync_data(tail->fd) == 0
                      ? QRES_OK
                      : fault_system(fault, "cannot write the write-ahead log");
 
@@ -459,7 +461,7 @@ int row_tail_clear(struct row_tail *tail, struct fault *fault) {
     }
     tail->has_excess = true;
     result = row_tail_repair(tail, fault);
-    return result == QRES_OK && fdatasync(tail->fd) != 0
+    return result == QRES_OK && writeback_sync_data(tail->fd) != 0
                ? fault_system(fault, "cannot empty the write-ahead log")
                : result;
 }

@@ -18,6 +18,7 @@
 
 #include "folder.h"
 #include "shared_log_format.h"
+#include "writeback.h"
 
 #define PAGE          SHARED_LOG_PAGE_SIZE
 #define RING          SHARED_LOG_RING_OFFSET
@@ -61,7 +62,7 @@ static bool extend(struct shared_log_writer *log, size_t size) {
     for (size_t at = log->size; at < size && is_written; at += PAGE) {
         is_written = write_at(log->fd, zeros, PAGE, at);
     }
-    if (is_written && fdatasync(log->fd) == 0) {
+    if (is_written && writeback_sync_data(log->fd) == 0) {
         log->size = size;
         return true;
     }
@@ -184,7 +185,7 @@ int shared_log_create(struct shared_log_writer *log, const char *state,
     }
     log->size = PAGE + SHARED_LOG_HEADER_SIZE;
     if (!write_header(log, 0, 0) || !write_header(log, 0, 1) ||
-        fdatasync(log->fd) != 0 || folder_sync(log->path) != 0) {
+        writeback_sync_data(log->fd) != 0 || folder_sync(log->path) != 0) {
         result = write_failed(fault);
         shared_log_close(log, true);
         return result;
@@ -286,7 +287,7 @@ int shared_log_commit(struct shared_log_writer *log, struct fault *fault) {
     QRES_ASSERT(offset != 0);
     /* After a failed sync the kernel considers the pages clean. */
     if (!write_at(log->fd, log->staged.data, size, offset) ||
-        fdatasync(log->fd) != 0) {
+        writeback_sync_data(log->fd) != 0) {
         return write_failed(fault);
     }
     log->end.used +=
@@ -317,7 +318,8 @@ int shared_log_release(struct shared_log_writer *log,
     }
     /* One copy is intact whenever the power fails. */
     for (size_t copy = 0; copy < 2; copy++) {
-        if (!write_header(log, mark->number, copy) || fdatasync(log->fd) != 0) {
+        if (!write_header(log, mark->number, copy) ||
+            writeback_sync_data(log->fd) != 0) {
             return write_failed(fault);
         }
     }

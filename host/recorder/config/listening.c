@@ -143,6 +143,20 @@ static int take_tcp(const struct sockaddr_in6 *wanted) {
     return fd;
 }
 
+static int open_tcp(int family) {
+#if defined(SOCK_CLOEXEC) && defined(SOCK_NONBLOCK)
+    return socket(family, SOCK_STREAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0);
+#else
+    int fd = socket(family, SOCK_STREAM, 0);
+
+    if (fd >= 0) {
+        (void)fcntl(fd, F_SETFD, FD_CLOEXEC);
+        (void)fcntl(fd, F_SETFL, O_NONBLOCK);
+    }
+    return fd;
+#endif
+}
+
 int listening_tcp(const struct net_endpoint *endpoint) {
     const int on = 1;
     int fd = take_tcp(&endpoint->v6);
@@ -150,8 +164,7 @@ int listening_tcp(const struct net_endpoint *endpoint) {
     if (fd >= 0) {
         return fd;
     }
-    fd = socket(endpoint->any.sa_family,
-                SOCK_STREAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0);
+    fd = open_tcp(endpoint->any.sa_family);
     if (fd >= 0 &&
         (setsockopt(fd, SOL_SOCKET, SO_REUSEADDR, &on, sizeof on) != 0 ||
          bind(fd, &endpoint->any, endpoint->size) != 0 ||

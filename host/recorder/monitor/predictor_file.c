@@ -7,18 +7,18 @@
 
 #include <dlfcn.h>
 #include <fcntl.h>
-#include <link.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
 #include <unistd.h>
+#if defined(__ELF__)
+#include <link.h>
+#endif
 
 #include "gene_shelf.h"
 
 #define NEURON_STATE_MAX ((size_t)64 << 20) /* bytes */
-
-typedef ElfW(Ehdr) elf_header;
 
 static int load_gene(struct predictor_file *file, struct fault *fault) {
     struct qres_program program;
@@ -43,6 +43,10 @@ static int load_gene(struct predictor_file *file, struct fault *fault) {
     gene_copy_free(&copy);
     return result;
 }
+
+#if defined(__ELF__)
+
+typedef ElfW(Ehdr) elf_header;
 
 static int check_library(const struct stat *facts, const elf_header *header,
                          struct fault *fault) {
@@ -152,6 +156,25 @@ static int load_file(struct predictor_file *file, int fd, struct fault *fault) {
     result = check_library(&facts, &header, fault);
     return result == QRES_OK ? load_library(file, fd, fault) : result;
 }
+
+#else
+
+/* A library is loaded only after it was checked, and the checks are for ELF. */
+static int load_file(struct predictor_file *file, int fd, struct fault *fault) {
+    char magic[2] = {0};
+
+    if (pread(fd, magic, sizeof magic, 0) < 0) {
+        return fault_system(fault, "cannot read the predictor");
+    }
+    if (memcmp(magic, "QG", sizeof magic) != 0) {
+        return fault_set(fault, QRES_E_DATA,
+                         "not a gene, and shared libraries as predictors "
+                         "require Linux; use a gene from `qres gene asm`");
+    }
+    return load_gene(file, fault);
+}
+
+#endif
 
 int predictor_file_open(struct predictor_file *file, const char *path,
                         struct fault *fault) {

@@ -27,6 +27,7 @@
 #include "folder.h"
 #include "hook.h"
 #include "qres/hash.h"
+#include "writeback.h"
 
 #define SUMMED    64   /* bytes */
 #define HEAD_MOST 4096 /* names of many columns, and a row */
@@ -264,7 +265,7 @@ static bool write_file(const char *path, const char *text, size_t size) {
         text += count > 0 ? count : 0;
         size -= count > 0 ? (size_t)count : 0;
     }
-    is_synced = size == 0 && fdatasync(fd) == 0;
+    is_synced = size == 0 && writeback_sync_data(fd) == 0;
     return close(fd) == 0 && is_synced;
 }
 

@@ -13,10 +13,11 @@
 #include <unistd.h>
 
 #include "folder.h"
+#include "writeback.h"
 
 static int write_file(int file, const uint8_t *bytes, size_t size) {
     int is_written =
-        write(file, bytes, size) == (ssize_t)size && fsync(file) == 0;
+        write(file, bytes, size) == (ssize_t)size && writeback_sync(file) == 0;
 
     return close(file) == 0 && is_written ? QRES_OK : QRES_E_IO;
 }
