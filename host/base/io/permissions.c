@@ -91,7 +91,7 @@ void permissions_give(const struct permissions *permissions, int file,
         if (fchown(file, (uid_t)-1, permissions->group) != 0) {
             mode_t both = (mode >> 3) & mode & 0007;
 
-            mode = (mode & 0700) | both << 3 | both;
+            mode = (mode_t)((mode & 0700) | both << 3 | both);
         }
     } else {
         mode &= creation_mode(spare_path);

@@ -88,7 +88,7 @@ static struct swarm describe(const struct qres_swarm_policy *policy,
         .idle = DAY_S / fmin(round_s / 4, HOUR_S) / (is_calm ? 2 : 1)};
 
     swarm.links = fmin(swarm.gossip->links, swarm.nodes - 1);
-    swarm.headers = is_calm ? DATAGRAM_HEADERS : swarm.digest;
+    swarm.headers = is_calm ? (double)DATAGRAM_HEADERS : swarm.digest;
     return swarm;
 }
 
@@ -169,9 +169,9 @@ static double peak_bytes(const struct qres_swarm_policy *policy,
         BUSY_DEVIATIONS * sqrt((1 - swarm->selection) / updates) * usual;
     double search =
         (SEARCH_CALLS + SEARCH_CALLS_DOUBLING * log2(swarm->nodes)) *
-        (CALLER_BYTES + swarm->digest);
-    double rekeying =
-        floor(swarm->rounds / QRES_EPOCH_ROUNDS) * swarm->links * CALLER_BYTES;
+        ((double)CALLER_BYTES + swarm->digest);
+    double rekeying = floor(swarm->rounds / QRES_EPOCH_ROUNDS) * swarm->links *
+                      (double)CALLER_BYTES;
 
     return digest_bytes(policy, swarm) + usual + rekeying +
            hypot(chance, search);
