@@ -160,6 +160,8 @@ STAGE void find_values(const struct qres_bottleneck *own, int16_t *codes,
     int16_t outputs[INPUTS_MAX];
     int16_t hidden[QRES_BOTTLENECK_HIDDEN_MAX];
 
+    /* Without this bound, GCC 16 unrolls the layers past the array. */
+    QRES_ASSERT(own->hidden <= QRES_BOTTLENECK_HIDDEN_MAX);
     for (unsigned i = 0; i < own->codes; i++) {
         codes[i] = (int16_t)(codes[i] * ((int32_t)1 << (16 - own->bits)));
     }
