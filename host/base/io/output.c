@@ -20,12 +20,16 @@
 #include <unistd.h>
 
 #include "c_locale.h"
+#include "native_only.h"
 #include "output_inner.h"
+#include "utf8.h"
 #include "writeback.h"
 
 #define HELD_SIZE ((size_t)1 << 16)
 #define LINKS_MAX 40
 #define SEND_SIZE ((uint64_t)8 << 20)
+/* Most file systems allow names of 255 bytes; eCryptfs allows 143. */
+#define KEPT_NAME_MAX 128
 
 int output_blame(struct fault *fault, const char *action) {
     fault->is_output = fault->is_output || fault->result == QRES_OK;
@@ -51,16 +55,17 @@ static int prepare(struct output *output, const char *name,
                : fault_set(fault, QRES_E_MEMORY, "out of memory");
 }
 
-/* ".NAME.XXXXXX" in the folder of `path`. */
-static char *name_beside(const char *path) {
+char *output_temporary_name(const char *path) {
     const char *slash = strrchr(path, '/');
     size_t folder = slash != NULL ? (size_t)(slash - path) + 1 : 0;
     size_t size = strlen(path) + sizeof "..XXXXXX";
+    size_t kept = utf8_prefix_size((const uint8_t *)path + folder,
+                                   strlen(path + folder), KEPT_NAME_MAX);
     char *name = malloc(size);
 
     if (name != NULL) {
-        (void)snprintf(name, size, "%.*s.%s.XXXXXX", (int)folder, path,
-                       path + folder);
+        (void)snprintf(name, size, "%.*s.%.*s.XXXXXX", (int)folder, path,
+                       (int)kept, path + folder);
     }
     return name;
 }
@@ -101,7 +106,7 @@ static int open_temporary(struct output *output, struct fault *fault) {
     if (output->place == NULL) {
         return output_blame(fault, "cannot create");
     }
-    output->temporary = name_beside(output->place);
+    output->temporary = output_temporary_name(output->place);
     if (output->temporary == NULL) {
         return fault_set(fault, QRES_E_MEMORY, "out of memory");
     }
@@ -155,6 +160,8 @@ int output_open(struct output *output, const char *path, bool force,
             return output_refuse(fault);
         }
         permissions_limit(&output->permissions, &status);
+    } else if (NATIVE_ONLY(errno == ENAMETOOLONG)) {
+        return output_blame(fault, "cannot create");
     }
     return open_temporary(output, fault);
 }

@@ -101,4 +101,10 @@ void output_close(struct output *output);
  */
 int output_finish(struct output *output, int result, struct fault *fault);
 
+/*
+ * A template for mkstemp or mkdtemp: ".NAME.XXXXXX" in the directory of `path`,
+ * with a long NAME shortened. The caller frees it; NULL if out of memory.
+ */
+char *output_temporary_name(const char *path);
+
 #endif

@@ -12,6 +12,7 @@
 
 #include <errno.h>
 #include <fcntl.h>
+#include <limits.h>
 #include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -262,7 +263,9 @@ int row_tail_peek(struct row_tail *tail, const char *path,
     }
     tail->fd = open(tail->path, O_RDONLY | O_CLOEXEC);
     if (tail->fd < 0) {
-        return errno == ENOENT || errno == ENOTDIR
+        /* A file whose name leaves no room for the suffix has no log. */
+        return errno == ENOENT || errno == ENOTDIR ||
+                       (errno == ENAMETOOLONG && strlen(tail->path) < PATH_MAX)
                    ? QRES_OK
                    : fault_system(fault,
                                   "cannot open the write-ahead log (-tail)");

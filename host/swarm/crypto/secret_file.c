@@ -13,6 +13,7 @@
 #include <unistd.h>
 
 #include "folder.h"
+#include "output.h"
 #include "writeback.h"
 
 static int write_file(int file, const uint8_t *bytes, size_t size) {
@@ -40,18 +41,12 @@ static int give_name(const char *beside, const char *path) {
  * The name is given to a whole file only: half a key could neither be read nor
  * made again.
  */
-int secret_file_write(const char *path, const uint8_t *bytes, size_t size) {
-    char beside[4096];
-    int length = snprintf(beside, sizeof beside, "%s.XXXXXX", path);
+static int write_and_name(char *beside, const char *path, const uint8_t *bytes,
+                          size_t size) {
+    int file = mkstemp(beside); /* for its owner only */
     int result;
     int error;
-    int file;
 
-    if (length < 0 || (size_t)length >= sizeof beside) {
-        errno = ENAMETOOLONG;
-        return QRES_E_IO;
-    }
-    file = mkstemp(beside); /* for its owner only */
     if (file < 0) {
         return QRES_E_IO;
     }
@@ -66,6 +61,17 @@ int secret_file_write(const char *path, const uint8_t *bytes, size_t size) {
         (void)unlink(path);
         result = QRES_E_IO;
     }
+    errno = error;
+    return result;
+}
+
+int secret_file_write(const char *path, const uint8_t *bytes, size_t size) {
+    char *beside = output_temporary_name(path);
+    int result =
+        beside != NULL ? write_and_name(beside, path, bytes, size) : QRES_E_IO;
+    int error = errno;
+
+    free(beside);
     errno = error;
     return result;
 }
