@@ -77,7 +77,7 @@ set(recorder_libraries)
 set(omitted "^$")
 if(NOT sodium)
   string(APPEND omitted "|^(node_keys|ristretto|public_sum|blurring|fleet_host"
-                        "|masked_[a-z]+)$")
+                        "|known_keys|masked_[a-z]+)$")
 endif()
 if(NOT mosquitto)
   string(APPEND omitted "|^mqtt_(library|dial|outbox|packets)$")
@@ -103,7 +103,7 @@ foreach(line ${host_layers})
   endforeach()
   list(REMOVE_DUPLICATES host_closure_${module})
 
-  if(module MATCHES "^(link|masking|member|proof|setup)$" AND NOT sodium)
+  if(module MATCHES "^(census|link|masking|member|proof|setup)$" AND NOT sodium)
     continue()
   endif()
   if(path MATCHES "^recorder" AND
