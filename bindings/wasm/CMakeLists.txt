@@ -198,7 +198,8 @@ if(NPM)
     COMMAND ${CMAKE_COMMAND} -E chdir ${package}
             sh -c "mv -f *.ts src && npm ci --silent && npx tsc && npx eslint ."
     COMMAND ${CMAKE_COMMAND} -E copy ${wasm_modules} ${package}/dist
-    DEPENDS ${package_sources} ${wasm_modules} VERBATIM
+    COMMAND node ${CMAKE_CURRENT_SOURCE_DIR}/embed_modules.mjs ${package}/dist
+    DEPENDS ${package_sources} ${wasm_modules} embed_modules.mjs VERBATIM
     COMMENT "Making the npm package")
   add_custom_command(OUTPUT ${page}/index.html
     COMMAND ${CMAKE_COMMAND} -E make_directory ${page}

@@ -30,7 +30,9 @@ def npm(root, fields):
         code = re.sub(r"(?ms)/\*.*?\*/|//.*?$", "", source.read_text())
         for pattern in r"(\w+ \w+)", r"(function [^{]+)\{":
             for found in re.findall(r"(?m)^export (?:async )?" + pattern, code):
-                yield f"npm {path} {' '.join(found.split())}"
+                line = f"npm {path} {' '.join(found.split())}"
+                # An optional parameter also serves the callers that pass it.
+                yield from {line, line.replace("?:", ":")}
         for name, body in re.findall(r"(?ms)^export interface (\w+) \{(.*?)^\}", code):
             yield from (f"npm {path} {name}: {field}" for field in fields(body))
 

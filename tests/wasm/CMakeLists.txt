@@ -39,5 +39,11 @@ if(TARGET wasm_package AND NODE)
   qres_test(wasm.package LABELS long:wasm COMMAND ${NODE} tests/wasm/test_package.mjs
     ${PROJECT_BINARY_DIR}/bindings/wasm/package $<TARGET_FILE:write_typed_tables>)
   set_tests_properties(wasm.make_package PROPERTIES FIXTURES_SETUP wasm_package)
-  set_tests_properties(wasm.package PROPERTIES FIXTURES_REQUIRED wasm_package)
+  find_program(CHROMIUM NAMES chromium chromium-browser google-chrome)
+  qres_test(wasm.bundlers LABELS long:wasm
+    COMMAND ${PROJECT_SOURCE_DIR}/tests/web/with_node.sh
+            ${PROJECT_BINARY_DIR}/dashboard/node node tests/wasm/test_bundlers.mjs
+            ${PROJECT_BINARY_DIR}/bindings/wasm/package ${CHROMIUM})
+  set_tests_properties(wasm.package wasm.bundlers PROPERTIES
+    FIXTURES_REQUIRED wasm_package)
 endif()

@@ -199,8 +199,9 @@ function failure(memory: Memory<Exports>, name: string): Error {
   return new Error(`${name}: ${memory.error().message}`);
 }
 
-/** Loads qres-decoder.wasm from a path, a URL or its bytes. */
-export async function load(source: Source): Promise<Decoder> {
+/** Loads qres-decoder.wasm from a path, a URL or its bytes; by default, from the package. */
+export async function load(source?: Source): Promise<Decoder> {
+  source ??= new URL("./qres-decoder.wasm", import.meta.url);
   const memory = new Memory(await instantiate<Exports>(source));
 
   return {

@@ -473,7 +473,8 @@ class Module implements Qres {
   }
 }
 
-/** Loads qres.wasm from a path, a URL or its bytes. */
-export async function load(source: Source): Promise<Qres> {
+/** Loads qres.wasm from a path, a URL or its bytes; by default, from the package. */
+export async function load(source?: Source): Promise<Qres> {
+  source ??= new URL("./qres.wasm", import.meta.url);
   return new Module(await instantiate<Exports>(source));
 }

@@ -108,10 +108,13 @@ const TABLE_CALLS: (keyof Later<Table>)[] = [
   "close",
 ];
 
-/** The module in a worker that runs worker.js, from its address. */
+/**
+ * Loads qres.wasm in a worker that runs worker.js: from the URL `source`, or by
+ * default from the package.
+ */
 export async function connect(
   worker: Worker,
-  source: string | URL,
+  source?: string | URL,
 ): Promise<RemoteQres> {
   const line = new Line(worker);
   const ask =
@@ -119,6 +122,7 @@ export async function connect(
     (...args: unknown[]) =>
       line.call(name, args, table)[1];
 
+  source ??= new URL("./qres.wasm", import.meta.url);
   await line.call("load", [new URL(source, location.href).href])[1];
   return {
     digest: ask("digest"),

@@ -356,7 +356,8 @@ class SimulatorModule implements Simulator {
   }
 }
 
-/** Loads qres-sim.wasm from a path, a URL or its bytes. */
-export async function loadSimulator(source: Source): Promise<Simulator> {
+/** Loads qres-sim.wasm from a path, a URL or its bytes; by default, from the package. */
+export async function loadSimulator(source?: Source): Promise<Simulator> {
+  source ??= new URL("./qres-sim.wasm", import.meta.url);
   return new SimulatorModule(await instantiate<Exports>(source));
 }
