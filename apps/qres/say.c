@@ -13,6 +13,7 @@
 #include <stdarg.h>
 #include <stdio.h>
 #include <string.h>
+#include <sys/stat.h>
 #include <wchar.h>
 
 #include "foreign_format.h"
@@ -79,6 +80,18 @@ bool say_foreign_output(const char *input, const char *output) {
             foreign_name_files(advice, input, output, named, sizeof named));
     }
     return advice != NULL;
+}
+
+void say_if_exposed(const char *path, const char *secrets) {
+    struct stat status;
+
+    if (stat(path, &status) == 0 &&
+        (status.st_mode & (S_IRWXG | S_IRWXO)) != 0) {
+        say("warning: %s has mode %03o because its file system ignores "
+            "permissions, so other users can access %s; use another file "
+            "system, or mount this one with umask=077",
+            path, (unsigned)status.st_mode & 0777, secrets);
+    }
 }
 
 void say_foreign_files(const struct input *in, const char *output, bool quiet) {

@@ -34,6 +34,8 @@ bool say_foreign_output(const char *input, const char *output);
 /* Like say_foreign_output, and also warns about HTML that is named .xls. */
 struct input;
 void say_foreign_files(const struct input *in, const char *output, bool quiet);
+/* Warns if other users can access a file that was created with mode 600. */
+void say_if_exposed(const char *path, const char *secrets);
 enum exit_code fault_exit_code(int result);
 
 /* "qres: ..." on stderr. */

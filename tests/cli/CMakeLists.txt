@@ -6,14 +6,15 @@ if(NOT Python3_FOUND OR NOT TARGET qres OR CMAKE_CROSSCOMPILING)
 endif()
 
 # qres with decoders that err, beside qres: what compress makes of it.
-add_executable(qres_faulty faulty_coder.c $<TARGET_OBJECTS:qres>)
+add_executable(qres_faulty faulty_coder.c fixed_modes.c $<TARGET_OBJECTS:qres>)
 target_link_libraries(qres_faulty PRIVATE ${host_libraries} libqres qres_peers
                       qres_flags)
 set_target_properties(qres_faulty PROPERTIES
   RUNTIME_OUTPUT_DIRECTORY ${PROJECT_BINARY_DIR})
 target_link_options(qres_faulty PRIVATE
   LINKER:--wrap=qres_page_decode_linked,--wrap=qres_table_decoder_group
-  LINKER:--wrap=malloc,--wrap=calloc,--wrap=realloc)
+  LINKER:--wrap=malloc,--wrap=calloc,--wrap=realloc
+  LINKER:--wrap=mkstemp64)
 
 qres_test(cli LABELS cli TIMEOUT 600
   COMMAND ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/run_cli.py

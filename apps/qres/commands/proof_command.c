@@ -309,6 +309,9 @@ static enum exit_code make(struct step *step, const char *path) {
         }
         return fault_say(&fault, target);
     }
+    if (options->opening != NULL) {
+        say_if_exposed(options->opening, "the secret opening");
+    }
     report_made(&file, target, step);
     return EXIT_CODE_DONE;
 }

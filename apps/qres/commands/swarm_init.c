@@ -14,6 +14,7 @@
 
 #include "archive.h"
 #include "forecaster.h"
+#include "issuer.h"
 #include "link_address.h"
 #include "qres/neighbourhood.h"
 #include "swarm_founding.h"
@@ -369,6 +370,14 @@ check_name_and_size(const struct swarm_founding *founding) {
     return EXIT_CODE_DONE;
 }
 
+/* The join files are in the same directory and get the same mode. */
+static void warn_if_keys_exposed(const char *directory) {
+    char path[ISSUER_PATH_SIZE];
+
+    (void)snprintf(path, sizeof path, "%s/authority.key", directory);
+    say_if_exposed(path, "all private keys of the swarm");
+}
+
 enum exit_code run_swarm_init(const struct options *options) {
     bool is_vector = options->forecast || options->vector != 0;
     bool has_default_contact = is_vector && options->contacts == NULL;
@@ -424,6 +433,7 @@ enum exit_code run_swarm_init(const struct options *options) {
     if (swarm_found(&founding, &fault) != QRES_OK) {
         return fault_say(&fault, founding.name);
     }
+    warn_if_keys_exposed(founding.name);
     if (!options->quiet &&
         swarm_founding_policy(&founding, &policy) == QRES_OK) {
         report(&founding, &policy, options, has_default_contact);
