@@ -24,6 +24,10 @@ qres_test(cli.preambles LABELS cli TIMEOUT 600
   COMMAND ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/test_preambles.py
           $<TARGET_FILE_DIR:qres>)
 
+qres_test(cli.nonblocking LABELS cli
+  COMMAND ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/test_nonblocking.py
+          $<TARGET_FILE_DIR:qres>)
+
 # The manual page and the completion come from the table of options.
 qres_test(cli.manual LABELS cli
   COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/check_manual.sh $<TARGET_FILE:qres>)

@@ -73,6 +73,21 @@ static bool is_stopped(const struct input *input) {
     return both[1].revents != 0;
 }
 
+bool input_await_retry(int fd, short events) {
+    struct pollfd ready = {.fd = fd, .events = events};
+
+    if (errno != EAGAIN) {
+        return errno == EINTR;
+    }
+    return poll(&ready, 1, -1) >= 0 || errno == EINTR;
+}
+
+/* An input that can be stopped waits in is_stopped. */
+static bool can_read_again(const struct input *input) {
+    return (input->stop != 0 && errno == EAGAIN) ||
+           input_await_retry(input->fd, POLLIN);
+}
+
 int input_read_at(const struct input *input, uint64_t offset, void *out,
                   size_t size, size_t *got, struct fault *fault) {
     size_t done = 0;
@@ -92,7 +107,7 @@ int input_read_at(const struct input *input, uint64_t offset, void *out,
                         (off_t)(offset + done))
                 : read(input->fd, (uint8_t *)out + done, size - done);
 
-        if (count < 0 && errno != EINTR) {
+        if (count < 0 && !can_read_again(input)) {
             return fault_system(fault, "cannot read");
         }
         if (count == 0) {

@@ -12,6 +12,7 @@
 
 #include <errno.h>
 #include <fcntl.h>
+#include <poll.h>
 #include <stdarg.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -293,7 +294,7 @@ static int write_all(struct output *output, const uint8_t *bytes, size_t size,
     while (size != 0) {
         ssize_t count = write(output->fd, bytes, size);
 
-        if (count < 0 && errno != EINTR) {
+        if (count < 0 && !NATIVE_ONLY(input_await_retry(output->fd, POLLOUT))) {
             output->is_broken = true;
             return output_blame(fault, "cannot write");
         }
