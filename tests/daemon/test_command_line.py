@@ -213,6 +213,12 @@ def listens_on_names(work):
 def listens_on_ipv6(work):
     require_ipv6()
     check_udp(work, "[::1]", "::1")
+    for name, host, number in (("b", "[::1]", "::1"), ("c", "[0:0:0:0:0:0:0:1]", "::1"),
+                               ("d", "[::ffff:127.0.0.1]", "127.0.0.1")):
+        port, = free_ports(1)
+        with recorder(work, "--udp", f"{name}={host}:{port}"):
+            send(number, port, "7,8\n")
+        assert "7,8" in run(work, "qres", "query", name, "--state", "state").stdout
     check_http(work, "[::1]", "::1")
     check_listen(work, "[::1]", "[::1]")
 
