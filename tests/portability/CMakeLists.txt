@@ -1,0 +1,25 @@
+# CMakeLists.txt: builds for other systems.
+if(NOT hosted OR CMAKE_CROSSCOMPILING OR QRES_FUZZ)
+  return()
+endif()
+
+# The macOS branch of writeback.c, with scripted system calls.
+add_executable(test_full_sync test_full_sync.c ${host_directory_io}/writeback.c)
+target_include_directories(test_full_sync PRIVATE ${host_directory_io})
+target_compile_definitions(test_full_sync PRIVATE _POSIX_C_SOURCE=200809L
+  F_FULLFSYNC=51)
+target_link_libraries(test_full_sync PRIVATE qres_flags)
+qres_test(portability.full_sync COMMAND test_full_sync)
+
+find_package(Python3 COMPONENTS Interpreter)
+if(NOT Python3_FOUND OR QRES_SANITIZE OR CMAKE_C_FLAGS MATCHES --coverage)
+  return()
+endif()
+foreach(name macos time64)
+  qres_test(long.${name} LABELS long:portability TIMEOUT 3600
+    COMMAND ${PROJECT_SOURCE_DIR}/tests/support/in_venv.sh ${Python3_EXECUTABLE}
+            ${PROJECT_BINARY_DIR}/cross-packages
+            tests/portability/cross_packages.txt
+            tests/portability/test_${name}.py)
+  set_tests_properties(long.${name} PROPERTIES RESOURCE_LOCK cross_packages)
+endforeach()
