@@ -295,20 +295,6 @@ static void begin_record(struct table_packer *table,
     }
 }
 
-/*
- * Without a record, a query of one column would read all of them to infer the
- * types. Ambiguous dates are left to inference, which warns of each column.
- */
-static bool repays_record(const struct table_packer *table) {
-    const struct page_directory_writer *written = &table->packer.directory;
-
-    return table->schema.record.has_state &&
-           table->counts->bytes >= SCHEMA_RECORD_FILE_MIN &&
-           written->group_bytes >= SCHEMA_RECORD_FILE_MIN &&
-           written->group_bytes / SCHEMA_RECORD_COLUMN_MIN >=
-               written->column_count;
-}
-
 static int finish_table(struct table_packer *table) {
     int result = packer_flush(&table->packer, table->fault);
 
@@ -317,7 +303,9 @@ static int finish_table(struct table_packer *table) {
     }
     table->counts->unsplit = qres_table_encoder_unsplit(table->source);
     bound_table_list(&table->bound, table->counts);
-    if (table->job->tail != NULL || repays_record(table) ||
+    if (table->job->tail != NULL ||
+        schema_builder_is_worthwhile(&table->schema, table->counts->bytes,
+                                     table->packer.directory.group_bytes) ||
         table->counts->bytes >= record_text_min(table->job)) {
         schema_builder_finish(&table->schema, &table->packer.trailer);
     }
