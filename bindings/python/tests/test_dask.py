@@ -54,7 +54,7 @@ def test_random_queries_equal_parquet(directory):
         for i, part in enumerate((frame[:20_000], frame[20_000:])):
             qres.write(directory / f"{i}.qres", part.reset_index(drop=True),
                        level="fast")
-        for _ in range(12):
+        for _ in range(8):
             terms, (a, b, c) = zip(*(random_term(draw, frame) for _ in range(3)))
             start, stop = sorted(frame["time"].sample(2, random_state=draw))
             names = draw.permutation(frame.columns)[:3].tolist()

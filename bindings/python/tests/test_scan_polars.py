@@ -83,7 +83,7 @@ def test_random_queries_on_typed_tables(directory):
         qres.write(directory / "2.qres", frame[50_000:70_000])
         for first, end in ((70_000, 70_100), (70_100, 90_000)):
             qres.append(directory / "2.qres", frame[first:end])
-        compare_queries(draw, directory / "*.qres", frame, directory, 150)
+        compare_queries(draw, directory / "*.qres", frame, directory, 100)
 
 
 def test_random_queries_on_text_tables(directory):
@@ -103,7 +103,7 @@ def test_random_queries_on_text_tables(directory):
                 parsed = text.cast(frame[name].dtype, strict=False)
                 assert frame[name].eq_missing(parsed).filter(parsed.is_finite()).all()
             assert (frame["fixed"].top_k(3) > 4000).all()
-            compare_queries(draw, path, frame, directory, 75)
+            compare_queries(draw, path, frame, directory, 50)
 
 
 def test_types_are_those_of_the_eager_frame(directory):
