@@ -3,13 +3,31 @@
  *
  * Bindings: wasm.
  */
+const EMBEDDED = "data:application/wasm;base64,";
+/** Pages may define a `process` too, usually for `process.env`. */
+function hasFileSystem() {
+    const scope = globalThis;
+    return scope.process?.versions?.node !== undefined;
+}
+/** Bundlers resolve literal specifiers, and fail on those of Node.js. */
+function importAtRunTime(specifier) {
+    return import(/* webpackIgnore: true */ /* @vite-ignore */ specifier);
+}
+/** A content security policy may forbid fetching a data: URL. */
+function decodeBase64(text) {
+    const characters = atob(decodeURIComponent(text));
+    return new Uint8Array(characters.length).map((_, i) => characters.charCodeAt(i));
+}
 async function bytesOf(source) {
     if (typeof source !== "string" && !(source instanceof URL)) {
         return source;
     }
     const address = String(source);
-    if (typeof process === "object" && !/^(https?|data|blob):/.test(address)) {
-        const { readFile } = await import("node:fs/promises");
+    if (address.startsWith(EMBEDDED)) {
+        return decodeBase64(address.slice(EMBEDDED.length));
+    }
+    if (hasFileSystem() && !/^(https?|data|blob):/.test(address)) {
+        const { readFile } = (await importAtRunTime("node:fs/promises"));
         return new Uint8Array(await readFile(address.startsWith("file:") ? new URL(source) : address));
     }
     const response = await fetch(source);

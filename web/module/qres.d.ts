@@ -173,5 +173,5 @@ export interface Qres {
     /** Decompresses a .qres file; see `Table.text`. */
     text(file: Uint8Array, name?: string): Uint8Array;
 }
-/** Loads qres.wasm from a path, a URL or its bytes. */
-export declare function load(source: Source): Promise<Qres>;
+/** Loads qres.wasm from a path, a URL or its bytes; by default, from the package. */
+export declare function load(source?: Source): Promise<Qres>;

@@ -222,7 +222,8 @@ class Module {
         }
     }
 }
-/** Loads qres.wasm from a path, a URL or its bytes. */
+/** Loads qres.wasm from a path, a URL or its bytes; by default, from the package. */
 export async function load(source) {
+    source ??= new URL("./qres.wasm", import.meta.url);
     return new Module(await instantiate(source));
 }

@@ -31,6 +31,9 @@ export declare class Line {
     call(name: string, args: unknown[], target?: number): [number, Promise<never>];
     end(): void;
 }
-/** The module in a worker that runs worker.js, from its address. */
-export declare function connect(worker: Worker, source: string | URL): Promise<RemoteQres>;
+/**
+ * Loads qres.wasm in a worker that runs worker.js: from the URL `source`, or by
+ * default from the package.
+ */
+export declare function connect(worker: Worker, source?: string | URL): Promise<RemoteQres>;
 export {};

@@ -56,10 +56,14 @@ const TABLE_CALLS = [
     "judge",
     "close",
 ];
-/** The module in a worker that runs worker.js, from its address. */
+/**
+ * Loads qres.wasm in a worker that runs worker.js: from the URL `source`, or by
+ * default from the package.
+ */
 export async function connect(worker, source) {
     const line = new Line(worker);
     const ask = (name, table) => (...args) => line.call(name, args, table)[1];
+    source ??= new URL("./qres.wasm", import.meta.url);
     await line.call("load", [new URL(source, location.href).href])[1];
     return {
         digest: ask("digest"),

@@ -34,7 +34,7 @@ export interface RemoteSimulator {
     end(): void;
 }
 /**
- * The simulator in a worker that runs simulation_worker.js, from the address of
- * qres-sim.wasm.
+ * Loads qres-sim.wasm in a worker that runs simulation_worker.js: from the URL
+ * `source`, or by default from the package.
  */
-export declare function connectSimulator(worker: Worker, source: string | URL): Promise<RemoteSimulator>;
+export declare function connectSimulator(worker: Worker, source?: string | URL): Promise<RemoteSimulator>;

@@ -6,11 +6,12 @@
  */
 import { Line } from "./remote.js";
 /**
- * The simulator in a worker that runs simulation_worker.js, from the address of
- * qres-sim.wasm.
+ * Loads qres-sim.wasm in a worker that runs simulation_worker.js: from the URL
+ * `source`, or by default from the package.
  */
 export async function connectSimulator(worker, source) {
     const line = new Line(worker);
+    source ??= new URL("./qres-sim.wasm", import.meta.url);
     await line.call("load", [new URL(source, location.href).href])[1];
     return {
         async simulate(wish) {

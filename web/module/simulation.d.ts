@@ -143,5 +143,5 @@ export interface Simulator {
      */
     simulate(wish: Wish): Simulation;
 }
-/** Loads qres-sim.wasm from a path, a URL or its bytes. */
-export declare function loadSimulator(source: Source): Promise<Simulator>;
+/** Loads qres-sim.wasm from a path, a URL or its bytes; by default, from the package. */
+export declare function loadSimulator(source?: Source): Promise<Simulator>;

@@ -153,7 +153,8 @@ class SimulatorModule {
         room.set(table);
     }
 }
-/** Loads qres-sim.wasm from a path, a URL or its bytes. */
+/** Loads qres-sim.wasm from a path, a URL or its bytes; by default, from the package. */
 export async function loadSimulator(source) {
+    source ??= new URL("./qres-sim.wasm", import.meta.url);
     return new SimulatorModule(await instantiate(source));
 }

@@ -1,1 +1,0 @@
-import{vt as e}from"./index-D12w4vBv.js";e();

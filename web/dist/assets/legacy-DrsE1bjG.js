@@ -1,0 +1,1 @@
+import{_t as e}from"./index-DlR9iB_j.js";e();
