@@ -190,13 +190,21 @@ static void test_open_of_typed_table_and_array(void **state) {
     expect_short_open(rows);
 }
 
+/* Below SCHEMA_RECORD_TEXT_MIN, the compressed size decides. */
 static void test_small_table_has_no_record(void **state) {
-    struct qres_buffer file = compress_text(&(struct qres_options){
-        .bytes = text.data, .size = text.size - last_row_size});
+    const size_t sizes[] = {text.size / 6, text.size / 3,
+                            text.size - last_row_size};
 
     (void)state;
-    assert_false(has_record());
-    qres_buffer_free(&file);
+    for (unsigned i = 0; i < 3; i++) {
+        struct qres_buffer file = compress_text(
+            &(struct qres_options){.bytes = text.data, .size = sizes[i]});
+
+        assert_int_equal(file.size >= SCHEMA_RECORD_FILE_MIN, i != 0);
+        assert_int_equal(has_record(), i != 0);
+        assert_int_equal(verify_file(NULL), QRES_OK);
+        qres_buffer_free(&file);
+    }
 }
 
 static void test_pipe_gives_the_same_bytes(void **state) {
