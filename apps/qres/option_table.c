@@ -38,8 +38,8 @@
     "i16le=2 i32le=3 i64le=4 u16le=6 u32le=7 u64le=8 f32=9 f64=10"
 
 /* 256 * major + minor: QRES_FORMAT. The last is the newest. */
-#define FORMAT_CHOICES "0.2=2 1.0=256 1.1=257 1.2=258"
-_Static_assert(QRES_FORMAT_NEWEST == 258, "FORMAT_CHOICES lacks a version");
+#define FORMAT_CHOICES "0.2=2 1.0=256 1.1=257 1.2=258 1.3=259"
+_Static_assert(QRES_FORMAT_NEWEST == 259, "FORMAT_CHOICES lacks a version");
 
 static const struct cli_option option_table[] = {
     /* Output */
@@ -120,12 +120,12 @@ static const struct cli_option option_table[] = {
      "store only the digest of the prior; readers then require --prior",
      FIELD(prior_by_digest), KNOWN_BY(COMPRESS), 0, OPTION_FLAG},
     {"for", "VERSION", FORMAT_CHOICES,
-     "write a file that readers of format 0.2, 1.0, 1.1 or 1.2 can open "
-     "(default: 1.2)",
+     "write a file that readers of format 0.2, 1.0, 1.1, 1.2 or 1.3 can open "
+     "(default: 1.3)",
      FIELD(format), KNOWN_BY(COMPRESS), 0, OPTION_CHOICE},
     {"for", "VERSION", FORMAT_CHOICES,
-     "fail unless readers of format 0.2, 1.0, 1.1 or 1.2 can open FILE, whose "
-     "format never changes",
+     "fail unless readers of format 0.2, 1.0, 1.1, 1.2 or 1.3 can open FILE, "
+     "whose format never changes",
      FIELD(format), KNOWN_BY(APPEND), 0, OPTION_CHOICE},
 
     /* Input */
@@ -395,7 +395,7 @@ static const struct cli_option last_option_table[] = {
 
     /* Common options */
     {"for", "VERSION", FORMAT_CHOICES,
-     "format version (0.2, 1.0, 1.1 or 1.2); has no effect on this command",
+     "format version (0.2, or 1.0 to 1.3); has no effect on this command",
      FIELD(format),
      KNOWN_BY(PACKETS) | KNOWN_BY(TRAIN) | KNOWN_BY(GENE) | KNOWN_BY(STREAM), 0,
      OPTION_CHOICE},

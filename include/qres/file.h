@@ -26,7 +26,7 @@ extern "C" {
 
 /* The version of the specification that this library implements. */
 #define QRES_SPEC_MAJOR 1
-#define QRES_SPEC_MINOR 2
+#define QRES_SPEC_MINOR 3
 
 /* A format version as a number. A file records the oldest version that can read
  * it. This library reads FIRST, and 1.0 to NEWEST. */
@@ -34,6 +34,7 @@ extern "C" {
 #define QRES_FORMAT_FIRST         QRES_FORMAT(0, 2)
 #define QRES_FORMAT_LANES         QRES_FORMAT(1, 1) /* for QRES_LEVEL_ARCHIVE */
 #define QRES_FORMAT_SWIFT         QRES_FORMAT(1, 1) /* for swift pages */
+#define QRES_FORMAT_TRANSFORMS    QRES_FORMAT(1, 3) /* qres/transform.h */
 #define QRES_FORMAT_NEWEST        QRES_FORMAT(QRES_SPEC_MAJOR, QRES_SPEC_MINOR)
 
 /* ---- chunks -------------------------------------------------------------- */
