@@ -1,0 +1,1 @@
+"""__init__.py: the modules of run_real_tables.py."""

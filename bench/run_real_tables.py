@@ -1,0 +1,157 @@
+#!/usr/bin/env python3
+"""run_real_tables.py: compares QRES with OpenZL, pco, Vortex, Parquet, xz and SZ3.
+
+Measures whole tables, arrays and error bounds, verifies all decoded data and prints a
+Markdown report. real_tables/manifest.csv lists the sources of the tables. Missing data
+is reported as SKIPPED. The exit code is 77 if data or a Python package is missing.
+"""
+
+import argparse
+import platform
+import re
+import shutil
+import sys
+from collections.abc import Iterator
+from importlib import metadata
+from pathlib import Path
+
+HERE = Path(__file__).resolve().parent
+SECTIONS = ("held-out", "tuning", "arrays", "bounds")
+PACKAGES = (
+    "openzl",
+    "pcodec",
+    "vortex-data",
+    "pyarrow",
+    "pysz",
+    "zstandard",
+    "numpy",
+    "pandas",
+)
+SKIPPED = 77
+METHOD = """\
+# Real tables compared with other codecs
+
+Written by `bench/run_real_tables.py QRES --write` on {processor}.
+Packages: {versions}.
+
+The [manifest](../real_tables/manifest.csv) lists the tables. A third of them, selected
+by the SHA-256 of their names, are held out: they are not used to tune the codec.
+
+QRES and `xz -9e` restore the CSV byte for byte. The other codecs restore only typed
+values, which are also compared. Each uses its smallest representation of each column:
+floats, decimals as scaled integers, timestamps and hexadecimal as integers, or strings.
+Headers and remarks are added, compressed with zstd. Number formats, null markers and
+the positions of remarks are not counted, which favours these codecs.
+
+- **OpenZL**: 28 graphs per column at level 6, then the best four at level 19, without
+  checksums. A graph is a chain (range packing; delta; two deltas; tokenize; tokenize,
+  delta; delta, tokenize; tokenize, delta, tokenize) and a back end (FieldLZ, zstd,
+  byte transposition or entropy coding).
+- **pco**: level 12, with the best of automatic, consecutive and lookback deltas.
+- **OpenZL and pco** store nulls as a mask, and strings with zstd or as dictionary codes
+  and a zstd dictionary. No container or schema is counted.
+- **Vortex**: one file with the compact options.
+- **Parquet**: one file without statistics. The two best encodings of each column are
+  tried uncompressed and with gzip, zstd 19 and Brotli 11.
+
+Sizes are in bytes. Ratios divide a competitor's size by that of QRES, so above 1
+favours QRES; **best** is the smallest competitor for each table. Summaries give
+geometric means, with the number of QRES wins in parentheses."""
+
+
+def parse_options() -> argparse.Namespace:
+    parser = argparse.ArgumentParser(description=__doc__)
+    add = parser.add_argument
+    add("qres", metavar="QRES", help="the qres command")
+    add("--before", metavar="OLD_QRES", help="add the default level of another build")
+    add(
+        "--corpus",
+        type=Path,
+        metavar="DIR",
+        default=HERE.parents[1] / "shared/corpus",
+        help="contains tables/ and arrays/ (default: ../shared/corpus)",
+    )
+    add(
+        "--more-tables",
+        type=Path,
+        metavar="DIR",
+        help="contains tuning/ and held-out/ (default: more-tables in the corpus)",
+    )
+    add("--cache", type=Path, metavar="DIR", help="reuse the competitors' sizes")
+    add("--show-held-out", action="store_true", help="list each held-out table")
+    add = parser.add_mutually_exclusive_group().add_argument
+    add("--only", choices=SECTIONS, help="measure one section")
+    add("--write", action="store_true", help="write bench/results/real_tables.md")
+    options = parser.parse_args()
+    for command in filter(None, (options.qres, options.before)):
+        if not shutil.which(command):
+            parser.error(f"{command}: not an executable file")
+    return options
+
+
+def processor_name() -> str:
+    info = Path("/proc/cpuinfo")
+    match = re.search(r"model name\s*: (.*)", info.read_text() if info.exists() else "")
+    return match[1] if match else platform.machine()
+
+
+def report(options: argparse.Namespace, versions: str) -> Iterator[str]:
+    # These modules import the competitors, which main() has to find first.
+    from real_tables.corpus_files import list_tables
+    from real_tables.report_sections import BOUNDED_TABLES, Benchmark
+
+    commands = {"before": [options.before]} if options.before else {}
+    commands["default"] = [options.qres]
+    commands |= {f"level {one}": [options.qres, "--level", one] for one in "12"}
+    benchmark = Benchmark(commands, options.cache, versions)
+    more = options.more_tables or options.corpus / "more-tables"
+    if not options.only:
+        yield METHOD.format(processor=processor_name(), versions=versions)
+    for section in [options.only] if options.only else SECTIONS:
+        if section == "arrays":
+            directory = options.corpus / "arrays"
+            if directory.is_dir():
+                yield from benchmark.arrays(directory, 32)
+            else:
+                yield f"SKIPPED: {directory} not found; see --corpus"
+            continue
+        wanted = [
+            one
+            for one in list_tables(options.corpus, more)
+            if one.split == section
+            or (section == "bounds" and one.name in BOUNDED_TABLES)
+        ]
+        found = [one for one in wanted if one.path.exists()]
+        if found != wanted:
+            yield (
+                f"SKIPPED: {section}: {len(wanted) - len(found)} of {len(wanted)} "
+                "tables not found; see --corpus and --more-tables"
+            )
+        if found and section == "bounds":
+            yield from benchmark.bounds(found)
+        elif found:
+            show_sizes = section == "tuning" or options.show_held_out
+            yield from benchmark.tables(found, show_sizes)
+
+
+def main() -> int:
+    options = parse_options()
+    try:
+        versions = ", ".join(f"{name} {metadata.version(name)}" for name in PACKAGES)
+    except metadata.PackageNotFoundError as error:
+        print(f"SKIPPED: {error.name} not found; run pip install {' '.join(PACKAGES)}")
+        return SKIPPED
+    paragraphs = []
+    for paragraph in report(options, versions):
+        print(paragraph, end="\n\n", flush=True)
+        paragraphs.append(paragraph)
+    if any(paragraph.startswith("SKIPPED") for paragraph in paragraphs):
+        print("SKIPPED: the report is incomplete, so no file was written")
+        return SKIPPED
+    if options.write:
+        (HERE / "results/real_tables.md").write_text("\n\n".join(paragraphs) + "\n")
+    return 0
+
+
+if __name__ == "__main__":
+    sys.exit(main())
