@@ -37,6 +37,7 @@ struct qres_decoder {
     struct page_task *pages; /* [column_max] */
     uint8_t *work;           /* [crew_size][work_size] */
     size_t work_size;
+    size_t page_work_size;         /* the memory for transforms follows it */
     uint8_t level_end;             /* of pages that fit it */
     struct qres_prior known_prior; /* for files that name it */
     const uint8_t *prior;          /* of the file; NULL: the shipped one */
@@ -74,9 +75,17 @@ static size_t rows_max(const struct qres_decoder_config *full) {
     return full->cell_max < QRES_ROWS_MAX ? full->cell_max : QRES_ROWS_MAX;
 }
 
-static size_t work_size(const struct qres_decoder_config *full) {
+static size_t page_work_size(const struct qres_decoder_config *full) {
     return round_up(
         QRES_PAGE_WORK_SIZE_AT(rows_max(full), full->level_end - 1));
+}
+
+/* Level 0 has no transformed pages. */
+static size_t work_size(const struct qres_decoder_config *full) {
+    return page_work_size(full) +
+           (full->level_end > QRES_LEVEL_EDGE
+                ? QRES_TRANSFORM_DECODE_SIZE(rows_max(full))
+                : 0);
 }
 
 int qres_decoder_size(const struct qres_decoder_config *config, size_t *size) {
@@ -129,6 +138,7 @@ int qres_decoder_init(struct qres_decoder **decoder_out,
     decoder->known_prior = full.prior;
     decoder->work = next;
     decoder->work_size = work_size(&full);
+    decoder->page_work_size = page_work_size(&full);
     decoder->level_end = full.level_end;
     next += crew_size(&full.crew) * decoder->work_size;
     decoder->schema_bytes = next;
@@ -213,6 +223,9 @@ static void decode_page(void *context, uint32_t index, uint32_t worker) {
                                       .level_end = decoder->level_end,
                                       .links.signal =
                                           decoder->signals + index * rows};
+    uint8_t *work = decoder->work + worker * decoder->work_size;
+    struct qres_transform_context operands = {
+        .page_work = work, .work = work + decoder->page_work_size};
 
     QRES_ASSERT((index + 1) * rows <= decoder->cell_max);
     if (column->type == QRES_TYPE_BYTES ||
@@ -227,11 +240,12 @@ static void decode_page(void *context, uint32_t index, uint32_t worker) {
         page->error = page->error != QRES_OK ? page->error : other->error;
         output.links.references[i] =
             decoder->signals + column->references[i] * rows;
+        operands.cells[i] = decoder->cells + column->references[i] * rows;
+        operands.types[i] = decoder->schema.columns[column->references[i]].type;
     }
     if (page->error == QRES_OK) {
-        page->error = qres_page_decode_linked(&output, page->bytes, page->size,
-                                              decoder->work +
-                                                  worker * decoder->work_size);
+        page->error =
+            qres_transform_decode(&output, &operands, page->bytes, page->size);
     }
 }
 

@@ -50,16 +50,21 @@ struct gathered {
     uint8_t schema_due; /* SCHEMA must precede it */
 };
 
+#define PAGE_TRIAL_SIZE 512
+
 /* What a thread needs to code a page. */
 struct workbench {
     void *work;
     int64_t *spare;  /* [QRES_ALPHABET_MAX] of a front end that is tried */
     uint8_t *trial;  /* [trial_max] its page, and what its schema costs */
     int16_t *signal; /* [rows] of a page that is checked */
+    uint8_t *transform_work; /* [QRES_TRANSFORM_ENCODE_SIZE] */
+    void *page_trial;        /* [PAGE_TRIAL_SIZE] */
 };
 
 struct qres_encoder {
     struct stream_column *streams;
+    struct qres_transform_plan *plans; /* [column_count]; NULL: no transforms */
     struct gathered *ring;
     struct workbench *benches; /* [crew_size] */
     struct qres_schema schema; /* columns gathered for packing */
@@ -99,11 +104,13 @@ struct qres_encoder {
     uint8_t linked;   /* references were looked for, or are not wanted */
     uint8_t checks;   /* what it wrote */
     uint8_t is_append;
-    uint8_t magic_due;  /* nothing was written yet */
-    uint8_t schema_due; /* columns were changed */
-    uint8_t finished;   /* enum encoder_end */
-    uint8_t is_swift;   /* there may be swift pages */
-    uint8_t ring_size;  /* at most 2 * QRES_WORKERS_MAX */
+    uint8_t magic_due;   /* nothing was written yet */
+    uint8_t schema_due;  /* columns were changed */
+    uint8_t finished;    /* enum encoder_end */
+    uint8_t transforms;  /* enum qres_transforms */
+    uint8_t is_relinked; /* the references are new in this row group */
+    uint8_t is_swift;    /* there may be swift pages */
+    uint8_t ring_size;   /* at most 2 * QRES_WORKERS_MAX */
 };
 
 enum encoder_end {
@@ -117,6 +124,15 @@ int qres_encoder_code(struct qres_encoder *encoder);
 /* Finds what columns refer to, by a group whose front ends are known. */
 int qres_encoder_link(struct qres_encoder *encoder,
                       const struct gathered *group);
+/* Adds keys and formulas to the references in encoder->schema. */
+void qres_encoder_relate(struct qres_encoder *encoder,
+                         const struct gathered *group);
+/* Replaces a column's page and signal, and returns 1, if a transformed page is
+ * smaller. It may be larger by the bytes that would be `saved` in the schema. */
+int qres_encoder_transform(const struct qres_encoder *encoder,
+                           const struct gathered *group, uint32_t index,
+                           const struct qres_page_input *page, size_t saved,
+                           const struct workbench *bench);
 /* The page of a slot as a reader gets it; plain if that is not its cells. */
 void qres_encoder_check_slot(const struct qres_encoder *encoder,
                              struct stream_column *stream, struct slot *slot,

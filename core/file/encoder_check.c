@@ -78,7 +78,9 @@ void qres_encoder_check_slot(const struct qres_encoder *encoder,
     struct qres_page_summary summary;
     struct qres_column column;
 
+    /* A transformed page was decoded when it was chosen. */
     if (!encoder->checks || slot->error != QRES_OK ||
+        slot->memory[0] == QRES_METHOD_TRANSFORMED ||
         comes_back(encoder, slot, input, bench)) {
         return;
     }

@@ -193,6 +193,10 @@ static void foresee(void *context, uint32_t index, uint32_t worker) {
         fill_input(encoder, group, index, &input);
         code_slot(encoder, &group->slots[index], &input,
                   &encoder->benches[worker]);
+        if (encoder->plans != NULL) {
+            (void)qres_encoder_transform(encoder, group, index, &input, 0,
+                                         &encoder->benches[worker]);
+        }
         group->slots[index].settled = 0;
     }
 }
@@ -259,6 +263,44 @@ static void drop_references(const struct qres_encoder *encoder,
     give_signal(encoder, slot, input, bench);
 }
 
+/*
+ * Tries a transformed page, which needs no dictionary in the schema. New
+ * references that are not linear predictors stay only if that page reads them.
+ */
+static void transform_slot(const struct coding *coding, uint32_t index,
+                           struct qres_page_input *input,
+                           const struct workbench *bench) {
+    const struct qres_encoder *encoder = coding->encoder;
+    const struct gathered *group = &encoder->ring[coding->group];
+    struct qres_column *column = &encoder->streams[index].column;
+    struct qres_transform_plan *plan = &encoder->plans[index];
+    struct slot *slot = &group->slots[index];
+    struct qres_writer dictionary;
+    unsigned used;
+
+    qres_writer_init(&dictionary, bench->trial, encoder->trial_max);
+    if (slot->changed && column->front.alphabet_count != 0) {
+        qres_alphabet_pack(column->front.alphabet, column->front.alphabet_count,
+                           &dictionary);
+    }
+    if (encoder->is_relinked) {
+        plan->signal_count = column->reference_count;
+        column->reference_count =
+            encoder->schema.columns[index].reference_count;
+    }
+    if (qres_encoder_transform(encoder, group, index, input,
+                               dictionary.position, bench) &&
+        slot->changed) {
+        column->front.alphabet = NULL;
+        column->front.alphabet_count = 0;
+    }
+    used = qres_bit_length64(qres_transform_operands(slot->memory, slot->size));
+    if (encoder->is_relinked) {
+        column->reference_count =
+            used > plan->signal_count ? (uint8_t)used : plan->signal_count;
+    }
+}
+
 /* What the page means for the groups behind it, and for INDEX. */
 static void finish_slot(const struct coding *coding, uint32_t index) {
     const struct qres_encoder *encoder = coding->encoder;
@@ -290,6 +332,9 @@ static void settle(void *context, uint32_t index, uint32_t worker) {
         return;
     }
     fill_input(encoder, group, index, &input);
+    if (encoder->plans != NULL && encoder->is_relinked) {
+        stream->column.reference_count = encoder->plans[index].signal_count;
+    }
     if (!slot->coded || leans_on_settled(group, &stream->column)) {
         code_slot(encoder, slot, &input, bench);
     }
@@ -303,8 +348,14 @@ static void settle(void *context, uint32_t index, uint32_t worker) {
     if (!fresh && !stream->given && slot->error == QRES_OK &&
         escape_share(slot, group->row_count) >
             2 * stream->escapes_q16 + 65536 / 32) {
+        if (slot->memory[0] == QRES_METHOD_TRANSFORMED) {
+            code_slot(encoder, slot, &input, bench); /* as without threads */
+        }
         reconsider(encoder, stream, slot, &input, bench);
         fresh = 1;
+    }
+    if (encoder->plans != NULL && slot->settled) {
+        transform_slot(coding, index, &input, bench);
     }
     qres_encoder_check_slot(encoder, stream, slot, &input, bench);
     stream->fresh = 0;
@@ -381,29 +432,39 @@ static int know_columns(struct coding *coding) {
     return error;
 }
 
+/* Whether the first row group has a page of a method. */
+static int has_method(const struct qres_encoder *encoder, unsigned method) {
+    for (uint32_t i = 0; i < encoder->schema.column_count; i++) {
+        if (encoder->streams[i].column.type != QRES_TYPE_BYTES &&
+            (encoder->ring[0].slots[i].memory[0] & 15) == method) {
+            return 1;
+        }
+    }
+    return 0;
+}
+
 /*
- * The magic stands before all pages, so the first group decides: with a swift
- * page in it the file is of their version, without it there will be none.
+ * The magic precedes all pages, so the first row group decides the version, and
+ * later ones use no method that requires a higher one.
  */
 static void settle_format(struct qres_encoder *encoder) {
-    uint32_t count = encoder->schema.column_count;
-    int is_swift = 0;
+    int is_restricted = encoder->plans != NULL;
 
-    for (uint32_t i = 0; i < count; i++) {
-        const struct slot *slot = &encoder->ring[0].slots[i];
-
-        is_swift |= encoder->streams[i].column.type != QRES_TYPE_BYTES &&
-                    (slot->memory[0] & 15) == QRES_METHOD_SWIFT;
+    if (has_method(encoder, QRES_METHOD_TRANSFORMED)) {
+        encoder->format = QRES_FORMAT_TRANSFORMS;
     }
-    if (is_swift) {
-        encoder->format = encoder->format > QRES_FORMAT_SWIFT
-                              ? encoder->format
-                              : QRES_FORMAT_SWIFT;
+    if (encoder->format >= QRES_FORMAT_TRANSFORMS) {
         return;
     }
-    encoder->is_swift = 0;
-    for (uint32_t g = 1; g < encoder->gathered; g++) {
-        for (uint32_t i = 0; i < count; i++) {
+    encoder->plans = NULL;
+    if (!has_method(encoder, QRES_METHOD_SWIFT)) {
+        is_restricted |= encoder->is_swift;
+        encoder->is_swift = 0;
+    } else if (encoder->format < QRES_FORMAT_SWIFT) {
+        encoder->format = QRES_FORMAT_SWIFT;
+    }
+    for (uint32_t g = 1; is_restricted && g < encoder->gathered; g++) {
+        for (uint32_t i = 0; i < encoder->schema.column_count; i++) {
             encoder->ring[g].slots[i].coded = 0;
         }
     }
@@ -429,10 +490,10 @@ int qres_encoder_code(struct qres_encoder *encoder) {
         error = know_columns(&coding);
         if (error == QRES_OK) {
             run_by_depth(&coding, settle, count);
+            encoder->is_relinked = 0;
             error = check_group(encoder, &encoder->ring[coding.group]);
         }
-        if (error == QRES_OK && encoder->magic_due && coding.group == 0 &&
-            encoder->is_swift) {
+        if (error == QRES_OK && encoder->magic_due && coding.group == 0) {
             settle_format(encoder);
         }
     }

@@ -71,6 +71,10 @@ int qres_encoder_link(struct qres_encoder *encoder,
         qres_columns_link(encoder->schema.columns + first, &input,
                           encoder->benches[0].work);
     }
+    if (encoder->plans != NULL) {
+        qres_encoder_relate(encoder, group);
+    }
+    encoder->is_relinked = 1;
     for (uint32_t i = 0; i < count; i++) {
         encoder->streams[i].column = encoder->schema.columns[i];
     }

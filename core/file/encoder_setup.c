@@ -180,7 +180,7 @@ static void place_benches(struct qres_encoder *encoder, uint32_t count,
                           struct carver *carver) {
     encoder->benches = carve(carver, count, sizeof *encoder->benches);
     for (uint32_t i = 0; i < count; i++) {
-        struct workbench bench;
+        struct workbench bench = {0};
 
         bench.work = carve(carver, work_size(encoder), 1);
         bench.spare = carve(carver, QRES_ALPHABET_MAX, sizeof *bench.spare);
@@ -188,6 +188,33 @@ static void place_benches(struct qres_encoder *encoder, uint32_t count,
         bench.signal = carve(carver, encoder->rows, sizeof *bench.signal);
         if (carver->base != NULL) {
             encoder->benches[i] = bench;
+        }
+    }
+}
+
+static void place_transforms(struct qres_encoder *encoder,
+                             const struct qres_encoder_config *config,
+                             struct carver *carver) {
+    if (!config->transforms || config->level == QRES_LEVEL_FAST ||
+        (config->format != 0 && config->format < QRES_FORMAT_TRANSFORMS) ||
+        encoder->rows < QRES_TRANSFORM_ROWS_MIN) {
+        return;
+    }
+    encoder->transforms = config->transforms;
+    encoder->plans =
+        carve(carver, config->column_count, sizeof *encoder->plans);
+    if (carver->base != NULL) {
+        memset(encoder->plans, 0,
+               config->column_count * sizeof *encoder->plans);
+    }
+    for (uint32_t i = 0; i < crew_size(&config->crew); i++) {
+        uint8_t *memory = carve(
+            carver, PAGE_TRIAL_SIZE + QRES_TRANSFORM_ENCODE_SIZE(encoder->rows),
+            1);
+
+        if (carver->base != NULL) {
+            encoder->benches[i].page_trial = memory;
+            encoder->benches[i].transform_work = memory + PAGE_TRIAL_SIZE;
         }
     }
 }
@@ -223,6 +250,7 @@ static int place(struct qres_encoder *encoder,
     }
     place_ring(encoder, count, alphabet, carver);
     place_benches(encoder, crew_size(&config->crew), carver);
+    place_transforms(encoder, config, carver);
     encoder->page_sizes = carve(carver, count, sizeof *encoder->page_sizes);
     encoder->text = carve(carver, encoder->text_max, 1);
     encoder->index_size = index < 65536 ? 65536 : index;

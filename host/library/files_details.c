@@ -24,7 +24,8 @@ struct stored {
     uint32_t refers_to[QRES_REFERENCES_MAX];
     char name[COLUMN_NAME_SIZE];
     char spelled[DESCRIBE_SIZE];
-    char coded_as[DESCRIBE_SIZE];
+    char coded_as[3 * DESCRIBE_SIZE];
+    unsigned steps;     /* of transformed pages */
     bool has_no_format; /* its cells only look like timestamps */
 };
 
@@ -177,6 +178,7 @@ static int take_group(struct walk *walk, const struct file_chunk *chunk,
         }
         stored[i].pages[page.bytes[0] & 15].count++;
         stored[i].forward += page.bytes[0] >> 7;
+        stored[i].steps |= qres_transform_steps(page.bytes, page.size);
     }
     return QRES_OK;
 }
@@ -342,6 +344,8 @@ static void describe_column(struct walk *walk, uint32_t index) {
     table_encoding_string(&walk->encoding, stored->spelled,
                           sizeof stored->spelled);
     describe_front(column, stored->coded_as);
+    describe_transforms(stored->steps, stored->coded_as,
+                        sizeof stored->coded_as);
     for (unsigned i = 0; i < QRES_METHOD_COUNT; i++) {
         stored->pages[i].method = method_name((enum qres_method)i);
         stored->pages[i].words = method_words((enum qres_method)i);

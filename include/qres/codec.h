@@ -46,7 +46,8 @@ enum qres_method {
     QRES_METHOD_DIRECT,
     QRES_METHOD_LANES,
     QRES_METHOD_SWIFT,
-    QRES_METHOD_LISTED, /* lanes, and a list of corrections */
+    QRES_METHOD_LISTED,      /* lanes, and a list of corrections */
+    QRES_METHOD_TRANSFORMED, /* see qres/transform.h */
     QRES_METHOD_COUNT
 };
 

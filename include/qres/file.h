@@ -16,7 +16,7 @@
 #ifndef QRES_FILE_H
 #define QRES_FILE_H
 
-#include "qres/codec.h"
+#include "qres/transform.h"
 
 #ifdef __cplusplus
 extern "C" {
@@ -189,6 +189,14 @@ struct qres_crew {
 
 /* ---- streaming encoder --------------------------------------------------- */
 
+/* The search for transformed pages, which require level 1 or higher and
+ * QRES_FORMAT_TRANSFORMS. At QRES_LEVEL_BEST, any search is thorough. */
+enum qres_transforms {
+    QRES_TRANSFORMS_OFF,
+    QRES_TRANSFORMS_FAST,    /* only for large gains */
+    QRES_TRANSFORMS_THOROUGH /* as FAST above about a million cells */
+};
+
 /* Only the columns are required; they, their names and all notes are copied.
  * `rows` defaults to QRES_ROWS_DEFAULT_AT(level), or fewer for wide tables.
  * Swift pages (a faster coder for QRES_LEVEL_EDGE) are written only if `format`
@@ -210,8 +218,9 @@ struct qres_encoder_config {
     uint32_t schema_version; /* append: higher than any in the file */
     struct qres_crew crew;   /* row groups are queued to occupy all workers */
     struct qres_prior prior; /* not copied; must outlive the encoder */
-    uint16_t format; /* oldest version that must read the file; 0: newest */
-    uint16_t needs;  /* minimum version to record; at most `format` */
+    uint16_t format;    /* oldest version that must read the file; 0: newest */
+    uint16_t needs;     /* minimum version to record; at most `format` */
+    uint8_t transforms; /* enum qres_transforms */
 };
 struct qres_encoder;
 

@@ -103,7 +103,8 @@ static int look_for_lanes(struct append_job *job, struct fault *fault) {
             job->reader.schema.columns[i].type != QRES_TYPE_BYTES &&
             page.size != 0 &&
             ((page.bytes[0] & 15) == QRES_METHOD_LANES ||
-             (page.bytes[0] & 15) == QRES_METHOD_LISTED);
+             (page.bytes[0] & 15) == QRES_METHOD_LISTED ||
+             qres_transform_level(page.bytes, page.size) == QRES_LEVEL_ARCHIVE);
     }
     return result;
 }

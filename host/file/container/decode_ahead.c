@@ -88,6 +88,9 @@ static void decode_page(void *context, uint32_t index, uint32_t worker) {
                                       .cells = page->cells,
                                       .count = page->rows,
                                       .links.signal = page->signal};
+    uint8_t *work = ahead->work + worker * ahead->work_size;
+    struct qres_transform_context operands = {
+        .page_work = work, .work = work + QRES_PAGE_WORK_SIZE(page->rows)};
 
     if (page->rows == 0 ||
         qres_schema_depth(ahead->schema, page->column) != ahead->depth) {
@@ -99,11 +102,12 @@ static void decode_page(void *context, uint32_t index, uint32_t worker) {
 
         page->result = page->result != QRES_OK ? page->result : other->result;
         output.links.references[i] = other->signal;
+        operands.cells[i] = other->cells;
+        operands.types[i] = ahead->schema->columns[other->column].type;
     }
     if (page->result == QRES_OK) {
         page->result =
-            qres_page_decode_linked(&output, bytes, page->size,
-                                    ahead->work + worker * ahead->work_size);
+            qres_transform_decode(&output, &operands, bytes, page->size);
     }
 }
 
@@ -119,7 +123,8 @@ void decode_ahead_run(struct decode_ahead *ahead, const uint8_t *bytes,
         cells += ahead->pages[i].rows;
         rows = ahead->pages[i].rows > rows ? ahead->pages[i].rows : rows;
     }
-    size = (QRES_PAGE_WORK_SIZE(rows) + 63) & ~(size_t)63;
+    size = (QRES_PAGE_WORK_SIZE(rows) + QRES_TRANSFORM_DECODE_SIZE(rows) + 63) &
+           ~(size_t)63;
     if (size > ahead->work_size) {
         free(ahead->work);
         ahead->work = malloc(size * ahead->crew.worker_count);

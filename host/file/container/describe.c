@@ -7,15 +7,16 @@
 
 #include <math.h>
 #include <stdio.h>
+#include <string.h>
 
 #include "power_of_ten.h"
 #include "table.h"
 
 const char *method_name(enum qres_method method) {
     static const char *const names[QRES_METHOD_COUNT] = {
-        "raw",    "constant", "packed", "rice",  "range", "mix",
-        "smooth", "direct",   "lanes",  "swift", "listed"};
-    _Static_assert(QRES_METHOD_COUNT == 11, "a name for each");
+        "raw",    "constant", "packed", "rice",  "range",  "mix",
+        "smooth", "direct",   "lanes",  "swift", "listed", "transformed"};
+    _Static_assert(QRES_METHOD_COUNT == 12, "a name for each");
 
     return names[method];
 }
@@ -32,7 +33,8 @@ const char *method_words(enum qres_method method) {
         "dictionary indexes",
         "lanes",
         "single lane",
-        "lanes with correction list"};
+        "lanes with correction list",
+        "transformed"};
 
     return words[method];
 }
@@ -101,6 +103,34 @@ void describe_front(const struct qres_column *column, char out[DESCRIBE_SIZE]) {
         (void)snprintf(out + size, DESCRIBE_SIZE - size, ", in steps of %.10g",
                        (double)front->step /
                            qres_power_of_ten((int)places_of(column)));
+    }
+}
+
+void describe_transforms(unsigned steps, char *text, size_t size) {
+    static const char *const names[QRES_TRANSFORM_COUNT] = {
+        [QRES_TRANSFORM_SYMBOLS] = "symbols",
+        "partition",
+        "key",
+        "period",
+        "decimal",
+        "grid",
+        "formula",
+        "divide",
+        "dictionary",
+        "runs",
+        "matches",
+        "delta",
+        "wrap"};
+    const char *separator = "; transforms: ";
+
+    for (unsigned i = 0; i < QRES_TRANSFORM_COUNT; i++) {
+        if ((steps >> i & 1) != 0 && names[i] != NULL) {
+            size_t length = strlen(text);
+
+            (void)snprintf(text + length, size - length, "%s%s", separator,
+                           names[i]);
+            separator = ", ";
+        }
     }
 }
 

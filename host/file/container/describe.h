@@ -9,7 +9,7 @@
 #include <stdbool.h>
 #include <stddef.h>
 
-#include "qres/codec.h"
+#include "qres/transform.h"
 
 #define DESCRIBE_SIZE 128
 
@@ -25,5 +25,8 @@ double decimal_unit(const struct qres_front *front);
 
 const char *method_name(enum qres_method method);
 const char *method_words(enum qres_method method);
+
+/* Appends the names of the steps from qres_transform_steps to `text`. */
+void describe_transforms(unsigned steps, char *text, size_t size);
 
 #endif

@@ -12,6 +12,7 @@
 
 #define MARK_REFERRED 1 /* another column refers to it */
 #define MARK_KNOWN    2 /* its signal of this group is there */
+#define MARK_OPERAND  4 /* its cells are kept for a transformed page */
 
 int file_reader_group(struct file_reader *reader,
                       const struct file_chunk *chunk, struct file_group *group,
@@ -72,7 +73,8 @@ static int make_work(struct file_reader *reader, uint32_t rows) {
     }
     free(reader->work);
     reader->work_rows = 0;
-    reader->work = malloc(QRES_PAGE_WORK_SIZE(rows));
+    reader->work =
+        malloc(QRES_PAGE_WORK_SIZE(rows) + QRES_TRANSFORM_DECODE_SIZE(rows));
     if (reader->work == NULL) {
         return QRES_E_MEMORY;
     }
@@ -145,6 +147,10 @@ static void copy_cells(const struct file_reader *reader, uint32_t column,
     }
 }
 
+static bool is_transformed(const struct file_page *page) {
+    return page->size != 0 && page->bytes[0] == QRES_METHOD_TRANSFORMED;
+}
+
 /* One page whose references are known. */
 static int decode(struct file_reader *reader, const struct file_group *group,
                   uint32_t column, const struct file_page *page,
@@ -152,76 +158,93 @@ static int decode(struct file_reader *reader, const struct file_group *group,
     const struct qres_column *chosen = &reader->schema.columns[column];
     size_t rows = group->view.row_count;
     struct qres_page_output output = {.column = chosen, .count = rows};
+    struct qres_transform_context context = {.page_work = reader->work};
     int is_referred =
         reader->marks != NULL && (reader->marks[column] & MARK_REFERRED) != 0;
     int result;
 
     output.cells = target->cells;
     for (unsigned i = 0; i < chosen->reference_count; i++) {
-        output.links.references[i] =
-            reader->signals + chosen->references[i] * rows;
+        uint32_t other = chosen->references[i];
+
+        output.links.references[i] = reader->signals + other * rows;
+        context.cells[i] = reader->early[other];
+        context.types[i] = reader->schema.columns[other].type;
     }
     if (is_referred) {
         output.links.signal = reader->signals + column * rows;
     }
-    result = NATIVE_ONLY(target->is_scratch)
-                 ? qres_page_decode_signal(&output, page->bytes, page->size,
-                                           reader->work)
-                 : qres_page_decode_samples(&output, page->bytes, page->size,
-                                            reader->work, target->samples,
-                                            target->stride);
+    if (is_transformed(page)) {
+        context.work = (uint8_t *)reader->work + QRES_PAGE_WORK_SIZE(rows);
+        result =
+            qres_transform_decode(&output, &context, page->bytes, page->size);
+        if (result == QRES_OK && target->samples != NULL) {
+            copy_cells(reader, column, target->cells, rows, target);
+        }
+    } else if (NATIVE_ONLY(target->is_scratch)) {
+        result = qres_page_decode_signal(&output, page->bytes, page->size,
+                                         reader->work);
+    } else {
+        result = qres_page_decode_samples(&output, page->bytes, page->size,
+                                          reader->work, target->samples,
+                                          target->stride);
+    }
     if (is_referred && result == QRES_OK) {
         reader->marks[column] |= MARK_KNOWN;
     }
     return result;
 }
 
-/* One page for its signal, unless that is known; its cells wait their turn. */
-static int decode_signal(struct file_reader *reader,
-                         const struct file_group *group, uint32_t column) {
+static int decode_early(struct file_reader *reader,
+                        const struct file_group *group, uint32_t column);
+
+/* Decodes what a page requires. The schema limits the depth of recursion. */
+static int decode_references(struct file_reader *reader,
+                             const struct file_group *group, uint32_t column,
+                             const struct file_page *page) {
+    const struct qres_column *chosen = &reader->schema.columns[column];
+    unsigned operands = qres_transform_operands(page->bytes, page->size);
+    int result = QRES_OK;
+
+    for (unsigned i = 0; result == QRES_OK && i < chosen->reference_count;
+         i++) {
+        if ((operands >> i & 1) != 0) {
+            reader->marks[chosen->references[i]] |= MARK_OPERAND;
+        }
+        result = decode_early(reader, group, chosen->references[i]);
+    }
+    return result;
+}
+
+/* Provides a page's signal, and its cells if they will be needed. */
+static int decode_early(struct file_reader *reader,
+                        const struct file_group *group, uint32_t column) {
+    unsigned marks = reader->marks[column] & (MARK_KNOWN | MARK_OPERAND);
     struct file_target target = {0};
     struct file_page page;
     int result;
 
-    if ((reader->marks[column] & MARK_KNOWN) != 0) {
+    if (marks == MARK_KNOWN || reader->early[column] != NULL) {
         return QRES_OK;
     }
+    page.bytes = qres_group_page(&group->view, column, &page.size);
+    result = decode_references(reader, group, column, &page);
+    if (result != QRES_OK) {
+        return result;
+    }
     target.is_scratch =
-        NATIVE_ONLY(reader->wanted != NULL && !reader->wanted[column]);
+        NATIVE_ONLY(marks == 0 && !is_transformed(&page) &&
+                    reader->wanted != NULL && !reader->wanted[column]);
     target.cells =
         malloc(((size_t)group->view.row_count + 1) * sizeof *target.cells);
     if (target.cells == NULL) {
         return QRES_E_MEMORY;
     }
-    page.bytes = qres_group_page(&group->view, column, &page.size);
     result = decode(reader, group, column, &page, &target);
     if (result == QRES_OK && !NATIVE_ONLY(target.is_scratch)) {
         reader->early[column] = target.cells;
     } else {
         free(target.cells);
-    }
-    return result;
-}
-
-/* What a column refers to, and first what that refers to. */
-static int decode_references(struct file_reader *reader,
-                             const struct file_group *group, uint32_t column) {
-    const struct qres_column *chosen = &reader->schema.columns[column];
-    int result = QRES_OK;
-
-    _Static_assert(QRES_DEPTH_MAX == 2, "two loops");
-    for (unsigned i = 0; result == QRES_OK && i < chosen->reference_count;
-         i++) {
-        uint32_t index = chosen->references[i];
-        const struct qres_column *near = &reader->schema.columns[index];
-
-        for (unsigned j = 0; result == QRES_OK && j < near->reference_count;
-             j++) {
-            result = decode_signal(reader, group, near->references[j]);
-        }
-        if (result == QRES_OK) {
-            result = decode_signal(reader, group, index);
-        }
     }
     return result;
 }
@@ -235,16 +258,24 @@ static int decode_now(struct file_reader *reader,
     if (result == QRES_OK) {
         result = begin_signals(reader, group);
     }
+    /* A later page may need the cells, and these are slow to decode again. */
+    if (result == QRES_OK && reader->early != NULL &&
+        reader->marks[column] != 0 && is_transformed(page)) {
+        reader->marks[column] |= MARK_OPERAND;
+        result = decode_early(reader, group, column);
+    }
     if (result == QRES_OK && reader->early != NULL &&
         reader->early[column] != NULL) {
         copy_cells(reader, column, reader->early[column], group->view.row_count,
                    target);
-        free(reader->early[column]);
-        reader->early[column] = NULL;
+        if ((reader->marks[column] & MARK_OPERAND) == 0) {
+            free(reader->early[column]);
+            reader->early[column] = NULL;
+        }
         return QRES_OK;
     }
     if (result == QRES_OK) {
-        result = decode_references(reader, group, column);
+        result = decode_references(reader, group, column, page);
     }
     return result == QRES_OK ? decode(reader, group, column, page, target)
                              : result;

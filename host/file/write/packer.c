@@ -83,6 +83,20 @@ static int check_group(const struct pack_job *job,
     return QRES_OK;
 }
 
+/* Arrays, level 1 and the recorder are for speed. Tables have side data. */
+static uint8_t choose_transforms(const struct pack_job *job,
+                                 const struct qres_encoder_config *config) {
+    bool is_table =
+        config->columns[config->column_count - 1].type == QRES_TYPE_BYTES;
+
+    if (job->format < QRES_FORMAT_TRANSFORMS) {
+        return QRES_TRANSFORMS_OFF;
+    }
+    return is_table && job->level == QRES_LEVEL_ARCHIVE && !job->prefers_speed
+               ? QRES_TRANSFORMS_THOROUGH
+               : QRES_TRANSFORMS_FAST;
+}
+
 int packer_open(struct packer *packer, const struct pack_job *job,
                 struct qres_encoder_config *config, struct fault *fault) {
     size_t size;
@@ -98,6 +112,7 @@ int packer_open(struct packer *packer, const struct pack_job *job,
     config->crew = job->crew;
     config->prior = job->prior;
     config->format = job->format;
+    config->transforms = choose_transforms(job, config);
     if (NATIVE_ONLY(job->tail != NULL)) {
         config->offset = job->tail->offset;
         config->index_offset = job->tail->index_offset;

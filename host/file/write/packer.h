@@ -39,6 +39,7 @@ struct pack_job {
     uint8_t level;
     bool no_cross;           /* no column is predicted from others */
     bool no_check;           /* bench: others do not decode what they wrote */
+    bool prefers_speed;      /* no thorough search for transforms */
     bool quotes_strings;     /* of a new text table; see qres_dialect */
     bool checks_numbers;     /* append: see number_guard.h */
     uint32_t group;          /* rows; 0: the default */

@@ -166,7 +166,7 @@ static int make_columns(struct segment_writer *writer) {
 int segment_writer_open(struct segment_writer **writer, const char *path,
                         struct segment_summary *summary, struct fault *fault) {
     struct segment_writer *made = calloc(1, sizeof *made);
-    struct pack_job job = {.level = QRES_LEVEL_ARCHIVE};
+    struct pack_job job = {.level = QRES_LEVEL_ARCHIVE, .prefers_speed = true};
 
     *writer = made;
     if (made == NULL) {

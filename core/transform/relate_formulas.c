@@ -1,0 +1,272 @@
+/*
+ * relate_formulas.c: finds columns that are formulas or integrals of others.
+ *
+ * Module: transform. Nothing here is part of the format.
+ *
+ * A column is a multiple of an expression if their logarithms differ by a
+ * constant. Every expression of one or two columns is screened in that way on a
+ * few rows, and only the best ones for each column are fitted.
+ */
+#include "relations.h"
+
+#include <string.h>
+
+#define PROBE_ROWS    32
+#define COST_MIN      256  /* Q8 bits per row of a column worth a formula */
+#define ERROR_MAX     4096 /* Q16 octaves: about 4 % */
+#define LOG_OF_ZERO   (-(1 << 28))
+#define PAIR_DISTANCE 24 /* between the columns of an expression */
+
+enum { VIEW_COUNT = FACTOR_PAIR_SUM + 1 };
+
+struct probed_column {
+    soft_float values[PROBE_ROWS];
+    int32_t logs[VIEW_COUNT][PROBE_ROWS]; /* Q16, by enum factor_view */
+};
+
+struct formula_search {
+    struct column_block *block;
+    struct scratch scratch;
+    struct probed_column *columns;
+    struct relation expression;
+    int32_t logs[PROBE_ROWS]; /* of the expression */
+    struct operands operands;
+    struct formula formula;
+};
+
+static int32_t log_of(soft_float x) {
+    return x.mantissa == 0 ? LOG_OF_ZERO
+                           : qres_q16_log2_u64(qres_abs64(x.mantissa)).raw +
+                                 x.exponent * 65536;
+}
+
+static soft_float cell_value(const struct related_column *column, size_t row) {
+    unsigned format = number_format_of(column->column->type);
+    int64_t cell = column->cells[row];
+
+    return qres_soft_divide(
+        qres_number_value(format, operand_is_null(format, cell)
+                                      ? 0
+                                      : number_from_cell(format, cell)),
+        qres_soft_power_of_ten(column->column->scale));
+}
+
+static void probe_column(struct formula_search *search, unsigned index) {
+    const struct related_column *column = &search->block->columns[index];
+    struct probed_column *probed = &search->columns[index];
+
+    for (uint32_t i = 0; i < PROBE_ROWS; i++) {
+        /* Irregular rows, so that no period hides a column's range. */
+        size_t row =
+            1 + (((i + 1) * 40503u & 0xffff) * (search->block->row_count - 1) >>
+                 16);
+        soft_float before = cell_value(column, row - 1);
+
+        probed->values[i] = cell_value(column, row);
+        probed->logs[FACTOR_VALUE][i] = log_of(probed->values[i]);
+        probed->logs[FACTOR_RECIPROCAL][i] = -probed->logs[FACTOR_VALUE][i];
+        probed->logs[FACTOR_DIFFERENCE][i] =
+            log_of(soft_subtract(probed->values[i], before));
+        probed->logs[FACTOR_PAIR_SUM][i] =
+            log_of(soft_add(probed->values[i], before));
+    }
+}
+
+/* Sums the bits to which the ratios of two expressions agree between rows. */
+static int32_t score_ratio(const int32_t *target, const int32_t *logs) {
+    int32_t score = 0;
+    unsigned misses = 0;
+    size_t last = 0;
+
+    for (size_t i = 1; i < PROBE_ROWS; i++) {
+        int32_t change = target[i] - target[last];
+        uint64_t error = qres_abs64((int64_t)change - logs[i] + logs[last]);
+        uint64_t limit = qres_abs64(change) / 4;
+
+        if (target[i] == LOG_OF_ZERO || change == 0) {
+            continue;
+        }
+        limit = limit < ERROR_MAX ? limit : ERROR_MAX;
+        if (error <= limit) {
+            score += (int32_t)(256 + log2_q8(limit + 2) - log2_q8(error + 2));
+        } else if (++misses > 3 + (unsigned)score / 1024) {
+            return 0;
+        }
+        last = i;
+    }
+    return score;
+}
+
+/* Compares the expression with every column, or with its differences. */
+static void screen(struct formula_search *search, enum relation_kind kind) {
+    const struct relation *expression = &search->expression;
+    unsigned view =
+        kind == RELATION_INTEGRAL ? FACTOR_DIFFERENCE : FACTOR_VALUE;
+
+    for (unsigned i = 0; i < search->block->count; i++) {
+        struct related_column *column = &search->block->columns[i];
+        int32_t score;
+
+        if (column->cost < COST_MIN || i == expression->sources[0] ||
+            i == expression->sources[1]) {
+            continue;
+        }
+        score = score_ratio(search->columns[i].logs[view], search->logs);
+        if (score >
+            column->relations[kind].gain + column->relations[kind].gain / 32) {
+            column->relations[kind] = *expression;
+            column->relations[kind].gain = score;
+        }
+    }
+}
+
+static void screen_term(struct formula_search *search, unsigned term,
+                        enum relation_kind kind) {
+    search->expression.terms[0] = (uint16_t)term;
+    search->expression.terms[1] = 0;
+    memset(search->logs, 0, sizeof search->logs);
+    for (; term != 0; term >>= FACTOR_BITS) {
+        const int32_t *logs =
+            search->columns[search->expression.sources[(term & 7) - 1]]
+                .logs[term >> 3 & 3];
+
+        for (size_t i = 0; i < PROBE_ROWS; i++) {
+            search->logs[i] += logs[i];
+        }
+    }
+    screen(search, kind);
+}
+
+static void screen_sum(struct formula_search *search, int sign) {
+    const uint8_t *sources = search->expression.sources;
+
+    search->expression.terms[0] = FACTOR(1, FACTOR_VALUE);
+    search->expression.terms[1] = FACTOR(2, FACTOR_VALUE);
+    for (size_t i = 0; i < PROBE_ROWS; i++) {
+        soft_float second = search->columns[sources[1]].values[i];
+
+        second.mantissa *= sign;
+        search->logs[i] =
+            log_of(soft_add(search->columns[sources[0]].values[i], second));
+    }
+    screen(search, RELATION_OTHER_FORMULA);
+}
+
+static void screen_columns(struct formula_search *search, unsigned a,
+                           unsigned b) {
+    const unsigned value = FACTOR(1, FACTOR_VALUE);
+
+    search->expression.sources[0] = (uint8_t)a;
+    search->expression.sources[1] = (uint8_t)b;
+    if (a == b) {
+        screen_term(search, value, RELATION_FORMULA);
+        screen_term(search, FACTOR(1, FACTOR_RECIPROCAL), RELATION_FORMULA);
+        screen_term(search, FACTOR(1, FACTOR_DIFFERENCE), RELATION_FORMULA);
+        screen_term(search, FACTOR(1, FACTOR_DIFFERENCE), RELATION_INTEGRAL);
+        screen_term(search, value, RELATION_INTEGRAL);
+        screen_term(search, FACTOR(1, FACTOR_PAIR_SUM), RELATION_INTEGRAL);
+        return;
+    }
+    screen_sum(search, a < b ? 1 : -1);
+    if (a < b) {
+        screen_term(search, TERM(value, FACTOR(2, FACTOR_VALUE)),
+                    RELATION_OTHER_FORMULA);
+    }
+    screen_term(search, TERM(value, FACTOR(2, FACTOR_RECIPROCAL)),
+                RELATION_OTHER_FORMULA);
+    screen_term(search, TERM(value, FACTOR(2, FACTOR_DIFFERENCE)),
+                RELATION_INTEGRAL);
+    screen_term(search,
+                TERM(FACTOR(1, FACTOR_PAIR_SUM), FACTOR(2, FACTOR_DIFFERENCE)),
+                RELATION_INTEGRAL);
+}
+
+/* Samples the rows of a column that are not null. */
+static const struct sequence *
+sample_target(struct formula_search *search,
+              const struct related_column *column) {
+    uint32_t row_count = search->block->row_count;
+    struct sequence *all = SCRATCH_ARRAY(&search->scratch, struct sequence, 1);
+    uint16_t *rows = SCRATCH_ARRAY(&search->scratch, uint16_t, row_count);
+    unsigned format = number_format_of(column->column->type);
+    const struct sequence *sample;
+
+    *all = (struct sequence){
+        .rows = rows, .operands = &search->operands, .format = (uint8_t)format};
+    all->values = SCRATCH_ARRAY(&search->scratch, int64_t, row_count);
+    for (size_t i = 0; i < row_count; i++) {
+        rows[all->count] = (uint16_t)i;
+        all->values[all->count] = column->cells[i];
+        all->count += !operand_is_null(format, column->cells[i]);
+    }
+    sample = qres_sample_take(&search->scratch, all);
+    qres_sequence_from_cells(sample);
+    return sample;
+}
+
+/* Replaces the score of a relation by its gain. */
+static void fit_relation(struct formula_search *search,
+                         struct related_column *column, unsigned kind) {
+    struct relation *relation = &column->relations[kind];
+    struct formula *formula = &search->formula;
+    struct scratch saved = search->scratch;
+    const struct sequence *sample = sample_target(search, column);
+    struct sequence errors = *sample;
+    int32_t gain;
+
+    for (unsigned i = 0; i < 2; i++) {
+        const struct related_column *source =
+            &search->block->columns[relation->sources[i]];
+
+        search->operands.cells[i] = source->cells;
+        search->operands.formats[i] =
+            (uint8_t)number_format_of(source->column->type);
+        formula->terms[1 + i] = relation->terms[i];
+    }
+    formula->terms[0] = 0;
+    formula->term_count = relation->terms[1] != 0 ? 3 : 2;
+    formula->is_integral = kind == RELATION_INTEGRAL;
+    relation->gain = 0;
+    if (qres_formula_fit(search->scratch, formula, sample) > 0) {
+        errors.values = SCRATCH_ARRAY(&search->scratch, int64_t, sample->count);
+        for (size_t i = 0; i < sample->count; i++) {
+            errors.values[i] = qres_sub64_wrap(
+                sample->values[i], qres_formula_predict(formula, sample, i));
+        }
+        gain = ((int32_t)qres_estimate_bits(search->scratch, sample) -
+                (int32_t)qres_estimate_bits(search->scratch, &errors)) *
+               256 / (int32_t)sample->count;
+        relation->gain = gain < column->cost ? gain : column->cost;
+    }
+    search->scratch = saved;
+}
+
+void qres_relate_formulas(struct column_block *block) {
+    struct scratch scratch = block->scratch;
+    struct formula_search *search =
+        SCRATCH_ARRAY(&scratch, struct formula_search, 1);
+
+    search->block = block;
+    search->columns =
+        SCRATCH_ARRAY(&scratch, struct probed_column, block->count);
+    search->scratch = scratch;
+    for (unsigned i = 0; i < block->count; i++) {
+        probe_column(search, i);
+    }
+    /* Simple expressions are first, and win ties. */
+    for (unsigned distance = 0; distance <= PAIR_DISTANCE; distance++) {
+        for (unsigned i = 0; i + distance < block->count; i++) {
+            screen_columns(search, i, i + distance);
+            if (distance != 0) {
+                screen_columns(search, i + distance, i);
+            }
+        }
+    }
+    for (unsigned i = 0; i < block->count; i++) {
+        for (unsigned kind = 0; kind <= RELATION_INTEGRAL; kind++) {
+            if (block->columns[i].relations[kind].gain != 0) {
+                fit_relation(search, &block->columns[i], kind);
+            }
+        }
+    }
+}

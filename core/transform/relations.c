@@ -1,0 +1,207 @@
+/*
+ * relations.c: turns the relations between columns into references.
+ *
+ * Module: transform. Spec: spec/format.md 4.6.
+ *
+ * References may be only two levels deep, so that reading one column decodes
+ * few others. They are granted greedily: first strong relations by their gain,
+ * then the linear predictors, then weak relations.
+ */
+#include "relations.h"
+
+#include <string.h>
+
+#define GAIN_MIN 4 /* Q8 bits per row */
+
+struct linker {
+    struct column_block block;
+    struct qres_schema schema;
+};
+
+/* Returns the number of the operand, or 0 if it cannot be added. */
+static uint8_t add_reference(const struct linker *linker,
+                             struct qres_column *column, uint16_t source) {
+    for (uint8_t i = 0; i < column->reference_count; i++) {
+        if (column->references[i] == source) {
+            return i + 1;
+        }
+    }
+    if (column->reference_count == QRES_REFERENCES_MAX) {
+        return 0;
+    }
+    column->references[column->reference_count++] = source;
+    for (unsigned i = 0; i < linker->block.count; i++) {
+        if (qres_schema_depth(&linker->schema, linker->block.columns[i].index) >
+            QRES_DEPTH_MAX) {
+            column->reference_count--;
+            return 0;
+        }
+    }
+    return column->reference_count;
+}
+
+/* numbers[n] is the new number of operand n; numbers[0] is 0. */
+static uint16_t renumber_term(unsigned term, const uint8_t *numbers) {
+    return (
+        uint16_t)((term & ~(unsigned)TERM(7, 7)) |
+                  TERM(numbers[term & 7], numbers[term >> FACTOR_BITS & 7]));
+}
+
+static void add_context(struct qres_transform_plan *plan, uint8_t number) {
+    for (unsigned i = 0; i < QRES_CONTEXTS_MAX; i++) {
+        if (plan->contexts[i] == 0 || plan->contexts[i] == number) {
+            plan->contexts[i] = number;
+            return;
+        }
+    }
+}
+
+static void grant_relation(const struct linker *linker,
+                           struct related_column *target, unsigned kind) {
+    const struct relation *relation = &target->relations[kind];
+    struct qres_transform_plan *plan = target->plan;
+    uint8_t before = target->column->reference_count;
+    uint8_t numbers[3] = {0};
+
+    if (kind <= RELATION_INTEGRAL
+            ? plan->terms[0] != 0
+            : plan->contexts[QRES_CONTEXTS_MAX - 1] != 0) {
+        return;
+    }
+    for (unsigned i = 0; i < 2; i++) {
+        numbers[1 + i] =
+            add_reference(linker, target->column,
+                          linker->block.columns[relation->sources[i]].index);
+    }
+    if (numbers[1] == 0 || numbers[2] == 0) {
+        target->column->reference_count = before;
+    } else if (kind <= RELATION_INTEGRAL) {
+        plan->is_integral = kind == RELATION_INTEGRAL;
+        plan->terms[0] = renumber_term(relation->terms[0], numbers);
+        plan->terms[1] = renumber_term(relation->terms[1], numbers);
+    } else {
+        add_context(plan, numbers[1]);
+        add_context(plan, numbers[2]);
+        if (kind == RELATION_KEY_PAIR ||
+            (kind < RELATION_KEY_PAIR && plan->keys[0] == 0)) {
+            plan->keys[0] = numbers[1];
+            plan->keys[1] = kind == RELATION_KEY_PAIR ? numbers[2] : 0;
+        }
+    }
+    /* What this relation saves, no other one can save again. */
+    for (unsigned i = 0;
+         numbers[1] != 0 && numbers[2] != 0 && i < RELATION_COUNT; i++) {
+        if (i != kind && i != RELATION_KEY_PAIR) {
+            target->relations[i].gain /= 4;
+        }
+    }
+}
+
+/* Grants the relations that save at least 1 / `share` of their column. */
+static void grant_relations(struct linker *linker, int32_t share) {
+    for (;;) {
+        struct related_column *best = NULL;
+        unsigned best_kind = 0;
+        int32_t most = GAIN_MIN;
+
+        for (unsigned i = 0; i < linker->block.count * RELATION_COUNT; i++) {
+            struct related_column *column =
+                &linker->block.columns[i / RELATION_COUNT];
+            int32_t gain = column->relations[i % RELATION_COUNT].gain;
+
+            if (gain > most && gain * share > column->cost) {
+                most = gain;
+                best = column;
+                best_kind = i % RELATION_COUNT;
+            }
+        }
+        if (best == NULL) {
+            return;
+        }
+        grant_relation(linker, best, best_kind);
+        best->relations[best_kind].gain = 0;
+    }
+}
+
+/* Adds the linear predictors that still fit, and moves them to the front. */
+static void grant_predictors(const struct linker *linker,
+                             const struct related_column *target) {
+    struct qres_transform_plan *plan = target->plan;
+    struct qres_column *column = target->column;
+    uint8_t numbers[QRES_REFERENCES_MAX + 1] = {0};
+    uint16_t before[QRES_REFERENCES_MAX];
+    uint8_t count = 0;
+
+    for (unsigned i = 0; i < target->predictor_count; i++) {
+        uint8_t number = add_reference(linker, column, target->predictors[i]);
+
+        numbers[number] = number != 0 ? ++count : 0;
+    }
+    plan->signal_count = count;
+    memcpy(before, column->references, sizeof before);
+    for (unsigned i = 1; i <= column->reference_count; i++) {
+        numbers[i] = numbers[i] != 0 ? numbers[i] : ++count;
+        column->references[numbers[i] - 1] = before[i - 1];
+    }
+    for (unsigned i = 0; i < 2; i++) {
+        plan->keys[i] = numbers[plan->keys[i]];
+        plan->terms[i] = renumber_term(plan->terms[i], numbers);
+    }
+    for (unsigned i = 0; i < QRES_CONTEXTS_MAX; i++) {
+        plan->contexts[i] = numbers[plan->contexts[i]];
+    }
+}
+
+static void gather_block(struct column_block *block,
+                         const struct qres_transform_table *table,
+                         uint32_t first) {
+    memset(block->columns, 0, sizeof block->columns);
+    block->count = 0;
+    for (uint32_t i = first;
+         i < table->column_count && i - first < BLOCK_COLUMNS; i++) {
+        struct related_column *related = &block->columns[block->count];
+        struct qres_column *column = &table->columns[i];
+
+        related->cells = table->cells[i];
+        related->column = column;
+        related->plan = &table->plans[i];
+        related->index = (uint16_t)i;
+        related->predictor_count = column->reference_count;
+        memcpy(related->predictors, column->references,
+               sizeof column->references);
+        memset(related->plan, 0, sizeof *related->plan);
+        column->reference_count = 0;
+        block->count += column->type != QRES_TYPE_BYTES &&
+                        memcmp(related->cells, related->cells + 1,
+                               (table->row_count - 1) * sizeof(int64_t)) != 0;
+    }
+}
+
+void qres_transform_relate(const struct qres_transform_table *table,
+                           void *work) {
+    struct scratch scratch = {
+        work, (uint8_t *)work + QRES_TRANSFORM_ENCODE_SIZE(table->row_count)};
+    struct linker *linker = SCRATCH_ARRAY(&scratch, struct linker, 1);
+    struct column_block *block = &linker->block;
+
+    QRES_ASSERT(table->row_count >= QRES_TRANSFORM_ROWS_MIN &&
+                table->row_count <= QRES_ROWS_MAX);
+    linker->schema.columns = table->columns;
+    linker->schema.column_count = table->column_count;
+    block->scratch = scratch;
+    block->is_thorough = table->is_thorough;
+    block->row_count = table->row_count;
+    for (uint32_t first = 0; first < table->column_count;
+         first += BLOCK_COLUMNS) {
+        gather_block(block, table, first);
+        if (block->count > 1) {
+            qres_relate_keys(block);
+            qres_relate_formulas(block);
+        }
+        grant_relations(linker, table->is_thorough ? 4 : 3);
+        for (unsigned i = 0; i < block->count; i++) {
+            grant_predictors(linker, &block->columns[i]);
+        }
+        grant_relations(linker, table->is_thorough ? 64 : 0);
+    }
+}

@@ -1,0 +1,105 @@
+/*
+ * soft_float.h: floating-point numbers with 62 bits, in integer arithmetic.
+ *
+ * Module: transform. Spec: spec/transforms.md 3.
+ */
+#ifndef QRES_SOFT_FLOAT_H
+#define QRES_SOFT_FLOAT_H
+
+#include "qres/fix.h"
+
+#define SOFT_BITS 62
+
+/* The exponent of zero: below that of any product, so sums need no branch. */
+#define SOFT_ZERO_EXPONENT (-(1 << 24))
+
+/* mantissa * 2^exponent, where |mantissa| has SOFT_BITS bits or is 0. */
+typedef struct {
+    int64_t mantissa;
+    int32_t exponent;
+} soft_float;
+
+/*
+ * A number format assigns consecutive integers, called ordinals, to the numbers
+ * that it can represent. Formats 1 to 17 are the integers with at most that
+ * many significant digits.
+ */
+enum number_format {
+    NUMBER_INTEGER,
+    NUMBER_DIGITS_MAX = 17,
+    NUMBER_FLOAT32,
+    NUMBER_FLOAT64
+};
+
+static inline soft_float soft_make(int64_t mantissa, int32_t exponent) {
+    uint64_t size = qres_abs64(mantissa);
+    soft_float x = {0, SOFT_ZERO_EXPONENT};
+
+    if (size != 0) {
+        unsigned zeros = qres_clz64(size);
+        int64_t normal = (int64_t)(size << zeros >> (64 - SOFT_BITS));
+
+        x.mantissa = mantissa < 0 ? -normal : normal;
+        x.exponent = exponent - (int32_t)zeros + (64 - SOFT_BITS);
+    }
+    return x;
+}
+
+/* floor(x / 2^exponent), for an exponent of at least x.exponent. */
+static inline int64_t soft_align(soft_float x, int32_t exponent) {
+    int32_t shift = exponent - x.exponent;
+
+    return qres_asr64(x.mantissa, shift < 63 ? (unsigned)shift : 63);
+}
+
+static inline soft_float soft_add(soft_float a, soft_float b) {
+    int32_t exponent = a.exponent > b.exponent ? a.exponent : b.exponent;
+
+    return soft_make(soft_align(a, exponent) + soft_align(b, exponent),
+                     exponent);
+}
+
+static inline soft_float soft_subtract(soft_float a, soft_float b) {
+    b.mantissa = -b.mantissa;
+    return soft_add(a, b);
+}
+
+static inline soft_float soft_multiply(soft_float a, soft_float b) {
+    int64_t size = (int64_t)qres_multiply64(qres_abs64(a.mantissa) << 2,
+                                            qres_abs64(b.mantissa) << 1)
+                       .high;
+
+    return soft_make((a.mantissa < 0) != (b.mantissa < 0) ? -size : size,
+                     a.exponent + b.exponent + 61);
+}
+
+/* The nearest integer, with ties upwards; 0 for magnitudes from 2^62. */
+static inline int64_t soft_round(soft_float x) {
+    if (x.exponent >= 0) {
+        return x.exponent == 0 ? x.mantissa : 0;
+    }
+    return qres_asr64(soft_align(x, -1) + 1, 1);
+}
+
+/* a / b; 0 if b is 0. */
+soft_float qres_soft_divide(soft_float a, soft_float b);
+soft_float qres_soft_power_of_ten(unsigned exponent);
+
+/* Both are total: every ordinal has a value, and every value an ordinal. */
+soft_float qres_number_value(unsigned format, int64_t ordinal);
+int64_t qres_number_nearest(unsigned format, soft_float x);
+
+/* The ordinal of a cell of an integer or float column, and the reverse. */
+static inline int64_t number_from_cell(unsigned format, int64_t cell) {
+    return format == NUMBER_FLOAT32   ? qres_float32_order((uint32_t)cell)
+           : format == NUMBER_FLOAT64 ? qres_float64_order((uint64_t)cell)
+                                      : cell;
+}
+
+static inline int64_t number_to_cell(unsigned format, int64_t ordinal) {
+    return format == NUMBER_FLOAT32
+               ? qres_float32_unorder(qres_int32((uint32_t)ordinal))
+               : number_from_cell(format, ordinal);
+}
+
+#endif

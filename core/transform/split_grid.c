@@ -1,0 +1,291 @@
+/*
+ * split_grid.c: values that were computed from coarser ones, and then rounded.
+ *
+ * Module: transform. Spec: spec/transforms.md 4.3.
+ *
+ * The coarse values are integers (a converter's counts times a gain, plus an
+ * offset), float32 values, or numbers with few significant digits.
+ */
+#include "step_search.h"
+
+#include <string.h>
+
+#define PROBE_COUNT   24
+#define POINTS_MIN    12 /* distinct values that establish a grid */
+#define POSITION_BITS 50
+#define FRACTIONS_MAX 24 /* steps in the smallest gap of a sample */
+
+static int64_t coarse_ordinal(const struct candidate *candidate,
+                              unsigned format, int64_t ordinal) {
+    soft_float x =
+        soft_subtract(qres_number_value(format, ordinal), candidate->offset);
+
+    return qres_number_nearest((unsigned)candidate->step.parameters[0],
+                               soft_multiply(x, candidate->scale));
+}
+
+void qres_split_grid(struct step_search *search,
+                     const struct sequence *sequence,
+                     struct candidate *candidate) {
+    struct sequence *coarse =
+        qres_child_add(search, candidate, sequence, sequence->count, 1);
+    struct sequence operand = *coarse;
+    struct sequence target = *sequence;
+
+    coarse->format = (uint8_t)candidate->step.parameters[0];
+    operand.format = coarse->format;
+    operand.values =
+        SCRATCH_ARRAY(&search->frame.scratch, int64_t, sequence->count);
+    for (size_t i = 0; i < sequence->count; i++) {
+        coarse->values[i] =
+            coarse_ordinal(candidate, sequence->format, sequence->values[i]);
+        operand.values[i] = number_to_cell(coarse->format, coarse->values[i]);
+    }
+    qres_frame_sibling(&search->frame, &target, &operand);
+    qres_split_formula(search, &target, candidate);
+}
+
+static void store_grid(struct candidate *candidate,
+                       const struct formula *formula) {
+    candidate->offset = soft_make(0, 0);
+    for (unsigned i = 0; i < formula->term_count; i++) {
+        if (formula->terms[i] == 0) {
+            candidate->offset = formula->coefficients[i];
+        } else {
+            candidate->scale =
+                qres_soft_divide(soft_make(1, 0), formula->coefficients[i]);
+        }
+    }
+    (void)qres_formula_store(formula, &candidate->step);
+}
+
+/* ---- narrower number formats --------------------------------------------- */
+
+/* Returns the bits that `format` saves on a few values; 0 if many miss it. */
+static int32_t weigh_format(const struct sequence *sample, unsigned format,
+                            const soft_float *unit) {
+    unsigned misses = 0;
+    int32_t saved = 0;
+
+    for (size_t i = 0; i < PROBE_COUNT; i++) {
+        int64_t ordinal = sample->values[i * sample->count / PROBE_COUNT];
+        int64_t coarse = qres_number_nearest(
+            format, qres_soft_divide(qres_number_value(sample->format, ordinal),
+                                     *unit));
+        int64_t near[2];
+
+        for (unsigned j = 0; j < 2; j++) {
+            near[j] = qres_number_nearest(
+                sample->format,
+                soft_multiply(
+                    qres_number_value(format, qres_add64_wrap(coarse, j)),
+                    *unit));
+        }
+        if (near[0] != ordinal && difference_bits(near[0], ordinal) + 4 >
+                                      difference_bits(near[0], near[1])) {
+            if (++misses > PROBE_COUNT / 8) {
+                return 0;
+            }
+        } else if (ordinal != 0 && near[0] != near[1]) {
+            saved += (int32_t)difference_bits(near[0], near[1]) -
+                     (int32_t)difference_bits(near[0], ordinal) - 3;
+        }
+    }
+    return saved;
+}
+
+static struct formula *begin_conversion(struct step_search *search) {
+    struct formula *formula =
+        SCRATCH_ARRAY(&search->frame.scratch, struct formula, 1);
+
+    formula->term_count = 1;
+    formula->terms[0] = FACTOR(1, FACTOR_VALUE);
+    formula->coefficients[0] = soft_make(1, 0);
+    return formula;
+}
+
+int qres_detect_float32(struct step_search *search,
+                        const struct sequence *sequence,
+                        struct candidate *candidate) {
+    struct formula *formula = begin_conversion(search);
+
+    formula->coefficients[0] = qres_soft_power_of_ten(sequence->places);
+    candidate->step.parameters[0] = NUMBER_FLOAT32;
+    store_grid(candidate, formula);
+    return sequence->format != NUMBER_FLOAT32 &&
+           weigh_format(candidate->sample, NUMBER_FLOAT32,
+                        formula->coefficients) > PROBE_COUNT / 2;
+}
+
+int qres_detect_digits(struct step_search *search,
+                       const struct sequence *sequence,
+                       struct candidate *candidate) {
+    enum { FLOAT_PLACES = 26 }; /* the most whose power of ten is exact */
+    struct formula *formula = begin_conversion(search);
+    unsigned digits_max = sequence->format == NUMBER_FLOAT32 ? 6 : 15;
+
+    if (sequence->format > NUMBER_DIGITS_MAX) {
+        formula->coefficients[0] = qres_soft_divide(
+            formula->coefficients[0], qres_soft_power_of_ten(FLOAT_PLACES));
+    }
+    store_grid(candidate, formula);
+    for (unsigned digits = 2; digits <= digits_max; digits++) {
+        if (weigh_format(candidate->sample, digits, formula->coefficients) >
+            2) {
+            /* Its own gain may be small, but it makes later steps exact. */
+            candidate->flags =
+                search->input->is_thorough ? TRANSFORM_ALWAYS : 0;
+            candidate->step.parameters[0] = digits;
+            return 1;
+        }
+    }
+    return 0;
+}
+
+/* ---- evenly spaced values ------------------------------------------------ */
+
+/* The distinct values of a sample, without the extremes. */
+struct points {
+    struct sequence sorted;
+    struct sequence counts; /* their positions, and later their grid indexes */
+    struct formula formula;
+    int32_t exponent; /* of a unit of position */
+};
+
+static int is_near_multiple(int64_t gap, int64_t step, int64_t *multiple) {
+    *multiple = (gap + step / 2) / step;
+    return qres_abs64(gap - *multiple * step) <= (uint64_t)step / 8;
+}
+
+/* Refines a step over ascending gaps. Returns 0 unless most are multiples. */
+static int64_t refine_step(const int64_t *gaps, const uint16_t *order,
+                           size_t count, int64_t step) {
+    int64_t length = 0;
+    int64_t steps = 0;
+    size_t misses = 0;
+    size_t hits = 0;
+
+    for (size_t i = 0; i < count && step >= 256; i++) {
+        int64_t multiple;
+
+        if (!is_near_multiple(gaps[order[i]], step, &multiple)) {
+            if (++misses > 2 + count / 32 + hits / 8) {
+                return 0;
+            }
+        } else if (multiple != 0) {
+            hits++;
+            length += gaps[order[i]];
+            steps += multiple;
+            step = length / steps;
+        }
+    }
+    return step >= 256 && hits >= POINTS_MIN / 2 ? step : 0;
+}
+
+static int64_t find_step(struct scratch scratch, const struct points *points) {
+    size_t count = points->counts.count - 1;
+    int64_t *gaps = SCRATCH_ARRAY(&scratch, int64_t, count);
+    const uint16_t *order;
+    int64_t step = 0;
+
+    for (size_t i = 0; i < count; i++) {
+        gaps[i] = points->counts.values[i + 1] - points->counts.values[i];
+    }
+    order = qres_sequence_sort(&scratch, gaps, count);
+    /* The smallest gaps may be rounding noise, or several steps wide. */
+    for (size_t rank = count * 3 / 4; step == 0 && rank != 0; rank /= 3) {
+        step = refine_step(gaps, order, count, gaps[order[rank]]);
+    }
+    for (int64_t parts = 1; step == 0 && parts <= FRACTIONS_MAX; parts++) {
+        step = refine_step(gaps, order, count, gaps[order[0]] / parts);
+    }
+    return step;
+}
+
+static soft_float point_value(const struct points *points, size_t i) {
+    return qres_number_value(points->sorted.format, points->sorted.values[i]);
+}
+
+/* Converts the points to fixed-point distances from the first one. */
+static void place_points(struct points *points) {
+    soft_float first = point_value(points, 0);
+
+    for (size_t i = points->sorted.count; i-- != 0;) {
+        soft_float distance = soft_subtract(point_value(points, i), first);
+
+        if (i + 1 == points->sorted.count) {
+            points->exponent = distance.exponent + SOFT_BITS - POSITION_BITS;
+        }
+        points->counts.values[i] = soft_align(distance, points->exponent);
+    }
+}
+
+/* Replaces positions by indexes that count from zero, if that is nearby. */
+static void index_points(struct points *points, int64_t step) {
+    int64_t *counts = points->counts.values;
+    int64_t index = soft_round(qres_soft_divide(
+        point_value(points, 0), soft_make(step, points->exponent)));
+    int64_t anchor = 0;
+
+    for (size_t i = 0; i < points->counts.count; i++) {
+        int64_t position = counts[i];
+        int64_t multiple;
+        int is_on_grid = is_near_multiple(position - anchor, step, &multiple);
+
+        counts[i] = index + multiple;
+        if (is_on_grid) {
+            anchor = position;
+            index += multiple;
+        }
+    }
+}
+
+static int take_points(struct step_search *search,
+                       const struct sequence *sample, struct points *points) {
+    size_t count;
+    int64_t *sorted =
+        qres_sample_distinct(&search->frame.scratch, sample, &count);
+    size_t crowded = 0;
+
+    for (size_t i = 1; i < count; i++) {
+        crowded += (uint64_t)sorted[i] - (uint64_t)sorted[i - 1] < 3;
+    }
+    points->sorted = *sample;
+    points->sorted.values = sorted + count / 16;
+    points->sorted.count = (uint32_t)(count - count / 16 * 2);
+    points->counts = points->sorted;
+    points->counts.format = NUMBER_INTEGER;
+    points->counts.values =
+        SCRATCH_ARRAY(&search->frame.scratch, int64_t, count);
+    return count >= POINTS_MIN && crowded < count / 2;
+}
+
+int qres_detect_grid(struct step_search *search,
+                     const struct sequence *sequence,
+                     struct candidate *candidate) {
+    struct points *points =
+        SCRATCH_ARRAY(&search->frame.scratch, struct points, 1);
+    struct formula *formula = &points->formula;
+    int64_t step;
+
+    (void)sequence;
+    if (!take_points(search, candidate->sample, points)) {
+        return 0;
+    }
+    place_points(points);
+    step = find_step(search->frame.scratch, points);
+    if (step == 0) {
+        return 0;
+    }
+    index_points(points, step);
+    qres_frame_sibling(&search->frame, &points->sorted, &points->counts);
+    memset(formula, 0, sizeof *formula);
+    formula->terms[1] = FACTOR(1, FACTOR_VALUE);
+    formula->term_count = 2;
+    if (qres_formula_fit(search->frame.scratch, formula, &points->sorted) <=
+        0) {
+        return 0;
+    }
+    store_grid(candidate, formula);
+    return 1;
+}

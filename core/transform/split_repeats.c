@@ -1,0 +1,317 @@
+/*
+ * split_repeats.c: dictionaries, runs and repeated stretches.
+ *
+ * Module: transform. Spec: spec/transforms.md 4.4.
+ */
+#include "step_search.h"
+
+#include <string.h>
+
+static const struct operands no_operands;
+
+/* Adds a child whose values do not correspond to rows. */
+static struct sequence *add_list(struct step_search *search,
+                                 struct candidate *candidate,
+                                 const struct sequence *parent, size_t count) {
+    struct sequence *child =
+        qres_child_add(search, candidate, parent, count, 0);
+
+    child->operands = &no_operands;
+    return child;
+}
+
+/* Adds an empty child for some of the parent's values, and returns its rows. */
+static uint16_t *add_subset(struct step_search *search,
+                            struct candidate *candidate,
+                            const struct sequence *parent) {
+    struct sequence *child =
+        qres_child_add(search, candidate, parent, parent->count, 1);
+    uint16_t *rows =
+        SCRATCH_ARRAY(&search->frame.scratch, uint16_t, parent->count);
+
+    child->format = parent->format;
+    child->places = parent->places;
+    child->rows = rows;
+    child->count = 0;
+    return rows;
+}
+
+/* ---- dictionaries -------------------------------------------------------- */
+
+/* Values must recur, and leave gaps between them. */
+int qres_detect_dictionary(struct step_search *search,
+                           const struct sequence *sequence,
+                           struct candidate *candidate) {
+    size_t count;
+    const int64_t *sorted =
+        qres_sample_distinct(&search->frame.scratch, candidate->sample, &count);
+    size_t adjacent = 0;
+
+    (void)sequence;
+    for (size_t i = 1; i < count; i++) {
+        adjacent += sorted[i] - 1 == sorted[i - 1];
+    }
+    return count < candidate->sample->count - candidate->sample->count / 64 &&
+           adjacent < (count - 1) * 3 / 4;
+}
+
+/* Numbers the distinct values in order of appearance. Returns 0 if there are
+ * more than entries->count, or if the hash function fails on them. */
+static int collect_entries(struct scratch scratch,
+                           const struct sequence *sequence,
+                           struct sequence *entries, int64_t *numbers) {
+    unsigned bits = qres_bit_length64(sequence->count);
+    uint16_t *slots = SCRATCH_ARRAY(&scratch, uint16_t, (size_t)1 << bits);
+    size_t probes_left = (size_t)16 * sequence->count;
+    uint32_t count = 0;
+
+    memset(slots, 0, sizeof *slots << bits);
+    for (size_t i = 0; i < sequence->count; i++) {
+        int64_t value = sequence->values[i];
+        size_t slot = hash_value((uint64_t)value) >> (32 - bits);
+
+        while (slots[slot] != 0 && entries->values[slots[slot] - 1] != value) {
+            slot = (slot + 1) & (((size_t)1 << bits) - 1);
+            if (--probes_left == 0) {
+                return 0;
+            }
+        }
+        if (slots[slot] == 0) {
+            if (count == entries->count) {
+                return 0;
+            }
+            entries->values[count++] = value;
+            slots[slot] = (uint16_t)count;
+        }
+        numbers[i] = slots[slot] - 1;
+    }
+    entries->count = count;
+    return 1;
+}
+
+void qres_split_dictionary(struct step_search *search,
+                           const struct sequence *sequence,
+                           struct candidate *candidate) {
+    struct sequence *entries =
+        add_list(search, candidate, sequence, sequence->count * 3 / 4);
+    int64_t *ranks =
+        qres_child_add(search, candidate, sequence, sequence->count, 1)->values;
+    struct scratch scratch = search->frame.scratch;
+    const uint16_t *order;
+    int64_t *unsorted;
+
+    if (!collect_entries(scratch, sequence, entries, ranks)) {
+        candidate->child_count = 0;
+        return;
+    }
+    order = qres_sequence_sort(&scratch, entries->values, entries->count);
+    unsorted = SCRATCH_ARRAY(&scratch, int64_t, entries->count);
+    memcpy(unsorted, entries->values, entries->count * sizeof *unsorted);
+    for (uint32_t rank = 0; rank < entries->count; rank++) {
+        entries->values[rank] = unsorted[order[rank]];
+        unsorted[order[rank]] = rank;
+    }
+    for (size_t i = 0; i < sequence->count; i++) {
+        ranks[i] = unsorted[ranks[i]];
+    }
+    entries->format = sequence->format;
+    entries->places = sequence->places;
+    candidate->step.parameters[0] = entries->count;
+}
+
+/* ---- runs ---------------------------------------------------------------- */
+
+int qres_detect_runs(struct step_search *search,
+                     const struct sequence *sequence,
+                     struct candidate *candidate) {
+    const struct sequence *sample = candidate->sample;
+    size_t changes = 0;
+    size_t bits = 0;
+
+    (void)search;
+    (void)sequence;
+    for (size_t i = 1; i < sample->count; i++) {
+        changes += sample->values[i] != sample->values[i - 1];
+        bits += difference_bits(sample->values[i], sample->values[i - 1]);
+    }
+    /* Equal neighbours among large steps are held values, not chance. */
+    return changes < sample->count / 4 ||
+           (changes < sample->count * 3 / 4 && bits > 6 * changes);
+}
+
+void qres_split_runs(struct step_search *search,
+                     const struct sequence *sequence,
+                     struct candidate *candidate) {
+    struct sequence *lengths =
+        add_list(search, candidate, sequence, sequence->count);
+    uint16_t *rows = add_subset(search, candidate, sequence);
+    struct sequence *heads = lengths + 1;
+    uint32_t count = 0;
+
+    for (uint32_t start = 0, end = 0; start < sequence->count; start = end) {
+        while (end < sequence->count &&
+               sequence->values[end] == sequence->values[start]) {
+            end++;
+        }
+        heads->values[count] = sequence->values[start];
+        rows[count] = sequence->rows[start];
+        lengths->values[count++] = end - start;
+    }
+    lengths->count = count;
+    heads->count = count;
+    candidate->step.parameters[0] = count;
+}
+
+/* ---- matches ------------------------------------------------------------- */
+
+#define ANCHOR_BITS    32 /* of the differences that select a candidate */
+#define MATCH_BITS_MIN 64 /* that a match must replace */
+
+struct match {
+    uint32_t start;
+    uint32_t length;
+    uint32_t distance;
+    uint32_t bits;
+};
+
+static int64_t step_at(const int64_t *values, size_t i) {
+    return qres_sub64_wrap(values[i], values[i - 1]);
+}
+
+/* Grows a match in both directions, but not before `floor`. */
+static void extend_match(const struct sequence *sequence, uint32_t floor,
+                         struct match *match) {
+    const int64_t *values = sequence->values;
+    uint32_t end = match->start;
+
+    while (match->start > floor && match->start > match->distance + 1 &&
+           step_at(values, match->start - 1) ==
+               step_at(values, match->start - 1 - match->distance)) {
+        match->start--;
+    }
+    while (end < sequence->count &&
+           step_at(values, end) == step_at(values, end - match->distance)) {
+        end++;
+    }
+    match->length = end - match->start;
+    match->bits = 0;
+    for (size_t i = match->start; i < end; i++) {
+        if (step_at(values, i) != step_at(values, i - 1)) {
+            match->bits += difference_bits(values[i], values[i - 1]);
+        }
+    }
+}
+
+/* The rolling hash covers more differences where they are small. */
+static uint64_t roll_hash(uint64_t hash, int64_t step, unsigned shift) {
+    return (hash << shift) + (uint64_t)step * HASH_MULTIPLIER;
+}
+
+/* Counts repeats among one in eight positions, selected by their content. */
+int qres_detect_matches(struct step_search *search,
+                        const struct sequence *sequence,
+                        struct candidate *candidate) {
+    const struct sequence *sample = candidate->sample;
+    unsigned table_bits = qres_bit_length64(sequence->count / 8);
+    uint32_t *seen = SCRATCH_ARRAY(&search->frame.scratch, uint32_t,
+                                   (size_t)1 << table_bits);
+    uint32_t shift = qres_estimate_bits(search->frame.scratch, sample) * 64 /
+                     ANCHOR_BITS / sample->count;
+    size_t repeats = 0;
+    uint64_t hash = 0;
+
+    shift = shift < 2 ? 2 : shift > 32 ? 32 : shift;
+    memset(seen, 0, sizeof *seen << table_bits);
+    for (size_t i = 1; i < sequence->count; i++) {
+        uint64_t next = roll_hash(hash, step_at(sequence->values, i), shift);
+        uint32_t mark = hash_value(next);
+
+        if ((mark & 7) == 0 && next != hash) {
+            repeats += seen[mark >> (32 - table_bits)] == mark;
+            seen[mark >> (32 - table_bits)] = mark;
+        }
+        hash = next;
+    }
+    candidate->hints[0] = shift;
+    return repeats > sequence->count / 256;
+}
+
+enum { LITERAL_COUNTS, LENGTHS, DISTANCES, LITERALS };
+
+static void add_literals(const struct sequence *sequence, size_t start,
+                         size_t end, struct sequence *literals,
+                         uint16_t *rows) {
+    for (size_t i = start; i < end; i++) {
+        rows[literals->count] = sequence->rows[i];
+        literals->values[literals->count++] = sequence->values[i];
+    }
+}
+
+/* Greedy. The previous distance is tried first, as it is nearly free. */
+static uint32_t find_matches(struct scratch scratch,
+                             const struct sequence *sequence,
+                             struct candidate *candidate, uint16_t *rows) {
+    struct sequence *children = candidate->children;
+    unsigned table_bits = qres_bit_length64(sequence->count);
+    uint16_t *table =
+        SCRATCH_ARRAY(&scratch, uint16_t, (size_t)1 << table_bits);
+    uint32_t distance = 0;
+    uint32_t count = 0;
+    uint32_t done = 0;
+    uint32_t next = 0; /* the end of what has been compared */
+    uint64_t hash = 0;
+
+    memset(table, 0, sizeof *table << table_bits);
+    for (uint32_t i = 1; i < sequence->count && count < children[0].count;
+         i++) {
+        struct match match = {i, 0, distance, 0};
+        uint16_t *slot;
+
+        hash = roll_hash(hash, step_at(sequence->values, i),
+                         (unsigned)candidate->hints[0]);
+        slot = &table[hash_value(hash) >> (32 - table_bits)];
+        if (i >= next && distance != 0) {
+            extend_match(sequence, i, &match);
+            match.bits += MATCH_BITS_MIN / 2;
+            next = i + match.length / 2;
+        }
+        if (i >= done && (i >= next || match.length != 0) &&
+            match.bits < MATCH_BITS_MIN && *slot != 0) {
+            match = (struct match){i, 0, i - *slot, 0};
+            extend_match(sequence, done, &match);
+            next = match.length / 2 > 8 ? i + match.length / 2 : next;
+        }
+        *slot = (uint16_t)i;
+        if (match.bits >= MATCH_BITS_MIN) {
+            add_literals(sequence, done, match.start, &children[LITERALS],
+                         rows);
+            children[LITERAL_COUNTS].values[count] = match.start - done;
+            children[LENGTHS].values[count] = match.length;
+            children[DISTANCES].values[count++] = match.distance;
+            distance = match.distance;
+            done = match.start + match.length;
+            next = done;
+        }
+    }
+    add_literals(sequence, done, sequence->count, &children[LITERALS], rows);
+    return count;
+}
+
+void qres_split_matches(struct step_search *search,
+                        const struct sequence *sequence,
+                        struct candidate *candidate) {
+    uint16_t *rows;
+    uint32_t count;
+
+    for (unsigned i = 0; i < LITERALS; i++) {
+        (void)add_list(search, candidate, sequence,
+                       sequence->count / MATCH_SHARE);
+    }
+    rows = add_subset(search, candidate, sequence);
+    count = find_matches(search->frame.scratch, sequence, candidate, rows);
+    for (unsigned i = 0; i < LITERALS; i++) {
+        candidate->children[i].count = count;
+    }
+    candidate->step.parameters[0] = count;
+    candidate->child_count = count != 0 ? candidate->child_count : 0;
+}

@@ -1,0 +1,141 @@
+/*
+ * step_decoder.c: parses the tree of a transformed page.
+ *
+ * Module: transform. Spec: spec/transforms.md 2.
+ */
+#include "step_decoder.h"
+
+#include <string.h>
+
+#define SIGNAL_BITS 11 /* of a mean difference (spec/format.md 5.9) */
+
+static int read_step(struct qres_reader *in, struct step *step) {
+    uint64_t head = qres_reader_varint(in);
+
+    memset(step, 0, sizeof *step);
+    step->kind = head & 15;
+    if (step->kind >= QRES_TRANSFORM_COUNT || head >> 4 > STEP_PARAMETERS_MAX) {
+        in->error = QRES_E_VERSION;
+        return 0;
+    }
+    for (unsigned i = 0; i < head >> 4; i++) {
+        step->parameters[i] = qres_unzigzag(qres_reader_varint(in));
+    }
+    return in->error == QRES_OK;
+}
+
+static void write_signal(const struct page_frame *frame,
+                         const struct sequence *sequence) {
+    const int64_t *values = sequence->values;
+    unsigned scale = qres_model_scale(values, sequence->count);
+    unsigned shift = scale > SIGNAL_BITS ? scale - SIGNAL_BITS : 0;
+    int16_t *signal = frame->links->signal;
+
+    memset(signal, 0, frame->root.count * sizeof *signal);
+    for (size_t i = 1; i < sequence->count; i++) {
+        int64_t change =
+            qres_asr64(qres_sub64_wrap(values[i], values[i - 1]), shift);
+
+        signal[sequence->rows[i]] = (int16_t)(change > INT16_MAX   ? INT16_MAX
+                                              : change < INT16_MIN ? INT16_MIN
+                                                                   : change);
+    }
+}
+
+int qres_step_decode(struct step_decoder *decoder,
+                     const struct sequence *sequence) {
+    struct scratch saved = decoder->frame.scratch;
+    struct step *step = SCRATCH_ARRAY(&decoder->frame.scratch, struct step, 1);
+    struct sequence copy = *sequence;
+
+    if (++copy.depth > STEP_DEPTH_MAX ||
+        ++decoder->step_count > STEP_COUNT_MAX ||
+        !read_step(&decoder->in, step) ||
+        !qres_step_inverses[step->kind](decoder, step, &copy)) {
+        return 0;
+    }
+    /* The innermost main sequence is complete first. */
+    if (sequence->is_main && decoder->needs_signal) {
+        write_signal(&decoder->frame, sequence);
+        decoder->needs_signal = 0;
+    }
+    decoder->frame.scratch = saved;
+    return 1;
+}
+
+/* Integers lose the bits that their type lacks, as in other pages. */
+static void finish_cells(const struct sequence *root, enum qres_type type,
+                         uint8_t *samples) {
+    size_t width = qres_type_width(type);
+
+    qres_sequence_to_cells(root);
+    if (width < 8 && root->format == NUMBER_INTEGER) {
+        qres_type_store(type, root->values, root->count, samples, width);
+        qres_type_load(type, samples, width, root->count, root->values);
+    }
+}
+
+int qres_transform_decode(const struct qres_page_output *output,
+                          const struct qres_transform_context *context,
+                          const uint8_t *page, size_t size) {
+    struct step_decoder *decoder = context->work;
+    unsigned operands = qres_transform_operands(page, size);
+    struct page_frame *frame;
+
+    if (size < 2 || page[0] != QRES_METHOD_TRANSFORMED ||
+        output->count - 1 >= QRES_ROWS_MAX ||
+        output->column->type >= QRES_TYPE_BYTES) {
+        return qres_page_decode_linked(output, page, size, context->page_work);
+    }
+    if (output->level_end == QRES_LEVEL_FAST + 1) {
+        return QRES_E_LIMIT;
+    }
+    memset(decoder, 0, sizeof *decoder);
+    frame = &decoder->frame;
+    frame->scratch.next = context->work;
+    frame->scratch.end =
+        frame->scratch.next + QRES_TRANSFORM_DECODE_SIZE(output->count);
+    (void)scratch_take(&frame->scratch, sizeof *decoder);
+    frame->column = output->column;
+    frame->links = &output->links;
+    if (qres_frame_init(frame, context, operands, output->count) != QRES_OK) {
+        return QRES_E_ARG;
+    }
+    frame->root.values = output->cells;
+    frame->root.is_main = 1;
+    decoder->level_end = output->level_end;
+    decoder->needs_signal = output->links.signal != NULL;
+    qres_reader_init(&decoder->in, page + 2, size - 2);
+    if (operands >> output->column->reference_count != 0 ||
+        !qres_step_decode(decoder, &frame->root) ||
+        decoder->in.position != decoder->in.size) {
+        return decoder->in.error != QRES_OK ? decoder->in.error : QRES_E_DATA;
+    }
+    finish_cells(&frame->root, (enum qres_type)output->column->type,
+                 frame->scratch.next);
+    return QRES_OK;
+}
+
+unsigned qres_transform_steps(const uint8_t *page, size_t size) {
+    struct qres_reader in;
+    unsigned steps = 0;
+
+    if (size < 2 || page[0] != QRES_METHOD_TRANSFORMED) {
+        return 0;
+    }
+    qres_reader_init(&in, page + 2, size - 2);
+    while (in.error == QRES_OK && in.position < in.size) {
+        size_t head = qres_reader_size(&in, STEP_PARAMETERS_MAX << 4 | 15);
+        unsigned kind = head & 15;
+        uint64_t first = head > 15 ? qres_reader_varint(&in) / 2 : 0;
+
+        for (size_t i = 1; i < head >> 4; i++) {
+            (void)qres_reader_varint(&in);
+        }
+        if (kind == QRES_TRANSFORM_PAGE || kind == QRES_TRANSFORM_SYMBOLS) {
+            (void)qres_reader_bytes(&in, first < size ? (size_t)first : size);
+        }
+        steps |= in.error == QRES_OK ? 1u << kind : 0;
+    }
+    return steps & ((1u << QRES_TRANSFORM_COUNT) - 1);
+}

@@ -1,0 +1,230 @@
+/*
+ * step_leaves.c: writes steps, and chooses the entropy coder of a sequence.
+ *
+ * Module: transform. Spec: spec/transforms.md 2 and 5.
+ */
+#include "step_search.h"
+
+#include "qres/lanes.h"
+
+#include <string.h>
+
+#define SHORT_PAGE      4096 /* values: the tables of lanes may not pay */
+#define PRECISION       8    /* SYMBOL_PRECISION where differences recur */
+#define NOISE_PRECISION 3
+
+int qres_trial_begin(const struct step_search *search,
+                     const struct encoding *best, const struct step *step,
+                     struct encoding *trial) {
+    unsigned count = STEP_PARAMETERS_MAX;
+    struct qres_writer out;
+
+    while (count != 0 && step->parameters[count - 1] == 0) {
+        count--;
+    }
+    trial->bytes = best->bytes + best->size;
+    qres_writer_init(&out, trial->bytes, (size_t)(search->end - trial->bytes));
+    qres_writer_varint(&out, count << 4 | step->kind);
+    for (unsigned i = 0; i < count; i++) {
+        qres_writer_varint(&out, qres_zigzag(step->parameters[i]));
+    }
+    trial->size = out.position;
+    trial->cost = out.position;
+    trial->step_count = 1;
+    trial->operands = 0;
+    return out.error == QRES_OK && trial->cost < best->cost;
+}
+
+void qres_trial_keep(struct encoding *best, const struct encoding *trial) {
+    uint8_t *bytes = best->bytes;
+
+    if (trial->cost < best->cost && trial->step_count <= STEP_COUNT_MAX) {
+        memmove(bytes, trial->bytes, trial->size);
+        *best = *trial;
+        best->bytes = bytes;
+    }
+}
+
+/* A leaf that is being tried. */
+struct leaf {
+    struct step step;
+    struct step_search *search;
+    const struct sequence *sequence;
+    struct encoding *best;
+    uint8_t *payload; /* [best->cost] */
+    unsigned operands;
+};
+
+static void offer_leaf(struct leaf *leaf, size_t size, size_t price) {
+    struct encoding trial;
+
+    leaf->step.parameters[0] = (int64_t)size;
+    if (qres_trial_begin(leaf->search, leaf->best, &leaf->step, &trial) &&
+        size <= (size_t)(leaf->search->end - trial.bytes) - trial.size) {
+        memcpy(trial.bytes + trial.size, leaf->payload, size);
+        trial.size += size;
+        trial.cost += size + price;
+        trial.operands = leaf->operands;
+        qres_trial_keep(leaf->best, &trial);
+    }
+}
+
+static void try_page(struct leaf *leaf, unsigned level) {
+    struct page_frame *frame = &leaf->search->frame;
+    const struct sequence *sequence = leaf->sequence;
+    struct scratch saved = frame->scratch;
+    unsigned signals =
+        sequence->is_main ? leaf->search->input->plan.signal_count : 0;
+    struct qres_page_input input = {.column = &frame->leaf,
+                                    .cells = sequence->values,
+                                    .count = sequence->count,
+                                    .level = (uint8_t)level,
+                                    .may_be_swift =
+                                        leaf->search->input->page.may_be_swift};
+    struct qres_page_summary summary;
+
+    leaf->step.kind = QRES_TRANSFORM_PAGE;
+    leaf->step.parameters[1] = signals;
+    qres_frame_leaf(frame, sequence, signals, &input.links);
+    qres_sequence_to_cells(sequence);
+    if (qres_page_encode(&input, frame->page_work, leaf->payload,
+                         leaf->best->cost, &summary) == QRES_OK) {
+        offer_leaf(leaf, summary.size, 0);
+    }
+    qres_sequence_from_cells(sequence);
+    frame->scratch = saved;
+}
+
+/* The bytes that so many slow binary decisions must save. */
+static size_t price_of(const struct leaf *leaf, size_t decisions) {
+    const struct qres_transform_input *input = leaf->search->input;
+
+    return input->page.level == QRES_LEVEL_BEST
+               ? 0
+               : decisions / (input->is_thorough ? 512 : 48);
+}
+
+static void try_symbols(struct leaf *leaf) {
+    struct qres_range_encoder out;
+    size_t decisions;
+
+    qres_range_encoder_init(&out, leaf->payload, leaf->best->cost);
+    decisions = qres_symbols_code(leaf->sequence, &leaf->step,
+                                  leaf->search->frame.page_work, &out, NULL);
+    if (qres_range_encoder_finish(&out) == QRES_OK) {
+        offer_leaf(leaf, out.position, price_of(leaf, decisions));
+    }
+}
+
+static void choose_contexts(struct leaf *leaf) {
+    int64_t *contexts = leaf->step.parameters + SYMBOL_CONTEXTS;
+
+    if (!has_column_operands(leaf->search, leaf->sequence)) {
+        contexts[0] = operand_cells(leaf->sequence, 1) != NULL;
+        return;
+    }
+    for (unsigned i = 0; i < QRES_CONTEXTS_MAX; i++) {
+        unsigned number = leaf->search->input->plan.contexts[i];
+
+        if (operand_cells(leaf->sequence, number) != NULL) {
+            *contexts++ = number;
+            leaf->operands |= 1u << (number - 1);
+        }
+    }
+}
+
+/* Sets the parameters for coding values. Returns the decisions, roughly. */
+static size_t measure_symbols(const struct sequence *sequence,
+                              int64_t *parameters) {
+    const int64_t *values = sequence->values;
+    int64_t least = values[0];
+    int64_t most = values[0];
+    uint32_t lengths = 0;
+    uint32_t changes = 0;
+
+    for (size_t i = 1; i < sequence->count; i++) {
+        least = values[i] < least ? values[i] : least;
+        most = values[i] > most ? values[i] : most;
+        lengths += qres_bit_length64(
+            qres_abs64(qres_sub64_wrap(values[i], values[i - 1])));
+        changes += values[i] != values[i - 1];
+    }
+    parameters[SYMBOL_ORIGIN] = least;
+    parameters[SYMBOL_WIDTH] =
+        qres_bit_length64((uint64_t)most - (uint64_t)least);
+    parameters[SYMBOL_LENGTH] = changes != 0 ? lengths / changes - 1 : 0;
+    return 2 * changes + lengths;
+}
+
+/* Codes values or differences, whichever looks smaller, if that may win. */
+static void consider_symbols(struct leaf *leaf) {
+    const struct sequence *sequence = leaf->sequence;
+    struct scratch scratch = leaf->search->frame.scratch;
+    int64_t *parameters = leaf->step.parameters;
+    size_t decisions = measure_symbols(sequence, parameters);
+    int64_t width = parameters[SYMBOL_WIDTH];
+    uint32_t of_values = UINT32_MAX;
+    uint32_t share;
+    size_t size;
+
+    leaf->step.kind = QRES_TRANSFORM_SYMBOLS;
+    choose_contexts(leaf);
+    if (width <= SYMBOL_WIDTH_MAX) {
+        of_values = qres_estimate_symbols(scratch, sequence, &leaf->step);
+    }
+    parameters[SYMBOL_WIDTH] = 0;
+    share = qres_estimate_symbols(scratch, sequence, &leaf->step);
+    if (of_values < share) {
+        share = of_values;
+        parameters[SYMBOL_WIDTH] = width;
+        parameters[SYMBOL_LENGTH] = 0;
+    } else {
+        parameters[SYMBOL_ORIGIN] = sequence->values[0];
+        parameters[SYMBOL_PRECISION] =
+            share < 256 ? PRECISION : NOISE_PRECISION;
+    }
+    share = share < 256 ? share : 256;
+    size =
+        (size_t)(qres_estimate_step_bits(scratch, sequence) / 8) * share / 256;
+    /* A mix of contexts gains more than the best single one. */
+    size -= leaf->search->input->is_thorough ? size / 10 : 0;
+    if (size + price_of(leaf, sequence->count + decisions * share / 256) <
+        leaf->best->cost) {
+        try_symbols(leaf);
+    }
+}
+
+void qres_leaves_try(struct step_search *search,
+                     const struct sequence *sequence, size_t estimate,
+                     struct encoding *best) {
+    struct leaf *leaf = SCRATCH_ARRAY(&search->frame.scratch, struct leaf, 1);
+    unsigned level = search->input->page.level;
+    size_t expected =
+        estimate * (sequence->is_main ? search->page_ratio : PAGE_RATIO_LOW) /
+        256;
+    int is_short = search->input->is_thorough && level == QRES_LEVEL_ARCHIVE &&
+                   sequence->count >= QRES_LANES_ROWS_MIN &&
+                   sequence->count < SHORT_PAGE;
+
+    memset(leaf, 0, sizeof *leaf);
+    leaf->search = search;
+    leaf->sequence = sequence;
+    leaf->best = best;
+    leaf->payload = scratch_take(&search->frame.scratch, best->cost);
+    if (expected < best->cost) {
+        try_page(leaf, level);
+    }
+    /* Level 2 must not lose to the methods of the other levels. */
+    if (expected - expected / 8 < best->cost) {
+        if (is_short || level == QRES_LEVEL_BEST) {
+            try_page(leaf, QRES_LEVEL_EDGE);
+        }
+        if (level == QRES_LEVEL_BEST) {
+            try_page(leaf, QRES_LEVEL_ARCHIVE);
+        }
+    }
+    if (sequence->count >= SYMBOL_COUNT_MIN &&
+        price_of(leaf, sequence->count) < best->cost) {
+        consider_symbols(leaf);
+    }
+}
