@@ -17,8 +17,14 @@
 #include "crc_avx2.h"
 #endif
 
+#ifdef QRES_COMPUTED_TABLES /* bindings/wasm fills it at start-up */
+extern const uint32_t crc32c_byte_table[256];
+#endif
+
 static uint32_t add_byte32(uint32_t crc, uint8_t byte) {
-#ifdef QRES_SMALL
+#ifdef QRES_COMPUTED_TABLES
+    return crc >> 8 ^ crc32c_byte_table[(crc ^ byte) & 255];
+#elif defined(QRES_SMALL)
     crc ^= byte;
     crc = crc >> 4 ^ crc32c_table[crc & 15];
     return crc >> 4 ^ crc32c_table[crc & 15];

@@ -1,7 +1,7 @@
 /*
  * computed_tables.c: the large lookup tables, computed instead of stored.
  *
- * Bindings: wasm. Spec: spec/arithmetic.md 2.1, 4.4 and 6.1.
+ * Bindings: wasm. Spec: spec/arithmetic.md 2.1, 3.1, 4.4 and 6.1.
  *
  * Rooms below see constants, which is why no header that declares them is read
  * here. Floats of wasm have the same bits everywhere, and each value is farther
@@ -18,6 +18,7 @@
 
 int16_t qres_logistic_stretch_table[SIZE];
 int16_t qres_logistic_squash_table[SIZE];
+uint32_t crc32c_byte_table[256];
 uint8_t log_table[256];
 uint32_t tail_table[TAIL_COUNT];
 struct qres_decimal decimal_table[QRES_DECIMAL_PLACES_MAX + 1];
@@ -112,11 +113,23 @@ static void fill_decimals(void) {
     }
 }
 
+static void fill_crc(void) {
+    for (uint32_t byte = 0; byte < 256; byte++) {
+        uint32_t crc = byte;
+
+        for (int bit = 0; bit < 8; bit++) {
+            crc = crc >> 1 ^ (crc & 1) * 0x82f63b78u;
+        }
+        crc32c_byte_table[byte] = crc;
+    }
+}
+
 void computed_tables_fill(void) {
     if (tail_table[0] == 0) {
         fill_logistic();
         fill_evidence();
         fill_decimals();
+        fill_crc();
 #ifndef QRES_WITHOUT_THREES
         fill_threes();
 #endif
