@@ -94,7 +94,8 @@ static inline void qres_store16(uint8_t p[2], uint16_t value) {
     p[1] = (uint8_t)(value >> 8);
 }
 
-#if defined(__GNUC__) && (defined(__x86_64__) || defined(__AARCH64EL__))
+#if defined(__GNUC__) &&                                                       \
+    (defined(__x86_64__) || defined(__AARCH64EL__) || defined(__wasm__))
 
 /* Memory has this order: a copy is one instruction, or a vector's of many. */
 static inline uint32_t qres_load32(const uint8_t p[4]) {
@@ -197,7 +198,8 @@ static inline unsigned qres_clz32(uint32_t x) {
 }
 
 static inline unsigned qres_clz64(uint64_t x) {
-#if (defined(__GNUC__) || defined(__clang__)) && UINTPTR_MAX > UINT32_MAX
+#if (defined(__GNUC__) || defined(__clang__)) &&                               \
+    (UINTPTR_MAX > UINT32_MAX || defined(__wasm__))
     return x != 0 ? (unsigned)__builtin_clzll(x) : 64u;
 #else
     uint32_t high = (uint32_t)(x >> 32);
