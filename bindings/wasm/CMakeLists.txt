@@ -1,4 +1,4 @@
-# bindings/wasm/CMakeLists.txt: the wasm module, by clang and lld alone.
+# bindings/wasm/CMakeLists.txt: the wasm modules, built without Emscripten.
 #
 # It has the sources of core and of those rooms of host/ that work in memory,
 # Debian's wasi-libc below them, and nothing to import. Target: wasm.
@@ -7,19 +7,23 @@ if(QRES_SANITIZE OR QRES_FUZZ OR CMAKE_C_FLAGS MATCHES --coverage)
 endif()
 find_program(WASM_CLANG clang-14)
 find_program(WASM_LINKER wasm-ld-14)
+find_program(WASM_LLVM_LINK llvm-link-14)
+find_program(WASM_LLVM_OPT opt-14)
+find_program(WASM_LLC llc-14)
 find_program(WASM_OPT wasm-opt)
 find_path(WASM_LIBC_HEADERS wasm32-wasi/stdio.h PATHS /usr/include)
 find_file(WASM_LIBC libc.a PATHS /usr/lib/wasm32-wasi NO_DEFAULT_PATH)
 find_file(WASM_BUILTINS libclang_rt.builtins-wasm32.a NO_DEFAULT_PATH
           PATHS /usr/lib/llvm-14/lib/clang/14.0.6/lib/wasi)
-mark_as_advanced(WASM_CLANG WASM_LINKER WASM_OPT WASM_LIBC_HEADERS WASM_LIBC
-                 WASM_BUILTINS)
-if(NOT (WASM_CLANG AND WASM_LINKER AND WASM_OPT AND WASM_LIBC_HEADERS
-        AND WASM_LIBC AND WASM_BUILTINS))
-  message(STATUS "clang-14, lld-14, binaryen, wasi-libc or "
-                 "libclang-rt-14-dev-wasm32 not found: no wasm module")
-  return()
-endif()
+foreach(tool CLANG LINKER LLVM_LINK LLVM_OPT LLC OPT LIBC_HEADERS LIBC BUILTINS)
+  mark_as_advanced(WASM_${tool})
+  if(NOT WASM_${tool})
+    message(STATUS "clang-14, lld-14, llvm-14, binaryen, wasi-libc or "
+                   "libclang-rt-14-dev-wasm32 not found: no wasm module")
+    return()
+  endif()
+endforeach()
+include(whole_program.cmake)
 
 set(root ${PROJECT_SOURCE_DIR})
 set(wasm_flags --target=wasm32-wasi -nostdlibinc
@@ -28,7 +32,8 @@ set(wasm_flags --target=wasm32-wasi -nostdlibinc
   -ffile-prefix-map=${root}/= -ffunction-sections -fdata-sections
   -D_POSIX_C_SOURCE=200809L -D_FILE_OFFSET_BITS=64 -DF_WRLCK=1 -DF_SETLK=6
   -DF_DUPFD_CLOEXEC=1030 -D_Thread_local= -DQRES_COMPUTED_TABLES
-  -DQRES_SMALL -I${CMAKE_CURRENT_SOURCE_DIR}/port -I${CMAKE_CURRENT_SOURCE_DIR}/c
+  -DQRES_SMALL -DMODEL_WORDS=0
+  -I${CMAKE_CURRENT_SOURCE_DIR}/port -I${CMAKE_CURRENT_SOURCE_DIR}/c
   -I${root}/include -I${root}/sim -I${root}/tests/sim/bare)
 set(wasm_host ${host_closure_watch} ${host_closure_uplink})
 list(REMOVE_DUPLICATES wasm_host)
@@ -61,7 +66,7 @@ function(add_wasm_module name)
   set(module ${CMAKE_CURRENT_BINARY_DIR}/${name}.wasm)
   add_custom_command(OUTPUT ${module}
     COMMAND ${WASM_LINKER} --no-entry --gc-sections --strip-all
-            -mllvm -disable-lsr -mllvm -enable-pre=false ${link_flags}
+            -mllvm -disable-lsr -mllvm -enable-pre=false
             -z stack-size=1048576
             -o ${module}.linked ${ARGN} ${WASM_LIBC} ${WASM_BUILTINS}
     COMMAND ${WASM_OPT} --enable-bulk-memory --enable-sign-ext
@@ -73,7 +78,7 @@ endfunction()
 
 # All code is compiled for size, except the mixing model, which would take a
 # third longer. The decoder compiles that model again.
-set(small -Oz -flto -fmerge-all-constants)
+set(small -Oz ${bitcode} -fmerge-all-constants)
 file(GLOB sources CONFIGURE_DEPENDS ${root}/core/*/*.c)
 list(FILTER sources EXCLUDE REGEX "/logistic\\.c$")
 set(decoding "/core/(base|bits|codec|file|fix|front|grid|hash|lanes|model|\
@@ -84,7 +89,7 @@ foreach(part decoding mixing)
   list(FILTER ${part}_sources INCLUDE REGEX ${${part}})
   list(FILTER sources EXCLUDE REGEX ${${part}})
 endforeach()
-set(optimise -Os -flto)
+set(optimise -Os ${bitcode})
 add_wasm_objects(mixing_objects core ${mixing_sources})
 set(optimise ${small})
 add_wasm_objects(small_objects core ${decoding_sources})
@@ -115,16 +120,12 @@ add_wasm_objects(host_objects host ${sources} c/no_files.c
   port/no_decode_ahead.c port/port_float.c port/port_print.c)
 
 file(GLOB module_sources CONFIGURE_DEPENDS c/module_*.c)
-add_wasm_objects(module_objects module ${module_sources} port/no_link_extras.c)
+add_wasm_objects(module_objects module ${module_sources})
+add_wasm_objects(override module port/no_link_extras.c)
 set(smaller --low-memory-unused -ocimfs=40 --flatten --rereloop -Oz --dealign -Oz)
-# LLVM grants a function with one caller 15,000; inline only the small ones.
-set(link_flags -mllvm -inline-threshold=-14700)
-foreach(name gene_unpack gene_program vm_install vm_follow packet_series
-        packet_seeker_open learner_series)
-  list(APPEND link_flags --wrap=qres_${name}) # port/no_link_extras.c
-endforeach()
-add_wasm_module(qres ${module_objects} ${host_objects} ${core_objects}
-  ${table_objects} ${port_objects})
+add_wasm_program(program qres -14700 OVERRIDE ${override}
+  BITCODE ${module_objects} ${host_objects} ${core_objects})
+add_wasm_module(qres ${program} ${table_objects} ${port_objects})
 
 # Columns alone, for pages that only show files. The little that it needs of a C
 # library is its own, and what threads and large tables would do is left out.
@@ -148,11 +149,10 @@ column_cells|fault|input|json_rows|no_files|pipeline|result|table_decoder|\
 text_pipeline|threads)\\.o$")
 set(WASM_LIBC "")
 list(APPEND smaller --flatten --local-cse --rereloop -Oz -Oz --converge)
-set(link_flags -mllvm -inline-threshold=-10000)
-add_wasm_module(qres-decoder ${decoder_objects} ${libc_objects}
-  ${port_objects} ${decoder_rooms})
+add_wasm_program(program qres-decoder -10000
+  BITCODE ${decoder_objects} ${decoder_rooms})
+add_wasm_module(qres-decoder ${program} ${libc_objects} ${port_objects})
 set(smaller)
-set(link_flags)
 unset(WASM_LIBC) # that of the cache again
 set(wasm_flags ${flags_before})
 
