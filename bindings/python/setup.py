@@ -19,10 +19,34 @@ from setuptools.command.sdist import sdist
 HERE = Path(__file__).resolve().parent
 PARTS = ("bindings/duckdb", "core", "host", "include", "tools", "LICENSE")
 DUCKDB_EXTENSION = "qres.duckdb_extension"
-# The wheel contains the library twice, and -O3 makes code much larger. It is kept
-# for the codecs and the scan; these sources are compiled with -O2.
-COMPACT = re.compile(r'/host/(?!batch/|file/typed/)(\w+/){1,2}\w+\.c"$')
-COMPACT_SUFFIX = "-compact.c"
+# The wheel contains the library twice, so each source is optimised only as far as
+# speed requires. These run once per file, column or row group, or wait for I/O.
+COLD_SOURCES = (
+    r"base/cli/\w+", r"base/io/\w+", r"dataset/\w+", r"file/wal/\w+",
+    r"arrow/arrow_(origin|plan|type)", r"batch/batch_schema",
+    r"file/append/(append_job|joined\w*|typed_append)",
+    r"file/container/(chunks|describe|file_\w+|group_\w+|page_\w+|prior_file"
+    r"|source_format|table_\w+)",
+    r"file/restore/verify", r"file/scan/(field_names|printer)",
+    r"file/timeindex/(schema_\w+|time_(columns|guess|trial|warning))",
+    r"file/typed/typed_schema",
+    r"file/write/(bound|compress_job|json_columns|layout_packer|schema_builder"
+    r"|table_(head|limits|packer))",
+    r"library/(appender\w*|scan_plan|files_(compress|dates|details|errors|export"
+    r"|fields|hints|open|preamble|statistics))",
+    r"series/store/(segment_(list|summary)|series_(checkpoint|claim))",
+    r"text/csv/(append_head|data_run|dialect|header|input_encoding|preamble\w*"
+    r"|table_names|upper_lines)",
+    r"text/encoding/encoding_names", r"text/join/union(_head|_look|_match)?",
+    r"text/shape/(dress_guess|shape_(pack|times)|survey_shapes)",
+    r"text/table/(array|column_role|meanings|rewrite)",
+    r"text/time/(date_order|written_guess)")
+# The first pattern that matches an #include line applies.
+LEVELS = (
+    ("-Os", rf'/host/({"|".join(COLD_SOURCES)})\.c"$'),
+    ("-O2", r'/host/(?!batch/|file/typed/)(\w+/){1,2}\w+\.c"$'),
+    ("-O2", r'/core/(anomaly|watch)/\w+\.c"$'),
+    ("-O3", ""))  # the codecs and the scan
 
 
 def tree() -> Path:
@@ -43,7 +67,8 @@ def split_source(source: str) -> "list[str]":
     """Divides the #include lines of a joined source by their optimisation level."""
     parts: dict[str, str] = {}
     for line in Path(source).read_text("utf-8").splitlines(keepends=True):
-        name = source[:-2] + (COMPACT_SUFFIX if COMPACT.search(line) else "-fast.c")
+        level = next(level for level, pattern in LEVELS if re.search(pattern, line))
+        name = f"{source[:-2]}{level}.c"
         parts[name] = parts.get(name, "") + line
     for name, text in parts.items():
         Path(name).write_text(text, "utf-8")
@@ -67,7 +92,8 @@ class ParallelBuild(build_ext):
 
         def compile_each(sources, extra_postargs, **options):  # type: ignore
             def compile_one(source):  # type: ignore
-                level = ["-O2"] if source.endswith(COMPACT_SUFFIX) else []
+                # Only the cffi and DuckDB wrappers have no level in their names.
+                level = re.findall(r"(-O.)\.c$", source) or ["-Os"]
                 return compile_all([source], extra_postargs=extra_postargs + level,
                                    **options)
 
