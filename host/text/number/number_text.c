@@ -11,8 +11,10 @@
 
 #define FIGURE_MAX 64 /* bytes; longer cells are no numbers */
 
+#define UNIT_TEXT_SIZE 8 /* the longest unit, "µg/m³", and its terminator */
+
 /* The first is none; "m" is tried after "mm". */
-static const char *const units[] = {
+static const char units[][UNIT_TEXT_SIZE] = {
     "",      "%",     "°C",    "°F",    "ºC",    "℃",      "°",      "C",
     "F",     "K",     "V",     "mV",    "kV",    "µV",     "uV",     "A",
     "mA",    "kA",    "µA",    "uA",    "W",     "mW",     "kW",     "MW",

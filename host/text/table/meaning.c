@@ -27,9 +27,12 @@ const char *qres_meaning_unit(const struct qres_meaning *meaning) {
                                      : 0);
 }
 
+/* With the terminator. Padded words compress better than pointers to them. */
+#define KEYWORD_SIZE 16
+
 /* ---- no value ----------------------------------------------------------- */
 
-static bool is_one_of(const char *text, const char *const *words,
+static bool is_one_of(const char *text, const char (*words)[KEYWORD_SIZE],
                       size_t count) {
     for (size_t i = 0; i < count; i++) {
         if (strcmp(text, words[i]) == 0) {
@@ -47,7 +50,7 @@ static bool is_filler(const char *text) {
 
 /* What a logger writes where a reading failed. */
 static bool is_failure(const char *text) {
-    static const char *const words[] = {
+    static const char words[][KEYWORD_SIZE] = {
         "err",  "error",   "fault",    "fail",      "failed",
         "bad",  "invalid", "overflow", "underflow", "overrange",
         "over", "under",   "ol",       "timeout",   "open circuit"};
@@ -62,10 +65,10 @@ static bool is_failure(const char *text) {
  */
 bool qres_meaning_is_null(const struct qres_meaning *meaning,
                           struct qres_cell cell) {
-    static const char *const anywhere[] = {"",     "NA",   "N/A",  "n/a",
-                                           "#N/A", "NaN",  "nan",  "NAN",
-                                           "\\N",  "null", "NULL", "Null"};
-    static const char *const lower[] = {
+    static const char anywhere[][KEYWORD_SIZE] = {
+        "",    "NA",  "N/A", "n/a",  "#N/A", "NaN",
+        "nan", "NAN", "\\N", "null", "NULL", "Null"};
+    static const char lower[][KEYWORD_SIZE] = {
         "na",       "n/a",       "n.a.",      "nan",         "-nan",
         "nan(ind)", "-nan(ind)", "1.#qnan",   "-1.#ind",     "1.#ind",
         "null",     "(null)",    "<null>",    "none",        "nil",
@@ -271,7 +274,7 @@ bool qres_meaning_rounds(const struct qres_meaning *meaning,
 
 /* What a word of a column's name says of its numbers. */
 struct hint {
-    const char *word;
+    char word[KEYWORD_SIZE];
     bool is_alone; /* it is the whole name */
     bool is_last;
     uint8_t texts; /* kinds that are text then, a bit each */
