@@ -3,6 +3,8 @@ find_program(NODE node)
 if(TARGET wasm AND NODE)
   qres_test(wasm.module LABELS wasm COMMAND ${NODE} tests/wasm/test_module.mjs
     ${PROJECT_BINARY_DIR}/bindings/wasm)
+  qres_test(wasm.arrange LABELS wasm COMMAND ${NODE} tests/wasm/test_arrange.mjs
+    ${PROJECT_BINARY_DIR}/bindings/wasm)
   add_executable(write_typed_tables write_typed_tables.c)
   target_link_libraries(write_typed_tables PRIVATE ${host_libraries} libqres)
   qres_test(wasm.typed LABELS wasm COMMAND ${NODE} tests/wasm/test_typed.mjs
