@@ -351,7 +351,11 @@ static void describe_column(struct walk *walk, uint32_t index) {
         stored->pages[i].words = method_words((enum qres_method)i);
     }
     for (unsigned i = 0; i < column->reference_count; i++) {
-        stored->refers_to[i] = column->references[i];
+        /* The layout column is not reported, so no index can name it. */
+        if (!walk->has_layouts ||
+            column->references[i] + 2u != schema->column_count) {
+            stored->refers_to[out->reference_count++] = column->references[i];
+        }
     }
     out->name = stored->name;
     out->type = type_name((enum qres_type)column->type);
@@ -369,7 +373,6 @@ static void describe_column(struct walk *walk, uint32_t index) {
     out->method_count = QRES_METHOD_COUNT;
     out->forward_pages = stored->forward;
     out->refers_to = stored->refers_to;
-    out->reference_count = column->reference_count;
     if (walk->kind == SOURCE_TYPED && index < walk->own->typed.schema.count) {
         typed_details_column(&walk->own->typed, index, out, stored->spelled);
     }
