@@ -10,6 +10,7 @@
 
 #include "qres/hash.h"
 #include "text_coder.h"
+#include "words.h"
 
 /* A smaller dictionary costs little. */
 #define SHAPE_WORDS_MIN 16
@@ -111,7 +112,11 @@ static int fill_strings(struct typed_page_work *work,
     if (result != QRES_OK || work->part.size != 0) {
         return result;
     }
-    result = qres_buffer_varint(&work->part, count);
+    result = qres_words_sort((void *)work->words.data, (uint32_t)count, cells,
+                             slice->count);
+    if (result == QRES_OK) {
+        result = qres_buffer_varint(&work->part, count);
+    }
     return result == QRES_OK ? qres_text_pack((const void *)work->words.data,
                                               count, &work->part)
                              : result;

@@ -427,18 +427,53 @@ static int find_words(struct qres_shape *shape, const struct qres_cell *cells,
     return result;
 }
 
+/*
+ * True if hexadecimal cells with letters are too common for a numeric column,
+ * and other cells are rare. The letters must vary, unlike an exponent or a
+ * unit, and occur beside digits, unlike a marker such as BAD.
+ */
+static bool is_hexadecimal(const struct qres_cell *cells, size_t count) {
+    size_t lettered = 0;
+    size_t others = 0;
+    unsigned letters = 0;
+    bool varies = false;
+
+    for (size_t i = 0; i < count && others <= i / 8 + 8; i++) {
+        unsigned seen = 0;
+
+        for (size_t j = 0; cells[i].text != NULL && j < cells[i].size; j++) {
+            uint8_t byte = cells[i].text[j];
+
+            if (byte != '"' && byte != '\r' && byte != 'x') {
+                seen |= 1u << qres_hex_value(byte);
+            }
+        }
+        if (seen >> QRES_NOT_HEX != 0) {
+            others++;
+        } else if (seen >> 10 != 0) {
+            lettered++;
+            if ((seen & 0x3ffu) != 0) {
+                varies |= letters != 0 && letters != seen >> 10;
+                letters = seen >> 10;
+            }
+        }
+    }
+    return lettered > others + count / 64 && varies;
+}
+
 int qres_shape_detect_for(struct qres_shape *shape,
                           const struct qres_cell *cells, size_t count,
                           unsigned format) {
+    bool is_hex = is_hexadecimal(cells, count);
     struct qres_survey survey;
     int result;
 
-    if (find_numbers(shape, cells, count, format)) {
+    if (!is_hex && find_numbers(shape, cells, count, format)) {
         qres_shape_find_epoch(shape, cells, count, format);
         return QRES_OK;
     }
     if (qres_shape_find_time(shape, cells, count, format) ||
-        (format >= QRES_SHAPE_FORMAT_WRITTEN &&
+        (!is_hex && format >= QRES_SHAPE_FORMAT_WRITTEN &&
          find_rare(shape, cells, count))) {
         return QRES_OK;
     }

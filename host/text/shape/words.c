@@ -3,9 +3,13 @@
  *
  * Room: host/table. Spec: spec/table.md 3.5.
  */
+#include <stdlib.h>
 #include <string.h>
 
+#include "qres/fix.h"
 #include "words.h"
+
+#define SORTED_MIN 16 /* the order of fewer words does not matter */
 
 static uint32_t hash_text(struct qres_cell cell) {
     uint32_t hash = 0x811c9dc5u; /* FNV-1a */
@@ -94,4 +98,107 @@ uint32_t qres_words_limit(size_t count) {
     size_t limit = count / 4 + 2;
 
     return limit < QRES_WORDS_MAX ? (uint32_t)limit : QRES_WORDS_MAX;
+}
+
+/* ---- natural order ------------------------------------------------------- */
+
+/* A word is a label, a decimal or hexadecimal number, and a rest. */
+struct sort_key {
+    struct qres_cell word;
+    uint32_t label_size;
+    uint32_t number_end;
+    uint32_t index;
+};
+
+static struct sort_key make_sort_key(struct qres_cell word, uint32_t index) {
+    struct sort_key key = {word, 0, 0, index};
+    bool has_digit = false;
+
+    for (; key.number_end < word.size; key.number_end++) {
+        uint8_t byte = word.text[key.number_end];
+
+        has_digit |= qres_hex_value(byte) < 10;
+        if (qres_hex_value(byte) == QRES_NOT_HEX && byte != 'x') {
+            if (has_digit) {
+                break;
+            }
+            key.label_size = key.number_end + 1;
+        }
+    }
+    return key;
+}
+
+static int compare_starts(const uint8_t *a, size_t a_size, const uint8_t *b,
+                          size_t b_size) {
+    size_t size = a_size < b_size ? a_size : b_size;
+    int order = size != 0 ? memcmp(a, b, size) : 0;
+
+    return order != 0 ? order : (int)a_size - (int)b_size;
+}
+
+/* A total order, so the result does not depend on the C library. */
+static int compare_sort_keys(const void *first, const void *second) {
+    const struct sort_key *a = first;
+    const struct sort_key *b = second;
+    int order = compare_starts(a->word.text, a->label_size, b->word.text,
+                               b->label_size);
+
+    order = order != 0 ? order : (int)a->number_end - (int)b->number_end;
+    return order != 0 ? order
+                      : compare_starts(a->word.text, a->word.size, b->word.text,
+                                       b->word.size);
+}
+
+/*
+ * True for names that are polled in a fixed cycle, for example. Other cases
+ * favour sorting, whose gain may only appear once series are separated by key.
+ */
+static bool is_arrival_smoother(const uint32_t *ranks, const int64_t *indices,
+                                uint32_t rows) {
+    int64_t last = 0;
+    uint32_t arrival_bits = 0;
+    uint32_t sorted_bits = 0;
+
+    for (uint32_t row = 0; row < rows; row++) {
+        int64_t index = indices[row] >= 0 ? indices[row] : last;
+
+        arrival_bits += qres_bit_length64(qres_abs64(index - last));
+        sorted_bits +=
+            qres_bit_length64(qres_abs64((int64_t)ranks[index] - ranks[last]));
+        last = index;
+    }
+    return 2 * arrival_bits < sorted_bits;
+}
+
+int qres_words_sort(struct qres_cell *words, uint32_t count, int64_t *indices,
+                    uint32_t rows) {
+    struct sort_key *keys;
+    uint32_t *ranks;
+
+    if (count < SORTED_MIN) {
+        return QRES_OK;
+    }
+    keys = malloc(count * (sizeof *keys + sizeof *ranks));
+    if (keys == NULL) {
+        return QRES_E_MEMORY;
+    }
+    ranks = (void *)(keys + count);
+    for (uint32_t i = 0; i < count; i++) {
+        keys[i] = make_sort_key(words[i], i);
+    }
+    qsort(keys, count, sizeof *keys, compare_sort_keys);
+    for (uint32_t i = 0; i < count; i++) {
+        ranks[keys[i].index] = i;
+    }
+    if (!is_arrival_smoother(ranks, indices, rows)) {
+        for (uint32_t i = 0; i < count; i++) {
+            words[i] = keys[i].word;
+        }
+        for (uint32_t row = 0; row < rows; row++) {
+            indices[row] =
+                indices[row] >= 0 ? ranks[indices[row]] : indices[row];
+        }
+    }
+    free(keys);
+    return QRES_OK;
 }

@@ -29,4 +29,23 @@ void qres_words_free(struct qres_words *words);
 /* How many words a column of `count` cells may have. */
 uint32_t qres_words_limit(size_t count);
 
+/*
+ * Sorts distinct words by their label and then by their number, so that an
+ * index becomes a quantity, unless their present order is much smoother.
+ * Renumbers indices[rows], of which negative ones are null. Returns 0 or
+ * QRES_E_MEMORY.
+ */
+int qres_words_sort(struct qres_cell *words, uint32_t count, int64_t *indices,
+                    uint32_t rows);
+
+#define QRES_NOT_HEX 16u
+
+/* The value of a hexadecimal digit of either case, or QRES_NOT_HEX. */
+static inline unsigned qres_hex_value(uint8_t byte) {
+    unsigned digit = (unsigned)byte - '0';
+    unsigned letter = (byte | 0x20u) - 'a';
+
+    return digit < 10 ? digit : letter < 6 ? letter + 10 : QRES_NOT_HEX;
+}
+
 #endif

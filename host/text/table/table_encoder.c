@@ -11,7 +11,7 @@
 #include "ulp_offsets.h"
 #include "number.h"
 #include "table_remix.h"
-#include "words.h"
+#include "text_column.h"
 #include "zone_groups.h"
 
 #define DETECT_SIZE ((size_t)1 << 16)
@@ -157,52 +157,6 @@ static int fill_numbers(const struct qres_table_encoder *encoder,
     return result;
 }
 
-/* ---- words and text -------------------------------------------------- */
-
-/* QRES_E_LIMIT when there are too many words for a dictionary. */
-static int fill_words(struct qres_table_column *column,
-                      const struct qres_cell *cells, uint32_t rows) {
-    struct qres_words words = {0};
-    uint32_t limit = qres_words_limit(rows);
-    int result = QRES_OK;
-
-    column->text.size = 0;
-    column->missing_count = 0;
-    for (uint32_t row = 0; row < rows && result == QRES_OK; row++) {
-        uint32_t index = 0;
-
-        if (cells[row].text == NULL) {
-            set_missing(column, row);
-            continue;
-        }
-        result = qres_words_find(&words, cells[row], limit, &index);
-        column->cells[row] = index;
-    }
-    if (result == QRES_OK) {
-        result = qres_buffer_varint(&column->text, words.count);
-    }
-    if (result == QRES_OK) {
-        result = qres_text_pack((const void *)words.cells.data, words.count,
-                                &column->text);
-    }
-    qres_words_free(&words);
-    return result;
-}
-
-static int fill_text(struct qres_table_column *column, struct qres_cell *cells,
-                     uint32_t rows) {
-    size_t count = 0;
-
-    column->text.size = 0;
-    column->missing_count = 0;
-    for (uint32_t row = 0; row < rows; row++) {
-        if (cells[row].text != NULL) {
-            cells[count++] = cells[row];
-        }
-    }
-    return qres_text_pack(cells, count, &column->text);
-}
-
 /* ---- columns --------------------------------------------------------- */
 
 static bool same_shape(const struct qres_shape *a, const struct qres_shape *b) {
@@ -234,10 +188,8 @@ static int fill_column(struct qres_table_encoder *encoder, uint32_t index,
 
     escapes->rows.size = 0;
     escapes->cells.size = 0;
-    return column->shape.kind == QRES_SHAPE_WORDS
-               ? fill_words(column, cells, encoder->group.rows)
-           : column->shape.kind == QRES_SHAPE_TEXT
-               ? fill_text(column, cells, encoder->group.rows)
+    return column->shape.kind >= QRES_SHAPE_WORDS
+               ? qres_text_column_fill(column, cells, encoder->group.rows)
                : fill_numbers(encoder, index, escapes);
 }
 
