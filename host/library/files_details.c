@@ -11,7 +11,9 @@
 #include "bound.h"
 #include "describe.h"
 #include "files_door.h"
+#include "pattern_page.h"
 #include "rewrite.h"
+#include "table_remix.h"
 #include "time_numbers.h"
 #include "typed_details.h"
 
@@ -25,7 +27,8 @@ struct stored {
     char name[COLUMN_NAME_SIZE];
     char spelled[DESCRIBE_SIZE];
     char coded_as[3 * DESCRIBE_SIZE];
-    unsigned steps;     /* of transformed pages */
+    unsigned steps; /* of transformed pages */
+    bool has_patterns;
     bool has_no_format; /* its cells only look like timestamps */
 };
 
@@ -145,6 +148,45 @@ static int take_schema(struct walk *walk, struct fault *fault) {
                : result;
 }
 
+/* Presence records and ULP offsets are the parts without a text page. */
+static bool has_text_page(const struct walk *walk, size_t key) {
+    const struct qres_column *column = &walk->reader.schema.columns[key / 2];
+    struct qres_shape shape;
+
+    if (walk->kind == SOURCE_TYPED) {
+        return key % 2 != 0;
+    }
+    return key % 2 == 0 || (qres_shape_unpack(&shape, column->note,
+                                              column->note_size) == QRES_OK &&
+                            shape.kind == QRES_SHAPE_WORDS);
+}
+
+/* Whether a page of type bytes is a pattern page, or side data with one. */
+static bool has_pattern_page(const struct walk *walk, uint32_t column,
+                             const struct file_page *page) {
+    struct qres_reader parts;
+
+    if (column + 1 != walk->reader.schema.column_count) {
+        return page->size != 0 && page->bytes[0] == QRES_PAGE_PATTERN;
+    }
+    qres_reader_init(&parts, page->bytes, page->size);
+    for (;;) {
+        size_t key = qres_reader_size(&parts, 2 * (size_t)column);
+        size_t size = qres_reader_size(&parts, page->size);
+        const uint8_t *part = qres_reader_bytes(&parts, size);
+        size_t at = key == 0; /* the flag of malformed rows */
+
+        if (parts.error != QRES_OK || size == 0) {
+            return false;
+        }
+        at += qres_text_page_offset(part + at, size - at, key % 2 == 0);
+        if (at < size && part[at] == QRES_PAGE_PATTERN &&
+            has_text_page(walk, key)) {
+            return true;
+        }
+    }
+}
+
 static int take_group(struct walk *walk, const struct file_chunk *chunk,
                       struct fault *fault) {
     struct stored *stored = walk->own->stored;
@@ -168,6 +210,8 @@ static int take_group(struct walk *walk, const struct file_chunk *chunk,
         stored[i].size += page.size;
         stored[i].rows += group.view.row_count;
         if (walk->reader.schema.columns[i].type == QRES_TYPE_BYTES) {
+            stored[i].has_patterns |=
+                walk->kind >= SOURCE_CSV && has_pattern_page(walk, i, &page);
             continue;
         }
         if (page.size == 0 || (page.bytes[0] & 15) >= QRES_METHOD_COUNT) {
@@ -346,6 +390,11 @@ static void describe_column(struct walk *walk, uint32_t index) {
     describe_front(column, stored->coded_as);
     describe_transforms(stored->steps, stored->coded_as,
                         sizeof stored->coded_as);
+    describe_transforms(stored->steps, stored->coded_as,
+                        sizeof stored->coded_as);
+    if (stored->has_patterns && column->type == QRES_TYPE_BYTES) {
+        (void)snprintf(stored->coded_as, DESCRIBE_SIZE, "patterns and numbers");
+    }
     for (unsigned i = 0; i < QRES_METHOD_COUNT; i++) {
         stored->pages[i].method = method_name((enum qres_method)i);
         stored->pages[i].words = method_words((enum qres_method)i);

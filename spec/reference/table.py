@@ -5,6 +5,7 @@ Gives back the bytes of the file that a .qres file was made from.
 from entropy import BitModel, Bytes, RangeDecoder, models, require
 from mixed_text import mix, read_mixed
 from nudges import read_nudges
+from pattern_text import read_patterned, read_series
 from rewritten import ARRAYS, JsonArray, Rewrite
 from row_layouts import LAYOUTS, RowLayouts
 from schema import BYTES, NAMES, sample
@@ -260,6 +261,8 @@ def read_texts(page, count):
     if count == 0 and not page:
         return []
     form = data.number(1)
+    if form == 3:
+        return read_patterned(data, count, read_texts)
     require(form <= 2, "DATA", f"text page of form {form}")
     if form == 0:
         texts = [data.take(data.varint()) for _ in range(count)]
@@ -350,8 +353,14 @@ def read_escapes(part, rows):
         return {}
     data = Bytes(part)
     places, row = [], -1
-    for _ in range(data.varint(rows, "escapes")):
-        row += data.varint(rows - row - 2, "row of an escape") + 1
+    is_series, count = divmod(data.varint(2**17 + rows, "escapes"), 2**17)
+    require(count <= rows, "LIMIT", "escapes")
+    distances = (read_series(data) if is_series else
+                 [data.varint(rows, "row of an escape") for _ in range(count)])
+    require(len(distances) == count, "DATA", "number of row distances")
+    for distance in distances:
+        row += distance + 1
+        require(row < rows, "DATA", "row of an escape")
         places.append(row)
     return dict(zip(places, read_texts(data.take(data.left()),
                                        len(places))))

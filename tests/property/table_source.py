@@ -17,6 +17,8 @@ from json import dumps, loads
 from math import inf, isfinite, nan, sin
 from random import Random
 
+from patterned_text import draw_patterned
+
 Series = list[float]  # of int or float
 Sensor = Callable[[int], Series]
 Link = Callable[[list[Series]], Series]
@@ -418,6 +420,8 @@ def lose_cells(rng: Random, cells: list[str]) -> None:
 
 def draw_column(rng: Random, series: Series, plain: bool) -> list[str]:
     cells = make_spell(rng, plain)(series)
+    if not plain and rng.random() < 0.1:
+        cells = draw_patterned(rng, len(series))
     if len(cells) > 100 and rng.random() < 0.1:
         half = len(cells) // 2
         cells[half:] = make_spell(rng, plain)(series[half:])

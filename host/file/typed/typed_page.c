@@ -8,8 +8,8 @@
 
 #include <string.h>
 
+#include "pattern_encoder.h"
 #include "qres/hash.h"
-#include "text_coder.h"
 #include "words.h"
 
 /* A smaller dictionary costs little. */
@@ -117,9 +117,10 @@ static int fill_strings(struct typed_page_work *work,
     if (result == QRES_OK) {
         result = qres_buffer_varint(&work->part, count);
     }
-    return result == QRES_OK ? qres_text_pack((const void *)work->words.data,
-                                              count, &work->part)
-                             : result;
+    return result == QRES_OK
+               ? qres_strings_pack((const void *)work->words.data, count,
+                                   &work->forms, &work->part)
+               : result;
 }
 
 /* ---- numbers ------------------------------------------------------------ */

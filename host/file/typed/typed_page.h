@@ -7,6 +7,7 @@
 #ifndef QRES_TYPED_PAGE_H
 #define QRES_TYPED_PAGE_H
 
+#include "table.h"
 #include "typed_schema.h"
 
 /* Rows `first` to `first + count - 1` of one column. */
@@ -21,6 +22,7 @@ struct typed_page_work {
     struct qres_buffer slots; /* uint32_t: 1 + index of a word, or 0 */
     struct qres_buffer words; /* struct qres_cell */
     struct qres_buffer part;
+    struct qres_text_forms forms;
 };
 
 /*

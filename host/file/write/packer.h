@@ -138,4 +138,12 @@ int packer_finish(struct packer *packer, struct pack_counts *counts,
                   struct fault *fault);
 void packer_close(struct packer *packer);
 
+/* The newest format whose cell formats and text pages a job may use. */
+static inline unsigned pack_text_format(const struct pack_job *job) {
+    unsigned newest =
+        job->level == QRES_LEVEL_FAST ? QRES_FORMAT(1, 2) : QRES_FORMAT_NEWEST;
+
+    return job->format != 0 && job->format < newest ? job->format : newest;
+}
+
 #endif

@@ -163,6 +163,9 @@ static void raise_format(struct table_packer *table,
             config->needs = (uint16_t)needed;
         }
     }
+    if (group != NULL && group->forms.has_series) {
+        config->needs = QRES_FORMAT_TRANSFORMS;
+    }
     if (table->job->tail == NULL) {
         qres_table_encoder_format(table->source, config->needs);
     }
@@ -541,8 +544,8 @@ static int open_source(struct table_packer *table) {
     if (result == QRES_OK && bound_is_chosen(&job->choice)) {
         qres_table_encoder_limit(table->source, BOUND_TABLE_TEXT_MAX);
     }
-    if (result == QRES_OK && job->format != 0) {
-        qres_table_encoder_format(table->source, job->format);
+    if (result == QRES_OK) {
+        qres_table_encoder_format(table->source, pack_text_format(job));
     }
     return result;
 }

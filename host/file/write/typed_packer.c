@@ -185,7 +185,10 @@ static int choose_storage(struct typed_packer *packer,
     const struct tail *tail = packer->job.tail;
     int64_t *cells = malloc(((size_t)rows->count + 1) * sizeof *cells);
     int result = cells != NULL ? QRES_OK : QRES_E_MEMORY;
+    struct qres_text_forms *forms = &packer->work.forms;
 
+    forms->allows_series =
+        pack_text_format(&packer->job) >= QRES_FORMAT_TRANSFORMS;
     for (uint32_t i = 0; i < packer->schema->count && result == QRES_OK; i++) {
         struct typed_slice slice = {&rows->cells[i], rows->first, rows->count};
         struct typed_storage *storage = &packer->storage[i];
@@ -199,6 +202,11 @@ static int choose_storage(struct typed_packer *packer,
         }
         if (result == QRES_OK && batch_is_time(storage->type.kind)) {
             storage->phase = typed_page_phase(&storage->type, &slice);
+        } else if (result == QRES_OK && storage->type.kind == QRES_TEXT &&
+                   tail == NULL && forms->allows_series && !forms->has_series) {
+            /* A trial, because the magic precedes the pages. */
+            result = typed_page_fill(&packer->work, i, storage, &slice, cells,
+                                     &packer->side);
         } else if (result == QRES_OK && slice.count != 0) {
             result = choose_quantum(packer, i, &slice, cells);
         }
@@ -237,6 +245,9 @@ static int begin_chunks(struct typed_packer *packer,
     packer->job.group = packer->group_rows;
     if (packer->job.tail == NULL) {
         packer->job.format = QRES_FORMAT_NEWEST;
+        packer->work.forms.allows_series = packer->work.forms.has_series;
+        config.needs = packer->work.forms.has_series ? QRES_FORMAT_TRANSFORMS
+                                                     : TYPED_FORMAT;
     }
     if (result == QRES_OK) {
         result = packer_open(&packer->packer, &packer->job, &config, fault);

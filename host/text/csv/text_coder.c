@@ -6,6 +6,7 @@
  *   raw:    u8 0, per text: varint size, bytes
  *   model:  u8 1, varint size of the stuffed text, range coder bytes
  *   mixed:  u8 2, and the same with the model of text_mixer.c
+ *   pattern: u8 3, see pattern_page.h
  *
  * Stuffed: each text ends with 00; a 00 or 01 in it becomes 01 01, 01 02.
  */
@@ -13,7 +14,7 @@
 #include <string.h>
 
 #include "text_coder.h"
-#include "qres/bits.h"
+#include "pattern_page.h"
 #include "text_mixer.h"
 
 #define PAGE_RAW   0
@@ -367,6 +368,28 @@ static int unpack_model(struct qres_reader *reader, uint8_t form, size_t count,
                                                               : result;
 }
 
+static int unpack_patterns(struct qres_reader *reader, size_t count,
+                           struct qres_buffer *text, struct qres_buffer *ends) {
+    struct qres_patterns patterns = {0};
+    size_t pattern_count = qres_reader_size(reader, count);
+    size_t size = qres_reader_size(reader, reader->size);
+    const uint8_t *page = qres_reader_bytes(reader, size);
+    int result = reader->error;
+
+    if (result == QRES_OK) {
+        result = size != 0 && page[0] == QRES_PAGE_PATTERN
+                     ? QRES_E_DATA
+                     : qres_text_unpack(page, size, pattern_count,
+                                        &patterns.text, &patterns.ends);
+    }
+    if (result == QRES_OK) {
+        result = qres_pattern_expand(reader, &patterns, count, text, ends);
+    }
+    qres_buffer_free(&patterns.text);
+    qres_buffer_free(&patterns.ends);
+    return result;
+}
+
 int qres_text_unpack(const uint8_t *page, size_t size, size_t count,
                      struct qres_buffer *text, struct qres_buffer *ends) {
     struct qres_reader reader;
@@ -383,6 +406,8 @@ int qres_text_unpack(const uint8_t *page, size_t size, size_t count,
     case PAGE_MODEL:
     case PAGE_MIXED:
         return unpack_model(&reader, mode, count, text, ends);
+    case QRES_PAGE_PATTERN:
+        return unpack_patterns(&reader, count, text, ends);
     default:
         return QRES_E_DATA;
     }
@@ -436,6 +461,9 @@ static bool has_long_strings(const struct qres_buffer *stuffed) {
 /* Takes the text from the budgets; false if it exceeds them. */
 static bool spend_budget(struct qres_remix *remix,
                          const struct qres_buffer *stuffed) {
+    if (stuffed->size > remix->long_budget) {
+        return false;
+    }
     if (stuffed->size <= remix->budget) {
         remix->budget -= stuffed->size;
     } else if (!has_long_strings(stuffed)) {
@@ -443,6 +471,34 @@ static bool spend_budget(struct qres_remix *remix,
     }
     remix->long_budget -= stuffed->size;
     return true;
+}
+
+/* The stuffed text of a pattern page; QRES_E_SPACE if it is not to be mixed. */
+static int stuff_patterns(struct qres_reader *reader,
+                          struct qres_buffer *stuffed) {
+    struct qres_reader header = *reader;
+    struct qres_buffer text = {0};
+    struct qres_buffer ends = {0};
+    size_t count;
+    int result;
+
+    (void)qres_reader_varint(&header);
+    (void)qres_reader_bytes(&header, qres_reader_size(&header, header.size));
+    count = qres_reader_size(&header, QRES_TABLE_ROWS_MAX); /* of series 0 */
+    result = unpack_patterns(reader, count, &text, &ends);
+    if (result == QRES_OK) {
+        result = qres_buffer_put(stuffed, NULL, text.size + count);
+    }
+    for (size_t i = 0, at = 0; i < count && result == QRES_OK; i++) {
+        for (; at < ((const uint32_t *)(void *)ends.data)[i]; at++) {
+            stuffed->data[at + i] = text.data[at];
+            result = text.data[at] <= TEXT_SHIFT ? QRES_E_SPACE : result;
+        }
+        stuffed->data[at + i] = TEXT_END;
+    }
+    qres_buffer_free(&text);
+    qres_buffer_free(&ends);
+    return result;
 }
 
 int qres_text_remix(struct qres_buffer *part, size_t from,
@@ -453,7 +509,8 @@ int qres_text_remix(struct qres_buffer *part, size_t from,
     size_t size = part->size - from;
     int result;
 
-    if (size < 2 * remix->gain_min || part->data[from] != PAGE_MODEL) {
+    if (size < 2 * remix->gain_min || (part->data[from] != PAGE_MODEL &&
+                                       part->data[from] != QRES_PAGE_PATTERN)) {
         return QRES_OK;
     }
     qres_reader_init(&reader, part->data + from + 1, size - 1);
@@ -461,7 +518,9 @@ int qres_text_remix(struct qres_buffer *part, size_t from,
         return QRES_OK;
     }
     reader.position = 0;
-    result = get_stuffed(&reader, PAGE_MODEL, &stuffed);
+    result = part->data[from] == PAGE_MODEL
+                 ? get_stuffed(&reader, PAGE_MODEL, &stuffed)
+                 : stuff_patterns(&reader, &stuffed);
     if (result == QRES_OK) {
         result = spend_budget(remix, &stuffed)
                      ? pack_mixed(&stuffed, size - remix->gain_min, &page)

@@ -33,6 +33,9 @@ struct qres_remix {
 int qres_text_remix(struct qres_buffer *part, size_t from,
                     struct qres_remix *remix);
 
+/* Added to the count of escapes whose row distances are a series. */
+#define QRES_ESCAPES_SERIES ((size_t)1 << 17)
+
 /* Rows that stand apart, and the texts they have. */
 struct qres_escapes {
     struct qres_buffer rows;  /* uint32_t, rising */
@@ -43,9 +46,10 @@ int qres_escapes_add(struct qres_escapes *escapes, uint32_t row,
                      struct qres_cell cell);
 /* Nothing is appended when there are none. */
 int qres_escapes_pack(const struct qres_escapes *escapes,
-                      struct qres_buffer *out);
+                      struct qres_text_forms *forms, struct qres_buffer *out);
 /* Odd rows: u8 flags (1: the last row has no line ending), escapes; or none. */
 int qres_escapes_pack_odd(const struct qres_escapes *lines, bool is_open,
+                          struct qres_text_forms *forms,
                           struct qres_buffer *odd);
 void qres_escapes_free(struct qres_escapes *escapes);
 

@@ -275,6 +275,12 @@ struct qres_table_column {
     struct qres_buffer escapes; /* often empty */
 };
 
+/* Whether a writer may use the forms of format 1.3, and whether it has. */
+struct qres_text_forms {
+    bool allows_series;
+    bool has_series;
+};
+
 struct qres_table_group {
     uint32_t rows;
     uint32_t columns;
@@ -285,6 +291,7 @@ struct qres_table_group {
     size_t text_size;       /* encoder: their bytes */
     const struct qres_span *spans; /* encoder: [rows][columns] in the text */
     bool is_open;                  /* encoder: the last row has no ending */
+    struct qres_text_forms forms;  /* encoder: of the text pages */
     struct qres_buffer held[2];    /* encoder: text and spans of a group that
                                       was taken away */
 };

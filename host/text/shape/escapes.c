@@ -5,10 +5,11 @@
  *
  *   varint count, per escape: varint row - (row before + 1), text page
  */
+#include <stdlib.h>
 #include <string.h>
 
-#include "text_coder.h"
-#include "qres/bits.h"
+#include "pattern_encoder.h"
+#include "pattern_page.h"
 
 int qres_escapes_add(struct qres_escapes *escapes, uint32_t row,
                      struct qres_cell cell) {
@@ -19,29 +20,58 @@ int qres_escapes_add(struct qres_escapes *escapes, uint32_t row,
                : qres_buffer_put(&escapes->cells, &cell, sizeof cell);
 }
 
+static int pack_distances(const int64_t *distances, size_t count,
+                          struct qres_text_forms *forms,
+                          struct qres_buffer *out) {
+    struct qres_buffer series = {0};
+    size_t from = out->size;
+    int result = qres_buffer_varint(out, count);
+
+    for (size_t i = 0; i < count && result == QRES_OK; i++) {
+        result = qres_buffer_varint(out, (uint64_t)distances[i]);
+    }
+    if (result != QRES_OK || !forms->allows_series ||
+        count < QRES_SERIES_GAIN_MIN) {
+        return result;
+    }
+    result = qres_buffer_varint(&series, QRES_ESCAPES_SERIES + count);
+    if (result == QRES_OK) {
+        result = qres_text_series_put(distances, count, &series);
+    }
+    if (result == QRES_OK) {
+        qres_text_forms_offer(forms, &series, from, out);
+    }
+    qres_buffer_free(&series);
+    return result;
+}
+
 int qres_escapes_pack(const struct qres_escapes *escapes,
-                      struct qres_buffer *out) {
-    size_t count = escapes->rows.size / sizeof(uint32_t);
-    uint32_t expected = 0;
+                      struct qres_text_forms *forms, struct qres_buffer *out) {
+    const uint32_t *rows = (const void *)escapes->rows.data;
+    size_t count = escapes->rows.size / sizeof *rows;
+    int64_t *distances;
     int result;
 
     if (count == 0) {
         return QRES_OK;
     }
-    result = qres_buffer_varint(out, count);
-    for (size_t i = 0; i < count && result == QRES_OK; i++) {
-        uint32_t row;
-
-        memcpy(&row, escapes->rows.data + i * sizeof row, sizeof row);
-        result = qres_buffer_varint(out, row - expected);
-        expected = row + 1;
+    distances = malloc(count * sizeof *distances);
+    if (distances == NULL) {
+        return QRES_E_MEMORY;
     }
+    for (size_t i = 0; i < count; i++) {
+        distances[i] = rows[i] - (i != 0 ? rows[i - 1] + 1 : 0);
+    }
+    result = pack_distances(distances, count, forms, out);
+    free(distances);
     return result != QRES_OK
                ? result
-               : qres_text_pack((const void *)escapes->cells.data, count, out);
+               : qres_strings_pack((const void *)escapes->cells.data, count,
+                                   forms, out);
 }
 
 int qres_escapes_pack_odd(const struct qres_escapes *lines, bool is_open,
+                          struct qres_text_forms *forms,
                           struct qres_buffer *odd) {
     uint8_t flags = is_open;
     int result = QRES_OK;
@@ -50,7 +80,7 @@ int qres_escapes_pack_odd(const struct qres_escapes *lines, bool is_open,
     if (is_open || lines->rows.size != 0) {
         result = qres_buffer_put(odd, &flags, 1);
     }
-    return result == QRES_OK ? qres_escapes_pack(lines, odd) : result;
+    return result == QRES_OK ? qres_escapes_pack(lines, forms, odd) : result;
 }
 
 void qres_escapes_free(struct qres_escapes *escapes) {
@@ -65,28 +95,52 @@ static uint32_t number_at(const struct qres_buffer *buffer, size_t index) {
     return value;
 }
 
+static int read_escape_rows(struct qres_roll *roll, struct qres_reader *reader,
+                            uint32_t rows) {
+    struct qres_buffer series = {0};
+    size_t count = qres_reader_size(reader, QRES_ESCAPES_SERIES + rows);
+    uint32_t row = 0;
+    int result = QRES_OK;
+
+    if (count % QRES_ESCAPES_SERIES > rows) {
+        return QRES_E_LIMIT;
+    }
+    roll->count = count % QRES_ESCAPES_SERIES;
+    if (count >= QRES_ESCAPES_SERIES) {
+        result = qres_text_series_get(reader, &series);
+        if (result == QRES_OK &&
+            series.size != roll->count * sizeof(uint64_t)) {
+            result = QRES_E_DATA;
+        }
+    }
+    for (size_t i = 0; i < roll->count && result == QRES_OK; i++, row++) {
+        uint64_t distance = series.size != 0
+                                ? ((const uint64_t *)(void *)series.data)[i]
+                                : qres_reader_size(reader, rows);
+
+        result = distance >= rows - row ? QRES_E_DATA : reader->error;
+        row += (uint32_t)distance;
+        if (result == QRES_OK) {
+            result = qres_buffer_put(&roll->rows, &row, sizeof row);
+        }
+    }
+    qres_buffer_free(&series);
+    return result;
+}
+
 int qres_roll_escapes(struct qres_roll *roll, const struct qres_buffer *packed,
                       uint32_t rows, struct qres_buffer *text) {
     struct qres_reader reader;
     uint32_t start = (uint32_t)text->size;
-    uint64_t row = 0;
     int result;
 
     if (packed->size == 0) {
         return QRES_OK;
     }
     qres_reader_init(&reader, packed->data, packed->size);
-    roll->count = qres_reader_size(&reader, rows);
     result = qres_buffer_put(&roll->ends, &start, sizeof start);
-    for (size_t i = 0; i < roll->count && result == QRES_OK; i++) {
-        uint32_t here;
-
-        row += qres_reader_size(&reader, rows);
-        if (reader.error != QRES_OK || row >= rows) {
-            return reader.error != QRES_OK ? reader.error : QRES_E_DATA;
-        }
-        here = (uint32_t)row++;
-        result = qres_buffer_put(&roll->rows, &here, sizeof here);
+    if (result == QRES_OK) {
+        result = read_escape_rows(roll, &reader, rows);
     }
     if (result != QRES_OK || reader.error != QRES_OK) {
         return result != QRES_OK ? result : reader.error;

@@ -189,7 +189,8 @@ static int fill_column(struct qres_table_encoder *encoder, uint32_t index,
     escapes->rows.size = 0;
     escapes->cells.size = 0;
     return column->shape.kind >= QRES_SHAPE_WORDS
-               ? qres_text_column_fill(column, cells, encoder->group.rows)
+               ? qres_text_column_fill(column, cells, encoder->group.rows,
+                                       &encoder->group.forms)
                : fill_numbers(encoder, index, escapes);
 }
 
@@ -229,7 +230,8 @@ static int encode_column(struct qres_table_encoder *encoder, uint32_t index) {
         result = detect_column(encoder, index, &escapes);
     }
     if (result == QRES_OK) {
-        result = qres_escapes_pack(&escapes, &column->escapes);
+        result = qres_escapes_pack(&escapes, &encoder->group.forms,
+                                   &column->escapes);
     }
     qres_escapes_free(&escapes);
     column->changed =
@@ -284,7 +286,8 @@ static int pack_odd(struct qres_table_encoder *encoder) {
     }
     if (result == QRES_OK) {
         result =
-            qres_escapes_pack_odd(&escapes, rows_in->open, &encoder->group.odd);
+            qres_escapes_pack_odd(&escapes, rows_in->open,
+                                  &encoder->group.forms, &encoder->group.odd);
     }
     qres_escapes_free(&escapes);
     return result;
@@ -334,6 +337,8 @@ int qres_table_encoder_next(struct qres_table_encoder *encoder,
     if (encoder->group.rows == 0) {
         return QRES_OK;
     }
+    encoder->group.forms = (struct qres_text_forms){
+        .allows_series = encoder->format >= QRES_FORMAT_TRANSFORMS};
     result = pack_odd(encoder);
     if (encoder->shaped) {
         read_numbers(encoder);

@@ -43,7 +43,8 @@ int qres_table_group_plain(struct qres_table_group *group) {
         result = qres_escapes_add(&lines, row, line);
     }
     if (result == QRES_OK) {
-        result = qres_escapes_pack_odd(&lines, group->is_open, &group->odd);
+        result = qres_escapes_pack_odd(
+            &lines, group->is_open, &(struct qres_text_forms){0}, &group->odd);
     }
     for (uint32_t i = 0; i < group->columns && result == QRES_OK; i++) {
         result = empty_column(&group->column[i], group->rows);

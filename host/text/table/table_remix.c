@@ -8,21 +8,32 @@
 #include "qres/bits.h"
 #include "text_coder.h"
 
+size_t qres_text_page_offset(const uint8_t *part, size_t size, bool has_list) {
+    struct qres_reader reader;
+    size_t count;
+
+    qres_reader_init(&reader, part, size);
+    count = qres_reader_size(&reader, 2 * QRES_ESCAPES_SERIES);
+    if (count >= QRES_ESCAPES_SERIES) {
+        (void)qres_reader_varint(&reader);
+        (void)qres_reader_bytes(&reader, qres_reader_size(&reader, size));
+        count = 0;
+    }
+    for (size_t i = 0; has_list && i < count && i < size; i++) {
+        (void)qres_reader_varint(&reader);
+    }
+    return reader.position;
+}
+
 /* Each of these parts ends in a text page, after `skipped` bytes. */
 static int remix_after_varints(struct qres_buffer *part, size_t skipped,
                                bool has_list, struct qres_remix *remix) {
-    struct qres_reader reader;
-    uint64_t count;
-
     if (part->size <= skipped) {
         return QRES_OK;
     }
-    qres_reader_init(&reader, part->data + skipped, part->size - skipped);
-    count = qres_reader_varint(&reader);
-    for (uint64_t i = 0; has_list && i < count; i++) {
-        (void)qres_reader_varint(&reader);
-    }
-    return qres_text_remix(part, skipped + reader.position, remix);
+    skipped += qres_text_page_offset(part->data + skipped, part->size - skipped,
+                                     has_list);
+    return qres_text_remix(part, skipped, remix);
 }
 
 int qres_table_group_remix(struct qres_table_group *group,

@@ -8,6 +8,8 @@
 
 #include "text_coder.h"
 
+/* Where the text page begins in words or, with `has_list`, in escapes. */
+size_t qres_text_page_offset(const uint8_t *part, size_t size, bool has_list);
 /* qres_text_remix for every text page of a row group. */
 int qres_table_group_remix(struct qres_table_group *group,
                            struct qres_remix *remix);

@@ -6,7 +6,7 @@
 #include "text_column.h"
 
 #include "meaning_counts.h"
-#include "text_coder.h"
+#include "pattern_encoder.h"
 #include "words.h"
 
 #define TYPE_SAMPLE_COUNT 512
@@ -14,7 +14,7 @@
 /* QRES_E_LIMIT if there are more than `limit` words. */
 static int fill_words(struct qres_table_column *column,
                       const struct qres_cell *cells, uint32_t rows,
-                      uint32_t limit) {
+                      uint32_t limit, struct qres_text_forms *forms) {
     struct qres_words words = {0};
     int result = QRES_OK;
 
@@ -39,8 +39,8 @@ static int fill_words(struct qres_table_column *column,
         result = qres_buffer_varint(&column->text, words.count);
     }
     if (result == QRES_OK) {
-        result = qres_text_pack((const void *)words.cells.data, words.count,
-                                &column->text);
+        result = qres_strings_pack((const void *)words.cells.data, words.count,
+                                   forms, &column->text);
     }
     qres_words_free(&words);
     return result;
@@ -62,15 +62,16 @@ static bool is_inferred_as_text(const struct qres_cell *cells, uint32_t rows) {
 }
 
 int qres_text_column_fill(struct qres_table_column *column,
-                          struct qres_cell *cells, uint32_t rows) {
+                          struct qres_cell *cells, uint32_t rows,
+                          struct qres_text_forms *forms) {
     bool is_words = column->shape.kind == QRES_SHAPE_WORDS;
     size_t count = 0;
 
     column->text.size = 0;
     column->missing_count = 0;
     if (is_words || is_inferred_as_text(cells, rows)) {
-        int result =
-            fill_words(column, cells, rows, is_words ? rows : rows / 4 * 3);
+        int result = fill_words(column, cells, rows,
+                                is_words ? rows : rows / 4 * 3, forms);
 
         if (result != QRES_E_LIMIT) {
             return result;
@@ -82,5 +83,5 @@ int qres_text_column_fill(struct qres_table_column *column,
             cells[count++] = cells[row];
         }
     }
-    return qres_text_pack(cells, count, &column->text);
+    return qres_strings_pack(cells, count, forms, &column->text);
 }

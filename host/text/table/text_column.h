@@ -13,6 +13,7 @@
  * becomes words. Overwrites cells[rows], whose text is NULL in malformed rows.
  */
 int qres_text_column_fill(struct qres_table_column *column,
-                          struct qres_cell *cells, uint32_t rows);
+                          struct qres_cell *cells, uint32_t rows,
+                          struct qres_text_forms *forms);
 
 #endif

@@ -1,0 +1,159 @@
+/*
+ * test_table_patterns.c: pattern pages, sorted words and hexadecimal columns.
+ *
+ * Tests of text/shape and text/number. Spec: spec/table.md 3.6 and 4.4.
+ */
+#include <stdio.h>
+#include <string.h>
+
+#include "pattern_encoder.h"
+#include "pattern_page.h"
+#include "rows.h"
+#include "words.h"
+
+#define COUNT 2000
+#define BYTES(text)                                                            \
+    { (const uint8_t *)(text), sizeof(text) - 1 }
+#define SET_CELL(i, ...)                                                       \
+    (cells[i] = (struct qres_cell){                                            \
+         (const uint8_t *)texts[i],                                            \
+         (size_t)snprintf(texts[i], sizeof texts[i], __VA_ARGS__)})
+
+static char texts[COUNT][48];
+static struct qres_cell cells[COUNT];
+
+/* A page with one pattern and two series of one value each. */
+static const struct page_case {
+    const char *name;
+    struct qres_cell pattern;
+    int64_t values[2];
+    const char *text; /* NULL: invalid */
+} page_cases[] = {
+    {"offset", BYTES("\1x\0\1\1\5\1y"), {0, 7}, "x12y"},
+    {"mixed radix", BYTES("\0\0\1\74\0\1:\4\0\1\144\0"), {0, 125}, "2:05"},
+    {"upper case", BYTES("\0\5\1\1\0\0"), {0, 0x10a}, "0A"},
+    {"lower case", BYTES("\0\3\1\1\0\0"), {0, 0xfe}, "fe"},
+    {"fraction", BYTES("\0\14\1\1\0\0"), {0, 10500}, "05"},
+    {"zero fraction", BYTES("\0\14\1\1\0\0"), {0, 1000}, "0"},
+    {"single digit", BYTES("\0\4\1\1\0\0"), {0, 7}, "7"},
+    {"largest", BYTES("\0\0\1\1\0\0"), {0, -1}, "18446744073709551615"},
+    {"unknown pattern", BYTES("\0\0\1\1\0\0"), {1, 7}, NULL},
+    {"negative pattern", BYTES("\0\0\1\1\0\0"), {-1, 7}, NULL},
+    {"unknown style", BYTES("\0\20\1\1\0\0"), {0, 7}, NULL},
+    {"unknown series", BYTES("\0\0\2\1\0\0"), {0, 7}, NULL},
+    {"divisor of zero", BYTES("\0\0\1\0\0\0"), {0, 7}, NULL},
+    {"exhausted series", BYTES("\0\0\1\1\0\0\0\1\1\0\0"), {0, 7}, NULL},
+    {"unused value", BYTES("\1x"), {0, 7}, NULL},
+    {"no final literal", BYTES("\0\0\1\1\0"), {0, 7}, NULL},
+    {"empty pattern", BYTES(""), {0, 7}, NULL},
+};
+
+static void pages_follow_the_specification(void **state) {
+    (void)state;
+    for (size_t i = 0; i < sizeof page_cases / sizeof *page_cases; i++) {
+        const struct page_case *row = &page_cases[i];
+        uint8_t start[] = {QRES_PAGE_PATTERN, 1,
+                           (uint8_t)(row->pattern.size + 2)};
+        struct qres_buffer page = {0};
+        struct qres_buffer text = {0};
+        struct qres_buffer ends = {0};
+
+        assert_int_equal(qres_buffer_put(&page, start, sizeof start), QRES_OK);
+        assert_int_equal(qres_text_pack(&row->pattern, 1, &page), QRES_OK);
+        assert_int_equal(qres_text_series_put(row->values, 1, &page), QRES_OK);
+        assert_int_equal(qres_text_series_put(row->values + 1, 1, &page),
+                         QRES_OK);
+        if ((qres_text_unpack(page.data, page.size, 1, &text, &ends) ==
+             QRES_OK) != (row->text != NULL)) {
+            fail_msg("%s", row->name);
+        }
+        if (row->text != NULL) {
+            assert_int_equal(text.size, strlen(row->text));
+            assert_memory_equal(text.data, row->text, text.size);
+        }
+        qres_buffer_free(&page);
+        qres_buffer_free(&text);
+        qres_buffer_free(&ends);
+    }
+}
+
+static size_t packed_size(bool allows_series, bool expects_series) {
+    struct qres_text_forms forms = {allows_series, false};
+    struct qres_buffer page = {0};
+    size_t size;
+
+    assert_int_equal(qres_strings_pack(cells, COUNT, &forms, &page), QRES_OK);
+    assert_int_equal(forms.has_series, expects_series);
+    size = page.size;
+    qres_buffer_free(&page);
+    return size;
+}
+
+static void clock_costs_little_more_than_its_jitter(void **state) {
+    uint32_t random = 1;
+
+    (void)state;
+    for (unsigned i = 0, ms = 0; i < COUNT; i++, ms += 400 + (random >> 24)) {
+        random = random * 1664525u + 1013904223u;
+        SET_CELL(i, "%02um%02uZ.%03u", ms / 60000, ms / 1000 % 60, ms % 1000);
+    }
+    assert_in_range(8 * packed_size(true, true), 7 * COUNT, 10 * COUNT);
+    assert_true(8 * packed_size(false, false) > 14 * COUNT);
+}
+
+static void text_without_numbers_is_unchanged(void **state) {
+    (void)state;
+    for (int i = 0; i < COUNT; i++) {
+        SET_CELL(i, "%c%c%c", 'g' + i % 19, 'g' + i % 17, 'g' + i % 13);
+    }
+    assert_int_equal(packed_size(true, false), packed_size(false, false));
+}
+
+static void words_sort_by_label_and_number(void **state) {
+    int64_t indices[2 * 200 + 1];
+
+    (void)state;
+    for (unsigned i = 0; i < 200; i++) {
+        unsigned rank = i * 77 % 200;
+
+        SET_CELL(i, rank < 100 ? "%X" : "HDG:%u", rank % 100 * 2);
+        indices[rank] = indices[200 + rank] = i;
+    }
+    indices[400] = INT64_MIN;
+    assert_int_equal(qres_words_sort(cells, 200, indices, 401), QRES_OK);
+    for (int i = 0; i < 400; i++) {
+        assert_int_equal(indices[i], i % 200);
+    }
+    assert_true(indices[400] == INT64_MIN);
+    assert_string_equal((const char *)cells[105].text, "HDG:10");
+}
+
+static struct qres_shape detect(void) {
+    struct qres_shape shape;
+
+    assert_int_equal(qres_shape_detect(&shape, cells, COUNT), QRES_OK);
+    return shape;
+}
+
+static void only_hexadecimal_letters_make_words(void **state) {
+    (void)state;
+    for (unsigned i = 0; i < COUNT; i++) {
+        SET_CELL(i, "%02X", i % 9 == 0 ? i % 256 : i % 9);
+    }
+    assert_int_equal(detect().kind, QRES_SHAPE_WORDS);
+    for (unsigned i = 0; i < COUNT; i++) {
+        SET_CELL(i, "%udB", i % 90);
+    }
+    assert_int_equal(detect().kind, QRES_SHAPE_DECIMAL);
+}
+
+int main(void) {
+    struct rows rows = {.count = 0};
+
+    ROWS_TEST(&rows, pages_follow_the_specification);
+    ROWS_TEST(&rows, clock_costs_little_more_than_its_jitter);
+    ROWS_TEST(&rows, text_without_numbers_is_unchanged);
+    ROWS_TEST(&rows, words_sort_by_label_and_number);
+    ROWS_TEST(&rows, only_hexadecimal_letters_make_words);
+    return rows_run("table, patterns", &rows);
+}
