@@ -250,6 +250,10 @@ size_t qres_print_guess(struct qres_cell probe,
     if (digits <= 15 || digits > QRES_PRINT_MAX || decimals == 0) {
         return 0;
     }
+    if (probe.text[from] == ' ') {
+        frame.dress.pad = QRES_PAD_BEFORE;
+        frame.dress.width = (uint8_t)(probe.size - from - frame.suffix.size);
+    }
     frame.notation.exponent = 1;
     frame.digits = 1;
     frame.dress.digits = (uint8_t)(exponent ? decimals : digits);

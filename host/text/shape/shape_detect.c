@@ -17,6 +17,9 @@
 #define SAMPLE_RUNS 16
 #define SAMPLE_RUN  64
 
+/* Numbers compress far below their estimate, and escapes do not. */
+#define ESCAPE_WEIGHT 3
+
 /* ---- cost ------------------------------------------------------------ */
 
 /* Floats as integers in the order of their values. */
@@ -53,7 +56,7 @@ static uint64_t escape_cost(const struct qres_shape *shape,
     bool missing = cell.size == shape->missing.size &&
                    memcmp(cell.text, shape->missing.text, cell.size) == 0;
 
-    return missing ? 0 : 64 + 20 * (uint64_t)cell.size;
+    return missing ? 0 : ESCAPE_WEIGHT * (64 + 20 * (uint64_t)cell.size);
 }
 
 /*
@@ -329,6 +332,25 @@ static bool find_printed(struct qres_shape *shape,
     return most * 5 >= count / (count / 256 + 1) * 4;
 }
 
+/*
+ * Output of printf may pass as another format in most cells. Integers with 15
+ * or more decimals would also store digits that follow from the float.
+ */
+static void prefer_printed(struct qres_shape *shape,
+                           const struct qres_cell *cells, size_t count) {
+    bool wins_tie = shape->type == QRES_TYPE_I64 && shape->scale >= 15;
+    struct qres_shape printed;
+
+    if (find_printed(&printed, cells, count) &&
+        qres_shape_fits(&printed, cells, count) + wins_tie >
+            qres_shape_fits(shape, cells, count)) {
+        /* The first cell that does not fit need not be a null. */
+        printed.absent = shape->absent;
+        printed.missing = shape->missing;
+        *shape = printed;
+    }
+}
+
 /* ---- numbers ------------------------------------------------------------ */
 
 static bool find_plain(struct qres_survey *survey, struct qres_shape *shape,
@@ -379,11 +401,15 @@ static bool find_numbers(struct qres_shape *shape,
     if (!find_plain(&survey, shape, cells, count)) {
         return false;
     }
+    if (format >= QRES_FORMAT_TRANSFORMS && count >= QRES_TRANSFORM_ROWS_MIN) {
+        qres_survey_widen(&survey, shape);
+    }
     if (format >= QRES_SHAPE_FORMAT_WRITTEN && survey.numbers != 0 &&
         !reads_all(shape, cells, count)) {
         best.shape = *shape;
         best.cost = cost_of(&survey, shape, cells, count);
         find_dressed(&best, cells, count);
+        prefer_printed(&best.shape, cells, count);
         *shape = best.shape;
     }
     return true;
@@ -397,6 +423,7 @@ static bool find_rare(struct qres_shape *shape, const struct qres_cell *cells,
     find_dressed(&best, cells, count);
     if (best.cost != UINT64_MAX) {
         *shape = best.shape;
+        prefer_printed(shape, cells, count);
         return true;
     }
     return find_printed(shape, cells, count);

@@ -57,6 +57,12 @@ size_t qres_survey_shapes(const struct qres_survey *survey,
 /* A float shape with the integers that most of its numbers are, as decimals. */
 struct qres_shape qres_survey_whole(const struct qres_survey *survey,
                                     const struct qres_shape *shape);
+/*
+ * Adds up to 3 places to a decimal shape if that avoids regular escapes.
+ * Transformed pages store rarely used places at little cost.
+ */
+void qres_survey_widen(const struct qres_survey *survey,
+                       struct qres_shape *shape);
 /* The text of a missing cell that is sure to be one: "", NA, null ... */
 bool qres_survey_is_absent(struct qres_cell cell);
 

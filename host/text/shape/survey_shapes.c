@@ -149,6 +149,22 @@ static struct qres_shape exact_shape(const struct qres_survey *survey) {
     return shape;
 }
 
+void qres_survey_widen(const struct qres_survey *survey,
+                       struct qres_shape *shape) {
+    uint8_t from = shape->scale;
+
+    if (shape->kind != QRES_SHAPE_DECIMAL || shape->nudged ||
+        from + survey->plain_high > 12) {
+        return;
+    }
+    for (uint8_t scale = (uint8_t)(from + 1); scale <= from + 3; scale++) {
+        if (survey->places[scale] > survey->numbers / 1024) {
+            shape->scale = scale;
+            shape->least = choose_least(survey, scale);
+        }
+    }
+}
+
 static struct qres_shape nudged_shape(const struct qres_survey *survey) {
     struct qres_shape shape = decimal_shape(survey);
 
@@ -195,6 +211,9 @@ struct qres_shape qres_survey_whole(const struct qres_survey *survey,
 }
 
 static bool is_possible(const struct qres_shape *shape) {
+    if (shape->kind == QRES_SHAPE_DECIMAL && !shape->nudged) {
+        return true; /* has neither digits nor a notation */
+    }
     return (shape->digits >= 1 || shape->nudged) &&
            shape->digits <= QRES_DIGITS_MAX && shape->notation.exponent >= 1 &&
            shape->notation.exponent <= 4;
