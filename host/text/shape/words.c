@@ -108,18 +108,18 @@ struct sort_key {
     uint32_t label_size;
     uint32_t number_end;
     uint32_t index;
+    bool has_digit;
 };
 
 static struct sort_key make_sort_key(struct qres_cell word, uint32_t index) {
-    struct sort_key key = {word, 0, 0, index};
-    bool has_digit = false;
+    struct sort_key key = {word, 0, 0, index, false};
 
     for (; key.number_end < word.size; key.number_end++) {
         uint8_t byte = word.text[key.number_end];
 
-        has_digit |= qres_hex_value(byte) < 10;
+        key.has_digit |= qres_hex_value(byte) < 10;
         if (qres_hex_value(byte) == QRES_NOT_HEX && byte != 'x') {
-            if (has_digit) {
+            if (key.has_digit) {
                 break;
             }
             key.label_size = key.number_end + 1;
@@ -174,6 +174,7 @@ int qres_words_sort(struct qres_cell *words, uint32_t count, int64_t *indices,
                     uint32_t rows) {
     struct sort_key *keys;
     uint32_t *ranks;
+    uint32_t numbered = 0;
 
     if (count < SORTED_MIN) {
         return QRES_OK;
@@ -185,12 +186,13 @@ int qres_words_sort(struct qres_cell *words, uint32_t count, int64_t *indices,
     ranks = (void *)(keys + count);
     for (uint32_t i = 0; i < count; i++) {
         keys[i] = make_sort_key(words[i], i);
+        numbered += keys[i].has_digit;
     }
     qsort(keys, count, sizeof *keys, compare_sort_keys);
     for (uint32_t i = 0; i < count; i++) {
         ranks[keys[i].index] = i;
     }
-    if (!is_arrival_smoother(ranks, indices, rows)) {
+    if (numbered > count / 2 && !is_arrival_smoother(ranks, indices, rows)) {
         for (uint32_t i = 0; i < count; i++) {
             words[i] = keys[i].word;
         }

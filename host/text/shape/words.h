@@ -31,9 +31,9 @@ uint32_t qres_words_limit(size_t count);
 
 /*
  * Sorts distinct words by their label and then by their number, so that an
- * index becomes a quantity, unless their present order is much smoother.
- * Renumbers indices[rows], of which negative ones are null. Returns 0 or
- * QRES_E_MEMORY.
+ * index becomes a quantity, unless most have no digits or their present order
+ * is much smoother. Renumbers indices[rows], of which negative ones are null.
+ * Returns 0 or QRES_E_MEMORY.
  */
 int qres_words_sort(struct qres_cell *words, uint32_t count, int64_t *indices,
                     uint32_t rows);
