@@ -420,8 +420,9 @@ def lose_cells(rng: Random, cells: list[str]) -> None:
 
 def draw_column(rng: Random, series: Series, plain: bool) -> list[str]:
     cells = make_spell(rng, plain)(series)
-    if not plain and rng.random() < 0.1:
-        cells = draw_patterned(rng, len(series))
+    own = Random("".join(cells))  # leaves the other columns of a seed alone
+    if not plain and own.random() < 0.1:
+        cells = draw_patterned(own, len(series))
     if len(cells) > 100 and rng.random() < 0.1:
         half = len(cells) // 2
         cells[half:] = make_spell(rng, plain)(series[half:])
