@@ -1,18 +1,25 @@
 """pattern_text.py: pattern pages and their series, by spec/table.md 4.4."""
 from collections import deque
+from collections.abc import Callable
+from typing import Any
 
-from entropy import Bytes, require
+import entropy
 from transforms import decode_sequence
 
+# entropy.py has no annotations.
+Bytes: Any = entropy.Bytes
+require: Callable[[object, str, str], None] = entropy.require
+TextReader = Callable[[bytes, int], list[bytes]]
 
-def read_series(data):
+
+def read_series(data: Any) -> list[int]:
     count = data.varint(2**16, "values of a series")
     require(count > 0, "DATA", "empty series")
     return [value % 2**64
             for value in decode_sequence(data.take(data.varint()), count)]
 
 
-def format_field(number, style):
+def format_field(number: int, style: int) -> bytes:
     digits = format(number, "dXdx"[style % 4])
     if style & 4:
         digits = digits[1:] or digits
@@ -21,13 +28,13 @@ def format_field(number, style):
     return digits.encode()
 
 
-def take_value(series, source):
+def take_value(series: list[deque[int]], source: int) -> int:
     require(source < len(series) and series[source], "DATA", "no next value")
     return series[source].popleft()
 
 
-def expand(pattern, series):
-    text = pattern.take(pattern.varint())
+def expand(pattern: Any, series: list[deque[int]]) -> bytes:
+    text: bytes = pattern.take(pattern.varint())
     rest = 0
     while pattern.left():
         style = pattern.number(1)
@@ -41,7 +48,8 @@ def expand(pattern, series):
     return text
 
 
-def read_patterned(data, count, read_texts):
+def read_patterned(data: Any, count: int,
+                   read_texts: TextReader) -> list[bytes]:
     """The strings of a page whose form has been read from data."""
     pattern_count = data.varint(count, "patterns")
     page = data.take(data.varint())
