@@ -88,16 +88,20 @@ static void keeps_its_bound(void **state) {
     double unit = row->type < QRES_TYPE_F32 ? pow(10, row->scale) : 1;
     const struct qres_quantum_goal goal = {row->type, row->scale, row->bound,
                                            false};
+    static int64_t together[COUNT];
     size_t same = 0;
 
     fill(row);
     assert_int_equal(qres_quantum_init(&quantum, &goal, cells, COUNT), 0);
+    memcpy(together, cells, sizeof cells);
+    qres_quantum_round_cells(&quantum, together, COUNT);
     for (size_t i = 0; i < COUNT; i++) {
         int64_t coded = qres_quantum_round(&quantum, cells[i]);
         double from = qres_quantum_value(row->type, unit, cells[i]);
         double to = qres_quantum_value(row->type, unit, coded);
         int64_t k;
 
+        assert_int_equal(together[i], coded);
         same += coded == cells[i];
         assert_true(qres_quantum_allows(&quantum, cells[i], coded));
         assert_true(coded == cells[i] || fabs(to - from) <= row->bound);
@@ -117,6 +121,32 @@ static void keeps_its_bound(void **state) {
         assert_int_equal(quantum.front.step, 0);
         assert_int_equal(same, COUNT);
     }
+}
+
+/* Rounding would make the steps of a ramp uneven; the sample must show it. */
+static void ramp_stays_exact(void **state) {
+    const struct qres_quantum_goal goal = {QRES_TYPE_I64, 0, 63, false};
+    struct qres_quantum quantum;
+
+    (void)state;
+    for (int64_t i = 0; i < COUNT; i++) {
+        cells[i] = 50 * i + 1;
+    }
+    assert_int_equal(qres_quantum_init(&quantum, &goal, cells, COUNT), 0);
+    assert_int_equal(quantum.front.step, 0);
+}
+
+static void noise_beside_a_ramp_is_rounded(void **state) {
+    const struct qres_quantum_goal goal = {QRES_TYPE_I64, 0, 63, false};
+    struct qres_quantum quantum;
+
+    (void)state;
+    fill(&bounds[1]);
+    for (int64_t i = COUNT / 3; i < 2 * COUNT / 3; i++) {
+        cells[i] = 50 * i + 1;
+    }
+    assert_int_equal(qres_quantum_init(&quantum, &goal, cells, COUNT), 0);
+    assert_int_equal(quantum.front.step, 127);
 }
 
 static int init_empty(struct qres_quantum *quantum, enum qres_type type,
@@ -197,6 +227,8 @@ int main(void) {
     static struct rows tests;
 
     ROWS_TABLE(&tests, keeps_its_bound, bounds);
+    ROWS_TEST(&tests, ramp_stays_exact);
+    ROWS_TEST(&tests, noise_beside_a_ramp_is_rounded);
     ROWS_TEST(&tests, special_values_stay);
     ROWS_TEST(&tests, distance_is_seen);
     ROWS_TEST(&tests, shape_tells_bound);

@@ -8,7 +8,8 @@
 
 #include "bound_samples.h"
 
-#define PEEK_SIZE ((size_t)1 << 20)
+#define PEEK_SIZE     ((size_t)1 << 20)
+#define ROUNDING_ROWS 256
 
 /*
  * The first rows, which tell the decimals of each column; they are read
@@ -103,16 +104,22 @@ int bound_samples_open(struct bound_samples *samples, struct pack_job *job,
 
 void bound_samples_round(const struct bound_samples *samples, uint8_t *rows,
                          size_t count) {
-    for (size_t i = 0; i < count * samples->columns; i++) {
-        const struct qres_quantum *quantum =
-            &samples->quanta[i % samples->columns];
-        size_t width = qres_type_width(quantum->type);
-        int64_t cell;
+    enum qres_type type = samples->quanta[0].type;
+    size_t width = qres_type_width(type);
+    size_t row_size = width * samples->columns;
+    int64_t cells[ROUNDING_ROWS];
 
-        qres_type_load(quantum->type, rows, width, 1, &cell);
-        cell = qres_quantum_round(quantum, cell);
-        qres_type_store(quantum->type, &cell, 1, rows, width);
-        rows += width;
+    for (size_t row = 0; row < count; row += ROUNDING_ROWS) {
+        size_t block =
+            count - row < ROUNDING_ROWS ? count - row : ROUNDING_ROWS;
+
+        for (uint32_t i = 0; i < samples->columns; i++) {
+            uint8_t *first = rows + row * row_size + i * width;
+
+            qres_type_load(type, first, row_size, block, cells);
+            qres_quantum_round_cells(&samples->quanta[i], cells, block);
+            qres_type_store(type, cells, block, first, row_size);
+        }
     }
 }
 

@@ -258,20 +258,6 @@ static int begin_chunks(struct typed_packer *packer,
 
 /* ---- row groups --------------------------------------------------------- */
 
-/* No value may become the missing cell, and that cell must stay. */
-static void round_page(const struct qres_quantum *quantum, int64_t *cells,
-                       uint32_t count) {
-    int64_t missing = qres_type_missing(quantum->type);
-
-    for (uint32_t i = 0; i < count; i++) {
-        int64_t rounded = qres_quantum_round(quantum, cells[i]);
-
-        if (cells[i] != missing && rounded != missing) {
-            cells[i] = rounded;
-        }
-    }
-}
-
 static int encode_typed_group(struct typed_packer *packer,
                               const struct typed_slice *rows,
                               struct fault *fault) {
@@ -288,8 +274,8 @@ static int encode_typed_group(struct typed_packer *packer,
 
         result = typed_page_fill(&packer->work, i, &packer->storage[i], &slice,
                                  cells, &packer->side);
-        if (result == QRES_OK && packer->quanta[i].front.step != 0) {
-            round_page(&packer->quanta[i], cells, slice.count);
+        if (result == QRES_OK) {
+            qres_quantum_round_cells(&packer->quanta[i], cells, slice.count);
         }
     }
     if (result == QRES_OK) {

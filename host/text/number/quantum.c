@@ -13,6 +13,7 @@
 #include <string.h>
 
 #include "power_of_ten.h"
+#include "qres/cells.h"
 #include "qres/fix.h"
 
 #define DIGITS_MIN 1e5 /* of a step: it is so fine below what is allowed */
@@ -27,18 +28,28 @@
 #define SLACK32 (1.0 / 1024)
 #define SLACK64 (1.0 / 1048576)
 
+/*
+ * Steps are compared on a sample: one window, because the jumps between several
+ * would make an exact ramp look expensive.
+ */
+#define TRIAL_WINDOW_MIN 96
+#define SAMPLE_SHARE     16 /* one row in so many, beyond the minimum */
+/* A sample rules out what exceeds its smallest size by both margins. */
+#define MARGIN_SHARE 4
+#define MARGIN_SIZE  16
+
+#define BLOCK_COUNT 256 /* cells that are rounded together */
+
 static bool is_float(enum qres_type type) {
     return type == QRES_TYPE_F32 || type == QRES_TYPE_F64;
 }
 
-double qres_quantum_value(enum qres_type type, double unit, int64_t cell) {
+static inline double cell_to_double(enum qres_type type, double unit,
+                                    int64_t cell) {
     double wide;
     float narrow;
     uint32_t bits = (uint32_t)cell;
 
-    if (cell == qres_type_missing(type)) {
-        return (double)NAN;
-    }
     if (type == QRES_TYPE_F32) {
         memcpy(&narrow, &bits, sizeof narrow);
         return (double)narrow;
@@ -51,13 +62,20 @@ double qres_quantum_value(enum qres_type type, double unit, int64_t cell) {
            unit;
 }
 
+double qres_quantum_value(enum qres_type type, double unit, int64_t cell) {
+    return cell == qres_type_missing(type) ? (double)NAN
+                                           : cell_to_double(type, unit, cell);
+}
+
 /* The nearest float64 of an integer cell, as a parser of its text finds it. */
 static double whole_value(const struct qres_quantum *quantum, int64_t cell) {
     uint64_t bits;
     double value;
 
-    if (quantum->scale == 0) {
-        return qres_quantum_value(quantum->type, 1, cell);
+    /* The quotient of two exact operands is correctly rounded. */
+    if (quantum->scale == 0 ||
+        (FLT_EVAL_METHOD == 0 && qres_abs64(cell) >> DBL_MANT_DIG == 0)) {
+        return cell_to_double(quantum->type, quantum->unit, cell);
     }
     bits = qres_decimal_to_float64(cell, quantum->scale);
     memcpy(&value, &bits, sizeof value);
@@ -171,6 +189,9 @@ static void choose_real(const struct qres_quantum *quantum,
 /* ---- whether it pays ---------------------------------------------------- */
 
 struct trial {
+    const int64_t *cells; /* [count] */
+    size_t count;
+    size_t window; /* rows in the sample; 0: use all rows */
     int64_t *alphabet;
     int64_t *rounded; /* [count] */
     uint64_t *work;
@@ -195,24 +216,31 @@ static void close_trial(struct trial *trial) {
     free(trial->page);
 }
 
-/* Bytes of the page and of the column in a SCHEMA. */
+/*
+ * Bytes of the page and of the column in a SCHEMA, after rounding by `quantum`.
+ * A sample counts its share of the SCHEMA.
+ */
 static size_t coded_size(struct trial *trial, struct qres_column *column,
-                         const int64_t *cells, size_t count) {
+                         const struct qres_quantum *quantum) {
+    size_t window = trial->window != 0 ? trial->window : trial->count;
     struct qres_page_input input = {.column = column,
-                                    .cells = cells,
-                                    .count = count,
+                                    .cells = trial->rounded,
+                                    .count = window,
                                     .level = QRES_LEVEL_EDGE};
     struct qres_schema schema = {0, 1, 0, NULL, column};
     struct qres_page_summary summary;
     size_t own = 0;
 
+    memcpy(trial->rounded, trial->cells + (trial->count - window) / 2,
+           window * sizeof *trial->cells);
+    qres_quantum_round_cells(quantum, trial->rounded, input.count);
     if (qres_page_encode(&input, trial->work, trial->page, trial->page_max,
                          &summary) != QRES_OK ||
         qres_schema_pack(&schema, trial->page, trial->page_max, &own) !=
             QRES_OK) {
         return SIZE_MAX;
     }
-    return summary.size + own;
+    return summary.size + (size_t)((uint64_t)own * input.count / trial->count);
 }
 
 /* A step below 2 rounds nothing. */
@@ -255,38 +283,72 @@ static unsigned list_fronts(const struct qres_quantum *quantum,
     return FRONTS_MAX;
 }
 
-/* A column whose own lattice is coarse is smallest as it is. */
-static int choose_smallest(struct qres_quantum *quantum, struct trial *trial,
-                           const struct qres_front *found, const int64_t *cells,
-                           size_t count) {
-    struct qres_column column = {.type = (uint8_t)quantum->type,
-                                 .front = *found};
-    struct qres_front fronts[FRONTS_MAX];
-    struct qres_front best = {0};
-    unsigned front_count = list_fronts(quantum, found, cells, count, fronts);
-    size_t least = coded_size(trial, &column, cells, count);
+/* The ways to store a column; the first one leaves it exact. */
+struct candidates {
+    struct qres_front fronts[1 + FRONTS_MAX];
+    unsigned open; /* a bit for each one that is not ruled out */
+    unsigned best;
+};
 
-    for (unsigned i = 0; i < front_count; i++) {
-        int result = use_front(quantum, &fronts[i]);
-        size_t size;
+static int compare_candidates(struct qres_quantum *quantum, struct trial *trial,
+                              const struct qres_front *found,
+                              struct candidates *candidates) {
+    struct qres_column column = {.type = (uint8_t)quantum->type};
+    size_t sizes[1 + FRONTS_MAX];
+    size_t least = SIZE_MAX;
+
+    for (unsigned i = 0; i <= FRONTS_MAX; i++) {
+        int result = use_front(quantum, &candidates->fronts[i]);
 
         if (result != QRES_OK) {
             return result;
         }
-        if (quantum->front.step == 0) {
-            continue;
-        }
-        for (size_t row = 0; row < count; row++) {
-            trial->rounded[row] = qres_quantum_round(quantum, cells[row]);
-        }
-        column.front = fronts[i];
-        size = coded_size(trial, &column, trial->rounded, count);
-        if (size < least) {
-            least = size;
-            best = fronts[i];
+        column.front = i == 0 ? *found : quantum->front;
+        sizes[i] = candidates->open >> i & 1
+                       ? coded_size(trial, &column, quantum)
+                       : SIZE_MAX;
+        if (sizes[i] < least) {
+            least = sizes[i];
+            candidates->best = i;
         }
     }
-    return use_front(quantum, &best);
+    /* A regular stretch is no evidence against rounding the other rows. */
+    for (unsigned i = 0; candidates->best != 0 && i <= FRONTS_MAX; i++) {
+        if (sizes[i] - least > least / MARGIN_SHARE &&
+            sizes[i] - least > MARGIN_SIZE) {
+            candidates->open &= ~(1u << i);
+        }
+    }
+    return QRES_OK;
+}
+
+/*
+ * A column whose own lattice is coarse is smallest as it is. All rows are
+ * encoded only for the candidates that a sample cannot tell apart.
+ */
+static int choose_smallest(struct qres_quantum *quantum, struct trial *trial,
+                           const struct qres_front *found) {
+    struct candidates candidates = {.open = 1};
+    unsigned count = list_fronts(quantum, found, trial->cells, trial->count,
+                                 candidates.fronts + 1);
+    size_t window = TRIAL_WINDOW_MIN + trial->count / SAMPLE_SHARE;
+
+    for (unsigned i = 1; i <= count; i++) {
+        candidates.open |= (unsigned)(candidates.fronts[i].step >= 2) << i;
+    }
+    trial->window = 2 * window < trial->count ? window : 0;
+    while (candidates.open != 1u << candidates.best) {
+        int result = compare_candidates(quantum, trial, found, &candidates);
+
+        if (result != QRES_OK) {
+            return result;
+        }
+        if (trial->window == 0) {
+            break;
+        }
+        trial->window = 0;
+    }
+    return use_front(quantum, &candidates.fronts[candidates.best]);
 }
 
 int qres_quantum_init(struct qres_quantum *quantum,
@@ -295,7 +357,7 @@ int qres_quantum_init(struct qres_quantum *quantum,
     enum qres_type type = goal->type;
     struct qres_front fronts[FRONTS_MAX];
     struct qres_front found = {0};
-    struct trial trial = {0};
+    struct trial trial = {.cells = cells, .count = count};
     int result;
 
     memset(quantum, 0, sizeof *quantum);
@@ -317,7 +379,7 @@ int qres_quantum_init(struct qres_quantum *quantum,
         return QRES_E_MEMORY;
     }
     qres_front_detect(type, cells, count, &found, trial.alphabet, trial.work);
-    result = choose_smallest(quantum, &trial, &found, cells, count);
+    result = choose_smallest(quantum, &trial, &found);
     close_trial(&trial);
     return result;
 }
@@ -386,27 +448,53 @@ static int64_t round_whole(const struct qres_quantum *quantum, int64_t cell) {
         (2 * away == step && !qres_quantum_allows(quantum, cell, coded))) {
         coded += rest < 0 ? -step : step;
     }
-    return fits(quantum->type, coded) ? coded : cell;
+    return (quantum->type == QRES_TYPE_I64 || fits(quantum->type, coded)) &&
+                   qres_quantum_allows(quantum, cell, coded)
+               ? coded
+               : cell;
 }
 
-static int64_t round_real(const struct qres_quantum *quantum, int64_t cell) {
-    double value = qres_quantum_value(quantum->type, 1, cell);
-    double scaled = value * qres_power_of_ten(quantum->front.places) /
-                    (double)quantum->front.step;
+/* Values beyond the grid become 0 at first, which is not within the bound. */
+static void round_reals(const struct qres_quantum *quantum, int64_t *cells,
+                        size_t count) {
+    double power = qres_power_of_ten(quantum->front.places);
+    double step = (double)quantum->front.step;
+    int64_t coded[BLOCK_COUNT];
 
-    if (!(fabs(scaled) < WHOLE_MAX)) {
-        return cell;
+    QRES_ASSERT(count <= BLOCK_COUNT);
+    for (size_t i = 0; i < count; i++) {
+        double scaled =
+            cell_to_double(quantum->type, 1, cells[i]) * power / step;
+
+        coded[i] = fabs(scaled) < WHOLE_MAX ? (int64_t)nearbyint(scaled) : 0;
     }
-    return qres_front_map_backward(&quantum->map, (int64_t)nearbyint(scaled));
+    qres_cells_map(&quantum->map, coded, count);
+    for (size_t i = 0; i < count; i++) {
+        if (qres_quantum_is_near(quantum,
+                                 cell_to_double(quantum->type, 1, cells[i]),
+                                 cell_to_double(quantum->type, 1, coded[i]))) {
+            cells[i] = coded[i];
+        }
+    }
+}
+
+void qres_quantum_round_cells(const struct qres_quantum *quantum,
+                              int64_t *cells, size_t count) {
+    while (quantum->front.step != 0 && count != 0) {
+        size_t done = 1;
+
+        if (is_float(quantum->type)) {
+            done = count < BLOCK_COUNT ? count : BLOCK_COUNT;
+            round_reals(quantum, cells, done);
+        } else {
+            *cells = round_whole(quantum, *cells);
+        }
+        cells += done;
+        count -= done;
+    }
 }
 
 int64_t qres_quantum_round(const struct qres_quantum *quantum, int64_t cell) {
-    int64_t coded;
-
-    if (quantum->front.step == 0 || cell == qres_type_missing(quantum->type)) {
-        return cell;
-    }
-    coded = is_float(quantum->type) ? round_real(quantum, cell)
-                                    : round_whole(quantum, cell);
-    return qres_quantum_allows(quantum, cell, coded) ? coded : cell;
+    qres_quantum_round_cells(quantum, &cell, 1);
+    return cell;
 }

@@ -44,6 +44,9 @@ QRES_MUST_CHECK int qres_quantum_init(struct qres_quantum *quantum,
 /* The nearest cell of the quantum; the same cell if none is within the bound:
  * NaNs, infinities and missing cells among them. */
 int64_t qres_quantum_round(const struct qres_quantum *quantum, int64_t cell);
+/* The same for `count` cells in place. No value becomes the missing cell. */
+void qres_quantum_round_cells(const struct qres_quantum *quantum,
+                              int64_t *cells, size_t count);
 /* Whether `coded` may stand for `cell`: the same, or numbers within bound. */
 bool qres_quantum_allows(const struct qres_quantum *quantum, int64_t cell,
                          int64_t coded);
