@@ -15,7 +15,10 @@
 #include "bound_roles.h"
 #include "column_role.h"
 #include "dress.h"
+#include "native_only.h"
 #include "ulp_offsets.h"
+
+#define READBACK_BITS 9
 
 /*
  * "21,5" below one name or none: two columns, or a decimal comma? What is in
@@ -63,7 +66,9 @@ static uint8_t find_kind(const struct bound_choice *choice,
 
 int bound_table_open(struct bound_table *table, const struct pack_job *job,
                      const struct qres_dialect *dialect,
-                     const struct qres_schema *columns, struct fault *fault) {
+                     const struct qres_schema *columns,
+                     const struct qres_table_group *first,
+                     struct fault *fault) {
     int result;
 
     table->is_chosen = bound_is_chosen(&job->choice) && columns->column_count;
@@ -89,6 +94,12 @@ int bound_table_open(struct bound_table *table, const struct pack_job *job,
     }
     if (result == QRES_OK) {
         result = qres_meanings_open(&table->meanings, dialect);
+    }
+    /* If one row group has all rows, bound_table_look() examines them. */
+    if (NATIVE_ONLY(first != NULL && job->choice.relative == NULL &&
+                    job->rewrite == NULL && job->convert == NULL &&
+                    dialect->head.size + first->text_size == job->in->size)) {
+        return result;
     }
     table->is_seen = job->in->can_seek;
     table->bounds.start = job->start;
@@ -176,6 +187,14 @@ int bound_table_column(struct bound_table *table, uint32_t index,
 
 /* ---- rounding ----------------------------------------------------------- */
 
+/* A rounded cell after it was written as text and parsed again. */
+struct readback {
+    int64_t coded;
+    uint64_t read;
+    double value;
+    size_t size; /* of the text; 0: the entry is not valid */
+};
+
 /* A column while it is rounded. */
 struct rounding {
     const struct qres_quantum *quantum;
@@ -183,7 +202,17 @@ struct rounding {
     uint8_t kind; /* enum qres_kind */
     size_t *room;
     bool *is_rounded;
+    struct readback *cache; /* [1 << READBACK_BITS]: rounded cells repeat */
 };
+
+/* Whether a cell's text parses to exactly the stored number. */
+static bool is_stored_value(const struct qres_shape *shape, int nudge) {
+    return nudge == 0 &&
+           (shape->type == QRES_TYPE_I64 ||
+            shape->kind == QRES_SHAPE_SHORTEST64 ||
+            shape->kind == QRES_SHAPE_WIDENED) &&
+           shape->dress.print == QRES_PRINT_NONE;
+}
 
 /*
  * The float64 that a user's parser makes of a cell. It can differ from the
@@ -195,10 +224,7 @@ static double parse_cell(const struct qres_shape *shape, int64_t cell,
     char number[QRES_SHAPE_CELL_MAX + 1];
     double value = (double)NAN;
 
-    if (nudge == 0 &&
-        (shape->type == QRES_TYPE_I64 || shape->kind == QRES_SHAPE_SHORTEST64 ||
-         shape->kind == QRES_SHAPE_WIDENED) &&
-        shape->dress.print == QRES_PRINT_NONE) {
+    if (is_stored_value(shape, nudge)) {
         (void)qres_shape_value(shape, (uint64_t)cell, &value);
     } else if (text.size != 0 && qres_dress_off(shape, &text, bare)) {
         for (size_t i = 0; i < text.size; i++) {
@@ -229,6 +255,35 @@ static bool fits_kind(uint8_t kind, double value) {
     }
 }
 
+/* NULL if the column's format or type cannot represent `coded`. */
+static const struct readback *read_back(const struct rounding *rounding,
+                                        int64_t coded) {
+    const struct qres_shape *shape = rounding->shape;
+    uint64_t hash = (uint64_t)coded * UINT64_C(0x9e3779b97f4a7c15);
+    struct readback *entry = &rounding->cache[hash >> (64 - READBACK_BITS)];
+    uint8_t bytes[QRES_SHAPE_CELL_MAX];
+    struct qres_cell text = {bytes, 0};
+    int nudge;
+
+    if (entry->size != 0 && entry->coded == coded) {
+        return entry;
+    }
+    entry->size = 0;
+    text.size = qres_shape_write(shape, (uint64_t)coded, 0, bytes);
+    if (text.size == 0 ||
+        qres_shape_read(shape, text, &entry->read, &nudge) != QRES_OK ||
+        nudge != 0) {
+        return NULL;
+    }
+    entry->value = parse_cell(shape, (int64_t)entry->read, 0, text);
+    if (!fits_kind(rounding->kind, entry->value)) {
+        return NULL;
+    }
+    entry->coded = coded;
+    entry->size = text.size;
+    return entry;
+}
+
 /*
  * Whether `coded`, without a nudge, may replace a cell: its text is within the
  * bound of the original text, and the group has room for it.
@@ -236,28 +291,23 @@ static bool fits_kind(uint8_t kind, double value) {
 static bool may_replace(const struct rounding *rounding, int64_t cell,
                         int nudge, int64_t coded) {
     const struct qres_shape *shape = rounding->shape;
-    uint8_t texts[2][QRES_SHAPE_CELL_MAX];
-    struct qres_cell before = {texts[0], 0};
-    struct qres_cell after = {texts[1], 0};
-    uint64_t read;
-    int read_nudge;
-    double value;
+    const struct readback *after = read_back(rounding, coded);
+    uint8_t bytes[QRES_SHAPE_CELL_MAX];
+    struct qres_cell before = {bytes, 0};
 
-    before.size = qres_shape_write(shape, (uint64_t)cell, nudge, texts[0]);
-    after.size = qres_shape_write(shape, (uint64_t)coded, 0, texts[1]);
-    if (after.size == 0 || after.size > *rounding->room + before.size ||
-        qres_shape_read(shape, after, &read, &read_nudge) != QRES_OK ||
-        read_nudge != 0 ||
-        !qres_quantum_allows(rounding->quantum, cell, (int64_t)read)) {
-        return false;
+    /* While room is plentiful, the original text counts as empty. */
+    if (*rounding->room < QRES_TABLE_TEXT_MAX / 2 ||
+        !is_stored_value(shape, nudge)) {
+        before.size = qres_shape_write(shape, (uint64_t)cell, nudge, bytes);
     }
-    value = parse_cell(shape, (int64_t)read, 0, after);
-    if (!fits_kind(rounding->kind, value) ||
+    if (after == NULL || after->size > *rounding->room + before.size ||
+        !qres_quantum_allows(rounding->quantum, cell, (int64_t)after->read) ||
         !qres_quantum_is_near(rounding->quantum,
-                              parse_cell(shape, cell, nudge, before), value)) {
+                              parse_cell(shape, cell, nudge, before),
+                              after->value)) {
         return false;
     }
-    *rounding->room += before.size - after.size;
+    *rounding->room += before.size - after->size;
     return true;
 }
 
@@ -293,9 +343,13 @@ static int round_cells(const struct rounding *rounding, int64_t *cells,
 
 int bound_table_round(struct bound_table *table, uint32_t index,
                       struct qres_table_column *column, uint32_t rows) {
-    const struct rounding rounding = {&table->quanta[index], &column->shape,
-                                      table->kinds[index], &table->room,
-                                      &table->outcomes[index].is_rounded};
+    struct readback cache[1 << READBACK_BITS] = {{0}};
+    const struct rounding rounding = {&table->quanta[index],
+                                      &column->shape,
+                                      table->kinds[index],
+                                      &table->room,
+                                      &table->outcomes[index].is_rounded,
+                                      cache};
     struct qres_ulp_offsets old_nudges = {0};
     struct qres_ulp_offsets new_nudges = {0};
     int result = QRES_OK;

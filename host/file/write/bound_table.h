@@ -30,10 +30,14 @@ struct bound_table {
 /* Of a group's text before it is rounded: a quarter is left free. */
 #define BOUND_TABLE_TEXT_MAX (QRES_TABLE_TEXT_MAX / 4 * 3)
 
-/* `columns` have their names; they and `dialect` outlive the table. */
+/*
+ * `columns` have their names; they and `dialect` outlive the table. `first` is
+ * the first row group, or NULL.
+ */
 int bound_table_open(struct bound_table *table, const struct pack_job *job,
                      const struct qres_dialect *dialect,
-                     const struct qres_schema *columns, struct fault *fault);
+                     const struct qres_schema *columns,
+                     const struct qres_table_group *first, struct fault *fault);
 /* Each group before its columns. */
 int bound_table_look(struct bound_table *table,
                      const struct qres_table_group *group);

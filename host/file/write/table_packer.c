@@ -65,13 +65,14 @@ static int read_text(void *context, uint8_t *out, size_t size, size_t *got) {
 
 /* ---- columns ------------------------------------------------------------ */
 
-static int open_bounds(struct table_packer *table) {
+static int open_bounds(struct table_packer *table,
+                       const struct qres_table_group *first) {
     int result =
         table_names_open(&table->names, table->dialect, &table->job->encoding);
 
     return result == QRES_OK
                ? bound_table_open(&table->bound, table->job, table->dialect,
-                                  &table->names.schema, table->fault)
+                                  &table->names.schema, first, table->fault)
                : result;
 }
 
@@ -182,7 +183,7 @@ static int begin(struct table_packer *table,
     int result = note_source(table);
 
     if (result == QRES_OK) {
-        result = open_bounds(table);
+        result = open_bounds(table, group);
     }
     if (result == QRES_OK) {
         result = qres_dialect_pack(table->dialect, &table->head);
