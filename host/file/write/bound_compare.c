@@ -19,24 +19,29 @@ struct race {
     uint64_t size;
     uint64_t limit;
     bool is_lost;
+    const struct output *out;
     struct progress progress; /* of the job */
 };
 
-static int count_bytes(void *context, const void *bytes, size_t size) {
-    struct race *race = context;
-
+static int discard_bytes(void *context, const void *bytes, size_t size) {
+    (void)context;
     (void)bytes;
-    race->size += size;
-    race->is_lost = race->size >= race->limit;
-    return race->is_lost;
+    (void)size;
+    return 0;
 }
 
-/* All was read once: what follows is no progress that anybody can tell. */
-static int stay_at_end(void *context, uint64_t done, uint64_t total) {
-    const struct race *race = context;
+/*
+ * Stops at the limit, which the sink would see only after the output's buffer
+ * fills. The input was already read once, so progress stays at its end.
+ */
+static int check_race(void *context, uint64_t done, uint64_t total) {
+    struct race *race = context;
 
-    return race->progress.call(race->progress.context,
-                               total != 0 ? total : done, total);
+    race->is_lost = race->out->size >= race->limit;
+    return race->is_lost ||
+           (race->progress.call != NULL &&
+            race->progress.call(race->progress.context,
+                                total != 0 ? total : done, total) != 0);
 }
 
 /* Codes the input, from where it stands, into nothing. */
@@ -45,18 +50,19 @@ static int run(struct race *race, const struct pack_job *job, pack_once *code,
     struct pack_job trial = *job;
     struct pack_counts counts = {0};
     struct output nowhere;
-    int result = output_call(&nowhere, count_bytes, race, fault);
+    int result = output_call(&nowhere, discard_bytes, NULL, fault);
 
     race->progress = job->progress;
+    race->out = &nowhere;
     trial.out = &nowhere;
-    if (trial.progress.call != NULL) {
-        trial.progress = (struct progress){stay_at_end, race};
-    }
+    trial.no_check = true; /* only the size is used */
+    trial.progress = (struct progress){check_race, race};
     if (result == QRES_OK) {
         result = code(&trial, &counts, fault);
     }
     race->size = nowhere.size;
     race->is_lost = race->is_lost || race->size >= race->limit;
+    race->out = NULL;
     output_close(&nowhere);
     return result;
 }
@@ -64,7 +70,7 @@ static int run(struct race *race, const struct pack_job *job, pack_once *code,
 /* Whether the same without a bound has less than `limit` bytes. */
 static int try_exact(const struct pack_job *exact, pack_once *code,
                      uint64_t limit, bool *is_smaller, struct fault *fault) {
-    struct race race = {0, limit, false, {0}};
+    struct race race = {.limit = limit};
     struct fault problem = {0};
     int result = run(&race, exact, code, &problem);
 
@@ -79,7 +85,7 @@ static int try_exact(const struct pack_job *exact, pack_once *code,
 static int compare(const struct pack_job *job, pack_once *code,
                    struct pack_counts *counts, struct fault *fault) {
     struct pack_job exact = *job;
-    struct race rounded = {0, UINT64_MAX, false, {0}};
+    struct race rounded = {.limit = UINT64_MAX};
     uint64_t from = job->in->offset;
     uint64_t start = job->out->size;
     bool can_restart = output_can_restart(job->out);
