@@ -151,11 +151,45 @@ int spread_add(struct spread *spread, double value, struct fault *fault) {
     return QRES_OK;
 }
 
-static int compare_values(const void *a, const void *b) {
-    double left = *(const double *)a;
-    double right = *(const double *)b;
+/*
+ * The value at `rank` in ascending order, by Hoare's selection. Pivots are
+ * pseudo-random, because ramps and periodic signals defeat fixed positions.
+ */
+static double select_rank(double *values, size_t count, size_t rank) {
+    size_t low = 0;
+    size_t high = count - 1;
+    uint32_t state = 1;
 
-    return (left > right) - (left < right);
+    while (low < high) {
+        size_t left = low;
+        size_t right = high;
+        double pivot;
+
+        state = state * 1664525 + 1013904223;
+        pivot = values[low + (state >> 8) % (high - low)];
+        for (;;) {
+            double held;
+
+            while (values[left] < pivot) {
+                left++;
+            }
+            while (values[right] > pivot) {
+                right--;
+            }
+            if (left >= right) {
+                break;
+            }
+            held = values[left];
+            values[left++] = values[right];
+            values[right--] = held;
+        }
+        if (rank <= right) {
+            high = right;
+        } else {
+            low = right + 1;
+        }
+    }
+    return values[rank];
 }
 
 double spread_range(struct spread *spread) {
@@ -164,9 +198,8 @@ double spread_range(struct spread *spread) {
     if (spread->count == 0) {
         return 0;
     }
-    qsort(spread->values, spread->count, sizeof *spread->values,
-          compare_values);
-    return spread->values[spread->count - 1 - cut] - spread->values[cut];
+    return select_rank(spread->values, spread->count, spread->count - 1 - cut) -
+           select_rank(spread->values, spread->count, cut);
 }
 
 void spread_close(struct spread *spread) {
