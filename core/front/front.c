@@ -61,6 +61,13 @@ int qres_front_map_divide(const struct qres_front_map *map, int64_t cell,
     uint64_t size = (qres_abs64(*base) + map->step / 2) / map->step;
     int64_t k = *base < 0 ? -(int64_t)size : (int64_t)size;
 
+#ifndef QRES_SMALL
+    /* The base integer is already known to restore the cell. */
+    if (size * map->step == qres_abs64(*base)) {
+        *base = k;
+        return 1;
+    }
+#endif
     if (qres_front_map_backward(map, k) != cell) {
         return 0;
     }
