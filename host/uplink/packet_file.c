@@ -15,6 +15,12 @@ static int put_packet(struct output *out, const uint8_t *packet, size_t size,
     uint8_t head[2];
     int result;
 
+    if (size > PACKET_SIZE_MAX) {
+        return fault_set(fault, QRES_E_ARG,
+                         "a compressed packet of %zu bytes exceeds the limit "
+                         "of %d bytes; reduce --rows",
+                         size, PACKET_SIZE_MAX);
+    }
     qres_store16(head, (uint16_t)size);
     result = output_write(out, head, sizeof head, fault);
     return result == QRES_OK ? output_write(out, packet, size, fault) : result;

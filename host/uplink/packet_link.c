@@ -204,12 +204,10 @@ int packet_link_learn(struct packet_link *own, const struct sample_set *set,
 
     memset(own, 0, sizeof *own);
     own->row_size = columns * qres_type_width(set->type);
-    if (rows > QRES_ROWS_MAX ||
-        rows * own->row_size + QRES_PACKET_EXTRA > PACKET_SIZE_MAX) {
+    if (rows > QRES_ROWS_MAX) {
         return fault_set(fault, QRES_E_ARG,
-                         "a packet of %u rows could exceed the limit of %d "
-                         "bytes; reduce --rows",
-                         (unsigned)rows, PACKET_SIZE_MAX);
+                         "invalid --rows value '%u': expected at most %d",
+                         (unsigned)rows, QRES_ROWS_MAX);
     }
     if (set->rows == 0) {
         return fault_set(fault, QRES_E_DATA, "input contains no rows");
