@@ -18,15 +18,15 @@ import json
 import sys
 
 from entropy import Bytes, Refused, require
-from page import decode_linked
 from prior import read_prior
 from residual import SHIPPED
 from schema import BYTES, NAMES, read_schema, sample
 from table import restore
+from transforms import decode_column
 
 MAGIC = b"\x89QRES\n"
 VERSION = b"\0\2"  # that files tell
-KNOWN = (VERSION, b"\1\0", b"\1\1", b"\1\2")
+KNOWN = (VERSION, b"\1\0", b"\1\1", b"\1\2", b"\1\3")
 SCHEMA, GROUP, INDEX, GENES, END, LINK, PRIOR = 1, 2, 3, 4, 5, 6, 7
 PAYLOAD_MAX = 33554416
 SCHEMA_MAX = 4194304
@@ -53,9 +53,10 @@ class Group:
         """Cells and signal of a column, after those it refers to."""
         if at not in known:
             column = self.schema.columns[at]
-            signals = [self.decode(r, known)[1] for r in column.references]
-            known[at] = decode_linked(column, self.rows, self.pages[at],
-                                      signals)
+            references = [(self.schema.columns[r].type, *self.decode(r, known))
+                          for r in column.references]
+            known[at] = decode_column(column, self.rows, self.pages[at],
+                                      references)
         return known[at]
 
 
