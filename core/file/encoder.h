@@ -69,8 +69,6 @@ struct qres_encoder {
     struct workbench *benches; /* [crew_size] */
     struct qres_schema schema; /* columns gathered for packing */
     struct index_writer index;
-    uint8_t *index_memory;
-    size_t index_size;
     size_t *page_sizes;
     uint8_t *text;    /* names and notes */
     size_t text_size; /* in use */
@@ -100,17 +98,18 @@ struct qres_encoder {
     uint16_t mended;   /* pages; so many and more */
     uint16_t format;   /* that the magic tells */
     uint8_t level;
-    uint8_t no_cross; /* no column refers to another */
-    uint8_t linked;   /* references were looked for, or are not wanted */
-    uint8_t checks;   /* what it wrote */
-    uint8_t is_append;
-    uint8_t magic_due;   /* nothing was written yet */
-    uint8_t schema_due;  /* columns were changed */
-    uint8_t finished;    /* enum encoder_end */
-    uint8_t transforms;  /* enum qres_transforms */
-    uint8_t is_relinked; /* the references are new in this row group */
-    uint8_t is_swift;    /* there may be swift pages */
-    uint8_t ring_size;   /* at most 2 * QRES_WORKERS_MAX */
+    uint8_t schema_due; /* columns were changed */
+    uint8_t finished;   /* enum encoder_end */
+    uint8_t transforms; /* enum qres_transforms */
+    uint8_t ring_size;  /* at most 2 * QRES_WORKERS_MAX */
+    /* Bits, because qres_encoder_size has this struct on the stack. */
+    _Bool no_cross : 1; /* no column refers to another */
+    _Bool linked : 1;   /* references were looked for, or are not wanted */
+    _Bool checks : 1;   /* what it wrote */
+    _Bool is_append : 1;
+    _Bool magic_due : 1;   /* nothing was written yet */
+    _Bool is_relinked : 1; /* the references are new in this row group */
+    _Bool is_swift : 1;    /* there may be swift pages */
 };
 
 enum encoder_end {

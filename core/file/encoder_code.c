@@ -276,6 +276,7 @@ static void transform_slot(const struct coding *coding, uint32_t index,
     struct qres_transform_plan *plan = &encoder->plans[index];
     struct slot *slot = &group->slots[index];
     struct qres_writer dictionary;
+    int is_first = slot->changed || encoder->is_relinked;
     unsigned used;
 
     qres_writer_init(&dictionary, bench->trial, encoder->trial_max);
@@ -288,11 +289,16 @@ static void transform_slot(const struct coding *coding, uint32_t index,
         column->reference_count =
             encoder->schema.columns[index].reference_count;
     }
+    /* Tables, which have side data, have structure more often than arrays. */
+    plan->is_promising |= is_first && encoder->blob_max != 0;
     if (qres_encoder_transform(encoder, group, index, input,
                                dictionary.position, bench) &&
         slot->changed) {
         column->front.alphabet = NULL;
         column->front.alphabet_count = 0;
+    }
+    if (is_first) {
+        plan->is_promising = slot->memory[0] == QRES_METHOD_TRANSFORMED;
     }
     used = qres_bit_length64(qres_transform_operands(slot->memory, slot->size));
     if (encoder->is_relinked) {

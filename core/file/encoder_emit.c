@@ -84,8 +84,10 @@ static void write_index(struct qres_encoder *encoder) {
         qres_index_finish(&encoder->index, encoder->index_offset, &payload);
 
     encoder->index_offset = encoder->offset;
-    qres_index_begin(&encoder->index, encoder->index_memory,
-                     encoder->index_size, encoder->schema.column_count,
+    qres_index_begin(&encoder->index,
+                     encoder->index.entries.data - INDEX_HEAD_MAX,
+                     encoder->index.entries.size + INDEX_HEAD_MAX,
+                     encoder->schema.column_count,
                      encoder->index.first_row + encoder->index.row_count);
     write_chunk(encoder, QRES_CHUNK_INDEX, payload, size);
 }

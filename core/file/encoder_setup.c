@@ -226,6 +226,7 @@ static int place(struct qres_encoder *encoder,
     uint32_t count = config->column_count;
     size_t index =
         INDEX_HEAD_MAX + INDEX_GROUP_MAX + (size_t)count * INDEX_COLUMN_MAX;
+    void *index_memory;
     size_t alphabet;
 
     encoder->level = config->level;
@@ -253,11 +254,15 @@ static int place(struct qres_encoder *encoder,
     place_transforms(encoder, config, carver);
     encoder->page_sizes = carve(carver, count, sizeof *encoder->page_sizes);
     encoder->text = carve(carver, encoder->text_max, 1);
-    encoder->index_size = index < 65536 ? 65536 : index;
-    encoder->index_memory = carve(carver, encoder->index_size, 1);
-    encoder->out_size =
-        encoder->text_max + (size_t)count * (64 + alphabet * 12) +
-        encoder->index_size + 4096 + (size_t)count * QRES_VARINT_MAX;
+    index = index < 65536 ? 65536 : index;
+    index_memory = carve(carver, index, 1);
+    if (carver->base != NULL) {
+        qres_index_begin(&encoder->index, index_memory, index, count,
+                         config->row_offset);
+    }
+    encoder->out_size = encoder->text_max +
+                        (size_t)count * (64 + alphabet * 12) + index + 4096 +
+                        (size_t)count * QRES_VARINT_MAX;
     encoder->out = carve(carver, encoder->out_size, 1);
     return carver->error;
 }
@@ -321,9 +326,6 @@ int qres_encoder_init(struct qres_encoder **encoder_out,
     memset(encoder, 0, sizeof *encoder);
     error = place(encoder, config, &carver);
     QRES_ASSERT(error == QRES_OK);
-    qres_index_begin(&encoder->index, encoder->index_memory,
-                     encoder->index_size, config->column_count,
-                     config->row_offset);
     encoder->schema.column_count = config->column_count;
     encoder->schema.version = config->schema_version;
     encoder->schema.note_size = (uint32_t)config->note_size;

@@ -101,7 +101,10 @@ int qres_encoder_transform(const struct qres_encoder *encoder,
         input->context.types[i] =
             encoder->schema.columns[column->references[i]].type;
     }
-    limit -= SAVING_MIN + limit / (input->is_thorough ? 128 : 10);
+    /* Transformed pages decode more slowly, so they must save a share. */
+    limit -= SAVING_MIN + limit / (input->is_thorough         ? 128
+                                   : input->plan.is_promising ? 16
+                                                              : 5);
     if (qres_transform_encode(input, bench->trial, limit < raw ? limit : raw,
                               &trial->size) != QRES_OK) {
         return 0;

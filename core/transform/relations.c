@@ -198,7 +198,7 @@ void qres_transform_relate(const struct qres_transform_table *table,
             qres_relate_keys(block);
             qres_relate_formulas(block);
         }
-        grant_relations(linker, table->is_thorough ? 4 : 3);
+        grant_relations(linker, table->is_thorough ? 4 : 2);
         for (unsigned i = 0; i < block->count; i++) {
             grant_predictors(linker, &block->columns[i]);
         }

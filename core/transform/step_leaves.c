@@ -101,7 +101,7 @@ static size_t price_of(const struct leaf *leaf, size_t decisions) {
 
     return input->page.level == QRES_LEVEL_BEST
                ? 0
-               : decisions / (input->is_thorough ? 512 : 48);
+               : decisions / (input->is_thorough ? 512 : 32);
 }
 
 static void try_symbols(struct leaf *leaf) {

@@ -271,9 +271,6 @@ static int shows_structure(struct step_search *search,
         search->frame.scratch = saved;
         if ((transform->flags & TRANSFORM_SCREEN) &&
             detect(search, node, transform)) {
-            if (transform->kind == QRES_TRANSFORM_RUNS) {
-                return 1;
-            }
             search->frame.scratch = saved;
             transform->split(search, sample, &node->candidate);
             if (node->candidate.child_count != 0 &&
@@ -343,14 +340,14 @@ static int survey(struct step_search *search, size_t limit) {
     bits = input->rival_size * (uint64_t)2048 / (bits + extra + 1);
     search->page_ratio =
         bits < PAGE_RATIO_HIGH ? (uint32_t)bits : PAGE_RATIO_HIGH;
-    /* A limit near the rival's size means that its dictionary is large. */
-    is_worthwhile =
-        input->is_thorough || limit > input->rival_size ||
-        bits >= PAGE_RATIO_HIGH || extra / 8 > input->rival_size / 4 ||
-        input->plan.keys[0] != 0 || input->plan.terms[0] != 0 ||
-        shows_structure(
-            search, sample,
-            (size_t)((uint64_t)limit * sample->count / present.count));
+    /* A limit above the rival's size means that its dictionary is large. */
+    is_worthwhile = input->is_thorough || input->plan.is_promising ||
+                    limit > input->rival_size || bits >= PAGE_RATIO_HIGH ||
+                    extra / 8 > input->rival_size / 4 ||
+                    input->plan.keys[0] != 0 || input->plan.terms[0] != 0 ||
+                    shows_structure(search, sample,
+                                    (size_t)((uint64_t)limit * sample->count /
+                                             present.count));
     search->frame.scratch = saved;
     return is_worthwhile;
 }
@@ -362,7 +359,7 @@ static int begin_search(struct step_search *search,
 
     memset(search, 0, sizeof *search);
     search->input = input;
-    search->budget = (int64_t)count * (input->is_thorough ? 48 : 10);
+    search->budget = (int64_t)count * (input->is_thorough ? 48 : 7);
     frame->scratch.next = input->context.work;
     frame->scratch.end =
         frame->scratch.next + QRES_TRANSFORM_ENCODE_SIZE(count);

@@ -85,8 +85,9 @@ struct qres_transform_plan {
     uint8_t signal_count; /* the first references are linear predictors */
     uint8_t keys[2];      /* operands to sort by, most significant first */
     uint8_t contexts[QRES_CONTEXTS_MAX];
-    uint8_t is_integral; /* the formula predicts differences */
-    uint16_t terms[2];   /* of the formula (spec/transforms.md 4.3) */
+    uint8_t is_integral;  /* the formula predicts differences */
+    uint8_t is_promising; /* search even if a sample shows no structure */
+    uint16_t terms[2];    /* of the formula (spec/transforms.md 4.3) */
 };
 
 /* A row group to search for relations between columns. */
