@@ -101,7 +101,7 @@ class Mixer:
             rest -= 1
         raw = max(rest - precision, 0)
         size = self.tree(2 * rest + sign, rest - raw) << raw
-        size |= self.bits.get_bits(raw)
+        size |= int(self.bits.get_bits(raw))
         return -size if sign else size
 
 

@@ -289,6 +289,11 @@ qres_test(property.times LABELS property TIMEOUT 600
 qres_test(long.times LABELS long:times TIMEOUT 7200
   COMMAND ${time_selection} 5000 100)
 
+# Transformed pages, on tables with each kind of structure.
+qres_test(property.structured LABELS property TIMEOUT 600
+  COMMAND ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/structured_tables.py
+          $<TARGET_FILE:qres>)
+
 # A recorded schema equals inference on the finished file.
 add_executable(record_client record_client.c)
 target_compile_definitions(record_client PRIVATE _POSIX_C_SOURCE=200809L

@@ -23,6 +23,9 @@ if(TARGET qres AND NOT CMAKE_CROSSCOMPILING AND NOT QRES_SANITIZE)
   qres_test(reference.patterns LABELS reference
     COMMAND ${Python3_EXECUTABLE} tests/reference/reference_patterns.py
             $<TARGET_FILE:qres>)
+  qres_test(reference.transforms LABELS reference
+    COMMAND ${Python3_EXECUTABLE} -B tests/reference/reference_transforms.py
+            $<TARGET_FILE:qres>)
   qres_test(reference.json LABELS reference
     COMMAND ${Python3_EXECUTABLE} tests/reference/reference_json.py
             $<TARGET_FILE:qres>)

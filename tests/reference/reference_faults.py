@@ -177,7 +177,7 @@ class Once:
 
     def __init__(self):
         self.known = {}
-        self.decode = reference.decode_linked
+        self.decode = reference.decode_column
 
     def __call__(self, column, rows, page, signals):
         key = column, rows, page
@@ -190,7 +190,7 @@ class Once:
 
 # One text, one schema: its columns are then the same objects in all files.
 reference.read_schema = functools.lru_cache(reference.read_schema)
-reference.decode_linked = Once()
+reference.decode_column = Once()
 
 
 def reference_line(content):
