@@ -28,7 +28,7 @@ SEED = 20
 KINDS = ("decimal significant scientific float32 float64 widened time epoch "
          "words text").split()
 METHODS = {0: "raw", 1: "constant", 2: "packed", 3: "Rice", 4: "range",
-           6: "smooth", 7: "direct"}
+           6: "smooth", 7: "direct", 11: "transformed"}
 WANTED = {
     *METHODS.values(), "packed with missing rows",
     "Rice with missing rows", "range with missing rows",
@@ -80,7 +80,8 @@ class Meter:
             return
         method = METHODS[coded[0] % 16]
         self.added = 0
-        page.decode_page(column, rows, coded)
+        if method != "transformed":
+            page.decode_page(column, rows, coded)
         self.met.add(method)
         self.met.add(f"base {column.base}")
         for condition, name in (
