@@ -82,5 +82,6 @@ void conform_neighbourhood(struct conform *c);
 void conform_privacy(struct conform *c);
 void conform_vector(struct conform *c);
 void conform_start_gene(struct conform *c);
+void conform_transform(struct conform *c);
 
 #endif

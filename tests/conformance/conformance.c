@@ -137,6 +137,7 @@ int main(void) {
     conform_vector(&c);
     conform_start_gene(&c);
     conform_anomaly(&c);
+    conform_transform(&c);
     conform_section(&c, NULL);
     return 0;
 }

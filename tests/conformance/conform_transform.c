@@ -1,0 +1,116 @@
+/*
+ * conform_transform.c: transformed pages with every kind of step.
+ *
+ * Tests: conformance of module transform. Spec: spec/transforms.md.
+ */
+#include "conform.h"
+#include "drawn_steps.h"
+#include "scratch.h"
+
+#define COUNT          1024
+#define PAGE_WORK_SIZE QRES_PAGE_WORK_SIZE_AT(COUNT, QRES_LEVEL_EDGE)
+
+/* All in the shared memory, as the smallest board has little else. */
+struct buffers {
+    uint64_t work[(PAGE_WORK_SIZE + QRES_TRANSFORM_ENCODE_SIZE(COUNT)) / 8];
+    int64_t cells[COUNT];
+    int64_t operand[COUNT];
+    int64_t back[COUNT];
+    int16_t reference[COUNT];
+    int16_t signal[COUNT];
+    uint8_t page[QRES_PAGE_BOUND(COUNT, 8)];
+};
+
+_Static_assert(sizeof(struct buffers) <= SCRATCH_SIZE, "shared memory");
+_Static_assert(QRES_PAGE_WORK_SIZE(COUNT) <= SCRATCH_SIZE, "sequence offset");
+
+static void draw(struct buffers *b, unsigned shape) {
+    for (size_t i = 0; i < COUNT; i++) {
+        b->cells[i] = qres_int64(steps_cell(shape, 1, i));
+        b->operand[i] = qres_int64(steps_operand(shape, 1, i));
+        b->back[i] = 0;
+        b->reference[i] = 0;
+        b->signal[i] = 0;
+    }
+}
+
+static void fold_result(struct conform *c, const struct buffers *b,
+                        size_t size) {
+    conform_bytes(c, b->page, size);
+    conform_u32(c, qres_transform_steps(b->page, size));
+    conform_u32(c, qres_transform_operands(b->page, size));
+    conform_u32(c, qres_transform_level(b->page, size));
+    for (size_t i = 0; i < COUNT; i++) {
+        conform_i64(c, b->back[i]);
+        conform_i32(c, b->signal[i]);
+    }
+}
+
+static void fold_page(struct conform *c, struct buffers *b, unsigned shape) {
+    const struct qres_column column = {.type = steps_type(shape),
+                                       .reference_count = 1};
+    const struct qres_page_links links = {{b->reference}, b->signal};
+    const struct qres_transform_input input = {
+        .page = {&column, b->cells, COUNT, QRES_LEVEL_EDGE, links, 0},
+        .context = {{b->operand},
+                    {QRES_TYPE_I64},
+                    b->work,
+                    b->work + PAGE_WORK_SIZE / 8},
+        .plan = steps_plan(shape),
+        .is_thorough = 1};
+    const struct qres_page_output output = {&column, b->back, COUNT, 0, links};
+    size_t size = 0;
+
+    draw(b, shape);
+    conform_i32(c,
+                qres_transform_encode(&input, b->page, sizeof b->page, &size));
+    conform_i32(c,
+                qres_transform_decode(&output, &input.context, b->page, size));
+    fold_result(c, b, size);
+}
+
+static void fold_relations(struct conform *c, struct buffers *b,
+                           unsigned shape) {
+    struct qres_column columns[] = {{.type = QRES_TYPE_I64},
+                                    {.type = QRES_TYPE_I64}};
+    struct qres_transform_plan plans[2] = {{0}, {0}};
+    const int64_t *cells[] = {b->operand, b->cells};
+    const struct qres_transform_table table = {columns, plans, cells,
+                                               2,       COUNT, 1};
+
+    draw(b, shape);
+    qres_transform_relate(&table, b->work);
+    for (size_t i = 0; i < 2; i++) {
+        conform_u32(c, columns[i].reference_count);
+        conform_bytes(c, plans[i].keys, sizeof plans[i].keys);
+        conform_bytes(c, plans[i].contexts, sizeof plans[i].contexts);
+        conform_u32(c, plans[i].terms[0]);
+        conform_u32(c, plans[i].terms[1]);
+    }
+}
+
+/* QRES_SEQUENCE_WORK_SIZE exceeds the board; level 0 needs only page memory. */
+static void fold_sequence(struct conform *c, struct buffers *b) {
+    struct qres_writer out;
+
+    draw(b, QRES_TRANSFORM_RUNS);
+    qres_writer_init(&out, b->page, sizeof b->page);
+    conform_i32(c, qres_sequence_encode(b->cells, COUNT, QRES_LEVEL_FAST,
+                                        b->work, &out));
+    conform_i32(c, qres_sequence_decode(b->page, out.position, b->work, b->back,
+                                        COUNT));
+    fold_result(c, b, out.position);
+}
+
+void conform_transform(struct conform *c) {
+    struct buffers *b = (void *)conform_scratch;
+
+    conform_section(c, "transform");
+    /* test_transform.c checks that these pages have every kind of step. */
+    for (unsigned shape = 0; shape < STEPS_SHAPE_COUNT; shape++) {
+        fold_page(c, b, shape);
+    }
+    fold_relations(c, b, QRES_TRANSFORM_KEY);
+    fold_relations(c, b, QRES_TRANSFORM_FORMULA);
+    fold_sequence(c, b);
+}
