@@ -344,6 +344,10 @@ def cases(test, seed):
         one.options[3] = two.options[3] = "1"
         yield (f"{two.name} behind {one.name}",
                lambda o=one, t=two: appended(test, o, t))
+    names = b"".join(b"%d,unit-%x-z\n" % (i, i * i) for i in range(5000))
+    distinct = tables.Source("distinct strings", b"n,name\n" + names,
+                             ["--level", "0"])
+    yield distinct.name, lambda: test.round_trip(distinct)
     yield from append_cases(test, seed)
     for i in (3, 47, 92):
         yield (f"{raw[i].name}, cut at every byte",
