@@ -4,7 +4,7 @@
  * Tests: conformance of module transform. Spec: spec/transforms.md.
  */
 #include "conform.h"
-#include "drawn_steps.h"
+#include "../support/drawn_steps.h"
 #include "scratch.h"
 
 #define COUNT          1024
