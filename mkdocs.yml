@@ -129,6 +129,7 @@ nav:
       - Design decisions:
           - DESIGN.md
           - contributing/design-codec.md
+          - contributing/design-transforms.md
           - contributing/design-input.md
           - contributing/design-performance.md
           - contributing/design-storage.md

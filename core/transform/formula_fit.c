@@ -1,7 +1,7 @@
 /*
  * formula_fit.c: finds the coefficients of a formula by robust least squares.
  *
- * Module: transform. Nothing here is part of the format.
+ * Module: transform. Spec: spec/transforms.md 7 (informative).
  *
  * Modified Gram-Schmidt keeps the precision that normal equations would lose on
  * large, slowly changing values such as timestamps.

@@ -1,7 +1,7 @@
 /*
  * relate_formulas.c: finds columns that are formulas or integrals of others.
  *
- * Module: transform. Nothing here is part of the format.
+ * Module: transform. Spec: spec/transforms.md 7 (informative).
  *
  * A column is a multiple of an expression if their logarithms differ by a
  * constant. Every expression of one or two columns is screened in that way on a

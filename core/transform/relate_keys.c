@@ -1,7 +1,7 @@
 /*
  * relate_keys.c: finds the columns that order or accompany another column.
  *
- * Module: transform. Nothing here is part of the format.
+ * Module: transform. Spec: spec/transforms.md 7 (informative).
  *
  * A key makes another column smoother when rows are sorted by it. That covers
  * message identifiers and sensor names, and also any function of one column.

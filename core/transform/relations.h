@@ -1,7 +1,7 @@
 /*
  * relations.h: the search for relations between the columns of a row group.
  *
- * Module: transform. Nothing here is part of the format.
+ * Module: transform. Spec: spec/transforms.md 7 (informative).
  */
 #ifndef QRES_RELATIONS_H
 #define QRES_RELATIONS_H

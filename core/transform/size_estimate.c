@@ -1,7 +1,7 @@
 /*
  * size_estimate.c: samples sequences and estimates their encoded size.
  *
- * Module: transform. Nothing here is part of the format.
+ * Module: transform. Spec: spec/transforms.md 7 (informative).
  */
 #include "step_search.h"
 

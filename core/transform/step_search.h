@@ -1,7 +1,7 @@
 /*
  * step_search.h: the interface between the search and its transforms.
  *
- * Module: transform. Nothing here is part of the format.
+ * Module: transform. Spec: spec/transforms.md 7 (informative).
  */
 #ifndef QRES_STEP_SEARCH_H
 #define QRES_STEP_SEARCH_H

@@ -1,7 +1,7 @@
 /*
  * symbol_estimate.c: estimates what the symbol coder would gain.
  *
- * Module: transform. Nothing here is part of the format.
+ * Module: transform. Spec: spec/transforms.md 7 (informative).
  *
  * The coder is too slow to try on every sequence. Here a few contexts each
  * count whole symbols in one stretch, and fall back on the distribution of the
