@@ -127,7 +127,7 @@ int qres_encoder_link(struct qres_encoder *encoder,
 void qres_encoder_relate(struct qres_encoder *encoder,
                          const struct gathered *group);
 /* Replaces a column's page and signal, and returns 1, if a transformed page is
- * smaller. It may be larger by the bytes that would be `saved` in the schema. */
+ * smaller. It may be larger by the bytes that are `saved` in the schema. */
 int qres_encoder_transform(const struct qres_encoder *encoder,
                            const struct gathered *group, uint32_t index,
                            const struct qres_page_input *page, size_t saved,

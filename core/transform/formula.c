@@ -15,7 +15,7 @@ int qres_term_is_valid(int64_t term, const struct sequence *sequence) {
     return term == 0;
 }
 
-int qres_formula_parse(struct formula *formula, const struct step *step,
+int qres_formula_parse(struct formula *formula, const struct tree_step *step,
                        const struct sequence *sequence) {
     formula->term_count = 0;
     formula->is_integral =

@@ -94,7 +94,7 @@ static void solve(struct fit *fit, struct formula *formula) {
     }
 }
 
-/* Excludes the rows where a column is far above its median. Returns 0 if none. */
+/* Excludes rows where a column is far above its median; returns 0 if none. */
 static int drop_outliers(struct fit *fit, unsigned column, int32_t octaves) {
     const soft_float *values = fit->columns[column];
     unsigned count = fit->inlier_count;
@@ -206,7 +206,8 @@ int32_t qres_formula_fit(struct scratch scratch, struct formula *formula,
            (int32_t)fit->row_count;
 }
 
-unsigned qres_formula_store(const struct formula *formula, struct step *step) {
+unsigned qres_formula_store(const struct formula *formula,
+                            struct tree_step *step) {
     int64_t *fields = step->parameters + 1;
     unsigned operands = 0;
 

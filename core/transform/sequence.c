@@ -127,7 +127,7 @@ uint16_t *qres_sequence_sort(struct scratch *scratch, const int64_t *keys,
 }
 
 void qres_sequence_keys(const struct sequence *sequence,
-                        const struct step *step, int64_t *keys) {
+                        const struct tree_step *step, int64_t *keys) {
     const int64_t *cells = operand_cells(sequence, step->parameters[1]);
     const int64_t *second = operand_cells(sequence, step->parameters[2]);
 

@@ -67,7 +67,7 @@ struct sequence {
     uint8_t derivations; /* encoder: derived sequences down to this one */
 };
 
-struct step {
+struct tree_step {
     int64_t parameters[STEP_PARAMETERS_MAX];
     unsigned kind; /* enum qres_transform */
 };
@@ -126,7 +126,7 @@ uint16_t *qres_sequence_sort(struct scratch *scratch, const int64_t *keys,
 
 /* Computes the sort keys of a valid key or period step. */
 void qres_sequence_keys(const struct sequence *sequence,
-                        const struct step *step, int64_t *keys);
+                        const struct tree_step *step, int64_t *keys);
 
 void qres_sequence_to_cells(const struct sequence *sequence);
 void qres_sequence_from_cells(const struct sequence *sequence);
@@ -160,7 +160,7 @@ struct formula {
 int qres_term_is_valid(int64_t term, const struct sequence *sequence);
 
 /* Reads the terms of a grid or formula step. QRES_E_DATA: invalid. */
-int qres_formula_parse(struct formula *formula, const struct step *step,
+int qres_formula_parse(struct formula *formula, const struct tree_step *step,
                        const struct sequence *sequence);
 
 /* Multiplies `*product` by the factors of a term at values[index]. */
@@ -187,7 +187,7 @@ enum symbol_parameter {
 /* Encodes to `out` or, if that is NULL, decodes from `in`. Returns the number
  * of binary decisions. `work` has QRES_DIRECT_WORK_SIZE bytes. */
 size_t qres_symbols_code(const struct sequence *sequence,
-                         const struct step *step, void *work,
+                         const struct tree_step *step, void *work,
                          struct qres_range_encoder *out,
                          struct qres_range_decoder *in);
 

@@ -225,7 +225,7 @@ void qres_split_wrap(struct step_search *search,
 
 /* ---- differences --------------------------------------------------------- */
 
-/* The differences of clocks, counters and totals have structure of their own. */
+/* The differences of clocks, counters and totals have their own structure. */
 int qres_detect_delta(struct step_search *search,
                       const struct sequence *sequence,
                       struct candidate *candidate) {

@@ -9,7 +9,7 @@
 
 #define SIGNAL_BITS 11 /* of a mean difference (spec/format.md 5.9) */
 
-static int read_step(struct qres_reader *in, struct step *step) {
+static int read_step(struct qres_reader *in, struct tree_step *step) {
     uint64_t head = qres_reader_varint(in);
 
     memset(step, 0, sizeof *step);
@@ -45,7 +45,8 @@ static void write_signal(const struct page_frame *frame,
 int qres_step_decode(struct step_decoder *decoder,
                      const struct sequence *sequence) {
     struct scratch saved = decoder->frame.scratch;
-    struct step *step = SCRATCH_ARRAY(&decoder->frame.scratch, struct step, 1);
+    struct tree_step *step =
+        SCRATCH_ARRAY(&decoder->frame.scratch, struct tree_step, 1);
     struct sequence copy = *sequence;
 
     if (++copy.depth > STEP_DEPTH_MAX ||

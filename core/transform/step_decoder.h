@@ -21,7 +21,8 @@ struct step_decoder {
  * copy that the step may change to describe a child. Returns 0 if the data is
  * invalid. A step allocates at most 16 bytes per value.
  */
-typedef int step_inverse(struct step_decoder *decoder, const struct step *step,
+typedef int step_inverse(struct step_decoder *decoder,
+                         const struct tree_step *step,
                          struct sequence *sequence);
 
 extern step_inverse *const qres_step_inverses[QRES_TRANSFORM_COUNT];

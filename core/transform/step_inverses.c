@@ -66,14 +66,14 @@ static int64_t *decode_pair(struct step_decoder *decoder,
 /* ---- leaves -------------------------------------------------------------- */
 
 static const uint8_t *read_payload(struct step_decoder *decoder,
-                                   const struct step *step) {
+                                   const struct tree_step *step) {
     return is_within(step->parameters[0], 0, INT32_MAX)
                ? qres_reader_bytes(&decoder->in, (size_t)step->parameters[0])
                : NULL;
 }
 
 static int restore_constant(struct step_decoder *decoder,
-                            const struct step *step,
+                            const struct tree_step *step,
                             struct sequence *sequence) {
     int64_t value = step->parameters[0];
 
@@ -84,7 +84,8 @@ static int restore_constant(struct step_decoder *decoder,
     return 1;
 }
 
-static int restore_page(struct step_decoder *decoder, const struct step *step,
+static int restore_page(struct step_decoder *decoder,
+                        const struct tree_step *step,
                         struct sequence *sequence) {
     struct page_frame *frame = &decoder->frame;
     const uint8_t *page = read_payload(decoder, step);
@@ -109,7 +110,8 @@ static int restore_page(struct step_decoder *decoder, const struct step *step,
 }
 
 static int restore_symbols(struct step_decoder *decoder,
-                           const struct step *step, struct sequence *sequence) {
+                           const struct tree_step *step,
+                           struct sequence *sequence) {
     const uint8_t *coded = read_payload(decoder, step);
     const int64_t *parameters = step->parameters;
     struct qres_range_decoder in;
@@ -129,7 +131,7 @@ static int restore_symbols(struct step_decoder *decoder,
 /* ---- interleaved series -------------------------------------------------- */
 
 /* Puts the sort keys in place of the sequence. */
-static int find_keys(struct step_decoder *decoder, const struct step *step,
+static int find_keys(struct step_decoder *decoder, const struct tree_step *step,
                      struct sequence *sequence) {
     if (step->kind == QRES_TRANSFORM_PARTITION) {
         return decode_integers(decoder, sequence);
@@ -144,7 +146,8 @@ static int find_keys(struct step_decoder *decoder, const struct step *step,
     return 1;
 }
 
-static int restore_series(struct step_decoder *decoder, const struct step *step,
+static int restore_series(struct step_decoder *decoder,
+                          const struct tree_step *step,
                           struct sequence *sequence) {
     int is_joined = step->parameters[0] != 0;
     const uint16_t *own_rows = sequence->rows;
@@ -188,7 +191,8 @@ static void add_multiples(const struct sequence *sequence,
 }
 
 static int restore_decimal(struct step_decoder *decoder,
-                           const struct step *step, struct sequence *sequence) {
+                           const struct tree_step *step,
+                           struct sequence *sequence) {
     struct sequence floats = *sequence;
 
     floats.values = decode_pair(decoder, sequence, NUMBER_INTEGER);
@@ -201,7 +205,8 @@ static int restore_decimal(struct step_decoder *decoder,
     return 1;
 }
 
-static int restore_divide(struct step_decoder *decoder, const struct step *step,
+static int restore_divide(struct step_decoder *decoder,
+                          const struct tree_step *step,
                           struct sequence *sequence) {
     const int64_t *quotients = decode_pair(decoder, sequence, NUMBER_INTEGER);
 
@@ -214,7 +219,8 @@ static int restore_divide(struct step_decoder *decoder, const struct step *step,
 
 /* A grid is a formula whose operand is stored in the page. */
 static int restore_formula(struct step_decoder *decoder,
-                           const struct step *step, struct sequence *sequence) {
+                           const struct tree_step *step,
+                           struct sequence *sequence) {
     struct formula *formula =
         SCRATCH_ARRAY(&decoder->frame.scratch, struct formula, 1);
     int64_t format = step->parameters[0];
@@ -235,7 +241,8 @@ static int restore_formula(struct step_decoder *decoder,
     return 1;
 }
 
-static int restore_delta(struct step_decoder *decoder, const struct step *step,
+static int restore_delta(struct step_decoder *decoder,
+                         const struct tree_step *step,
                          struct sequence *sequence) {
     int64_t sum = step->parameters[0];
 
@@ -249,7 +256,8 @@ static int restore_delta(struct step_decoder *decoder, const struct step *step,
     return 1;
 }
 
-static int restore_wrap(struct step_decoder *decoder, const struct step *step,
+static int restore_wrap(struct step_decoder *decoder,
+                        const struct tree_step *step,
                         struct sequence *sequence) {
     int64_t range = step->parameters[0];
 
@@ -269,7 +277,7 @@ static int restore_wrap(struct step_decoder *decoder, const struct step *step,
 /* ---- repetition ---------------------------------------------------------- */
 
 static int restore_dictionary(struct step_decoder *decoder,
-                              const struct step *step,
+                              const struct tree_step *step,
                               struct sequence *sequence) {
     int64_t count = step->parameters[0];
     const int64_t *entries =
@@ -288,7 +296,8 @@ static int restore_dictionary(struct step_decoder *decoder,
     return 1;
 }
 
-static int restore_runs(struct step_decoder *decoder, const struct step *step,
+static int restore_runs(struct step_decoder *decoder,
+                        const struct tree_step *step,
                         struct sequence *sequence) {
     const int64_t *lengths =
         decode_list(decoder, sequence, step->parameters[0], NUMBER_INTEGER);
@@ -356,7 +365,8 @@ static int decode_distances(struct step_decoder *decoder,
 }
 
 static int restore_matches(struct step_decoder *decoder,
-                           const struct step *step, struct sequence *sequence) {
+                           const struct tree_step *step,
+                           struct sequence *sequence) {
     int64_t *values = sequence->values;
     uint32_t total = sequence->count;
     uint16_t *distances = take_rows(decoder, total);

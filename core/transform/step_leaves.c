@@ -14,7 +14,7 @@
 #define NOISE_PRECISION 3
 
 int qres_trial_begin(const struct step_search *search,
-                     const struct encoding *best, const struct step *step,
+                     const struct encoding *best, const struct tree_step *step,
                      struct encoding *trial) {
     unsigned count = STEP_PARAMETERS_MAX;
     struct qres_writer out;
@@ -47,7 +47,7 @@ void qres_trial_keep(struct encoding *best, const struct encoding *trial) {
 
 /* A leaf that is being tried. */
 struct leaf {
-    struct step step;
+    struct tree_step step;
     struct step_search *search;
     const struct sequence *sequence;
     struct encoding *best;

@@ -194,7 +194,7 @@ static int try_transform(struct step_search *search, struct node *node,
 
 static int try_constant(const struct step_search *search, struct node *node) {
     const int64_t *values = node->sequence.values;
-    struct step *step = &node->candidate.step;
+    struct tree_step *step = &node->candidate.step;
     struct encoding trial;
 
     if (memcmp(values, values + 1,

@@ -28,7 +28,7 @@ struct step_search {
 
 /* A step that is being considered, and the sequences that it would store. */
 struct candidate {
-    struct step step;
+    struct tree_step step;
     struct sequence children[CHILDREN_MAX];
     const struct sequence *sample; /* windows of the sequence */
     int64_t hints[2];              /* from detect to split */
@@ -108,7 +108,7 @@ struct encoding {
 
 /* Starts a trial with a step's header. Returns 0 if it cannot beat `best`. */
 int qres_trial_begin(const struct step_search *search,
-                     const struct encoding *best, const struct step *step,
+                     const struct encoding *best, const struct tree_step *step,
                      struct encoding *trial);
 void qres_trial_keep(struct encoding *best, const struct encoding *trial);
 
@@ -163,17 +163,18 @@ uint32_t qres_estimate_integers(const struct qres_column *column,
  * relative to qres_estimate_step_bits, in Q8. */
 uint32_t qres_estimate_symbols(struct scratch scratch,
                                const struct sequence *sequence,
-                               const struct step *step);
+                               const struct tree_step *step);
 
 /* ---- formula_fit.c ------------------------------------------------------- */
 
 /* Finds coefficients for a formula's terms, of which the first must be the
- * constant, and drops terms that do not help. Ignores outliers. Returns the bits
+ * constant, and drops terms that do not help. Skips outliers. Returns the bits
  * per value that it saves over the previous value, in Q8. */
 int32_t qres_formula_fit(struct scratch scratch, struct formula *formula,
                          const struct sequence *sample);
 
 /* Stores the terms in a step, and returns the operands that they use. */
-unsigned qres_formula_store(const struct formula *formula, struct step *step);
+unsigned qres_formula_store(const struct formula *formula,
+                            struct tree_step *step);
 
 #endif

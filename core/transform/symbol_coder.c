@@ -386,7 +386,7 @@ static void learn_value(struct symbol_coder *coder, size_t index) {
 }
 
 size_t qres_symbols_code(const struct sequence *sequence,
-                         const struct step *step, void *work,
+                         const struct tree_step *step, void *work,
                          struct qres_range_encoder *out,
                          struct qres_range_decoder *in) {
     struct symbol_coder *coder = work;

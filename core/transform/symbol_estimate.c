@@ -134,7 +134,7 @@ static uint32_t weigh_operands(const struct stretch *stretch,
 
 uint32_t qres_estimate_symbols(struct scratch scratch,
                                const struct sequence *sequence,
-                               const struct step *step) {
+                               const struct tree_step *step) {
     int is_difference = step->parameters[SYMBOL_WIDTH] == 0;
     uint32_t available = sequence->count - HISTORY - 1;
     uint32_t count = available / 8;

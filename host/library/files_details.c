@@ -390,8 +390,6 @@ static void describe_column(struct walk *walk, uint32_t index) {
     describe_front(column, stored->coded_as);
     describe_transforms(stored->steps, stored->coded_as,
                         sizeof stored->coded_as);
-    describe_transforms(stored->steps, stored->coded_as,
-                        sizeof stored->coded_as);
     if (stored->has_patterns && column->type == QRES_TYPE_BYTES) {
         (void)snprintf(stored->coded_as, DESCRIBE_SIZE, "patterns and numbers");
     }

@@ -121,7 +121,7 @@ struct qres_transform_input {
 };
 
 /* Searches for a transformed page of at most `size` bytes. Steps that decode
- * slowly must undercut that limit by a margin that depends on the effort. Decode
+ * slowly must beat that limit by a margin that depends on the effort. Decode
  * the page to obtain its signal. QRES_E_SPACE: none was found, and `page` is
  * unchanged; QRES_E_ARG: invalid column, count or level, including level 0. */
 QRES_MUST_CHECK QRES_API int

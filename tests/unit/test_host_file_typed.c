@@ -200,7 +200,7 @@ static void random_table_round_trips(void **state) {
     must(qres_verify(path, NULL, &checked, &error));
     assert_int_equal(checked.row_count, row->rows);
     if (row->rows == 300) {
-        expect_golden("tests/golden/1.2/kinds.qres");
+        expect_golden("tests/golden/1.3/kinds.qres");
     }
     batch_columns_free(&all);
     (void)remove_path(state);
