@@ -37,7 +37,6 @@ struct qres_decoder {
     struct page_task *pages; /* [column_max] */
     uint8_t *work;           /* [crew_size][work_size] */
     size_t work_size;
-    size_t page_work_size;         /* the memory for transforms follows it */
     uint8_t level_end;             /* of pages that fit it */
     struct qres_prior known_prior; /* for files that name it */
     const uint8_t *prior;          /* of the file; NULL: the shipped one */
@@ -75,17 +74,19 @@ static size_t rows_max(const struct qres_decoder_config *full) {
     return full->cell_max < QRES_ROWS_MAX ? full->cell_max : QRES_ROWS_MAX;
 }
 
-static size_t page_work_size(const struct qres_decoder_config *full) {
+static size_t work_size(const struct qres_decoder_config *full) {
     return round_up(
         QRES_PAGE_WORK_SIZE_AT(rows_max(full), full->level_end - 1));
 }
 
-/* Level 0 has no transformed pages. */
-static size_t work_size(const struct qres_decoder_config *full) {
-    return page_work_size(full) +
-           (full->level_end > QRES_LEVEL_EDGE
-                ? QRES_TRANSFORM_DECODE_SIZE(rows_max(full))
-                : 0);
+/* The cells, and after those in use each worker's memory for transforms. */
+static size_t cells_size(const struct qres_decoder_config *full) {
+    size_t each = full->level_end > QRES_LEVEL_EDGE
+                      ? QRES_TRANSFORM_DECODE_SIZE(rows_max(full))
+                      : 0;
+    return full->cell_max * 8 +
+           (each != 0 ? QRES_TRANSFORM_DECODE_SIZE(0) : 0) +
+           (crew_size(&full->crew) - 1) * each;
 }
 
 int qres_decoder_size(const struct qres_decoder_config *config, size_t *size) {
@@ -101,7 +102,7 @@ int qres_decoder_size(const struct qres_decoder_config *config, size_t *size) {
     *size = round_up(sizeof(struct qres_decoder)) +
             full.column_max * round_up(sizeof(struct qres_column)) +
             full.column_max * round_up(sizeof(struct page_task)) +
-            (size_t)full.alphabet_max * 8 + full.cell_max * 8 +
+            (size_t)full.alphabet_max * 8 + cells_size(&full) +
             round_up(full.cell_max * sizeof(int16_t)) +
             crew_size(&full.crew) * work_size(&full) +
             round_up(schema_room(&full)) + round_up(full.chunk_max);
@@ -131,14 +132,13 @@ int qres_decoder_init(struct qres_decoder **decoder_out,
     next += (size_t)full.alphabet_max * 8;
     decoder->cells = (int64_t *)(void *)next;
     decoder->cell_max = full.cell_max;
-    next += full.cell_max * 8;
+    next += cells_size(&full);
     decoder->signals = (int16_t *)(void *)next;
     next += round_up(full.cell_max * sizeof(int16_t));
     decoder->crew = full.crew;
     decoder->known_prior = full.prior;
     decoder->work = next;
     decoder->work_size = work_size(&full);
-    decoder->page_work_size = page_work_size(&full);
     decoder->level_end = full.level_end;
     next += crew_size(&full.crew) * decoder->work_size;
     decoder->schema_bytes = next;
@@ -224,8 +224,7 @@ static void decode_page(void *context, uint32_t index, uint32_t worker) {
                                       .links.signal =
                                           decoder->signals + index * rows};
     uint8_t *work = decoder->work + worker * decoder->work_size;
-    struct qres_transform_context operands = {
-        .page_work = work, .work = work + decoder->page_work_size};
+    struct qres_transform_context operands = {.page_work = work};
 
     QRES_ASSERT((index + 1) * rows <= decoder->cell_max);
     if (column->type == QRES_TYPE_BYTES ||
@@ -233,6 +232,17 @@ static void decode_page(void *context, uint32_t index, uint32_t worker) {
         return;
     }
     page->error = QRES_OK;
+    if (page->size != 0 && page->bytes[0] == QRES_METHOD_TRANSFORMED) {
+        if (decoder->level_end <= QRES_LEVEL_EDGE ||
+            rows * (decoder->schema.column_count + QRES_TRANSFORM_CELLS) >
+                decoder->cell_max) {
+            page->error = QRES_E_LIMIT;
+            return;
+        }
+        operands.work =
+            (uint8_t *)(decoder->cells + rows * decoder->schema.column_count) +
+            worker * QRES_TRANSFORM_DECODE_SIZE(rows);
+    }
     for (unsigned i = 0; i < column->reference_count; i++) {
         const struct page_task *other = &decoder->pages[column->references[i]];
 

@@ -34,6 +34,13 @@ static uint8_t is_thorough(const struct qres_encoder *encoder,
                 THOROUGH_CELLS);
 }
 
+static int may_transform(const struct qres_encoder *encoder,
+                         const struct gathered *group) {
+    return group->row_count >= QRES_TRANSFORM_ROWS_MIN &&
+           group->row_count <=
+               QRES_TRANSFORM_ROWS_MAX(encoder->schema.column_count);
+}
+
 void qres_encoder_relate(struct qres_encoder *encoder,
                          const struct gathered *group) {
     uint32_t count = encoder->schema.column_count;
@@ -43,14 +50,15 @@ void qres_encoder_relate(struct qres_encoder *encoder,
                                          cells,
                                          count,
                                          group->row_count,
-                                         is_thorough(encoder, group)};
+                                         is_thorough(encoder, group),
+                                         encoder->blob_max == 0};
 
     for (uint32_t i = 0; i < count; i++) {
         cells[i] = group->slots[i].cells;
         encoder->plans[i] = (struct qres_transform_plan){
             .signal_count = table.columns[i].reference_count};
     }
-    if (group->row_count >= QRES_TRANSFORM_ROWS_MIN) {
+    if (may_transform(encoder, group)) {
         qres_transform_relate(&table, encoder->benches[0].transform_work);
     }
 }
@@ -85,7 +93,7 @@ int qres_encoder_transform(const struct qres_encoder *encoder,
     size_t limit = slot->size + saved;
     size_t raw = page->count * qres_type_width((enum qres_type)column->type);
 
-    if (page->count < QRES_TRANSFORM_ROWS_MIN || limit <= SAVING_MIN + 1 ||
+    if (!may_transform(encoder, group) || limit <= SAVING_MIN + 1 ||
         slot->error != QRES_OK) {
         return 0;
     }

@@ -198,10 +198,12 @@ void qres_transform_relate(const struct qres_transform_table *table,
             qres_relate_keys(block);
             qres_relate_formulas(block);
         }
-        grant_relations(linker, table->is_thorough ? 4 : 2);
+        if (table->is_thorough || !table->keeps_predictors) {
+            grant_relations(linker, table->is_thorough ? 4 : 2);
+        }
         for (unsigned i = 0; i < block->count; i++) {
             grant_predictors(linker, &block->columns[i]);
         }
-        grant_relations(linker, table->is_thorough ? 64 : 0);
+        grant_relations(linker, table->is_thorough ? 64 : 2);
     }
 }

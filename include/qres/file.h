@@ -302,7 +302,8 @@ QRES_API size_t qres_encoder_pull(struct qres_encoder *encoder, uint8_t *out,
 
 /* ---- streaming decoder --------------------------------------------------- */
 
-/* Lower limits save memory; files that exceed them fail with QRES_E_LIMIT. */
+/* Lower limits save memory; files that exceed them fail with QRES_E_LIMIT. A
+ * row group with transformed pages counts QRES_TRANSFORM_CELLS more columns. */
 struct qres_decoder_config {
     size_t chunk_max;      /* chunk size; 0: 32 MiB */
     size_t cell_max;       /* rows x columns per row group; 0: QRES_CELLS_MAX */

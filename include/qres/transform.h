@@ -43,6 +43,12 @@ enum qres_transform {
 #define QRES_TRANSFORM_DECODE_SIZE(rows) ((size_t)(rows)*184 + 8192)
 #define QRES_TRANSFORM_ENCODE_SIZE(rows) ((size_t)(rows)*256 + 393216)
 
+/* The most rows of a row group with transformed pages. A decoder's working
+ * memory for them then fits beside the cells, within QRES_CELLS_MAX. */
+#define QRES_TRANSFORM_ROWS_MAX(columns)                                       \
+    (QRES_CELLS_MAX / ((columns) + QRES_TRANSFORM_CELLS))
+#define QRES_TRANSFORM_CELLS 23 /* per row */
+
 /* The operands of a page, in the order of its column's references. */
 struct qres_transform_context {
     const int64_t *cells[QRES_REFERENCES_MAX]; /* NULL if not required */
@@ -97,7 +103,8 @@ struct qres_transform_table {
     const int64_t *const *cells;       /* [column_count][row_count] */
     uint32_t column_count;
     uint32_t row_count;
-    uint8_t is_thorough; /* 0: keep only strong relations */
+    uint8_t is_thorough;      /* 0: keep only strong relations */
+    uint8_t keeps_predictors; /* 1: then displace no existing reference */
 };
 
 /* Shorter row groups are not worth the search. */

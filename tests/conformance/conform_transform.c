@@ -75,8 +75,8 @@ static void fold_relations(struct conform *c, struct buffers *b,
                                     {.type = QRES_TYPE_I64}};
     struct qres_transform_plan plans[2] = {{0}, {0}};
     const int64_t *cells[] = {b->operand, b->cells};
-    const struct qres_transform_table table = {columns, plans, cells,
-                                               2,       COUNT, 1};
+    const struct qres_transform_table table = {columns, plans, cells, 2,
+                                               COUNT,   1,     0};
 
     draw(b, shape);
     qres_transform_relate(&table, b->work);

@@ -141,8 +141,8 @@ static void packs_magic_of_versions(void **state) {
     assert_int_equal(magic[0], 7);
     assert_int_equal(qres_magic_pack_format(magic, QRES_FORMAT_NEWEST),
                      QRES_OK);
-    assert_memory_equal(magic, "\x89QRES\n\x01\x02", QRES_MAGIC_SIZE);
-    assert_int_equal(qres_magic_format(magic), QRES_FORMAT(1, 2));
+    assert_memory_equal(magic, "\x89QRES\n\x01\x03", QRES_MAGIC_SIZE);
+    assert_int_equal(qres_magic_format(magic), QRES_FORMAT(1, 3));
     qres_magic_pack(magic);
     assert_memory_equal(magic, "\x89QRES\n\x00\x02", QRES_MAGIC_SIZE);
 }

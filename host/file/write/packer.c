@@ -75,6 +75,10 @@ static int check_group(const struct pack_job *job,
                          (unsigned)config->column_count);
     }
     config->rows = job->group;
+    if (job->format >= QRES_FORMAT_TRANSFORMS &&
+        most > QRES_TRANSFORM_ROWS_MAX(config->column_count)) {
+        most = QRES_TRANSFORM_ROWS_MAX(config->column_count);
+    }
     if (job->group == 0) {
         config->rows = (uint32_t)(most < QRES_ROWS_DEFAULT_AT(job->level)
                                       ? most

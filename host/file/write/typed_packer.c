@@ -32,6 +32,10 @@ static uint32_t choose_group_rows(const struct typed_packer *packer) {
         row_size += qres_type_width(batch_page_type(schema->fields[i].kind));
     }
     most /= schema->count + 1;
+    if (packer->job.group == 0 &&
+        most > QRES_TRANSFORM_ROWS_MAX(schema->count + 1)) {
+        most = QRES_TRANSFORM_ROWS_MAX(schema->count + 1);
+    }
     most = most < GROUP_NUMBERS_SIZE / row_size ? most
                                                 : GROUP_NUMBERS_SIZE / row_size;
     return (uint32_t)(rows < most ? rows : most);
