@@ -1,1 +1,0 @@
-import{_t as e}from"./index-DlR9iB_j.js";e();

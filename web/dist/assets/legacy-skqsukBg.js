@@ -1,0 +1,1 @@
+import{_t as e}from"./index-CN3M90bx.js";e();
