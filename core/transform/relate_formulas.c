@@ -228,6 +228,7 @@ static void fit_relation(struct formula_search *search,
     formula->is_integral = kind == RELATION_INTEGRAL;
     relation->gain = 0;
     if (qres_formula_fit(search->scratch, formula, sample) > 0) {
+        QRES_ASSERT(sample->count != 0);
         errors.values = SCRATCH_ARRAY(&search->scratch, int64_t, sample->count);
         for (size_t i = 0; i < sample->count; i++) {
             errors.values[i] = qres_sub64_wrap(

@@ -80,6 +80,7 @@ static int32_t weigh_order(const struct key_search *search, unsigned column,
     uint32_t bits = 0;
     int32_t sorted = 0;
 
+    QRES_ASSERT(search->count >= KEY_ROWS_MIN);
     for (uint32_t part = 1; part <= PARTS; part++) {
         for (size_t i = part; i < search->count; i += PARTS) {
             bits += difference_bits(values[order[i]], values[order[i - 1]]);

@@ -113,6 +113,7 @@ static int is_promising(const struct step_search *search,
                 node->best->cost);
 }
 
+/* NOLINTNEXTLINE(misc-no-recursion): bounded by STEP_DEPTH_MAX */
 static void encode_children(struct step_search *search, const struct node *node,
                             unsigned entry) {
     const struct candidate *candidate = &node->candidate;
@@ -160,6 +161,7 @@ static int detect(struct step_search *search, struct node *node,
 }
 
 /* Returns 1 if the transform applies and leaves no alternative. */
+/* NOLINTNEXTLINE(misc-no-recursion): bounded by STEP_DEPTH_MAX */
 static int try_transform(struct step_search *search, struct node *node,
                          unsigned entry) {
     const struct transform *transform = &transforms[entry];
@@ -222,6 +224,7 @@ static int may_split(const struct step_search *search,
                    TRANSFORM_SCRATCH_SIZE(search->frame.root.count);
 }
 
+/* NOLINTNEXTLINE(misc-no-recursion): bounded by STEP_DEPTH_MAX */
 static void encode_sequence(struct step_search *search,
                             const struct sequence *sequence, unsigned excluded,
                             struct encoding *best) {

@@ -199,6 +199,7 @@ static int decode_early(struct file_reader *reader,
                         const struct file_group *group, uint32_t column);
 
 /* Decodes what a page requires. The schema limits the depth of recursion. */
+/* NOLINTNEXTLINE(misc-no-recursion): bounded by QRES_DEPTH_MAX */
 static int decode_references(struct file_reader *reader,
                              const struct file_group *group, uint32_t column,
                              const struct file_page *page) {
@@ -217,6 +218,7 @@ static int decode_references(struct file_reader *reader,
 }
 
 /* Provides a page's signal, and its cells if they will be needed. */
+/* NOLINTNEXTLINE(misc-no-recursion): bounded by QRES_DEPTH_MAX */
 static int decode_early(struct file_reader *reader,
                         const struct file_group *group, uint32_t column) {
     unsigned marks = reader->marks[column] & (MARK_KNOWN | MARK_OPERAND);
