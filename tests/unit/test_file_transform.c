@@ -1,5 +1,5 @@
 /*
- * test_transform.c: the choice of steps, round trips and malformed pages.
+ * test_file_transform.c: the choice of steps, round trips and malformed pages.
  *
  * Tests: module transform. Spec: spec/transforms.md.
  */
