@@ -95,7 +95,7 @@ static uint32_t count_bits(const struct length_counts *lengths) {
 /* The median of a few values. */
 static int64_t find_center(const struct sequence *sequence) {
     enum { TAKEN = 9 };
-    int64_t sorted[TAKEN];
+    int64_t sorted[TAKEN] = {0};
 
     for (size_t i = 0; i < TAKEN; i++) {
         int64_t value = sequence->values[i * sequence->count / TAKEN];

@@ -19,7 +19,7 @@ struct race {
     uint64_t size;
     uint64_t limit;
     bool is_lost;
-    const struct output *out;
+    struct output out;
     struct progress progress; /* of the job */
 };
 
@@ -37,7 +37,7 @@ static int discard_bytes(void *context, const void *bytes, size_t size) {
 static int check_race(void *context, uint64_t done, uint64_t total) {
     struct race *race = context;
 
-    race->is_lost = race->out->size >= race->limit;
+    race->is_lost = race->out.size >= race->limit;
     return race->is_lost ||
            (race->progress.call != NULL &&
             race->progress.call(race->progress.context,
@@ -49,21 +49,18 @@ static int run(struct race *race, const struct pack_job *job, pack_once *code,
                struct fault *fault) {
     struct pack_job trial = *job;
     struct pack_counts counts = {0};
-    struct output nowhere;
-    int result = output_call(&nowhere, discard_bytes, NULL, fault);
+    int result = output_call(&race->out, discard_bytes, NULL, fault);
 
     race->progress = job->progress;
-    race->out = &nowhere;
-    trial.out = &nowhere;
+    trial.out = &race->out;
     trial.no_check = true; /* only the size is used */
     trial.progress = (struct progress){check_race, race};
     if (result == QRES_OK) {
         result = code(&trial, &counts, fault);
     }
-    race->size = nowhere.size;
+    race->size = race->out.size;
     race->is_lost = race->is_lost || race->size >= race->limit;
-    race->out = NULL;
-    output_close(&nowhere);
+    output_close(&race->out);
     return result;
 }
 

@@ -368,6 +368,7 @@ static int unpack_model(struct qres_reader *reader, uint8_t form, size_t count,
                                                               : result;
 }
 
+/* NOLINTNEXTLINE(misc-no-recursion): pattern pages do not nest */
 static int unpack_patterns(struct qres_reader *reader, size_t count,
                            struct qres_buffer *text, struct qres_buffer *ends) {
     struct qres_patterns patterns = {0};
@@ -390,6 +391,7 @@ static int unpack_patterns(struct qres_reader *reader, size_t count,
     return result;
 }
 
+/* NOLINTNEXTLINE(misc-no-recursion): pattern pages do not nest */
 int qres_text_unpack(const uint8_t *page, size_t size, size_t count,
                      struct qres_buffer *text, struct qres_buffer *ends) {
     struct qres_reader reader;
