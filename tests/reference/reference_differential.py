@@ -348,6 +348,9 @@ def cases(test, seed):
     distinct = tables.Source("distinct strings", b"n,name\n" + names,
                              ["--level", "0"])
     yield distinct.name, lambda: test.round_trip(distinct)
+    thirds = b"".join(b"%.9f\n" % (i * i % 1009 / 3) for i in range(600))
+    grid = tables.Source("thirds", b"x\n" + thirds, ["--level", "1"])
+    yield grid.name, lambda: test.round_trip(grid)
     yield from append_cases(test, seed)
     for i in (3, 47, 92):
         yield (f"{raw[i].name}, cut at every byte",
