@@ -10,7 +10,7 @@ int qres_term_is_valid(int64_t term, const struct sequence *sequence) {
         return 0;
     }
     while (operand_cells(sequence, term & 7) != NULL) {
-        term >>= FACTOR_BITS;
+        term = qres_asr64(term, FACTOR_BITS);
     }
     return term == 0;
 }

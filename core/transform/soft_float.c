@@ -30,7 +30,7 @@ soft_float qres_soft_power_of_ten(unsigned exponent) {
 static soft_float float_value(int64_t ordinal, unsigned fraction_bits,
                               int32_t bias) {
     int64_t size = ordinal < 0 ? -1 - ordinal : ordinal;
-    int32_t octave = (int32_t)(size >> fraction_bits);
+    int32_t octave = (int32_t)qres_asr64(size, fraction_bits);
 
     octave -= octave != 0;
     size -= (int64_t)octave << fraction_bits;
