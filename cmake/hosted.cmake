@@ -188,6 +188,21 @@ if(mosquitto)
   target_link_libraries(qres_host_mqtt PUBLIC ${CMAKE_DL_LIBS} ${UV_LIBRARY})
 endif()
 
+# Regular expressions in InfluxQL.
+find_path(PCRE2_INCLUDE_DIR pcre2.h)
+find_library(PCRE2_LIBRARY pcre2-8)
+mark_as_advanced(PCRE2_INCLUDE_DIR PCRE2_LIBRARY)
+if(PCRE2_INCLUDE_DIR AND PCRE2_LIBRARY)
+  set(pcre2 ON)
+  target_compile_definitions(qres_host_influxql PRIVATE QRES_HAVE_PCRE2=1)
+  target_include_directories(qres_host_influxql SYSTEM PRIVATE
+    ${PCRE2_INCLUDE_DIR})
+  target_link_libraries(qres_host_influxql PUBLIC ${PCRE2_LIBRARY})
+else()
+  set(pcre2 OFF)
+  message(STATUS "PCRE2 not found: InfluxQL has no regular expressions")
+endif()
+
 # Input that gzip packed.
 if(ZLIB_INCLUDE_DIR AND ZLIB_LIBRARY)
   target_compile_definitions(qres_host_io PRIVATE QRES_HAVE_ZLIB=1)

@@ -263,7 +263,9 @@ const struct cli_command command_table[COMMAND_COUNT] = {
          "qres query\n"
          "qres query oven --last 2h\n"
          "qres query plugs --where device=plug1 --columns time,power\n"
-         "qres query oven --from 2016-02-01 --to 2016-02-02 -o oven.csv\n"},
+         "qres query oven --from 2016-02-01 --to 2016-02-02 -o oven.csv\n"
+         "qres query --influxql 'SELECT mean(power) FROM plugs GROUP BY "
+         "time(1h)'\n"},
     [COMMAND_FORECAST] =
         {"forecast", "STREAM|FILE", "forecast the next hours of a column",
          "Prints the expected hourly means of a recorded stream, or of a .qres "

@@ -189,6 +189,9 @@ static const struct cli_option option_table[] = {
      "select the most recent period, such as 90s, 5m, 2h or 7d; cannot be "
      "combined with --from",
      FIELD(last), KNOWN_BY(QUERY), 0, OPTION_TEXT},
+    {"influxql", "QUERY", NULL,
+     "run InfluxQL statements instead of printing a STREAM", FIELD(influxql),
+     KNOWN_BY(QUERY), 0, OPTION_TEXT},
     {"where", "TAG=VALUE", NULL,
      "select rows in which a tag, or a column of plain input, has this value; "
      "if repeated, all must match",
@@ -418,6 +421,8 @@ static const struct cli_option last_option_table[] = {
      FIELD(json), KNOWN_BY(GENE), 0, OPTION_FLAG},
     {"json", NULL, NULL, "for simulate: print the report as JSON", FIELD(json),
      KNOWN_BY(STREAM), 0, OPTION_FLAG},
+    {"json", NULL, NULL, "with --influxql: print the JSON response of InfluxDB",
+     FIELD(json), KNOWN_BY(QUERY), 0, OPTION_FLAG},
     {"json", NULL, NULL, "for plan: print the report as JSON", FIELD(json),
      KNOWN_BY(UPLINK), 0, OPTION_FLAG},
     {"json", NULL, NULL, "for status and peers: print the report as JSON",

@@ -69,6 +69,7 @@ struct options {
     const char *last;             /* span of time */
     const char *where[OPTIONS_WHERE_MAX]; /* TAG=VALUE */
     size_t where_count;
+    const char *influxql;
     const char *contacts;   /* addresses of members; NULL: none */
     const char *neighbours; /* columns that they check; NULL: none */
     const char *kinds;      /* machines of one kind; NULL: each has its own */

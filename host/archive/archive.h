@@ -134,6 +134,9 @@ void archive_code_left(const char *state, const char *stream);
  */
 bool archive_day(const char *text, int days, char out[ARCHIVE_DAY_SIZE]);
 
+/* "2026-12-20" as 20261220. */
+uint32_t archive_day_number(const char *day);
+
 /* The UTC day of a time in seconds since 1970; "9999-12-31" if it has none. */
 void archive_day_of(int64_t time_s, char out[ARCHIVE_DAY_SIZE]);
 

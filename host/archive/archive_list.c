@@ -153,6 +153,12 @@ static bool is_listed(const struct archive_list *list, const char *name) {
     return false;
 }
 
+uint32_t archive_day_number(const char *day) {
+    return (uint32_t)(10000 * strtoul(day, NULL, 10) +
+                      100 * strtoul(day + 5, NULL, 10) +
+                      strtoul(day + 8, NULL, 10));
+}
+
 int archive_list(struct archive_list *list, const char *state,
                  const char *stream, const char *first_day,
                  const char *last_day, struct fault *fault) {

@@ -92,8 +92,14 @@ static bool is_printable(const uint8_t *text, size_t size) {
     return true;
 }
 
-void stream_name_show(const char *stored, char out[STREAM_NAME_SIZE]) {
-    char resolved[STREAM_NAME_SIZE];
+bool stream_name_is_internal(const char *stored) {
+    const char *suffix = strrchr(stored, '.');
+
+    return suffix != NULL &&
+           is_internal_suffix((const uint8_t *)suffix, strlen(suffix));
+}
+
+size_t stream_name_unescape(const char *stored, char out[STREAM_NAME_SIZE]) {
     size_t size = 0;
 
     for (const char *at = stored; *at != '\0' && size < STREAM_NAME_SIZE - 1;) {
@@ -103,6 +109,13 @@ void stream_name_show(const char *stored, char out[STREAM_NAME_SIZE]) {
         at += byte < 0 ? 1 : 3;
     }
     out[size] = '\0';
+    return size;
+}
+
+void stream_name_show(const char *stored, char out[STREAM_NAME_SIZE]) {
+    char resolved[STREAM_NAME_SIZE];
+    size_t size = stream_name_unescape(stored, out);
+
     if (!is_printable((const uint8_t *)out, size) ||
         !stream_name_resolve(out, resolved) || strcmp(resolved, stored) != 0) {
         (void)snprintf(out, STREAM_NAME_SIZE, "%s", stored);

@@ -19,6 +19,10 @@
 bool stream_name_escape(struct qres_cell name, char out[STREAM_NAME_SIZE]);
 /* Whether it is a valid name of a directory in STATE/archive. */
 bool stream_name_is_stored(const char *stored);
+/* Whether a stored name is that of STREAM.text or STREAM.hours. */
+bool stream_name_is_internal(const char *stored);
+/* The inverse of stream_name_escape(), with a NUL byte. Returns the size. */
+size_t stream_name_unescape(const char *stored, char out[STREAM_NAME_SIZE]);
 /* The stored name for what a user typed: itself if valid, else its escape. */
 bool stream_name_resolve(const char *typed, char out[STREAM_NAME_SIZE]);
 /* The most readable name that resolves to `stored`, such as Küche. */

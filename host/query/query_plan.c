@@ -42,39 +42,6 @@ static int read_lines(const struct archive_query *query, const char *stream,
                : fault_set(query->fault, result, "%s: %s", name, fault.reason);
 }
 
-static int read_zone(const struct archive_query *query,
-                     struct query_part *part) {
-    struct qres_buffer text = {0};
-    struct fault fault = {0};
-    int result = read_lines(query, part->stream, "time-zone", &text);
-
-    if (result == QRES_OK && text.size != 0 && text.data[0] != '\0' &&
-        time_zone_open(&part->zone, (const char *)text.data, &fault) !=
-            QRES_OK) {
-        result = fault_set(query->fault, QRES_E_DATA,
-                           "cannot use the stream's time-zone file: %s",
-                           fault.reason);
-    }
-    qres_buffer_free(&text);
-    return result;
-}
-
-/* The name that the device sent, which a stream's name may only escape. */
-static void name_measurement(struct query_part *part) {
-    size_t size = 0;
-
-    for (const char *at = part->stream; *at != '\0'; at++) {
-        char byte = *at;
-
-        if (byte == '%') {
-            byte = (char)strtol((char[]){at[1], at[2], '\0'}, NULL, 16);
-            at += 2;
-        }
-        part->measurement[size++] = byte;
-    }
-    part->measurement[size] = '\0';
-}
-
 static bool has_part(const struct archive_query *query, const char *stream) {
     for (size_t i = 0; i < query->part_count; i++) {
         if (strcmp(query->parts[i].stream, stream) == 0) {
@@ -97,9 +64,10 @@ static int add_part(struct archive_query *query, const char *stream) {
     *part = (struct query_part){0};
     memcpy(part->stream, stream, strlen(stream) + 1);
     if (query->part_count > 1) {
-        name_measurement(part);
+        (void)stream_name_unescape(stream, part->measurement);
     }
-    return read_zone(query, part);
+    return query_time_zone(&part->zone, query->request.state, stream,
+                           query->fault);
 }
 
 static int add_measurements(struct archive_query *query, const char *stream) {

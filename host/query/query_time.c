@@ -10,6 +10,8 @@
 #include <string.h>
 
 #include "archive.h"
+#include "archive_paths.h"
+#include "input.h"
 #include "series_row.h"
 #include "wall_clock.h"
 
@@ -126,4 +128,31 @@ struct query_bound query_time_since(const char *state, const char *stream,
                                     ? INT64_MIN
                                     : start_s * SERIES_SECOND_NS,
                                 has_zone};
+}
+
+int query_time_zone(struct time_zone **zone, const char *state,
+                    const char *stream, struct fault *fault) {
+    char *path = archive_path(state, stream, "time-zone");
+    struct fault problem = {0};
+    char name[256] = "";
+    uint8_t *bytes = NULL;
+    size_t size = 0;
+    int result = path == NULL ? fault_code(&problem, QRES_E_MEMORY)
+                              : input_read_all(path, &bytes, &size, &problem);
+
+    if (result == QRES_OK && size != 0) {
+        memcpy(name, bytes, size < sizeof name ? size : sizeof name - 1);
+        name[strcspn(name, "\n")] = '\0';
+    }
+    free(bytes);
+    free(path);
+    *zone = NULL;
+    if (name[0] != '\0' && time_zone_open(zone, name, &problem) != QRES_OK) {
+        result = QRES_E_DATA;
+    }
+    return result == QRES_OK || result == QRES_E_FOUND
+               ? QRES_OK
+               : fault_set(fault, result,
+                           "cannot use the stream's time-zone file: %s",
+                           problem.reason);
 }

@@ -36,6 +36,9 @@ struct query_latest {
     struct qres_moment moment;
 };
 
+/* The zone of a stream's timestamps that lack one; NULL if it is not set. */
+int query_time_zone(struct time_zone **zone, const char *state,
+                    const char *stream, struct fault *fault);
 /* The seconds of "5m" or "90 s"; 0 if the text is not a duration. */
 int64_t query_time_duration(const char *text);
 /* The first second of the day of a path that archive_list() returned. */

@@ -6,14 +6,20 @@
 #include <dirent.h>
 #include <stdio.h>
 #include <stdlib.h>
+#include <string.h>
+#include <unistd.h>
 
 #include "archive_paths.h"
 #include "archive_query.h"
 #include "choices.h"
+#include "influxql.h"
 #include "interrupt.h"
 #include "options.h"
 #include "state_folder.h"
 #include "stream_name.h"
+#include "wall_clock.h"
+
+#define INFLUXQL_POINT_MAX 20000000
 
 struct query_output {
     struct output to;
@@ -87,6 +93,11 @@ static enum exit_code list_streams(const char *state) {
 }
 
 static enum exit_code check_options(const struct options *options) {
+    if (options->json) {
+        return say_usage(
+            "query",
+            "--json requires --influxql; use --jsonl for the rows of a stream");
+    }
     if (options->csv + options->npy + options->jsonl > 1) {
         return say_usage("query", "use only one of --csv, --npy and --jsonl");
     }
@@ -120,6 +131,18 @@ static int open_output(struct query_output *output,
 }
 
 /* An output file gets its name only if it is complete. */
+static enum exit_code close_output(struct query_output *output,
+                                   const struct options *options, int result) {
+    if (output->fault.result == QRES_OK &&
+        (result == QRES_OK || options->output == NULL)) {
+        (void)output_commit(&output->to, &output->fault);
+    }
+    output_close(&output->to);
+    return output->fault.result != QRES_OK
+               ? fault_say(&output->fault, output->to.name)
+               : fault_exit_code(result);
+}
+
 static enum exit_code print_table(struct archive_query *query,
                                   struct query_output *output,
                                   const struct options *options) {
@@ -136,14 +159,7 @@ static enum exit_code print_table(struct archive_query *query,
     if (result == QRES_OK && !options->quiet) {
         say_counts(query, &counts, options);
     }
-    if (output->fault.result == QRES_OK &&
-        (result == QRES_OK || options->output == NULL)) {
-        (void)output_commit(&output->to, &output->fault);
-    }
-    output_close(&output->to);
-    return output->fault.result != QRES_OK
-               ? fault_say(&output->fault, output->to.name)
-               : fault_exit_code(result);
+    return close_output(output, options, result);
 }
 
 static enum exit_code query_stream(const struct options *options,
@@ -181,16 +197,74 @@ static enum exit_code query_stream(const struct options *options,
     return code;
 }
 
+/* ---- InfluxQL ----------------------------------------------------------- */
+
+static enum exit_code check_influxql_options(const struct options *options) {
+    if (options->operand_count != 0 || options->from != NULL ||
+        options->to != NULL || options->last != NULL ||
+        options->columns != NULL || options->where_count != 0) {
+        return say_usage(
+            "query",
+            "--influxql cannot be combined with a STREAM, --from, --to, "
+            "--last, --where or --columns; select the rows in the statement");
+    }
+    if (choice_of_form(options) == QRES_NPY ||
+        options->csv + options->jsonl + options->json > 1) {
+        return say_usage(
+            "query", "with --influxql, use one of --csv, --jsonl and --json");
+    }
+    return EXIT_CODE_DONE;
+}
+
+static void on_warning(void *context, const char *text) {
+    (void)context;
+    say("warning: %s", text);
+}
+
+static enum exit_code query_influxql(const struct options *options,
+                                     const char *state) {
+    struct query_output output = {.to = {.fd = -1}};
+    const struct influxql_request request = {
+        .state = state,
+        .text = {(const uint8_t *)options->influxql, strlen(options->influxql)},
+        .now_ns = (int64_t)wall_clock_us() * 1000,
+        .format = options->json                           ? INFLUXQL_JSON
+                  : choice_of_form(options) == QRES_JSONL ? INFLUXQL_JSON_LINES
+                                                          : INFLUXQL_CSV,
+        .point_max = INFLUXQL_POINT_MAX,
+        .write = write_rows,
+        .on_warning = on_warning,
+        .context = &output};
+    struct fault fault = {0};
+
+    if (access(state, X_OK) != 0) {
+        (void)fault_system(&fault, "cannot open the state directory");
+        return fault_say(&fault, state);
+    }
+    if (open_output(&output, options) == QRES_OK &&
+        influxql_run(&request, &fault) == QRES_OK && output.to.size == 0 &&
+        !options->quiet) {
+        say("no rows match the query");
+    }
+    if (fault.result != QRES_OK && output.fault.result == QRES_OK) {
+        say("--influxql: %s", fault.reason);
+    }
+    return close_output(&output, options, fault.result);
+}
+
 enum exit_code run_query(const struct options *options) {
     char *state = state_folder(options->state);
-    enum exit_code code = check_options(options);
+    enum exit_code code = options->influxql != NULL
+                              ? check_influxql_options(options)
+                              : check_options(options);
 
     if (state == NULL) {
         return EXIT_CODE_INTERNAL;
     }
     if (code == EXIT_CODE_DONE) {
-        code = options->operand_count == 0 ? list_streams(state)
-                                           : query_stream(options, state);
+        code = options->influxql != NULL     ? query_influxql(options, state)
+               : options->operand_count == 0 ? list_streams(state)
+                                             : query_stream(options, state);
     }
     free(state);
     return code;

@@ -9,6 +9,8 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "series_row.h"
+
 #define SLOT_COUNT_MIN 16
 #define TEXT_SIZE_MAX  ((size_t)1 << 30)
 #define MULTIPLIER     UINT64_C(0x9e3779b97f4a7c15)
@@ -111,6 +113,34 @@ uint32_t name_table_add(struct name_table *table, struct qres_cell name) {
     }
     *find_slot(table, name) = ++table->count;
     return table->count - 1;
+}
+
+struct numbered_name {
+    struct qres_cell text;
+    uint32_t number;
+};
+
+static int compare_numbered_names(const void *a, const void *b) {
+    return series_compare_text(((const struct numbered_name *)a)->text,
+                               ((const struct numbered_name *)b)->text);
+}
+
+int name_table_order(const struct name_table *table, uint32_t *order) {
+    struct numbered_name *names =
+        calloc((size_t)table->count + 1, sizeof *names);
+
+    if (names == NULL) {
+        return QRES_E_MEMORY;
+    }
+    for (uint32_t i = 0; i < table->count; i++) {
+        names[i] = (struct numbered_name){name_table_at(table, i), i};
+    }
+    qsort(names, table->count, sizeof *names, compare_numbered_names);
+    for (uint32_t i = 0; i < table->count; i++) {
+        order[i] = names[i].number;
+    }
+    free(names);
+    return QRES_OK;
 }
 
 void name_table_free(struct name_table *table) {

@@ -29,6 +29,8 @@ uint32_t name_table_guess(const struct name_table *table, struct qres_cell name,
 uint32_t name_table_add(struct name_table *table, struct qres_cell name);
 /* NUL-terminated, and valid until the next name is added. */
 struct qres_cell name_table_at(const struct name_table *table, uint32_t number);
+/* Lists the numbers in the order of the names. Returns 0 or QRES_E_MEMORY. */
+int name_table_order(const struct name_table *table, uint32_t *order);
 /* Leaves it empty. */
 void name_table_free(struct name_table *table);
 

@@ -117,29 +117,17 @@ void row_set_filter(struct row_set *set,
 
 /* ---- sorting ------------------------------------------------------------ */
 
-struct ranked_key {
-    struct qres_cell text;
-    uint32_t number;
-};
-
-static int compare_keys(const void *a, const void *b) {
-    return series_compare_text(((const struct ranked_key *)a)->text,
-                               ((const struct ranked_key *)b)->text);
-}
-
 static int rank_keys(struct row_set *set) {
     uint32_t count = set->keys.count;
-    struct ranked_key *sorted = calloc(count, sizeof *sorted);
+    uint32_t *sorted = calloc(count, sizeof *sorted);
     uint32_t *ranks = calloc(count, sizeof *ranks);
-    int result = sorted != NULL && ranks != NULL ? QRES_OK : QRES_E_MEMORY;
+    int result = sorted != NULL && ranks != NULL
+                     ? name_table_order(&set->keys, sorted)
+                     : QRES_E_MEMORY;
 
     if (result == QRES_OK) {
         for (uint32_t i = 0; i < count; i++) {
-            sorted[i] = (struct ranked_key){name_table_at(&set->keys, i), i};
-        }
-        qsort(sorted, count, sizeof *sorted, compare_keys);
-        for (uint32_t i = 0; i < count; i++) {
-            ranks[sorted[i].number] = i;
+            ranks[sorted[i]] = i;
         }
         for (size_t i = 0; i < row_set_count(set); i++) {
             row_set_rows(set)[i].rank = ranks[row_set_rows(set)[i].key];
@@ -172,11 +160,21 @@ static int compare_by_time(const void *left, const void *right) {
                                     : ORDER(a->sequence, b->sequence);
 }
 
-void row_set_sort_by_time(struct row_set *set) {
-    if (row_set_count(set) != 0) {
-        qsort(set->rows.data, row_set_count(set), sizeof(struct set_row),
-              compare_by_time);
+/* The rows of a single segment or device are often in order already. */
+static void sort_rows(struct row_set *set,
+                      int (*compare)(const void *, const void *)) {
+    struct set_row *rows = row_set_rows(set);
+
+    for (size_t i = 1; i < row_set_count(set); i++) {
+        if (compare(&rows[i - 1], &rows[i]) > 0) {
+            qsort(rows, row_set_count(set), sizeof *rows, compare);
+            return;
+        }
     }
+}
+
+void row_set_sort_by_time(struct row_set *set) {
+    sort_rows(set, compare_by_time);
 }
 
 /* ---- merging ------------------------------------------------------------ */
@@ -256,7 +254,7 @@ int row_set_merge(struct row_set *set, uint32_t field_count) {
     places = calloc((size_t)field_count + 1, sizeof *places);
     result = places == NULL ? QRES_E_MEMORY : rank_keys(set);
     if (result == QRES_OK) {
-        qsort(rows, count, sizeof *rows, compare_by_key);
+        sort_rows(set, compare_by_key);
     }
     for (size_t i = 0, end = 1; i < count && result == QRES_OK; i = end++) {
         while (end < count && belong_together(set, &rows[i], &rows[end])) {

@@ -199,8 +199,12 @@ static int read_groups(struct row_window *window,
 
 int row_window_next(struct row_window *window, struct fault *fault) {
     const struct segment_selection selection = {
-        &window->summary->fields, window->filter.fields, window->filter.tags,
-        window->filter.tag_count, is_in_window,          window};
+        .numbers = &window->summary->fields,
+        .fields = window->filter.fields,
+        .tags = window->filter.tags,
+        .tag_count = window->filter.tag_count,
+        .keeps = is_in_window,
+        .context = window};
     int result;
 
     row_set_clear(&window->set);

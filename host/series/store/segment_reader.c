@@ -12,11 +12,6 @@
 #include "segment_columns.h"
 #include "series_builder.h"
 
-struct read_column {
-    uint32_t field;
-    enum series_type type;
-};
-
 /* One read of a row group. */
 struct group_read {
     const struct segment_selection *selection;
@@ -25,6 +20,7 @@ struct group_read {
     struct read_column *columns; /* [count], set from `fixed_count` on */
     uint32_t count;
     uint32_t fixed_count;
+    bool has_one_key;
     struct qres_cell key; /* of the last row, valid within one batch */
     bool key_matches;
 };
@@ -108,10 +104,17 @@ static bool fits_summary(const struct qres_info *info,
 int segment_reader_open(struct segment_reader *reader,
                         const struct segment_list *list,
                         const struct segment *segment, struct fault *fault) {
+    return segment_reader_open_path(reader, segment_path(list, segment), false,
+                                    fault);
+}
+
+int segment_reader_open_path(struct segment_reader *reader, char *path,
+                             bool is_pinned, struct fault *fault) {
     const struct qres_info *info;
     int result;
 
-    *reader = (struct segment_reader){.path = segment_path(list, segment)};
+    *reader = (struct segment_reader){.is_pinned = is_pinned};
+    reader->path = path;
     result = reader->path == NULL ? fault_code(fault, QRES_E_MEMORY)
                                   : open_file(reader, fault);
     if (result != QRES_OK) {
@@ -207,7 +210,9 @@ static int select_columns(struct group_read *read,
     if (!fits_summary(info, summary)) { /* replaced since it was first opened */
         return QRES_E_DATA;
     }
-    read->fixed_count = count_fixed_columns(summary);
+    read->fixed_count = read->set != NULL   ? count_fixed_columns(summary)
+                        : read->has_one_key ? COLUMN_KEY
+                                            : COLUMN_SEQUENCE;
     for (; read->count < read->fixed_count; read->count++) {
         read->names[read->count] = info->fields[read->count].name;
     }
@@ -229,38 +234,14 @@ static int select_columns(struct group_read *read,
     return QRES_OK;
 }
 
-static struct qres_cell text_at(const struct qres_cells *cells, uint64_t row) {
-    int64_t size = cells->offsets[row + 1] - cells->offsets[row];
-
-    return (struct qres_cell){size == 0 ? (const uint8_t *)""
-                                        : (const uint8_t *)cells->values +
-                                              cells->offsets[row],
-                              (size_t)size};
-}
-
-static int64_t integer_at(const struct qres_cells *cells, uint64_t row) {
-    int64_t integer;
-
-    memcpy(&integer, (const uint8_t *)cells->values + row * sizeof integer,
-           sizeof integer);
-    return integer;
-}
-
 static int add_value(struct row_set *set, struct read_column column,
                      const struct qres_cells *cells, uint64_t row) {
-    struct series_value value = {.type = column.type};
+    struct series_value value;
 
-    if (column.field == NAME_NONE || !batch_is_present(cells, row)) {
-        return QRES_OK;
-    }
-    if (column.type == SERIES_STRING) {
-        value.text = text_at(cells, row);
-    } else if (column.type == SERIES_BOOLEAN) {
-        value.integer = ((const uint8_t *)cells->values)[row] != 0;
-    } else {
-        value.integer = integer_at(cells, row);
-    }
-    return row_set_add_value(set, column.field, &value);
+    return column.field != NAME_NONE &&
+                   segment_value_at(cells, column.type, row, &value)
+               ? row_set_add_value(set, column.field, &value)
+               : QRES_OK;
 }
 
 static int add_values(struct group_read *read, const struct qres_cells *cells,
@@ -278,8 +259,9 @@ static int add_values(struct group_read *read, const struct qres_cells *cells,
     for (unsigned type = SERIES_FLOAT; type < SERIES_TYPE_COUNT; type++) {
         if (batch_is_present(&cells[COLUMN_FIELD + type], row)) {
             const struct read_column column = {
-                segment_selection_field(read->selection,
-                                        text_at(&cells[COLUMN_FIELD], row)),
+                segment_selection_field(
+                    read->selection,
+                    segment_text_at(&cells[COLUMN_FIELD], row)),
                 (enum series_type)type};
 
             return add_value(read->set, column, &cells[COLUMN_FIELD + type],
@@ -292,11 +274,11 @@ static int add_values(struct group_read *read, const struct qres_cells *cells,
 static int add_row(struct group_read *read, const struct qres_cells *cells,
                    uint64_t row) {
     const struct segment_selection *selection = read->selection;
-    int64_t revision = integer_at(&cells[COLUMN_REVISION], row);
+    int64_t revision = segment_integer_at(&cells[COLUMN_REVISION], row);
     struct series_row head = {
-        .time_ns = integer_at(&cells[COLUMN_TIME], row),
-        .sequence = (uint64_t)integer_at(&cells[COLUMN_SEQUENCE], row),
-        .key = text_at(&cells[COLUMN_KEY], row),
+        .time_ns = segment_integer_at(&cells[COLUMN_TIME], row),
+        .sequence = (uint64_t)segment_integer_at(&cells[COLUMN_SEQUENCE], row),
+        .key = segment_text_at(&cells[COLUMN_KEY], row),
         .has_own_time = revision >= 0};
     int result;
 
@@ -317,6 +299,26 @@ static int add_row(struct group_read *read, const struct qres_cells *cells,
     return result == QRES_OK ? add_values(read, cells, row) : result;
 }
 
+static int add_batch(struct group_read *read, const struct qres_batch *batch) {
+    const struct segment_selection *selection = read->selection;
+    const struct segment_batch decoded = {
+        .row_count = batch->row_count,
+        .times = &batch->cells[COLUMN_TIME],
+        .keys = read->has_one_key ? NULL : &batch->cells[COLUMN_KEY],
+        .cells = batch->cells + read->fixed_count,
+        .columns = read->columns + read->fixed_count,
+        .column_count = read->count - read->fixed_count};
+    int result = selection->on_batch == NULL
+                     ? QRES_OK
+                     : selection->on_batch(selection->context, &decoded);
+
+    for (uint64_t i = 0;
+         read->set != NULL && result == QRES_OK && i < batch->row_count; i++) {
+        result = add_row(read, batch->cells, i);
+    }
+    return result;
+}
+
 static int read_rows(struct group_read *read, struct segment_reader *reader,
                      const struct group_summary *group, struct fault *fault) {
     const struct qres_selection selection = {.names = read->names,
@@ -331,12 +333,10 @@ static int read_rows(struct group_read *read, struct segment_reader *reader,
 
     while (result == QRES_OK && row_count < group->row_count) {
         result = qres_rows_next(rows, &batch, &error);
-        if (result == QRES_OK && batch->row_count == 0) {
-            result = QRES_E_DATA;
-        }
-        for (uint64_t i = 0; result == QRES_OK && i < batch->row_count; i++) {
-            result = add_row(read, batch->cells, i);
-            row_count++;
+        if (result == QRES_OK) {
+            result =
+                batch->row_count == 0 ? QRES_E_DATA : add_batch(read, batch);
+            row_count += batch->row_count;
         }
     }
     qres_rows_close(rows);
@@ -347,7 +347,10 @@ int segment_reader_group(struct segment_reader *reader,
                          const struct group_summary *group,
                          const struct segment_selection *selection,
                          struct row_set *set, struct fault *fault) {
-    struct group_read read = {.selection = selection, .set = set};
+    struct group_read read = {.selection = selection,
+                              .set = set,
+                              .has_one_key =
+                                  group->first_key == group->last_key};
     int result;
 
     if (is_excluded(&reader->summary, group, selection)) {
@@ -369,11 +372,14 @@ int segment_reader_group(struct segment_reader *reader,
 }
 
 void segment_reader_rest(struct segment_reader *reader) {
-    qres_file_close(reader->file);
-    reader->file = NULL;
+    if (!reader->is_pinned) {
+        qres_file_close(reader->file);
+        reader->file = NULL;
+    }
 }
 
 void segment_reader_free(struct segment_reader *reader) {
+    reader->is_pinned = false;
     segment_reader_rest(reader);
     summary_free(&reader->summary);
     free(reader->path);

@@ -1,0 +1,260 @@
+/*
+ * rollup_list.c: the names of a stream's rollups.
+ *
+ * Module: archive. Spec: spec/rollups.md 1.
+ */
+#include "rollup_list.h"
+
+#include <dirent.h>
+#include <errno.h>
+#include <fcntl.h>
+#include <inttypes.h>
+#include <limits.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/file.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include "archive.h"
+#include "archive_paths.h"
+#include "folder.h"
+#include "qres/hash.h"
+
+#define NAME_SIZE     112
+#define NUMBER_COUNT  6 /* in a name */
+#define VERSION_INDEX 4
+
+/* ---- sources ------------------------------------------------------------ */
+
+static uint32_t add_numbers(uint32_t version, uint64_t first, uint64_t second) {
+    uint8_t bytes[16];
+
+    for (unsigned i = 0; i < sizeof bytes; i++) {
+        bytes[i] = (uint8_t)((i < 8 ? first : second) >> 8 * (i % 8));
+    }
+    return qres_crc32c(version, bytes, sizeof bytes);
+}
+
+bool rollup_is_successor(const struct segment *segment,
+                         const struct segment *other) {
+    return segment->end_sequence > other->end_sequence &&
+           segment->first_day <= other->last_day &&
+           segment->last_day >= other->first_day;
+}
+
+struct rollup_file rollup_of_segment(const struct segment_list *list,
+                                     size_t index) {
+    const struct segment *segment = &list->segments[index];
+    struct rollup_file file = {.first_day = segment->first_day,
+                               .last_day = segment->last_day,
+                               .first_sequence = segment->first_sequence,
+                               .end_sequence = segment->end_sequence};
+
+    for (size_t i = index; i < list->count; i++) {
+        const struct segment *other = &list->segments[i];
+
+        if (segment_month(other->first_day) != segment_month(file.first_day)) {
+            break;
+        }
+        if (i == index || rollup_is_successor(other, segment)) {
+            file.version =
+                add_numbers(file.version, other->end_sequence, other->size);
+        }
+    }
+    return file;
+}
+
+/* Returns whether the file at `prefix` and `suffix` exists. */
+static bool add_file(uint32_t *version, const char *prefix, size_t prefix_size,
+                     const char *suffix) {
+    struct stat facts = {0};
+    char path[PATH_MAX];
+    bool exists;
+
+    (void)snprintf(path, sizeof path, "%.*s%s", (int)prefix_size, prefix,
+                   suffix);
+    exists = stat(path, &facts) == 0;
+    *version = add_numbers(*version, (uint64_t)facts.st_size,
+                           (uint64_t)facts.st_mtime);
+    return exists;
+}
+
+struct rollup_file rollup_of_day(const char *path, bool *has_tail) {
+    const char *name = strrchr(path, '/') + 1;
+    struct rollup_file file = {
+        .first_day = archive_day_number(name),
+        .last_day = archive_day_number(name),
+        .version = qres_crc32c(0, (const uint8_t *)name, strlen(name))};
+
+    (void)add_file(&file.version, path, strlen(path), "");
+    *has_tail = add_file(&file.version, path, strlen(path), "-tail");
+    (void)add_file(&file.version, path, (size_t)(name - path), "time-zone");
+    return file;
+}
+
+/* ---- names -------------------------------------------------------------- */
+
+static void format_name(const struct rollup_file *file, char name[NAME_SIZE]) {
+    (void)snprintf(name, NAME_SIZE,
+                   "%08" PRIu32 "-%08" PRIu32 "_%" PRIu64 "-%" PRIu64
+                   "_%08" PRIx32 "_%" PRIu32 ".rollup",
+                   file->first_day, file->last_day, file->first_sequence,
+                   file->end_sequence, file->version, file->retained_day);
+}
+
+static bool parse_name(const char *name, struct rollup_file *file) {
+    uint64_t numbers[NUMBER_COUNT] = {0};
+    char expected[NAME_SIZE];
+    const char *at = name;
+
+    for (size_t i = 0; i < NUMBER_COUNT && *at != '\0'; i++) {
+        char *end;
+
+        numbers[i] = strtoull(at, &end, i == VERSION_INDEX ? 16 : 10);
+        at = end + (*end != '\0');
+    }
+    *file = (struct rollup_file){.first_day = (uint32_t)numbers[0],
+                                 .last_day = (uint32_t)numbers[1],
+                                 .first_sequence = numbers[2],
+                                 .end_sequence = numbers[3],
+                                 .version = (uint32_t)numbers[VERSION_INDEX],
+                                 .retained_day = (uint32_t)numbers[5]};
+    format_name(file, expected);
+    return strcmp(name, expected) == 0;
+}
+
+char *rollup_directory(const char *state, const char *stream) {
+    return archive_path(state, stream, "rollups");
+}
+
+char *rollup_path(const char *directory, const struct rollup_file *file) {
+    char name[NAME_SIZE];
+
+    format_name(file, name);
+    return archive_join(directory, name);
+}
+
+/* ---- the list ----------------------------------------------------------- */
+
+/* Only the version distinguishes the daily files of one day. */
+static int compare_sources(const void *left, const void *right) {
+    const struct rollup_file *a = left;
+    const struct rollup_file *b = right;
+    const uint64_t pairs[][2] = {
+        {a->first_day, b->first_day},
+        {a->last_day, b->last_day},
+        {a->first_sequence, b->first_sequence},
+        {a->end_sequence, b->end_sequence},
+        {a->version, a->end_sequence == 0 ? b->version : a->version}};
+
+    for (size_t i = 0; i < sizeof pairs / sizeof pairs[0]; i++) {
+        if (pairs[i][0] != pairs[i][1]) {
+            return pairs[i][0] < pairs[i][1] ? -1 : 1;
+        }
+    }
+    return 0;
+}
+
+int rollup_list_read(struct rollup_list *list, const char *state,
+                     const char *stream, struct fault *fault) {
+    struct qres_buffer found = {0};
+    const struct dirent *entry;
+    int result = QRES_OK;
+    DIR *entries;
+
+    *list = (struct rollup_list){.directory = rollup_directory(state, stream)};
+    if (list->directory == NULL) {
+        return fault_code(fault, QRES_E_MEMORY);
+    }
+    entries = opendir(list->directory);
+    if (entries == NULL) {
+        return errno == ENOENT || errno == ENOTDIR
+                   ? QRES_OK
+                   : fault_system(fault, "cannot list the rollups");
+    }
+    while (result == QRES_OK && (entry = readdir(entries)) != NULL) {
+        struct rollup_file file;
+        struct stat facts;
+
+        if (parse_name(entry->d_name, &file) &&
+            fstatat(dirfd(entries), entry->d_name, &facts, 0) == 0) {
+            file.size = (uint64_t)facts.st_size;
+            result = qres_buffer_put(&found, &file, sizeof file);
+        }
+    }
+    (void)closedir(entries);
+    list->files = (void *)found.data;
+    list->count = found.size / sizeof *list->files;
+    if (list->files != NULL) {
+        qsort(list->files, list->count, sizeof *list->files, compare_sources);
+    }
+    return fault_code(fault, result);
+}
+
+struct rollup_file *rollup_list_match(struct rollup_list *list,
+                                      const struct rollup_file *source) {
+    struct rollup_file *current = NULL;
+    struct rollup_file *file = list->count == 0
+                                   ? NULL
+                                   : bsearch(source, list->files, list->count,
+                                             sizeof *source, compare_sources);
+
+    if (file == NULL) {
+        return NULL;
+    }
+    while (file != list->files && compare_sources(file - 1, source) == 0) {
+        file--;
+    }
+    for (; file != list->files + list->count &&
+           compare_sources(file, source) == 0;
+         file++) {
+        file->has_source = true;
+        file->is_current = file->version == source->version;
+        current = file->is_current ? file : current;
+    }
+    return current;
+}
+
+void rollup_list_free(struct rollup_list *list) {
+    free(list->directory);
+    free(list->files);
+    *list = (struct rollup_list){0};
+}
+
+int rollup_lock(const char *directory, bool waits) {
+    int lock = open(directory, O_RDONLY | O_CLOEXEC);
+
+    if (lock >= 0 && flock(lock, LOCK_EX | (waits ? 0 : LOCK_NB)) != 0) {
+        (void)close(lock);
+        return -1;
+    }
+    return lock;
+}
+
+int rollup_rename(const char *directory, struct rollup_file *file,
+                  uint32_t retained_day, struct fault *fault) {
+    char *from = rollup_path(directory, file);
+    char *to;
+    int result;
+
+    file->retained_day = retained_day;
+    to = rollup_path(directory, file);
+    result = from == NULL || to == NULL ? fault_code(fault, QRES_E_MEMORY)
+             : rename(from, to) != 0
+                 ? fault_system(fault, "cannot rename a rollup")
+                 : folder_keep(to, fault);
+    free(from);
+    free(to);
+    return result;
+}
+
+void rollup_delete(const char *directory, const struct rollup_file *file) {
+    char *path = rollup_path(directory, file);
+
+    if (path != NULL) {
+        (void)unlink(path);
+    }
+    free(path);
+}

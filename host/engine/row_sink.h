@@ -1,0 +1,66 @@
+/*
+ * row_sink.h: the interface between the stages of a query.
+ *
+ * Module: engine. A stage pushes rows to the next one. All stages report errors
+ * to the fault of the query.
+ */
+#ifndef QRES_ROW_SINK_H
+#define QRES_ROW_SINK_H
+
+#include "name_table.h"
+#include "time_ranges.h"
+
+struct hour_rollup;
+
+/* The first member of a stage. Arguments are valid only during a call. */
+struct row_sink {
+    /* Announces the key of the next rows, which follow only if it is wanted. */
+    int (*select_key)(struct row_sink *sink, struct qres_cell key,
+                      bool *is_wanted);
+    /* `values` has each requested field, and nulls for missing ones. */
+    int (*put_row)(struct row_sink *sink, int64_t time_ns,
+                   const struct series_value *values);
+    /* The same for some of the rows of an hour, if rollups were requested. */
+    int (*put_hour)(struct row_sink *sink, int64_t hour_ns,
+                    const struct hour_rollup *rollups);
+    /* Set by the stage if later rows of an ordered read would not matter. */
+    bool is_complete;
+};
+
+enum row_order {
+    ROWS_UNORDERED,
+    ROWS_ASCENDING,
+    ROWS_DESCENDING,
+    ROWS_OLDEST_FIRST, /* periods in order, and their rows in any order */
+    ROWS_NEWEST_FIRST
+};
+
+/* What all stages of a query share. */
+struct query_control {
+    struct fault fault;
+    unsigned timeout_s; /* 0: no limit */
+    int64_t start_ms;
+    unsigned step_count;
+};
+
+void query_control_start(struct query_control *control, unsigned timeout_s);
+/* Returns 0, or QRES_E_LIMIT once the time is up. */
+int query_control_check(struct query_control *control);
+/* The same for loops with small steps; it rarely reads the clock. */
+static inline int query_control_step(struct query_control *control) {
+    return ++control->step_count % 1024 != 0 ? QRES_OK
+                                             : query_control_check(control);
+}
+
+/* Which rows go to which stage. */
+struct row_request {
+    struct row_sink *sink;
+    struct query_control *control;
+    const struct name_table *fields; /* numbers the values of a row */
+    /* Tags that every wanted key has; they allow row groups to be skipped. */
+    const struct series_tag *tags;
+    size_t tag_count;
+    unsigned rollup_parts; /* bits 1 << enum rollup_part; 0: rows only */
+};
+
+#endif

@@ -1,0 +1,86 @@
+/*
+ * value_math.h: comparisons and sums of field values.
+ *
+ * Module: engine. Spec: spec/rollups.md 3.
+ */
+#ifndef QRES_VALUE_MATH_H
+#define QRES_VALUE_MATH_H
+
+#include "series_row.h"
+
+#define NUMERIC_TYPES                                                          \
+    (1u << SERIES_FLOAT | 1u << SERIES_INTEGER | 1u << SERIES_UNSIGNED)
+#define NULL_VALUE ((struct series_value){.type = SERIES_NULL})
+
+static inline bool value_is_number(const struct series_value *value) {
+    return (NUMERIC_TYPES >> value->type & 1) != 0;
+}
+
+static inline double value_to_real(const struct series_value *value) {
+    return value->type == SERIES_FLOAT      ? value->real
+           : value->type == SERIES_UNSIGNED ? (double)value->natural
+                                            : (double)value->integer;
+}
+
+/* NaN is null. */
+struct series_value value_of_real(double real);
+
+static inline struct series_value value_of_integer(int64_t integer) {
+    return (struct series_value){SERIES_INTEGER, {.integer = integer}};
+}
+
+static inline struct series_value value_of_boolean(bool is_true) {
+    return (struct series_value){SERIES_BOOLEAN, {.integer = is_true}};
+}
+
+static inline struct series_value value_of_text(struct qres_cell text) {
+    return (struct series_value){SERIES_STRING, {.text = text}};
+}
+
+/* Orders null, then numbers of any type, then Booleans, then strings. */
+int value_compare(const struct series_value *a, const struct series_value *b);
+
+/* Bytes that the values take with their strings. */
+size_t values_size(const struct series_value *values, size_t count);
+/* Copies them to so many bytes. */
+void values_copy(const struct series_value *values, size_t count,
+                 struct series_value *out);
+
+/* A sum with its accumulated rounding error. Zeroed is 0. */
+struct wide_sum {
+    double high;
+    double low;
+};
+
+/* Knuth's TwoSum yields the exact error of the addition. */
+static inline void wide_sum_add_real(struct wide_sum *sum, double term) {
+    double total = sum->high + term;
+    double applied = total - sum->high;
+
+    sum->low += (sum->high - (total - applied)) + (term - applied);
+    sum->high = total;
+}
+
+static inline void wide_sum_add(struct wide_sum *sum,
+                                const struct series_value *number) {
+    struct series_value upper;
+
+    if (number->type == SERIES_FLOAT) {
+        wide_sum_add_real(sum, number->real);
+        return;
+    }
+    upper = *number;
+    upper.natural &= ~(uint64_t)UINT32_MAX;
+    wide_sum_add_real(sum, value_to_real(&upper));
+    wide_sum_add_real(sum, (double)(uint32_t)number->natural);
+}
+
+/* NaN if the sum has overflowed. */
+static inline double wide_sum_real(const struct wide_sum *sum) {
+    return sum->high + sum->low;
+}
+
+/* A sum of integers: exact if 64 bits hold it, and otherwise a float. */
+struct series_value wide_sum_integer(const struct wide_sum *sum);
+
+#endif

@@ -1,0 +1,46 @@
+/*
+ * influxql.h: runs InfluxQL statements on the recorder's archive.
+ *
+ * Module: influxql. `qres query` and the HTTP API both use it. The language is
+ * described in docs/reference/influxql.md. Nothing is written to the archive.
+ */
+#ifndef QRES_INFLUXQL_H
+#define QRES_INFLUXQL_H
+
+#include "output.h"
+#include "buffer.h"
+
+#define INFLUXQL_TEXT_MAX 65536 /* bytes of all statements */
+
+enum influxql_format {
+    INFLUXQL_JSON, /* the response of InfluxDB, with the errors of statements */
+    INFLUXQL_CSV,
+    INFLUXQL_JSON_LINES
+};
+
+struct influxql_request {
+    const char *state; /* directory */
+    struct qres_cell text;
+    const char *database; /* the name that SHOW DATABASES returns; or NULL */
+    int64_t now_ns;
+    int64_t epoch_ns; /* the unit of timestamps; 0: RFC 3339 */
+    enum influxql_format format;
+    bool is_read_only;  /* refuses even CREATE DATABASE, which has no effect */
+    unsigned timeout_s; /* 0: no limit */
+    uint64_t point_max; /* for each statement */
+    output_sink *write;
+    void (*on_warning)(void *context, const char *text); /* or NULL */
+    void *context;
+};
+
+/*
+ * Parses all statements, and runs them until one fails. Returns 0 or an error
+ * in `fault`: QRES_E_ARG for an invalid or unsupported statement, QRES_E_STATE
+ * for one that `is_read_only` forbids, QRES_E_LIMIT, or that of a file or of
+ * `write`. If the text is refused as a whole, nothing is written.
+ */
+int influxql_run(const struct influxql_request *request, struct fault *fault);
+/* The nanoseconds of a unit such as "ms"; 0 if there is no such unit. */
+int64_t influxql_unit(struct qres_cell name);
+
+#endif

@@ -1,0 +1,270 @@
+/*
+ * iql_plan.c: finds the sources, range and buckets of a statement, and checks
+ * it.
+ *
+ * Module: influxql.
+ */
+#include "iql_plan.h"
+
+#include "iql_aggregate.h"
+#include "iql_catalog.h"
+
+static void release_plan(void *memory) {
+    struct iql_plan *plan = memory;
+
+    name_table_free(&plan->measurements);
+    summary_free(&plan->schema);
+    name_table_free(&plan->dimensions);
+    name_table_free(&plan->fields);
+    name_table_free(&plan->tags);
+    qres_buffer_free(&plan->call_list);
+}
+
+enum series_type iql_field_type(const struct segment_summary *schema,
+                                struct qres_cell name) {
+    uint32_t field = name_table_find(&schema->fields, name);
+
+    for (unsigned type = SERIES_FLOAT;
+         field != NAME_NONE && type < SERIES_TYPE_COUNT; type++) {
+        if (summary_field(schema, field)->counts[type] != 0) {
+            return (enum series_type)type;
+        }
+    }
+    return SERIES_NULL;
+}
+
+struct ns_range iql_look_back(const struct iql_plan *plan,
+                              struct ns_range range, unsigned count) {
+    for (unsigned i = 0; i < count; i++) {
+        if (plan->is_descending) {
+            range.last = ns_add(range.last, plan->buckets.interval_ns);
+        } else {
+            range.first = ns_add(range.first, -plan->buckets.interval_ns);
+        }
+    }
+    return range;
+}
+
+struct ns_range iql_own_range(const struct iql_plan *plan,
+                              struct ns_range outer) {
+    struct ns_range range = ns_range_clip(plan->range, outer);
+
+    if (plan->buckets.interval_ns != 0 && range.last == INT64_MAX) {
+        range.last = plan->query->request->now_ns;
+    }
+    return range;
+}
+
+static void plan_buckets(struct iql_plan *plan) {
+    plan->buckets.zone = plan->statement->zone;
+    for (const struct iql_node *node = plan->statement->dimensions;
+         node != NULL; node = node->next) {
+        bool is_time = (node->kind == IQL_CALL || node->kind == IQL_NAME) &&
+                       iql_is_word(node->name, "time");
+
+        if (is_time) {
+            iql_set_buckets(plan->query, &plan->buckets, node);
+        } else if (node->kind != IQL_NAME && node->kind != IQL_WILDCARD &&
+                   node->kind != IQL_REGEX) {
+            iql_fail(plan->query, "GROUP BY accepts only tags and time()");
+        }
+    }
+    if (plan->parent != NULL && plan->buckets.interval_ns == 0) {
+        plan->inherits_buckets = true;
+        plan->buckets.interval_ns = plan->parent->buckets.interval_ns;
+        plan->buckets.offset_ns = plan->parent->buckets.offset_ns;
+    }
+}
+
+static void plan_order(struct iql_plan *plan) {
+    const struct iql_statement *statement = plan->statement;
+
+    plan->fill = statement->fill;
+    plan->is_descending = statement->is_descending;
+    if (plan->parent == NULL) {
+        return;
+    }
+    plan->fill = plan->fill == FILL_NULL ? FILL_NONE : plan->fill;
+    plan->is_descending = plan->parent->is_descending;
+    if (statement->has_order &&
+        statement->is_descending != plan->is_descending) {
+        iql_fail(plan->query,
+                 "a subquery must have the same ORDER BY as the outer query");
+    }
+    if (statement->series.count != 0 || statement->series.offset != 0) {
+        iql_fail(plan->query,
+                 "unsupported clause SLIMIT or SOFFSET in a subquery");
+    }
+}
+
+static void check_call(struct iql_plan *plan, const struct iql_call *call) {
+    const struct iql_function *function =
+        (call->aggregate != NULL ? call->aggregate : call->transforms[0])
+            ->function;
+    bool has_buckets = plan->buckets.interval_ns != 0;
+    bool has_many_rows =
+        function->id == FN_TOP || function->id == FN_BOTTOM ||
+        (function->id == FN_DISTINCT && !call->counts_distinct);
+
+    if (call->aggregate == NULL &&
+        (plan->has_aggregates || (has_buckets && !plan->inherits_buckets))) {
+        iql_fail(plan->query,
+                 "%s() requires an aggregate here, as in %s(mean(value))",
+                 function->name, function->name);
+    } else if (call->aggregate != NULL && call->transform_count != 0 &&
+               !has_buckets) {
+        iql_fail(plan->query, "%s() of an aggregate requires GROUP BY time()",
+                 call->transforms[0]->function->name);
+    } else if (has_many_rows &&
+               (iql_call_count(plan) > 1 || call->transform_count != 0)) {
+        iql_fail(plan->query, "%s() cannot be combined with other functions",
+                 function->name);
+    }
+    plan->is_selector = iql_call_count(plan) == 1 &&
+                        iql_is_selector(function) && call->transform_count == 0;
+}
+
+static void plan_calls(struct iql_plan *plan) {
+    enum iql_fill fill = plan->statement->fill;
+
+    plan->bucket_size = sizeof(int64_t); /* its time */
+    for (size_t i = 0; i < iql_call_count(plan); i++) {
+        struct iql_call *call = &iql_calls(plan)[i];
+
+        check_call(plan, call);
+        call->offset = plan->bucket_size;
+        plan->bucket_size += call->aggregate == NULL ? 0 : iql_state_size(call);
+    }
+    if (iql_call_count(plan) != 0) {
+        if (plan->has_bare_names && !plan->is_selector) {
+            iql_fail(plan->query, "mixing aggregate and non-aggregate queries "
+                                  "is not supported; only a single "
+                                  "selector, such as last(), can be combined "
+                                  "with fields and tags");
+        }
+    } else if (plan->column_count == 0) {
+        return;
+    } else if (plan->buckets.interval_ns != 0 && !plan->inherits_buckets) {
+        iql_fail(plan->query,
+                 "GROUP BY time() requires an aggregate, such as mean()");
+    } else if (fill == FILL_NONE || fill == FILL_LINEAR) {
+        iql_fail(plan->query, "fill(%s) requires an aggregate, such as mean()",
+                 fill == FILL_NONE ? "none" : "linear");
+    }
+}
+
+/* ---- sources ------------------------------------------------------------ */
+
+static void add_subquery(struct iql_plan *plan,
+                         const struct iql_plan *subquery) {
+    plan->has_subquery = true;
+    plan->has_pattern |= subquery->has_pattern;
+    iql_add_names(plan->query, &plan->measurements, &subquery->measurements);
+    iql_add_names(plan->query, &plan->schema.tags, &subquery->dimensions);
+    for (const struct iql_node *column = subquery->columns; column != NULL;
+         column = column->next) {
+        uint32_t field = summary_add_field(&plan->schema, column->alias);
+
+        if (iql_check(plan->query,
+                      field == NAME_NONE ? QRES_E_MEMORY : QRES_OK)) {
+            summary_field(&plan->schema, field)->counts[column->type]++;
+        }
+    }
+}
+
+static void add_measurements(struct iql_plan *plan) {
+    const struct iql_statement *statement = plan->statement;
+
+    if (statement->sources == NULL) {
+        plan->has_pattern = true;
+        iql_catalog_find(plan->query, NULL, &plan->measurements);
+    }
+    for (const struct iql_source *source = statement->sources; source != NULL;
+         source = source->next) {
+        if (source->measurement != NULL) {
+            plan->has_pattern |= source->measurement->kind == IQL_REGEX;
+            iql_catalog_find(plan->query, source->measurement,
+                             &plan->measurements);
+        }
+    }
+    for (uint32_t i = 0;
+         i < plan->measurements.count && statement->kind == IQL_SELECT; i++) {
+        const struct stream_snapshot *snapshot =
+            iql_catalog_open(plan->query, name_table_at(&plan->measurements, i),
+                             plan->widest_range);
+
+        if (snapshot != NULL) {
+            (void)iql_check(plan->query, summary_add_summary(
+                                             &plan->schema, &snapshot->schema));
+        }
+    }
+}
+
+/* NOLINTBEGIN(misc-no-recursion): bounded by the limits of iql_syntax.h */
+
+/* Resolves the calls in a list, and returns the most buckets that one reads back. */
+static unsigned resolve_calls(struct iql_query *query, struct iql_node *node) {
+    unsigned most = 0;
+
+    for (; node != NULL; node = node->next) {
+        unsigned left = resolve_calls(query, node->left);
+        unsigned right = resolve_calls(query, node->right);
+
+        if (node->kind == IQL_CALL && iql_resolve_call(query, node)) {
+            left += iql_looks_back(node->function);
+        }
+        most = left > most ? left : most;
+        most = right > most ? right : most;
+    }
+    return most;
+}
+
+static struct iql_plan *plan_statement(struct iql_query *query,
+                                       struct iql_statement *statement,
+                                       const struct iql_plan *parent) {
+    struct iql_plan *plan = iql_allocate(query, sizeof *plan, release_plan);
+    unsigned lookback = resolve_calls(query, statement->fields);
+
+    if (plan == NULL) {
+        return NULL;
+    }
+    *plan = (struct iql_plan){.query = query,
+                              .statement = statement,
+                              .parent = parent,
+                              .range = iql_take_time_range(query, statement)};
+    (void)resolve_calls(query, statement->condition);
+    plan_order(plan);
+    plan_buckets(plan);
+    if (!iql_is_ok(query)) {
+        return NULL;
+    }
+    plan->widest_range = iql_look_back(
+        plan,
+        iql_own_range(plan, parent == NULL ? ALL_TIME : parent->widest_range),
+        lookback);
+    add_measurements(plan);
+    for (struct iql_source *source = statement->sources; source != NULL;
+         source = source->next) {
+        if (source->subquery != NULL &&
+            (source->plan = plan_statement(query, source->subquery, plan)) !=
+                NULL) {
+            add_subquery(plan, source->plan);
+        }
+    }
+    iql_sort_names(query, &plan->measurements);
+    if (statement->kind == IQL_SELECT && iql_is_ok(query)) {
+        iql_plan_columns(plan);
+    }
+    iql_bind(plan);
+    if (iql_is_ok(query)) {
+        plan_calls(plan);
+    }
+    return iql_is_ok(query) ? plan : NULL;
+}
+
+/* NOLINTEND(misc-no-recursion) */
+
+struct iql_plan *iql_plan(struct iql_query *query,
+                          struct iql_statement *statement) {
+    return plan_statement(query, statement, NULL);
+}

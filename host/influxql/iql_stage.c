@@ -1,0 +1,282 @@
+/*
+ * iql_stage.c: filters the input rows of a SELECT, and passes or aggregates
+ * them.
+ *
+ * Module: influxql.
+ */
+#include "iql_stage.h"
+
+static int select_key(struct row_sink *sink, struct qres_cell key,
+                      bool *is_wanted) {
+    struct iql_stage *stage = (struct iql_stage *)sink;
+    struct iql_key found = iql_groups_find(&stage->groups, key);
+
+    stage->group = found.group;
+    stage->scope.tags = found.tags;
+    stage->bucket = NULL;
+    *is_wanted = found.group != NULL &&
+                 !iql_limit_is_reached(stage->plan->statement->rows,
+                                       found.group->row_count);
+    if (*is_wanted && !stage->plan->has_aggregates &&
+        iql_is_ok(stage->plan->query)) {
+        return stage->output->select_key(stage->output, found.group->key,
+                                         is_wanted);
+    }
+    return iql_result(stage->plan->query);
+}
+
+static inline bool accept_row(struct iql_stage *stage,
+                              const struct series_value *values) {
+    const struct iql_plan *plan = stage->plan;
+
+    stage->scope.fields = values;
+    return query_control_step(&plan->query->control) == QRES_OK &&
+           (plan->row_condition == NULL ||
+            iql_holds(stage->scope, plan->row_condition));
+}
+
+/* The argument of a call, possibly in `room`; NULL if the call ignores it. */
+static inline const struct series_value *
+read_argument(const struct iql_input *input, struct series_value *room) {
+    const struct iql_node *argument = input->call->argument;
+    const struct series_value *value = room;
+
+    if (argument->kind == IQL_FIELD && argument->cast == 0) {
+        value = &input->scope->fields[argument->slot];
+    } else {
+        *room = iql_evaluate(input->scope, argument);
+    }
+    return (input->call->accepted_types >> value->type & 1) != 0 ? value : NULL;
+}
+
+/* ---- output ------------------------------------------------------------- */
+
+void iql_stage_set_result(struct iql_stage *stage, size_t call,
+                          const struct series_value *value) {
+    const struct iql_plan *plan = stage->plan;
+    struct series_value *previous = &stage->group->calls[call].previous;
+
+    if (value != NULL) {
+        *previous = *value;
+    } else if (plan->fill != FILL_PREVIOUS) {
+        *previous = iql_convert(plan->statement->fill_value,
+                                iql_calls(plan)[call].type);
+    }
+    stage->results[call] = *previous;
+}
+
+/* fill() also replaces the nulls of fields that are selected directly. */
+static void fill_fields(struct iql_stage *stage) {
+    const struct iql_plan *plan = stage->plan;
+    struct iql_row *previous = stage->group->previous;
+
+    for (uint32_t i = 0; i < plan->selected_count; i++) {
+        const struct series_value *value = &stage->scope.fields[i];
+
+        stage->filled[i] =
+            value->type != SERIES_NULL ? *value
+            : previous != NULL
+                ? previous->fields[i]
+                : iql_convert(plan->statement->fill_value,
+                              iql_field_type(&plan->schema,
+                                             name_table_at(&plan->fields, i)));
+    }
+    stage->scope.fields = stage->filled;
+    if (plan->fill == FILL_PREVIOUS) {
+        struct iql_row *copy = iql_row_copy(plan, &stage->scope);
+
+        if (copy != NULL) {
+            stage->scope.fields = copy->fields;
+            stage->group->previous = copy;
+            iql_row_free(plan->query, previous);
+        }
+    }
+}
+
+void iql_stage_emit(struct iql_stage *stage, int64_t time_ns) {
+    const struct iql_plan *plan = stage->plan;
+
+    if (plan->has_bare_names &&
+        (plan->fill == FILL_PREVIOUS || plan->fill == FILL_NUMBER)) {
+        fill_fields(stage);
+    }
+    for (uint32_t i = 0; i < stage->column_count; i++) {
+        if (stage->columns[i] != NULL) {
+            stage->values[i] = iql_evaluate(&stage->scope, stage->columns[i]);
+        }
+    }
+    if (iql_is_ok(plan->query)) {
+        (void)iql_check(
+            plan->query,
+            stage->output->put_row(stage->output, time_ns, stage->values));
+    }
+}
+
+/* ---- rows that pass through --------------------------------------------- */
+
+/* LIMIT counts the results of each call. Returns whether any has one. */
+static bool transform_row(struct iql_stage *stage, int64_t time_ns) {
+    const struct iql_plan *plan = stage->plan;
+    struct iql_group *group = stage->group;
+    bool has_any = false;
+
+    group->row_count = UINT64_MAX;
+    for (size_t i = 0; i < iql_call_count(plan); i++) {
+        const struct iql_input input = {plan, &iql_calls(plan)[i],
+                                        &stage->scope};
+        struct iql_progress *progress = &group->calls[i];
+        struct iql_point point = {
+            time_ns, iql_evaluate(&stage->scope, input.call->argument), NULL};
+        bool has_result =
+            iql_transform(&input, progress->histories, &point) &&
+            iql_limit_has(plan->statement->rows, progress->result_count++);
+
+        iql_stage_set_result(stage, i, has_result ? &point.value : NULL);
+        has_any |= has_result;
+        if (progress->result_count < group->row_count) {
+            group->row_count = progress->result_count;
+        }
+    }
+    return has_any;
+}
+
+static bool has_selected_value(const struct iql_plan *plan,
+                               const struct series_value *values) {
+    for (const struct iql_node *column = plan->columns;
+         plan->has_subquery && column != NULL; column = column->next) {
+        if (column->type != SERIES_NULL) {
+            return true;
+        }
+    }
+    for (uint32_t i = 0; i < plan->selected_count; i++) {
+        if (values[i].type != SERIES_NULL) {
+            return true;
+        }
+    }
+    return false;
+}
+
+static int pass_row(struct row_sink *sink, int64_t time_ns,
+                    const struct series_value *values) {
+    struct iql_stage *stage = (struct iql_stage *)sink;
+    const struct iql_plan *plan = stage->plan;
+    struct iql_limit limit = plan->statement->rows;
+
+    if (has_selected_value(plan, values) && accept_row(stage, values) &&
+        (iql_call_count(plan) != 0
+             ? transform_row(stage, time_ns)
+             : iql_limit_has(limit, stage->group->row_count++))) {
+        iql_stage_emit(stage, time_ns);
+        sink->is_complete =
+            stage->output->is_complete ||
+            (stage->has_one_group &&
+             iql_limit_is_reached(limit, stage->group->row_count));
+    }
+    return iql_result(plan->query);
+}
+
+/* ---- rows that are aggregated ------------------------------------------- */
+
+static inline bool find_bucket(struct iql_stage *stage, int64_t time_ns) {
+    if (!ns_range_has(stage->bucket_range, time_ns)) {
+        stage->bucket_range = iql_bucket(&stage->plan->buckets, time_ns);
+        stage->bucket = NULL;
+    }
+    if (stage->bucket == NULL) {
+        stage->bucket = iql_group_bucket(stage->plan, stage->group,
+                                         stage->bucket_range.first);
+    }
+    return stage->bucket != NULL;
+}
+
+static int aggregate_row(struct row_sink *sink, int64_t time_ns,
+                         const struct series_value *values) {
+    struct iql_stage *stage = (struct iql_stage *)sink;
+    const struct iql_plan *plan = stage->plan;
+    size_t count = accept_row(stage, values) ? iql_call_count(plan) : 0;
+    size_t used_count = 0;
+
+    for (size_t i = 0; i < count && iql_is_ok(plan->query); i++) {
+        const struct iql_call *call = &iql_calls(plan)[i];
+        const struct iql_input input = {plan, call, &stage->scope};
+        struct series_value room;
+        const struct series_value *value = read_argument(&input, &room);
+
+        if (value == NULL || call->lookback != stage->lookback) {
+            continue;
+        }
+        if (call->aggregate->function->id == FN_INTEGRAL) {
+            iql_integral_add(
+                &input,
+                &stage->group->calls[i].histories[call->transform_count],
+                &(struct iql_point){time_ns, *value, NULL});
+        } else if (find_bucket(stage, time_ns)) {
+            iql_aggregate_add(&input, stage->bucket + call->offset, time_ns,
+                              value);
+        }
+        sink->is_complete |= stage->stops_at_first_row && ++used_count == count;
+    }
+    return iql_result(plan->query);
+}
+
+static int aggregate_hour(struct row_sink *sink, int64_t hour_ns,
+                          const struct hour_rollup *rollups) {
+    struct iql_stage *stage = (struct iql_stage *)sink;
+    const struct iql_plan *plan = stage->plan;
+
+    for (size_t i = 0; i < iql_call_count(plan) && find_bucket(stage, hour_ns);
+         i++) {
+        const struct iql_call *call = &iql_calls(plan)[i];
+
+        if (call->lookback == stage->lookback) {
+            iql_aggregate_merge(&(struct iql_input){plan, call, &stage->scope},
+                                stage->bucket + call->offset,
+                                &rollups[call->argument->slot]);
+        }
+    }
+    return iql_result(plan->query);
+}
+
+bool iql_stage_open(struct iql_stage *stage, const struct iql_plan *plan,
+                    const struct row_request *output) {
+    uint32_t count =
+        plan->parent == NULL ? plan->column_count : output->fields->count;
+    size_t value_count = count + iql_call_count(plan) + plan->fields.count;
+    uint32_t index = 0;
+
+    *stage = (struct iql_stage){
+        .sink = {.select_key = select_key,
+                 .put_row = plan->has_aggregates ? aggregate_row : pass_row,
+                 .put_hour = aggregate_hour},
+        .plan = plan,
+        .has_one_group = true,
+        .groups.plan = plan,
+        .bucket_range = NO_TIME,
+        .output = output->sink,
+        .column_count = count};
+    stage->columns = iql_allocate(plan->query, count * sizeof(void *), NULL);
+    stage->values =
+        iql_allocate(plan->query, value_count * sizeof *stage->values, NULL);
+    if (stage->columns == NULL || stage->values == NULL ||
+        !iql_add_points(plan->query, value_count)) {
+        return false;
+    }
+    stage->results = stage->values + count;
+    stage->filled = stage->results + iql_call_count(plan);
+    stage->scope =
+        (struct iql_scope){.query = plan->query, .results = stage->results};
+    for (const struct iql_node *column = plan->columns; column != NULL;
+         column = column->next) {
+        uint32_t slot = plan->parent == NULL
+                            ? index++
+                            : name_table_find(output->fields, column->alias);
+
+        if (slot != NAME_NONE && stage->columns[slot] == NULL) {
+            stage->columns[slot] = column;
+        }
+    }
+    for (; plan != NULL; plan = plan->parent) {
+        stage->has_one_group &= plan->dimensions.count == 0;
+    }
+    return true;
+}
