@@ -225,6 +225,11 @@ int main(int argc, char **argv) {
     if (argc >= 4 && strcmp(argv[1], ROWS_OPTION) == 0) {
         return rows_print(argv + 2);
     }
+    if (argc == 2 + INFLUXQL_ARGUMENT_COUNT &&
+        strcmp(argv[1], INFLUXQL_OPTION) == 0) {
+        (void)wall_clock_set(getenv(WALL_CLOCK_NAME));
+        return influxql_print(argv + 2);
+    }
     if (argc == 6 && strcmp(argv[1], FORECAST_OPTION) == 0) {
         (void)wall_clock_set(getenv(WALL_CLOCK_NAME));
         return forecast_print(argv + 2);

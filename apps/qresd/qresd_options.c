@@ -45,6 +45,10 @@ static const struct cli_option qresd_option_table[] = {
      SETTING},
     {"keep-days", "N", NULL,
      "delete data older than N days (default: keep all)", SETTING},
+    {"keep-hours-days", "N", NULL,
+     "keep hourly rollups for N days, even after their rows are deleted "
+     "(default: as long as the rows)",
+     SETTING},
     {"keep-size", "BYTES", NULL,
      "delete the oldest data until the rest fits in BYTES; accepts the "
      "suffixes K, M and G (default: no limit)",
@@ -80,6 +84,10 @@ static const struct cli_option qresd_option_table[] = {
      SETTING},
     {"token-file", "FILE", NULL,
      "require the token in FILE in every HTTP request", SETTING},
+    {"read-token-file", "FILE", NULL,
+     "also accept the token in FILE, but only for reading and querying; "
+     "requires --token-file",
+     SETTING},
     {"dashboard", "DIR", NULL,
      "serve the dashboard from DIR (default: the installed one)", SETTING},
     {"first-estimate", "FILE", NULL,
@@ -139,7 +147,8 @@ static const struct cli_option qresd_option_table[] = {
      "(default: detect it)",
      SETTING},
     {"influx", "yes|no", "yes no",
-     "accept InfluxDB line protocol at /write and /api/v2/write; requires "
+     "accept InfluxDB line protocol at /write and /api/v2/write, and "
+     "InfluxQL at /query; requires "
      "--http (default: no)",
      SETTING},
     {"max-streams", "N", NULL,
@@ -187,6 +196,12 @@ static const struct cli_option qresd_option_table[] = {
      SETTING},
     {"max-rate", "N", NULL,
      "limit on HTTP requests per second (default: 10000)", SETTING},
+    {"max-query-seconds", "N", NULL,
+     "time limit of an InfluxQL request (default: 30)", SETTING},
+    {"max-query-points", "N", NULL,
+     "limit on the buckets and values that an InfluxQL statement computes or "
+     "holds in memory (default: 2000000)",
+     SETTING},
     {"http-hosts", "NAMES", NULL,
      "further host names by which HTTP clients reach the recorder, separated "
      "by commas",

@@ -13,8 +13,10 @@
 
 #include "archive_paths.h"
 #include "arrivals.h"
+#include "rollup_list.h"
 #include "row_tail.h"
 #include "segment_list.h"
+#include "stream_name.h"
 
 #define DAY_LENGTH   (ARCHIVE_DAY_SIZE - 1)
 #define DAY_S        INT64_C(86400)
@@ -32,6 +34,8 @@ struct day_file {
     size_t order; /* of listing, which is by day within a stream */
     uint64_t size;
     char arrived[ARCHIVE_DAY_SIZE];
+    char *rollups;             /* directory; NULL if the stream never has any */
+    struct rollup_file rollup; /* the current one; size 0: none */
 };
 
 struct pass {
@@ -42,6 +46,8 @@ struct pass {
     char today[ARCHIVE_DAY_SIZE];
     char recent[ARCHIVE_DAY_SIZE]; /* no file from this day on is deleted */
     char oldest[ARCHIVE_DAY_SIZE]; /* that `days` keeps; or "" */
+    uint32_t oldest_rollup_day;    /* UINT32_MAX: no rollup is retained */
+    struct rollup_list rollups;    /* of the stream that is being listed */
     char stepped_first[ARCHIVE_DAY_SIZE];
     char stepped_last[ARCHIVE_DAY_SIZE]; /* "": the clock was not stepped */
     struct segment_list locked; /* of the last segment that was changed */
@@ -73,7 +79,23 @@ static struct day_file *new_file(struct pass *pass) {
     }
     pass->files = files;
     files[pass->count] = (struct day_file){.order = pass->count};
+    if (pass->rollups.directory != NULL &&
+        (files[pass->count].rollups = strdup(pass->rollups.directory)) ==
+            NULL) {
+        return NULL;
+    }
     return &files[pass->count++];
+}
+
+static void find_rollup(struct pass *pass, struct day_file *file,
+                        struct rollup_file source) {
+    const struct rollup_file *current =
+        rollup_list_match(&pass->rollups, &source);
+
+    if (current != NULL) {
+        file->rollup = *current;
+        file->size += current->size;
+    }
 }
 
 static int add_file(struct pass *pass, const char *path, const char *directory,
@@ -88,6 +110,11 @@ static int add_file(struct pass *pass, const char *path, const char *directory,
     }
     if (file == NULL || file->path == NULL || file->arrivals == NULL) {
         return fault_set(fault, QRES_E_MEMORY, "out of memory");
+    }
+    if (pass->rollups.count != 0) {
+        bool has_tail;
+
+        find_rollup(pass, file, rollup_of_day(path, &has_tail));
     }
     memcpy(file->arrived, arrivals_last(arrivals, name_of(path)), DAY_LENGTH);
     if (!is_misdated(pass, file->arrived)) {
@@ -207,6 +234,11 @@ static int add_segment(struct pass *pass, const char *stream,
     }
     file->segment = *segment;
     file->size = segment->size;
+    if (pass->rollups.count != 0) {
+        find_rollup(
+            pass, file,
+            rollup_of_segment(list, (size_t)(segment - list->segments)));
+    }
     archive_day_of(segment_day_start(segment->arrival_day), file->arrived);
     if (is_misdated(pass, file->arrived)) {
         if (!change_segment(pass, file, segment_day(pass->now_s))) {
@@ -266,12 +298,21 @@ static int list_files(struct pass *pass, struct fault *fault) {
         return QRES_OK;
     }
     while (result == QRES_OK && (entry = readdir(streams)) != NULL) {
-        if (entry->d_name[0] != '.') {
-            result = add_stream(pass, entry->d_name, fault);
+        struct fault ignored = {0};
+
+        if (entry->d_name[0] == '.') {
+            continue;
         }
-        if (entry->d_name[0] != '.' && result == QRES_OK) {
+        if (stream_name_is_stored(entry->d_name) &&
+            !stream_name_is_internal(entry->d_name)) {
+            (void)rollup_list_read(&pass->rollups, pass->state, entry->d_name,
+                                   &ignored);
+        }
+        result = add_stream(pass, entry->d_name, fault);
+        if (result == QRES_OK) {
             result = add_segments(pass, entry->d_name, fault);
         }
+        rollup_list_free(&pass->rollups);
     }
     (void)closedir(streams);
     if (pass->count != 0) {
@@ -301,12 +342,63 @@ static bool delete_file(const struct pass *pass, const struct day_file *file) {
     return is_deleted;
 }
 
+static bool delete_rows(struct pass *pass, const struct day_file *file) {
+    return file->stream != NULL ? change_segment(pass, file, 0)
+                                : delete_file(pass, file);
+}
+
+/* spec/rollups.md 1. The lock of the stream keeps compaction out. */
+static bool replace_by_rollup(struct pass *pass, const struct day_file *file) {
+    struct rollup_file rollup = file->rollup;
+    struct fault ignored = {0};
+    int lock = file->stream == NULL || lock_stream(pass, file->stream)
+                   ? rollup_lock(file->rollups, false)
+                   : -1;
+    bool is_deleted;
+
+    if (lock < 0) {
+        return false;
+    }
+    is_deleted =
+        rollup_rename(file->rollups, &rollup, archive_day_number(file->arrived),
+                      &ignored) == QRES_OK &&
+        delete_rows(pass, file);
+    if (!is_deleted) {
+        (void)rollup_rename(file->rollups, &rollup, 0, &ignored);
+    }
+    (void)close(lock);
+    return is_deleted;
+}
+
+/* Returns whether the file was deleted. */
+static bool expire(struct pass *pass, const struct day_file *file,
+                   bool is_urgent) {
+    bool needs_rollup =
+        file->rollups != NULL &&
+        archive_day_number(file->arrived) >= pass->oldest_rollup_day;
+
+    if (needs_rollup && file->rollup.size != 0) {
+        return replace_by_rollup(pass, file);
+    }
+    if ((needs_rollup && !is_urgent) || !delete_rows(pass, file)) {
+        return false;
+    }
+    if (file->rollup.is_current) {
+        rollup_delete(file->rollups, &file->rollup);
+    }
+    return true;
+}
+
 static void begin_pass(struct pass *pass, const struct retention *limits) {
     int64_t days = limits->days < DAYS_MAX ? limits->days : DAYS_MAX;
     int64_t oldest_s = limits->now_s - days * DAY_S;
 
     archive_day_of(limits->now_s, pass->today);
     archive_day_of(limits->now_s - RETENTION_GRACE_S, pass->recent);
+    pass->oldest_rollup_day =
+        limits->rollup_days == 0
+            ? UINT32_MAX
+            : segment_day(limits->now_s - limits->rollup_days * DAY_S);
     if (days != 0 && oldest_s >= 0) {
         archive_day_of(oldest_s, pass->oldest);
     }
@@ -330,19 +422,21 @@ int retention_apply(const char *state, const struct retention *limits,
     }
     for (size_t i = 0; i < pass.count; i++) {
         const struct day_file *file = &pass.files[i];
-        bool is_due = strcmp(file->arrived, pass.oldest) < 0 ||
-                      (limits->bytes != 0 && result->bytes > limits->bytes);
+        bool is_over_size =
+            limits->bytes != 0 && result->bytes > limits->bytes &&
+            (limits->rollup_days == 0 || limits->has_maintenance_run);
+        bool is_due = strcmp(file->arrived, pass.oldest) < 0 || is_over_size;
 
         if (error == QRES_OK && is_due &&
             strcmp(file->arrived, pass.recent) < 0 &&
-            (file->stream != NULL ? change_segment(&pass, file, 0)
-                                  : delete_file(&pass, file))) {
+            expire(&pass, file, is_over_size)) {
             result->bytes -= file->size;
             result->deleted++;
         }
         free(file->path);
         free(file->arrivals);
         free(file->stream);
+        free(file->rollups);
     }
     unlock_stream(&pass);
     free(pass.files);

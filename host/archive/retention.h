@@ -15,12 +15,19 @@
 struct retention {
     int64_t now_s;  /* since 1970 */
     unsigned days;  /* 0: no limit */
-    uint64_t bytes; /* of all .qres files; 0: no limit */
+    uint64_t bytes; /* of all .qres files and their rollups; 0: no limit */
     /*
      * If the clock was set forward, what it showed before; else 0. Rows of the
      * week up to then count as arriving now.
      */
     int64_t stepped_from_s;
+    /*
+     * The rollup of a deleted file remains up to this age; 0: it does not. A
+     * file waits for such a rollup, unless `bytes` is exceeded and maintenance
+     * has had its turn.
+     */
+    unsigned rollup_days;
+    bool has_maintenance_run;
 };
 
 struct retention_result {

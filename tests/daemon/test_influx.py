@@ -218,7 +218,7 @@ def connection_tests_and_statements(node):
             ]
         }
     for text in (
-        "SELECT * FROM m",
+        "DELETE FROM m",
         "CREATE DATABASE a; DROP DATABASE a",
         "CREATE DATABASE",
     ):

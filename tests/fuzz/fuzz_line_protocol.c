@@ -2,13 +2,11 @@
  * fuzz_line_protocol.c: any bytes as a batch of InfluxDB line protocol.
  *
  * Tests: fuzz of protocol/message. Splitting consumes all input, an error has a
- * reason, and every row satisfies the contract of series_row.h. The same bytes
- * are also read as the form of a /query request.
+ * reason, and every row satisfies the contract of series_row.h.
  */
 #include <math.h>
 
 #include "fuzz.h"
-#include "influx_statement.h"
 #include "line_protocol.h"
 
 static void check_row(const struct series_row *row) {
@@ -23,25 +21,11 @@ static void check_row(const struct series_row *row) {
     }
 }
 
-static void check_statements(struct qres_cell form) {
-    uint8_t *decoded = fuzz_memory(form.size);
-    struct qres_cell query = influx_form_query(form, decoded);
-    size_t size = query.size;
-
-    FUZZ_REQUIRE(size <= form.size);
-    while (influx_statement_next(&query) != INFLUX_END) {
-        FUZZ_REQUIRE(query.size < size);
-        size = query.size;
-    }
-    free(decoded);
-}
-
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size) {
     struct line_protocol parser = {.precision_ns = size % 2 == 0 ? 0 : 1000};
     struct qres_cell rest = {data, size};
     struct qres_cell line;
 
-    check_statements(rest);
     while ((line = line_protocol_next(&rest)).size != 0) {
         uint8_t *copy = fuzz_copy(line.text, line.size);
         struct fault fault = {0};

@@ -114,6 +114,12 @@ SECTIONS = {
         "keep-days": Key(
             "integer", "Delete data older than this many days; at least 1.", "unlimited"
         ),
+        "keep-hours-days": Key(
+            "integer",
+            "Keep [hourly rollups](../concepts/data-model.md#rollups) for this many "
+            "days, even after `keep-days` or `keep-size` has deleted their rows.",
+            "as long as the rows",
+        ),
         "keep-size": Key(
             "size",
             "Delete the oldest days until the archive fits. Rows "
@@ -164,16 +170,32 @@ SECTIONS = {
             "or more printable ASCII characters without spaces. Only its "
             "owner may have access to the file.",
         ),
+        "read-token-file": Key(
+            "path",
+            "File with a second token, which permits only GET requests and queries. "
+            "Requires `token-file`, and the same rules apply.",
+        ),
+        "max-query-seconds": Key(
+            "integer", "Time limit of an [InfluxQL](influxql.md) request.", "`30`"
+        ),
+        "max-query-points": Key(
+            "integer",
+            "Limit on the [points](influxql.md#limits) of an InfluxQL statement, and "
+            "thereby on its memory.",
+            "`2000000`",
+        ),
         "token-always": Key(
             "boolean", "Require `token-file` on a loopback address too."
         ),
         "http-read-only": Key(
-            "boolean", "Reject POST requests. Cannot be combined with `post`."
+            "boolean",
+            "Reject POST requests other than queries. Cannot be combined with `post`.",
         ),
         "influx": Key(
             "boolean",
             "Accept [InfluxDB writes](../guides/line-protocol.md) at `/write` "
-            "and `/api/v2/write`. Requires `http`, but no other source.",
+            "and `/api/v2/write`, and [InfluxQL](influxql.md) at `/query`. "
+            "Requires `http`, but no other source.",
         ),
         "http-hosts": Key(
             "names",

@@ -41,10 +41,11 @@ static enum http_verdict judge(struct http_exchange *exchange) {
         .origin = http_syntax_header(exchange->syntax, "Origin"),
         .authorization = http_syntax_header(exchange->syntax, "Authorization"),
         .is_ingest = exchange->flags.is_ingest};
-    const struct http_site site = {.token = server->config.token,
-                                   .machine = server->machine,
-                                   .name = server->config.name,
-                                   .aliases = server->config.aliases};
+    enum http_verdict verdict;
+    struct http_site site = {.token = server->config.token,
+                             .machine = server->machine,
+                             .name = server->config.name,
+                             .aliases = server->config.aliases};
 
     for (unsigned i = request->word_count; i-- > 0;) {
         if (is_password(request->words[i])) {
@@ -52,7 +53,11 @@ static enum http_verdict judge(struct http_exchange *exchange) {
             request->words[i] = "p=";
         }
     }
-    return http_guard(&visitor, &site);
+    verdict = http_guard(&visitor, &site);
+    request->is_read_only =
+        verdict == HTTP_WRONG_TOKEN && server->config.read_token != NULL;
+    site.token = server->config.read_token;
+    return request->is_read_only ? http_guard(&visitor, &site) : verdict;
 }
 
 static void refuse_visitor(struct http_exchange *exchange,

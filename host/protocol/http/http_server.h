@@ -28,8 +28,9 @@ struct http_request {
     const char *type; /* Content-Type, in lower case up to ";"; or "" */
     const void *body; /* decompressed; NULL if empty */
     size_t body_size;
-    bool is_upgrade; /* asks for the events */
-    bool takes_gzip; /* as the coding of an answer */
+    bool is_upgrade;   /* asks for the events */
+    bool is_read_only; /* it carries the read-only token */
+    bool takes_gzip;   /* as the coding of an answer */
 };
 
 /* A request that waits for its answer. */
@@ -44,9 +45,10 @@ struct http_worker {
 };
 
 struct http_config {
-    void *loop;          /* uv_loop_t */
-    int socket;          /* of TCP, listens; the server closes it */
-    const char *token;   /* that each request must bring; or NULL */
+    void *loop;             /* uv_loop_t */
+    int socket;             /* of TCP, listens; the server closes it */
+    const char *token;      /* that each request must bring; or NULL */
+    const char *read_token; /* an alternative to it; or NULL */
     const char *name;    /* accepted in Host besides the machine's; or NULL */
     const char *aliases; /* further such names, comma-separated; or NULL */
     size_t body_max;     /* bytes after decompression, 1 to 2^30 */

@@ -53,7 +53,7 @@ static void remove_dot_segments(char *path) {
     path[end] = '\0';
 }
 
-static bool split_query(char *query, struct http_request *request) {
+bool http_form_split(char *query, struct http_request *request) {
     char *rest = NULL;
 
     for (char *word = strtok_r(query, "&", &rest); word != NULL;
@@ -84,5 +84,5 @@ bool http_target_split(char *target, struct http_request *request) {
     }
     request->path = path == NULL ? "/" : path;
     request->word_count = 0;
-    return query == NULL || split_query(query, request);
+    return query == NULL || http_form_split(query, request);
 }

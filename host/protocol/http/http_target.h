@@ -16,5 +16,7 @@
  * Returns false if there are more than HTTP_WORDS_MOST parameters.
  */
 bool http_target_split(char *target, struct http_request *request);
+/* The same for a URL-encoded form, whose parameters it adds to the words. */
+bool http_form_split(char *query, struct http_request *request);
 
 #endif

@@ -30,6 +30,9 @@
 #define MAX_BODY_DEFAULT ((size_t)16 << 20) /* bytes */
 #define MAX_RATE_DEFAULT 10000              /* requests per second */
 
+#define MAX_QUERY_SECONDS_DEFAULT 30
+#define MAX_QUERY_POINTS_DEFAULT  2000000
+
 /* Of members, unless said. */
 #define LISTEN_PORT "7300"
 #define EVENTS_SIZE ((uint64_t)64 << 20) /* bytes */
@@ -95,15 +98,16 @@ struct settings {
                      node has the next port */
     char *speaks; /* "STREAM:COLUMN" that the node learns from; or NULL */
     char *http;   /* where requests are answered; NULL: nowhere */
-    char *token_file;     /* what each of them must bring; or NULL */
-    char *sync;           /* an interval; NULL: SYNC_DEFAULT */
-    char *http_hosts;     /* comma-separated; or NULL */
-    uint64_t max_body;    /* see settings_max_body */
-    unsigned max_rate;    /* see settings_max_rate */
-    char *dashboard;      /* folder of its pages; NULL: as installed */
-    char *first_estimate; /* file of a bottleneck gene; or NULL */
-    char *record_events;  /* file for what happens to the node; or NULL */
-    uint64_t events_size; /* that it may take; 0: EVENTS_SIZE */
+    char *token_file;      /* what each of them must bring; or NULL */
+    char *read_token_file; /* a token that changes nothing; or NULL */
+    char *sync;            /* an interval; NULL: SYNC_DEFAULT */
+    char *http_hosts;      /* comma-separated; or NULL */
+    uint64_t max_body;     /* see settings_max_body */
+    unsigned max_rate;     /* see settings_max_rate */
+    char *dashboard;       /* folder of its pages; NULL: as installed */
+    char *first_estimate;  /* file of a bottleneck gene; or NULL */
+    char *record_events;   /* file for what happens to the node; or NULL */
+    uint64_t events_size;  /* that it may take; 0: EVENTS_SIZE */
     struct privacy_terms privacy; /* epsilon 0: what the node says is its model
                                      as it is */
     bool masked;                  /* it tells its model in masked sums only */
@@ -117,6 +121,9 @@ struct settings {
     size_t predictor_count;
     uint64_t keep_size;
     unsigned keep_days;
+    unsigned keep_hours_days;     /* 0: rollups are deleted with their rows */
+    unsigned max_query_seconds;   /* 0: MAX_QUERY_SECONDS_DEFAULT */
+    unsigned max_query_points;    /* 0: MAX_QUERY_POINTS_DEFAULT */
     unsigned watch_days;          /* see settings_watch_days */
     unsigned max_streams;         /* 0: MAX_STREAMS_DEFAULT */
     char *anomaly_sensitivity;    /* or NULL */
@@ -190,6 +197,18 @@ uint32_t settings_anomaly_sensitivity(const struct settings *settings);
 static inline unsigned settings_max_series(const struct settings *settings) {
     return settings->max_series != 0 ? settings->max_series
                                      : MAX_SERIES_DEFAULT;
+}
+
+static inline unsigned
+settings_max_query_seconds(const struct settings *settings) {
+    return settings->max_query_seconds != 0 ? settings->max_query_seconds
+                                            : MAX_QUERY_SECONDS_DEFAULT;
+}
+
+static inline unsigned
+settings_max_query_points(const struct settings *settings) {
+    return settings->max_query_points != 0 ? settings->max_query_points
+                                           : MAX_QUERY_POINTS_DEFAULT;
 }
 
 #endif

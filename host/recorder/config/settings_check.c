@@ -73,6 +73,10 @@ static bool check_streams(const struct settings *settings,
 
 static bool check_http(const struct settings *settings,
                        char reason[REASON_SIZE]) {
+    if (settings->read_token_file != NULL && settings->token_file == NULL) {
+        return refuse(reason, "read-token-file requires token-file, without "
+                              "which every client can write");
+    }
     if (settings->influx && settings->http == NULL) {
         return refuse(reason, "influx requires the HTTP server: add --http "
                               "PORT, such as 8086");

@@ -213,10 +213,17 @@ static char *unquote(char *value) {
 
 static bool take_value(struct settings_reader *reader, const char *name,
                        char *value) {
-    static const char *const texts[] = {
-        "state",      "exec",      "join",          "speaks",
-        "token-file", "dashboard", "record-events", "first-estimate",
-        "predictor",  NULL};
+    static const char *const texts[] = {"state",
+                                        "exec",
+                                        "join",
+                                        "speaks",
+                                        "token-file",
+                                        "dashboard",
+                                        "record-events",
+                                        "first-estimate",
+                                        "predictor",
+                                        "read-token-file",
+                                        NULL};
     const struct source_type *type =
         settings_source_type(reader->settings, name);
     bool is_flag = type != NULL && !type->has_place;

@@ -197,6 +197,10 @@ void settings_show(const struct settings *settings, const char *state,
     if (settings->keep_days != 0) {
         show_number(&shown, "keep-days", "keep-days", settings->keep_days);
     }
+    if (settings->keep_hours_days != 0) {
+        show_number(&shown, "keep-hours-days", "keep-hours-days",
+                    settings->keep_hours_days);
+    }
     if (settings->keep_size != 0) {
         show_number(&shown, "keep-size", "keep-size",
                     (double)settings->keep_size);
@@ -222,6 +226,16 @@ void settings_show(const struct settings *settings, const char *state,
     (void)fputs("\n[security]\n", out);
     show_text(&shown, "http", "http", settings->http);
     show_text(&shown, "token-file", "token-file", settings->token_file);
+    show_text(&shown, "read-token-file", "read-token-file",
+              settings->read_token_file);
+    if (settings->max_query_seconds != 0) {
+        show_number(&shown, "max-query-seconds", "max-query-seconds",
+                    settings->max_query_seconds);
+    }
+    if (settings->max_query_points != 0) {
+        show_number(&shown, "max-query-points", "max-query-points",
+                    settings->max_query_points);
+    }
     show_text(&shown, "dashboard", "dashboard", settings->dashboard);
     show_choice(&shown, "token-always", settings->token_always);
     show_choice(&shown, "http-read-only", settings->http_read_only);

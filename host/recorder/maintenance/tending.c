@@ -18,6 +18,7 @@
 #include "own_program.h"
 #include "retention.h"
 #include "review.h"
+#include "rollup_update.h"
 #include "series_store.h"
 #include "stream.h"
 #include "wall_clock.h"
@@ -102,6 +103,7 @@ static void is_closed(uv_handle_t *handle) {
     struct tending *tending = handle->data;
 
     if (--tending->handles == 0) {
+        tending->has_run = tending->has_new_rollups = true;
         if (qres_buffer_put(&tending->text, "", 1) == QRES_OK) {
             take_text(tending, NULL);
         }
@@ -202,6 +204,7 @@ void tending_tick(struct tending *tending) {
     result = start(tending, words);
     free(words);
     if (result != 0) {
+        tending->has_run = true;
         news("cannot start the hourly maintenance (compaction and sensor "
              "check): %s; will retry in an hour",
              uv_strerror(result));
@@ -268,16 +271,40 @@ static void compact_series(const struct settings *settings, const char *state,
     }
 }
 
+static void recover_rollups(const struct settings *settings, const char *state,
+                            const char *stream) {
+    struct fault fault = {0};
+
+    (void)settings;
+    if (rollup_recover(state, stream, &fault) != QRES_OK) {
+        news("%s: cannot check the rollups: %s; will retry in an hour", stream,
+             fault.reason);
+    }
+}
+
+static void update_rollups(const struct settings *settings, const char *state,
+                           const char *stream) {
+    struct fault fault = {0};
+
+    if (!stream_name_is_internal(stream) &&
+        rollup_update(state, stream, wall_clock_s(), settings->keep_hours_days,
+                      &fault) != QRES_OK) {
+        news("%s: some rollups were not written: %s; will retry in an hour",
+             stream, fault.reason);
+    }
+}
+
 /* The streams of measurements are not in the settings. */
-static void compact_all_series(const struct settings *settings,
-                               const char *state) {
+static void visit_streams(const struct settings *settings, const char *state,
+                          void (*visit)(const struct settings *, const char *,
+                                        const char *)) {
     char *root = archive_path(state, NULL, NULL);
     DIR *streams = root == NULL ? NULL : opendir(root);
     const struct dirent *entry;
 
     while (streams != NULL && (entry = readdir(streams)) != NULL) {
         if (stream_name_is_stored(entry->d_name)) {
-            compact_series(settings, state, entry->d_name);
+            visit(settings, state, entry->d_name);
         }
     }
     if (streams != NULL) {
@@ -305,6 +332,7 @@ int tend(const struct settings *settings, const char *state) {
 
     (void)uv_os_setpriority(0, UV_PRIORITY_LOW);
     (void)wall_clock_format(yesterday, WALL_CLOCK_DAY, day, sizeof day);
+    visit_streams(settings, state, recover_rollups);
     recover_logs(state);
     result = review(settings, state);
     if (result == QRES_OK) {
@@ -323,7 +351,8 @@ int tend(const struct settings *settings, const char *state) {
             }
         }
     }
-    compact_all_series(settings, state);
+    visit_streams(settings, state, compact_series);
+    visit_streams(settings, state, update_rollups);
     return fflush(stdout) == 0 ? result : QRES_E_IO;
 }
 
@@ -344,7 +373,8 @@ static void watch_clock(struct tending *tending, int64_t now_s) {
 
 static void report_trim(struct tending *tending, const struct retention *limits,
                         const struct retention_result *result) {
-    bool is_over_size = limits->bytes != 0 && result->bytes > limits->bytes;
+    bool is_over_size = limits->bytes != 0 && result->bytes > limits->bytes &&
+                        (limits->rollup_days == 0 || tending->has_run);
 
     if (result->deleted != 0) {
         news("retention deleted %zu file%s", result->deleted,
@@ -361,12 +391,19 @@ static void report_trim(struct tending *tending, const struct retention *limits,
 
 void tending_trim(struct tending *tending, const struct settings *settings,
                   const char *state) {
-    struct retention limits = {wall_clock_s(), settings->keep_days,
-                               settings->keep_size, 0};
+    struct retention limits = {.now_s = wall_clock_s(),
+                               .days = settings->keep_days,
+                               .bytes = settings->keep_size,
+                               .rollup_days = settings->keep_hours_days,
+                               .has_maintenance_run = tending->has_run};
     struct retention_result result;
     struct fault fault = {0};
 
     watch_clock(tending, limits.now_s);
+    if (tending->has_new_rollups && limits.rollup_days != 0) {
+        tending->has_new_rollups = false;
+        tending->trim_ticks = 0;
+    }
     if (tending->trim_ticks++ % TRIM_TICKS != 0 ||
         (limits.days == 0 && limits.bytes == 0)) {
         return;

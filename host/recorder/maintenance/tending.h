@@ -25,6 +25,8 @@ struct tending {
     uint64_t clock_ms;      /* the time of the loop then */
     int64_t stepped_from_s; /* see retention.h */
     bool is_over_size;
+    bool has_run; /* the other process has ended, or failed to start */
+    bool has_new_rollups;
 };
 
 /* Says if settings keep columns from ever being told apart. */

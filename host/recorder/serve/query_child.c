@@ -9,9 +9,11 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/resource.h>
 
 #include "archive_query.h"
 #include "forecast_report.h"
+#include "influxql.h"
 #include "wall_clock.h"
 
 #define PIECE_SIZE 65536
@@ -153,4 +155,35 @@ int forecast_print(char **words) {
                fault.reason);
     }
     return fflush(stdout) != 0 || result != QRES_OK;
+}
+
+int influxql_print(char **words) {
+    struct answer answer = {0};
+    const struct influxql_request request = {
+        .state = words[0],
+        .text = {(const uint8_t *)words[1], strlen(words[1])},
+        .database = words[2],
+        .now_ns = (int64_t)wall_clock_us() * 1000,
+        .epoch_ns = influxql_unit(
+            (struct qres_cell){(const uint8_t *)words[3], strlen(words[3])}),
+        .timeout_s = (unsigned)strtoul(words[4], NULL, 10),
+        .point_max = strtoul(words[5], NULL, 10),
+        .is_read_only = strcmp(words[6], "read") == 0,
+        .write = send_rows,
+        .context = &answer};
+    /* The engine cannot check the time during one regular-expression match. */
+    const struct rlimit cpu_s = {request.timeout_s + 5, request.timeout_s + 5};
+    struct fault fault = {0};
+    int result;
+
+    (void)signal(SIGPIPE, SIG_DFL); /* the client may be gone */
+    (void)setrlimit(RLIMIT_CPU, &cpu_s);
+    result = influxql_run(&request, &fault);
+    if (!answer.is_begun) {
+        refuse(result == QRES_E_ARG     ? "invalid"
+               : result == QRES_E_STATE ? "read-only"
+                                        : "memory",
+               fault.reason);
+    }
+    return fflush(stdout) != 0 || !answer.is_begun;
 }

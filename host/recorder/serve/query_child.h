@@ -29,4 +29,11 @@ int rows_print(char **words);
 /* Like rows_print(), for a forecast. The column "" is the default one. */
 int forecast_print(char **words);
 
+/* STATE TEXT DATABASE EPOCH SECONDS POINTS read|write */
+#define INFLUXQL_OPTION         "--influxql-json"
+#define INFLUXQL_ARGUMENT_COUNT 7
+
+/* Like rows_print(), for InfluxQL. The error of a statement is in its result. */
+int influxql_print(char **words);
+
 #endif

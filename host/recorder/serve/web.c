@@ -30,6 +30,7 @@ static const struct route {
     const char *path;
     web_page *page;
     web_writer *write; /* without a page: fills a JSON object */
+    bool only_reads;   /* although the method is POST */
 } routes[] = {
     {HTTP_GET, "/health", .page = web_health},
     {HTTP_GET, "/metrics", .page = web_metrics},
@@ -45,6 +46,8 @@ static const struct route {
     {HTTP_GET, "/api/v1/streams/{name}/samples", .page = web_rows},
     {HTTP_POST, "/api/v1/streams/{name}/samples", .page = web_post},
     {HTTP_GET, "/api/v1/streams/{name}/forecast", .page = web_forecast},
+    {HTTP_GET, "/api/v1/query", .page = web_query},
+    {HTTP_POST, "/api/v1/query", .page = web_query, .only_reads = true},
     {HTTP_GET, "/api/v1/peers", .page = web_peers},
     {HTTP_GET, "/api/v1/rounds", .page = web_rounds},
     {HTTP_GET, "/api/v1/reputation", .page = web_reputation},
@@ -57,7 +60,7 @@ static const struct route {
     {HTTP_GET, "/ping", .page = web_influx_ping},
     {HTTP_GET, "/ready", .page = web_influx_ready},
     {HTTP_GET, "/query", .page = web_influx_query},
-    {HTTP_POST, "/query", .page = web_influx_query},
+    {HTTP_POST, "/query", .page = web_influx_query, .only_reads = true},
 };
 
 static void write_routes(struct web *web, struct json *json) {
@@ -191,11 +194,15 @@ static void is_asked(void *context, const struct http_request *request,
         }
         methods |= 1U << route->method;
         if (route->method == method) {
-            if (route->method == HTTP_POST &&
-                web->config.settings->http_read_only) {
+            if (route->method == HTTP_POST && !route->only_reads &&
+                (request->is_read_only ||
+                 web->config.settings->http_read_only)) {
                 http_refuse(
                     exchange, 403, "read-only",
-                    "POST requests are disabled by the http-read-only setting");
+                    request->is_read_only
+                        ? "this token is read-only; use the token in token-file"
+                        : "POST requests are disabled by the http-read-only "
+                          "setting");
                 return;
             }
             if (route->page != NULL) {
@@ -227,10 +234,9 @@ void web_answer(struct http_exchange *exchange, const char *type, FILE *out,
 /* ---- open and close ----------------------------------------------------- */
 
 /* A line of printable characters. */
-static bool read_token(struct web *web, const char *path) {
+static bool read_token(const char *path, char token[TOKEN_MOST + 1]) {
     size_t size = 0;
-    int result =
-        secret_file_read(path, (uint8_t *)web->token, TOKEN_MOST, &size);
+    int result = secret_file_read(path, (uint8_t *)token, TOKEN_MOST, &size);
 
     if (result != QRES_OK) {
         news(
@@ -242,19 +248,43 @@ static bool read_token(struct web *web, const char *path) {
                                     : strerror(errno));
         return false;
     }
-    size = strcspn(web->token, "\r\n");
+    size = strcspn(token, "\r\n");
     for (size_t i = 0; i < size; i++) {
-        if (web->token[i] <= ' ' || web->token[i] > '~') {
+        if (token[i] <= ' ' || token[i] > '~') {
             size = 0;
         }
     }
-    web->token[size] = '\0';
+    token[size] = '\0';
     if (size < TOKEN_LEAST) {
         news("%s: invalid token: expected at least 16 printable ASCII "
              "characters without spaces",
              path);
     }
     return size >= TOKEN_LEAST;
+}
+
+static bool read_tokens(struct web *web, struct http_config *config) {
+    const struct settings *settings = web->config.settings;
+
+    if (settings->token_file != NULL) {
+        if (!read_token(settings->token_file, web->token)) {
+            return false;
+        }
+        config->token = web->token;
+    }
+    if (settings->read_token_file != NULL) {
+        if (!read_token(settings->read_token_file, web->read_token)) {
+            return false;
+        }
+        if (strcmp(web->token, web->read_token) == 0) {
+            news("%s: the read-only token is the same as that of token-file; "
+                 "use a different one",
+                 settings->read_token_file);
+            return false;
+        }
+        config->read_token = web->read_token;
+    }
+    return true;
 }
 
 static bool begin(struct web *web) {
@@ -281,11 +311,8 @@ static bool begin(struct web *web) {
         return false;
     }
     config.name = web->address.kind == NET_HOST_NAME ? web->address.host : NULL;
-    if (settings->token_file != NULL) {
-        if (!read_token(web, settings->token_file)) {
-            return false;
-        }
-        config.token = web->token;
+    if (!read_tokens(web, &config)) {
+        return false;
     }
     web->dashboard = web_find_dashboard(settings->dashboard);
     if (web->dashboard < 0 && settings->dashboard != NULL) {

@@ -417,6 +417,10 @@ void web_write_settings(struct web *web, struct json *json) {
     json_count(json, "max-body", settings_max_body(settings));
     json_count(json, "max-rate", settings_max_rate(settings));
     json_count(json, "keep-days", settings->keep_days);
+    json_count(json, "keep-hours-days", settings->keep_hours_days);
+    json_text(json, "read-token-file", settings->read_token_file);
+    json_count(json, "max-query-seconds", settings_max_query_seconds(settings));
+    json_count(json, "max-query-points", settings_max_query_points(settings));
     json_count(json, "keep-size", settings->keep_size);
     json_count(json, "watch-days", settings_watch_days(settings));
     json_bool(json, "influx", settings->influx);

@@ -30,10 +30,12 @@ struct web {
     int socket;                 /* the server's */
     int dashboard;              /* its folder; -1: there is none */
     char token[TOKEN_MOST + 1];
+    char read_token[TOKEN_MOST + 1];
     struct post *posts;                /* web_posts.c */
     struct web_submission *submission; /* web_model.c; or NULL */
     struct web_ingest ingest;
     unsigned readers;
+    struct reader *waiting; /* web_child.c: a queue */
 };
 
 /* `name`: what stands in the path for {name}; or NULL. */
@@ -66,6 +68,19 @@ void web_write_predictive_metrics(const struct source_set *set, FILE *out);
 /* web_streams.c */
 void web_write_stream_metrics(const struct source_set *set, FILE *out);
 
+/* web_child.c */
+/*
+ * Answers with the output of a child process (query_child.h). `words` are its
+ * arguments and end with NULL. A child with a time limit waits if too many are
+ * running; one with a `timeout_s` of 0 is refused then.
+ */
+void web_run_child(struct web *web, const char *const *words, const char *type,
+                   unsigned timeout_s, struct http_exchange *exchange);
+
+/* web_query.c */
+web_page web_query;
+web_page web_influx_query;
+
 /* web_samples.c */
 web_page web_rows;
 web_page web_forecast;
@@ -79,7 +94,6 @@ void web_forget_posts(struct web *web);
 /* web_influx.c */
 web_page web_influx_ping;
 web_page web_influx_ready;
-web_page web_influx_query;
 /* Adds InfluxDB's headers; false, after answering 404, if `influx` is off. */
 bool web_influx_begin(const struct web *web, struct http_exchange *exchange);
 /* The value of a parameter in the URL, or "". */

@@ -1,0 +1,101 @@
+/*
+ * web_query.c: the routes that run InfluxQL.
+ *
+ * Module: recorder/serve. The recorder only copies the parameters; a child
+ * process parses and runs the statements.
+ */
+#include <stdlib.h>
+#include <string.h>
+
+#include "http_target.h"
+#include "influxql.h"
+#include "query_child.h"
+#include "web_parts.h"
+
+/* Percent-encoding triples the size at most. */
+#define FORM_SIZE_MAX (4 * (size_t)INFLUXQL_TEXT_MAX)
+#define DATABASE_MAX  255
+
+static void refuse_length(struct http_exchange *exchange) {
+    char message[80];
+
+    (void)snprintf(message, sizeof message,
+                   "the query exceeds the length limit of %d bytes",
+                   INFLUXQL_TEXT_MAX);
+    http_refuse(exchange, 400, "invalid", message);
+}
+
+static void start_query(struct web *web, const struct http_request *request,
+                        struct http_exchange *exchange) {
+    const struct settings *settings = web->config.settings;
+    const char *text = web_influx_parameter(request, "q");
+    const char *epoch = web_influx_parameter(request, "epoch");
+    bool is_read_only =
+        request->is_read_only ||
+        (request->method == HTTP_POST && settings->http_read_only);
+    char database[DATABASE_MAX + 1];
+    char seconds[16];
+    char points[16];
+    const char *const words[] = {INFLUXQL_OPTION,
+                                 web->config.status->state,
+                                 text,
+                                 database,
+                                 epoch,
+                                 seconds,
+                                 points,
+                                 is_read_only ? "read" : "write",
+                                 NULL};
+
+    (void)snprintf(database, sizeof database, "%s",
+                   web_influx_parameter(request, "db"));
+    (void)snprintf(seconds, sizeof seconds, "%u",
+                   settings_max_query_seconds(settings));
+    (void)snprintf(points, sizeof points, "%u",
+                   settings_max_query_points(settings));
+    if (text[0] == '\0') {
+        http_refuse(exchange, 400, "invalid",
+                    "missing required parameter \"q\"; send it in the URL or "
+                    "in a form");
+    } else if (strlen(text) > INFLUXQL_TEXT_MAX) {
+        refuse_length(exchange);
+    } else if (epoch[0] != '\0' && strcmp(epoch, "rfc3339") != 0 &&
+               influxql_unit((struct qres_cell){(const uint8_t *)epoch,
+                                                strlen(epoch)}) == 0) {
+        http_refuse(exchange, 400, "invalid",
+                    "invalid epoch parameter: expected ns, u, ms, s, m or h");
+    } else {
+        web_run_child(web, words, HTTP_JSON,
+                      settings_max_query_seconds(settings), exchange);
+    }
+}
+
+void web_query(struct web *web, const struct http_request *request,
+               const char *name, struct http_exchange *exchange) {
+    struct http_request merged = *request;
+    char *form = NULL;
+
+    (void)name;
+    if (request->body_size == 0 ||
+        strcmp(request->type, "application/x-www-form-urlencoded") != 0) {
+        start_query(web, request, exchange);
+    } else if (request->body_size > FORM_SIZE_MAX) {
+        refuse_length(exchange);
+    } else if ((form = strndup(request->body, request->body_size)) == NULL) {
+        http_refuse(exchange, 503, "memory", "out of memory");
+    } else if (strlen(form) != request->body_size ||
+               !http_form_split(form, &merged)) {
+        http_refuse(
+            exchange, 400, "invalid",
+            "invalid form: it has a NUL byte or more than 32 parameters");
+    } else {
+        start_query(web, &merged, exchange);
+    }
+    free(form);
+}
+
+void web_influx_query(struct web *web, const struct http_request *request,
+                      const char *name, struct http_exchange *exchange) {
+    if (web_influx_begin(web, exchange)) {
+        web_query(web, request, name, exchange);
+    }
+}
