@@ -200,6 +200,10 @@ static void add_measurements(struct iql_plan *plan) {
     }
 }
 
+static unsigned larger(unsigned a, unsigned b) {
+    return a > b ? a : b;
+}
+
 /* NOLINTBEGIN(misc-no-recursion): bounded by the limits of iql_syntax.h */
 
 /* Resolves the calls in a list, and returns the most buckets that one reads back. */
@@ -213,10 +217,42 @@ static unsigned resolve_calls(struct iql_query *query, struct iql_node *node) {
         if (node->kind == IQL_CALL && iql_resolve_call(query, node)) {
             left += iql_looks_back(node->function);
         }
-        most = left > most ? left : most;
-        most = right > most ? right : most;
+        most = larger(most, larger(left, right));
     }
     return most;
+}
+
+/* InfluxDB allows one earlier bucket, or as many as a moving average has. */
+static unsigned count_allowed_buckets(const struct iql_node *node) {
+    unsigned most = 0;
+
+    for (; node != NULL; node = node->next) {
+        enum iql_function_id id =
+            node->kind == IQL_CALL ? node->function->id : FN_SCALAR;
+        uint64_t own = id == FN_MOVING_AVERAGE
+                           ? iql_parameter(node).natural
+                           : id > FN_LAST && id != FN_SCALAR;
+
+        most = larger(most, own < IQL_TRANSFORM_MAX ? (unsigned)own
+                                                    : IQL_TRANSFORM_MAX);
+        most = larger(most, count_allowed_buckets(node->left));
+        most = larger(most, count_allowed_buckets(node->right));
+    }
+    return most;
+}
+
+static void plan_ranges(struct iql_plan *plan, unsigned lookback) {
+    const struct iql_plan *parent = plan->parent;
+    struct ns_range own =
+        iql_own_range(plan, parent == NULL ? ALL_TIME : parent->widest_range);
+
+    plan->outer_range =
+        parent != NULL
+            ? parent->outer_range
+            : iql_look_back(plan, own,
+                            count_allowed_buckets(plan->statement->fields));
+    plan->widest_range =
+        ns_range_clip(iql_look_back(plan, own, lookback), plan->outer_range);
 }
 
 static struct iql_plan *plan_statement(struct iql_query *query,
@@ -238,10 +274,7 @@ static struct iql_plan *plan_statement(struct iql_query *query,
     if (!iql_is_ok(query)) {
         return NULL;
     }
-    plan->widest_range = iql_look_back(
-        plan,
-        iql_own_range(plan, parent == NULL ? ALL_TIME : parent->widest_range),
-        lookback);
+    plan_ranges(plan, lookback);
     add_measurements(plan);
     for (struct iql_source *source = statement->sources; source != NULL;
          source = source->next) {

@@ -34,6 +34,8 @@ struct iql_plan {
     const struct iql_plan *parent; /* of a subquery */
     struct ns_range range;         /* of its own condition */
     struct ns_range widest_range;  /* that it reads */
+    struct ns_range
+        outer_range; /* of the outermost query; nothing beyond is read */
     struct iql_buckets buckets;
     bool inherits_buckets;
     bool is_descending;

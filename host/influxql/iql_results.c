@@ -103,8 +103,7 @@ static struct series_value fill_value(const struct iql_input *input,
 
     switch (plan->fill) {
     case FILL_NUMBER:
-        return iql_convert(plan->statement->fill_value,
-                           input->call->aggregate_type);
+        return iql_fill_constant(plan, input->call->aggregate_type);
     case FILL_PREVIOUS:
         return previous == NULL ? NULL_VALUE : previous->value;
     case FILL_LINEAR:

@@ -90,6 +90,7 @@ static void read_measurement(const struct iql_plan *plan,
     struct stream_snapshot *snapshot =
         iql_catalog_open(plan->query, demand.measurement, plan->widest_range);
 
+    demand.range = ns_range_clip(demand.range, plan->widest_range);
     if (snapshot == NULL || ns_range_is_empty(demand.range)) {
         return;
     }

@@ -51,6 +51,15 @@ read_argument(const struct iql_input *input, struct series_value *room) {
 
 /* ---- output ------------------------------------------------------------- */
 
+struct series_value iql_fill_constant(const struct iql_plan *plan,
+                                      enum series_type type) {
+    return plan->fill != FILL_NUMBER ? NULL_VALUE
+           : type == SERIES_BOOLEAN  ? value_of_boolean(false)
+           : type == SERIES_STRING
+               ? value_of_text(query_text(""))
+               : iql_convert(plan->statement->fill_value, type);
+}
+
 void iql_stage_set_result(struct iql_stage *stage, size_t call,
                           const struct series_value *value) {
     const struct iql_plan *plan = stage->plan;
@@ -59,8 +68,7 @@ void iql_stage_set_result(struct iql_stage *stage, size_t call,
     if (value != NULL) {
         *previous = *value;
     } else if (plan->fill != FILL_PREVIOUS) {
-        *previous = iql_convert(plan->statement->fill_value,
-                                iql_calls(plan)[call].type);
+        *previous = iql_fill_constant(plan, iql_calls(plan)[call].type);
     }
     stage->results[call] = *previous;
 }
@@ -77,9 +85,9 @@ static void fill_fields(struct iql_stage *stage) {
             value->type != SERIES_NULL ? *value
             : previous != NULL
                 ? previous->fields[i]
-                : iql_convert(plan->statement->fill_value,
-                              iql_field_type(&plan->schema,
-                                             name_table_at(&plan->fields, i)));
+                : iql_fill_constant(
+                      plan, iql_field_type(&plan->schema,
+                                           name_table_at(&plan->fields, i)));
     }
     stage->scope.fields = stage->filled;
     if (plan->fill == FILL_PREVIOUS) {

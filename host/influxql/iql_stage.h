@@ -35,6 +35,9 @@ struct iql_stage {
 /* A subquery outputs the columns that `output` requests. False after an error. */
 bool iql_stage_open(struct iql_stage *stage, const struct iql_plan *plan,
                     const struct row_request *output);
+/* The number of fill() in a type; null for any other kind of fill. */
+struct series_value iql_fill_constant(const struct iql_plan *plan,
+                                      enum series_type type);
 /* Sets a result of the next row. NULL means that the call has none. */
 void iql_stage_set_result(struct iql_stage *stage, size_t call,
                           const struct series_value *value);

@@ -1,0 +1,115 @@
+#!/usr/bin/env python3
+"""test_influxql_reference.py: qresd and influxd answer the same queries alike.
+
+Usage: test_influxql_reference.py BUILD. Prints TAP. Both servers receive the same
+writes. The queries run with late rows in the log, and again after compaction.
+"""
+
+import http.client
+import json
+import math
+import shutil
+import sys
+from concurrent.futures import ThreadPoolExecutor
+from functools import partial
+from urllib.parse import urlencode
+
+from influxql_queries import all_queries, climate_lines, late_lines, other_lines
+from test_influx import Influx
+from test_recorder import BUILD, PATIENCE_S, ROOT, main
+
+sys.path.insert(0, str(ROOT / "bench"))
+
+from ingest_servers import InfluxDB, Usage
+
+FORM = {"Content-Type": "application/x-www-form-urlencoded"}
+WRITE = "/write?db=bench&precision=ms"
+
+
+def ask(port, numbered):
+    """Alternates between Grafana's two request shapes and that of a plain client."""
+    number, text = numbered
+    form = urlencode({"q": text})
+    connection = http.client.HTTPConnection("127.0.0.1", port, PATIENCE_S)
+    if number % 3 == 0:
+        connection.request("GET", f"/query?db=bench&epoch=ms&{form}")
+    elif number % 3 == 1:
+        connection.request("POST", "/query?db=bench&epoch=ms&rp=autogen", form, FORM)
+    else:
+        connection.request("POST", "/query", f"db=bench&{form}", FORM)
+    response = connection.getresponse()
+    body = json.load(response)
+    connection.close()
+    return [response.status, body.get("results"), "error" in body]
+
+
+def difference(ours, theirs):
+    """Messages may differ, and floats by the order of their summation."""
+    if ours == theirs:
+        return None
+    if isinstance(ours, dict) and isinstance(theirs, dict):
+        # InfluxDB 1.6 marks every series of more than 10,000 rows as partial.
+        has_same_shape = ours.keys() == theirs.keys() - {"partial"}
+        places = ours.keys() & theirs.keys() - {"error"}
+    elif isinstance(ours, list) and isinstance(theirs, list):
+        has_same_shape = len(ours) == len(theirs)
+        places = range(min(len(ours), len(theirs)))
+    else:
+        types = {type(ours), type(theirs)}
+        has_same_shape = types in ({float}, {int, float}) and math.isclose(
+            ours, theirs, rel_tol=1e-11, abs_tol=1e-9
+        )
+        places = ()
+    for place in places:
+        if found := difference(ours[place], theirs[place]):
+            return f"[{place}]{found}"
+    return None if has_same_shape else f" {ours!r:.200} instead of {theirs!r:.200}"
+
+
+def ask_all(server, queries):
+    with ThreadPoolExecutor(3) as pool:
+        return list(pool.map(partial(ask, server.port), enumerate(queries)))
+
+
+def compare(queries, answers, expected):
+    wrong = [
+        f"{text}\n    {found}"
+        for text, ours, theirs in zip(queries, answers, expected)
+        if (found := difference(ours, theirs))
+    ]
+    assert not wrong, f"{len(wrong)} answers differ:\n" + "\n".join(wrong)
+
+
+def answers_match_influxdb(node):
+    queries = all_queries()
+    first = "\n".join([*climate_lines(), *other_lines()])
+    late = "\n".join(late_lines())
+    reference = InfluxDB(node.folder / "influxdb", BUILD)
+    with reference.running(Usage()):
+        reference.write([])
+        reference.request("POST", WRITE, first.encode())
+        reference.request("POST", WRITE, late.encode())
+        expected = ask_all(reference, queries)
+    with_rows = sum("series" in (results or [{}])[0] for _, results, _ in expected)
+    print(f"# {len(queries)} queries, {with_rows} of them with rows")
+    assert with_rows > 400
+
+    options = ("--watch-days", "0", "--anomaly-sensitivity", "off")
+    server = Influx(node, *options)
+    assert server.write(first, WRITE).status == 204
+    for text in (late, ""):
+        server.stop()
+        node.tend("x", *options)
+        rollups = node.state.glob("archive/climate/rollups/*")
+        assert any(path.stat().st_size for path in rollups)
+        server = Influx(node, *options)
+        assert server.write(text, WRITE).status == 204
+        compare(queries, ask_all(server, queries), expected)
+    server.stop()
+
+
+if __name__ == "__main__":
+    if not shutil.which("influxd"):
+        print("influxd is not installed")
+        sys.exit(77)
+    sys.exit(main([answers_match_influxdb]))
