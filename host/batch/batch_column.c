@@ -83,6 +83,31 @@ int batch_column_put(struct batch_column *column,
                              : result;
 }
 
+int batch_column_repeat(struct batch_column *column, size_t count) {
+    size_t rows = batch_column_rows(column);
+    int64_t *ends = (void *)column->ends.data;
+    size_t start = (size_t)ends[rows - 1];
+    size_t size = column->values.size - start;
+    size_t total = (count + 1) * size;
+
+    if (qres_buffer_put(&column->values, NULL, count * size) != QRES_OK ||
+        qres_buffer_put(&column->ends, NULL, count * sizeof *ends) != QRES_OK ||
+        qres_buffer_put(&column->marks, NULL, count) != QRES_OK) {
+        return QRES_E_MEMORY;
+    }
+    for (size_t done = size; done < total; done *= 2) {
+        uint8_t *text = column->values.data + start;
+
+        memcpy(text + done, text, done < total - done ? done : total - done);
+    }
+    ends = (void *)column->ends.data;
+    for (size_t i = 0; i < count; i++) {
+        ends[rows + 1 + i] = (int64_t)(start + (i + 2) * size);
+    }
+    memset(column->marks.data + rows, column->marks.data[rows - 1], count);
+    return QRES_OK;
+}
+
 int batch_column_append(struct batch_column *column,
                         const struct qres_cells *cells, uint64_t first,
                         size_t count) {

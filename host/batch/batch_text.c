@@ -13,7 +13,9 @@
 #include <strings.h>
 
 #include "moment.h"
+#include "native_only.h"
 #include "number.h"
+#include "shortest.h"
 
 #define DAY_S       86400
 #define CYCLE_DAYS  146097 /* the Gregorian calendar repeats after 400 years */
@@ -72,8 +74,43 @@ static size_t write_decimal(double value, bool is_narrow, char *out) {
     return 0;
 }
 
+/* value / 10^scale, with all of its decimals. */
+static size_t write_scaled(int64_t value, unsigned scale, char *out) {
+    uint64_t size = qres_abs64(value);
+    size_t used = value < 0;
+
+    out[0] = '-';
+    used += write_digits(size / qres_number_power(scale), 1, out + used);
+    if (scale != 0) {
+        out[used++] = '.';
+        used +=
+            write_digits(size % qres_number_power(scale), scale, out + used);
+    }
+    return used;
+}
+
+/* What %g prints for most values from 0.01 to 1e14, far faster; otherwise 0. */
+static size_t write_shortest(double value, char *out) {
+    struct qres_shortest found;
+
+    if (!(fabs(value) >= 0.01 && fabs(value) < 1e14) ||
+        !qres_shortest_find(&found, value, false) || found.power > 0) {
+        return 0;
+    }
+    for (; found.power < 0 && found.mantissa % 10 == 0; found.power++) {
+        found.mantissa /= 10;
+    }
+    return write_scaled((value < 0 ? -1 : 1) * (int64_t)found.mantissa,
+                        (unsigned)-found.power, out);
+}
+
 /* As %g does, with the fewest digits that identify the value. */
 static size_t write_general(double value, bool is_narrow, char *out) {
+    size_t fast_size = NATIVE_ONLY(!is_narrow) ? write_shortest(value, out) : 0;
+
+    if (fast_size != 0) {
+        return fast_size;
+    }
     if (isnan(value)) {
         return (size_t)snprintf(out, BATCH_TEXT_SIZE, "nan");
     }
@@ -99,21 +136,6 @@ static size_t write_real(double value, bool is_narrow, char *out) {
                    (float)strtod(out, NULL) != (float)value
                ? (size_t)snprintf(out, BATCH_TEXT_SIZE, "%.9g", value)
                : size;
-}
-
-/* value / 10^scale, with all of its decimals. */
-static size_t write_scaled(int64_t value, unsigned scale, char *out) {
-    uint64_t size = qres_abs64(value);
-    size_t used = value < 0;
-
-    out[0] = '-';
-    used += write_digits(size / qres_number_power(scale), 1, out + used);
-    if (scale != 0) {
-        out[used++] = '.';
-        used +=
-            write_digits(size % qres_number_power(scale), scale, out + used);
-    }
-    return used;
 }
 
 /* ---- times -------------------------------------------------------------- */

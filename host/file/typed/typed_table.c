@@ -303,6 +303,17 @@ static int expand_strings(struct typed_table *table, struct qres_cell page,
         if (mask == NULL || mask[row] != 0) {
             result = batch_column_put(out, &value);
         }
+        if (NATIVE_ONLY(mask == NULL && result == QRES_OK)) {
+            uint32_t first = row;
+
+            for (; row + 1 < table->rows && cells[row + 1] == cells[first] &&
+                   total + value.text.size <= TYPED_STRINGS_MAX;
+                 row++) {
+                total += value.text.size;
+            }
+            result =
+                row == first ? QRES_OK : batch_column_repeat(out, row - first);
+        }
     }
     return result;
 }
