@@ -51,7 +51,8 @@ static inline bool rollup_is_retained(const struct rollup_file *file) {
 
 /*
  * Takes the lock for renaming rollups. Returns a descriptor to close, or -1 if
- * the stream has no rollups or, unless it `waits`, another process has the lock.
+ * the stream has no rollups or, unless it `waits`, another process has the
+ * lock.
  */
 int rollup_lock(const char *directory, bool waits);
 /* STATE/archive/STREAM/rollups, allocated; NULL without memory. */

@@ -12,6 +12,7 @@
 
 #include "archive.h"
 #include "folder.h"
+#include "qres-files.h"
 #include "query_time.h"
 #include "rollup_list.h"
 #include "rollup_writer.h"
@@ -22,6 +23,7 @@ struct rollup_pass {
     struct rollup_list rollups;
     struct time_zone *zone;
     uint32_t today; /* 0: nothing is written */
+    unsigned hour;  /* of the day */
     bool is_required;
     struct fault *fault;
 };
@@ -66,13 +68,30 @@ static void write_rollup(struct rollup_pass *pass,
     free(path);
 }
 
+/* Each rollup is verified once a day, while its rows can still replace it. */
+static bool is_damaged(const struct rollup_pass *pass,
+                       const struct rollup_file *file) {
+    char *path = file->version % 24 == pass->hour
+                     ? rollup_path(pass->rollups.directory, file)
+                     : NULL;
+    struct qres_checked checked = {0};
+    struct qres_error error = {0};
+    int result =
+        path == NULL ? QRES_OK : qres_verify(path, NULL, &checked, &error);
+
+    free(path);
+    return result != QRES_OK && result != QRES_E_FOUND;
+}
+
 static bool needs_rollup(struct rollup_pass *pass,
                          const struct rollup_file *source) {
     const struct rollup_file *current =
         rollup_list_match(&pass->rollups, source);
 
     return source->last_day < pass->today &&
-           (current == NULL || (current->size == 0 && pass->is_required));
+           (current == NULL ||
+            (current->size == 0 ? pass->is_required
+                                : is_damaged(pass, current)));
 }
 
 static void visit_sources(struct rollup_pass *pass) {
@@ -138,6 +157,7 @@ int rollup_recover(const char *state, const char *stream, struct fault *fault) {
 int rollup_update(const char *state, const char *stream, int64_t now_s,
                   unsigned keep_days, struct fault *fault) {
     struct rollup_pass pass = {.today = segment_day(now_s),
+                               .hour = (unsigned)((uint64_t)now_s / 3600 % 24),
                                .is_required = keep_days != 0,
                                .fault = fault};
     uint32_t oldest_day =

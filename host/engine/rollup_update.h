@@ -10,7 +10,7 @@
 
 /*
  * Undoes what an interrupted deletion has done to the rollups. Call it before
- * compaction, which would otherwise make the rows of their sources count twice.
+ * their sources can change, or the rows of those would count twice.
  */
 int rollup_recover(const char *state, const char *stream, struct fault *fault);
 /*

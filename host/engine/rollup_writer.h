@@ -10,8 +10,9 @@
 #include "time_zone.h"
 
 /*
- * Both create `path` durably. Unless the rollup `is_required`, the file is empty
- * if the source has few rows per hour. QRES_E_FOUND: a source has been replaced.
+ * Both create `path` durably. Unless the rollup `is_required`, the file is
+ * empty if the source has few rows per hour. QRES_E_FOUND: a source has been
+ * replaced.
  */
 int rollup_write_segment(const char *path, const struct segment_list *list,
                          size_t index, bool is_required, struct fault *fault);

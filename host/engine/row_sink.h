@@ -20,6 +20,9 @@ struct row_sink {
     /* `values` has each requested field, and nulls for missing ones. */
     int (*put_row)(struct row_sink *sink, int64_t time_ns,
                    const struct series_value *values);
+    /* The same for consecutive rows whose only field is a float; or NULL. */
+    int (*put_floats)(struct row_sink *sink, const int64_t *times_ns,
+                      const double *values, size_t count);
     /* The same for some of the rows of an hour, if rollups were requested. */
     int (*put_hour)(struct row_sink *sink, int64_t hour_ns,
                     const struct hour_rollup *rollups);

@@ -26,7 +26,9 @@ struct row_sorter {
 struct row_request row_sorter_open(struct row_sorter *sorter,
                                    const struct row_request *output,
                                    bool is_descending);
-/* Arranges the rows by key, then by time. `order` lists the numbers of `keys`. */
+/*
+ * Arranges the rows by key, then by time. `order` lists the numbers of `keys`.
+ */
 int row_sorter_group(struct row_sorter *sorter, const uint32_t *order);
 /* Passes on the rows so far. */
 int row_sorter_flush(struct row_sorter *sorter);

@@ -97,12 +97,43 @@ static inline void clear_values(const struct unordered_scan *scan) {
 
 /* ---- rows that cannot merge --------------------------------------------- */
 
+static int pass_floats(struct unordered_scan *scan,
+                       const struct segment_batch *batch, size_t first,
+                       size_t end) {
+    struct row_sink *sink = scan->request->sink;
+    const struct qres_cells cells = batch->cells[0];
+    const int64_t *times = batch->times->values;
+    int result = QRES_OK;
+
+    while (first < end && result == QRES_OK) {
+        bool is_inside = has_time(&scan->direct, times[first]);
+        const struct ns_range same = scan->direct.same;
+        size_t row = first;
+
+        while (row < end && ns_range_has(same, times[row]) &&
+               batch_is_present(&cells, row)) {
+            row++;
+        }
+        if (is_inside && row != first) {
+            result = sink->put_floats(sink, times + first,
+                                      (const double *)cells.values + first,
+                                      row - first);
+        }
+        first = row + (row == first);
+    }
+    return result;
+}
+
 static int pass_rows(struct unordered_scan *scan,
                      const struct segment_batch *batch, uint64_t first,
                      uint64_t end) {
     struct row_sink *sink = scan->request->sink;
     int result = QRES_OK;
 
+    if (sink->put_floats != NULL && batch->column_count == 1 &&
+        batch->columns[0].type == SERIES_FLOAT) {
+        return pass_floats(scan, batch, (size_t)first, (size_t)end);
+    }
     for (uint64_t row = first; row < end && result == QRES_OK; row++) {
         int64_t time_ns = segment_integer_at(batch->times, row);
         bool has_value = scan->request->fields->count == 0;

@@ -57,7 +57,9 @@ static int open_file(struct snapshot_opening *opening,
     return result == QRES_OK ? query_control_check(opening->control) : result;
 }
 
-/* A rollup that cannot be opened is ignored, because its source has the rows. */
+/*
+ * A rollup that cannot be opened is ignored, because its source has the rows.
+ */
 static void open_rollup(struct snapshot_opening *opening,
                         struct segment_reader *reader,
                         const struct rollup_file *source) {

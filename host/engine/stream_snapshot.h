@@ -30,7 +30,9 @@ struct stream_snapshot {
     struct logged_rows logged;
     struct archive_list paths;
     unsigned pinned_count;
-    /* Set by a read whose range has rollups of deleted rows that it cannot use. */
+    /*
+     * Set by a read whose range has rollups of deleted rows that it cannot use.
+     */
     bool omits_expired;
 };
 

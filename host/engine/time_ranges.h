@@ -59,7 +59,9 @@ void time_ranges_add(struct time_ranges *set, struct ns_range range);
 /* Adds the parts of `range` that are inside, or else outside, `other`. */
 void time_ranges_add_parts(struct time_ranges *set, struct ns_range range,
                            const struct time_ranges *other, bool are_inside);
-/* Returns whether the set has a time. `same` gets the range where that holds. */
+/*
+ * Returns whether the set has a time. `same` gets the range where that holds.
+ */
 bool time_ranges_find(const struct time_ranges *set, int64_t time_ns,
                       struct ns_range *same);
 bool time_ranges_overlap(const struct time_ranges *set, struct ns_range range);

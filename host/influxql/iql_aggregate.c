@@ -10,12 +10,6 @@
 
 #define COMPACTION_MIN 64 /* points */
 
-/* count(), sum() and mean(). */
-struct total {
-    uint64_t count;
-    struct wide_sum sum;
-};
-
 /* stddev(), by Welford's method. */
 struct moments {
     uint64_t count;
@@ -46,7 +40,7 @@ static bool has_list(const struct iql_call *call) {
 size_t iql_state_size(const struct iql_call *call) {
     enum iql_function_id id = id_of(call);
 
-    return id <= FN_MEAN       ? sizeof(struct total)
+    return id <= FN_MEAN       ? sizeof(struct iql_total)
            : id == FN_SPREAD   ? sizeof(struct extremes)
            : id == FN_STDDEV   ? sizeof(struct moments)
            : id == FN_INTEGRAL ? 0
@@ -191,7 +185,9 @@ static bool has_same_tags(const struct iql_input *input,
     return true;
 }
 
-/* The list has the best points, best first, and one at most for each tag value. */
+/*
+ * The list has the best points, best first, and one at most for each tag value.
+ */
 static void add_ranked(const struct iql_input *input, struct point_list *list,
                        const struct iql_point *point) {
     enum iql_function_id id = id_of(input->call);
@@ -235,7 +231,9 @@ static void add_listed(const struct iql_input *input, struct point_list *list,
     }
 }
 
-/* The most frequent value of a sorted list. Among repeated ones, the earliest. */
+/*
+ * The most frequent value of a sorted list. Among repeated ones, the earliest.
+ */
 static size_t find_mode(const struct iql_point *points, size_t count) {
     size_t best = 0;
     size_t best_count = 1;
@@ -335,7 +333,7 @@ void iql_aggregate_add(const struct iql_input *input, void *state,
     enum iql_function_id id = id_of(input->call);
 
     if (id <= FN_MEAN) {
-        struct total *total = state;
+        struct iql_total *total = state;
 
         total->count++;
         if (id != FN_COUNT) {
@@ -355,7 +353,7 @@ void iql_aggregate_merge(const struct iql_input *input, void *state,
     enum iql_function_id id = id_of(input->call);
 
     if (id <= FN_MEAN) {
-        struct total *total = state;
+        struct iql_total *total = state;
 
         total->count +=
             rollup->count +
@@ -373,7 +371,7 @@ void iql_aggregate_merge(const struct iql_input *input, void *state,
 }
 
 static struct series_value finish_total(const struct iql_call *call,
-                                        const struct total *total) {
+                                        const struct iql_total *total) {
     if (id_of(call) == FN_COUNT) {
         return value_of_integer((int64_t)total->count);
     }
@@ -394,7 +392,7 @@ void iql_aggregate_finish(const struct iql_input *input, void *state,
     size_t count = 0;
 
     if (id <= FN_MEAN) {
-        count = ((struct total *)state)->count != 0;
+        count = ((struct iql_total *)state)->count != 0;
         result.value =
             count == 0 ? NULL_VALUE : finish_total(input->call, state);
     } else if (id == FN_SPREAD) {

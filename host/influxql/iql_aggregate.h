@@ -37,6 +37,12 @@ struct iql_input {
     const struct iql_scope *scope;
 };
 
+/* The state of count(), sum() and mean(). */
+struct iql_total {
+    uint64_t count;
+    struct wide_sum sum;
+};
+
 size_t iql_state_size(const struct iql_call *call);
 /* The value has one of the accepted types. */
 void iql_aggregate_add(const struct iql_input *input, void *state,

@@ -9,7 +9,10 @@
 /* What an expression refers to. */
 enum { USES_TAG = 1, USES_FIELD = 2, USES_RESULT = 4 };
 
-/* A field takes precedence over a tag. In a condition, an unknown name is a tag. */
+/*
+ * A field takes precedence over a tag. In a condition, an unknown name is a
+ * tag.
+ */
 static unsigned bind_name(struct iql_plan *plan, struct iql_node *node,
                           bool is_condition) {
     bool is_field =
@@ -143,7 +146,9 @@ static void set_binary_type(struct iql_plan *plan, struct iql_node *node) {
 
 /* ---- conditions --------------------------------------------------------- */
 
-/* The only text that /^TEXT$/ matches, as dashboards write a variable; or "". */
+/*
+ * The only text that /^TEXT$/ matches, as dashboards write a variable; or "".
+ */
 static struct qres_cell literal_of(struct iql_query *query,
                                    struct qres_cell pattern) {
     uint8_t *text = iql_allocate(query, pattern.size, NULL);

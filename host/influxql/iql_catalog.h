@@ -9,7 +9,9 @@
 #include "iql_syntax.h"
 #include "stream_snapshot.h"
 
-/* Adds the measurements that a name or regular expression selects; NULL: all. */
+/*
+ * Adds the measurements that a name or regular expression selects; NULL: all.
+ */
 void iql_catalog_find(struct iql_query *query, const struct iql_node *pattern,
                       struct name_table *names);
 /* Whether a measurement has rows outside the log. It opens no file. */

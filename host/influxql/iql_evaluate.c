@@ -87,7 +87,10 @@ static bool is_true(struct series_value value) {
     return value.type == SERIES_BOOLEAN && value.integer != 0;
 }
 
-/* Strings and Booleans have no order, and values of different kinds no relation. */
+/*
+ * Strings and Booleans have no order, and values of different kinds no
+ * relation.
+ */
 static bool compare(enum iql_operator operation, const struct series_value *a,
                     const struct series_value *b) {
     int order = value_compare(a, b);

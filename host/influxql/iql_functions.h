@@ -77,7 +77,9 @@ static inline bool iql_accepts(const struct iql_function *function,
     return ((NUMERIC_TYPES | function->other_types) >> type & 1) != 0;
 }
 
-/* Sets the function of a call and checks its arguments. False after an error. */
+/*
+ * Sets the function of a call and checks its arguments. False after an error.
+ */
 bool iql_resolve_call(struct iql_query *query, struct iql_node *call);
 /* The last argument of a call; null if it has only one. */
 struct series_value iql_parameter(const struct iql_node *call);

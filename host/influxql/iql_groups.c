@@ -211,10 +211,10 @@ static size_t place_bucket(const struct iql_plan *plan, struct iql_group *group,
 }
 
 uint8_t *iql_group_bucket(const struct iql_plan *plan, struct iql_group *group,
-                          int64_t start_ns) {
+                          struct ns_range range) {
     uint8_t *added;
 
-    group->current = place_bucket(plan, group, start_ns);
+    group->current = place_bucket(plan, group, range.first);
     if (group->current < group->bucket_count) {
         return iql_bucket_at(plan, group, group->current);
     }
@@ -223,7 +223,7 @@ uint8_t *iql_group_bucket(const struct iql_plan *plan, struct iql_group *group,
             ? iql_append_zeros(plan->query, &group->buckets, plan->bucket_size)
             : NULL;
     if (added != NULL) {
-        memcpy(added, &start_ns, sizeof start_ns);
+        memcpy(added, &range, sizeof range);
         group->bucket_count++;
     }
     return added;

@@ -21,7 +21,7 @@ struct iql_group {
     uint64_t row_count;
     struct iql_row *previous; /* for fill(previous) */
     struct qres_buffer
-        buckets; /* each has its time, then the states of the calls */
+        buckets; /* each has its range, then the states of the calls */
     size_t bucket_count;
     size_t sorted_count;        /* the first buckets, which are in time order */
     struct name_table unsorted; /* the times of the others */
@@ -56,6 +56,10 @@ static inline uint8_t *iql_bucket_at(const struct iql_plan *plan,
     return group->buckets.data + index * plan->bucket_size;
 }
 
+static inline struct ns_range iql_bucket_range(const void *bucket) {
+    return *(const struct ns_range *)bucket;
+}
+
 static inline int64_t iql_bucket_time(const void *bucket) {
     return *(const int64_t *)bucket;
 }
@@ -64,7 +68,7 @@ static inline int64_t iql_bucket_time(const void *bucket) {
 struct iql_key iql_groups_find(struct iql_groups *groups, struct qres_cell key);
 /* Finds or adds a bucket, which is valid until the next call; or NULL. */
 uint8_t *iql_group_bucket(const struct iql_plan *plan, struct iql_group *group,
-                          int64_t start_ns);
+                          struct ns_range range);
 /* Sorts the buckets by time. No more can be added. */
 void iql_group_sort(const struct iql_plan *plan, struct iql_group *group);
 void iql_groups_free(struct iql_groups *groups);

@@ -127,7 +127,7 @@ static void check_call(struct iql_plan *plan, const struct iql_call *call) {
 static void plan_calls(struct iql_plan *plan) {
     enum iql_fill fill = plan->statement->fill;
 
-    plan->bucket_size = sizeof(int64_t); /* its time */
+    plan->bucket_size = sizeof(struct ns_range);
     for (size_t i = 0; i < iql_call_count(plan); i++) {
         struct iql_call *call = &iql_calls(plan)[i];
 
@@ -206,7 +206,10 @@ static unsigned larger(unsigned a, unsigned b) {
 
 /* NOLINTBEGIN(misc-no-recursion): bounded by the limits of iql_syntax.h */
 
-/* Resolves the calls in a list, and returns the most buckets that one reads back. */
+/*
+ * Resolves the calls in a list, and returns the most buckets that one reads
+ * back.
+ */
 static unsigned resolve_calls(struct iql_query *query, struct iql_node *node) {
     unsigned most = 0;
 

@@ -14,7 +14,9 @@
 #define IQL_COLUMN_MAX    8192 /* of a statement */
 #define IQL_TAG_HINT_MAX  8
 
-/* An aggregate of a field, transformations of it, or the one inside the others. */
+/*
+ * An aggregate of a field, transformations of it, or the one inside the others.
+ */
 struct iql_call {
     const struct iql_node *argument;
     const struct iql_node *aggregate;                     /* or NULL */
@@ -99,7 +101,9 @@ void iql_plan_columns(struct iql_plan *plan);
 
 /* ---- iql_bind.c --------------------------------------------------------- */
 
-/* Gives slots and types to the columns and the condition, and lists the calls. */
+/*
+ * Gives slots and types to the columns and the condition, and lists the calls.
+ */
 void iql_bind(struct iql_plan *plan);
 
 #endif

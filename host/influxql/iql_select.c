@@ -107,7 +107,9 @@ static void read_measurement(const struct iql_plan *plan,
     plan->query->omits_expired |= snapshot->omits_expired;
 }
 
-/* Puts a sorter before the sink of a demand if one `is_needed` for its order. */
+/*
+ * Puts a sorter before the sink of a demand if one `is_needed` for its order.
+ */
 static void open_sorter(struct row_sorter *sorter, struct demand *demand,
                         bool is_needed) {
     struct row_request request = row_sorter_open(

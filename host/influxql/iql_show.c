@@ -11,7 +11,9 @@
 #define DATABASE_DEFAULT "qres"
 #define COLUMN_COUNT_MAX 5
 
-/* Collects the distinct rows of a result, with NUL bytes between their cells. */
+/*
+ * Collects the distinct rows of a result, with NUL bytes between their cells.
+ */
 struct listing {
     struct row_sink sink;
     struct iql_query *query;

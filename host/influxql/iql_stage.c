@@ -185,15 +185,23 @@ static int pass_row(struct row_sink *sink, int64_t time_ns,
 
 /* ---- rows that are aggregated ------------------------------------------- */
 
+/* A row is mostly in the bucket of the previous row, or in the one after it. */
 static inline bool find_bucket(struct iql_stage *stage, int64_t time_ns) {
-    if (!ns_range_has(stage->bucket_range, time_ns)) {
-        stage->bucket_range = iql_bucket(&stage->plan->buckets, time_ns);
-        stage->bucket = NULL;
+    struct iql_group *group = stage->group;
+
+    if (stage->bucket != NULL &&
+        ns_range_has(iql_bucket_range(stage->bucket), time_ns)) {
+        return true;
     }
-    if (stage->bucket == NULL) {
-        stage->bucket = iql_group_bucket(stage->plan, stage->group,
-                                         stage->bucket_range.first);
+    if (stage->bucket != NULL && group->current + 1 < group->bucket_count &&
+        ns_range_has(iql_bucket_range(stage->bucket + stage->plan->bucket_size),
+                     time_ns)) {
+        stage->bucket += stage->plan->bucket_size;
+        group->current++;
+        return true;
     }
+    stage->bucket = iql_group_bucket(
+        stage->plan, group, iql_bucket(&stage->plan->buckets, time_ns));
     return stage->bucket != NULL;
 }
 
@@ -227,6 +235,30 @@ static int aggregate_row(struct row_sink *sink, int64_t time_ns,
     return iql_result(plan->query);
 }
 
+/* The most common panel has one count, sum or mean, and conditions on tags. */
+static bool is_plain_total(const struct iql_plan *plan) {
+    const struct iql_call *call = iql_calls(plan);
+
+    return plan->has_aggregates && iql_call_count(plan) == 1 &&
+           plan->row_condition == NULL &&
+           call->aggregate->function->id <= FN_MEAN &&
+           call->argument->kind == IQL_FIELD && call->argument->cast == 0;
+}
+
+static int add_to_totals(struct row_sink *sink, const int64_t *times_ns,
+                         const double *values, size_t count) {
+    struct iql_stage *stage = (struct iql_stage *)sink;
+    size_t offset = iql_calls(stage->plan)->offset;
+
+    for (size_t i = 0; i < count && find_bucket(stage, times_ns[i]); i++) {
+        struct iql_total *total = (void *)(stage->bucket + offset);
+
+        total->count++;
+        wide_sum_add_real(&total->sum, values[i]);
+    }
+    return iql_result(stage->plan->query);
+}
+
 static int aggregate_hour(struct row_sink *sink, int64_t hour_ns,
                           const struct hour_rollup *rollups) {
     struct iql_stage *stage = (struct iql_stage *)sink;
@@ -255,11 +287,11 @@ bool iql_stage_open(struct iql_stage *stage, const struct iql_plan *plan,
     *stage = (struct iql_stage){
         .sink = {.select_key = select_key,
                  .put_row = plan->has_aggregates ? aggregate_row : pass_row,
+                 .put_floats = is_plain_total(plan) ? add_to_totals : NULL,
                  .put_hour = aggregate_hour},
         .plan = plan,
         .has_one_group = true,
         .groups.plan = plan,
-        .bucket_range = NO_TIME,
         .output = output->sink,
         .column_count = count};
     stage->columns = iql_allocate(plan->query, count * sizeof(void *), NULL);

@@ -19,7 +19,6 @@ struct iql_stage {
     struct iql_groups groups;
     struct iql_group *group; /* of the current key */
     struct iql_scope scope;
-    struct ns_range bucket_range;
     uint8_t *bucket; /* of the last row; or NULL */
 
     struct row_sink *output;
@@ -32,7 +31,9 @@ struct iql_stage {
 
 /* ---- iql_stage.c -------------------------------------------------------- */
 
-/* A subquery outputs the columns that `output` requests. False after an error. */
+/*
+ * A subquery outputs the columns that `output` requests. False after an error.
+ */
 bool iql_stage_open(struct iql_stage *stage, const struct iql_plan *plan,
                     const struct row_request *output);
 /* The number of fill() in a type; null for any other kind of fill. */

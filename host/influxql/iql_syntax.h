@@ -123,7 +123,9 @@ struct iql_statement {
     struct iql_statement *next;
 };
 
-/* The statements of the request. They are valid only if the query has no error. */
+/*
+ * The statements of the request. They are valid only if the query has no error.
+ */
 struct iql_statement *iql_parse(struct iql_query *query);
 
 /* Both return NULL after any error. */

@@ -197,10 +197,35 @@ static struct ns_range follow_clock(const struct iql_buckets *buckets,
         ns_add(to_utc(buckets->zone, ns_add(local_ns, interval)), -1)};
 }
 
+/* A change of the clock also ends a bucket of an hour or less. */
+static struct ns_range split_at_change(const struct iql_buckets *buckets,
+                                       struct ns_range bucket,
+                                       int64_t time_ns) {
+    int64_t shift = -buckets->offset_ns;
+    int64_t before = offset_ns(buckets->zone, ns_add(bucket.first, shift));
+    int64_t after = offset_ns(buckets->zone, ns_add(bucket.last, shift));
+    struct ns_range change = bucket;
+
+    if ((after - before) % buckets->interval_ns == 0) {
+        return bucket;
+    }
+    while (change.last - change.first > 1) {
+        int64_t middle = change.first + (change.last - change.first) / 2;
+
+        *(offset_ns(buckets->zone, ns_add(middle, shift)) == before
+              ? &change.first
+              : &change.last) = middle;
+    }
+    return time_ns <= change.first
+               ? (struct ns_range){bucket.first, change.first}
+               : (struct ns_range){change.last, bucket.last};
+}
+
 struct ns_range iql_bucket(const struct iql_buckets *buckets, int64_t time_ns) {
     int64_t interval = buckets->interval_ns;
     int64_t shifted = ns_add(time_ns, -buckets->offset_ns);
     int64_t local = ns_add(shifted, offset_ns(buckets->zone, shifted));
+    struct ns_range fixed;
     int64_t elapsed;
 
     if (interval == 0) {
@@ -217,8 +242,10 @@ struct ns_range iql_bucket(const struct iql_buckets *buckets, int64_t time_ns) {
             return bucket;
         }
     }
-    return (struct ns_range){ns_add(time_ns, -elapsed),
-                             ns_add(time_ns, interval - 1 - elapsed)};
+    fixed = (struct ns_range){ns_add(time_ns, -elapsed),
+                              ns_add(time_ns, interval - 1 - elapsed)};
+    return buckets->zone == NULL ? fixed
+                                 : split_at_change(buckets, fixed, time_ns);
 }
 
 bool iql_buckets_are_hourly(const struct iql_buckets *buckets,

@@ -14,7 +14,10 @@ struct iql_buckets {
     const struct time_zone *zone;
 };
 
-/* Removes the comparisons of `time` from the condition, and returns their range. */
+/*
+ * Removes the comparisons of `time` from the condition, and returns their
+ * range.
+ */
 struct ns_range iql_take_time_range(struct iql_query *query,
                                     struct iql_statement *statement);
 /* Applies the arguments of time(). */

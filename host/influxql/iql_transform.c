@@ -119,7 +119,9 @@ static void end_bucket(struct iql_query *query, struct iql_history *history) {
     history->sum = (struct wide_sum){0};
 }
 
-/* As in InfluxDB, the area of empty buckets goes to the next one with a point. */
+/*
+ * As in InfluxDB, the area of empty buckets goes to the next one with a point.
+ */
 void iql_integral_add(const struct iql_input *input,
                       struct iql_history *history,
                       const struct iql_point *point) {

@@ -172,6 +172,12 @@ if(http_server)
   endif()
   qres_test(daemon.influx LABELS cli COMMAND ${Python3_EXECUTABLE}
     ${CMAKE_CURRENT_SOURCE_DIR}/test_influx.py ${PROJECT_BINARY_DIR})
+  if(pcre2)
+    foreach(name influxql influxql_reference rollups)
+      qres_test(daemon.${name} LABELS cli COMMAND ${Python3_EXECUTABLE}
+        ${CMAKE_CURRENT_SOURCE_DIR}/test_${name}.py ${PROJECT_BINARY_DIR})
+    endforeach()
+  endif()
   qres_test(long.influx LABELS long:influx TIMEOUT 7200
     COMMAND ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/test_influx.py
             ${PROJECT_BINARY_DIR} 1000 kills_lose_and_duplicate_nothing)

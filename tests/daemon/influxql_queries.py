@@ -76,8 +76,8 @@ def late_lines():
 
 
 def aggregates():
-    names = "count sum mean min max first last spread median stddev".split()
-    for name, field in itertools.product(names, ("t", "energy")):
+    names = "count sum mean min max first last spread median stddev"
+    for name, field in itertools.product(names.split(), ("t", "energy")):
         select = f'SELECT {name}("{field}") FROM "autogen"."climate"'
         yield select
         yield f"{select} WHERE {DAYS} GROUP BY room"

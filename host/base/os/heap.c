@@ -10,14 +10,23 @@
 #ifdef __GLIBC__
 #include <malloc.h>
 
-#define LARGE 16384 /* bytes that come from the system, and go there again */
+#define LARGE    16384 /* bytes that come from the system, and go there again */
+#define RETAINED (32 << 20)
 
 void heap_share(void) {
     (void)mallopt(M_ARENA_MAX, 1);
     (void)mallopt(M_MMAP_THRESHOLD, LARGE);
     (void)mallopt(M_TRIM_THRESHOLD, LARGE);
 }
+
+void heap_retain(void) {
+    (void)mallopt(M_MMAP_THRESHOLD, RETAINED / 2);
+    (void)mallopt(M_TRIM_THRESHOLD, RETAINED);
+}
 #else
+void heap_retain(void) {
+}
+
 void heap_share(void) {
 }
 #endif

@@ -8,5 +8,9 @@
 
 /* Threads share one heap; else each keeps the most that it ever took. */
 void heap_share(void);
+/*
+ * For a short-lived process: freed memory is reused, which saves page faults.
+ */
+void heap_retain(void);
 
 #endif

@@ -399,6 +399,9 @@ void tending_trim(struct tending *tending, const struct settings *settings,
     struct retention_result result;
     struct fault fault = {0};
 
+    if (tending->clock_ms == 0) { /* before the first row */
+        visit_streams(settings, state, recover_rollups);
+    }
     watch_clock(tending, limits.now_s);
     if (tending->has_new_rollups && limits.rollup_days != 0) {
         tending->has_new_rollups = false;

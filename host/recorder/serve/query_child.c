@@ -13,6 +13,7 @@
 
 #include "archive_query.h"
 #include "forecast_report.h"
+#include "heap.h"
 #include "influxql.h"
 #include "wall_clock.h"
 
@@ -177,6 +178,7 @@ int influxql_print(char **words) {
     int result;
 
     (void)signal(SIGPIPE, SIG_DFL); /* the client may be gone */
+    heap_retain();
     (void)setrlimit(RLIMIT_CPU, &cpu_s);
     result = influxql_run(&request, &fault);
     if (!answer.is_begun) {

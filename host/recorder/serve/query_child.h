@@ -33,7 +33,9 @@ int forecast_print(char **words);
 #define INFLUXQL_OPTION         "--influxql-json"
 #define INFLUXQL_ARGUMENT_COUNT 7
 
-/* Like rows_print(), for InfluxQL. The error of a statement is in its result. */
+/*
+ * Like rows_print(), for InfluxQL. The error of a statement is in its result.
+ */
 int influxql_print(char **words);
 
 #endif

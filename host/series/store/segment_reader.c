@@ -5,6 +5,7 @@
  */
 #include "segment_reader.h"
 
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -38,11 +39,14 @@ static int fail(const struct segment_reader *reader, int result,
 
 static int fail_with(const struct segment_reader *reader,
                      const struct qres_error *error, struct fault *fault) {
-    const char *reason = strstr(error->text, ".qres: ");
+    const char *extension = strrchr(reader->path, '.');
+    char end[16];
+    const char *reason;
 
+    (void)snprintf(end, sizeof end, "%.12s: ", extension);
+    reason = strstr(error->text, end);
     return fail(reader, error->code,
-                reason != NULL ? reason + strlen(".qres: ") : error->text,
-                fault);
+                reason != NULL ? reason + strlen(end) : error->text, fault);
 }
 
 static int open_file(struct segment_reader *reader, struct fault *fault) {

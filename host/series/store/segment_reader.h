@@ -62,8 +62,8 @@ int segment_reader_open(struct segment_reader *reader,
 int segment_reader_open_path(struct segment_reader *reader, char *path,
                              bool is_pinned, struct fault *fault);
 /*
- * Adds rows to `set`, some in pieces, unless it is NULL. Opens the file again if
- * necessary.
+ * Adds rows to `set`, some in pieces, unless it is NULL. Opens the file again
+ * if necessary.
  */
 int segment_reader_group(struct segment_reader *reader,
                          const struct group_summary *group,

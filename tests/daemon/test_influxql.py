@@ -1,0 +1,273 @@
+#!/usr/bin/env python3
+"""test_influxql.py: InfluxQL's limits, access rules, command and large inputs.
+
+Usage: test_influxql.py BUILD [CASE...]. Prints TAP. The language itself is tested in
+test_influxql_reference.py.
+"""
+
+import base64
+import json
+import math
+import random
+import socket
+import subprocess
+import sys
+from concurrent.futures import ThreadPoolExecutor
+from urllib.parse import urlencode
+
+from test_influx import TOKEN, Influx
+from test_recorder import BUILD, main
+
+T0 = 1748736000  # 2025-06-01T00:00:00Z
+FORM = {"Content-Type": "application/x-www-form-urlencoded"}
+QUIET = ("--watch-days", "0", "--anomaly-sensitivity", "off")
+
+
+def command(state, text, *options):
+    return subprocess.run(
+        [BUILD / "qres", "query", "--state", state, "--influxql", text, *options],
+        capture_output=True,
+        text=True,
+        check=False,
+    )
+
+
+def result(state, text):
+    done = command(state, text, "--json")
+    assert done.returncode == 0, done.stderr
+    return json.loads(done.stdout)["results"][0]
+
+
+def values(state, text):
+    """The rows of all series, without their times."""
+    series = result(state, text).get("series", [])
+    return [row[1:] for each in series for row in each["values"]]
+
+
+def post(server, text, path="/query?epoch=s", headers=None):
+    form = urlencode({"q": text})
+    response = server.ask("POST", path, form, {**FORM, **(headers or {})})
+    body = json.loads(response.text)
+    return response.status, body.get("results", [body])[0]
+
+
+def record(node, lines):
+    assert node.record("".join(f"{line}\n" for line in lines), *QUIET) == 0, node.said
+
+
+def errors_name_the_construct_or_limit(node):
+    server = Influx(node, "--max-query-points", "500")
+    server.write("\n".join(f"m,id={'a' * 40}! v={i} {T0 + i}" for i in range(600)))
+    for status, text, words in (
+        (400, "DROP MEASUREMENT m", "unsupported statement DROP MEASUREMENT"),
+        (400, "SHOW SERIES CARDINALITY", "statement SHOW SERIES CARDINALITY"),
+        (400, "EXPLAIN SELECT v FROM m", "unsupported statement EXPLAIN"),
+        (400, "SELECT v INTO n FROM m", "unsupported clause INTO"),
+        (400, "SELECT v FROM m WHERE v > $low", "variable $low"),
+        (400, "SELECT v\nFORM m", "found FORM, expected FROM at line 2, char 1"),
+        (400, "SELECT v FROM m tz('../passwd')", "unknown time zone"),
+        (400, "SELECT v FROM m" + " " * 65536, "length limit"),
+        (400, "SELECT " + "(" * 9000, "nesting limit of 64"),
+        (400, "SELECT " + "v+" * 9000, "limit of 1000 terms"),
+        (400, "SELECT v FROM (" * 900, "nesting limit of 8"),
+        (400, "SELECT " + "/v/," * 1001, "1000 regular expressions"),
+        (200, "SELECT holt_winters(v, 1, 1) FROM m", "function holt_winters()"),
+        (200, "SELECT meen(v) FROM m", 'did you mean "mean"'),
+        (200, "SELECT v FROM m WHERE time < 5 OR time > 9", "OR of time ranges"),
+        (200, "SELECT v FROM m WHERE id =~ /^(a+)+$/", "match limit"),
+        (200, "SELECT median(v) FROM m", "limit of 500 points"),
+        (200, "SELECT sum(v) FROM m GROUP BY time(1s) fill(none)", "500 points"),
+        (200, "SELECT sum(v) FROM m WHERE v = 1 GROUP BY time(1ns)", "500 points"),
+    ):
+        found, answer = post(server, text)
+        assert found == status and words in answer["error"], (text[:60], answer)
+        assert "series" not in answer
+    assert post(server, "SELECT v FROM m", "/query?epoch=week")[0] == 400
+    assert post(server, 'SELECT v FROM "../archive/m"') == (200, {"statement_id": 0})
+    assert len(post(server, "SELECT v FROM m")[1]["series"][0]["values"]) == 600
+    server.stop()
+
+
+def slow_query(server):
+    """Each of a million matches stays just within its limit."""
+    server.write("\n".join(f'slow s="{"a" * 14}!" {T0 + i}' for i in range(2000)))
+    return "SELECT count(s) FROM slow WHERE " + " OR ".join(["s =~ /^(a+)+$/"] * 500)
+
+
+def queries_time_out(node):
+    server = Influx(node, "--max-query-seconds", "1")
+    assert "query timeout" in post(server, slow_query(server))[1]["error"]
+    server.stop()
+
+
+def queries_wait_while_recording_continues(node):
+    server = Influx(node, "--max-query-seconds", "9999")
+    form = urlencode({"q": slow_query(server)})
+    request = (
+        f"POST /query HTTP/1.1\r\nHost: localhost\r\nContent-Length: {len(form)}\r\n"
+        f"Content-Type: {FORM['Content-Type']}\r\n\r\n{form}"
+    )
+
+    def occupy():
+        peers = [socket.create_connection(("127.0.0.1", server.port)) for _ in "123456"]
+        for peer in peers:
+            peer.sendall(request.encode())
+        node.wait_for(
+            lambda: server.ask("GET", "/api/v1/streams/n/samples").status > 500
+        )
+        return peers
+
+    peers = occupy()
+    assert server.write(f"m v=7 {T0}").status == 204
+    with ThreadPoolExecutor(24) as pool:
+        panels = pool.map(post, [server] * 24, ["SELECT v FROM m"] * 24)
+        for peer in reversed(peers):  # which cancels waiting and running queries
+            peer.close()
+        assert all(body["series"][0]["values"] == [[T0, 7]] for _, body in panels)
+    peers = occupy()
+    server.stop()
+
+
+def read_token_changes_nothing(node):
+    reader = "another-token-for-reading"
+    for name, token in (("write", TOKEN), ("read", reader)):
+        (node.folder / name).write_text(token)
+        (node.folder / name).chmod(0o600)
+    server = Influx(node, "--token-file", "write", "--read-token-file", "read")
+    assert server.write(f"m v=1 {T0}", f"/write?precision=s&p={TOKEN}").status == 204
+    basic = "Basic " + base64.b64encode(f"grafana:{reader}".encode()).decode()
+    for scheme in (f"Token {reader}", f"Bearer {reader}", basic):
+        header = {"Authorization": scheme}
+        assert "series" in post(server, "SELECT v FROM m", headers=header)[1]
+        assert post(server, "CREATE DATABASE d", headers=header)[0] == 403
+        assert server.write("m v=2", headers=header).status == 403
+    assert "series" in post(server, "SELECT v FROM m", f"/query?u=g&p={reader}")[1]
+    assert post(server, "SELECT v FROM m")[0] == 401
+    assert reader not in server.ask("GET", "/api/config", None, header).text
+    for route in json.loads(server.ask("GET", "/api", None, header).text)["routes"]:
+        if route.startswith("POST") and not route.endswith("/query"):
+            path = route.split()[1].replace("{name}", "m")
+            assert server.ask("POST", path, "m v=3", header).status == 403, route
+    server.stop()
+    assert values(node.state, "SELECT v FROM m") == [[1]]
+    for more, words in (
+        ([], "requires token-file"),
+        (["--token-file", "read"], "same"),
+    ):
+        assert node.record("", "--http", "0", "--read-token-file", "read", *more) != 0
+        assert words in node.said, node.said
+    server = Influx(node, "--http-read-only", "yes")
+    assert "series" in post(server, "SELECT v FROM m", "/api/v1/query")[1]
+    server.stop()
+
+
+def command_prints_tables(node):
+    record(node, [f'm,id=a\\,1 v=1.5,s="x" {T0}', f"m,id=b v=2 {T0}", f"n v=3 {T0}"])
+    text = "SELECT v, s FROM m GROUP BY id; SELECT sum(v) FROM /./"
+    assert command(node.state, text).stdout.splitlines() == [
+        "time,id,v,s",
+        '2025-06-01T00:00:00Z,"a,1",1.5,x',
+        "2025-06-01T00:00:00Z,b,2,",
+        "",
+        "time,measurement,sum",
+        "1970-01-01T00:00:00Z,m,3.5",
+        "1970-01-01T00:00:00Z,n,3",
+    ]
+    assert command(node.state, "SHOW MEASUREMENTS").stdout == "name\nm\nn\n"
+    output = node.folder / "out.jsonl"
+    assert command(node.state, text + "; SELECT f(v) FROM m", "-o", output).returncode
+    assert not output.exists()
+    assert command(node.state, "SELECT v FROM n", "-o", output).returncode == 0
+    assert json.loads(output.read_text()) == {"time": "2025-06-01T00:00:00Z", "v": 3}
+    assert "no rows" in command(node.state, "SELECT v FROM none").stderr
+    for options in (["m"], ["--last", "1h"], ["--npy"], ["--json", "--csv"]):
+        assert command(node.state, text, *options).returncode == 2
+    assert "state directory" in command(node.folder / "none", text).stderr
+    (segment,) = node.state.glob("archive/m/series/*.qres")
+    segment.write_bytes(segment.read_bytes()[:-40])
+    done = command(node.state, text)
+    assert done.returncode != 0 and segment.name in done.stderr and not done.stdout
+
+
+def plain_rows_are_fields(node):
+    text = (
+        "when,T (degC),note,n\n"
+        '2025-06-01 02:30:00,21.50,"a, ""b""",9007199254740993\n'
+        "2025-06-01 01:30:00,20.50,ok,1\n"
+        "2025-06-02 02:00:00,NA,ok,2\n"
+    )
+    record(node, [f"x,id=a n=5 {T0}"])
+    assert node.record(text, "--time-zone", "x=Europe/Berlin") == 0
+    server = Influx(node)
+    (series,) = post(server, 'SELECT "T (degC)", note, n FROM x')[1]["series"]
+    assert series["values"] == [
+        [T0 - 1800, 20.5, "ok", 1],
+        [T0, None, None, 5],
+        [T0 + 1800, 21.5, 'a, "b"', 9007199254740993],
+        [T0 + 86400, None, "ok", 2],
+    ]
+    server.stop()
+    assert values(node.state, "SELECT mean(/^T/), count(n) FROM x") == [[21, 4]]
+    assert values(node.state, "SELECT sum(n) FROM x WHERE note = 'ok'") == [[3]]
+
+
+def results_beyond_influxdb(node):
+    """The differences that docs/reference/influxql.md lists."""
+    record(
+        node,
+        [
+            f"m,id=a v=1i,n=-4i,u={2**63}u,f=1e16 {T0}",
+            f'm,id=a v="broken",n=8i,u=5u,f=1 {T0 + 30}',
+            f"m,id=a v=2.5,n=2i,f=-1e16 {T0 + 90}",
+        ],
+    )
+    for text, expected in (
+        ("count(v), sum(v), max(v), sum(f) FROM m", [[3, 3.5, 2.5, 1]]),
+        ("sum(u), min(u) - 7 FROM m", [[2**63 + 5, -2]]),
+        ("abs(n), exp(f) FROM m LIMIT 1", [[4, None]]),
+        ("integral(n) FROM m GROUP BY time(1m)", [[255], [105]]),
+        ("integral(n) FROM m ORDER BY time DESC", [[360]]),
+        (
+            f"sum(*) FROM (SELECT max(n) FROM m GROUP BY time(1m)) WHERE time > {T0}s",
+            [[10]],
+        ),
+    ):
+        assert values(node.state, "SELECT " + text) == expected, text
+
+
+def rows_exceed_the_sort_buffers(node):
+    """Two versions of every row overlap, in two months."""
+    chance = random.Random(45)
+    names = "abcdefghijklmnop"
+    rows = {}
+    for version in (names, names[:12]):
+        lines = []
+        for second in range(T0 - 1000, T0 + 35000):
+            fields = {name: chance.randrange(90) for name in version}
+            rows.setdefault(second, {}).update(fields)
+            text = ",".join(f"{name}={value}" for name, value in fields.items())
+            lines.append(f"m,id={second % 3} {text} {second}")
+        record(node, lines)
+    table = [list(fields.values()) for fields in rows.values()]
+    sums = [math.fsum(column) for column in zip(*table)]
+    assert values(node.state, "SELECT sum(*) FROM m") == [sums]
+    assert (
+        values(node.state, "SELECT *::field FROM m ORDER BY time DESC") == table[::-1]
+    )
+    by_id = [list(rows[at].values()) for at in sorted(rows, key=lambda at: at % 3)]
+    assert values(node.state, "SELECT * FROM m GROUP BY id") == by_id
+
+
+CASES = [
+    rows_exceed_the_sort_buffers,
+    errors_name_the_construct_or_limit,
+    queries_time_out,
+    queries_wait_while_recording_continues,
+    read_token_changes_nothing,
+    command_prints_tables,
+    plain_rows_are_fields,
+    results_beyond_influxdb,
+]
+
+if __name__ == "__main__":
+    sys.exit(main(CASES))
