@@ -95,10 +95,13 @@ def make_workload(points: list[Point], start_s: int) -> Workload:
     return Workload(batches, samples, {name: len(s) for name, s in series.items()})
 
 
+def start_of(now_s: int) -> int:
+    """The month is the 30 days before yesterday."""
+    return (now_s // 86400 - 1 - DAYS) * 86400
+
+
 def month(data: Path, corpus: Path, now_s: int) -> Workload:
-    """The 30 days before yesterday."""
-    start_s = (now_s // 86400 - 1 - DAYS) * 86400
-    return make_workload(list(real_points(data, corpus)), start_s)
+    return make_workload(list(real_points(data, corpus)), start_of(now_s))
 
 
 def fleet(data: Path, now_s: int) -> Workload:

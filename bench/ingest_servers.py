@@ -107,6 +107,7 @@ def measured(
 
 class Server:
     name = ""
+    pid = 0
 
     def __init__(self, directory: Path, build: Path) -> None:
         self.state = directory / "state"
@@ -150,6 +151,7 @@ class Server:
     @contextmanager
     def running(self, usage: Usage) -> Iterator[None]:
         with measured(self.command(), self.log, usage) as process:
+            self.pid = process.pid
             wait_for(self.is_listening)
             yield
             sample_memory(process.pid, usage)

@@ -42,7 +42,7 @@ regular and cover 30 days; each further 30 days of a recording become another de
 
 - Sizes are those of the files after a forced compaction and a clean shutdown:
   `qresd --tend`, `/internal/force_merge`, and for InfluxDB a full compaction after 5 s
-  without writes. They include indexes; `qresd` computes hourly data from the rows.
+  without writes. They include indexes and the rollups of `qresd`.
   Write-ahead logs and caches do not grow with the stored history. Nor does the state of
   the anomaly detectors, 944 bytes per series, which `anomaly-sensitivity = off` omits.
 - CPU time is user and system time from start to exit, with compaction and child
@@ -215,13 +215,16 @@ def judge(results: list[Result], samples: int) -> list[list[str]]:
     ]
 
 
-def write_page(results: list[Result], month: Workload) -> None:
-    samples = sum(month.samples.values())
+def describe_processor() -> str:
     models = [
         line.split(":")[1].strip()
         for line in Path("/proc/cpuinfo").read_text().splitlines()
         if line.startswith("model name")
     ]
+    return f"{len(models)} cores of {models[0]}" if models else platform.machine()
+
+
+def describe_servers() -> str:
     versions = subprocess.run(
         [
             "dpkg-query",
@@ -235,11 +238,14 @@ def write_page(results: list[Result], month: Workload) -> None:
         text=True,
         check=True,
     )
+    return " and ".join(versions.stdout.splitlines())
+
+
+def write_page(results: list[Result], month: Workload) -> None:
+    samples = sum(month.samples.values())
     page = PAGE.format(
-        processor=f"{len(models)} cores of {models[0]}"
-        if models
-        else platform.machine(),
-        versions=" and ".join(versions.stdout.splitlines()),
+        processor=describe_processor(),
+        versions=describe_servers(),
         samples=samples,
         data=table(
             ["Measurement", "Source", "Series", "Samples"],
