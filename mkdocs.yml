@@ -51,6 +51,7 @@ nav:
           - guides/receive-uplinks.md
           - guides/line-protocol.md
           - guides/query-the-recorder.md
+          - guides/grafana.md
           - guides/connect-other-systems.md
           - guides/monitor-the-recorder.md
           - guides/monitor-devices.md
@@ -93,6 +94,7 @@ nav:
       - reference/line-formats.md
       - reference/device-messages.md
       - reference/http-api.md
+      - reference/influxql.md
       - reference/metrics-and-events.md
       - reference/c-api.md
       - reference/python-api.md
@@ -136,6 +138,7 @@ nav:
           - contributing/design-queries.md
           - contributing/design-duckdb.md
           - contributing/design-series.md
+          - contributing/design-query-engine.md
           - contributing/design-uplink.md
           - contributing/design-nodes.md
           - contributing/design-swarm.md

@@ -27,7 +27,8 @@ Later versions may add keys to an object; existing keys keep their name and type
 
 If [`token-file`](configuration.md) is set, every request must carry the token, either
 as `Authorization: Bearer TOKEN` or as the password of Basic authentication with any
-user name. The server does not support TLS.
+user name. The token in `read-token-file` permits only GET requests and queries.
+The server does not support TLS.
 
 An error response contains an [Error](#error) object. The tables give its `code` in
 brackets. These errors apply to all routes:
@@ -38,7 +39,7 @@ brackets. These errors apply to all routes:
 | 401 | The token is missing or wrong (`token`). |
 | 403 | `Host` is not an IP address, `localhost`, the machine's name, `NAME.local`, the name given to `http` or one in `http-hosts` (`host`). |
 | 403 | The request comes from a page of another origin (`origin`). |
-| 403 | The method is POST and `http-read-only` is set (`read-only`). |
+| 403 | A POST request other than a query has the read-only token, or `http-read-only` is set (`read-only`). |
 | 404 | The path is neither a route nor a dashboard file (`path`). |
 | 405 | The route does not accept this method (`method`); `Allow` lists those that it accepts. |
 | 411 | `Content-Length` is invalid, or `Transfer-Encoding` is not `chunked` (`length`). |
