@@ -39,7 +39,8 @@ static uint8_t peek(const struct iql_lexer *lexer, size_t ahead) {
 }
 
 static bool has_pair(const struct iql_lexer *lexer, const char pair[2]) {
-    return peek(lexer, 0) == pair[0] && peek(lexer, 1) == pair[1];
+    return peek(lexer, 0) == (uint8_t)pair[0] &&
+           peek(lexer, 1) == (uint8_t)pair[1];
 }
 
 static bool is_digit(uint8_t byte) {

@@ -96,7 +96,7 @@ def manual_lists_every_option(work):
 
 def completes_options_and_choices(work):
     (work / "qresd.bash").write_text(run(work, "qresd", "help", "bash").stdout)
-    for words, expected in [("--kee", "--keep-days --keep-size"),
+    for words, expected in [("--kee", "--keep-days --keep-hours-days --keep-size"),
                             ("--stdin a --wat", "--watch-days"),
                             ("--preset p", "production"), ("--config q", "")]:
         script = (f". ./qresd.bash; COMP_WORDS=(qresd {words}); "
