@@ -19,22 +19,32 @@
 
 #include "archive.h"
 #include "archive_paths.h"
+#include "chunks.h"
 #include "folder.h"
 #include "qres/hash.h"
 
 #define NAME_SIZE     112
 #define NUMBER_COUNT  6 /* in a name */
 #define VERSION_INDEX 4
+#define HASHED_SIZE   4096 /* at the end of a file; part of the format */
 
 /* ---- sources ------------------------------------------------------------ */
 
-static uint32_t add_numbers(uint32_t version, uint64_t first, uint64_t second) {
-    uint8_t bytes[16];
+static void add_number(struct qres_blake3 *hash, uint64_t number) {
+    uint8_t bytes[sizeof number];
 
     for (unsigned i = 0; i < sizeof bytes; i++) {
-        bytes[i] = (uint8_t)((i < 8 ? first : second) >> 8 * (i % 8));
+        bytes[i] = (uint8_t)(number >> 8 * i);
     }
-    return qres_crc32c(version, bytes, sizeof bytes);
+    qres_blake3_push(hash, bytes, sizeof bytes);
+}
+
+static uint32_t version_of(const struct qres_blake3 *hash) {
+    uint8_t bytes[4];
+
+    qres_blake3_pull(hash, 0, bytes, sizeof bytes);
+    return (uint32_t)bytes[0] << 24 | (uint32_t)bytes[1] << 16 |
+           (uint32_t)bytes[2] << 8 | bytes[3];
 }
 
 bool rollup_is_successor(const struct segment *segment,
@@ -51,7 +61,9 @@ struct rollup_file rollup_of_segment(const struct segment_list *list,
                                .last_day = segment->last_day,
                                .first_sequence = segment->first_sequence,
                                .end_sequence = segment->end_sequence};
+    struct qres_blake3 hash;
 
+    qres_blake3_init(&hash);
     for (size_t i = index; i < list->count; i++) {
         const struct segment *other = &list->segments[i];
 
@@ -59,39 +71,51 @@ struct rollup_file rollup_of_segment(const struct segment_list *list,
             break;
         }
         if (i == index || rollup_is_successor(other, segment)) {
-            file.version =
-                add_numbers(file.version, other->end_sequence, other->size);
+            add_number(&hash, other->end_sequence);
+            add_number(&hash, other->size);
         }
     }
+    file.version = version_of(&hash);
     return file;
 }
 
 /* Returns whether the file at `prefix` and `suffix` exists. */
-static bool add_file(uint32_t *version, const char *prefix, size_t prefix_size,
-                     const char *suffix) {
-    struct stat facts = {0};
+static bool add_file(struct qres_blake3 *hash, const char *prefix,
+                     size_t prefix_size, const char *suffix) {
+    uint8_t end[HASHED_SIZE];
     char path[PATH_MAX];
-    bool exists;
+    ssize_t end_size = 0;
+    off_t size = 0;
+    int file;
 
     (void)snprintf(path, sizeof path, "%.*s%s", (int)prefix_size, prefix,
                    suffix);
-    exists = stat(path, &facts) == 0;
-    *version = add_numbers(*version, (uint64_t)facts.st_size,
-                           (uint64_t)facts.st_mtime);
-    return exists;
+    file = open(path, O_RDONLY | O_CLOEXEC);
+    if (file >= 0) {
+        size = lseek(file, 0, SEEK_END);
+        end_size = pread(file, end, sizeof end,
+                         size > HASHED_SIZE ? size - HASHED_SIZE : 0);
+        (void)close(file);
+    }
+    add_number(hash, (uint64_t)size);
+    if (end_size > 0) {
+        qres_blake3_push(hash, end, (size_t)end_size);
+    }
+    return file >= 0;
 }
 
 struct rollup_file rollup_of_day(const char *path, bool *has_tail) {
     const char *name = strrchr(path, '/') + 1;
-    struct rollup_file file = {
-        .first_day = archive_day_number(name),
-        .last_day = archive_day_number(name),
-        .version = qres_crc32c(0, (const uint8_t *)name, strlen(name))};
+    struct qres_blake3 hash;
 
-    (void)add_file(&file.version, path, strlen(path), "");
-    *has_tail = add_file(&file.version, path, strlen(path), "-tail");
-    (void)add_file(&file.version, path, (size_t)(name - path), "time-zone");
-    return file;
+    qres_blake3_init(&hash);
+    qres_blake3_push(&hash, name, strlen(name));
+    (void)add_file(&hash, path, strlen(path), "");
+    *has_tail = add_file(&hash, path, strlen(path), "-tail");
+    (void)add_file(&hash, path, (size_t)(name - path), "time-zone");
+    return (struct rollup_file){.first_day = archive_day_number(name),
+                                .last_day = archive_day_number(name),
+                                .version = version_of(&hash)};
 }
 
 /* ---- names -------------------------------------------------------------- */
@@ -221,6 +245,37 @@ void rollup_list_free(struct rollup_list *list) {
     free(list->directory);
     free(list->files);
     *list = (struct rollup_list){0};
+}
+
+bool rollup_is_intact(const char *directory, const struct rollup_file *file) {
+    char *path = rollup_path(directory, file);
+    struct fault fault = {0};
+    struct chunk_head head = {0};
+    uint8_t magic[QRES_MAGIC_SIZE] = {0};
+    struct input in;
+    size_t size;
+    bool is_open = path != NULL && input_open(&in, path, &fault) == QRES_OK;
+    bool is_intact =
+        is_open &&
+        input_read_at(&in, 0, magic, sizeof magic, &size, &fault) == QRES_OK &&
+        fault_magic(&fault, magic, "not a rollup") == QRES_OK;
+
+    for (uint64_t at = sizeof magic; is_intact && at < in.size;
+         at += head.size) {
+        struct qres_chunk_view view;
+        uint8_t *chunk =
+            chunk_head_read(&in, at, &head, &fault)
+                ? chunk_read(&in, at, (size_t)head.size, &view, &fault)
+                : NULL;
+
+        is_intact = chunk != NULL;
+        free(chunk);
+    }
+    if (is_open) {
+        input_close(&in);
+    }
+    free(path);
+    return is_intact && head.type == QRES_CHUNK_END;
 }
 
 int rollup_lock(const char *directory, bool waits) {

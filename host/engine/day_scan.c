@@ -8,9 +8,12 @@
 #include <errno.h>
 #include <math.h>
 #include <stdlib.h>
+#include <unistd.h>
 
 #include "day_rows.h"
+#include "json_text.h"
 #include "number.h"
+#include "rollup_list.h"
 #include "value_math.h"
 
 struct scanned_day {
@@ -31,6 +34,16 @@ static int report_damage(const struct day_file *file, struct fault *fault) {
                            strrchr(file->path, '/') + 1, file->damage.reason);
 }
 
+static bool is_deleted(const struct day_file *file) {
+    bool has_tail;
+
+    if (file->is_open) {
+        return false;
+    }
+    (void)rollup_of_day(file->path, &has_tail);
+    return !has_tail && access(file->path, F_OK) != 0;
+}
+
 static int open_day(struct scanned_day *day, struct day_file file,
                     struct ns_range range, struct fault *fault) {
     *day = (struct scanned_day){
@@ -39,6 +52,9 @@ static int open_day(struct scanned_day *day, struct day_file file,
     if (day_rows_add(&day->rows, file) != QRES_OK ||
         query_columns_open(&day->columns) != QRES_OK) {
         return QRES_E_MEMORY;
+    }
+    if (is_deleted(day_rows_file(&day->rows, 0))) {
+        return fault_set(fault, QRES_E_FOUND, "%s: no such file", file.path);
     }
     query_columns_next_source(&day->columns);
     query_columns_name_time(&day->columns, query_text("time"), query_text(""));
@@ -117,6 +133,21 @@ static struct series_value parse_literal(const char *literal) {
     return value_of_real(real);
 }
 
+/* One word among the readings of a day can make their column one of text. */
+static enum stored_kind classify(const struct query_cell *cell,
+                                 char literal[QRES_SHAPE_CELL_MAX]) {
+    enum stored_kind kind = query_cell_classify(cell, literal);
+    struct qres_cell text = query_cell_trim(cell->value.text);
+
+    if (kind != STORED_STRING || text.size >= QRES_SHAPE_CELL_MAX ||
+        !json_is_number(text.text, text.size)) {
+        return kind;
+    }
+    memcpy(literal, text.text, text.size);
+    literal[text.size] = '\0';
+    return STORED_LITERAL;
+}
+
 static int parse_row(struct scanned_day *day, struct qres_cell line,
                      uint32_t field_count) {
     const struct query_cell *cells;
@@ -131,7 +162,7 @@ static int parse_row(struct scanned_day *day, struct qres_cell line,
          i++) {
         struct series_value *value = &day->values[day->fields[cells[i].column]];
         char literal[QRES_SHAPE_CELL_MAX];
-        enum stored_kind kind = query_cell_classify(&cells[i], literal);
+        enum stored_kind kind = classify(&cells[i], literal);
 
         if (kind == STORED_LITERAL) {
             *value = parse_literal(literal);

@@ -2,7 +2,7 @@
  * day_scan.h: the rows of a daily file as typed values.
  *
  * Module: engine. The rows have no tags. Numbers are floats, except integers
- * that a float cannot hold.
+ * that a float cannot hold. QRES_E_FOUND: the file has been deleted.
  */
 #ifndef QRES_DAY_SCAN_H
 #define QRES_DAY_SCAN_H

@@ -12,7 +12,6 @@
 
 #include "archive.h"
 #include "folder.h"
-#include "qres-files.h"
 #include "query_time.h"
 #include "rollup_list.h"
 #include "rollup_writer.h"
@@ -71,16 +70,8 @@ static void write_rollup(struct rollup_pass *pass,
 /* Each rollup is verified once a day, while its rows can still replace it. */
 static bool is_damaged(const struct rollup_pass *pass,
                        const struct rollup_file *file) {
-    char *path = file->version % 24 == pass->hour
-                     ? rollup_path(pass->rollups.directory, file)
-                     : NULL;
-    struct qres_checked checked = {0};
-    struct qres_error error = {0};
-    int result =
-        path == NULL ? QRES_OK : qres_verify(path, NULL, &checked, &error);
-
-    free(path);
-    return result != QRES_OK && result != QRES_E_FOUND;
+    return file->version % 24 == pass->hour &&
+           !rollup_is_intact(pass->rollups.directory, file);
 }
 
 static bool needs_rollup(struct rollup_pass *pass,

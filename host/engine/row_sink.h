@@ -42,6 +42,7 @@ enum row_order {
 struct query_control {
     struct fault fault;
     unsigned timeout_s; /* 0: no limit */
+    uint64_t spill_max; /* bytes of rows that a sorter holds; 0: no limit */
     int64_t start_ms;
     unsigned step_count;
 };

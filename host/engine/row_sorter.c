@@ -25,6 +25,7 @@ static int put_row(struct row_sink *sink, int64_t time_ns,
                    const struct series_value *values) {
     struct row_sorter *sorter = (struct row_sorter *)sink;
     size_t count = sorter->value_count;
+    struct query_control *control = sorter->output.control;
     const struct queued_row row = {
         .time_ns = sorter->is_descending ? -1 - time_ns : time_ns,
         .origin = sorter->key,
@@ -38,8 +39,16 @@ static int put_row(struct row_sink *sink, int64_t time_ns,
     memcpy(sorter->record.data + row.size - sizeof time_ns, &time_ns,
            sizeof time_ns);
     sorter->size += sizeof row + row.size;
+    if (control->spill_max != 0 &&
+        sorter->size > ROW_QUEUE_BUDGET + control->spill_max) {
+        return fault_set(
+            &control->fault, QRES_E_LIMIT,
+            "the rows to sort exceed the limit of %llu bytes; select a shorter "
+            "time range or fewer columns, or remove GROUP BY",
+            (unsigned long long)(ROW_QUEUE_BUDGET + control->spill_max));
+    }
     return row_queue_add(&sorter->queue, row, sorter->record.data,
-                         &sorter->output.control->fault);
+                         &control->fault);
 }
 
 struct row_request row_sorter_open(struct row_sorter *sorter,

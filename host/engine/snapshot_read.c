@@ -98,10 +98,6 @@ static int read_unordered(struct stream_snapshot *snapshot,
                           const struct row_request *request) {
     int result = QRES_OK;
 
-    for (size_t i = 0; i < snapshot->retained_count && result == QRES_OK; i++) {
-        result = read_file(snapshot, NULL, &snapshot->retained[i], range, hours,
-                           request);
-    }
     for (size_t i = 0; i < snapshot->day_count && result == QRES_OK; i++) {
         struct snapshot_day *day = &snapshot->days[i];
 
@@ -197,20 +193,31 @@ static int read_periods(struct stream_snapshot *snapshot, struct ns_range range,
 int stream_snapshot_read(struct stream_snapshot *snapshot,
                          struct ns_range range, enum row_order order,
                          const struct row_request *request) {
-    struct ns_range hours = order == ROWS_UNORDERED && accepts_rollups(request)
-                                ? ns_range_inner_hours(range)
-                                : NO_TIME;
+    bool uses_rollups = order == ROWS_UNORDERED && accepts_rollups(request);
+    /* Calendar ranges end at 23:59:59, and no rows can complete that hour. */
+    struct ns_range hours =
+        uses_rollups
+            ? ns_range_inner_hours((struct ns_range){
+                  range.first, ns_add(range.last, SERIES_SECOND_NS - 1)})
+            : NO_TIME;
     int result = order == ROWS_UNORDERED
-                     ? read_unordered(snapshot, range, hours, request)
+                     ? read_unordered(snapshot, range,
+                                      uses_rollups ? ns_range_inner_hours(range)
+                                                   : NO_TIME,
+                                      request)
                      : read_periods(snapshot, range, order, request);
     bool needs_oldest = !request->sink->is_complete ||
                         order == ROWS_ASCENDING || order == ROWS_OLDEST_FIRST;
 
     snapshot->omits_expired = false;
-    for (size_t i = 0; i < snapshot->retained_count && needs_oldest; i++) {
+    for (size_t i = 0;
+         i < snapshot->retained_count && needs_oldest && result == QRES_OK;
+         i++) {
         struct ns_range expired = ns_range_clip(
             range, ns_range_outer_hours(segment_times(&snapshot->retained[i])));
 
+        result = read_file(snapshot, NULL, &snapshot->retained[i], range, hours,
+                           request);
         snapshot->omits_expired |=
             !ns_range_is_empty(expired) &&
             (expired.first < hours.first || expired.last > hours.last);

@@ -57,9 +57,7 @@ static int open_file(struct snapshot_opening *opening,
     return result == QRES_OK ? query_control_check(opening->control) : result;
 }
 
-/*
- * A rollup that cannot be opened is ignored, because its source has the rows.
- */
+/* A damaged rollup is ignored, because its source has the rows. */
 static void open_rollup(struct snapshot_opening *opening,
                         struct segment_reader *reader,
                         const struct rollup_file *source) {
@@ -68,6 +66,7 @@ static void open_rollup(struct snapshot_opening *opening,
     struct fault ignored = {0};
 
     if (file != NULL && file->size != 0 &&
+        rollup_is_intact(opening->rollups.directory, file) &&
         open_file(opening, reader,
                   rollup_path(opening->rollups.directory, file),
                   &ignored) != QRES_OK) {

@@ -8,6 +8,8 @@
 #include "iql_select.h"
 #include "iql_show.h"
 
+#define SPILL_PER_POINT 128 /* bytes */
+
 static void run_statement(struct iql_query *query,
                           struct iql_statement *statement,
                           struct iql_output *output) {
@@ -31,6 +33,7 @@ int influxql_run(const struct influxql_request *request, struct fault *fault) {
 
     QRES_ASSERT(request->write != NULL && request->epoch_ns >= 0);
     query_control_start(&query.control, request->timeout_s);
+    query.control.spill_max = SPILL_PER_POINT * request->point_max;
     statement = iql_parse(&query);
     for (; statement != NULL && iql_is_ok(&query);
          statement = statement->next) {

@@ -202,6 +202,12 @@ static unsigned bind(struct iql_plan *plan, struct iql_node *node,
             iql_fail(plan->query, "unsupported use of time in an expression; "
                                   "it can only be compared with a constant");
         }
+        if (is_condition && node->cast == 0 &&
+            series_compare_text(node->name, query_text("_name")) == 0) {
+            iql_fail(
+                plan->query,
+                "unsupported condition on _name; select measurements in FROM");
+        }
         return bind_name(plan, node, is_condition);
     }
     if (node->kind == IQL_WILDCARD || node->kind == IQL_REGEX) {
@@ -246,6 +252,12 @@ static void bind_terms(struct iql_plan *plan, struct iql_node *node) {
     if (node->kind == IQL_BINARY && node->operation == IQL_AND) {
         bind_terms(plan, node->left);
         bind_terms(plan, node->right);
+        return;
+    }
+    /* SHOW ignores `tag = true` in InfluxDB, and some dashboards rely on it. */
+    if (plan->statement->kind != IQL_SELECT && node->kind == IQL_BINARY &&
+        node->left->kind == IQL_NAME &&
+        node->right->value.type == SERIES_BOOLEAN) {
         return;
     }
     terms = (bind(plan, node, true) & USES_FIELD) != 0 ? &plan->row_condition

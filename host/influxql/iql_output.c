@@ -19,7 +19,8 @@
 static const char expired_warning[] =
     "retention has deleted rows in this time range; their rollups are used "
     "only "
-    "for count, sum, mean, min, max and spread over complete hours";
+    "for count, sum, mean, min, max and spread in buckets of complete UTC "
+    "hours";
 
 static enum influxql_format format_of(const struct iql_output *output) {
     return output->query->request->format;

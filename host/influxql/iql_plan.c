@@ -120,8 +120,18 @@ static void check_call(struct iql_plan *plan, const struct iql_call *call) {
         iql_fail(plan->query, "%s() cannot be combined with other functions",
                  function->name);
     }
-    plan->is_selector = iql_call_count(plan) == 1 &&
-                        iql_is_selector(function) && call->transform_count == 0;
+}
+
+/* Whether a call selects the same row as the first one. */
+static bool repeats_selector(const struct iql_call *call,
+                             const struct iql_call *first) {
+    return call->transform_count == 0 &&
+           iql_is_selector(call->aggregate->function) &&
+           (call == first ||
+            (call->aggregate->function == first->aggregate->function &&
+             call->argument->next == NULL &&
+             call->argument->kind == first->argument->kind &&
+             call->argument->slot == first->argument->slot));
 }
 
 static void plan_calls(struct iql_plan *plan) {
@@ -132,6 +142,8 @@ static void plan_calls(struct iql_plan *plan) {
         struct iql_call *call = &iql_calls(plan)[i];
 
         check_call(plan, call);
+        plan->is_selector = (i == 0 || plan->is_selector) &&
+                            repeats_selector(call, iql_calls(plan));
         call->offset = plan->bucket_size;
         plan->bucket_size += call->aggregate == NULL ? 0 : iql_state_size(call);
     }

@@ -30,8 +30,31 @@ static void release_regex(void *memory) {
     pcre2_code_free(regex->code);
 }
 
+/* Rewrites what only Go accepts: a leading ^*, and the hyphen in [\w-.]. */
+static struct qres_cell translate(struct iql_query *query,
+                                  struct qres_cell pattern) {
+    uint8_t *text = iql_allocate(query, 2 * pattern.size, NULL);
+    size_t at = pattern.size >= 2 && memcmp(pattern.text, "^*", 2) == 0 ? 2 : 0;
+    size_t size = 0;
+
+    while (text != NULL && at < pattern.size) {
+        bool is_escape = pattern.text[at] == '\\' && at + 2 < pattern.size;
+
+        text[size++] = pattern.text[at++];
+        if (is_escape) {
+            text[size++] = pattern.text[at++];
+        }
+        if (is_escape && pattern.text[at] == '-' &&
+            strchr("dDsSwW", pattern.text[at - 1]) != NULL) {
+            text[size++] = '\\';
+        }
+    }
+    return (struct qres_cell){text, size};
+}
+
 struct iql_regex *iql_regex_compile(struct iql_query *query,
                                     struct qres_cell pattern) {
+    struct qres_cell source = translate(query, pattern);
     struct iql_regex *regex = iql_allocate(query, sizeof *regex, release_regex);
     PCRE2_UCHAR message[120];
     PCRE2_SIZE offset;
@@ -46,7 +69,7 @@ struct iql_regex *iql_regex_compile(struct iql_query *query,
     }
     regex->pattern = pattern;
     regex->code = pcre2_compile(
-        pattern.text, pattern.size,
+        source.text, source.size,
         PCRE2_UTF | PCRE2_MATCH_INVALID_UTF | PCRE2_DOLLAR_ENDONLY |
             PCRE2_NO_AUTO_CAPTURE | PCRE2_NEVER_BACKSLASH_C,
         &error, &offset, NULL);

@@ -58,6 +58,7 @@ def record(node, lines):
 def errors_name_the_construct_or_limit(node):
     server = Influx(node, "--max-query-points", "500")
     server.write("\n".join(f"m,id={'a' * 40}! v={i} {T0 + i}" for i in range(600)))
+    server.write("\n".join(f"long v=1 {T0 + i}" for i in range(9000)))
     for status, text, words in (
         (400, "DROP MEASUREMENT m", "unsupported statement DROP MEASUREMENT"),
         (400, "SHOW SERIES CARDINALITY", "statement SHOW SERIES CARDINALITY"),
@@ -75,6 +76,8 @@ def errors_name_the_construct_or_limit(node):
         (200, "SELECT meen(v) FROM m", 'did you mean "mean"'),
         (200, "SELECT v FROM m WHERE time < 5 OR time > 9", "OR of time ranges"),
         (200, "SELECT v FROM m WHERE id =~ /^(a+)+$/", "match limit"),
+        (200, "SELECT v FROM m WHERE _name = 'm'", "condition on _name"),
+        (200, "SELECT " + "v," * 99 + "v FROM long GROUP BY id", "rows to sort"),
         (200, "SELECT median(v) FROM m", "limit of 500 points"),
         (200, "SELECT sum(v) FROM m GROUP BY time(1s) fill(none)", "500 points"),
         (200, "SELECT sum(v) FROM m WHERE v = 1 GROUP BY time(1ns)", "500 points"),
@@ -211,6 +214,12 @@ def plain_rows_are_fields(node):
     assert values(node.state, "SELECT sum(n) FROM x WHERE note = 'ok'") == [[3]]
 
 
+def one_word_does_not_hide_the_readings_of_a_day(node):
+    cells = ["about 1003.5", *["1003.25"] * 47]
+    record(node, ["time,p", *(f"{T0 + 3600 * i},{p}" for i, p in enumerate(cells))])
+    assert values(node.state, "SELECT sum(p) FROM x") == [[47 * 1003.25]]
+
+
 def results_beyond_influxdb(node):
     """The differences that docs/reference/influxql.md lists."""
     record(
@@ -266,6 +275,7 @@ CASES = [
     read_token_changes_nothing,
     command_prints_tables,
     plain_rows_are_fields,
+    one_word_does_not_hide_the_readings_of_a_day,
     results_beyond_influxdb,
 ]
 

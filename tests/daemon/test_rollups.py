@@ -5,6 +5,7 @@ Usage: test_rollups.py BUILD [CASE...]. Prints TAP.
 """
 
 import math
+import os
 import random
 import shutil
 import sys
@@ -132,6 +133,8 @@ def outlive_their_rows(node):
     expire(node, 11, *KEEP)
     assert not sources(node)
     model.check()
+    day = f"m WHERE time >= {T0}000ms AND time <= {T0 + DAY_S - 1}999ms"
+    assert values(node.state, HOURLY.format(day)) == model.expected("m")
     assert "messages" not in result(node.state, HOURLY.format("m"))
     assert "retention has deleted" in command(node.state, "SELECT v FROM m").stderr
     assert values(node.state, "SHOW TAG VALUES WITH KEY = id") == [["a"], ["b"]]
@@ -191,10 +194,24 @@ def damaged_rollups_are_written_again(node):
         data = bytearray(path.read_bytes())
         data[len(data) // 2] ^= 1
         path.write_bytes(data)
+    model.check()
     for hour in range(24):
         run_at(node, T0 + 3 * DAY_S + 3600 * hour, "", "--tend", *QUIET, *KEEP)
     expire(node, 9, *KEEP)
     assert not sources(node)
+    model.check()
+
+
+def restored_files_count_once(node):
+    model = Model(node)
+    model.add(1, range(0, DAY_S, 900))
+    maintain(node, 3, *KEEP)
+    backup = {path: path.read_bytes() for path in sources(node)}
+    expire(node, 9, *KEEP)
+    for path, data in backup.items():
+        assert not path.exists()
+        path.write_bytes(data)
+        os.utime(path, (T0, T0))
     model.check()
 
 
@@ -210,8 +227,12 @@ def queries_run_during_maintenance(node):
     with ThreadPoolExecutor(1) as pool:
         job = pool.submit(work)
         while not job.done():
-            model.check()
+            try:
+                model.check()
+            except AssertionError as error:  # daily files are not held open
+                assert "during the query; try again" in str(error)
         job.result()
+    model.check()
 
 
 def stored_rollups_stay_readable(node):
@@ -231,6 +252,7 @@ CASES = [
     running_recorder_summarises_before_keep_size,
     interrupted_deletion_counts_once,
     damaged_rollups_are_written_again,
+    restored_files_count_once,
     queries_run_during_maintenance,
     stored_rollups_stay_readable,
 ]
