@@ -8,6 +8,7 @@
 
 #include <uv.h>
 
+#include "alert_store.h"
 #include "fault.h"
 
 #define HOOK_TEXT_SIZE 400 /* of an event; more is cut */
@@ -42,6 +43,7 @@ struct hook {
     struct hook_quota device_events;
     struct hook_quota anomalies;
     struct hook_quota summaries;
+    struct alert_store alerts;
 };
 
 /* Passes every event to `on_event`, until its context is removed. */

@@ -13,6 +13,8 @@
 #define SILENCE_MIN_S   60
 #define SILENCE_FACTOR  10 /* times the longest pause so far */
 
+#define SILENCE_TEXT "no data received; check the device and its connection"
+
 /* Between inputs. Zeroed is a start. */
 struct pauses {
     int64_t max_s;

@@ -134,6 +134,7 @@ static void is_second(uv_timer_t *timer) {
     }
     source_set_tick(&recorder->set);
     learner_set_tick(&recorder->learners, &recorder->loop);
+    alert_store_tick(&recorder->hook.alerts, &recorder->loop);
     group_commit_tick(&recorder->group);
     for (size_t i = 0; i < recorder->set.count; i++) {
         was_busy |= recorder->set.sources[i].stream.is_busy;
@@ -233,6 +234,7 @@ int recorder_open(struct recorder *recorder) {
         .hook = &recorder->hook,
         .interval_ms = settings_sync_ms(&recorder->settings)};
     if (!recorder->is_test) {
+        alert_store_open(&recorder->hook.alerts, recorder->state);
         group_commit_open(&recorder->group);
     }
     bad = !init_sources(recorder) || !learner_set_open(&recorder->learners);
@@ -271,6 +273,7 @@ void recorder_close(struct recorder *recorder) {
     (void)uv_loop_close(&recorder->loop);
     forecast_sharing_free(recorder->forecast);
     tending_free(&recorder->tending);
+    alert_store_close(&recorder->hook.alerts);
     free(recorder->state);
     settings_free(&recorder->settings);
 }

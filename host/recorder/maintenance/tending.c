@@ -21,7 +21,10 @@
 #include "rollup_update.h"
 #include "series_store.h"
 #include "stream.h"
+#include "verdicts.h"
 #include "wall_clock.h"
+
+extern char **environ;
 
 #define FIRST_MS  3000
 #define HOUR_MS   3600000
@@ -52,6 +55,7 @@ static void take_line(struct tending *tending, char *line, FILE *lasting) {
     bool is_end = strncmp(line, "end ", 4) == 0;
     char *stream;
     char *text;
+    struct alert alert;
 
     if (is_old || is_end || strncmp(line, "new ", 4) == 0) {
         line += 4;
@@ -61,6 +65,14 @@ static void take_line(struct tending *tending, char *line, FILE *lasting) {
         if (!is_old && cut(line, &stream, &text)) {
             hook_tell(tending->hook, line, stream, "%s", text);
         }
+    } else if (strncmp(line, "alert ", strlen("alert ")) == 0) {
+        if (alert_parse(line + strlen("alert "), &alert)) {
+            alert_store_raise(&tending->hook->alerts, alert.key, alert.start_s,
+                              alert.text);
+        }
+    } else if (strncmp(line, "checked ", strlen("checked ")) == 0) {
+        alert_store_end_check(&tending->hook->alerts,
+                              line + strlen("checked "));
     } else {
         news("%s", line);
     }
@@ -137,7 +149,23 @@ static void is_read(uv_stream_t *pipe, ssize_t size, const uv_buf_t *buffer) {
     }
 }
 
-static int start(struct tending *tending, char **words) {
+/* A copy of a list that NULL ends, with one more item; NULL without memory. */
+static char **extend_list(char *const *list, char *item) {
+    size_t count = 0;
+    char **copy;
+
+    while (list[count] != NULL) {
+        count++;
+    }
+    copy = calloc(count + 2, sizeof *copy);
+    if (copy != NULL) {
+        memcpy(copy, list, count * sizeof *copy);
+        copy[count] = item;
+    }
+    return copy;
+}
+
+static int start(struct tending *tending, char **words, char **variables) {
     uv_loop_t *loop = tending->hook->loop;
     char program[OWN_PROGRAM_SIZE];
     uv_stdio_container_t files[3] = {
@@ -147,6 +175,7 @@ static int start(struct tending *tending, char **words) {
         {.flags = UV_INHERIT_FD, .data.fd = STDERR_FILENO}};
     uv_process_options_t options = {.file = program,
                                     .args = words,
+                                    .env = variables,
                                     .exit_cb = has_ended,
                                     .stdio_count = 3,
                                     .stdio = files};
@@ -180,8 +209,9 @@ void tending_warn(const struct settings *settings) {
 
 void tending_tick(struct tending *tending) {
     static char option[] = "--tend";
+    static char variable[] = VERDICT_ALERTS_VARIABLE "=1";
     uint64_t now = uv_now(tending->hook->loop);
-    size_t count = 0;
+    char **variables;
     char **words;
     int result;
 
@@ -192,16 +222,12 @@ void tending_tick(struct tending *tending) {
         return;
     }
     tending->next_ms = now + HOUR_MS / wall_clock_speed();
-    while (tending->words[count] != NULL) {
-        count++;
-    }
-    words = calloc(count + 2, sizeof *words);
-    if (words == NULL) {
-        return;
-    }
-    memcpy(words, tending->words, count * sizeof *words);
-    words[count] = option;
-    result = start(tending, words);
+    words = extend_list(tending->words, option);
+    variables = extend_list(environ, variable);
+    result = words != NULL && variables != NULL
+                 ? start(tending, words, variables)
+                 : UV_ENOMEM;
+    free(variables);
     free(words);
     if (result != 0) {
         tending->has_run = true;

@@ -9,6 +9,7 @@
 #include <string.h>
 
 #include "anomaly_value.h"
+#include "gauge_alerts.h"
 #include "number.h"
 #include "row_reader.h"
 #include "series_monitor.h"
@@ -31,18 +32,26 @@ static bool detect(struct anomaly_monitor *monitor,
     }
     detector->event_count++;
     monitor->event_count++;
-    return event_limit_admit(&monitor->limit, monitor->hook, EVENT_ANOMALY,
-                             monitor->now_s);
+    return true;
 }
 
-static void report_anomaly(const struct anomaly_monitor *monitor,
-                           const char *noun, struct qres_cell name,
-                           int64_t time_s, double value,
+static void report_anomaly(struct anomaly_monitor *monitor, const char *noun,
+                           struct qres_cell name, int64_t time_s, double value,
                            const struct qres_anomaly_event *event) {
     char reason[ANOMALY_REASON_SIZE];
     char time[40];
+    char series[ALERT_TEXT_SIZE];
 
     anomaly_reason(event, value, reason);
+    gauge_alerts_name(name, series);
+    alert_store_raise(
+        &monitor->hook->alerts,
+        (struct alert_key){ALERT_ANOMALY, monitor->store.stream, series, 0},
+        time_s, reason);
+    if (!event_limit_admit(&monitor->limit, monitor->hook, EVENT_ANOMALY,
+                           monitor->now_s)) {
+        return;
+    }
     (void)wall_clock_format(time_s, WALL_CLOCK_SECOND, time, sizeof time);
     hook_tell(monitor->hook, "anomaly", monitor->store.stream,
               "%s %.*s at %s: %s (score %.1f)", noun,

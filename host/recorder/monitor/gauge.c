@@ -63,6 +63,8 @@ static void start_model(struct gauge *gauge, int64_t sample) {
 }
 
 bool gauge_step(struct gauge *gauge, int64_t sample) {
+    gauge->has_moved |= gauge->has_sample && sample != gauge->still.last;
+    gauge->has_sample = true;
     if (gauge->has_learner) {
         if (gauge->seen < GAUGE_FIRST) {
             gauge->seen++;

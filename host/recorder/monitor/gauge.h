@@ -36,6 +36,9 @@ struct gauge {
     bool was_still;                  /* as last reported; the caller sets it */
     bool has_learner;
     bool is_matched; /* the caller has looked for a learner */
+    bool has_sample;
+    bool has_moved;    /* two samples of this run have differed */
+    uint8_t condition; /* see gauge_alerts.h */
 };
 
 static inline bool gauge_has_model(const struct gauge *gauge) {

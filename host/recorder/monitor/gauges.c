@@ -9,6 +9,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "gauge_alerts.h"
 #include "lines.h"
 #include "name_table.h"
 #include "qres/hash.h"
@@ -180,6 +181,30 @@ static void say_regime(struct gauges *gauges, struct qres_cell head,
     }
 }
 
+static void update_alerts(struct gauges *gauges, struct qres_cell head,
+                          int64_t time_s, struct hook *hook,
+                          const char *stream) {
+    struct qres_cell cell = {NULL, 0};
+    size_t read_count = 0; /* changes are rare, so names are read on demand */
+
+    for (size_t i = 1; i < gauges->count; i++) {
+        struct gauge *gauge = &gauges->columns[i].gauge;
+        uint8_t condition = gauge_condition(gauge, gauges->is_storm);
+        char name[ALERT_TEXT_SIZE];
+
+        if (condition == gauge->condition) {
+            continue;
+        }
+        while (read_count <= i && qres_row_next_cell(&head, ',', &cell)) {
+            read_count++;
+        }
+        gauge_alerts_name(cell, name);
+        gauge_alerts_update(
+            gauge, condition, &hook->alerts,
+            (struct alert_key){.stream = stream, .series = name}, time_s);
+    }
+}
+
 /* ---- header rows -------------------------------------------------------- */
 
 /*
@@ -301,6 +326,7 @@ void gauges_row(struct gauges *gauges, struct qres_cell head,
     }
     if (gauges->count > 1 && hook != NULL) {
         say_regime(gauges, head, hook, stream);
+        update_alerts(gauges, head, time_s, hook, stream);
     }
 }
 

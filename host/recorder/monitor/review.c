@@ -26,6 +26,7 @@ struct check {
     char *directory; /* STATE/watched */
     struct table_review tables;
     struct verdict_lines lines;
+    size_t alerts_left;
 };
 
 /* `index` is that of the stream's setting, or their count if it has none. */
@@ -53,6 +54,9 @@ static void check_stream(struct check *check, const char *stream,
         news("%s: cannot check for faulty sensors: %s; will retry in an hour",
              stream, fault.reason);
     } else {
+        if (getenv(VERDICT_ALERTS_VARIABLE) != NULL) {
+            verdicts.alerts_left = &check->alerts_left;
+        }
         verdicts_open(&verdicts, check->directory);
         table_review_report(&check->tables, index, &verdicts);
         series_review_report(&series, &verdicts);
@@ -98,6 +102,7 @@ int review(const struct settings *settings, const char *state) {
     struct check check = {
         .settings = settings,
         .state = state,
+        .alerts_left = ALERT_ACTIVE_MAX,
         .tables = {.settings = settings,
                    .now_s = now_s,
                    .findings.clock = {first_day * DAY_S, HOUR_SECONDS}}};

@@ -9,6 +9,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "gauge_alerts.h"
 #include "hour_summary.h"
 
 #define FUTURE_S 86400 /* a timestamp further ahead comes from a wrong clock */
@@ -304,6 +305,24 @@ static void check_storm(const struct arrival *arrival) {
     }
 }
 
+static void update_alerts(const struct arrival *arrival, uint32_t number) {
+    const struct series_monitor *monitor = arrival->monitor;
+    struct series_gauge *own = slot_at(monitor, number)->gauge;
+    uint8_t condition =
+        own == NULL ? 0
+                    : gauge_condition(&own->gauge, arrival->device->is_storm);
+
+    if (own != NULL && condition != own->gauge.condition) {
+        char name[SERIES_LABEL_SIZE];
+
+        (void)series_monitor_label(monitor, number, name);
+        gauge_alerts_update(
+            &own->gauge, condition, &arrival->hook->alerts,
+            (struct alert_key){.stream = monitor->stream, .series = name},
+            series_seconds(arrival->row->time_ns));
+    }
+}
+
 /* ---- silence ------------------------------------------------------------ */
 
 /* A pause of the whole stream is remembered for as long as it lasted. */
@@ -323,6 +342,13 @@ static void note_device_input(const struct arrival *arrival) {
     struct device *device = arrival->device;
     char name[SERIES_LABEL_SIZE];
 
+    if (device->last_s == 0 || device->is_silent) {
+        label_device(arrival->row->key, name);
+        alert_store_end(
+            &arrival->hook->alerts,
+            (struct alert_key){ALERT_SILENT, arrival->monitor->stream, name, 0},
+            arrival->now_s);
+    }
     if (device->last_s != 0) {
         pauses_add(&device->pauses, arrival->now_s - device->last_s);
     }
@@ -333,7 +359,6 @@ static void note_device_input(const struct arrival *arrival) {
     device->is_silent = false;
     arrival->monitor->counts.silent_devices--;
     if (admit(arrival, EVENT_BACK)) {
-        label_device(arrival->row->key, name);
         hook_tell(arrival->hook, "back", arrival->monitor->stream,
                   "receiving data from device %s again", name);
     }
@@ -366,8 +391,12 @@ static void check_silence(struct series_monitor *monitor, int64_t now_s,
         }
         device->is_silent = true;
         monitor->counts.silent_devices++;
+        label_device(name_table_at(&monitor->index->keys, i), name);
+        alert_store_raise(
+            &hook->alerts,
+            (struct alert_key){ALERT_SILENT, monitor->stream, name, 0},
+            device->last_s, SILENCE_TEXT);
         if (event_limit_admit(&monitor->limit, hook, EVENT_SILENT, now_s)) {
-            label_device(name_table_at(&monitor->index->keys, i), name);
             hook_tell(hook, "silent", monitor->stream,
                       "no data received from device %s for %lld s; check the "
                       "device and its connection",
@@ -400,6 +429,9 @@ void series_monitor_put(struct series_monitor *monitor,
     }
     if (!monitor->is_predictive) {
         check_storm(&arrival);
+    }
+    for (size_t i = 0; hook != NULL && i < row->field_count; i++) {
+        update_alerts(&arrival, numbers[i]);
     }
     if (arrival.device->has_learner && hook != NULL) {
         note_device_event(&arrival);

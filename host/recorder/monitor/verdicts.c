@@ -125,6 +125,32 @@ static bool admit_line(struct verdicts *verdicts, enum verdict_age age,
     return true;
 }
 
+static void print_alert(struct verdicts *verdicts,
+                        const struct finding *finding, const char *name,
+                        const char *details) {
+    static const char *const texts[] = {
+        "no readings while other sensors report",
+        "the value is stuck while similar sensors change",
+        "deviates from similar sensors"};
+    char text[ALERT_TEXT_SIZE];
+    char line[ALERT_RECORD_SIZE];
+    const struct alert alert = {
+        .key = {(enum alert_kind)finding->kind, verdicts->stream,
+                strcmp(name, WHOLE_STREAM) == 0 ? "" : name, 0},
+        .start_s = finding->from_s,
+        .end_s = ALERT_ACTIVE,
+        .text = text};
+
+    if (verdicts->alerts_left == NULL || *verdicts->alerts_left == 0) {
+        return;
+    }
+    --*verdicts->alerts_left;
+    (void)snprintf(text, sizeof text, "%s%s%s", texts[finding->kind],
+                   details[0] != '\0' ? "; " : "", details);
+    (void)alert_format(&alert, line);
+    (void)printf("alert %s", line);
+}
+
 void verdicts_add(struct verdicts *verdicts, const struct finding *finding,
                   const char *name, const char *details) {
     enum watch_kind kind = finding->kind;
@@ -134,6 +160,7 @@ void verdicts_add(struct verdicts *verdicts, const struct finding *finding,
     if (verdicts->next == NULL) {
         return;
     }
+    print_alert(verdicts, finding, name, details);
     age = mark_known(verdicts, kind, name) ? VERDICT_OLD : VERDICT_NEW;
     (void)fprintf(verdicts->next, "%s %s\n", kinds[kind], name);
     if (admit_line(verdicts, age, kind)) {
@@ -192,6 +219,9 @@ void verdicts_close(struct verdicts *verdicts) {
     if (is_saved) {
         print_ends(verdicts);
         print_omitted(verdicts);
+        if (verdicts->alerts_left != NULL && *verdicts->alerts_left != 0) {
+            (void)printf("checked %s\n", verdicts->stream);
+        }
         is_saved = fflush(stdout) == 0; /* rather reported twice than never */
         is_saved = fclose(verdicts->next) == 0 && is_saved;
     }

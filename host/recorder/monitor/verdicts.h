@@ -15,6 +15,12 @@
 /* The name of a finding when all columns are offline. */
 #define WHOLE_STREAM "the stream"
 
+/*
+ * A recorder sets this variable for its hourly check, which then also prints
+ * "alert RECORD" for each fault and "checked STREAM" after each stream.
+ */
+#define VERDICT_ALERTS_VARIABLE "QRESD_PRINT_ALERTS"
+
 #define VERDICT_KIND_COUNT 3 /* of enum watch_kind */
 
 enum verdict_age { VERDICT_NEW, VERDICT_OLD, VERDICT_END, VERDICT_AGE_COUNT };
@@ -24,11 +30,12 @@ struct verdict_lines {
     unsigned count[VERDICT_AGE_COUNT];
 };
 
-/* Zeroed, with the first two filled in, is ready to be opened. */
+/* Zeroed, with the first three filled in, is ready to be opened. */
 struct verdicts {
     const char *stream;
     /* Of all streams with series, whose lines are limited; otherwise NULL. */
     struct verdict_lines *all_lines;
+    size_t *alerts_left; /* of all streams; NULL: print no alerts */
     struct verdict_lines lines;
     unsigned long omitted[VERDICT_AGE_COUNT][VERDICT_KIND_COUNT];
     struct name_table known; /* the stored lines */

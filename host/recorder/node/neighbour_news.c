@@ -77,6 +77,46 @@ static void tell_end(const struct neighbour_news *own,
     }
 }
 
+/* A sensor has one state, so a new one ends the alerts of the others. */
+static void update_alerts(const struct neighbour_news *own,
+                          const struct neighbour_event *event,
+                          const char *column) {
+    static const struct {
+        enum alert_kind kind;
+        uint8_t state;
+        const char *text;
+    } faults[] = {{ALERT_MISSING, QRES_SENSOR_MISSING,
+                   "no readings while its neighbours report"},
+                  {ALERT_FROZEN, QRES_SENSOR_STILL,
+                   "the value is stuck while its neighbours change"},
+                  {ALERT_SUSPECT, QRES_SENSOR_SUSPECT,
+                   "the readings deviate from the neighbours' estimate"}};
+
+    for (size_t i = 0; i < sizeof faults / sizeof faults[0]; i++) {
+        struct alert_key key = {faults[i].kind, own->file->name, column,
+                                event->before != 0 ? event->before
+                                                   : event->author};
+
+        if (event->before == 0 && event->was == 0 &&
+            event->state == faults[i].state) {
+            alert_store_raise(&own->hook->alerts, key, event->since_s,
+                              faults[i].text);
+            continue;
+        }
+        alert_store_end(&own->hook->alerts, key, wall_clock_s());
+        key.series = "";
+        alert_store_end(&own->hook->alerts, key, wall_clock_s());
+        for (uint32_t k = 0;
+             event->column == NEIGHBOURS_ALL && k < own->file->column_count;
+             k++) {
+            key.series = own->file->columns[k].name;
+            if (event->before != 0 || event->was == faults[i].state) {
+                alert_store_end(&own->hook->alerts, key, wall_clock_s());
+            }
+        }
+    }
+}
+
 static void tell_event(void *context, const struct neighbour_event *event) {
     const struct neighbour_news *own = context;
     const char *kind = neighbour_news_state(event->state);
@@ -87,6 +127,7 @@ static void tell_event(void *context, const struct neighbour_event *event) {
     char since[32];
     char estimate[TEXT];
 
+    update_alerts(own, event, column);
     write_since(event->since_s, since);
     write_estimate(own, event, estimate);
     if (event->before != 0) {

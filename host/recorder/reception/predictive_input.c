@@ -127,6 +127,21 @@ static bool admit(struct predictive_input *input, enum device_event kind) {
                              wall_clock_s());
 }
 
+/* Raises an alert of a device, or ends it if `text` is NULL. */
+static void set_alert(const struct stream_config *config,
+                      const struct predictive_device *device,
+                      enum alert_kind kind, const char *text) {
+    char series[ALERT_TEXT_SIZE];
+    const struct alert_key key = {kind, config->name, series, 0};
+
+    (void)snprintf(series, sizeof series, "{device=%s}", device->name);
+    if (text != NULL) {
+        alert_store_raise(&config->hook->alerts, key, wall_clock_s(), text);
+    } else {
+        alert_store_end(&config->hook->alerts, key, wall_clock_s());
+    }
+}
+
 /* Only the sender sees the true samples, so its regime defines a storm. */
 static void report_changes(struct predictive_input *input,
                            struct predictive_device *device) {
@@ -146,6 +161,9 @@ static void report_changes(struct predictive_input *input,
                            : "device {device=%s} no longer reports an anomaly",
                   device->name);
     }
+    set_alert(config, device, ALERT_SILENT, NULL);
+    set_alert(config, device, ALERT_STORM,
+              is_storm ? "readings changed unusually" : NULL);
     device->is_silent = false;
     device->is_storm = is_storm;
 }
@@ -251,6 +269,7 @@ static void check_silence(struct predictive_input *input,
         return;
     }
     device->is_silent = true;
+    set_alert(config, device, ALERT_SILENT, SILENCE_TEXT);
     predictive_device_settle(device, now_us);
     deliver(input, device);
     if (admit(input, EVENT_SILENT)) {

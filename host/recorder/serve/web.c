@@ -51,6 +51,7 @@ static const struct route {
     {HTTP_GET, "/api/v1/peers", .page = web_peers},
     {HTTP_GET, "/api/v1/rounds", .page = web_rounds},
     {HTTP_GET, "/api/v1/reputation", .page = web_reputation},
+    {HTTP_GET, "/api/v1/alerts", .page = web_alerts},
     {HTTP_GET, "/api/v1/genes", .page = web_genes},
     {HTTP_GET, "/api/v1/model", .page = web_get_model},
     {HTTP_POST, "/api/v1/model", .page = web_post_model},

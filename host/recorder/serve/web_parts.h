@@ -59,6 +59,9 @@ web_writer web_write_analytics;
 web_writer web_write_wisdom;
 web_writer web_write_settings;
 
+/* web_alerts.c */
+web_page web_alerts;
+
 /* web_metrics.c */
 web_page web_metrics;
 

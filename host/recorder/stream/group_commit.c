@@ -32,6 +32,10 @@ static void mark_failing(struct stream *stream, const struct fault *fault) {
     if (!stream->is_failing) {
         hook_tell(stream->config.hook, "unwritten", stream->config.name,
                   "writing failed, will retry: %s", fault->reason);
+        alert_store_raise(
+            &stream->config.hook->alerts,
+            (struct alert_key){ALERT_UNWRITTEN, stream->config.name, "", 0},
+            wall_clock_s(), fault->reason);
     }
     stream->failure = *fault;
     stream->is_failing = true;
@@ -81,6 +85,10 @@ static void resume(struct stream *stream) {
     if (stream->is_failing) {
         hook_tell(stream->config.hook, "written", stream->config.name,
                   "writing resumed; all buffered rows were saved");
+        alert_store_end(
+            &stream->config.hook->alerts,
+            (struct alert_key){ALERT_UNWRITTEN, stream->config.name, "", 0},
+            wall_clock_s());
         stream->is_failing = false;
     }
     stream->turn.has_failed_upkeep = false;

@@ -231,6 +231,11 @@ void stream_note_input(struct stream *stream) {
     int64_t now = wall_clock_s();
     int64_t pause = stats->last_input_s == 0 ? 0 : now - stats->last_input_s;
 
+    if (stats->is_silent || stats->last_input_s == 0) {
+        alert_store_end(
+            &stream->config.hook->alerts,
+            (struct alert_key){ALERT_SILENT, stream->config.name, "", 0}, now);
+    }
     if (stats->is_silent) {
         stats->is_silent = false;
         hook_tell(stream->config.hook, "back", stream->config.name,
@@ -248,6 +253,10 @@ void stream_check_silence(struct stream *stream) {
         !stream->config.is_predictive &&
         pauses_is_silence(&stream->pauses, pause)) {
         stats->is_silent = true;
+        alert_store_raise(
+            &stream->config.hook->alerts,
+            (struct alert_key){ALERT_SILENT, stream->config.name, "", 0},
+            stats->last_input_s, SILENCE_TEXT);
         hook_tell(
             stream->config.hook, "silent", stream->config.name,
             "no data received for %lld s; check the device and its connection",

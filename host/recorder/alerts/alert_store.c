@@ -1,0 +1,155 @@
+/*
+ * alert_store.c: the alerts of a recorder, which survive restarts.
+ *
+ * Module: recorder/alerts. Spec: spec/alerts.md.
+ */
+#include "alert_store.h"
+
+#include <string.h>
+
+#include "alert_journal.h"
+#include "wall_clock.h"
+
+#define DAY_S        INT64_C(86400)
+#define EXPIRY_S     (30 * DAY_S) /* the sensor has probably been removed */
+#define EXPIRY_TICKS 600
+#define PENDING_MAX  ((size_t)4 << 20) /* bytes, while the disk fails */
+
+static void put_alert(struct alert_store *store, const struct alert *alert) {
+    char line[ALERT_RECORD_SIZE];
+    size_t size = alert_format(alert, line);
+
+    if (!alert_list_put(&store->list, alert)) {
+        store->dropped_count++;
+    } else if (store->pending.size < PENDING_MAX &&
+               qres_buffer_put(&store->pending, line, size) == QRES_OK) {
+        store->pending_needs_sync |= alert_is_fault(alert->key.kind);
+    }
+}
+
+void alert_store_raise(struct alert_store *store, struct alert_key key,
+                       int64_t start_s, const char *text) {
+    struct alert *known = alert_list_find(&store->list, &key);
+    const struct alert alert = {
+        .key = key,
+        .start_s = known != NULL ? known->start_s : start_s,
+        .end_s = key.kind == ALERT_ANOMALY ? start_s : ALERT_ACTIVE,
+        .raised_s = wall_clock_s(),
+        .text = text,
+        .is_confirmed = true};
+
+    if (known != NULL && strcmp(known->text, text) == 0 &&
+        alert.raised_s - known->raised_s < DAY_S) {
+        known->is_confirmed = true;
+    } else if (store->state != NULL) {
+        put_alert(store, &alert);
+    }
+}
+
+void alert_store_end(struct alert_store *store, struct alert_key key,
+                     int64_t end_s) {
+    const struct alert *known = alert_list_find(&store->list, &key);
+
+    if (known != NULL) {
+        struct alert ended = *known;
+
+        ended.end_s = end_s > ended.start_s ? end_s : ended.start_s;
+        put_alert(store, &ended);
+    }
+}
+
+struct checked_stream {
+    struct alert_store *store;
+    const char *name;
+};
+
+static void end_unconfirmed(void *context, struct alert *alert) {
+    const struct checked_stream *stream = context;
+
+    if (alert->key.kind > ALERT_SUSPECT || alert->key.node != 0 ||
+        strcmp(alert->key.stream, stream->name) != 0) {
+        return;
+    }
+    if (alert->is_confirmed) {
+        alert->is_confirmed = false;
+    } else {
+        alert_store_end(stream->store, alert->key, wall_clock_s());
+    }
+}
+
+void alert_store_end_check(struct alert_store *store, const char *stream) {
+    struct checked_stream checked = {store, stream};
+
+    alert_list_visit_active(&store->list, end_unconfirmed, &checked);
+}
+
+/* ---- life cycle --------------------------------------------------------- */
+
+/* A failure to write belongs to the run that had the rows in memory. */
+static void end_write_failure(void *context, struct alert *alert) {
+    if (alert->key.kind == ALERT_UNWRITTEN) {
+        alert_store_end(context, alert->key, wall_clock_s());
+    }
+}
+
+void alert_store_open(struct alert_store *store, const char *state) {
+    store->state = state;
+    (void)alert_journal_read(state, &store->list);
+    alert_list_visit_active(&store->list, end_write_failure, store);
+}
+
+static void end_expired(void *context, struct alert *alert) {
+    if (wall_clock_s() - alert->raised_s > EXPIRY_S) {
+        alert_store_end(context, alert->key, wall_clock_s());
+    }
+}
+
+static void on_work(uv_work_t *work) {
+    struct alert_store *store = work->data;
+
+    store->is_written = alert_journal_append(store->state, &store->writing,
+                                             store->writing_needs_sync);
+}
+
+static void on_done(uv_work_t *work, int status) {
+    struct alert_store *store = work->data;
+
+    store->is_busy = false;
+    store->is_failing = status != 0 || !store->is_written;
+    if (!store->is_failing) {
+        qres_buffer_free(&store->writing);
+    }
+}
+
+void alert_store_tick(struct alert_store *store, uv_loop_t *loop) {
+    if (++store->ticks % EXPIRY_TICKS == 0) {
+        alert_list_visit_active(&store->list, end_expired, store);
+    }
+    if (store->is_busy) {
+        return;
+    }
+    if (store->writing.size == 0) {
+        store->writing = store->pending;
+        store->writing_needs_sync = store->pending_needs_sync;
+        store->pending = (struct qres_buffer){0};
+        store->pending_needs_sync = false;
+    }
+    store->work.data = store;
+    store->is_busy = store->writing.size != 0 &&
+                     uv_queue_work(loop, &store->work, on_work, on_done) == 0;
+}
+
+void alert_store_close(struct alert_store *store) {
+    if (store->writing.size != 0) {
+        (void)alert_journal_append(store->state, &store->writing,
+                                   store->writing_needs_sync);
+    }
+    if (store->pending.size != 0) {
+        (void)alert_journal_append(store->state, &store->pending,
+                                   store->pending_needs_sync);
+    }
+    qres_buffer_free(&store->writing);
+    qres_buffer_free(&store->pending);
+    alert_list_free(&store->list);
+    store->state = NULL;
+}

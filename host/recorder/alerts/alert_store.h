@@ -1,0 +1,46 @@
+/*
+ * alert_store.h: the alerts of a recorder, which survive restarts.
+ *
+ * Module: recorder/alerts. Spec: spec/alerts.md. An event reports a change and
+ * is rate-limited; an alert is the condition of one sensor, device or node.
+ */
+#ifndef QRESD_ALERT_STORE_H
+#define QRESD_ALERT_STORE_H
+
+#include <uv.h>
+
+#include "alert_list.h"
+
+/* Zeroed, it is closed and ignores all alerts. */
+struct alert_store {
+    const char *state; /* directory */
+    struct alert_list list;
+    uint64_t dropped_count;     /* alerts that the list had no room for */
+    struct qres_buffer pending; /* records */
+    struct qres_buffer writing; /* the worker's while `is_busy` */
+    bool pending_needs_sync;
+    bool writing_needs_sync;
+    bool is_busy;
+    bool is_written; /* the worker's result */
+    bool is_failing;
+    unsigned ticks;
+    uv_work_t work;
+};
+
+/* Loads the journal. `state` must outlive the store. */
+void alert_store_open(struct alert_store *store, const char *state);
+/* Once a second: saves the changes on a worker thread. */
+void alert_store_tick(struct alert_store *store, uv_loop_t *loop);
+/* Saves the rest and frees all. Call it after the loop has ended. */
+void alert_store_close(struct alert_store *store);
+
+/* Starts an alert. If it is active already, only its text changes. */
+void alert_store_raise(struct alert_store *store, struct alert_key key,
+                       int64_t start_s, const char *text);
+/* Does nothing unless the alert is active. */
+void alert_store_end(struct alert_store *store, struct alert_key key,
+                     int64_t end_s);
+/* Ends the faults of a stream that this hourly check has not raised again. */
+void alert_store_end_check(struct alert_store *store, const char *stream);
+
+#endif
