@@ -200,7 +200,7 @@ if(http_server)
             ${PROJECT_BINARY_DIR})
 endif()
 if(sodium AND http_server)
-  foreach(name swarm_clients training monitor anomalies)
+  foreach(name swarm_clients training monitor anomalies alerts)
     qres_test(daemon.${name} LABELS cli COMMAND ${Python3_EXECUTABLE}
       ${CMAKE_CURRENT_SOURCE_DIR}/test_${name}.py ${PROJECT_BINARY_DIR})
   endforeach()

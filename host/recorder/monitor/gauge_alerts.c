@@ -1,5 +1,5 @@
 /*
- * gauge_alerts.c: keeps the alerts of a column or series in step with its gauge.
+ * gauge_alerts.c: raises and ends the alerts of a column or series.
  *
  * Module: recorder/monitor.
  */

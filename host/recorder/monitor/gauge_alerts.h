@@ -1,5 +1,5 @@
 /*
- * gauge_alerts.h: keeps the alerts of a column or series in step with its gauge.
+ * gauge_alerts.h: raises and ends the alerts of a column or series.
  *
  * Module: recorder/monitor. After a restart, a gauge leaves a restored alert
  * alone until it has enough samples to decide.

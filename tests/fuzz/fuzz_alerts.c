@@ -1,0 +1,42 @@
+/*
+ * fuzz_alerts.c: the records of the alert journal.
+ *
+ * Tests: fuzz of module recorder/alerts. An accepted record must keep its key
+ * and its times when it is written and read again.
+ */
+#include "alert_list.h"
+#include "fuzz.h"
+
+static void check_record(struct alert_list *list, const struct alert *alert) {
+    char line[ALERT_RECORD_SIZE];
+    struct alert copy;
+
+    FUZZ_REQUIRE(alert_format(alert, line) < sizeof line);
+    FUZZ_REQUIRE(alert_parse(line, &copy));
+    FUZZ_REQUIRE(copy.start_s == alert->start_s && copy.end_s == alert->end_s);
+    if (alert_list_put(list, alert)) {
+        FUZZ_REQUIRE((alert_list_find(list, &copy.key) != NULL) ==
+                     (alert->end_s == ALERT_ACTIVE));
+    }
+}
+
+int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size) {
+    struct alert_list list = {0};
+    char line[ALERT_RECORD_SIZE];
+    size_t length = 0;
+
+    for (size_t i = 0; i < size; i++) {
+        line[length++] = (char)data[i];
+        if (data[i] == '\n' || length + 1 == sizeof line || i + 1 == size) {
+            struct alert alert;
+
+            line[length] = '\0';
+            length = 0;
+            if (alert_parse(line, &alert)) {
+                check_record(&list, &alert);
+            }
+        }
+    }
+    alert_list_free(&list);
+    return 0;
+}
