@@ -50,6 +50,7 @@ struct predictive_device {
         outbox;          /* payloads of series records, after a u32 size */
     size_t delivered;    /* bytes of it that the caller has received */
     int64_t heard_us;    /* the last frame, even one out of order */
+    int64_t contact_s;   /* set by the recorder; 0: no frame in this run */
     int64_t accepted_us; /* the last valid frame */
     int64_t digest_asked_us;
     unsigned retry_count; /* of requests since the last frame */

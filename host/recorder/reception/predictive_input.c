@@ -252,6 +252,7 @@ bool predictive_input_put(struct predictive_input *input,
                                    (int64_t)wall_clock_us());
     if (device != NULL) {
         input->stream->stats.last_input_s = wall_clock_s();
+        device->contact_s = wall_clock_s();
         report_changes(input, device);
         deliver(input, device);
     }

@@ -5,6 +5,8 @@
  */
 #include "predictive_status.h"
 
+#include "wall_clock.h"
+
 static const char *state_of(const struct predictive_device *device) {
     if (device->has_ended) {
         return "ended";
@@ -19,6 +21,8 @@ static const char *state_of(const struct predictive_device *device) {
 
 static void write_device(const struct predictive_device *device,
                          struct json *json) {
+    int64_t now_s = wall_clock_s();
+
     json_open(json, NULL, '{');
     json_text(json, "device", device->name);
     json_count(json, "rows_exact", device->counts.exact);
@@ -26,6 +30,9 @@ static void write_device(const struct predictive_device *device,
     json_count(json, "rows_lost", device->counts.lost);
     json_count(json, "rows_waiting", predictive_device_held_count(device));
     json_count(json, "bytes", device->counts.bytes);
+    json_count_or_null(json, "silent_s",
+                       device->contact_s != 0 && now_s >= device->contact_s,
+                       (uint64_t)(now_s - device->contact_s));
     json_text(json, "state", state_of(device));
     json_close(json, '}');
 }

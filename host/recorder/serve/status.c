@@ -81,6 +81,10 @@ static void write_stream(const struct status *status,
     stream_name_show(stream->config.name, name);
     json_open(json, NULL, '{');
     json_text(json, "name", name);
+    json_text(json, "source",
+              source->own_name == NULL && source->type != NULL
+                  ? source->type->key
+                  : NULL);
     json_count(json, "columns", stream->stats.columns);
     json_count(json, "rows_read", stream->stats.read[STREAM_ROWS]);
     json_count(json, "rows_safe", stream->stats.durable[STREAM_ROWS]);
