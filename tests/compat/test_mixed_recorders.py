@@ -9,6 +9,7 @@ import os
 import subprocess
 import sys
 import tempfile
+from functools import partial
 from pathlib import Path
 
 sys.path.insert(0, str(Path(__file__).resolve().parents[1] / "daemon"))
@@ -83,6 +84,25 @@ def old_peers_accept_added_and_renewed_nodes(work, old):
         wait_until(agree_on_the_renewal, "equal digests")
 
 
+def old_members_ignore_census_details(work, old):
+    """A node has at most five links, so most responses are forwarded."""
+    new = {3, 10, 11, 12}
+    with Swarm(BUILD, work / "details", 12, speed=1) as swarm:
+        for number in swarm.numbers:
+            swarm.start(number, qresd=None if number in new else old)
+
+        def has_all(number):
+            members = swarm.get(number, "/api/status?watch=yes")["node"]["members"]
+            detailed = {each["serial"] for each in members if "detail" in each}
+            return (sum(each["sent_bytes"] is not None for each in members) == 12
+                    and all(each["regime"] == "calm" for each in members)
+                    and not any(each.get("is_overdue") for each in members)
+                    and detailed == (new if number in new else set()))
+
+        for number in (3, 12, 1):
+            wait_until(partial(has_all, number), f"the census of node {number}")
+
+
 def old_recorder_refuses_new_options(work, old):
     for index, options in enumerate((
             "--vector 170", "--vector 8 --aggregation trimmed", "--aggregation clipped",
@@ -95,7 +115,7 @@ def old_recorder_refuses_new_options(work, old):
 
 def main():
     cases = (versions_agree, old_peers_accept_added_and_renewed_nodes,
-             old_recorder_refuses_new_options)
+             old_members_ignore_census_details, old_recorder_refuses_new_options)
     with tempfile.TemporaryDirectory() as top:
         work = Path(top)
         old = Path(sys.argv[2]).resolve() if sys.argv[2:] else build_old_recorder(work)

@@ -61,6 +61,11 @@ static int look(void *context, struct census_answer *own) {
     return 1;
 }
 
+static void describe(void *context, struct census_detail *own) {
+    (void)context;
+    own->links[0] = 2;
+}
+
 static uint8_t drawn; /* as there is no context for it */
 
 static void draw(void *out, size_t size) {
@@ -106,7 +111,8 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size) {
         .certificate = &certificate,
         .signer = {verify, sign, NULL},
         .view = &view,
-        .port = {check_sent, list_links, look, draw, NULL}};
+        .port = {check_sent, list_links, look, draw, NULL},
+        .describe = describe};
 
     drawn = 0;
     memset(&census, 0, sizeof census);
@@ -119,6 +125,8 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size) {
             now_us += dice_u16(&dice) * SECOND / 100;
         } else if (act == SET_BACK) {
             now_us -= dice_u16(&dice) * SECOND / 100;
+        } else if (act == ASK && size % 2 == 0) {
+            census_watch(&census, now_us);
         } else if (act == ASK) {
             census_ask(&census, now_us);
         } else if (act == CHANGE) {

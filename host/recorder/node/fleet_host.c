@@ -153,6 +153,28 @@ static int answer(void *context, struct census_answer *own) {
     return 1;
 }
 
+_Static_assert(QRES_ACTIVE_MAX <= CENSUS_DETAIL_LINKS, "all links fit");
+
+static void describe(void *context, struct census_detail *own) {
+    struct node_host *host = context;
+    struct process_load *load = &host->fleet.load;
+    struct member_status status;
+
+    process_load_look(load);
+    node_host_look(host, &status);
+    *own = (struct census_detail){
+        .cpu_ppm = (uint32_t)(load->load * 1e6),
+        .resident_kib = (uint32_t)(load->resident / 1024),
+        .uptime_s = (uint32_t)((load->now_us - load->start_us) / 1000000)};
+    for (unsigned i = 0; i < status.report.link_count; i++) {
+        uint64_t number = node_number(status.report.links[i].serial);
+
+        if (status.report.links[i].is_open && number <= UINT32_MAX) {
+            own->links[i] = (uint32_t)number;
+        }
+    }
+}
+
 void fleet_begin(struct node_host *host) {
     struct fleet_host *fleet = &host->fleet;
     const struct link_config *link = member_link_config(host->member);
@@ -177,8 +199,11 @@ void fleet_begin(struct node_host *host) {
         .signer = link->signer,
         .view = &fleet->view,
         .speed = wall_clock_speed(),
-        .port = {say, list_links, answer, node_keys_random, host}};
+        .port = {say, list_links, answer, node_keys_random, host},
+        .describe = describe};
     census_begin(&fleet->census, &fleet->terms);
+    process_load_tick(&fleet->load);
+    fleet_restore_overdue(host);
 }
 
 void fleet_end(struct node_host *host) {
@@ -205,6 +230,20 @@ int fleet_save(struct node_host *host, struct fault *fault) {
 
 void fleet_ask(struct node_host *host) {
     census_ask(&host->fleet.census, link_udp_now());
+}
+
+void fleet_watch(struct node_host *host) {
+    struct member_status status;
+    struct fleet_member *own;
+
+    node_host_look(host, &status);
+    fleet_look(host, &status);
+    census_watch(&host->fleet.census, link_udp_now());
+    own = find_own(host);
+    if (own != NULL) {
+        describe(host, &own->detail);
+        own->detailed_us = link_udp_now();
+    }
 }
 
 /* ---- the others --------------------------------------------------------- */
@@ -282,6 +321,8 @@ void fleet_look(struct node_host *host, const struct member_status *status) {
         }
     }
     fleet_view_tidy(view, link_udp_now());
+    process_load_tick(&host->fleet.load);
+    fleet_update_overdue(host);
 }
 
 void fleet_count(struct node_host *host, struct fleet_counts *counts) {
@@ -299,6 +340,25 @@ void fleet_count(struct node_host *host, struct fleet_counts *counts) {
 
 static const char *regime_name(unsigned regime) {
     return qres_regime_policy((enum qres_regime)regime)->name;
+}
+
+static void write_detail(const struct fleet_member *member, struct json *json) {
+    const struct census_detail *detail = &member->detail;
+
+    json_open(json, "detail", '{');
+    json_count(json, "age_s", seconds_since(member->detailed_us));
+    json_real(json, "load", detail->cpu_ppm / 1e6, 4);
+    json_count_or_null(json, "resident_bytes", detail->resident_kib != 0,
+                       detail->resident_kib * UINT64_C(1024));
+    json_count(json, "uptime_s", detail->uptime_s);
+    json_open(json, "links", '[');
+    for (unsigned i = 0; i < CENSUS_DETAIL_LINKS; i++) {
+        if (detail->links[i] != 0) {
+            json_count(json, NULL, detail->links[i]);
+        }
+    }
+    json_close(json, ']');
+    json_close(json, '}');
 }
 
 static void write_member(const struct fleet_member *member, struct json *json) {
@@ -325,6 +385,10 @@ static void write_member(const struct fleet_member *member, struct json *json) {
               member->trouble == MEMBER_WELL
                   ? NULL
                   : member_trouble_words(member->trouble));
+    json_bool(json, "is_overdue", member->is_overdue);
+    if (member->detailed_us != 0) {
+        write_detail(member, json);
+    }
     json_close(json, '}');
 }
 

@@ -12,6 +12,7 @@
 #include "fleet_roll.h"
 #include "member.h"
 #include "json_writer.h"
+#include "process_load.h"
 
 struct node_host;
 
@@ -20,6 +21,7 @@ struct fleet_host {
     struct fleet_view view;
     struct census_config terms;
     struct census census;
+    struct process_load load;
     struct fleet_roll *roll; /* the worker's */
     char *path;              /* of that */
     uint64_t storm_us; /* when the node's last storm began; 0: it had none, */
@@ -42,6 +44,11 @@ int fleet_save(struct node_host *host, struct fault *fault);
 void fleet_look(struct node_host *host, const struct member_status *status);
 /* Asks all members how they are, unless it did so of late. */
 void fleet_ask(struct node_host *host);
+/* The same for a dashboard, with details and prompt overdue alerts. */
+void fleet_watch(struct node_host *host);
+/* fleet_overdue.c: at the start, and after each look at the members. */
+void fleet_restore_overdue(struct node_host *host);
+void fleet_update_overdue(struct node_host *host);
 void fleet_count(struct node_host *host, struct fleet_counts *counts);
 /*
  * Asks, and writes members of a JSON object: "healed_by" of this node, "fleet",

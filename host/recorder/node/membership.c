@@ -104,6 +104,14 @@ void membership_series(struct membership *membership,
     }
 }
 
+void membership_watch_fleet(struct membership *membership) {
+    for (size_t i = 0; membership != NULL && i < membership->count; i++) {
+        if (membership->nodes[i].neighbours == NULL) {
+            fleet_watch(&membership->nodes[i]);
+        }
+    }
+}
+
 void membership_write(struct membership *membership, uint64_t stamp,
                       struct json *json) {
     for (size_t i = 0; i < membership->count; i++) {
@@ -274,6 +282,10 @@ void membership_series(struct membership *membership,
                        const struct series_row *row) {
     (void)membership;
     (void)row;
+}
+
+void membership_watch_fleet(struct membership *membership) {
+    (void)membership;
 }
 
 void membership_write(struct membership *membership, uint64_t stamp,

@@ -43,6 +43,9 @@ bool membership_learner(struct membership *membership,
 void membership_write(struct membership *membership, uint64_t stamp,
                       struct json *json);
 
+/* A dashboard is open: see fleet_watch(). `membership` may be NULL. */
+void membership_watch_fleet(struct membership *membership);
+
 /* Adds objects to the open JSON array, each with the name of its swarm. */
 enum membership_list {
     MEMBERSHIP_ROUNDS,     /* the last ones */

@@ -180,6 +180,20 @@ static void write_vector(struct node_host *host, uint64_t round,
     json_close(json, '}');
 }
 
+static void write_learning(struct node_host *host, struct json *json) {
+    struct swarm_model model;
+
+    if (model_host_read(host, SWARM_VIEW_GLOBAL, &model) &&
+        !model.is_estimate) {
+        json_open(json, "learning", '{');
+        json_count(json, "step", model.step);
+        json_count(json, "members", model.members);
+        json_exact(json, "error", model.error);
+        json_bool(json, "converged", model.is_converged);
+        json_close(json, '}');
+    }
+}
+
 unsigned node_host_trouble(const struct node_host *host,
                            const struct member_status *status) {
     return status->trouble == MEMBER_WELL && host->is_failing
@@ -237,6 +251,7 @@ void node_host_write(struct node_host *host, uint64_t stamp,
     if (host->neighbours != NULL) {
         write_places(host, json);
     } else {
+        write_learning(host, json);
         fleet_write(host, stamp, json);
     }
 }

@@ -51,9 +51,13 @@ static uint64_t find_stamp(const struct http_request *request) {
 
 void web_status(struct web *web, const struct http_request *request,
                 const char *name, struct http_exchange *exchange) {
-    char *text = status_text(web->config.status, find_stamp(request));
+    char *text;
 
     (void)name;
+    if (strcmp(web_influx_parameter(request, "watch"), "yes") == 0) {
+        membership_watch_fleet(web->config.status->membership);
+    }
+    text = status_text(web->config.status, find_stamp(request));
     if (text == NULL) {
         http_refuse(exchange, 503, "memory", "out of memory");
     } else {

@@ -36,8 +36,6 @@ enum {
 #define MINUTE_US   (60 * SECOND_US)
 #define JITTER_US   40000
 #define GATHER_US   100000
-#define BUDGET      32768u
-#define BUDGET_EACH 512u
 
 void census_begin(struct census *census, const struct census_config *config) {
     census->config = config;
@@ -47,11 +45,6 @@ void census_begin(struct census *census, const struct census_config *config) {
 /* Whether an answer with its certificate fits into a datagram. */
 static int has_room(const struct census *census) {
     return census->config->policy->datagram >= CENSUS_HEAD + CENSUS_LARGEST;
-}
-
-/* A wait by the node's clock. */
-static uint64_t span(const struct census *census, uint64_t us) {
-    return us * (census->config->speed == 0 ? 1 : census->config->speed);
 }
 
 static uint64_t draw(const struct census *census) {
@@ -78,9 +71,10 @@ static void put_for_others(struct census *census, uint64_t now_us,
     uint64_t cost = link_address_cost(to, size + LINK_SEALED_ADDS);
     uint64_t planned = census->config->policy->fleet;
     uint64_t known = census->config->view->count;
-    uint64_t most = BUDGET + BUDGET_EACH * (known > planned ? known : planned);
+    uint64_t most = CENSUS_BUDGET +
+                    CENSUS_BUDGET_EACH * (known > planned ? known : planned);
 
-    if (now_us - census->minute_us >= span(census, MINUTE_US)) {
+    if (now_us - census->minute_us >= census_span(census, MINUTE_US)) {
         census->minute_us = now_us;
         census->spent = 0;
     }
@@ -132,8 +126,8 @@ static uint64_t wait_of(const struct census *census) {
         ASK_US + ASK_EACH_US * (uint64_t)census->config->view->count;
     uint64_t soon_us = SOON_US << census->asked;
 
-    return span(census,
-                census->asked < SOON_TIMES && soon_us < wait_us &&
+    return census_span(
+        census, census->asked < SOON_TIMES && soon_us < wait_us &&
                         (census->lacks_certificates || lacks_answers(census))
                     ? soon_us
                     : wait_us);
@@ -156,10 +150,10 @@ static void put_question(struct census *census,
 
 static int is_paused(const struct census *census, uint64_t now_us) {
     return census->asked_us == 0 ||
-           now_us - census->asked_us > span(census, PAUSE_US);
+           now_us - census->asked_us > census_span(census, PAUSE_US);
 }
 
-void census_ask(struct census *census, uint64_t now_us) {
+static void ask(struct census *census, uint64_t now_us, int is_watching) {
     const struct census_port *port = &census->config->port;
     int is_first = is_paused(census, now_us);
     struct qres_address links[QRES_ACTIVE_MAX];
@@ -167,10 +161,15 @@ void census_ask(struct census *census, uint64_t now_us) {
     unsigned count;
 
     if (!has_room(census) ||
-        (!is_first && now_us - census->asked_us < wait_of(census))) {
+        (!is_first && now_us - census->asked_us < wait_of(census) &&
+         !(is_watching && census_watch_is_due(census, now_us)))) {
         return;
     }
     count = port->links(port->context, links, &loss);
+    census->watch.copies = times_of(loss);
+    if (is_watching) {
+        census_watch_note(census, now_us, count);
+    }
     if (count == 0) {
         return;
     }
@@ -181,13 +180,25 @@ void census_ask(struct census *census, uint64_t now_us) {
     census->asked_us = now_us;
     census->own[1] = census->own[0];
     census->own[0] = draw(census) | 1; /* 0 is none */
+    if (is_watching && census_watch_needs_details(census, now_us)) {
+        census->own[0] = (census->own[0] | 2) - 1; /* even: spec 5 */
+        census->watch.detailed_us = now_us;
+    }
     note_name(census, census->own[0]);
     put_question(census, links, count, times_of(loss));
 }
 
+void census_ask(struct census *census, uint64_t now_us) {
+    ask(census, now_us, 0);
+}
+
+void census_watch(struct census *census, uint64_t now_us) {
+    ask(census, now_us, 1);
+}
+
 enum census_state census_state(const struct census *census, uint64_t now_us) {
     return is_paused(census, now_us) ? CENSUS_IDLE
-           : now_us - census->first_us < span(census, GATHERED_US)
+           : now_us - census->first_us < census_span(census, GATHERED_US)
                ? CENSUS_GATHERING
                : CENSUS_ASKED;
 }
@@ -224,7 +235,7 @@ static void add(struct census *census, struct census_way *way, uint64_t now_us,
     memcpy(way->answers + way->size, answer, size);
     way->size = (uint16_t)(way->size + size);
     if (way->due_us == 0) {
-        way->due_us = now_us + span(census, GATHER_US);
+        way->due_us = now_us + census_span(census, GATHER_US);
     }
 }
 
@@ -241,6 +252,14 @@ static void answer(struct census *census, struct census_way *way,
             census_answer_pack(&own, way->name, config->certificate,
                                way->wants_certificate && own.turn == 0,
                                &config->signer, bytes));
+        if (own.turn == 0 && way->name % 2 == 0 && config->describe != NULL) {
+            struct census_detail detail = {0};
+
+            config->describe(config->port.context, &detail);
+            census_detail_pack(&detail, way->name, config->certificate,
+                               &config->signer, bytes);
+            add(census, way, now_us, bytes, CENSUS_ANSWER);
+        }
     }
 }
 
@@ -250,7 +269,8 @@ void census_change(struct census *census) {
 
 static int is_kept(const struct census *census, const struct census_way *way,
                    uint64_t now_us) {
-    return way->name != 0 && now_us - way->begun_us < span(census, WAY_US);
+    return way->name != 0 &&
+           now_us - way->begun_us < census_span(census, WAY_US);
 }
 
 /* To all who asked of late. */
@@ -315,7 +335,7 @@ static void hear_question(struct census *census, uint64_t now_us,
             .from = {*from},
             .from_count = 1,
             .begun_us = now_us,
-            .due_us = now_us + span(census, draw(census) % JITTER_US),
+            .due_us = now_us + census_span(census, draw(census) % JITTER_US),
             .steps = bytes[1],
             .wants_certificate = bytes[0] == CENSUS_QUESTION_OF_KEYS};
         note_name(census, name);
@@ -418,6 +438,24 @@ static void take_answer(struct census *census, uint64_t now_us, uint64_t name,
     }
 }
 
+/* The response before it has established the member's key. */
+static void take_detail(struct census *census, uint64_t now_us, uint64_t name,
+                        const uint8_t *bytes) {
+    const struct census_config *config = census->config;
+    struct fleet_member *member =
+        fleet_view_find(config->view, census_answer_serial(bytes));
+
+    if (member == NULL || member->question != name) {
+        return;
+    }
+    if (census_detail_open(&member->detail, name, config->policy->swarm,
+                           member->key, &config->signer, bytes)) {
+        member->detailed_us = now_us;
+    } else {
+        census->forged++;
+    }
+}
+
 /* A datagram that went several times has the same signature in front. */
 static int is_copy(struct census_way *way, const uint8_t *answers) {
     uint64_t first = qres_load64(answers + CENSUS_SIGNATURE);
@@ -446,7 +484,9 @@ static void hear_answers(struct census *census, uint64_t now_us,
         return;
     }
     while ((next = census_answer_size(bytes + at, size - at)) != 0) {
-        if (is_own) {
+        if (is_own && census_answer_is_detail(bytes + at)) {
+            take_detail(census, now_us, name, bytes + at);
+        } else if (is_own) {
             take_answer(census, now_us, name, bytes + at);
         } else {
             add(census, way, now_us, bytes + at, next);
@@ -481,8 +521,9 @@ int census_hear(struct census *census, uint64_t now_us,
 /* Also where the clock was set back meanwhile. */
 static int is_due(const struct census *census, const struct census_way *way,
                   uint64_t now_us) {
-    return way->due_us != 0 && (way->due_us <= now_us ||
-                                way->due_us - now_us > span(census, GATHER_US));
+    return way->due_us != 0 &&
+           (way->due_us <= now_us ||
+            way->due_us - now_us > census_span(census, GATHER_US));
 }
 
 void census_tick(struct census *census, uint64_t now_us) {

@@ -14,6 +14,12 @@
 
 enum { CENSUS_WAYS = 32, CENSUS_NAMES = 256, CENSUS_COPIES = 16 };
 
+enum {
+    CENSUS_BUDGET = 32768, /* bytes per minute: spec 4 */
+    CENSUS_BUDGET_EACH = 512,
+    CENSUS_MISSES_MAX = 5
+};
+
 /* What a host does for its census. */
 struct census_port {
     void (*send)(void *context, const struct qres_address *to,
@@ -34,6 +40,8 @@ struct census_config {
     struct fleet_view *view;                    /* of all members */
     uint32_t speed; /* of `now_us`: see link_session.h */
     struct census_port port;
+    /* Gets the context of the port. NULL: the node reports no details. */
+    void (*describe)(void *context, struct census_detail *own);
 };
 
 /* A question of another member, and what goes back to it. */
@@ -54,6 +62,12 @@ struct census_way {
     uint8_t answers[QRES_DATAGRAM_MAX];
 };
 
+struct census_watch {
+    uint64_t tried_us[CENSUS_MISSES_MAX + 1]; /* queries, newest first */
+    uint64_t detailed_us;                     /* the last query for details */
+    unsigned copies; /* of each datagram, against loss */
+};
+
 /* Fields belong to census.c. */
 struct census {
     const struct census_config *config;
@@ -69,6 +83,7 @@ struct census {
     uint8_t is_changed; /* that is still to be told */
     uint8_t name;       /* the next place in `names`, */
     uint8_t way;        /* and in `ways` */
+    struct census_watch watch;
     uint64_t names[CENSUS_NAMES];
     struct census_way ways[CENSUS_WAYS];
 };
@@ -78,6 +93,11 @@ void census_begin(struct census *census, const struct census_config *config);
 
 /* Somebody looks: asks, unless it did a moment ago. */
 void census_ask(struct census *census, uint64_t now_us);
+/* The same, but also for details, and sooner if a member is late: spec 6. */
+void census_watch(struct census *census, uint64_t now_us);
+/* Whether a member has missed enough rounds and queries to be overdue. */
+int census_is_missed(const struct census *census,
+                     const struct fleet_member *member, uint64_t now_us);
 /* What came of its questions so far. */
 enum census_state {
     CENSUS_IDLE,      /* it did not ask of late */
@@ -94,5 +114,18 @@ int census_hear(struct census *census, uint64_t now_us,
 /* To be called at census_due(), which changes with every call. */
 void census_tick(struct census *census, uint64_t now_us);
 uint64_t census_due(const struct census *census);
+
+/* ---- between census.c and census_watch.c -------------------------------- */
+
+/* A wait by the node's clock. */
+static inline uint64_t census_span(const struct census *census, uint64_t us) {
+    return us * (census->config->speed == 0 ? 1 : census->config->speed);
+}
+
+int census_watch_is_due(const struct census *census, uint64_t now_us);
+int census_watch_needs_details(const struct census *census, uint64_t now_us);
+/* A query is due. Without links, all members miss it. */
+void census_watch_note(struct census *census, uint64_t now_us,
+                       unsigned link_count);
 
 #endif

@@ -16,10 +16,16 @@ enum {
     SENT = 26,
     ADDRESS = 34,
     SIGNATURE = CENSUS_SIGNATURE,
-    HAS_CERTIFICATE = 4
+    HAS_CERTIFICATE = 4,
+    IS_DETAIL = 8,
+    CPU = 12, /* offsets: spec 5 */
+    RESIDENT = 16,
+    UPTIME = 20,
+    LINKS = 24
 };
 
 static const char title[] = "qres/1/census";
+static const char detail_title[sizeof title] = "qres/1/detail";
 
 enum { TITLE = sizeof title - 1 };
 
@@ -136,5 +142,52 @@ int census_answer_open(struct census_answer *answer, uint64_t name,
                                      .healer = qres_load64(bytes + HEALER),
                                      .sent_bytes = qres_load64(bytes + SENT)};
     memcpy(answer->address.bytes, bytes + ADDRESS, QRES_ADDRESS_SIZE);
+    return 1;
+}
+
+/* ---- details ------------------------------------------------------------ */
+
+_Static_assert(LINKS + 4 * CENSUS_DETAIL_LINKS == SIGNATURE, "spec 5");
+
+int census_answer_is_detail(const uint8_t *bytes) {
+    return (bytes[STATE] & IS_DETAIL) != 0;
+}
+
+void census_detail_pack(const struct census_detail *detail, uint64_t name,
+                        const struct qres_certificate *certificate,
+                        const struct qres_signer *signer, uint8_t *out) {
+    uint8_t message[MESSAGE];
+
+    qres_store64(out, certificate->serial);
+    qres_store32(out + STATE, IS_DETAIL);
+    qres_store32(out + CPU, detail->cpu_ppm);
+    qres_store32(out + RESIDENT, detail->resident_kib);
+    qres_store32(out + UPTIME, detail->uptime_s);
+    for (size_t i = 0; i < CENSUS_DETAIL_LINKS; i++) {
+        qres_store32(out + LINKS + 4 * i, detail->links[i]);
+    }
+    make_message(message, name, certificate->swarm, out);
+    memcpy(message, detail_title, TITLE);
+    signer->sign(signer->context, message, sizeof message, out + SIGNATURE);
+}
+
+int census_detail_open(struct census_detail *detail, uint64_t name,
+                       const uint8_t swarm[QRES_SWARM_ID_SIZE],
+                       const uint8_t key[QRES_KEY_SIZE],
+                       const struct qres_signer *signer, const uint8_t *bytes) {
+    uint8_t message[MESSAGE];
+
+    make_message(message, name, swarm, bytes);
+    memcpy(message, detail_title, TITLE);
+    if (!signer->verify(signer->context, key, message, sizeof message,
+                        bytes + SIGNATURE)) {
+        return 0;
+    }
+    detail->cpu_ppm = qres_load32(bytes + CPU);
+    detail->resident_kib = qres_load32(bytes + RESIDENT);
+    detail->uptime_s = qres_load32(bytes + UPTIME);
+    for (size_t i = 0; i < CENSUS_DETAIL_LINKS; i++) {
+        detail->links[i] = qres_load32(bytes + LINKS + 4 * i);
+    }
     return 1;
 }

@@ -28,6 +28,26 @@ struct census_answer {
     uint8_t turn;
 };
 
+/* The optional second record of a node: spec 5. */
+enum { CENSUS_DETAIL_LINKS = 7 };
+struct census_detail {
+    uint32_t cpu_ppm;      /* millionths of a core */
+    uint32_t resident_kib; /* 0: unknown */
+    uint32_t uptime_s;
+    uint32_t links[CENSUS_DETAIL_LINKS]; /* node numbers; 0: unused */
+};
+
+int census_answer_is_detail(const uint8_t *bytes);
+/* Writes and signs CENSUS_ANSWER bytes. */
+void census_detail_pack(const struct census_detail *detail, uint64_t name,
+                        const struct qres_certificate *certificate,
+                        const struct qres_signer *signer, uint8_t *out);
+/* Returns 0, and leaves `detail` unchanged, unless `key` has signed it. */
+int census_detail_open(struct census_detail *detail, uint64_t name,
+                       const uint8_t swarm[QRES_SWARM_ID_SIZE],
+                       const uint8_t key[QRES_KEY_SIZE],
+                       const struct qres_signer *signer, const uint8_t *bytes);
+
 /*
  * Bytes of the answer that begins here, by its flags; 0: it is cut short.
  */

@@ -164,6 +164,22 @@ void fleet_view_hear(struct fleet_view *view, struct fleet_member *member,
     }
 }
 
+void fleet_member_observe(struct fleet_member *member, uint64_t now_us) {
+    const uint64_t jitter_us = 500000;
+
+    if (member->observed_us != 0 &&
+        member->heard_us > member->observed_us + jitter_us) {
+        if (member->age_us > member->pause_us) {
+            member->pause_us = member->age_us;
+        }
+        if (member->pause_count < FLEET_PAUSES) {
+            member->pause_count++;
+        }
+    }
+    member->observed_us = member->heard_us;
+    member->age_us = now_us - earlier(member->heard_us, now_us);
+}
+
 void fleet_view_regime(struct fleet_view *view, struct fleet_member *member,
                        uint8_t regime, uint64_t now_us) {
     if (member->regime != regime) {

@@ -13,6 +13,7 @@ enum {
     FLEET_REGIMES = 4,
     FLEET_UNKNOWN = FLEET_REGIMES, /* in the place of a regime */
     FLEET_UNWRITTEN = 9, /* a trouble besides those of enum member_trouble */
+    FLEET_PAUSES = 2,    /* observed, before a longer one counts */
     FLEET_MEMBERS_MAX = 16384
 };
 
@@ -38,6 +39,14 @@ struct fleet_member {
     uint64_t last_epoch;        /* of that */
     uint64_t question;          /* that it answered last, */
     uint64_t answered_us;       /* and when */
+    uint64_t detailed_us;       /* when `detail` arrived; 0: never */
+    struct census_detail detail;
+    /* Of fleet_member_observe(). */
+    uint64_t age_us;      /* of `heard_us` at the last call */
+    uint64_t observed_us; /* `heard_us` at the last call */
+    uint64_t pause_us;    /* the highest age that a message has ended */
+    uint8_t pause_count;  /* up to FLEET_PAUSES */
+    uint8_t is_overdue;   /* set by the host */
 };
 
 struct fleet_counts {
@@ -78,6 +87,8 @@ struct fleet_member *fleet_view_meet(struct fleet_view *view, uint64_t serial);
 /* It was heard then, which may be the past. */
 void fleet_view_hear(struct fleet_view *view, struct fleet_member *member,
                      uint64_t heard_us);
+/* Every few seconds: learns how long the member's pauses are. */
+void fleet_member_observe(struct fleet_member *member, uint64_t now_us);
 /* It has another regime, from now on. */
 void fleet_view_regime(struct fleet_view *view, struct fleet_member *member,
                        uint8_t regime, uint64_t now_us);
