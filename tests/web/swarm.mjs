@@ -14,14 +14,16 @@ export function member(serial, regime = "calm", others = {}) {
 
 export function swarm(count, stormy = Math.floor(count / 5)) {
   return Array.from({ length: count }, (_, i) => {
-    if (i >= stormy) return member(i + 1);
+    const links = [i + 1, 7 * i + 3, 31 * i + 11].map((peer) => 1 + (peer % count));
+    const detail = { age_s: 1, load: 0.002, resident_bytes: 6e6, uptime_s: 4000, links };
+    if (i >= stormy) return member(i + 1, "calm", { detail });
     const healed_by = i % 2 === 0 ? null : count;
-    return member(i + 1, "storm", { since_s: 100 + (i % 60), healed_by });
+    return member(i + 1, "storm", { since_s: 100 + (i % 60), healed_by, detail });
   });
 }
 
 /** By path; `members` may change in between, as `stamps` of theirs say. */
-export function answering(members, more = {}) {
+export function answering(members, more = {}, isPublishing = () => false) {
   const answer = {
     ...{ serial: 1, address: "192.0.2.1:7387", swarm: "hill", round: 9, model: null },
     ...{ authors: 0, shown: 0, same: 0, trouble: null, peers: [], speakers: [] },
@@ -30,7 +32,13 @@ export function answering(members, more = {}) {
   const bodies = {
     "/api/analytics": () => ({ streams: [] }),
     "/api/v1/reputation": () => ({ reputation: [] }),
+    "/api/v1/alerts": () => ({ alerts: [], dropped: 0, writes: true }),
+    "/api/v1/query": () => ({ results: [] }),
     "/api/status": (query) => {
+      if (isPublishing()) {
+        answer.round++;
+        answer.speakers = members.map(({ serial }) => ({ serial, round: answer.round }));
+      }
       const since = Number(query.get("since") ?? 0);
       const changed = members
         .map((one, i) => ({ one, stamp: one.stamp ?? i + 1 }))
@@ -49,5 +57,13 @@ export function answering(members, more = {}) {
   return (address) => {
     const { pathname, searchParams } = new URL(address);
     return bodies[pathname](searchParams);
+  };
+}
+
+/** Routes the API of a page to `answer`. `onSocket` gets the server's end of the WebSocket. */
+export function served(answer, onSocket = () => {}) {
+  return async (page) => {
+    await page.routeWebSocket("**/api/v1/events", onSocket);
+    await page.route("**/api/**", (route) => route.fulfill({ json: answer(route.request().url()) }));
   };
 }

@@ -2,7 +2,6 @@
 <script lang="ts">
   import { address } from "./address.svelte";
   import { connection } from "./connection.svelte";
-  import { allHold, verdict } from "./evidence/claims";
   import { frame } from "./frame.svelte";
   import { pages } from "./pages";
   import { theme } from "./theme.svelte";
@@ -10,6 +9,11 @@
   const page = $derived(
     pages.find((one) => one.address === address.page) ?? pages[0],
   );
+  /** Samples, files and simulations are never "Live". */
+  const showsRecorder = $derived(
+    frame.isLive || (["explore", "health", "hive"].includes(page.address) && frame.kind !== "File"),
+  );
+  const news = $derived(showsRecorder || connection.state === "error" ? connection.news : undefined);
   const other = $derived(theme.current === "dark" ? "light" : "dark");
 </script>
 
@@ -30,8 +34,8 @@
   <p class="name">QRES</p>
   <p class="status">
     <!-- Only news of the connection are read aloud; the time changes often. -->
-    <span role="status">{@render words(connection.news)}</span>
-    {#if !connection.news}{@render words(frame)}{/if}
+    <span role="status">{@render words(news)}</span>
+    {#if !news}{@render words(frame)}{/if}
   </p>
   <button class="quiet" onclick={() => theme.choose(other)}>
     {other === "light" ? "Light" : "Dark"}
@@ -65,7 +69,7 @@
 <footer>
   {#each frame.facts as fact, i (i)}<p>{fact}</p>{/each}
   <p class="note">{frame.note}</p>
-  <a class:breaks={!allHold} href="#evidence">{verdict}</a>
+  <a href="#evidence">Simulation evidence</a>
 </footer>
 
 <style>
@@ -74,7 +78,7 @@
     grid-template:
       "header header" var(--header)
       "nav main" minmax(0, 1fr)
-      "footer footer" var(--footer) / var(--sidebar) minmax(0, 1fr);
+      "footer footer" auto / var(--sidebar) minmax(0, 1fr);
     height: 100dvh;
     overflow: hidden;
   }
@@ -94,9 +98,7 @@
   .status {
     flex: 1;
     min-width: 0;
-    overflow: hidden;
-    text-overflow: ellipsis;
-    white-space: nowrap;
+    overflow-wrap: anywhere;
     color: var(--ink2);
   }
   .status b {
@@ -155,26 +157,20 @@
     grid-area: footer;
     display: flex;
     align-items: center;
-    gap: 24px;
-    padding: 0 var(--pad);
+    flex-wrap: wrap;
+    gap: 0 24px;
+    min-height: var(--footer);
+    padding: 2px var(--pad);
     border-top: 1px solid var(--line);
     font-size: 12px;
     color: var(--ink3);
-    white-space: nowrap;
+    overflow-wrap: anywhere;
   }
   .note {
     margin-left: auto;
   }
-  footer p {
-    min-width: 0;
-    overflow: hidden;
-    text-overflow: ellipsis;
-  }
   footer a:not(:hover) {
     text-decoration: none;
-  }
-  .breaks {
-    color: var(--storm);
   }
   .skip {
     position: absolute;
@@ -201,10 +197,10 @@
   @media (max-width: 700px) {
     :global(body) {
       grid-template:
-        "header" var(--header)
-        "nav" 36px
+        "header" minmax(var(--header), auto)
+        "nav" auto
         "main" minmax(0, 1fr)
-        "footer" var(--footer) / minmax(0, 1fr);
+        "footer" auto / minmax(0, 1fr);
     }
     .name {
       width: auto;
@@ -217,15 +213,16 @@
     }
     nav ul {
       display: flex;
+      flex-wrap: wrap;
     }
     nav a {
-      padding: 8px;
+      padding: 6px 8px;
       border-left: 0;
       border-bottom: 2px solid transparent;
       white-space: nowrap;
     }
     footer {
-      gap: 12px;
+      gap: 0 12px;
     }
     .note {
       display: none;

@@ -3,9 +3,10 @@
  * every two seconds while somebody looks. What it said last is `said`; after a
  * loss it is asked ever more rarely, and nothing old is called live.
  */
-import { Members } from "./members";
-import { parse, type Analytics, type Reputation, type Said, type Status } from "./recorder";
-import { count, wallClock } from "./words";
+import { address } from "./address.svelte";
+import { Members, responding } from "./members";
+import { parse, type Alerts, type Analytics, type Reputation, type Said, type Status } from "./recorder";
+import { some, wallClock } from "./words";
 
 type State = "off" | "asking" | "live" | "lost" | "error";
 const PERIOD = 2000;
@@ -38,30 +39,37 @@ async function read(answer: Response): Promise<string> {
   }
 }
 
-async function get<Answer>(path: string, keys: string[], signal: AbortSignal): Promise<Answer> {
-  const answer = await fetch(path, { signal });
+/** Throws unless the response is a JSON object with these keys. */
+export async function fetchJson<Answer>(path: string, keys: string[], options: RequestInit): Promise<Answer> {
+  const answer = await fetch(path, options);
   if (!answer.ok) throw new Error(answer.statusText);
   const found = parse(await read(answer), keys);
   if (found) return found as Answer;
   dropped++;
-  throw new Error(path);
+  throw new Error(`invalid response from ${path}`);
 }
 
 /** `isThere` is called with each answer: large fleets take several. */
 async function hear(signal: AbortSignal, isThere: () => void): Promise<Said> {
+  const isWatching = ["health", "hive"].includes(address.page);
   let status: Status;
   let time: number;
   do {
-    status = await get<Status>(members.path, ["process", "streams"], signal);
+    status = await fetchJson<Status>(members.path(isWatching), ["process", "streams"], { signal });
     time = Date.now();
     isThere();
   } while (members.take(status, time));
-  const { streams } = await get<Analytics>("api/analytics", ["streams"], signal);
+  const { streams } = await fetchJson<Analytics>("api/analytics", ["streams"], { signal });
   const { reputation } = status.node
-    ? await get<Reputation>("api/v1/reputation", ["reputation"], signal)
+    ? await fetchJson<Reputation>("api/v1/reputation", ["reputation"], { signal })
     : { reputation: [] };
+  const { alerts, dropped: omitted, writes } = await fetchJson<Alerts>("api/v1/alerts?active=yes", ["alerts"], { signal });
+  const alertsNote = [
+    omitted > 0 && `${some(omitted, "alert")} exceeded the recorder's limit`,
+    !writes && "alerts cannot be saved; check the free space and permissions of the state directory",
+  ].filter(Boolean).join("; ");
   const all = status.node?.members && members.list();
-  return { time, status, models: streams, reputation, ...(all && { members: all }) };
+  return { time, status, models: streams, reputation, alerts, alertsNote, ...(all && { members: all }) };
 }
 
 async function ask(): Promise<void> {
@@ -116,15 +124,10 @@ document.addEventListener("visibilitychange", () => {
   if ((said || isGreeting) && !document.hidden) void ask();
 });
 
-/** "all 100 nodes heard", or what else there is. */
+/** "6 of 7 nodes responding", or what else there is. */
 function heard({ status, members: all }: Said): string {
   const { host } = location;
-  if (all && all.length > 1) {
-    const silent = status.node?.fleet?.silent ?? 0;
-    return silent === 0
-      ? `all ${count(all.length)} nodes online`
-      : `${count(all.length - silent)} of ${count(all.length)} nodes online`;
-  }
+  if (all && all.length > 1) return `${responding(all)} responding`;
   const streams = status.streams.length;
   return `${streams} ${streams === 1 ? "stream" : "streams"} recorded at ${host}`;
 }

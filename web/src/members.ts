@@ -3,6 +3,7 @@
  * tells a thousand at a time, and of large fleets only what changed.
  */
 import type { Member, Status } from "./recorder";
+import { count, some } from "./words";
 
 /** A member, with times of this browser in ms. */
 export interface Known extends Member {
@@ -23,9 +24,10 @@ export class Members {
   #begin = 0;
   #isWhole = true;
 
-  /** What to ask for next. */
-  get path(): string {
-    return this.#stamp > 0 ? `api/status?since=${this.#stamp}` : "api/status";
+  /** The next request. Watching costs swarm traffic: spec/census.md 6. */
+  path(isWatching: boolean): string {
+    const query = [isWatching && "watch=yes", this.#stamp > 0 && `since=${this.#stamp}`].filter(Boolean);
+    return query.length > 0 ? `api/status?${query.join("&")}` : "api/status";
   }
 
   /** Returns whether there is more to ask for at once. */
@@ -38,7 +40,7 @@ export class Members {
       this.#isWhole = false;
     }
     for (const one of members) {
-      const since_s = one.is_silent ? one.heard_s : one.since_s;
+      const since_s = one.is_silent || one.is_overdue ? one.heard_s : one.since_s;
       const since = since_s === null ? undefined : time - 1000 * since_s;
       this.#known.set(one.serial, { ...one, told: time, since });
     }
@@ -63,4 +65,10 @@ export class Members {
   list(): Known[] {
     return [...this.#known.values()].sort((a, b) => a.serial - b.serial);
   }
+}
+
+/** "6 of 7 nodes" */
+export function responding(members: Member[]): string {
+  const alive = members.filter(({ is_silent, is_overdue }) => !is_silent && !is_overdue);
+  return `${count(alive.length)} of ${some(members.length, "node")}`;
 }

@@ -11,10 +11,63 @@ export interface UplinkDevice {
   rows_lost: number;
   frames: number;
   frames_duplicate: number;
+  frames_discarded: number;
   frames_waiting: number;
   frames_held: number;
   boots: number;
   last_frame: string;
+}
+
+export interface PredictiveDevice {
+  device: string;
+  rows_exact: number;
+  rows_confirmed: number;
+  rows_lost: number;
+  rows_waiting: number;
+  silent_s: number | null;
+}
+
+export interface ForwardTarget {
+  url: string;
+  is_up: boolean;
+  problem: string | null;
+  /** Unix seconds. */
+  last_contact: number | null;
+  backlog: number;
+  sent: number;
+  rejected: number;
+  dropped: number;
+}
+
+export interface Broker {
+  broker: string;
+  is_connected: boolean;
+  problem: string | null;
+  received: number;
+  unacknowledged: number;
+  events_dropped: number;
+}
+
+export interface Process {
+  uptime_s: number;
+  load: number;
+  resident_bytes: number;
+}
+
+export interface Alert {
+  kind: string;
+  stream: string;
+  series: string | null;
+  node: number | null;
+  start_ms: number;
+  end_ms: number | null;
+  text: string;
+}
+
+export interface Alerts {
+  alerts: Alert[];
+  dropped: number;
+  writes: boolean;
 }
 
 export interface Stream {
@@ -29,6 +82,10 @@ export interface Stream {
   writes: boolean;
   events: { kind: "suspect" | "frozen" | "missing"; text: string }[];
   uplinks?: { devices: UplinkDevice[] };
+  predictive?: { devices: PredictiveDevice[] };
+  source: string | null;
+  rows_rejected: number;
+  datagrams_dropped: number;
 }
 
 export interface Peer {
@@ -62,6 +119,8 @@ export interface Member {
   sent_bytes: number | null;
   healed_by: number | null;
   storm_s: number | null;
+  is_overdue: boolean;
+  detail?: { age_s: number; load: number; resident_bytes: number | null; uptime_s: number; links: number[] };
   trouble: string | null;
 }
 
@@ -95,13 +154,17 @@ export interface Node {
   members?: Member[];
   hours_to_verdicts?: number;
   places?: Place[];
+  learning?: { step: number; members: number; error: number | null; converged: boolean };
   /** In a vector swarm; `model` above is then only the digest of the window. */
   vector?: { length: number; model: { step: number; members: number; digest: string } | null };
 }
 
 export interface Status {
   pid: number;
-  process: { uptime_s: number; load: number; resident_bytes: number };
+  process: Process;
+  mqtt?: Broker;
+  forward?: { targets: ForwardTarget[] };
+  receive?: { sites: { site: string; rows: number; last_batch: number }[] };
   node?: Node;
   neighbourhood?: Node;
   streams: Stream[];
@@ -143,6 +206,10 @@ export interface Said {
   time: number;
   status: Status;
   models: Model[];
+  /** The active ones. */
+  alerts: Alert[];
+  /** Why alerts may be lost; otherwise empty. */
+  alertsNote: string;
   reputation: Standing[];
   /** All of the swarm; older recorders know their neighbours only. */
   members?: Known[];
@@ -163,7 +230,7 @@ const NODE = {
   revoked: [0],
   sent_bytes: 0,
   fleet: { members: 0, stamp: 0, left: 0 },
-  members: [{ serial: 0 }],
+  members: [{ serial: 0, detail: { links: [0] } }],
   places: [{ column: "" }],
 };
 
@@ -174,6 +241,8 @@ const ANSWER = {
   node: NODE,
   neighbourhood: NODE,
   reputation: [{}],
+  alerts: [{ kind: "", stream: "", start_ms: 0, text: "" }],
+  forward: { targets: [{ url: "" }] },
 };
 
 /** Whether what is there has the types of an example, whose lists have one item. */

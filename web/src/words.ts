@@ -60,18 +60,19 @@ export function year(seconds: number): number {
   return at(seconds).getUTCFullYear();
 }
 
-/** The clock on the wall: "08:10" */
+const localSeconds = (ms: number): number => ms / 1000 - new Date(ms).getTimezoneOffset() * 60;
+
+/** In the browser's time zone: "08:10 UTC+01:00" */
 export function wallClock(ms: number): string {
-  return clock(ms / 1000 - new Date(ms).getTimezoneOffset() * 60);
+  const offset = -new Date(ms).getTimezoneOffset();
+  const zone = offset === 0 ? "" : `${offset > 0 ? "+" : "−"}${clock(60 * Math.abs(offset))}`;
+  return `${clock(localSeconds(ms))} UTC${zone}`;
 }
 
-/** 114 -> "1:54", 7384 -> "2:03:04" */
-export function lasted(seconds: number): string {
-  const all = Math.max(Math.floor(seconds), 0);
-  const minutes = Math.floor(all / 60);
-  return minutes < 60
-    ? `${minutes}:${two(all % 60)}`
-    : `${Math.floor(minutes / 60)}:${two(minutes % 60)}:${two(all % 60)}`;
+/** "28 Jan 2016, 08:10 UTC+01:00" */
+export function timestamp(ms: number): string {
+  const local = localSeconds(ms);
+  return Number.isNaN(local) ? "unknown" : `${shortDay(local)} ${year(local)}, ${wallClock(ms)}`;
 }
 
 /** "1 node", "2 nodes" */
@@ -83,3 +84,18 @@ export function some(value: number, thing: string): string {
 export function exact(value: number): string {
   return String(value).replace("-", "−");
 }
+
+/** 114 -> "1 min 54 s", 180000 -> "2 d 2 h" */
+export function duration(seconds: number): string {
+  const all = Math.max(Math.floor(seconds), 0);
+  const values = [all / 86400, (all / 3600) % 24, (all / 60) % 60, all % 60].map(Math.floor);
+  const first = values.findIndex((value) => value > 0);
+  const parts = ["d", "h", "min", "s"].flatMap((unit, i) =>
+    values[i] && i <= first + 1 ? `${count(values[i])} ${unit}` : [],
+  );
+  return parts.join(" ") || "0 s";
+}
+
+export const ago = (seconds: number): string => `${duration(seconds)} ago`;
+export const percent = (share: number): string => `${decimal(100 * share, 1)} %`;
+export const megabytes = (bytes: number): string => `${decimal(bytes / 1e6, 1)} MB`;

@@ -1,35 +1,17 @@
-<!--
-  HiveMind.svelte: the fleet of the recorder that serves this page: whether it is
-  well, what is sent, and where to look first.
--->
+<!-- HiveMind.svelte: the swarm of the recorder as a graph. -->
 <script lang="ts">
-  import { untrack } from "svelte";
-  import { connection } from "../connection.svelte";
-  import { frame } from "../frame.svelte";
+  import { address } from "../address.svelte";
+  import Connected from "../health/Connected.svelte";
   import Fleet from "../hive/Fleet.svelte";
-  import { memory } from "../hive/memory.svelte";
-  import NoFleet from "../hive/NoFleet.svelte";
 
-  connection.greet();
-  const isLive = $derived(connection.state === "live");
-
-  $effect.pre(() => {
-    const { said } = connection;
-    if (said && !memory.isPaused) untrack(() => memory.take(said));
-  });
-  $effect(() => (isLive ? memory.listen() : undefined));
+  // Release 0.3 showed curves and streams here, and its links must keep working.
   $effect(() => {
-    frame.kind = "No fleet";
-    frame.status = "";
-    if (connection.said) return;
-    memory.isPaused = false;
-    frame.facts = [];
-    frame.note = "";
+    const [, stream] = /^stream (.+)/s.exec(address.get("mark") ?? "") ?? [];
+    if (address.get("as") === "curves") location.replace("#explore");
+    else if (stream) location.replace(`#health?stream=${encodeURIComponent(stream)}`);
   });
 </script>
 
-{#if connection.said && memory.said}
-  <Fleet said={memory.said} isLive={isLive && !memory.isPaused} />
-{:else}
-  <NoFleet state={connection.state} />
-{/if}
+<Connected purpose="Hive Mind shows the nodes and links of a swarm, a group of recorders that learn a model together.">
+  {#snippet children(said)}<Fleet {said} />{/snippet}
+</Connected>

@@ -1,0 +1,128 @@
+<!-- Report.svelte: alerts first, then sensors, sources, connections and past alerts. -->
+<script lang="ts">
+  import { address } from "../address.svelte";
+  import { connection, fetchJson } from "../connection.svelte";
+  import Answer from "../marks/Answer.svelte";
+  import { responding } from "../members";
+  import type { Alerts, Said } from "../recorder";
+  import { megabytes, percent, some } from "../words";
+  import { activeProblems, affected, fromAlert } from "./alerts";
+  import { storedSensors, storedStreams, type StoredSensor, type StoredStream } from "./archive";
+  import { Polled } from "./polled.svelte";
+  import Table from "./Table.svelte";
+  import { alertRow, connectionRows, deviceRows, neighbourRows, sensorRows, sourceRows } from "./tables";
+
+  let { said }: { said: Said } = $props();
+
+  const streams = new Polled<Map<string, StoredStream>>();
+  const sensors = new Polled<StoredSensor[]>();
+  const history = new Polled<Alerts>();
+  let filter = $state("");
+
+  const { node, process } = $derived(said.status);
+  const isLive = $derived(connection.state === "live");
+  const problems = $derived(activeProblems(said));
+  const sources = $derived(sourceRows(said, streams.value, problems));
+  const stream = $derived(address.get("stream") ?? sources[0]?.name);
+  const readings = $derived([...(streams.value?.values() ?? [])].reduce((sum, one) => sum + one.readings, 0));
+  const past = $derived(
+    (history.value?.alerts ?? [])
+      .filter(({ end_ms }) => end_ms !== null)
+      .sort((a, b) => b.end_ms! - a.end_ms!)
+      .map((alert) => alertRow(fromAlert(alert))),
+  );
+
+  $effect(() => (isLive ? streams.start(storedStreams) : undefined));
+  $effect(() => (isLive ? history.start((signal) => fetchJson("api/v1/alerts", ["alerts"], { signal })) : undefined));
+  $effect(() => {
+    const name = stream;
+    sensors.value = undefined;
+    return isLive && name !== undefined ? sensors.start((signal) => storedSensors(name, signal)) : undefined;
+  });
+
+  function explain({ value, error }: Polled<unknown>, none: string): string {
+    return value ? none : error || !isLive ? "Not available." : "Loading…";
+  }
+</script>
+
+<div class="summary">
+  <Answer
+    question="Alerts"
+    answer={problems.length > 0 ? some(problems.length, "active alert") : "No active alerts"}
+    reason={problems.length > 0 ? `on ${affected(problems)}` : ""}
+  />
+  <Answer
+    question="Archive"
+    answer={some(sources.length, "stream")}
+    reason={streams.value ? `${some(readings, "reading")} stored` : ""}
+  />
+  {#if node && said.members}
+    <Answer question="Swarm {node.swarm}" answer={responding(said.members)} reason="responding" />
+  {/if}
+  <Answer
+    question="This recorder"
+    answer="{percent(process.load)} CPU"
+    reason="{megabytes(process.resident_bytes)} of memory"
+  />
+</div>
+{#if isLive && (streams.error || sensors.error)}
+  <p class="panel" role="alert">Cannot query the archive: {streams.error || sensors.error}</p>
+{/if}
+<input class="field" type="search" placeholder="Filter by name or status" aria-label="Filter all tables" bind:value={filter} />
+<Table
+  title="Active alerts"
+  headers={["Subject", "Part of", "Problem", "Since"]}
+  rows={problems.map(alertRow)}
+  pageSize={50}
+  {filter}
+/>
+{#if stream !== undefined}
+  <Table
+    title="Sensors"
+    headers={["Sensor", "Last value", "Last seen", "Readings stored"]}
+    rows={sensorRows(stream, sensors.value ?? [], problems)}
+    empty={explain(sensors, "This stream has no stored readings.")}
+    {filter}
+  >
+    <select class="field" aria-label="Stream" value={stream} onchange={(event) => address.note("stream", event.currentTarget.value)}>
+      {#each sources as { name } (name)}<option value={name}>{name}</option>{/each}
+    </select>
+  </Table>
+{/if}
+<Table title="Neighbouring sensors" headers={["Sensor", "Last value", "Estimate"]} rows={neighbourRows(said)} {filter} />
+<Table
+  title="Sources"
+  headers={["Stream", "Input", "Last contact", "Stored", "Losses", "Backlog"]}
+  rows={sources}
+  empty="This recorder has no streams."
+  {filter}
+/>
+<Table
+  title="Uplink devices"
+  headers={["Device", "Stream", "Last contact", "Received", "Losses", "Backlog"]}
+  rows={deviceRows(said, problems)}
+  {filter}
+/>
+<Table
+  title="Forwarding and brokers"
+  headers={["Peer", "Role", "Last contact", "Transferred", "Losses", "Backlog"]}
+  rows={connectionRows(said)}
+  {filter}
+/>
+<Table
+  title="Past alerts"
+  headers={["Subject", "Part of", "Problem", "Start", "Duration"]}
+  rows={past}
+  empty={explain(history, "No alerts have ended yet.")}
+  {filter}
+/>
+
+<style>
+  input {
+    max-width: 360px;
+  }
+  select {
+    max-width: 60%;
+    appearance: auto;
+  }
+</style>

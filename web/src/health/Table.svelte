@@ -1,0 +1,132 @@
+<!-- Table.svelte: a titled table. On a phone each row is a block, so no text is cut off. -->
+<script lang="ts">
+  import type { Snippet } from "svelte";
+  import { count } from "../words";
+  import Status from "./Status.svelte";
+  import { LOOKS } from "./states";
+  import type { Row } from "./tables";
+
+  interface Props {
+    title: string;
+    /** The headers of the name and of each cell. */
+    headers: string[];
+    rows: Row[];
+    filter: string;
+    /** Without this text, an empty table is omitted. */
+    empty?: string;
+    pageSize?: number;
+    children?: Snippet;
+  }
+  let { title, headers, rows, filter, empty = "", pageSize = 12, children }: Props = $props();
+
+  let extra = $state(0);
+  const textOf = (row: Row): string =>
+    [row.name, ...row.states.map((one) => LOOKS[one].label), ...row.cells].join("\n").toLowerCase();
+  const found = $derived(filter ? rows.filter((row) => textOf(row).includes(filter.toLowerCase())) : rows);
+  const shown = $derived(found.slice(0, pageSize + extra));
+</script>
+
+{#if rows.length > 0 || empty}
+  <section class="panel" aria-label={title}>
+    <div class="title">
+      <h2>{title} <span>{count(found.length)}</span></h2>
+      {@render children?.()}
+    </div>
+    {#if shown.length > 0}
+      <table>
+        <thead>
+          <tr>
+            {#each [headers[0], "Status", ...headers.slice(1)] as header (header)}<th scope="col">{header}</th>{/each}
+          </tr>
+        </thead>
+        <tbody>
+          {#each shown as { name, href, states, label, cells }, i (i)}
+            <tr>
+              <th scope="row">{#if href}<a {href}>{name}</a>{:else}{name}{/if}</th>
+              <td class="status">{#each states as one (one)}<Status state={one} {label} />{/each}</td>
+              {#each cells as cell, k (k)}<td data-header={headers[k + 1]}>{cell}</td>{/each}
+            </tr>
+          {/each}
+        </tbody>
+      </table>
+    {:else}
+      <p>{rows.length > 0 ? "No rows match the filter." : empty}</p>
+    {/if}
+    {#if found.length > shown.length}
+      <button class="framed" onclick={() => (extra += 200)}>
+        Show more ({count(found.length - shown.length)} remaining)
+      </button>
+    {/if}
+  </section>
+{/if}
+
+<style>
+  .title {
+    display: flex;
+    align-items: center;
+    gap: 16px;
+  }
+  h2 span,
+  thead th,
+  p {
+    font-weight: 400;
+    color: var(--ink3);
+  }
+  table {
+    width: 100%;
+    border-collapse: collapse;
+  }
+  th,
+  td {
+    padding: 5px 16px 5px 0;
+    text-align: left;
+    vertical-align: top;
+    overflow-wrap: anywhere;
+  }
+  th {
+    font-weight: 500;
+  }
+  thead th {
+    white-space: nowrap;
+  }
+  thead th:nth-child(-n + 2) {
+    width: 17%;
+  }
+  tbody tr {
+    border-top: 1px solid var(--line);
+  }
+  [data-header] {
+    color: var(--ink2);
+  }
+  a {
+    text-decoration-color: var(--calm);
+    text-underline-offset: 3px;
+  }
+  @media (max-width: 900px) {
+    thead {
+      display: none;
+    }
+    table {
+      margin-top: 8px;
+    }
+    tbody tr {
+      display: flex;
+      flex-wrap: wrap;
+      justify-content: space-between;
+      padding: 8px 0;
+    }
+    th,
+    td {
+      padding: 1px 0;
+    }
+    [data-header] {
+      display: grid;
+      grid-template-columns: 108px minmax(0, 1fr);
+      width: 100%;
+    }
+    [data-header]::before {
+      content: attr(data-header);
+      color: var(--ink3);
+    }
+  }
+</style>

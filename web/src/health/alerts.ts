@@ -1,0 +1,120 @@
+/* alerts.ts: the recorder's stored alerts, and those that follow from its status. */
+import type { Alert, Said } from "../recorder";
+import { some } from "../words";
+import { groupBy } from "./group";
+import { LOOKS, rank, type State } from "./states";
+
+export interface Problem {
+  state: State;
+  noun: "sensor" | "device" | "stream" | "node" | "connection";
+  subject: string;
+  /** Or swarm. */
+  stream: string;
+  text: string;
+  node?: number | undefined;
+  href?: string | undefined;
+  start?: number | undefined;
+  end?: number | undefined;
+}
+
+/** `temp{device=a}` -> ["temp", "device=a"] */
+export function splitSeries(name: string): [field: string, key: string] {
+  const [, field = name, key = ""] = /^([^{]*)\{(.+=.*|)\}$/s.exec(name) ?? [];
+  return [field, key];
+}
+
+export function exploreLink(stream: string, series = ""): string {
+  const [field, key] = splitSeries(series);
+  const query = new URLSearchParams({ stream, ...(field && { field }), ...(key && { key }) });
+  return `#explore?${query.toString()}`;
+}
+
+export const nodeLink = (serial: number): string => `#hive?mark=node+${serial}`;
+
+export function fromAlert({ kind, stream, series, node, start_ms, end_ms, text }: Alert): Problem {
+  const state = Object.hasOwn(LOOKS, kind) ? (kind as State) : "trouble";
+  const common = { state, stream, text, start: start_ms, end: end_ms ?? undefined };
+  if (node !== null) {
+    const subject = series ? `Node ${node}: ${series}` : `Node ${node}`;
+    return { ...common, noun: series ? "sensor" : "node", subject, node, href: nodeLink(node) };
+  }
+  const noun = series === null ? "stream" : splitSeries(series)[0] ? "sensor" : "device";
+  return { ...common, noun, subject: series ?? stream, href: exploreLink(stream, series ?? "") };
+}
+
+function nodeProblems({ status: { node, neighbourhood }, members = [] }: Said): Problem[] {
+  const found: Problem[] = [];
+  const add = (stream: string, serial: number, state: State, text: string, start?: number): void => {
+    const subject = `Node ${serial}`;
+    found.push({ state, noun: "node", subject, stream, text, start, node: serial, href: nodeLink(serial) });
+  };
+  for (const own of [node, neighbourhood]) {
+    if (own?.trouble) add(own.swarm, own.serial, "trouble", own.trouble);
+  }
+  if (!node) return found;
+  for (const { serial, is_silent, is_overdue, regime, healed_by, trouble, since } of members) {
+    if (is_silent || is_overdue) {
+      add(node.swarm, serial, "overdue", "no response; check the node and its network connection", since);
+      continue;
+    }
+    if (trouble && serial !== node.serial) add(node.swarm, serial, "trouble", trouble);
+    if (regime === "storm" && healed_by === null) {
+      add(node.swarm, serial, "storm", "readings changed unusually, and its predictor has not recovered", since);
+    }
+  }
+  return found;
+}
+
+/** Covers faults that began before the recorder stored alerts. */
+function neighbourProblems({ status: { neighbourhood }, alerts }: Said): Problem[] {
+  const stream = neighbourhood?.swarm ?? "";
+  return (neighbourhood?.places ?? []).flatMap(({ place, column, state, since_s }) => {
+    const isStored = alerts.some(
+      (one) => one.stream === stream && one.node === place && one.kind === state && one.series === null,
+    );
+    if (state === "new" || state === "healthy" || isStored) return [];
+    const text = "found by comparison with its neighbours";
+    return fromAlert({ kind: state, stream, series: column, node: place, start_ms: 1000 * since_s, end_ms: null, text });
+  });
+}
+
+function linkProblems({ status: { streams, mqtt, forward }, alertsNote }: Said): Problem[] {
+  const found: Problem[] = [];
+  const fail = (stream: string, subject: string, text: string): void => {
+    found.push({ state: "unreachable", noun: "connection", stream, subject, text });
+  };
+  for (const { name: stream, uplinks } of streams) {
+    for (const { name, frames_waiting } of uplinks?.devices ?? []) {
+      if (frames_waiting === 0) continue;
+      const text = `${some(frames_waiting, "frame")} cannot be decoded; add the schema of the device to the recorder`;
+      found.push({ state: "undecoded", noun: "device", subject: name, stream, text });
+    }
+  }
+  if (mqtt && !mqtt.is_connected) fail("MQTT", mqtt.broker, mqtt.problem ?? "not connected");
+  for (const { url, problem } of forward?.targets ?? []) if (problem) fail("Forwarding", url, problem);
+  if (alertsNote) {
+    found.push({ state: "trouble", noun: "node", subject: "This recorder", stream: "Alerts", text: alertsNote });
+  }
+  return found;
+}
+
+/** The worst first, then the oldest. */
+export function activeProblems(said: Said): Problem[] {
+  const all = [
+    ...nodeProblems(said),
+    ...neighbourProblems(said),
+    ...linkProblems(said),
+    ...said.alerts.map(fromAlert),
+  ];
+  const unique = new Map(all.map((one) => [`${one.state}\n${one.stream}\n${one.subject}`, one]));
+  return [...unique.values()].sort(
+    (a, b) => rank(a.state) - rank(b.state) || (a.start ?? 0) - (b.start ?? 0),
+  );
+}
+
+/** "2 sensors, 1 node" */
+export function affected(problems: Problem[]): string {
+  return [...groupBy(problems, ({ noun }) => noun)]
+    .map(([noun, own]) => some(new Set(own.map((one) => `${one.stream}\n${one.subject}`)).size, noun))
+    .join(", ");
+}
