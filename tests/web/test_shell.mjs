@@ -67,6 +67,7 @@ test("by keyboard, all is reached in order and seen", () =>
       "Skip to content",
       "Light",
       "Connect",
+      "Health Alerts and sources",
       "Hive Mind Live fleet status",
       "God View Simulate a storm",
       "Weather Replay Replay 19 days",
@@ -78,13 +79,13 @@ test("by keyboard, all is reached in order and seen", () =>
       "Speed",
       "Loop",
       "Time in the recording",
-      verdict,
+      "Simulation evidence",
     ]);
   }));
 
 test("the footer leads to what is claimed, and how it was measured", () =>
   open("weather", async (page) => {
-    await page.getByRole("link", { name: verdict }).click();
+    await page.getByRole("link", { name: "Simulation evidence" }).click();
     await shows(page.locator("h1"), "Evidence");
     await shows(page.locator(".answer"), verdict); // the page loads after its title
     assert.equal((await answers(page))[0], verdict);
@@ -128,19 +129,18 @@ test("Connect says that nobody answers where no recorder serves the page", () =>
 
 test("a recorder that stops is called lost, and live when it is back", () => {
   let alive = true;
-  const body = JSON.stringify({ pid: 1, process: {}, streams: [{ name: "<b>Nord</b>" }] });
+  const body = JSON.stringify({ pid: 1, process: {}, streams: [{ name: "<b>Nord</b>" }], alerts: [] });
   return open(
-    "weather",
+    "health",
     async (page) => {
       const header = page.locator("header");
-      await page.getByRole("button", { name: "Connect" }).click();
       await shows(header, "Live, 1 stream recorded at");
       alive = false;
-      await shows(header, /No response since \d\d:\d\d, retrying/);
+      await shows(header, /No response since \d\d:\d\d UTC\S*, retrying/);
       alive = true;
       await shows(header, "Live, 1 stream recorded at");
       await page.getByRole("button", { name: "Disconnect" }).click();
-      await shows(header, "Recording, Jena");
+      await shows(header, "No recorder");
     },
     {
       route: (page) =>

@@ -17,6 +17,12 @@ export interface Page {
 
 export const pages: [Page, ...Page[]] = [
   {
+    address: "health",
+    name: "Health",
+    line: "Alerts and sources",
+    load: () => import("./pages/Health.svelte"),
+  },
+  {
     address: "hive",
     name: "Hive Mind",
     line: "Live fleet status",
