@@ -46,7 +46,7 @@ test("zoom reveals details, and particles move only when nodes publish", () => {
       await map(page).press("Escape");
       await shows(fact(page, "Address"), "192.0.2.1:7387");
       await map(page).click();
-      await shows(page.getByRole("option"), "Node 60, No alerts");
+      await shows(page.getByRole("option"), "Node 60, Online");
       await map(page).press("0");
       assert.equal(await page.evaluate(() => dots.size), 0);
       isPublishing = true;
@@ -66,7 +66,7 @@ test("ten thousand nodes zoom from 0.1x to 8x around the pointer", () =>
   open(
     "hive",
     async (page) => {
-      await shows(page.locator(".legend"), "No alerts: 8,000");
+      await shows(page.locator(".legend"), "Online: 8,000");
       const box = await map(page).boundingBox();
       const [x, y] = [Math.round(box.x + 200), Math.round(box.y + 100)];
       const [width, height] = await map(page).evaluate((one) => [one.clientWidth, one.clientHeight]);

@@ -26,6 +26,9 @@ let wait = PERIOD;
 let timer: ReturnType<typeof setTimeout> | undefined;
 let question: AbortController | undefined;
 
+/** Only these pages poll often enough to know which nodes respond. */
+const isWatching = (): boolean => ["health", "hive"].includes(address.page);
+
 async function read(answer: Response): Promise<string> {
   const reader = answer.body!.pipeThrough(new TextDecoderStream()).getReader();
   let text = "";
@@ -51,11 +54,10 @@ export async function fetchJson<Answer>(path: string, keys: string[], options: R
 
 /** `isThere` is called with each answer: large fleets take several. */
 async function hear(signal: AbortSignal, isThere: () => void): Promise<Said> {
-  const isWatching = ["health", "hive"].includes(address.page);
   let status: Status;
   let time: number;
   do {
-    status = await fetchJson<Status>(members.path(isWatching), ["process", "streams"], { signal });
+    status = await fetchJson<Status>(members.path(isWatching()), ["process", "streams"], { signal });
     time = Date.now();
     isThere();
   } while (members.take(status, time));
@@ -127,7 +129,7 @@ document.addEventListener("visibilitychange", () => {
 /** "6 of 7 nodes responding", or what else there is. */
 function heard({ status, members: all }: Said): string {
   const { host } = location;
-  if (all && all.length > 1) return `${responding(all)} responding`;
+  if (isWatching() && all && all.length > 1) return `${responding(all)} responding`;
   const streams = status.streams.length;
   return `${streams} ${streams === 1 ? "stream" : "streams"} recorded at ${host}`;
 }

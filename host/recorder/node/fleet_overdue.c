@@ -31,8 +31,11 @@ static void update_member(struct node_host *host, struct fleet_member *member,
                                   member->serial};
     const struct alert *alert = alert_list_find(&alerts->list, &key);
     int64_t heard_s = (int64_t)(member->heard_us / SECOND_US);
-    /* The times of links are converted at each look, and vary slightly. */
-    bool is_overdue = alert != NULL ? heard_s <= alert->start_s + 1 : is_missed;
+    int64_t now_s = (int64_t)(link_udp_now() / SECOND_US);
+    /* The times of links vary slightly, and the clock may be set back. */
+    bool is_overdue =
+        alert != NULL ? heard_s <= alert->start_s + 1 && alert->start_s <= now_s
+                      : is_missed;
 
     if (!is_overdue) {
         alert_store_end(alerts, key, heard_s);
@@ -40,8 +43,7 @@ static void update_member(struct node_host *host, struct fleet_member *member,
         alert_store_raise(
             alerts, key, heard_s,
             "no response; check the node and its network connection");
-    } else if (heard_s < alert->start_s &&
-               alert->start_s <= (int64_t)(link_udp_now() / SECOND_US)) {
+    } else if (heard_s < alert->start_s) {
         member->heard_us = (uint64_t)alert->start_s * SECOND_US;
     }
     if (member->is_overdue != is_overdue) {

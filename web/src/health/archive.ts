@@ -60,7 +60,7 @@ export async function storedStreams(signal: AbortSignal): Promise<Map<string, St
 }
 
 function keyOf({ tags = {} }: Series): string {
-  const escape = (text: string): string => text.replace(/[,= ]/g, "\\$&");
+  const escape = (text: string): string => text.replace(/[,=\\]/g, "\\$&");
   const pairs = Object.keys(tags)
     .sort()
     .flatMap((tag) => (tags[tag] ? `${escape(tag)}=${escape(tags[tag])}` : []));

@@ -31,7 +31,9 @@ const TABLE = {
   healed: { label: "Recovering", path: SHAPES[2], colour: "--adapting", isHollow: true },
   prestorm: { label: "Early warning", path: SHAPES[1], colour: "--prestorm" },
   adapting: { label: "Relearning", path: SHAPES[3], colour: "--adapting", isHollow: true },
+  stale: { label: "No recent data", path: SQUARE, colour: "--calm", isHollow: true },
   calm: { label: "No alerts", path: SHAPES[3], colour: "--ok" },
+  online: { label: "Online", path: SHAPES[3], colour: "--ok" },
   unknown: { label: "Not reported", path: "M-3.5 0H3.5", colour: "--calm", isHollow: true },
 } satisfies Record<string, Look>;
 

@@ -15,6 +15,7 @@ export interface Row {
   cells: string[];
 }
 
+const STALE_MS = 6 * 3600000;
 const NOT_YET = "none since the start";
 
 function statesOf(problems: Problem[], otherwise: State = "calm"): State[] {
@@ -82,11 +83,13 @@ export function sensorRows(stream: string, sensors: StoredSensor[], problems: Pr
   const find = problemFinder(stream, problems);
   const common = problems.filter((one) => one.stream === stream && one.noun === "stream");
   const newest = sensors.reduce((most, { time }) => Math.max(most, time), -Infinity);
+  // The hourly check may be off, or may not have enough history for an alert.
+  const usual = (time: number): State => (newest - time >= STALE_MS ? "stale" : "calm");
   return worstFirst(
     sensors.map(({ name, readings, value, time }) => ({
       name,
       href: exploreLink(stream, name),
-      states: statesOf([...common, ...find(`{${splitSeries(name)[1]}}`), ...find(name)]),
+      states: statesOf([...common, ...find(`{${splitSeries(name)[1]}}`), ...find(name)], usual(time)),
       cells: [
         typeof value === "number" ? exact(value) : String(value),
         timestamp(time) + (newest - time >= 60000 ? `, ${duration((newest - time) / 1000)} before the newest row` : ""),

@@ -29,7 +29,7 @@
 </script>
 
 <section class="panel">
-  <h2>{title} <span>{Number.isNaN(last) ? "no value" : format(last)}</span></h2>
+  <h2>{title} <span>{Number.isNaN(last) ? "not reported" : format(last)}</span></h2>
   <svg viewBox="0 0 100 100" preserveAspectRatio="none" aria-hidden="true"><path d={path} /></svg>
   <p><span>since {wallClock(start)}</span> {#if peak > 0}<span>0 to {format(peak)}</span>{/if}</p>
 </section>

@@ -54,9 +54,9 @@ function memberFacts(serial: number, member: Known | undefined, node: Node, said
   const standing = said.reputation.find((one) => one.swarm === node.swarm && one.author === serial);
   const elapsed = member ? (said.time - member.told) / 1000 : 0;
   const facts: Fact[] = [];
-  if (member?.heard_s != null) facts.push(["Last seen", ago(member.heard_s + elapsed)]);
-  if (member?.detail) facts.push(["Usage reported", ago(member.detail.age_s + elapsed)]);
-  if (member?.sent_bytes != null) facts.push(["Sent", some(member.sent_bytes, "byte")]);
+  if (typeof member?.heard_s === "number") facts.push(["Last seen", ago(member.heard_s + elapsed)]);
+  if (member?.detail && !member.is_overdue) facts.push(["Usage reported", ago(member.detail.age_s + elapsed)]);
+  if (typeof member?.sent_bytes === "number") facts.push(["Sent", some(member.sent_bytes, "byte")]);
   if (member?.healed_by) facts.push(["Predictor from", `node ${member.healed_by}`]);
   if (member?.storm_s) facts.push(["Last anomaly", `lasted ${duration(member.storm_s)}`]);
   if (peer) facts.push(["Packet loss", percent(peer.loss)]);
@@ -92,7 +92,7 @@ function swarmGraph(node: Node, said: Said, all: Problem[]): Graph {
     const problems = byNode.get(serial) ?? [];
     const isHealthy = places.some(({ place, state }) => place === serial && state === "healthy");
     const regime = member?.regime ?? (isHealthy ? "calm" : "unknown");
-    const state = problems[0]?.state ?? (regime === "storm" ? "healed" : regime);
+    const state = problems[0]?.state ?? (regime === "storm" ? "healed" : regime === "calm" ? "online" : regime);
     const usage = isOwn ? said.status.process : state === "overdue" ? undefined : member?.detail;
     const address = isOwn ? node.address : (member ?? node.peers.find((one) => one.serial === serial))?.address;
     const progress = Math.max(0, ...(updates.get(serial) ?? []).map(({ round }) => round));
@@ -113,7 +113,7 @@ function recorderGraph({ status: { process, streams } }: Said, all: Problem[]): 
   const byStream = groupBy(all, ({ stream }) => stream);
   const sources = streams.map(({ name, silent_s, rows_read, rows_safe }): Vertex => {
     const problems = byStream.get(name) ?? [];
-    const quiet = silent_s === null ? "unknown" : "calm";
+    const quiet = silent_s === null ? "unknown" : "online";
     const state = problems.find(({ noun }) => noun === "stream")?.state ?? (problems.length > 0 ? "trouble" : quiet);
     const summary = `${some(rows_safe, "row")} since the start`;
     const facts = (): Fact[] => [
@@ -124,7 +124,7 @@ function recorderGraph({ status: { process, streams } }: Said, all: Problem[]): 
     return { id: `source ${name}`, name, label: name, state, problems, summary, facts, progress: rows_read };
   });
   const problems = all.filter(({ noun }) => noun === "connection" || noun === "node");
-  const state = problems.length > 0 ? "trouble" : "calm";
+  const state = problems.length > 0 ? "trouble" : "online";
   const own: Vertex = {
     id: "recorder",
     name: "This recorder",
@@ -145,6 +145,6 @@ export function buildGraph(said: Said, problems: Problem[]): Graph {
 
 /** A node's first report of normal operation is not a change. */
 export function changedVertices(before: Graph, after: Graph): Vertex[] {
-  const known = new Map(before.vertices.map(({ id, state }) => [id, state === "unknown" ? "calm" : state]));
-  return after.vertices.filter(({ id, state }) => state !== "unknown" && state !== (known.get(id) ?? "calm"));
+  const known = new Map(before.vertices.map(({ id, state }) => [id, state === "unknown" ? "online" : state]));
+  return after.vertices.filter(({ id, state }) => state !== "unknown" && state !== (known.get(id) ?? "online"));
 }
