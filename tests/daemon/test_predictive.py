@@ -84,7 +84,9 @@ def losses_are_repaired(node):
     assert {row["n.status"] for row in found} == {"exact"}
     assert {row["p.status"] for row in found} == {"within 0.19"}
     node.wait_for(lambda: recorder.device()["state"] == "ended")
-    assert recorder.device() | {"bytes": 0} == {
+    device = recorder.device()
+    assert device.pop("silent_s") >= 0
+    assert device | {"bytes": 0} == {
         "device": "127.0.0.1", "rows_exact": 0, "rows_confirmed": 200, "rows_lost": 0,
         "rows_waiting": 0, "bytes": 0, "state": "ended"}
     recorder.stop()
