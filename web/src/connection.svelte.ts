@@ -5,7 +5,7 @@
  */
 import { address } from "./address.svelte";
 import { Members, responding } from "./members";
-import { parse, type Alerts, type Analytics, type Reputation, type Said, type Status } from "./recorder";
+import { parse, type Alerts, type Reputation, type Said, type Status } from "./recorder";
 import { some, wallClock } from "./words";
 
 type State = "off" | "asking" | "live" | "lost" | "error";
@@ -61,7 +61,6 @@ async function hear(signal: AbortSignal, isThere: () => void): Promise<Said> {
     time = Date.now();
     isThere();
   } while (members.take(status, time));
-  const { streams } = await fetchJson<Analytics>("api/analytics", ["streams"], { signal });
   const { reputation } = status.node
     ? await fetchJson<Reputation>("api/v1/reputation", ["reputation"], { signal })
     : { reputation: [] };
@@ -71,7 +70,7 @@ async function hear(signal: AbortSignal, isThere: () => void): Promise<Said> {
     !writes && "alerts cannot be saved; check the free space and permissions of the state directory",
   ].filter(Boolean).join("; ");
   const all = status.node?.members && members.list();
-  return { time, status, models: streams, reputation, alerts, alertsNote, ...(all && { members: all }) };
+  return { time, status, reputation, alerts, alertsNote, ...(all && { members: all }) };
 }
 
 async function ask(): Promise<void> {

@@ -170,23 +170,6 @@ export interface Status {
   streams: Stream[];
 }
 
-export interface Column {
-  name: string;
-  regime: Regime;
-  is_still: boolean;
-  value: number;
-  expected: number;
-}
-
-export interface Model {
-  name: string;
-  columns: Column[];
-}
-
-export interface Analytics {
-  streams: Model[];
-}
-
 export interface Standing {
   swarm: string;
   author: number;
@@ -205,7 +188,6 @@ export interface Said {
   /** Of this browser, in ms. */
   time: number;
   status: Status;
-  models: Model[];
   /** The active ones. */
   alerts: Alert[];
   /** Why alerts may be lost; otherwise empty. */

@@ -79,7 +79,7 @@
 {#if stream !== undefined}
   <Table
     title="Sensors"
-    headers={["Sensor", "Last value", "Last seen", "Readings stored"]}
+    headers={["Sensor", "Last value", "Last seen", "Readings"]}
     rows={sensorRows(stream, sensors.value ?? [], problems)}
     empty={explain(sensors, "This stream has no stored readings.")}
     {filter}

@@ -185,6 +185,9 @@
     width: 160px;
     margin-right: auto;
   }
+  .zoom {
+    flex: none;
+  }
   .graph {
     position: relative;
     flex: 1;
