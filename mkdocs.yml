@@ -53,6 +53,7 @@ nav:
           - guides/query-the-recorder.md
           - guides/grafana.md
           - guides/connect-other-systems.md
+          - guides/check-health.md
           - guides/monitor-the-recorder.md
           - guides/monitor-devices.md
       - Faults and anomalies:

@@ -137,20 +137,18 @@ def measure(servers: list[Server], case: Case, start_s: int) -> list[str]:
 
 
 def stream_sizes(server: Server, pattern: str) -> list[str]:
-    return [
-        f"{sum(path.stat().st_size for path in stream.glob(pattern)):,}"
-        for stream in (server.state / "archive" / name for name in ingest_data.SOURCES)
-    ]
+    streams = (server.state.glob(pattern.format(name)) for name in ingest_data.SOURCES)
+    return [f"{sum(path.stat().st_size for path in paths):,}" for paths in streams]
 
 
 def sizes_table(server: Server) -> str:
     rows = [
-        ["Rows", *stream_sizes(server, "series/*.qres")],
-        ["Rollups by default", *stream_sizes(server, "rollups/*")],
+        ["Rows", *stream_sizes(server, "archive/{}/series/*.qres")],
+        ["Rollups by default", *stream_sizes(server, "rollups/{}/*")],
     ]
     command = [*server.command(), "--tend", "--keep-hours-days", "400"]
     subprocess.run(command, check=True, capture_output=True)
-    rows.append(["With `keep-hours-days`", *stream_sizes(server, "rollups/*")])
+    rows.append(["With `keep-hours-days`", *stream_sizes(server, "rollups/{}/*")])
     return table(["Bytes", *(f"`{name}`" for name in ingest_data.SOURCES)], rows)
 
 

@@ -47,6 +47,14 @@ static uint32_t version_of(const struct qres_blake3 *hash) {
            (uint32_t)bytes[2] << 8 | bytes[3];
 }
 
+static void add_modification_time(struct qres_blake3 *hash, const char *path) {
+    struct stat facts;
+
+    add_number(hash, path != NULL && stat(path, &facts) == 0
+                         ? (uint64_t)facts.st_mtime
+                         : 0);
+}
+
 bool rollup_is_successor(const struct segment *segment,
                          const struct segment *other) {
     return segment->end_sequence > other->end_sequence &&
@@ -61,6 +69,7 @@ struct rollup_file rollup_of_segment(const struct segment_list *list,
                                .last_day = segment->last_day,
                                .first_sequence = segment->first_sequence,
                                .end_sequence = segment->end_sequence};
+    char *path = segment_path(list, segment);
     struct qres_blake3 hash;
 
     qres_blake3_init(&hash);
@@ -75,6 +84,8 @@ struct rollup_file rollup_of_segment(const struct segment_list *list,
             add_number(&hash, other->size);
         }
     }
+    add_modification_time(&hash, path);
+    free(path);
     file.version = version_of(&hash);
     return file;
 }
@@ -106,16 +117,19 @@ static bool add_file(struct qres_blake3 *hash, const char *prefix,
 
 struct rollup_file rollup_of_day(const char *path, bool *has_tail) {
     const char *name = strrchr(path, '/') + 1;
+    struct rollup_file file = {.first_day = archive_day_number(name),
+                               .last_day = archive_day_number(name)};
     struct qres_blake3 hash;
 
     qres_blake3_init(&hash);
     qres_blake3_push(&hash, name, strlen(name));
     (void)add_file(&hash, path, strlen(path), "");
     *has_tail = add_file(&hash, path, strlen(path), "-tail");
+    file.first_sequence = version_of(&hash);
     (void)add_file(&hash, path, (size_t)(name - path), "time-zone");
-    return (struct rollup_file){.first_day = archive_day_number(name),
-                                .last_day = archive_day_number(name),
-                                .version = version_of(&hash)};
+    add_modification_time(&hash, path);
+    file.version = version_of(&hash);
+    return file;
 }
 
 /* ---- names -------------------------------------------------------------- */
@@ -150,7 +164,11 @@ static bool parse_name(const char *name, struct rollup_file *file) {
 }
 
 char *rollup_directory(const char *state, const char *stream) {
-    return archive_path(state, stream, "rollups");
+    char *root = archive_join(state, "rollups");
+    char *directory = root == NULL ? NULL : archive_join(root, stream);
+
+    free(root);
+    return directory;
 }
 
 char *rollup_path(const char *directory, const struct rollup_file *file) {
@@ -162,16 +180,13 @@ char *rollup_path(const char *directory, const struct rollup_file *file) {
 
 /* ---- the list ----------------------------------------------------------- */
 
-/* Only the version distinguishes the daily files of one day. */
 static int compare_sources(const void *left, const void *right) {
     const struct rollup_file *a = left;
     const struct rollup_file *b = right;
-    const uint64_t pairs[][2] = {
-        {a->first_day, b->first_day},
-        {a->last_day, b->last_day},
-        {a->first_sequence, b->first_sequence},
-        {a->end_sequence, b->end_sequence},
-        {a->version, a->end_sequence == 0 ? b->version : a->version}};
+    const uint64_t pairs[][2] = {{a->first_day, b->first_day},
+                                 {a->last_day, b->last_day},
+                                 {a->first_sequence, b->first_sequence},
+                                 {a->end_sequence, b->end_sequence}};
 
     for (size_t i = 0; i < sizeof pairs / sizeof pairs[0]; i++) {
         if (pairs[i][0] != pairs[i][1]) {

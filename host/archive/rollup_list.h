@@ -12,8 +12,8 @@
 struct rollup_file {
     uint32_t first_day;
     uint32_t last_day;
-    uint64_t first_sequence;
-    uint64_t end_sequence; /* 0: the source is a daily file */
+    uint64_t first_sequence; /* of a daily file: a hash of its content */
+    uint64_t end_sequence;   /* 0: the source is a daily file */
     uint32_t version;
     uint32_t retained_day; /* from which its retention counts; or 0 */
     uint64_t size;         /* bytes; 0: the source needs no rollup */
@@ -55,7 +55,7 @@ static inline bool rollup_is_retained(const struct rollup_file *file) {
  * lock.
  */
 int rollup_lock(const char *directory, bool waits);
-/* STATE/archive/STREAM/rollups, allocated; NULL without memory. */
+/* STATE/rollups/STREAM, allocated; NULL without memory. */
 char *rollup_directory(const char *state, const char *stream);
 /* Allocated; NULL without memory. */
 char *rollup_path(const char *directory, const struct rollup_file *file);

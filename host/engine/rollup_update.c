@@ -52,8 +52,9 @@ static void write_rollup(struct rollup_pass *pass,
     char *path = rollup_path(pass->rollups.directory, source);
     struct fault fault = {0};
 
-    if (path == NULL || folder_make(pass->rollups.directory, 0777) != 0) {
-        (void)fault_system(&fault, "cannot create the directory");
+    if (path == NULL ||
+        folder_make_path(pass->rollups.directory, 2, &fault) != QRES_OK) {
+        (void)fault_code(&fault, QRES_E_MEMORY);
     } else if (source->end_sequence != 0) {
         (void)rollup_write_segment(path, &pass->segments, index,
                                    pass->is_required, &fault);

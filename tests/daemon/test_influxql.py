@@ -19,7 +19,7 @@ from test_influx import TOKEN, Influx
 from test_recorder import BUILD, main
 
 T0 = 1748736000  # 2025-06-01T00:00:00Z
-FORM = {"Content-Type": "application/x-www-form-urlencoded"}
+FORM = {"Content-Type": "application/x-www-form-urlencoded;charset=UTF-8"}
 QUIET = ("--watch-days", "0", "--anomaly-sensitivity", "off")
 
 

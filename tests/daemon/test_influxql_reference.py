@@ -100,7 +100,7 @@ def answers_match_influxdb(node):
     for text in (late, ""):
         server.stop()
         node.tend("x", *options)
-        rollups = node.state.glob("archive/climate/rollups/*")
+        rollups = node.state.glob("rollups/climate/*")
         assert any(path.stat().st_size for path in rollups)
         server = Influx(node, *options)
         assert server.write(text, WRITE).status == 204

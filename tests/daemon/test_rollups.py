@@ -69,7 +69,7 @@ def sources(node):
 
 
 def rollups(node):
-    return sorted(node.state.glob("archive/*/rollups/*.rollup"))
+    return sorted(node.state.glob("rollups/*/*.rollup"))
 
 
 def follow_late_rows(node):
@@ -99,8 +99,10 @@ def replace_the_rows_only_where_equal(node):
     maintain(node, 3)
     (segment,) = node.state.glob("archive/m/series/*.qres")
     intact = segment.read_bytes()
+    times = (segment.stat().st_mtime,) * 2
     middle = len(intact) // 2
     segment.write_bytes(intact[:middle] + bytes(9) + intact[middle + 9 :])
+    os.utime(segment, times)
     model.check()
     for text, uses_rows in (
         ("spread(v) FROM m WHERE id =~ /a|b/", False),
@@ -114,6 +116,7 @@ def replace_the_rows_only_where_equal(node):
         done = command(node.state, "SELECT " + text)
         assert (segment.name in done.stderr) == uses_rows, (text, done.stderr)
     segment.write_bytes(intact)
+    os.utime(segment, times)
     for path in rollups(node):
         path.write_bytes(path.read_bytes()[:-30])
     model.check()
@@ -236,11 +239,12 @@ def queries_run_during_maintenance(node):
 
 
 def stored_rollups_stay_readable(node):
-    shutil.copytree(ROOT / "tests/golden/1.3/rollups", node.state)
+    shutil.copytree(ROOT / "tests/golden/1.3/rollups", node.state / "rollups")
     model = Model(type(node)(node.folder / "other"))
     model.node.folder.mkdir()
     model.add(1, range(0, 3 * 3600, 900))
     for stream in "mx":
+        (node.state / "archive" / stream).mkdir(parents=True)
         assert values(node.state, HOURLY.format(stream)) == model.expected(stream)
 
 

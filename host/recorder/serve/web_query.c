@@ -14,6 +14,7 @@
 
 /* Percent-encoding triples the size at most. */
 #define FORM_SIZE_MAX (4 * (size_t)INFLUXQL_TEXT_MAX)
+#define FORM_TYPE     "application/x-www-form-urlencoded"
 #define DATABASE_MAX  255
 
 static void refuse_length(struct http_exchange *exchange) {
@@ -76,7 +77,7 @@ void web_query(struct web *web, const struct http_request *request,
 
     (void)name;
     if (request->body_size == 0 ||
-        strcmp(request->type, "application/x-www-form-urlencoded") != 0) {
+        strncmp(request->type, FORM_TYPE, strlen(FORM_TYPE)) != 0) {
         start_query(web, request, exchange);
     } else if (request->body_size > FORM_SIZE_MAX) {
         refuse_length(exchange);
