@@ -39,12 +39,32 @@ static int add_event(struct findings *findings, const struct watcher *watcher,
     return QRES_OK;
 }
 
+static int compare_focus(struct sensor_focus *focus, struct watcher *watcher) {
+    int result = QRES_OK;
+
+    for (size_t i = 0; i < watcher->sensor_count && !focus->is_found; i++) {
+        if (strcmp(watcher->sensors[i].name, focus->name) == 0) {
+            focus->is_found = true;
+            result = watcher_judge(watcher);
+            if (result == QRES_OK) {
+                focus->put(focus->context, watcher, i);
+            }
+            watcher_free(watcher);
+        }
+    }
+    return result;
+}
+
 int findings_compare(struct findings *findings, struct sensor *sensors,
                      const uint32_t *numbers, size_t count) {
     struct watcher watcher = {
         .sensors = sensors, .sensor_count = count, .clock = findings->clock};
-    int result = watcher_judge(&watcher);
+    int result;
 
+    if (findings->focus != NULL) {
+        return compare_focus(findings->focus, &watcher);
+    }
+    result = watcher_judge(&watcher);
     for (size_t i = 0; i < count && result == QRES_OK; i++) {
         result = note_hours(findings, &sensors[i]);
     }

@@ -16,11 +16,21 @@ struct finding {
     char *details; /* allocated; may be empty */
 };
 
+/* Limits a check to the group of one sensor, and receives its results. */
+struct sensor_focus {
+    const char *name;
+    void (*put)(void *context, const struct watcher *watcher, size_t sensor);
+    void *context;
+    bool is_found;
+};
+
 /* Zeroed, with the clock filled in, is empty. */
 struct findings {
     struct sensor_clock clock;
     struct qres_buffer list;  /* struct finding */
     struct qres_buffer heard; /* uint8_t per hour: some sensor has a reading */
+    /* If not NULL, no findings are collected. */
+    struct sensor_focus *focus;
 };
 
 static inline size_t findings_count(const struct findings *findings) {

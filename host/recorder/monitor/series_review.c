@@ -159,6 +159,7 @@ static int read_pass(struct pass *pass, const struct name_table *fields,
         .first_day = review->findings.clock.start_s / DAY_S,
         .now_s = review->now_s,
         .fields = fields,
+        .is_read_only = review->findings.focus != NULL,
         .put = put_track,
         .on_damage = on_damage,
         .context = pass};

@@ -129,7 +129,8 @@ static void save_day(const struct reading *own, struct qres_cell body) {
     struct output output;
     char path[PATH_SIZE];
 
-    if (request->fields != NULL || own->is_damaged || !is_worth_caching(own) ||
+    if (request->is_read_only || request->fields != NULL || own->is_damaged ||
+        !is_worth_caching(own) ||
         !format_path(request->state, request->stream, "", path)) {
         return;
     }

@@ -30,6 +30,7 @@ struct hour_request {
     int64_t now_s; /* later hours are left out, and its day is not cached */
     /* Other fields may be left out, and nothing is cached. NULL: all. */
     const struct name_table *fields;
+    bool is_read_only; /* the cache is used but not changed */
     day_track_put *put;
     /* A segment is unreadable and skipped. Such a reading caches nothing. */
     void (*on_damage)(void *context, const char *reason);
