@@ -13,6 +13,7 @@
 #include <unistd.h>
 
 #include "coding.h"
+#include "estimates_child.h"
 #include "fit_child.h"
 #include "heap.h"
 #include "life_cycle.h"
@@ -229,6 +230,9 @@ int main(int argc, char **argv) {
         strcmp(argv[1], INFLUXQL_OPTION) == 0) {
         (void)wall_clock_set(getenv(WALL_CLOCK_NAME));
         return influxql_print(argv + 2);
+    }
+    if (argc >= 4 && strcmp(argv[1], ESTIMATES_OPTION) == 0) {
+        return estimates_print(argv + 2);
     }
     if (argc == 6 && strcmp(argv[1], FORECAST_OPTION) == 0) {
         (void)wall_clock_set(getenv(WALL_CLOCK_NAME));

@@ -46,6 +46,7 @@ static const struct route {
     {HTTP_GET, "/api/v1/streams/{name}/samples", .page = web_rows},
     {HTTP_POST, "/api/v1/streams/{name}/samples", .page = web_post},
     {HTTP_GET, "/api/v1/streams/{name}/forecast", .page = web_forecast},
+    {HTTP_GET, "/api/v1/streams/{name}/estimates", .page = web_estimates},
     {HTTP_GET, "/api/v1/query", .page = web_query},
     {HTTP_POST, "/api/v1/query", .page = web_query, .only_reads = true},
     {HTTP_GET, "/api/v1/peers", .page = web_peers},

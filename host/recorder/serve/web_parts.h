@@ -87,6 +87,7 @@ web_page web_influx_query;
 /* web_samples.c */
 web_page web_rows;
 web_page web_forecast;
+web_page web_estimates;
 
 /* web_posts.c */
 web_page web_post;

@@ -1,10 +1,11 @@
 /*
- * web_samples.c: rows and forecasts of a stream, from a child process.
+ * web_samples.c: rows, forecasts and estimates, from a child process.
  *
  * Program: qresd.
  */
 #include <string.h>
 
+#include "estimates_child.h"
 #include "query_child.h"
 #include "stream_name.h"
 #include "web_parts.h"
@@ -68,5 +69,16 @@ void web_forecast(struct web *web, const struct http_request *request,
         }
     }
     run_query(web, FORECAST_OPTION, name, arguments, "application/json",
+              exchange);
+}
+
+void web_estimates(struct web *web, const struct http_request *request,
+                   const char *name, struct http_exchange *exchange) {
+    const char *arguments[HTTP_WORDS_MOST + 1] = {NULL};
+
+    for (unsigned i = 0; i < request->word_count; i++) {
+        arguments[i] = request->words[i];
+    }
+    run_query(web, ESTIMATES_OPTION, name, arguments, "application/json",
               exchange);
 }
