@@ -16,6 +16,14 @@ export const address = {
   get page(): string {
     return current.page;
   },
+  get query(): string {
+    return current.query.toString();
+  },
+  /** Opens a view, and adds an entry to the browser's history. */
+  go(page: string, query: string): void {
+    location.hash = `${page}${query && `?${query}`}`;
+    current = read();
+  },
   get(key: string): string | null {
     return current.query.get(key);
   },

@@ -17,6 +17,12 @@ export interface Page {
 
 export const pages: [Page, ...Page[]] = [
   {
+    address: "explore",
+    name: "Explore",
+    line: "Plot recorded data",
+    load: () => import("./pages/Explore.svelte"),
+  },
+  {
     address: "health",
     name: "Health",
     line: "Alerts and sources",

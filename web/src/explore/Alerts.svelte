@@ -1,0 +1,68 @@
+<!-- Alerts.svelte: lists the anomalies and faults that the charts show as bands. -->
+<script lang="ts">
+  import { count } from "../words";
+  import { isAnomaly, kindOf } from "./appearance";
+  import type { Alert, Range } from "./series";
+  import { timeLabel } from "./time";
+
+  interface Props {
+    alerts: Alert[];
+    range: Range;
+    isLocal: boolean;
+    onzoom: (range: Range) => void;
+  }
+  const { alerts, range, isLocal, onzoom }: Props = $props();
+
+  let limit = $state(4);
+  const faultsFirst = $derived([...alerts].sort((a, b) => +isAnomaly(a) - +isAnomaly(b)));
+
+  function period({ start_ms, end_ms }: Alert): string {
+    const start = timeLabel(start_ms, isLocal);
+    if (end_ms === null) return `since ${start}`;
+    return end_ms === start_ms ? `at ${start}` : `${start} to ${timeLabel(end_ms, isLocal)}`;
+  }
+
+  /** The text, after the series and the period unless it already contains them. */
+  function describe(alert: Alert): string {
+    const name = alert.series ?? alert.stream;
+    const hasPeriod = alert.end_ms === null && alert.text.includes(period(alert));
+    const start = [!alert.text.includes(name) && name, !hasPeriod && period(alert)];
+    return [start.filter(Boolean).join(" "), alert.text].filter(Boolean).join(": ");
+  }
+
+  function zoom({ start_ms, end_ms }: Alert): void {
+    const end = end_ms ?? range.to;
+    const margin = Math.max((end - start_ms) / 4, (range.to - range.from) / 40);
+    onzoom({ from: start_ms - margin, to: end + margin });
+  }
+</script>
+
+<ul aria-label="Anomalies and faults">
+  {#each faultsFirst.slice(0, limit) as alert, i (i)}
+    <li>
+      <b style:color="var({isAnomaly(alert) ? '--prestorm' : '--storm'})">{kindOf(alert)}</b>
+      <span>{describe(alert)}</span>
+      <button class="quiet" onclick={() => zoom(alert)}>Zoom</button>
+    </li>
+  {/each}
+</ul>
+{#if alerts.length > limit}
+  <p>
+    <button class="quiet" onclick={() => (limit += 100)}>
+      Show more of {count(alerts.length)} alerts
+    </button>
+  </p>
+{/if}
+
+<style>
+  li {
+    display: grid;
+    grid-template-columns: 64px 1fr auto;
+    align-items: baseline;
+    gap: 8px;
+    overflow-wrap: anywhere;
+  }
+  b {
+    font-weight: 500;
+  }
+</style>

@@ -1,0 +1,104 @@
+/* series.ts: series, their names, and the interface of a data source. */
+
+/** One field of one device. */
+export interface Series {
+  stream: string;
+  field: string;
+  /** The device's tags, as in `room=hall,id=2`; empty for a plain column. */
+  key: string;
+}
+
+/** Milliseconds since 1970; `to` is exclusive. */
+export interface Range {
+  from: number;
+  to: number;
+}
+
+/** The readings of one time step. Empty steps have no bucket. */
+export type Bucket = [time: number, min: number, max: number, mean: number, count: number];
+export type Prediction = [time: number, value: number, low: number, high: number];
+
+export interface Alert {
+  kind: string;
+  stream: string;
+  /** `FIELD`, `FIELD{KEY}`, `{KEY}` for a device, or null for the whole stream. */
+  series: string | null;
+  start_ms: number;
+  end_ms: number | null;
+  text: string;
+}
+
+/** Neighbour estimates or a forecast. `note` explains them, or their absence. */
+export interface Overlay {
+  points: Prediction[];
+  note: string;
+  faults?: Alert[];
+}
+
+export interface Download {
+  label: string;
+  name: string;
+  /** A URL, or a function that builds the file. */
+  content: string | (() => Blob);
+}
+
+/** A recorder or a local file. */
+export interface Source {
+  list(signal: AbortSignal): Promise<Series[]>;
+  /** From the first reading to just after the last; undefined without readings. */
+  extent(series: Series[], signal: AbortSignal): Promise<Range | undefined>;
+  buckets(series: Series[], range: Range, step: number, signal: AbortSignal): Promise<Bucket[][]>;
+  alerts(series: Series[], range: Range, signal: AbortSignal): Promise<Alert[]>;
+  downloads(series: Series[], range: Range, catalog: Series[]): Download[];
+  unit(series: Series): string;
+  estimates?(series: Series, range: Range, signal: AbortSignal): Promise<Overlay>;
+  forecast?(series: Series, signal: AbortSignal): Promise<Overlay>;
+}
+
+export const idOf = ({ stream, field, key }: Series): string =>
+  JSON.stringify([stream, field, key]);
+
+/** The name that the recorder uses within a stream: `temp{room=hall}`. */
+export const nameOf = ({ field, key }: Series): string => (key ? `${field}{${key}}` : field);
+
+export function labelOf({ field, key }: Series): string {
+  return [field, ...tagsOf(key).map((tag) => tag.join("="))].join(" · ");
+}
+
+/** "T (degC)" and "p [hPa]" contain their units. */
+export function unitOf(field: string): string {
+  return /[([]([^()[\]]+)[)\]]\s*$/.exec(field)?.[1] ?? "";
+}
+
+export const unescaped = (text: string): string => text.replace(/\\([,= \\])/g, "$1");
+
+export function tagsOf(key: string): [string, string][] {
+  const pairs = key.matchAll(/(?:^|,)((?:\\.|[^\\,=])+)=((?:\\.|[^\\,])*)/gs);
+  return [...pairs].map(([, name, value]) => [unescaped(name!), unescaped(value!)]);
+}
+
+/** The canonical key: sorted by tag name, without empty tags. */
+export function keyOf(tags: [string, string][]): string {
+  return tags
+    .filter(([, value]) => value !== "")
+    .sort(([a], [b]) => (a < b ? -1 : 1))
+    .map((tag) => tag.map((text) => text.replace(/[,=\\]/g, "\\$&")).join("="))
+    .join(",");
+}
+
+export function concerns(alert: Alert, series: Series): boolean {
+  const names = [null, nameOf(series), `{${series.key}}`];
+  return alert.stream === series.stream && names.includes(alert.series);
+}
+
+export const unique = <T>(items: T[]): T[] => [...new Set(items)];
+
+export function groupBy<T>(items: T[], name: (item: T) => string): [string, T[]][] {
+  const groups = new Map<string, T[]>();
+  for (const item of items) {
+    const group = groups.get(name(item));
+    if (group) group.push(item);
+    else groups.set(name(item), [item]);
+  }
+  return [...groups];
+}
