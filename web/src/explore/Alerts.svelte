@@ -65,4 +65,13 @@
   b {
     font-weight: 500;
   }
+  @media (max-width: 700px) {
+    li {
+      grid-template-columns: 1fr auto;
+      gap: 0;
+    }
+    span {
+      grid-area: 2 / span 2;
+    }
+  }
 </style>

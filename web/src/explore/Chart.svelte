@@ -2,7 +2,7 @@
 <script lang="ts">
   import { untrack } from "svelte";
   import type uPlot from "uplot";
-  import { createPlot, layersOf, type Scene } from "./plot";
+  import { createPlot, lanesOf, layersOf, type Scene } from "./plot";
   import { labelOf, type Range } from "./series";
 
   interface Props {
@@ -22,7 +22,7 @@
   let anchor = $state<number>();
   let drawn: Scene;
   const content = $derived(layersOf(scene));
-  const layout = $derived(JSON.stringify([content.layers, scene.isLocal]));
+  const layout = $derived(JSON.stringify([content.layers, scene.isLocal, lanesOf(scene).length]));
 
   $effect(() => {
     void layout;
@@ -90,13 +90,13 @@
 
 <style>
   figure {
-    flex: 1 0 150px;
+    flex: 1 0 200px;
     display: flex;
     flex-direction: column;
     margin: 0;
   }
   figure:only-of-type {
-    flex-basis: 280px;
+    flex-basis: 340px;
   }
   figcaption {
     font-weight: 500;

@@ -101,9 +101,6 @@
   }
   th:first-child {
     width: 52%;
-    @media (max-width: 700px) {
-      width: 36%;
-    }
   }
   caption,
   thead,
@@ -124,5 +121,17 @@
     height: 4px;
     vertical-align: middle;
     forced-color-adjust: none;
+  }
+  @media (max-width: 700px) {
+    tr {
+      display: grid;
+      grid-template-columns: repeat(3, 4fr) 3fr;
+    }
+    th:first-child {
+      grid-column: 1 / -1;
+      width: auto;
+      padding-bottom: 0;
+      border: 0;
+    }
   }
 </style>

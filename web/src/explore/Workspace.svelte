@@ -27,6 +27,8 @@
   const listing = new AbortController();
   let catalog = $state.raw<Series[]>();
   let listError = $state("");
+  /** On narrow screens, a button opens the list. */
+  let isListOpen = $state(false);
   let width = $state(0);
   let cursor = $state<number>();
   let nextList = 0;
@@ -114,6 +116,9 @@
 </script>
 
 <div class="explore" aria-busy={loader.isBusy || !(catalog || listError)}>
+  <button class="framed toggle" aria-expanded={isListOpen} onclick={() => (isListOpen = !isListOpen)}>
+    {isListOpen ? "Hide the list" : "Choose series"} ({view.series.length} selected)
+  </button>
   <section class="picker" aria-label="Series">
     <Picker
       catalog={catalog ?? []}
@@ -189,13 +194,22 @@
     padding: 48px 0;
     color: var(--ink2);
   }
+  .toggle {
+    display: none;
+  }
   @media (max-width: 900px) {
     .explore {
       flex: none;
       grid-template: auto auto / minmax(0, 1fr);
     }
     .picker {
-      max-height: 220px;
+      max-height: 50dvh;
+    }
+    .toggle {
+      display: block;
+    }
+    [aria-expanded="false"] + .picker {
+      display: none;
     }
   }
 </style>

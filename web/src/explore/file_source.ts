@@ -80,13 +80,11 @@ export class FileSource implements Source {
     return this.#table.columns[this.#fields.get(field) ?? -1]?.unit || unitOf(field);
   }
 
-  async extent(series: Series[]): Promise<Range | undefined> {
+  async extent(): Promise<Range | undefined> {
     let [from, to] = [Infinity, -Infinity];
-    for (const one of series) {
-      this.#scan(one, (time) => {
-        from = Math.min(from, time);
-        to = Math.max(to, time + 1);
-      });
+    for (const time of this.#times) {
+      if (time < from) from = time;
+      if (time >= to) to = time + 1;
     }
     return from < to ? { from, to } : undefined;
   }

@@ -12,8 +12,8 @@ export interface Result<Row> {
 export async function request<Body>(path: string, options: RequestInit): Promise<Body> {
   const response = await fetch(`api/v1/${path}`, options);
   if (response.ok) return (await response.json()) as Body;
-  const { error } = await response.json().catch(() => ({}));
-  throw new Error(error ?? `HTTP status ${response.status}`);
+  const { error, message } = await response.json().catch(() => ({}));
+  throw new Error(message ?? error ?? `HTTP status ${response.status}`);
 }
 
 /** Returns the series of each statement. */
@@ -24,7 +24,12 @@ export async function query<Row>(
   if (statements.length === 0) return [];
   const { results } = await request<{ results: { series?: Result<Row>[]; error?: string }[] }>(
     "query?epoch=ms",
-    { method: "POST", body: new URLSearchParams({ q: statements.join(";") }), signal },
+    {
+      method: "POST",
+      headers: { "content-type": "application/x-www-form-urlencoded" },
+      body: new URLSearchParams({ q: statements.join(";") }),
+      signal,
+    },
   );
   return results.map(({ series, error }) => {
     if (error) throw new Error(error);

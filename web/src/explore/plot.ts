@@ -76,12 +76,16 @@ function drawExtremes(plot: uPlot, column: number, { range, step }: Scene): void
   });
 }
 
+/** The series with alerts; each has a lane above the chart. */
+export const lanesOf = ({ traces, alerts }: Scene): Trace[] =>
+  traces.filter(({ series }) => alerts.some((alert) => concerns(alert, series)));
+
 /** Each band has a cap in the colour of its series, in a lane of that series. */
 function drawAlerts(plot: uPlot, scene: Scene, anomaly: string, fault: string): void {
   const { ctx, bbox } = plot;
-  const { traces, alerts, range } = scene;
+  const { alerts, range } = scene;
   const ratio = uPlot.pxRatio;
-  const lanes = traces.filter(({ series }) => alerts.some((alert) => concerns(alert, series)));
+  const lanes = lanesOf(scene);
   ctx.font = `${11 * ratio}px ${FONT}`;
   ctx.textAlign = "left";
   ctx.textBaseline = "top";
@@ -92,7 +96,7 @@ function drawAlerts(plot: uPlot, scene: Scene, anomaly: string, fault: string): 
     const left = plot.valToPos(Math.max(alert.start_ms, range.from), "x", true);
     const right = plot.valToPos(Math.min(alert.end_ms ?? Date.now(), range.to), "x", true);
     const width = Math.max(right - left, 3 * ratio);
-    const top = bbox.top + (lane % LANES_MAX) * LANE_HEIGHT * ratio;
+    const top = (4 + (lane % LANES_MAX) * LANE_HEIGHT) * ratio;
     ctx.globalAlpha = width < 8 * ratio ? 0.35 : 0.08;
     ctx.fillStyle = isAnomaly(alert) ? anomaly : fault;
     ctx.fillRect(left, top, width, bbox.top + bbox.height - top);
@@ -160,7 +164,7 @@ export function createPlot(parent: HTMLElement, layers: Layer[], scene: () => Sc
     width: parent.clientWidth,
     height: parent.clientHeight,
     ms: 1,
-    padding: [8, 32, 0, 0],
+    padding: [8 + Math.min(lanesOf(scene()).length, LANES_MAX) * LANE_HEIGHT, 32, 0, 0],
     ...(!isLocal && { tzDate: (time: number) => uPlot.tzDate(new Date(time), "Etc/UTC") }),
     legend: { show: false },
     // Chart.svelte handles the pointer, because uPlot ignores touch.

@@ -1,6 +1,6 @@
 /* recorder_source.ts: reads series from the recorder that serves the page. */
 import { identifier, query, request, selection, type Result } from "./influxql";
-import { groupBy, idOf, keyOf, nameOf, tagsOf, unescaped, unique, unitOf } from "./series";
+import { concerns, groupBy, idOf, keyOf, nameOf, tagsOf, unescaped, unique, unitOf } from "./series";
 import type { Alert, Bucket, Download, Overlay, Prediction, Range, Series, Source } from "./series";
 import { DAY, HOUR, iso, LIMITS, parseTime } from "./time";
 
@@ -116,6 +116,20 @@ async function alerts(series: Series[], { from, to }: Range, signal: AbortSignal
   return (await Promise.all(responses)).flatMap((response) => response.alerts);
 }
 
+/** Includes a current outage, which may fill up to half of the range. */
+async function extentWithOutage(series: Series[], signal: AbortSignal) {
+  const now = Date.now();
+  const [range, current] = await Promise.all([
+    extent(series, signal),
+    alerts(series, { from: now, to: now + 1 }, signal),
+  ]);
+  const isOffline = current.some(
+    (alert) => alert.kind === "missing" && series.some((one) => concerns(alert, one)),
+  );
+  if (!range || !isOffline || range.to > now) return range;
+  return { from: range.from, to: Math.min(now, 2 * range.to - range.from) };
+}
+
 async function estimates(series: Series, range: Range, signal: AbortSignal): Promise<Overlay> {
   const to = Math.max(range.to, 1);
   const from = Math.max(range.from, to - ESTIMATE_DAYS * DAY, 0);
@@ -183,7 +197,7 @@ function downloads(series: Series[], range: Range, catalog: Series[]): Download[
 
 export const recorderSource: Source = {
   list,
-  extent,
+  extent: extentWithOutage,
   buckets,
   alerts,
   estimates,

@@ -45,7 +45,7 @@ export interface Download {
 /** A recorder or a local file. */
 export interface Source {
   list(signal: AbortSignal): Promise<Series[]>;
-  /** From the first reading to just after the last; undefined without readings. */
+  /** The range "All data"; undefined without readings. */
   extent(series: Series[], signal: AbortSignal): Promise<Range | undefined>;
   buckets(series: Series[], range: Range, step: number, signal: AbortSignal): Promise<Bucket[][]>;
   alerts(series: Series[], range: Range, signal: AbortSignal): Promise<Alert[]>;

@@ -1,5 +1,6 @@
 <!-- Explore.svelte: plots the series of the recorder, or of a local file. -->
 <script lang="ts">
+  import { onDestroy } from "svelte";
   import sample from "../../sample/jena.qres?url";
   import { address } from "../address.svelte";
   import { connection } from "../connection.svelte";
@@ -12,6 +13,7 @@
   let file = $state.raw<FileSource>();
   let error = $state("");
   let isOpening = $state(false);
+  let wasConnected = false;
   let chooser: HTMLInputElement;
   const source = $derived(file ?? (connection.said && recorderSource));
 
@@ -23,12 +25,30 @@
     if (!source) frame.facts = [];
   });
 
+  // A file must not appear under "Live", so it and the connection exclude each other.
+  $effect(() => {
+    if (file && connection.said) close();
+  });
+  onDestroy(reconnect);
+
+  function disconnect(): void {
+    if (connection.state === "off" || connection.state === "error") return;
+    wasConnected = connection.said !== undefined;
+    connection.toggle();
+  }
+
+  function reconnect(): void {
+    if (wasConnected && connection.state === "off") connection.toggle();
+    wasConnected = false;
+  }
+
   async function open(chosen: File | Promise<File> | undefined): Promise<void> {
     if (!chosen) return;
     [error, isOpening] = ["", true];
     try {
       const [module, content] = await Promise.all([import("../explore/file_source"), chosen]);
       file = await module.FileSource.open(content);
+      disconnect();
       // After a reload, opening the same file restores the view in the URL.
       if (address.get("stream") !== file.name) address.go("explore", "");
     } catch (cause) {
@@ -44,6 +64,7 @@
 
   function close(): void {
     file = undefined;
+    reconnect();
     address.go("explore", "");
   }
 
