@@ -265,6 +265,31 @@ def forecast_is_as_documented() -> None:
         assert [hour["hours"] for hour in answer.json()["forecast"]] == [1, 2]
 
 
+def estimates_are_as_documented() -> None:
+    path = "/api/v1/streams/{name}/estimates"
+    table = subprocess.check_output(
+        ["awk", "-f", "spoil_stations.awk", "stations.csv"], cwd=ROOT / "samples")
+    lines = subprocess.check_output(
+        ["awk", "-f", "line_protocol.awk"], input=table, cwd=ROOT / "samples")
+    june = "&from=1464739200000&to=1467331200000"
+    with recorder("--post", "x", "--influx", "yes") as it:
+        assert it.ask("/write?precision=s", "POST", lines).status == 204
+        for name, query, status, count in (
+                ("air", "a", 400, 0), ("air", "a&from=2&to=1", 400, 0),
+                ("air", "a&from=0&to=1h", 400, 0), ("air", f"a{june}&b=1", 400, 0),
+                ("air", "a&from=0&to=1467331200000", 400, 0),
+                ("none", "a" + june, 404, 0), ("air", "a&from=0&to=1", 200, 0),
+                ("air", "a" + june, 200, 0),
+                ("air", "temp%7Bstation=Dongsi%7D" + june, 200, 720)):
+            answer = it.ask(path.replace("{name}", name) + "?column=" + query)
+            assert answer.status == status, (query, answer.body)
+            assert len(answer.json().get("estimates", [])) == count, query
+            check_answer("GET", path, answer)
+        assert [fault["kind"] for fault in answer.json()["faults"]] == ["suspect"]
+        _, _, low, high = answer.json()["estimates"][-1]
+        assert low < 27.9 < high < 37.9  # the true and the drifted reading
+
+
 class Listener:
     """As much of WebSocket as events need."""
 
@@ -961,7 +986,7 @@ def refuses_to_start_open() -> None:
 
 CASES: tuple[Callable[[], None], ...] = (
     has_all_routes, says_what_is_documented,
-    forecast_is_as_documented,
+    forecast_is_as_documented, estimates_are_as_documented,
     says_each_documented_status, tells_events, leaves_a_swarm_and_joins_it,
     tells_of_its_swarm, gives_its_pages, gives_no_other_files, lists_all_settings,
     holds_what_its_preset_says, refuses_what_its_preset_excludes,

@@ -15,11 +15,20 @@ export class Recorder {
   #process;
   port = 0;
 
-  /** With a stream `box` that takes rows by HTTP. */
-  async start() {
+  get state() {
+    return this.#folder;
+  }
+
+  get address() {
+    return `http://127.0.0.1:${this.port}/`;
+  }
+
+  /** With a stream `box` that accepts rows by HTTP, and further options of qresd. */
+  async start(...options) {
     const words = [
       ...["--state", this.#folder, "--dashboard", dist],
       ...["--post", "box", "--http", String(this.port)],
+      ...options,
     ];
     this.#process = spawn(join(process.env.QRES_BUILD, "qresd"), words, {
       stdio: ["ignore", "ignore", "pipe"],

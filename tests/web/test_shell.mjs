@@ -67,6 +67,7 @@ test("by keyboard, all is reached in order and seen", () =>
       "Skip to content",
       "Light",
       "Connect",
+      "Explore Plot recorded data",
       "Health Alerts and sources",
       "Hive Mind Live fleet status",
       "God View Simulate a storm",
