@@ -1,6 +1,5 @@
 /* test_explore.mjs: Explore plots and exports the values that `qres` prints. */
 import assert from "node:assert/strict";
-import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { after, before, test } from "node:test";
 import { fits, isAccessible, open, root, shows, withBrowser } from "./browser.mjs";
@@ -96,12 +95,17 @@ test("a dead sensor has a band and estimates; forecasts match the command", () =
     assert.ok((await opacityAt(page, END - 100 * HOUR)) > 0, "band");
     await page.getByLabel("Neighbour estimates").check();
     const estimates = (await plotted(page, "estimates Shunyi")).slice(-200);
-    const original = readFileSync(join(root, "samples/stations.csv"), "utf8").trimEnd().split("\n");
     // The hour of the last row is not complete, so it has no estimate.
-    const truth = original.slice(-201, -1).map((row) => Number(row.split(",")[5]));
-    assert.equal(estimates.at(-1)[0], END - 2 * HOUR);
-    const covered = estimates.filter(([, , low, high], i) => low <= truth[i] && truth[i] <= high);
-    assert.ok(covered.length >= 180, `${covered.length} of 200`);
+    assert.deepEqual([estimates.length, estimates.at(-1)[0]], [200, END - 2 * HOUR]);
+    const [table, filled] = ["table.csv", "filled.qres"].map((name) => join(recorder.state, name));
+    stored("query", "box", "-q", "-o", table);
+    qres("watch", "-q", table, "--fill", filled);
+    const imputed = new Map(readings(qres("cat", filled, "--columns", "time,Shunyi")));
+    for (const [time, value, low, high] of estimates) {
+      // The command rounds to one decimal, and its days begin at another hour.
+      assert.ok(Math.abs(value - imputed.get(time)) < 0.2, `${value}, ${imputed.get(time)}`);
+      assert.ok(low < value && value < high);
+    }
 
     await page.getByRole("checkbox", { name: "Wanliu" }).check();
     await page.getByLabel("24 h forecast").check();

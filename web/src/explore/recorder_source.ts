@@ -85,14 +85,18 @@ async function buckets(series: Series[], range: Range, step: number, signal: Abo
 /** Narrows both ends in stages, because only whole hours avoid reading all rows. */
 async function extent(series: Series[], signal: AbortSignal): Promise<Range | undefined> {
   async function occupied(range: Range, step: number): Promise<Range | undefined> {
-    const found = (await buckets(series, range, step, signal)).filter((own) => own.length > 0);
+    const statements = byStream(series).map(([, own]) => {
+      const counts = fieldsOf(own).map((field) => `count(${identifier(field)})`);
+      return `SELECT ${counts.join()} ${selection(own, range)} GROUP BY time(${step}ms) fill(none)`;
+    });
+    const found = (await query<[number]>(statements, signal)).flat();
     if (found.length === 0) return undefined;
     return {
-      from: Math.min(...found.map((own) => own[0]![0])),
-      to: Math.max(...found.map((own) => own.at(-1)![0])) + step,
+      from: Math.min(...found.map(({ values }) => values[0]![0])),
+      to: Math.max(...found.map(({ values }) => values.at(-1)![0])) + step,
     };
   }
-  let step = 8 * DAY;
+  let step = DAY;
   let range = await occupied(LIMITS, step);
   for (const finer of [HOUR, 10000, 100]) {
     if (!range || range.to - range.from > 100 * step) break;
