@@ -102,8 +102,8 @@ test("a dead sensor has a band and estimates; forecasts match the command", () =
     qres("watch", "-q", table, "--fill", filled);
     const imputed = new Map(readings(qres("cat", filled, "--columns", "time,Shunyi")));
     for (const [time, value, low, high] of estimates) {
-      // The command rounds to one decimal, and its days begin at another hour.
-      assert.ok(Math.abs(value - imputed.get(time)) < 0.2, `${value}, ${imputed.get(time)}`);
+      // The command rounds to one decimal.
+      assert.ok(Math.abs(value - imputed.get(time)) < 0.0501, `${value}, ${imputed.get(time)}`);
       assert.ok(low < value && value < high);
     }
 

@@ -105,12 +105,12 @@ test("the footer leads to what is claimed, and how it was measured", () =>
 test("the address opens a page, and Back returns", () =>
   open("", async (page) => {
     const title = page.locator("h1");
-    assert.equal(await title.textContent(), "Hive Mind");
+    assert.equal(await title.textContent(), "Explore");
     await page.getByRole("link", { name: /Neural Graph/ }).click();
     await shows(title, "Neural Graph");
     assert.equal(await page.title(), "Neural Graph - QRES");
     await page.goBack();
-    await shows(title, "Hive Mind");
+    await shows(title, "Explore");
   }));
 
 test("Connect says that nobody answers where no recorder serves the page", () =>

@@ -28,6 +28,7 @@
 
   /** The ends while they are edited, which live data must not overwrite. */
   let draft = $state<Record<keyof Range, string>>();
+  let isEdited = $state(false);
   let isInvalid = $state(false);
   const text = (time?: number) =>
     time === undefined ? "" : wallTime(time, view.local).slice(0, 19).replace("T", " ");
@@ -37,7 +38,7 @@
   $effect(() => {
     void chosen;
     draft = undefined;
-    isInvalid = false;
+    isEdited = isInvalid = false;
   });
 
   function parse(input: string): number {
@@ -88,7 +89,7 @@
       </button>
     {/each}
   </span>
-  <form onsubmit={apply}>
+  <form onsubmit={apply} oninput={() => (isEdited = true)}>
     {#each ENDS as [end, label] (end)}
       {#if end === "to"}to{/if}
       <input
@@ -96,10 +97,11 @@
         aria-label={label}
         value={ends[end]}
         onfocus={() => (draft = { ...ends })}
+        onblur={() => (draft = isEdited ? draft : undefined)}
         oninput={({ currentTarget }) => (draft = { ...ends, [end]: currentTarget.value })}
       />
     {/each}
-    {#if draft}<button class="framed">Apply</button>{/if}
+    {#if isEdited}<button class="framed">Apply</button>{/if}
   </form>
   <select
     aria-label="Time zone"

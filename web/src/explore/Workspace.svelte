@@ -49,8 +49,9 @@
   );
   /** Changes when the recorder stores rows, raises alerts or restarts. */
   const version = $derived.by(() => {
-    const status = isFile ? undefined : connection.said?.status;
-    return JSON.stringify([status?.pid, status?.streams.map((s) => [s.rows_safe, s.events])]);
+    if (isFile || !connection.said) return "";
+    const { status, alerts } = connection.said;
+    return JSON.stringify([status.pid, status.streams.map((one) => one.rows_safe), alerts]);
   });
 
   async function list(): Promise<void> {
