@@ -50,6 +50,7 @@ nav:
           - guides/mqtt.md
           - guides/receive-uplinks.md
           - guides/line-protocol.md
+          - guides/explore.md
           - guides/query-the-recorder.md
           - guides/grafana.md
           - guides/connect-other-systems.md
