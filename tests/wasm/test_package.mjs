@@ -71,6 +71,25 @@ test("guesses are those of the model: the chosen one is expected", () => {
   table.close();
 });
 
+test("the errors and the credit explain each selection", () => {
+  const table = qres.open(stations);
+  const { chosen, expected, candidates, errors, credit } = table.guesses(1);
+
+  for (let i = 1; i < table.rows; i++) {
+    if (chosen[i] < 3) {
+      // The rule of spec/arithmetic.md 5.3, on the model's integer sums.
+      const [last, line, error] = errors
+        .slice(3 * i, 3 * i + 3)
+        .map((mean) => Math.round(mean * 240));
+      const nlms = credit[i] > 0 ? error : Infinity;
+      const best = line < last >> 1 && line < nlms ? 1 : nlms < last ? 2 : 0;
+
+      assert.equal(candidates[3 * i + best], expected[i]);
+    }
+  }
+  table.close();
+});
+
 test("a sensor that lies from one day on is found", () => {
   const moved = lines.map((line, i) =>
     line.replace(/^([^,]*,[^,]*,)([^,]+)/, (all, before, cell) =>

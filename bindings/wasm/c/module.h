@@ -60,10 +60,10 @@ void module_replay_free(struct replay *replay);
 
 /* Stages of the model: [rows] each, times what is said. */
 struct guesses {
-    double *values;    /* 4 x: what was expected, then each candidate */
+    double *values;    /* 8 x: prediction, 3 candidates, 3 errors, credit */
     int32_t *changes;  /* QRES_LAG_COUNT x, Q16.16: inputs, newest first */
     int32_t *weights;  /* QRES_LAG_COUNT x, Q16.16 */
-    int32_t *steps;    /* 4 x: as `values`, as differences from the last */
+    int32_t *steps;    /* 4 x: prediction and candidates, as differences */
     int32_t *surprise; /* Q24.8 bits */
     uint8_t *chosen;   /* enum qres_candidate; 255: nothing was expected */
     uint32_t shift;    /* a change of 1.0 is 2^shift steps */

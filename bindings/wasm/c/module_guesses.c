@@ -15,6 +15,10 @@
 
 #define NOTHING 255 /* is chosen where there was no sample */
 
+/* A constant error of one step converges to this sum: 15 times 1.0 in Q4. */
+#define ERROR_SCALE  240.0
+#define CREDIT_SCALE 256.0 /* one bit */
+
 struct guessing {
     struct guesses *out;
     size_t rows;
@@ -35,7 +39,7 @@ static struct guesses *make_guesses(size_t rows) {
     if (guesses == NULL) {
         return NULL;
     }
-    guesses->values = malloc(4 * rows * sizeof *guesses->values + 1);
+    guesses->values = malloc(8 * rows * sizeof *guesses->values + 1);
     guesses->changes =
         calloc((2 * TAPS + 5) * rows + 1, sizeof *guesses->changes);
     guesses->chosen = malloc(rows + 1);
@@ -47,7 +51,7 @@ static struct guesses *make_guesses(size_t rows) {
     guesses->weights = guesses->changes + TAPS * rows;
     guesses->steps = guesses->weights + TAPS * rows;
     guesses->surprise = guesses->steps + 4 * rows;
-    for (size_t i = 0; i < 4 * rows; i++) {
+    for (size_t i = 0; i < 8 * rows; i++) {
         guesses->values[i] = (double)NAN;
     }
     memset(guesses->chosen, NOTHING, rows);
@@ -76,7 +80,10 @@ static void look(void *context, size_t row, const struct qres_model *model,
     out->values[row] = candidates[chosen];
     for (unsigned i = 0; i < QRES_CANDIDATE_COUNT; i++) {
         out->values[run->rows + row * QRES_CANDIDATE_COUNT + i] = candidates[i];
+        out->values[4 * run->rows + row * QRES_CANDIDATE_COUNT + i] =
+            (double)model->errors[i] / ERROR_SCALE;
     }
+    out->values[7 * run->rows + row] = model->neuron.credit / CREDIT_SCALE;
     out->steps[row] = narrow(steps[0]);
     for (unsigned i = 0; i < QRES_CANDIDATE_COUNT; i++) {
         out->steps[run->rows + row * QRES_CANDIDATE_COUNT + i] =
