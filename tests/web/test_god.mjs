@@ -36,7 +36,7 @@ test("a run has the digest of its command, also after power was cut", () =>
       const calm = await digest(page, "17.50");
       assert.equal(digestOf(await repeat(page)), calm);
       // By keyboard, a little to the right.
-      await page.getByRole("button", { name: /^With gossip: position/ }).focus();
+      await page.getByRole("button", { name: /^With sharing: position/ }).focus();
       await page.keyboard.press("ArrowRight");
       await page.getByRole("button", { name: "Cut power" }).focus();
       await page.keyboard.press("Enter");
@@ -62,27 +62,26 @@ test("liars are caught in the round that the command says", () =>
     copying,
   ));
 
-/** Nodes by the look of their middle: full, or else hollow; dots are small. */
+/** For each world, the hue and the silhouette of every node. */
 function looks(page) {
   return page.locator("canvas").evaluateAll((all) =>
-    all.map((canvas) => {
-      const whole = [0, 0, canvas.width, canvas.height];
-      const pixels = canvas.getContext("2d").getImageData(...whole).data;
-      const cell = canvas.width / 6;
-      const found = { full: 0, hollow: 0, dot: 0 };
-      for (let i = 0; i < 36; i++) {
-        const [x, y] = [((i % 6) + 0.5) * cell, (Math.floor(i / 6) + 0.5) * cell];
-        const isInk = (dx) => pixels[(Math.floor(y) * canvas.width + Math.floor(x + dx)) * 4 + 3] > 99;
-        if (!isInk(0)) found.hollow++;
-        else if (isInk(5)) found.full++;
-        else found.dot++;
-      }
-      return found;
-    }),
+    all.map((canvas) =>
+      Array.from({ length: 36 }, (_, i) => {
+        const [x, y] = [i % 6, Math.floor(i / 6)].map((at) => ((at + 0.5) * canvas.width) / 6);
+        const pixel = (dx, dy) => canvas.getContext("2d").getImageData(x + dx, y + dy, 1, 1).data;
+        const isInk = (dx, dy) => pixel(dx, dy)[3] > 99;
+        const [red, green, blue] = pixel(0, 0);
+        const isPurple = blue > red && red > green + 30;
+        const hue = isPurple ? "purple" : red > 2 * Math.max(green, blue) ? "red" : "other";
+        if (!isInk(0, 0)) return `${hue} hollow`;
+        if (!isInk(0, -7)) return `${hue} dot`;
+        return `${hue} ${isInk(0, 9) ? "full" : "star"}`;
+      }),
+    ),
   );
 }
 
-test("the legend counts what the pictures show", () =>
+test("panicked nodes are red, evolved nodes are purple stars, and the legend counts them", () =>
   open(`god?${SMALL}&reading=60`, async (page) => {
     await digest(page, "18.00");
     const legends = await page.getByRole("list", { name: /^Legend/ }).evaluateAll((all) =>
@@ -94,15 +93,25 @@ test("the legend counts what the pictures show", () =>
         return counts;
       }),
     );
-    const seen = await looks(page);
-    legends.forEach(({ storm = 0, prestorm = 0, recovered = 0, adapting = 0, calm = 0 }, i) => {
-      assert.deepEqual(seen[i], {
-        full: storm + prestorm,
-        hollow: recovered + adapting,
-        dot: calm,
-      });
-    });
-    assert.ok(legends[0].recovered > legends[1].recovered);
+    const marks = {
+      panicked: "red full",
+      evolved: "purple star",
+      prestorm: "other full",
+      adapting: "other hollow",
+      calm: "other dot",
+    };
+    const expected = legends.map((counts) =>
+      Object.entries(counts).flatMap(([name, count]) => Array(count).fill(marks[name])).sort(),
+    );
+    for (const [colorScheme, other] of [["light", "Dark"], ["dark", "Light"]]) {
+      await page.emulateMedia({ colorScheme });
+      await page.getByRole("button", { name: other, exact: true }).waitFor();
+      assert.deepEqual((await looks(page)).map((nodes) => nodes.sort()), expected);
+    }
+    assert.ok(legends[0].evolved > legends[1].evolved && legends[1].panicked > 0);
+    await page.evaluate((hash) => (location.hash = hash), `god?${SMALL}&reading=100`);
+    await shows(page.locator(".answer"), /^\d\.\d s with sharing$/);
+    await shows(page.locator(".reason"), "not yet without, in 4.0 s");
     await fits(page);
     await isAccessible(page);
   }));

@@ -1,5 +1,5 @@
 <!--
-  Costs.svelte: how many nodes cost more than in calm, in both worlds, with what
+  Costs.svelte: how many nodes compress worse than usual, in both worlds, with what
   was done to them and a slider to go elsewhere.
 -->
 <script lang="ts">
@@ -40,8 +40,8 @@
     const high = Math.min(Math.max(y(other.costly) + 4, 10), height - 18);
     const low = Math.min(Math.max(y(one.costly) + 4, high + 14), height - 4);
     return [
-      { text: `gossip: ${count(one.costly)}`, y: low },
-      { text: `isolated: ${count(other.costly)}`, y: high },
+      { text: `with sharing: ${count(one.costly)}`, y: low },
+      { text: `without: ${count(other.costly)}`, y: high },
     ];
   });
   const end = $derived(x(timeOf(playback.known)));
@@ -57,7 +57,7 @@
       <path class="talking" d={talking.path} />
     </g>
     {#each ends as { text, y } (text)}
-      <text x={Math.min(end + 6, width - 76)} {y}>{text}</text>
+      <text x={Math.min(end + 6, width - 112)} {y}>{text}</text>
     {/each}
     {#each deedsOf(deeds) as { time }, i (i)}
       <path class="deed" d="M{x(time)} {height - 6}V{height + 4}" />
@@ -88,7 +88,7 @@
     stroke-width: 1.5;
   }
   .silent {
-    stroke: var(--storm);
+    stroke: var(--panicked);
     stroke-width: 1.5;
   }
   .now {

@@ -8,6 +8,8 @@
   import { ifSilent, ifTalking, lastBan, outcome, reached } from "./outcome";
   import Costs from "./Costs.svelte";
   import { CUT_RADIUS, deedsOf } from "./deeds";
+  import { LEGEND, LOOKS } from "./looks";
+  import Mark from "./Mark.svelte";
   import { BEGIN, command, ROUND, SETTINGS, STORM, RATE, timeOf } from "./run";
   import World from "./World.svelte";
   import type { Worlds } from "./worlds.svelte";
@@ -68,7 +70,11 @@
     }
     return [
       [ifTalking(worlds.talking, scenes[0], time), ifSilent(scenes[1], time)],
-      outcome(reached(worlds.talking, playback.known), reached(worlds.silent, playback.known)),
+      outcome(
+        playback.known,
+        reached(worlds.talking, playback.known),
+        reached(worlds.silent, playback.known),
+      ),
     ];
   });
 
@@ -77,7 +83,7 @@
   const news = $derived.by(() => {
     if (!scenes || scenes[0].covered === 0) return "";
     if (healed === undefined) return "The storm has started";
-    return `Recovered: ${scenes[0].healed} nodes with gossip, ${scenes[1].healed} without`;
+    return `Recovered: ${scenes[0].healed} nodes with sharing, ${scenes[1].healed} without`;
   });
   /** Read aloud, once a second at most. */
   let spoken = $state("");
@@ -107,13 +113,13 @@
 {:else}
   <p class="unseen" role="status">{spoken}</p>
   <div class="god">
-    <Answer question="With gossip" {...answers[0]!} />
-    <Answer question="Without gossip" {...answers[1]!} />
-    <Answer question="Time to recover" {...came} />
+    <Answer question="With sharing" {...answers[0]!} />
+    <Answer question="Without sharing" {...answers[1]!} />
+    <Answer question="Time until 90 % have recovered" {...came} />
     {#if scenes}
       {#each [worlds.talking, worlds.silent] as world, i (i)}
         <World
-          name={i === 0 ? "With gossip" : "Without gossip"}
+          name={i === 0 ? "With sharing" : "Without sharing"}
           x={worlds.x}
           y={worlds.y}
           scene={scenes[i]!}
@@ -183,8 +189,13 @@
       </ul>
     </div>
     <div class="below">
+      <ul class="terms" aria-label="Node states">
+        {#each LEGEND.filter((state) => LOOKS[state]!.meaning) as state (state)}
+          <li><Mark {state} /><span><b>{LOOKS[state]!.name}</b>: {LOOKS[state]!.meaning}</span></li>
+        {/each}
+      </ul>
       <div class="bar">
-        <h2>Nodes over 10 % above their calm bit rate</h2>
+        <h2>Nodes that compress over 10 % worse than usual</h2>
         <PlaybackBar {playback}>
           <button class="quiet" onclick={again}>Restart</button>
           <button
@@ -202,10 +213,32 @@
 
 <style>
   .god {
+    --panicked: light-dark(#d01818, #ff5252);
+    --evolved: light-dark(#7a28cc, #c495ff);
     display: grid;
-    grid-template: auto minmax(0, 1fr) auto / minmax(0, 1fr) minmax(0, 1fr) 200px;
+    grid-template: auto minmax(0, 1fr) auto / minmax(0, 1fr) minmax(0, 1fr) clamp(224px, 18vw, 260px);
     gap: 16px 24px;
     height: 100%;
+  }
+  @media (forced-colors: active) {
+    .god {
+      --panicked: CanvasText;
+      --evolved: CanvasText;
+    }
+  }
+  .terms {
+    display: flex;
+    flex-wrap: wrap;
+    gap: 0 16px;
+    margin-bottom: 8px;
+    font-size: 12px;
+    color: var(--ink2);
+  }
+  .terms li {
+    display: grid;
+    grid-template-columns: auto 1fr;
+    align-items: center;
+    gap: 4px;
   }
   .below {
     grid-column: 1 / -1;

@@ -97,7 +97,7 @@
   </button>
   <ul aria-label="Legend: {name}">
     {#each LEGEND.filter((state) => scene.counts[state]! > 0) as state (state)}
-      <li data-state={state}><Mark {state} />{count(scene.counts[state]!)} {LOOKS[state]!.name}</li>
+      <li data-state={state} title={LOOKS[state]!.meaning}><Mark {state} />{count(scene.counts[state]!)} {LOOKS[state]!.name}</li>
     {/each}
   </ul>
 </div>
@@ -140,7 +140,7 @@
     vector-effect: non-scaling-stroke;
   }
   .storm {
-    stroke: var(--storm);
+    stroke: var(--panicked);
     opacity: 0.4;
   }
   .place {

@@ -2,16 +2,14 @@
  * drawing.ts: thousands of marks on a canvas. Each look is drawn once; of a new
  * picture, only those nodes are written that look different.
  */
-import { HEALED, LOOKS } from "./looks";
+import { LOOKS } from "./looks";
 import type { Healing } from "./worlds.svelte";
 
-/** Seconds of the world in which an arrow fades, and a healed node. */
+/** Seconds of the world in which an arrow fades. */
 const FADE = 1.5;
 const LEVELS = 5;
 /** Pixels between nodes that leave room for an arrow. */
 const LEAST = 7;
-/** A healed node, while its arrow is there. */
-const FRESH = LOOKS.length;
 const UNSEEN = 255;
 
 export class Drawing {
@@ -37,21 +35,17 @@ export class Drawing {
     this.#image = this.#context.createImageData(canvas.width, canvas.height);
     this.#pixels = new Uint32Array(this.#image.data.buffer);
     this.#drawn = new Uint8Array(x.length).fill(UNSEEN);
-    this.#size = Math.min(Math.floor(cell), Math.ceil(20 * scale));
-    this.#looks = [...LOOKS, LOOKS[HEALED]!].map((look, i) =>
-      this.#drawLook(look, i === HEALED ? 0.6 : 1, scale),
-    );
+    this.#size = Math.min(Math.floor(cell), Math.ceil(32 * scale));
+    this.#looks = LOOKS.map((look) => this.#drawLook(look));
     this.#ink = this.#colour("--ink");
   }
 
   draw(states: Uint8Array, healings: Healing[], time: number): void {
     const recent = recentOf(healings, time);
-    const looks = states.slice();
-    for (const { node } of recent) if (looks[node] === HEALED) looks[node] = FRESH;
-    for (let i = 0; i < looks.length; i++) {
-      if (looks[i] !== this.#drawn[i]) this.#put(i, looks[i]!);
+    for (let i = 0; i < states.length; i++) {
+      if (states[i] !== this.#drawn[i]) this.#put(i, states[i]!);
     }
-    this.#drawn = looks;
+    this.#drawn = states;
     this.#context.putImageData(this.#image, 0, 0);
     if (this.cell >= LEAST) this.#drawArrows(recent, time);
   }
@@ -81,14 +75,13 @@ export class Drawing {
     return getComputedStyle(this.canvas).color;
   }
 
-  #drawLook(look: (typeof LOOKS)[number], strength: number, scale: number): Uint32Array {
+  #drawLook(look: (typeof LOOKS)[number]): Uint32Array {
     const size = this.#size;
     const canvas = new OffscreenCanvas(size, size);
     const context = canvas.getContext("2d", { willReadFrequently: true })!;
-    const zoom = Math.min(this.cell / 14, 1.5 * scale);
+    const zoom = size / 14;
     const colour = this.#colour(look.colour);
     context.fillStyle = context.strokeStyle = colour;
-    context.globalAlpha = strength;
     context.translate(size / 2, size / 2);
     if (zoom < 0.5) drawSquare(context, look, size);
     else {
@@ -129,7 +122,7 @@ export class Drawing {
   }
 }
 
-/** Where there is no room for shapes: full, hollow, or a dot. */
+/** Where there is no room for shapes: full, hollow, a plus sign or a dot. */
 function drawSquare(
   context: OffscreenCanvasRenderingContext2D,
   { isHollow, name }: (typeof LOOKS)[number],
@@ -137,6 +130,12 @@ function drawSquare(
 ): void {
   const side = name === "calm" ? 1 : Math.max(size - 1, 2);
   const from = -Math.floor(side / 2) - (size % 2) / 2;
+  if (name === "evolved") {
+    const middle = from + Math.floor(side / 2);
+    context.fillRect(from, middle, side, 1);
+    context.fillRect(middle, from, 1, side);
+    return;
+  }
   context.fillRect(from, from, side, side);
   if (isHollow) context.clearRect(from + 1, from + 1, side - 2, side - 2);
 }

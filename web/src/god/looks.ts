@@ -1,34 +1,35 @@
-/*
- * looks.ts: what a simulated node can be, with its mark. Full marks need help,
- * hollow ones have it.
- */
+/* looks.ts: the states of a simulated node. Each has its own shape as well as a colour. */
 import { MARKS, type Picture } from "qres/simulation";
+import { MEANINGS } from "../marks/meanings";
 import { ADAPTING, CALM, PRESTORM, SHAPES, STORM } from "../regimes";
 
-export const [HEALED, OFF, LIAR] = [4, 5, 6] as const;
+export const [EVOLVED, OFF, LIAR] = [4, 5, 6] as const;
 
 interface Look {
   name: string;
+  meaning?: string;
   /** Around 0,0, for a size of 10 px. */
   path: string;
   isHollow?: true;
-  /** A colour of look.css. */
+  /** A custom property of look.css or Storms.svelte. */
   colour: string;
 }
+
+const STAR = "M0-6L1.5-1.7H6.2L2.4 1.1L3.8 5.6L0 2.9L-3.8 5.6L-2.4 1.1L-6.2-1.7H-1.5Z";
 
 /** By state: the four regimes, then those above. */
 export const LOOKS: readonly Look[] = [
   { name: "calm", path: SHAPES[CALM], colour: "--calm" },
-  { name: "prestorm", path: SHAPES[PRESTORM], colour: "--prestorm" },
-  { name: "storm", path: SHAPES[STORM], colour: "--storm" },
-  { name: "adapting", path: SHAPES[ADAPTING], isHollow: true, colour: "--adapting" },
-  { name: "recovered", path: SHAPES[STORM], isHollow: true, colour: "--storm" },
+  { name: "prestorm", meaning: MEANINGS[PRESTORM], path: SHAPES[PRESTORM], colour: "--prestorm" },
+  { name: "panicked", meaning: `in a storm, where ${MEANINGS[STORM]}`, path: SHAPES[STORM], colour: "--panicked" },
+  { name: "adapting", meaning: MEANINGS[ADAPTING], path: SHAPES[ADAPTING], isHollow: true, colour: "--adapting" },
+  { name: "evolved", meaning: "uses a gene, a predictor that nodes can share", path: STAR, colour: "--evolved" },
   { name: "no power", path: "M-3.5-3.5L3.5 3.5M3.5-3.5L-3.5 3.5", isHollow: true, colour: "--calm" },
   { name: "attacker", path: "M0 4.5L5-4.5H-5Z", colour: "--ink" },
 ];
 
 /** In the order of the legend. */
-export const LEGEND = [STORM, HEALED, PRESTORM, ADAPTING, LIAR, OFF, CALM] as const;
+export const LEGEND = [STORM, EVOLVED, PRESTORM, ADAPTING, LIAR, OFF, CALM] as const;
 
 export interface Scene {
   states: Uint8Array;
@@ -52,11 +53,11 @@ export function see(picture: Picture): Scene {
     if (mark & MARKS.costly) scene.costly++;
     if (power[i] === 0) state = OFF;
     else if (mark & MARKS.liar) state = LIAR;
-    else if (mark & MARKS.inStorm) {
-      scene.covered++;
-      if (healedBy[i]! >= 0 || mark & MARKS.gene) {
-        state = HEALED;
-        scene.healed++;
+    else {
+      if (healedBy[i]! >= 0 || mark & MARKS.gene) state = EVOLVED;
+      if (mark & MARKS.inStorm) {
+        scene.covered++;
+        if (state === EVOLVED) scene.healed++;
       }
     }
     states[i] = state;

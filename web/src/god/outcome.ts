@@ -1,7 +1,7 @@
 /* outcome.ts: what the two worlds say to the three questions on top. */
 import { CALM } from "../regimes";
 import { count, decimal } from "../words";
-import { STORM, timeOf } from "./run";
+import { END, STORM, timeOf } from "./run";
 import type { Scene } from "./looks";
 import type { World } from "./worlds.svelte";
 
@@ -21,7 +21,7 @@ function first({ healings }: World, time: number): string | undefined {
 }
 
 function healed({ healed, covered }: Scene): string {
-  return `${count(healed)} of ${count(covered)} recovered`;
+  return `${count(healed)} of ${count(covered)} nodes recovered`;
 }
 
 export function ifTalking(world: World, scene: Scene, time: number): Words {
@@ -41,7 +41,7 @@ function before({ counts }: Scene, time: number): Words {
   const left = STORM - time;
   const all = counts.reduce((sum, one) => sum + one, 0);
   return {
-    answer: `${count(counts[CALM]!)} of ${count(all)} calm`,
+    answer: `${count(counts[CALM]!)} of ${count(all)} nodes calm`,
     reason: left > 0 ? `the storm starts in ${seconds(left)}` : "there is no storm",
   };
 }
@@ -59,13 +59,17 @@ export function reached({ scenes }: World, known: number): number | undefined {
   return found < 0 ? undefined : found;
 }
 
-/** `talking`, `silent`: see reached(). */
-export function outcome(talking?: number, silent?: number): Words {
-  const reason = "for 90 % of nodes, with and without gossip";
-  const words = (reading?: number): string =>
-    reading === undefined ? "never" : seconds(timeOf(reading) - STORM);
+/** `known` is the last simulated reading; for `talking` and `silent`, see reached(). */
+export function outcome(known: number, talking?: number, silent?: number): Words {
+  const isOver = timeOf(known) >= END;
+  const after = (reading: number): string => seconds(timeOf(reading) - STORM);
+  const without =
+    silent === undefined
+      ? `${isOver ? "never" : "not yet"} without, in ${after(known)}`
+      : `${after(silent)} without`;
   if (talking === undefined) {
-    return { answer: "Not known yet", reason: "waiting for 90 % of nodes to recover" };
+    if (isOver) return { answer: "Never with sharing", reason: without };
+    return { answer: "Not known yet", reason: "too few nodes have recovered" };
   }
-  return { answer: `${words(talking)} vs ${words(silent)}`, reason };
+  return { answer: `${after(talking)} with sharing`, reason: without };
 }
