@@ -9,22 +9,22 @@
   const time = Date.parse(measured) / 1000;
   const date = `${day(time)} ${year(time)}`;
 
-  frame.kind = "Measured";
-  frame.status = `on ${date}, with QRES ${version}`;
+  frame.kind = "Stored results";
+  frame.status = `measured on ${date}, with QRES ${version}`;
   frame.facts = [`QRES ${version}`, "seed 1"];
   frame.note = "every run is bit-identical on all processors";
 </script>
 
 <div class="answers">
   <Answer
-    question="Do the claims hold?"
+    question="Do the project's published claims hold?"
     answer={verdict}
-    reason={allHold ? "a failed claim would be listed first" : "failed claims are listed first"}
+    reason={allHold ? "these results do not describe your recorder or fleet" : "failed claims are listed first"}
   />
   <Answer
-    question="How can I verify them?"
-    answer="On your own machine"
-    reason="press Run again, or paste a command into a terminal"
+    question="Where do the results come from?"
+    answer="Stored with this release"
+    reason="to verify one, press Run again or paste its command into a terminal"
   />
   <Answer question="When were they measured?" answer={date} reason="with QRES {version}" />
 </div>
@@ -32,7 +32,7 @@
   <thead>
     <tr>
       <th scope="col">Claim</th>
-      <th scope="col">Measured</th>
+      <th scope="col">Stored result</th>
       <th scope="col">Command</th>
       <th scope="col" class="run">Digest</th>
     </tr>
@@ -43,7 +43,10 @@
       <tr class:breaks={!holds(claim)}>
         <th scope="row">
           <span aria-hidden="true">{holds(claim) ? "✓" : "✕"}</span>
-          {holds(claim) ? "" : "Does not hold: "}{claim.claim}
+          {holds(claim) ? "" : "Does not hold: "}
+          {#each claim.claim.split("`") as part, i (i)}
+            {#if i % 2}<code>{part}</code>{:else}{part}{/if}
+          {/each}
         </th>
         <td>
           {#if others.length === 0}
