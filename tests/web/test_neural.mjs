@@ -18,6 +18,9 @@ withBrowser();
 
 const count = (value) => value.toLocaleString("en-US");
 const say = (value) => value.toFixed(2).replace("-", "−");
+const parse = (text) => parseFloat(text.replace("−", "-"));
+const layer = (page, index) => page.locator(".layer").nth(index);
+const values = (page, index) => layer(page, index).locator("li b").allTextContents();
 
 test("it opens where the calm of the temperature ends", () =>
   open("neural", async (page) => {
@@ -35,45 +38,58 @@ test("expectation, measurement and surprise of readings all over", () =>
       assert.equal(expected, `${say(prediction)} °C`);
       assert.equal(came, `${say(value)} °C`);
       const reason = await page.locator(".reason").nth(1).textContent();
-      const off = Math.abs(value - prediction).toFixed(2);
+      const off = `${say(value - prediction)} °C`;
       assert.equal(reason, `residual ${off}, anomaly score ${surprise.toFixed(1)} bits`);
+      assert.deepEqual(await values(page, 4), [expected]);
+      const selected = await layer(page, 2).locator(".strong b").allTextContents();
+      assert.deepEqual([...new Set(selected)], [expected]);
+      // The NLMS prediction is the last value plus the terms, rounded to a step of 0.01 °C.
+      const sum = (await values(page, 1)).slice(1).reduce((all, term) => all + parse(term), 0);
+      const [last, , nlms] = (await values(page, 2)).map(parse);
+      assert.equal(last, rows[reading - 1].value);
+      assert.ok(Math.abs((nlms - last) * 100 - sum) <= 0.5 + TAPS * 0.005, `reading ${reading}`);
     }
   }));
 
-test("each weight is drawn, and said as the whole number that it is", () =>
+test("there are five layers, and each weight is available exactly", () =>
   open("neural?reading=938", async (page) => {
-    const taps = page.locator(".tap");
-    assert.equal(await taps.count(), TAPS);
+    await layer(page, 4).locator("li").waitFor();
+    assert.deepEqual(await page.locator(".layer h3 b").allTextContents(), [
+      "Inputs",
+      "Change predictors",
+      "Value predictors",
+      "Attention",
+      "Output",
+    ]);
+    const terms = (await values(page, 1)).slice(1).map(parse);
+    assert.equal(terms.length, TAPS);
+    const weights = [];
     for (let i = 0; i < TAPS; i++) {
-      const weight = Number(await taps.nth(i).getAttribute("data-weight"));
-      const line = taps.nth(i).locator(".line");
-      const width = Math.min(Math.max((Math.abs(weight) / 65536) * 50, 1), 14);
-      assert.equal(Number(await line.getAttribute("stroke-width")), width);
-      await taps.nth(i).locator("text").first().hover();
-      const said = await page.locator(".exact b").allTextContents();
-      assert.deepEqual(said, [
-        (weight / 65536).toFixed(6).replace("-", "−"),
-        String(weight),
-      ]);
+      await page.keyboard.press("ArrowDown");
+      const [fraction, weight] = (await page.locator(".exact b").allTextContents()).map(parse);
+      const steps = Math.round(100 * (rows[937 - i].value - rows[936 - i].value));
+      assert.equal(fraction, Number((weight / 65536).toFixed(6)));
+      assert.ok(Math.abs(terms[i] - (steps * weight) / 65536) <= 0.005);
+      weights.push(weight);
     }
-    // The same by keyboard.
-    await page.mouse.move(0, 0);
-    await page.keyboard.press("ArrowDown");
-    const first = await taps.first().getAttribute("data-weight");
-    await shows(page.locator(".exact b"), first);
+    await layer(page, 1).locator("li").nth(1).hover();
+    await shows(page.locator(".exact b"), String(weights[0]));
   }));
 
 test("a jump is the newest input of the next reading", () =>
   open("neural?reading=938", async (page) => {
     const jump = rows[938].value - rows[937].value;
     await page.getByRole("button", { name: "Step" }).click();
-    const texts = page.locator(".tap").first().locator("text");
+    const texts = layer(page, 0).locator("li").nth(1);
     await shows(texts, say(jump));
   }));
 
 test("another sensor has an address", () =>
   open("neural?reading=938", async (page) => {
-    await page.getByRole("button", { name: "Pressure" }).click();
-    await shows(page.locator("header"), "Jena, pressure, 28 January 08:20");
-    assert.match(page.url(), /sensor=pressure/);
+    await page.getByLabel("Field").selectOption("Pressure");
+    await shows(page.locator("header"), "Sample data, Jena, 28 Jan 2016 08:20 Jena time");
+    await shows(page.locator(".answer"), "mbar");
+    assert.match(page.url(), /sensor=Pressure/);
+    await page.evaluate(() => (location.hash = "neural?sensor=humidity"));
+    await shows(page.locator(".answer"), "%");
   }));

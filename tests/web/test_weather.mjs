@@ -34,14 +34,19 @@ function replayed({ column, allowed }) {
   return JSON.parse(said);
 }
 
-test("the answers at the end are those of `qres stream`", () =>
+test("the answers and the debug panel agree with `qres stream`", () =>
   open("weather", async (page) => {
     const bytes = SENSORS.reduce((sum, one) => sum + replayed(one).bytes, 0);
     const all = 3 * (rows.length - 1);
     await page.keyboard.press("End");
     const [sent, much] = await answers(page);
-    assert.equal(much, `${(bytes / 1000).toFixed(1)} KB instead of ${((4 * all) / 1000).toFixed(1)}`);
-    assert.match(sent, new RegExp(`^[\\d,]+ of ${count(all)} readings$`));
+    assert.equal(much, `${(bytes / 1000).toFixed(1)} KB`);
+    const entry = (name) => page.locator(`dt:text-is("${name}") + dd`).textContent();
+    assert.equal(await entry("Frame"), "2,736 of 2,736");
+    assert.equal(await entry("Pressure"), `${Number(rows.at(-1)[1]).toFixed(2)} mbar`);
+    assert.equal(await entry("Size as sent"), `${count(bytes)} bytes`);
+    assert.equal(await entry("Compression ratio"), `${((4 * all) / bytes).toFixed(2)}:1`);
+    assert.match(sent, new RegExp(`^[\\d,]+ of ${count(all)}$`));
   }));
 
 test("the shipped recording is the sample, to the byte", () => {
@@ -120,7 +125,8 @@ test("as a machine, the module replays its vibration", () =>
     await page.getByRole("button", { name: "Show as vibration" }).click();
     await page.getByRole("img", { name: /^Vibration at .* mm\/s, storm since/ }).waitFor();
     await page.getByRole("button", { name: "Step" }).click();
-    await shows(page.locator(".reason"), "vibration has been LEARNING since 13:30");
+    await shows(page.locator(".reason"), "Vibration: LEARNING");
+    await page.getByRole("img", { name: /^Vibration .* LEARNING since 13:30 Jena time/ }).waitFor();
     await page.getByRole("button", { name: "Show pressure" }).click();
     await page.getByRole("img", { name: /^Pressure/ }).waitFor();
   }));

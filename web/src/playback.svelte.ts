@@ -9,12 +9,10 @@ export interface Speed {
   name: string;
 }
 
-const SPEEDS: Speed[] = [
-  { readings: 1, name: "10 minutes per second" },
-  { readings: 6, name: "1 hour per second" },
-  { readings: 36, name: "6 hours per second" },
-  { readings: 144, name: "1 day per second" },
-];
+const SPEEDS: Speed[] = [1, 6, 36, 144].map((readings) => ({
+  readings,
+  name: `${readings} ${readings === 1 ? "reading" : "readings"} per second`,
+}));
 
 export class Playback {
   /** With its fraction while it plays, so that curves glide. */
@@ -25,6 +23,8 @@ export class Playback {
   /** Until somebody goes elsewhere, each page shows where it has most to say. */
   untouched = $state(true);
   reading = $derived(Math.floor(this.position));
+  count = $state(0);
+  isAtEnd = $derived(this.reading === this.count - 1);
   /** The last reading that is there; who plays waits for more. */
   known = $state(0);
   /** `position`, also where curves must not glide. */
@@ -34,12 +34,21 @@ export class Playback {
   #before = 0;
 
   constructor(
-    readonly count: number,
+    count: number,
     readonly speeds = SPEEDS,
     known = count - 1,
   ) {
     this.speed = speeds[1]!.readings;
+    this.count = count;
     this.known = known;
+  }
+
+  /** Follows a growing stream: stays at its end, or else on the same reading. */
+  resize(count: number, dropped: number): void {
+    const reading = this.isAtEnd ? count - 1 : this.position - dropped;
+    this.count = count;
+    this.known = count - 1;
+    this.show(reading);
   }
 
   seek(reading: number): void {
@@ -64,7 +73,7 @@ export class Playback {
 
   play(): void {
     if (this.playing) return;
-    if (this.reading === this.count - 1) this.position = 0;
+    if (this.isAtEnd) this.position = 0;
     this.#exact = this.position;
     this.playing = true;
     this.untouched = false;

@@ -1,77 +1,98 @@
 /*
- * recording.ts: the shipped weather, read and replayed by the module that the
- * nodes' code was compiled to. Nothing here computes what a page shows.
+ * recording.ts: the data of Weather Replay and Neural Graph, and the results of
+ * running the node code over it in the WebAssembly module.
  */
-import { load, type Qres, type Replay, type Table } from "qres";
-import module from "../module/qres.wasm?url";
-import sample from "../sample/jena.qres?url";
-import { Playback } from "./playback.svelte";
+import type { Guesses, Qres, Replay, Table } from "qres";
+import type { Playback } from "./playback.svelte";
 import { runs, type Run } from "./regimes";
+import type { Timeline } from "./replay/timeline";
+import { decimal } from "./words";
 
-export interface Sensor {
-  /** Its column in the table. */
-  column: number;
+/** A numeric column. */
+export interface Field {
   name: string;
   unit: string;
-  /** How far off the receiver may be. */
+  /** The error bound of predictive suppression. */
   allowed: number;
+  /** Decimal places for display. */
   places: number;
+  /** NaN where a row has no reading. */
   values: Float64Array;
+}
+
+/** A field with the result of predictive suppression. */
+export interface Sensor extends Field {
   replay: Replay;
   runs: Run[];
-  /** How many readings were sent until each, with it. */
+  /** Cumulative counts of the readings that were taken, and of those sent. */
+  taken: Uint32Array;
   sent: Uint32Array;
 }
 
 export interface Recording {
   qres: Qres;
-  table: Table;
-  times: Float64Array;
-  sensors: Sensor[];
+  kind: "sample" | "file" | "stream";
+  name: string;
+  /** Where the rows come from, for the footer. */
+  origin: string;
+  timeline: Timeline;
+  fields: Field[];
   playback: Playback;
 }
 
-const SENSORS = [
-  { title: "p (mbar)", name: "Pressure", unit: "mbar", allowed: 0.3, places: 2 },
-  { title: "T (degC)", name: "Temperature", unit: "°C", allowed: 0.5, places: 2 },
-  { title: "rh (%)", name: "Humidity", unit: "%", allowed: 2, places: 1 },
-];
-
-export function sensor(
-  table: Table,
-  what: Pick<Sensor, "column" | "name" | "unit" | "allowed" | "places">,
-): Sensor {
-  const replay = table.replay(what.column, what.allowed);
-  const values = table.column(what.column);
-  let sum = 0;
-  // Of the first reading, nobody believed anything.
-  for (const each of [replay.expected, replay.low, replay.high]) {
-    each[0] = values[0]!;
+/** Describes a column. Its error bound is about twice the mean absolute change. */
+export function describe(name: string, unit: string, cells: Float64Array): Field {
+  const values = cells.map((value) => (Number.isFinite(value) ? value : NaN));
+  const present = values.filter(Number.isFinite);
+  const travel = present.reduce((sum, one, i) => sum + Math.abs(one - (present[i - 1] ?? one)), 0);
+  const allowed = Number(((2 * travel) / present.length || 0).toPrecision(1));
+  const placesMax = Math.min(Math.max(2 - Math.floor(Math.log10(allowed || 1e-4)), 2), 20);
+  let places = 0;
+  for (const value of present.subarray(-200)) {
+    while (places < placesMax && Number(value.toFixed(places)) !== value) places++;
   }
-  return {
-    ...what,
-    values,
+  unit ||= /[([]([^()[\]]+)[)\]]$/.exec(name)?.[1] ?? "";
+  return { name, unit, allowed, places, values };
+}
+
+/** "10.45 °C", or "No data". */
+export function quantity({ places, unit }: Field, value: number): string {
+  return Number.isNaN(value) ? "No data" : `${decimal(value, places)} ${unit}`.trim();
+}
+
+/** Lends a table whose column 1 is the field. Column 0 keeps null rows from being blank. */
+function withTable<Result>(qres: Qres, { values }: Field, use: (table: Table) => Result): Result {
+  const rows = Array.from(values, (value) => `0,${Number.isNaN(value) ? "" : value}\n`);
+  const table = qres.open(new TextEncoder().encode(`zero,value\n${rows.join("")}`));
+  try {
+    return use(table);
+  } finally {
+    table.close();
+  }
+}
+
+export function predict(qres: Qres, field: Field): Guesses {
+  return withTable(qres, field, (table) => table.guesses(1));
+}
+
+const replayed = new WeakMap<Field, Sensor>();
+
+/** Runs predictive suppression over a field, once. */
+export function suppress(qres: Qres, field: Field): Sensor {
+  const known = replayed.get(field);
+  if (known) return known;
+  const replay = withTable(qres, field, (table) => table.replay(1, field.allowed));
+  const tally = (each: (reading: number) => number): Uint32Array => {
+    let sum = 0;
+    return Uint32Array.from(field.values, (value, i) => (sum += Number.isNaN(value) ? 0 : each(i)));
+  };
+  const sensor = {
+    ...field,
     replay,
     runs: runs(replay.regime),
-    sent: Uint32Array.from(replay.sent, (one) => (sum += one)),
+    taken: tally(() => 1),
+    sent: tally((i) => replay.sent[i]!),
   };
-}
-
-async function open(): Promise<Recording> {
-  const [qres, answer] = await Promise.all([load(module), fetch(sample)]);
-  const table = qres.open(new Uint8Array(await answer.arrayBuffer()));
-  const times = table.times()?.map((time) => time / 1000);
-  if (!times) throw new Error("The recording has no timestamp column.");
-  const sensors = SENSORS.map(({ title, ...what }) => {
-    const column = table.columns.findIndex(({ name }) => name === title);
-    return sensor(table, { column, ...what });
-  });
-  return { qres, table, times, sensors, playback: new Playback(times.length) };
-}
-
-let opened: Promise<Recording> | undefined;
-
-/** Opened once, for all pages. */
-export function recording(): Promise<Recording> {
-  return (opened ??= open());
+  replayed.set(field, sensor);
+  return sensor;
 }

@@ -6,33 +6,32 @@
   import type { Playback } from "../playback.svelte";
   import type { Sensor } from "../recording";
   import { CALM, REGIMES, WIDTHS, runs } from "../regimes";
-  import { clock, day, shortDay } from "../words";
+  import type { Timeline } from "../replay/timeline";
+  import { segments } from "./gaps";
   import Seek from "./Seek.svelte";
 
   interface Props {
     sensors: Sensor[];
-    times: Float64Array;
+    timeline: Timeline;
     playback: Playback;
     from: number;
     span: number;
   }
-  let { sensors, times, playback, from, span }: Props = $props();
+  let { sensors, timeline, playback, from, span }: Props = $props();
 
   const HEIGHT = 54;
-  const DAY = 86400;
   let width = $state(0);
-  const end = $derived(times.length - 1);
+  const end = $derived(timeline.length - 1);
   const x = (i: number): number => (i / end) * width;
 
   const curve = $derived.by(() => {
     const values = sensors[0]!.values;
-    const low = Math.min(...values);
-    const high = Math.max(...values);
-    const found = Array.from(values, (value, i) => {
-      const y = 4 + ((high - value) / (high - low)) * (HEIGHT - 18);
-      return `${x(i).toFixed(1)} ${y.toFixed(1)}`;
-    });
-    return `M${found.join("L")}`;
+    const present = values.filter(Number.isFinite);
+    const high = Math.max(...present);
+    const range = high - Math.min(...present) || 1;
+    const point = (i: number): string =>
+      `${x(i).toFixed(1)} ${(4 + ((high - values[i]!) / range) * (HEIGHT - 18)).toFixed(1)}`;
+    return segments(0, end, values).map((run) => `M${run.map(point).join("L")}`).join("");
   });
 
   /** The worst that any sensor is in: storm, prestorm, adapting, calm. */
@@ -46,19 +45,7 @@
     ).filter((run) => run.regime !== CALM);
   });
 
-  const dates = $derived.by(() => {
-    const each = Math.max(Math.ceil((end / 144 / width) * 62), 1);
-    const found = [];
-    const first = Math.ceil(times[0]! / DAY);
-    for (let one = first; one * DAY <= times[end]!; one += each) {
-      const at = (one * DAY - times[0]!) / (times[end]! - times[0]!);
-      if (at * width > 18 && at * width < width - 18) {
-        found.push({ x: at * width, text: shortDay(one * DAY) });
-      }
-    }
-    return found;
-  });
-  const present = $derived(times[playback.reading]!);
+  const dates = $derived(timeline.ticks(0, end, width));
 </script>
 
 <div class="strip" bind:clientWidth={width}>
@@ -82,11 +69,11 @@
       rx="2"
     />
     <path class="now" d="M{x(playback.position)} 1V{HEIGHT - 1}" />
-    {#each dates as date (date.text)}
+    {#each dates as date, i (i)}
       <text x={date.x} y={HEIGHT + 14} text-anchor="middle">{date.text}</text>
     {/each}
   </svg>
-  <Seek {playback} label="Time in the recording" text="{day(present)} {clock(present)}" />
+  <Seek {playback} label="Time in the recording" text={timeline.full(playback.reading)} />
 </div>
 
 <style>

@@ -66,6 +66,7 @@
   }
   @media (max-width: 700px) {
     .bar {
+      column-gap: 0;
       position: sticky;
       z-index: 2;
       bottom: -16px;

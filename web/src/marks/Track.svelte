@@ -4,14 +4,17 @@
 -->
 <script lang="ts">
   import type { Snippet } from "svelte";
-  import type { Sensor } from "../recording";
+  import { quantity, type Sensor } from "../recording";
   import { ADAPTING, CALM, REGIMES, WIDTHS, runAt } from "../regimes";
-  import { clock, decimal } from "../words";
+  import type { Timeline } from "../replay/timeline";
+  import { decimal } from "../words";
+  import { segments } from "./gaps";
+  import { MEANINGS } from "./meanings";
   import Shape from "./Shape.svelte";
 
   interface Props {
     sensor: Sensor;
-    times: Float64Array;
+    timeline: Timeline;
     /** The first reading in sight, how many are, and the present one. */
     from: number;
     span: number;
@@ -24,7 +27,7 @@
   }
   let {
     sensor,
-    times,
+    timeline,
     from,
     span,
     position,
@@ -42,7 +45,7 @@
   const floor = $derived(height - 16); // of the curve
   const reading = $derived(Math.floor(position));
   const first = $derived(Math.floor(from));
-  const last = $derived(Math.min(Math.ceil(from + span), times.length - 1));
+  const last = $derived(Math.min(Math.ceil(from + span), timeline.length - 1));
   const regime = $derived(sensor.replay.regime[reading]!);
   const x = (i: number): number => ((i - from) / span) * width;
   // What is long is drawn anew with each reading, and moved in between.
@@ -52,26 +55,30 @@
     let low = Infinity;
     let high = -Infinity;
     for (let i = first; i <= last; i++) {
-      low = Math.min(low, sensor.values[i]!, sensor.replay.low[i]!);
-      high = Math.max(high, sensor.values[i]!, sensor.replay.high[i]!);
+      // Comparisons skip the NaN of a missing reading.
+      for (const value of [sensor.values[i]!, sensor.replay.low[i]!, sensor.replay.high[i]!]) {
+        if (value < low) low = value;
+        if (value > high) high = value;
+      }
     }
     const missing = Math.max(sensor.allowed * 10 - (high - low), 0) / 2;
     return { low: low - missing, high: high + missing };
   });
   const y = (value: number): number =>
-    floor - ((value - range.low) / (range.high - range.low)) * (floor - TOP);
+    floor - ((value - range.low) / (range.high - range.low || 1)) * (floor - TOP);
 
-  function points(values: Float64Array): string[] {
-    const found = [];
-    for (let i = first; i <= last; i++) {
-      found.push(`${at(i).toFixed(1)} ${y(values[i]!).toFixed(1)}`);
-    }
-    return found;
-  }
-  const curve = $derived(`M${points(sensor.values).join("L")}`);
-  const band = $derived(
-    `M${points(sensor.replay.high).join("L")}L${points(sensor.replay.low).reverse().join("L")}Z`,
+  const points = (values: Float64Array, run: number[]): string =>
+    run.map((i) => `${at(i).toFixed(1)} ${y(values[i]!).toFixed(1)}`).join("L");
+  // "h0" draws a dot for a reading between two gaps.
+  const curve = $derived(
+    segments(first, last, sensor.values).map((run) => `M${points(sensor.values, run)}h0`).join(""),
   );
+  const band = $derived.by(() => {
+    const { low, high } = sensor.replay;
+    return segments(first, last, sensor.values, low, high)
+      .map((run) => `M${points(high, run)}L${points(low, run.reverse())}Z`)
+      .join("");
+  });
   const ticks = $derived.by(() => {
     let path = "";
     for (let i = first; i <= last; i++) {
@@ -89,9 +96,9 @@
       ...run,
       right: Math.min(x(run.until), width),
       label: Math.max(x(run.from), narrow ? 0 : title),
-      text: `${REGIMES[run.regime]!} ${clock(times[run.from]!)}`,
+      text: `${REGIMES[run.regime]!} ${timeline.short(run.from)}`,
     }));
-    let limit = Math.min(x(times.length), width);
+    let limit = Math.min(x(timeline.length), width);
     return ends
       .reverse()
       .filter((run) => run.regime !== CALM)
@@ -105,19 +112,20 @@
   });
 
   const present = $derived.by(() => {
-    const next = Math.min(reading + 1, times.length - 1);
+    const next = Math.ceil(position);
     const part = position - reading;
     return sensor.values[reading]! * (1 - part) + sensor.values[next]! * part;
   });
   const start = $derived(Math.ceil(from));
-  const seen = $derived(reading - start + 1);
+  const seen = $derived(sensor.taken[reading]! - (sensor.taken[start - 1] ?? 0));
   const sent = $derived(
     sensor.sent[reading]! - (start > 0 ? sensor.sent[start - 1]! : 0),
   );
+  const value = $derived(sensor.values[reading]!);
   const said = $derived(regime === ADAPTING ? "LEARNING" : REGIMES[regime]!);
   const summary = $derived(
-    `${sensor.name} at ${clock(times[reading]!)}: ${decimal(sensor.values[reading]!, sensor.places)} ${sensor.unit}, ` +
-      `${said} since ${clock(times[runAt(sensor.runs, reading).from]!)}; ${sent} of ${seen} readings sent`,
+    `${sensor.name} at ${timeline.zoned(reading)}: ${quantity(sensor, value)}, ` +
+      `${said} since ${timeline.zoned(runAt(sensor.runs, reading).from)}; ${sent} of ${seen} readings sent`,
   );
 
   function choose(event: PointerEvent): void {
@@ -174,20 +182,23 @@
           class:later={run.from > reading}
           transform="translate({run.label} 0)"
         >
+          <title>{MEANINGS[run.regime]}</title>
           <Shape regime={run.regime} x={6} y={8} />
           {#if run.named}
             <text x="16" y="12">{run.text}</text>
           {/if}
         </g>
       {/each}
-      <circle class="now" cx={Math.round(x(position)) + 0.5} cy={y(present)} r="3.5" />
+      {#if !Number.isNaN(present)}
+        <circle class="now" cx={Math.round(x(position)) + 0.5} cy={y(present)} r="3.5" />
+      {/if}
     </svg>
   </div>
   <div class="present">
-    <p class="value">{decimal(sensor.values[reading]!, sensor.places)}</p>
-    <p class="unit">{sensor.unit}, ± {sensor.allowed}</p>
+    <p class="value">{Number.isNaN(value) ? "No data" : decimal(value, sensor.places)}</p>
+    <p class="unit">± {sensor.allowed} {sensor.unit}</p>
     {#if regime !== CALM}
-      <p class="state">
+      <p class="state" title={MEANINGS[regime]}>
         <svg width="12" height="12" aria-hidden="true">
           <Shape {regime} x={6} y={6} />
         </svg>{said}
@@ -254,6 +265,7 @@
     stroke: var(--ink);
     stroke-width: 1.5;
     stroke-linejoin: round;
+    stroke-linecap: round;
   }
   .ahead {
     fill: var(--bg);

@@ -1,77 +1,68 @@
-<!-- Neuron.svelte: what a node expected of one reading, why, and what came. -->
+<!-- Neuron.svelte: the prediction of one reading, its five stages and the residuals. -->
 <script lang="ts">
+  import { MediaQuery } from "svelte/reactivity";
   import { address } from "../address.svelte";
   import { frame } from "../frame.svelte";
   import Answer from "../marks/Answer.svelte";
   import Axis from "../marks/Axis.svelte";
   import PlaybackBar from "../marks/PlaybackBar.svelte";
-  import type { Recording } from "../recording";
-  import { clock, count, day, decimal } from "../words";
+  import { predict, quantity, type Recording } from "../recording";
+  import Choice from "../replay/Choice.svelte";
+  import SourcePicker from "../replay/SourcePicker.svelte";
   import Diagram from "./Diagram.svelte";
-  import { GUESSES, LEARNED, moment } from "./moment";
+  import { explain, moment } from "./moment";
   import Surprises from "./Surprises.svelte";
 
   let { recording }: { recording: Recording } = $props();
 
-  const { playback, times, sensors, table } = $derived(recording);
+  const { playback, timeline, fields, qres } = $derived(recording);
   const wanted = $derived(address.get("sensor") ?? "temperature");
-  const sensor = $derived(
-    sensors.find(({ name }) => name.toLowerCase() === wanted) ?? sensors[0]!,
+  const field = $derived(
+    fields.find(({ name }) => name === wanted) ??
+      fields.find(({ name }) => name.toLowerCase() === wanted) ??
+      fields[0]!,
   );
-  const guesses = $derived(table.guesses(sensor.column));
+  const guesses = $derived(predict(qres, field));
   const reading = $derived(playback.reading);
-  const now = $derived(moment(sensor, guesses, reading));
+  const now = $derived(moment(field, guesses, reading));
 
   let room = $state({ width: 0, height: 0 });
-  const narrow = $derived(room.width < 700);
-  const span = $derived(narrow ? 48 : 96);
+  const narrow = new MediaQuery("(max-width: 900px)");
+  const short = new MediaQuery("(max-height: 760px)");
+  const span = $derived(Math.min(narrow.current ? 48 : 96, timeline.length));
   const from = $derived(
-    Math.min(
-      Math.max(reading - Math.round(span * 0.75), 0),
-      times.length - span,
-    ),
+    Math.min(Math.max(reading - Math.round(span * 0.75), 0), timeline.length - span),
   );
-  const surprise = (at: number): number =>
-    sensor.values[at]! - (guesses.expectedValue[at]! || sensor.values[at]!);
-  const say = (value: number): string =>
-    `${decimal(value, sensor.places)} ${sensor.unit}`;
-
-  const sent = $derived(sensor.replay.sent[reading] === 1);
-  const believed = $derived(sensor.replay.expected[reading]!);
-  const why = $derived(
-    now.chosen === LEARNED
-      ? `from its last ${["no", "one", "two", "three", "four", "five", "six", "seven", "eight"][guesses.taps]!} changes, weighted`
-      : `from "${GUESSES[now.chosen]!}", recently the best predictor`,
-  );
+  const surprise = (at: number): number => field.values[at]! - guesses.expectedValue[at]!;
 
   $effect(() => {
-    frame.kind = "Recording";
-    frame.status = `Jena, ${sensor.name.toLowerCase()}, ${day(times[reading]!)} ${clock(times[reading]!)}`;
-    frame.facts = [
-      "samples/jena.csv",
-      `reading ${count(reading + 1)} of ${count(times.length)}`,
-    ];
-    frame.note = "integer arithmetic: identical on every processor";
+    frame.note = "computed in your browser with the node's integer arithmetic";
   });
 </script>
 
 <div class="neuron">
+  <SourcePicker>
+    <Choice
+      label="Field"
+      value={field.name}
+      options={fields.map(({ name }) => name)}
+      choose={(name) => address.note("sensor", name)}
+    />
+  </SourcePicker>
   <div class="answers">
     <Answer
       question="What was predicted?"
-      answer={say(now.expected)}
-      reason={why}
+      answer={now.isPredicted ? quantity(field, now.expected) : "No prediction"}
+      reason="for {timeline.full(reading)}"
     />
     <Answer
       question="What was measured?"
-      answer={say(now.measured)}
-      reason="residual {decimal(Math.abs(now.measured - now.expected), sensor.places)}, anomaly score {now.surprise.toFixed(1)} bits"
+      answer={quantity(field, now.measured)}
+      reason={now.isPredicted
+        ? `residual ${quantity(field, surprise(reading))}, anomaly score ${now.score.toFixed(1)} bits`
+        : "the first reading and nulls are not predicted"}
     />
-    <Answer
-      question="Was it sent?"
-      answer={sent ? "Sent" : "Suppressed"}
-      reason="the receiver predicted {say(believed)}"
-    />
+    <Answer question="Which predictor was selected?" {...explain(now)} />
   </div>
   <div
     class="room"
@@ -81,37 +72,28 @@
     {#if room.width > 0}
       <Diagram
         moment={now}
-        {sensor}
-        {times}
+        {field}
+        {timeline}
+        stamp="{field.name} {timeline.times[reading]} {now.measured}"
+        narrow={narrow.current}
         width={room.width}
-        height={Math.max(room.height - 30, 250)}
+        height={Math.max(room.height - 36, 244)}
       />
     {/if}
   </div>
-  <PlaybackBar {playback}>
-    {#each sensors as one (one.name)}
-      <button
-        class="quiet"
-        aria-pressed={one === sensor}
-        onclick={() => address.note("sensor", one.name.toLowerCase())}
-      >
-        {one.name}
-      </button>
-    {/each}
-  </PlaybackBar>
+  <PlaybackBar {playback} />
   <div>
-    <h3>Residual <span>measured minus predicted, for each reading</span></h3>
+    <h3>Residual <span>measured minus predicted, on a square-root scale</span></h3>
     <Surprises
-      {sensor}
       {surprise}
       {from}
       {span}
       {reading}
       width={room.width}
-      height={64}
+      height={short.current ? 32 : 64}
       seek={(to) => playback.seek(to)}
     />
-    <Axis {times} {from} {span} width={room.width} />
+    <Axis {timeline} {from} {span} width={room.width} />
   </div>
 </div>
 
@@ -139,7 +121,7 @@
     font-weight: 400;
     color: var(--ink3);
   }
-  @media (max-width: 700px) {
+  @media (max-width: 900px) {
     .neuron {
       height: auto;
     }

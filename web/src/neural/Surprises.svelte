@@ -3,12 +3,8 @@
   zero, measured minus expected.
 -->
 <script lang="ts">
-  import type { Sensor } from "../recording";
-  import { REGIMES } from "../regimes";
-
   interface Props {
-    sensor: Sensor;
-    /** Measured minus expected, in its unit. */
+    /** Measured minus expected, in the field's unit; NaN without a prediction. */
     surprise: (reading: number) => number;
     from: number;
     span: number;
@@ -17,13 +13,13 @@
     height: number;
     seek: (reading: number) => void;
   }
-  let { sensor, surprise, from, span, reading, width, height, seek }: Props =
+  let { surprise, from, span, reading, width, height, seek }: Props =
     $props();
 
   const step = $derived(width / span);
   const bars = $derived.by(() => {
-    const all = Array.from({ length: span }, (_, i) => surprise(from + i));
-    const most = Math.max(...all.map(Math.abs), sensor.allowed);
+    const all = Array.from({ length: span }, (_, i) => surprise(from + i) || 0);
+    const most = Math.max(...all.map(Math.abs), Number.MIN_VALUE);
     const half = height / 2 - 1;
     return all.map((value, i) => {
       // Small ones must be seen beside large ones: a root, as in no axis.
@@ -32,8 +28,7 @@
         reading: from + i,
         x: i * step,
         y: value > 0 ? height / 2 - size : height / 2,
-        size: Math.max(size, 0.5),
-        regime: REGIMES[sensor.replay.regime[from + i]!]!,
+        size: Number.isNaN(surprise(from + i)) ? 0 : Math.max(size, 0.5),
       };
     });
   });
@@ -50,7 +45,7 @@
   <path class="zero" d="M0 {height / 2}H{width}" />
   {#each bars as bar (bar.reading)}
     <rect
-      class={bar.regime}
+      class="bar"
       class:present={bar.reading === reading}
       class:ahead={bar.reading > reading}
       x={bar.x}
@@ -72,17 +67,8 @@
   .zero {
     stroke: var(--border);
   }
-  .calm {
+  .bar {
     fill: var(--calm);
-  }
-  .prestorm {
-    fill: var(--prestorm);
-  }
-  .storm {
-    fill: var(--storm);
-  }
-  .adapting {
-    fill: var(--adapting);
   }
   .ahead {
     opacity: 0.35;

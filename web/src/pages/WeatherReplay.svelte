@@ -3,7 +3,7 @@
   sent, how much that is, and what is odd.
 -->
 <script lang="ts">
-  import Recorded from "../marks/Recorded.svelte";
+  import Recorded from "../replay/Recorded.svelte";
   import Replay, { begin } from "../weather/Replay.svelte";
 </script>
 
