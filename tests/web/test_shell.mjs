@@ -80,6 +80,9 @@ test("by keyboard, all is reached in order and seen", () =>
       "Speed",
       "Loop",
       "Time in the recording",
+      "Sample",
+      "Open file",
+      "Live stream",
       "Simulation evidence",
     ]);
   }));
