@@ -109,9 +109,9 @@ test("panicked nodes are red, evolved nodes are purple stars, and the legend cou
       assert.deepEqual((await looks(page)).map((nodes) => nodes.sort()), expected);
     }
     assert.ok(legends[0].evolved > legends[1].evolved && legends[1].panicked > 0);
-    await page.evaluate((hash) => (location.hash = hash), `god?${SMALL}&reading=100`);
-    await shows(page.locator(".answer"), /^\d\.\d s with sharing$/);
-    await shows(page.locator(".reason"), "not yet without, in 4.0 s");
+    await page.keyboard.press("End");
+    await shows(page.locator(".answer"), /^\d+\.\d s with sharing$/);
+    await shows(page.locator(".reason"), "never without, in 29.0 s");
     await fits(page);
     await isAccessible(page);
   }));
