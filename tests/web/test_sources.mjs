@@ -134,3 +134,23 @@ test("nulls are gaps, and unusable input is reported", () =>
       await page.keyboard.press("ArrowLeft");
     }
   }));
+
+test("sample, simulated and stored data are not called live on a recorder", () =>
+  open(
+    "hive",
+    async (page) => {
+      const header = page.locator("header");
+      await shows(header, "Live");
+      for (const [hash, kind] of [
+        ["weather", "Sample data"],
+        ["evidence", "Stored results"],
+        ["neural", "Sample data"],
+        ["god?nodes=36", "Simulated fleet"],
+      ]) {
+        await page.evaluate((hash) => (location.hash = hash), hash);
+        await shows(header, kind);
+        assert.doesNotMatch(await header.textContent(), /Live/);
+      }
+    },
+    { at: recorder.address },
+  ));
