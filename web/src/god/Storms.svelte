@@ -83,7 +83,7 @@
   const news = $derived.by(() => {
     if (!scenes || scenes[0].covered === 0) return "";
     if (healed === undefined) return "The storm has started";
-    return `Recovered: ${scenes[0].healed} nodes with sharing, ${scenes[1].healed} without`;
+    return `Evolved: ${scenes[0].healed} nodes with sharing, ${scenes[1].healed} without`;
   });
   /** Read aloud, once a second at most. */
   let spoken = $state("");
@@ -115,7 +115,7 @@
   <div class="god">
     <Answer question="With sharing" {...answers[0]!} />
     <Answer question="Without sharing" {...answers[1]!} />
-    <Answer question="Time until 90 % have recovered" {...came} />
+    <Answer question="Time until 90 % have evolved" {...came} />
     {#if scenes}
       {#each [worlds.talking, worlds.silent] as world, i (i)}
         <World

@@ -21,7 +21,7 @@ function first({ healings }: World, time: number): string | undefined {
 }
 
 function healed({ healed, covered }: Scene): string {
-  return `${count(healed)} of ${count(covered)} nodes recovered`;
+  return `${count(healed)} of ${count(covered)} nodes evolved`;
 }
 
 export function ifTalking(world: World, scene: Scene, time: number): Words {
@@ -69,7 +69,7 @@ export function outcome(known: number, talking?: number, silent?: number): Words
       : `${after(silent)} without`;
   if (talking === undefined) {
     if (isOver) return { answer: "Never with sharing", reason: without };
-    return { answer: "Not known yet", reason: "too few nodes have recovered" };
+    return { answer: "Not known yet", reason: "too few nodes have evolved" };
   }
   return { answer: `${after(talking)} with sharing`, reason: without };
 }

@@ -10,7 +10,7 @@
   const date = `${day(time)} ${year(time)}`;
 
   frame.kind = "Stored results";
-  frame.status = `measured on ${date}, with QRES ${version}`;
+  frame.status = date;
   frame.facts = [`QRES ${version}`, "seed 1"];
   frame.note = "every run is bit-identical on all processors";
 </script>
