@@ -255,16 +255,6 @@ static void detect_missing(struct windows *windows, struct qres_front *front) {
 
 /* ---- step ------------------------------------------------------------- */
 
-static uint64_t common_divisor(uint64_t a, uint64_t b) {
-    while (b != 0) {
-        uint64_t rest = a % b;
-
-        a = b;
-        b = rest;
-    }
-    return a;
-}
-
 /* The greatest common divisor of the base integers, and of `so_far`. */
 static uint64_t common_step(const struct qres_front_map *map, int64_t missing,
                             const int64_t *cells, size_t count,
@@ -273,7 +263,7 @@ static uint64_t common_step(const struct qres_front_map *map, int64_t missing,
         int64_t base;
 
         if (cells[i] != missing && qres_front_map_base(map, cells[i], &base)) {
-            so_far = common_divisor(qres_abs64(base), so_far);
+            so_far = qres_gcd64(qres_abs64(base), so_far);
         }
     }
     return so_far;

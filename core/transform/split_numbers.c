@@ -93,16 +93,6 @@ void qres_split_decimal(struct step_search *search,
 
 /* ---- quotients and remainders -------------------------------------------- */
 
-static uint64_t greatest_divisor(uint64_t a, uint64_t b) {
-    while (b != 0) {
-        uint64_t rest = a % b;
-
-        a = b;
-        b = rest;
-    }
-    return a;
-}
-
 static uint64_t distance(int64_t a, int64_t b) {
     return a < b ? (uint64_t)b - (uint64_t)a : (uint64_t)a - (uint64_t)b;
 }
@@ -117,7 +107,7 @@ int qres_detect_multiples(struct step_search *search,
         uint64_t step = distance(sequence->values[i], sequence->values[i - 1]);
 
         if (step != 0 && step != divisor) {
-            divisor = greatest_divisor(step, divisor);
+            divisor = qres_gcd64(step, divisor);
         }
     }
     candidate->step.parameters[0] = qres_int64(divisor);
@@ -143,7 +133,7 @@ int qres_detect_remainders(struct step_search *search,
         }
     }
     for (size_t i = 1; i < count; i++) {
-        int64_t divisor = qres_int64(greatest_divisor(steps[i - 1], steps[i]));
+        int64_t divisor = qres_int64(qres_gcd64(steps[i - 1], steps[i]));
         uint32_t hits = 0;
 
         for (size_t j = 0; divisor > 2 && j < count; j++) {

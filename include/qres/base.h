@@ -183,6 +183,17 @@ static inline uint64_t qres_abs64(int64_t x) {
     return ((uint64_t)x ^ sign) - sign;
 }
 
+/* The greatest common divisor; the other argument if one of them is 0. */
+static inline uint64_t qres_gcd64(uint64_t a, uint64_t b) {
+    while (b != 0) {
+        uint64_t rest = a % b;
+
+        a = b;
+        b = rest;
+    }
+    return a;
+}
+
 /* Leading zero bits; 32 (64) for zero. */
 static inline unsigned qres_clz32(uint32_t x) {
 #if defined(__GNUC__) || defined(__clang__)

@@ -27,16 +27,6 @@ static bool is_multiple(double value, double scale) {
     return is_same(value, round(value * scale) / scale);
 }
 
-static uint64_t common_divisor(uint64_t a, uint64_t b) {
-    while (b != 0) {
-        uint64_t rest = a % b;
-
-        a = b;
-        b = rest;
-    }
-    return a;
-}
-
 /* Zeros and repeats are no evidence: a rain gauge has little else. */
 static unsigned choose_decimals(const double *values, size_t count) {
     size_t inexact[DECIMALS_MAX + 1] = {0};
@@ -91,8 +81,8 @@ static uint64_t find_multiplier(const double *values, size_t count,
 
     for (size_t i = 0; i < count && divisor != 1; i++) {
         if (fabs(values[i]) * scale < 1e15 && is_multiple(values[i], scale)) {
-            divisor = common_divisor(
-                divisor, (uint64_t)llround(fabs(values[i]) * scale));
+            divisor =
+                qres_gcd64(divisor, (uint64_t)llround(fabs(values[i]) * scale));
         } else if (scale == FACTOR_MAX && !isnan(values[i])) {
             divisor = 1; /* the values have no resolution */
         }
@@ -117,7 +107,7 @@ static bool fits(const double *values, size_t count, double scale) {
 
 static void set_step(struct uplink_column *column, uint64_t multiplier,
                      uint64_t divisor) {
-    uint64_t common = common_divisor(multiplier, divisor);
+    uint64_t common = qres_gcd64(multiplier, divisor);
 
     column->multiplier = (uint32_t)(multiplier / common);
     column->divisor = (uint32_t)(divisor / common);

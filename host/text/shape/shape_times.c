@@ -21,16 +21,6 @@ struct clock {
     uint64_t step; /* greatest common divisor of the differences */
 };
 
-static uint64_t common_divisor(uint64_t a, uint64_t b) {
-    while (b != 0) {
-        uint64_t rest = a % b;
-
-        a = b;
-        b = rest;
-    }
-    return a;
-}
-
 /* Whole numbers may be further apart than an int64 tells. */
 static uint64_t distance(int64_t a, int64_t b) {
     return a > b ? (uint64_t)a - (uint64_t)b : (uint64_t)b - (uint64_t)a;
@@ -54,7 +44,7 @@ static struct clock read_clock(const struct qres_shape *shape,
         if (clock.fits++ == 0) {
             clock.first = clock.last = clock.low = clock.high = time;
         }
-        clock.step = common_divisor(clock.step, distance(time, clock.last));
+        clock.step = qres_gcd64(clock.step, distance(time, clock.last));
         clock.rising += time >= clock.last;
         clock.low = time < clock.low ? time : clock.low;
         clock.high = time > clock.high ? time : clock.high;
