@@ -5,7 +5,8 @@
  *
  * References may be only two levels deep, so that reading one column decodes
  * few others. They are granted greedily: first strong relations by their gain,
- * then the linear predictors, then weak relations.
+ * then the linear predictors, then weak relations. Sums are also last: the
+ * predictors capture them too, and their depths are chosen together.
  */
 #include "relations.h"
 
@@ -98,7 +99,8 @@ static void grant_relation(const struct linker *linker,
 }
 
 /* Grants the relations that save at least 1 / `share` of their column. */
-static void grant_relations(struct linker *linker, int32_t share) {
+static void grant_relations(struct linker *linker, int32_t share,
+                            int includes_sums) {
     for (;;) {
         struct related_column *best = NULL;
         unsigned best_kind = 0;
@@ -107,9 +109,12 @@ static void grant_relations(struct linker *linker, int32_t share) {
         for (unsigned i = 0; i < linker->block.count * RELATION_COUNT; i++) {
             struct related_column *column =
                 &linker->block.columns[i / RELATION_COUNT];
-            int32_t gain = column->relations[i % RELATION_COUNT].gain;
+            const struct relation *relation =
+                &column->relations[i % RELATION_COUNT];
+            int32_t gain = relation->gain;
 
-            if (gain > most && gain * share > column->cost) {
+            if (gain > most && gain * share > column->cost &&
+                (includes_sums || relation->terms[1] == 0)) {
                 most = gain;
                 best = column;
                 best_kind = i % RELATION_COUNT;
@@ -199,11 +204,11 @@ void qres_transform_relate(const struct qres_transform_table *table,
             qres_relate_formulas(block);
         }
         if (table->is_thorough || !table->keeps_predictors) {
-            grant_relations(linker, table->is_thorough ? 4 : 2);
+            grant_relations(linker, table->is_thorough ? 4 : 2, 0);
         }
         for (unsigned i = 0; i < block->count; i++) {
             grant_predictors(linker, &block->columns[i]);
         }
-        grant_relations(linker, table->is_thorough ? 64 : 2);
+        grant_relations(linker, table->is_thorough ? 64 : 2, 1);
     }
 }

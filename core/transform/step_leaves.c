@@ -187,7 +187,7 @@ static void consider_symbols(struct leaf *leaf) {
     size =
         (size_t)(qres_estimate_step_bits(scratch, sequence) / 8) * share / 256;
     /* A mix of contexts gains more than the best single one. */
-    size -= leaf->search->input->is_thorough ? size / 10 : 0;
+    size -= leaf->search->input->is_thorough ? size / 5 : 0;
     if (size + price_of(leaf, sequence->count + decisions * share / 256) <
         leaf->best->cost) {
         try_symbols(leaf);

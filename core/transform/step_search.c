@@ -160,6 +160,15 @@ static int detect(struct step_search *search, struct node *node,
     return transform->detect(search, &node->sequence, candidate);
 }
 
+/* A poor first choice must leave some of the budget to its alternatives. */
+static int64_t reserved_budget(const struct step_search *search,
+                               const struct candidate *candidate) {
+    return search->input->is_thorough && search->budget > 0 &&
+                   !(candidate->flags & TRANSFORM_CERTAIN)
+               ? search->budget / 4
+               : 0;
+}
+
 /* Returns 1 if the transform applies and leaves no alternative. */
 /* NOLINTNEXTLINE(misc-no-recursion): bounded by STEP_DEPTH_MAX */
 static int try_transform(struct step_search *search, struct node *node,
@@ -169,6 +178,7 @@ static int try_transform(struct step_search *search, struct node *node,
     struct candidate *candidate = &node->candidate;
     struct scratch saved = search->frame.scratch;
     const struct sequence *source = NULL;
+    int64_t reserve;
 
     if (!detect(search, node, transform)) {
         return 0;
@@ -190,7 +200,10 @@ static int try_transform(struct step_search *search, struct node *node,
         return 0;
     }
     search->budget -= sequence->count;
+    reserve = reserved_budget(search, candidate);
+    search->budget -= reserve;
     encode_children(search, node, entry);
+    search->budget += reserve;
     return (candidate->flags & TRANSFORM_CERTAIN) != 0;
 }
 
