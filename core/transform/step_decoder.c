@@ -76,6 +76,13 @@ static void finish_cells(const struct sequence *root, enum qres_type type,
     }
 }
 
+/* Floats require a transform, even if no page uses it (spec/format.md 4.2). */
+static int may_have_pages(const struct qres_column *column) {
+    return column->type < QRES_TYPE_F32 ||
+           (column->type < QRES_TYPE_BYTES &&
+            column->front.base != QRES_BASE_NATIVE);
+}
+
 int qres_transform_decode(const struct qres_page_output *output,
                           const struct qres_transform_context *context,
                           const uint8_t *page, size_t size) {
@@ -84,8 +91,7 @@ int qres_transform_decode(const struct qres_page_output *output,
     struct page_frame *frame;
 
     if (size < 2 || page[0] != QRES_METHOD_TRANSFORMED ||
-        output->count - 1 >= QRES_ROWS_MAX ||
-        output->column->type >= QRES_TYPE_BYTES) {
+        output->count - 1 >= QRES_ROWS_MAX || !may_have_pages(output->column)) {
         return qres_page_decode_linked(output, page, size, context->page_work);
     }
     if (output->level_end == QRES_LEVEL_FAST + 1) {

@@ -248,6 +248,7 @@ def decode_column(column: Any, count: int, data: bytes,
     signals = [signal for _, _, signal in references]
     if len(data) < 2 or data[0] != TRANSFORMED:
         return decode_linked(column, count, data, signals)
+    require(column.has_front_end(), "DATA", "page without a front end")
     require(data[1] % 64 >> len(references) == 0, "DATA", "operand mask")
     operands = {i + 1: (FORMS.get(kind, INTEGER), cells)
                 for i, (kind, cells, _) in enumerate(references) if data[1] >> i & 1}

@@ -48,6 +48,8 @@ static void fold_result(struct conform *c, const struct buffers *b,
 
 static void fold_page(struct conform *c, struct buffers *b, unsigned shape) {
     const struct qres_column column = {.type = steps_type(shape),
+                                       .front.base =
+                                           steps_base(steps_type(shape)),
                                        .reference_count = 1};
     const struct qres_page_links links = {{b->reference}, b->signal};
     const struct qres_transform_input input = {

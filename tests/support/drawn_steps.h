@@ -107,4 +107,8 @@ static inline int64_t steps_narrow(unsigned type, uint64_t value) {
     return cell;
 }
 
+static inline uint8_t steps_base(unsigned type) {
+    return type >= QRES_TYPE_F32 ? QRES_BASE_ORDERED : QRES_BASE_NATIVE;
+}
+
 #endif

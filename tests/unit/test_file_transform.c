@@ -79,6 +79,17 @@ static void malformed_pages_are_rejected(void **state) {
     }
 }
 
+static void floats_require_a_base(void **state) {
+    struct trial t;
+
+    (void)state;
+    trial_init(&t, QRES_TRANSFORM_CONSTANT, QRES_TYPE_F64, COUNT, 1);
+    assert_true(trial_is_lossless(&t) && t.size != 0);
+    t.column.front.base = QRES_BASE_NATIVE;
+    assert_int_equal(trial_decode(&t, t.page, t.size), QRES_E_DATA);
+    trial_free(&t);
+}
+
 static void drain(struct qres_encoder *encoder) {
     uint8_t bytes[256];
 
@@ -133,6 +144,7 @@ int main(void) {
     ROWS_TEST(&rows, extremes_round_trip);
     ROWS_TEST(&rows, counts_round_trip);
     ROWS_TEST(&rows, malformed_pages_are_rejected);
+    ROWS_TEST(&rows, floats_require_a_base);
     ROWS_TEST(&rows, wide_table_passes_self_check);
     return rows_run("transform", &rows);
 }

@@ -38,6 +38,7 @@ static inline void trial_init(struct trial *t, unsigned shape, unsigned type,
 
     t->column =
         (struct qres_column){.type = (uint8_t)type, .reference_count = 1};
+    t->column.front.base = steps_base(type);
     t->cells = trial_allocate(8 * count);
     t->operand = trial_allocate(8 * count);
     t->page = trial_allocate(8 * count);
