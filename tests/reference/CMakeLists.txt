@@ -45,6 +45,9 @@ if(TARGET qres AND NOT CMAKE_CROSSCOMPILING AND NOT QRES_SANITIZE)
   qres_test(reference.series LABELS reference
     COMMAND ${Python3_EXECUTABLE} tests/reference/reference_series.py
             $<TARGET_FILE:qres> ${recorder})
+  qres_test(reference.trees LABELS reference
+    COMMAND ${Python3_EXECUTABLE} -B tests/reference/reference_trees.py
+            ${CMAKE_C_COMPILER} $<TARGET_FILE:libqres>)
   set(faults ${Python3_EXECUTABLE} tests/reference/reference_faults.py
       $<TARGET_FILE:qres> ${CMAKE_C_COMPILER} $<TARGET_FILE:libqres>)
   qres_test(reference.faults LABELS reference COMMAND ${faults})
