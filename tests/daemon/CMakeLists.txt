@@ -190,6 +190,10 @@ if(http_server)
   endif()
   qres_test(daemon.series_storage LABELS cli COMMAND ${Python3_EXECUTABLE}
     ${CMAKE_CURRENT_SOURCE_DIR}/test_series_storage.py ${PROJECT_BINARY_DIR})
+  qres_test(daemon.compaction_transforms LABELS cli
+    COMMAND ${Python3_EXECUTABLE}
+    ${CMAKE_CURRENT_SOURCE_DIR}/test_compaction_transforms.py
+    ${PROJECT_BINARY_DIR})
   qres_test(daemon.http_clients LABELS cli COMMAND ${Python3_EXECUTABLE}
     ${CMAKE_CURRENT_SOURCE_DIR}/test_http_clients.py ${PROJECT_BINARY_DIR})
   qres_test(daemon.webhooks LABELS cli

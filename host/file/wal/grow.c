@@ -69,6 +69,11 @@ static int pack_first(const struct row_text *rows, struct pack_job *job,
     if (rows_have_head(rows) && rows->head_lines != 0) {
         head.choice.separator = ','; /* spec/table.md 9 */
     }
+    /* Compaction searches for transforms; recording at level 1 stays cheap. */
+    if (job->level >= QRES_LEVEL_BEST) {
+        job->format = QRES_FORMAT_NEWEST;
+        job->prefers_speed = true;
+    }
     job->kind = SOURCE_CSV;
     job->quotes_strings |= rows->kind == ROWS_FROM_JSON;
     job->before = rows->bytes;
