@@ -264,6 +264,19 @@ static void drop_references(const struct qres_encoder *encoder,
 }
 
 /*
+ * Tables, which have side data, and rounded arrays often have structure. Other
+ * arrays are screened on a sample at the level that is meant to be fast.
+ */
+static int skips_screening(const struct qres_encoder *encoder) {
+    int skips = encoder->blob_max != 0 || encoder->level != QRES_LEVEL_ARCHIVE;
+
+    for (uint32_t i = 0; !skips && i < encoder->schema.column_count; i++) {
+        skips = encoder->streams[i].given;
+    }
+    return skips;
+}
+
+/*
  * Tries a transformed page, which needs no dictionary in the schema. New
  * references that are not linear predictors stay only if that page reads them.
  */
@@ -289,8 +302,7 @@ static void transform_slot(const struct coding *coding, uint32_t index,
         column->reference_count =
             encoder->schema.columns[index].reference_count;
     }
-    /* Tables, which have side data, have structure more often than arrays. */
-    plan->is_promising |= is_first && encoder->blob_max != 0;
+    plan->is_promising |= is_first && skips_screening(encoder);
     if (qres_encoder_transform(encoder, group, index, input,
                                dictionary.position, bench) &&
         slot->changed) {

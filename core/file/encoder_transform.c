@@ -14,7 +14,10 @@
 struct page_trial {
     struct qres_transform_input input;
     struct qres_page_output output;
+    struct slot *slot;
     size_t size;
+    size_t saved;     /* bytes of the schema that only an ordinary page needs */
+    size_t best_size; /* of the slot's page, including those bytes */
 };
 
 _Static_assert(sizeof(struct page_trial) <= PAGE_TRIAL_SIZE, "workbench");
@@ -82,6 +85,71 @@ static int is_restored(struct page_trial *trial,
                   page->count * sizeof *page->cells) == 0;
 }
 
+/* Transformed pages decode more slowly, so they must save a share. */
+static size_t size_limit(const struct page_trial *trial) {
+    const struct qres_transform_input *input = &trial->input;
+    size_t raw = input->page.count *
+                 qres_type_width((enum qres_type)input->page.column->type);
+    size_t limit = input->rival_size + trial->saved;
+    size_t margin =
+        SAVING_MIN + limit / (input->is_thorough                     ? 128
+                              : !input->plan.is_promising            ? 5
+                              : input->page.level == QRES_LEVEL_EDGE ? 32
+                                                                     : 16);
+
+    limit = limit > margin ? limit - margin : 0;
+    return limit < raw ? limit : raw;
+}
+
+/* Returns 1 if a search finds a smaller page, which replaces the slot's. */
+static int improve_slot(struct page_trial *trial,
+                        const struct workbench *bench) {
+    struct slot *slot = trial->slot;
+
+    if (qres_transform_encode(&trial->input, bench->trial, size_limit(trial),
+                              &trial->size) != QRES_OK ||
+        trial->size >= trial->best_size) {
+        return 0;
+    }
+    if (!is_restored(trial, bench)) {
+        slot->mended = 1;
+        return 0;
+    }
+    memcpy(slot->memory, bench->trial, trial->size);
+    memcpy(slot->signal, bench->signal,
+           trial->input.page.count * sizeof *slot->signal);
+    slot->size = trial->size;
+    trial->best_size = trial->size;
+    return 1;
+}
+
+/*
+ * The search prunes by the sizes of its leaves, so better leaves can lead to a
+ * worse tree. Level 2 therefore also repeats the search of the default level.
+ */
+static int improve_as_archive(const struct qres_encoder *encoder,
+                              struct page_trial *trial,
+                              const struct workbench *bench) {
+    struct qres_page_input *page = &trial->input.page;
+    uint8_t *bytes = trial->slot->memory;
+    struct qres_page_summary rival;
+
+    page->level = QRES_LEVEL_ARCHIVE;
+    page->links.signal = NULL;
+    if (qres_page_encode(page, bench->work, bench->trial, encoder->page_max,
+                         &rival) != QRES_OK) {
+        return 0;
+    }
+    trial->input.rival_size = rival.size;
+    if (!improve_slot(trial, bench)) {
+        return 0;
+    }
+    /* An append continues at the level that the page records. */
+    bytes[1] = (uint8_t)(qres_transform_operands(bytes, trial->size) |
+                         (unsigned)QRES_LEVEL_BEST << QRES_REFERENCES_MAX);
+    return 1;
+}
+
 int qres_encoder_transform(const struct qres_encoder *encoder,
                            const struct gathered *group, uint32_t index,
                            const struct qres_page_input *page, size_t saved,
@@ -90,14 +158,16 @@ int qres_encoder_transform(const struct qres_encoder *encoder,
     struct qres_transform_input *input = &trial->input;
     const struct qres_column *column = page->column;
     struct slot *slot = &group->slots[index];
-    size_t limit = slot->size + saved;
-    size_t raw = page->count * qres_type_width((enum qres_type)column->type);
+    int is_improved;
 
-    if (!may_transform(encoder, group) || limit <= SAVING_MIN + 1 ||
-        slot->error != QRES_OK) {
+    if (!may_transform(encoder, group) ||
+        slot->size + saved <= SAVING_MIN + 1 || slot->error != QRES_OK) {
         return 0;
     }
     memset(trial, 0, sizeof *trial);
+    trial->slot = slot;
+    trial->saved = saved;
+    trial->best_size = slot->size + saved;
     input->page = *page;
     input->is_thorough = is_thorough(encoder, group);
     input->plan = encoder->plans[index];
@@ -109,20 +179,9 @@ int qres_encoder_transform(const struct qres_encoder *encoder,
         input->context.types[i] =
             encoder->schema.columns[column->references[i]].type;
     }
-    /* Transformed pages decode more slowly, so they must save a share. */
-    limit -= SAVING_MIN + limit / (input->is_thorough         ? 128
-                                   : input->plan.is_promising ? 16
-                                                              : 5);
-    if (qres_transform_encode(input, bench->trial, limit < raw ? limit : raw,
-                              &trial->size) != QRES_OK) {
-        return 0;
+    is_improved = improve_slot(trial, bench);
+    if (encoder->level == QRES_LEVEL_BEST) {
+        is_improved |= improve_as_archive(encoder, trial, bench);
     }
-    if (!is_restored(trial, bench)) {
-        slot->mended = 1;
-        return 0;
-    }
-    memcpy(slot->memory, bench->trial, trial->size);
-    memcpy(slot->signal, bench->signal, page->count * sizeof *slot->signal);
-    slot->size = trial->size;
-    return 1;
+    return is_improved;
 }
