@@ -112,15 +112,15 @@ static void push_in_pieces(struct qres_appender *appender,
     batch_columns_free(&piece);
 }
 
-static void expect_columns(const struct batch_columns *all, size_t first,
-                           size_t end) {
+static void expect_columns(const char *name, const struct batch_columns *all,
+                           size_t first, size_t end) {
     const struct qres_selection some = {
         .first_row = first, .end_row = end, .batch_rows = UINT64_MAX};
     const struct qres_batch *batch;
     struct qres_file *file;
     struct qres_rows *rows;
 
-    must(qres_open(&file, path, NULL, &error));
+    must(qres_open(&file, name, NULL, &error));
     must(qres_file_read(file, &some, &rows, &error));
     must(qres_rows_next(rows, &batch, &error));
     assert_int_equal(batch->row_count, end - first);
@@ -192,15 +192,18 @@ static void random_table_round_trips(void **state) {
     push_in_pieces(appender, fields, &all, row->rows, &seed,
                    row->mode == QRES_APPEND);
     if (row->mode == QRES_APPEND) {
-        expect_columns(&all, 0, row->rows);
+        expect_columns(path, &all, 0, row->rows);
     }
     finish(appender);
-    expect_columns(&all, 0, row->rows);
-    expect_columns(&all, row->rows / 3, row->rows - row->rows / 5);
+    expect_columns(path, &all, 0, row->rows);
+    expect_columns(path, &all, row->rows / 3, row->rows - row->rows / 5);
     must(qres_verify(path, NULL, &checked, &error));
     assert_int_equal(checked.row_count, row->rows);
     if (row->rows == 300) {
         expect_golden("tests/golden/1.3/kinds.qres");
+        /* The same table, from an encoder that chose other steps. */
+        expect_columns("tests/golden/1.3/kinds_frozen.qres", &all, 0,
+                       row->rows);
     }
     batch_columns_free(&all);
     (void)remove_path(state);
@@ -476,6 +479,44 @@ static void strings_of_one_format_are_numbers(void **state) {
     (void)remove_path(state);
 }
 
+/* Two counters in each string, and some nulls, over two row groups. */
+static void numbers_inside_strings_are_series(void **state) {
+    enum { COUNT = QRES_ROWS_DEFAULT + 3000 };
+    static const struct qres_field field = {.name = "s", .kind = QRES_TEXT};
+    const struct qres_plan plan = {
+        .fields = &field, .field_count = 1, .mode = QRES_NEW, .level = "edge"};
+    struct qres_buffer wanted = {0};
+    struct qres_buffer made = {0};
+    struct qres_appender *appender;
+
+    (void)make_path(state);
+    must(qres_appender_open(&appender, path, &plan, NULL, &error));
+    for (unsigned i = 0; i < COUNT; i++) {
+        char text[32];
+        char line[64];
+        const uint8_t present = i % 1000 != 7;
+        const int64_t ends[] = {0, snprintf(text, sizeof text, "RX:%u/TX:%u",
+                                            100000 + 37 * i, 900000 - 11 * i)};
+        const struct qres_cells cell = {text, &present, ends};
+
+        must(qres_appender_push(appender, &cell, 1, &error));
+        (void)snprintf(line, sizeof line, "{\"s\": \"%s\"}\n", text);
+        if (!present) {
+            (void)snprintf(line, sizeof line, "{\"s\": null}\n");
+        }
+        must(qres_buffer_put(&wanted, line, strlen(line)));
+    }
+    finish(appender);
+    must(qres_buffer_put(&wanted, "", 1));
+    expect_export(NULL, QRES_JSONL, (const char *)wanted.data);
+    /* As text, distinct strings would cost several bits each. */
+    read_whole(path, &made);
+    assert_in_range(made.size, 1, COUNT / 16);
+    qres_buffer_free(&wanted);
+    qres_buffer_free(&made);
+    (void)remove_path(state);
+}
+
 int main(void) {
     static struct rows rows;
 
@@ -486,6 +527,7 @@ int main(void) {
     ROWS_TEST(&rows, pushes_convert_units_and_widen);
     ROWS_TEST(&rows, units_row_is_not_copied_as_data);
     ROWS_TEST(&rows, strings_of_one_format_are_numbers);
+    ROWS_TEST(&rows, numbers_inside_strings_are_series);
     ROWS_TEST(&rows, copy_keeps_logical_types);
     ROWS_TEST(&rows, rows_are_selected_by_unix_time);
     return rows_run("host_file_typed", &rows);
