@@ -5,8 +5,7 @@
  *
  * References may be only two levels deep, so that reading one column decodes
  * few others. They are granted greedily: first strong relations by their gain,
- * then the linear predictors, then weak relations. Sums are also last: the
- * predictors capture them too, and their depths are chosen together.
+ * then the linear predictors, then weak relations.
  */
 #include "relations.h"
 
@@ -98,9 +97,21 @@ static void grant_relation(const struct linker *linker,
     }
 }
 
+/*
+ * A sum can be solved for any of its columns. Against the order of the linear
+ * predictors, which capture it too, it would displace them for little gain.
+ */
+static int is_reversed_sum(const struct column_block *block,
+                           const struct related_column *target,
+                           const struct relation *relation) {
+    return relation->terms[1] != 0 &&
+           (block->columns[relation->sources[0]].depth > target->depth ||
+            block->columns[relation->sources[1]].depth > target->depth);
+}
+
 /* Grants the relations that save at least 1 / `share` of their column. */
 static void grant_relations(struct linker *linker, int32_t share,
-                            int includes_sums) {
+                            int is_final) {
     for (;;) {
         struct related_column *best = NULL;
         unsigned best_kind = 0;
@@ -114,7 +125,8 @@ static void grant_relations(struct linker *linker, int32_t share,
             int32_t gain = relation->gain;
 
             if (gain > most && gain * share > column->cost &&
-                (includes_sums || relation->terms[1] == 0)) {
+                (is_final ||
+                 !is_reversed_sum(&linker->block, column, relation))) {
                 most = gain;
                 best = column;
                 best_kind = i % RELATION_COUNT;
@@ -157,13 +169,16 @@ static void grant_predictors(const struct linker *linker,
     }
 }
 
-static void gather_block(struct column_block *block,
+static void gather_block(struct linker *linker,
                          const struct qres_transform_table *table,
                          uint32_t first) {
+    struct column_block *block = &linker->block;
+    uint32_t end = first + BLOCK_COLUMNS;
+
+    end = end < table->column_count ? end : table->column_count;
     memset(block->columns, 0, sizeof block->columns);
     block->count = 0;
-    for (uint32_t i = first;
-         i < table->column_count && i - first < BLOCK_COLUMNS; i++) {
+    for (uint32_t i = first; i < end; i++) {
         struct related_column *related = &block->columns[block->count];
         struct qres_column *column = &table->columns[i];
 
@@ -175,10 +190,13 @@ static void gather_block(struct column_block *block,
         memcpy(related->predictors, column->references,
                sizeof column->references);
         memset(related->plan, 0, sizeof *related->plan);
-        column->reference_count = 0;
+        related->depth = (uint8_t)qres_schema_depth(&linker->schema, i);
         block->count += column->type != QRES_TYPE_BYTES &&
                         memcmp(related->cells, related->cells + 1,
                                (table->row_count - 1) * sizeof(int64_t)) != 0;
+    }
+    for (uint32_t i = first; i < end; i++) {
+        table->columns[i].reference_count = 0;
     }
 }
 
@@ -198,7 +216,7 @@ void qres_transform_relate(const struct qres_transform_table *table,
     block->row_count = table->row_count;
     for (uint32_t first = 0; first < table->column_count;
          first += BLOCK_COLUMNS) {
-        gather_block(block, table, first);
+        gather_block(linker, table, first);
         if (block->count > 1) {
             qres_relate_keys(block);
             qres_relate_formulas(block);

@@ -39,6 +39,7 @@ struct related_column {
     uint16_t index; /* in the schema */
     uint16_t predictors[QRES_REFERENCES_MAX]; /* from qres_columns_link */
     uint8_t predictor_count;
+    uint8_t depth; /* of references, with only the predictors */
 };
 
 /* The numeric columns of a block that are not constant. */
