@@ -255,7 +255,8 @@ def main() -> int:
            "Geometric means over the 18 public datasets as float32:\n\n"
            "| compressor | ratio | compress, MB/s | decompress, MB/s |"
            "\n|---|---:|---:|---:|\n"]
-    out += [f"| {name} | {ratio:.2f} | {write:,.0f} | {read:,.0f} |\n"
+    out += [f"| {name} | {ratio:.2f} | {write:,.{int(write < 10)}f} | "
+            f"{read:,.{int(read < 10)}f} |\n"
             for name, (ratio, write, read) in means.items()]
     out.append("\nCompression ratio by dataset:\n\n| dataset | " + " | ".join(names)
                + " |\n|---|" + "---:|" * len(names) + "\n")

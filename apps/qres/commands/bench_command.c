@@ -150,8 +150,8 @@ static void print_json_series(struct json *json, const struct sample_set *set) {
         json_count(json, "own_width", series->own_width);
         json_real(json, "ratio_own_width",
                   own_ratio(set, series, series->page_bytes), 3);
-        json_real(json, "encode_mb_s", figures_encode_rate(&series->alone), 1);
-        json_real(json, "decode_mb_s", figures_decode_rate(&series->alone), 1);
+        json_real(json, "encode_mb_s", figures_encode_rate(&series->alone), 3);
+        json_real(json, "decode_mb_s", figures_decode_rate(&series->alone), 3);
         json_close(json, '}');
     }
     json_close(json, ']');
@@ -294,8 +294,8 @@ static void print_json_totals(struct bench *bench) {
         json_text(json, "name", bench->lines[i].label);
         json_count(json, "coded_bytes", figures->coded);
         json_real(json, "ratio", figures_ratio(figures), 3);
-        json_real(json, "encode_mb_s", figures_encode_rate(figures), 1);
-        json_real(json, "decode_mb_s", figures_decode_rate(figures), 1);
+        json_real(json, "encode_mb_s", figures_encode_rate(figures), 3);
+        json_real(json, "decode_mb_s", figures_decode_rate(figures), 3);
         json_close(json, '}');
     }
     json_close(json, ']');
