@@ -200,10 +200,9 @@ static void random_table_round_trips(void **state) {
     must(qres_verify(path, NULL, &checked, &error));
     assert_int_equal(checked.row_count, row->rows);
     if (row->rows == 300) {
-        expect_golden("tests/golden/1.3/kinds.qres");
+        expect_golden("tests/golden/1.3/kinds_2.qres");
         /* The same table, from an encoder that chose other steps. */
-        expect_columns("tests/golden/1.3/kinds_frozen.qres", &all, 0,
-                       row->rows);
+        expect_columns("tests/golden/1.3/kinds.qres", &all, 0, row->rows);
     }
     batch_columns_free(&all);
     (void)remove_path(state);
