@@ -60,6 +60,7 @@ nav:
       - Faults and anomalies:
           - guides/find-anomalies.md
           - guides/faulty-sensors.md
+          - guides/animated-views.md
           - guides/predictors-and-genes.md
           - guides/custom-predictors.md
       - Devices:

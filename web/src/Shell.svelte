@@ -202,6 +202,9 @@
         "main" minmax(0, 1fr)
         "footer" auto / minmax(0, 1fr);
     }
+    header {
+      padding-block: 6px;
+    }
     .name {
       width: auto;
       margin-right: 8px;
