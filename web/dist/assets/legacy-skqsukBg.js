@@ -1,1 +1,0 @@
-import{_t as e}from"./index-CN3M90bx.js";e();
