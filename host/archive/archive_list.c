@@ -144,13 +144,19 @@ static bool take_name(const char *entry, char name[64]) {
     return file_number(name) != 0;
 }
 
-static bool is_listed(const struct archive_list *list, const char *name) {
-    for (size_t i = 0; i < list->count; i++) {
-        if (strcmp(strrchr(list->paths[i], '/') + 1, name) == 0) {
-            return true;
+/* A file and its tail are listed under the same name. */
+static void sort_and_merge(struct archive_list *list) {
+    size_t count = 1;
+
+    qsort(list->paths, list->count, sizeof *list->paths, compare_paths);
+    for (size_t i = 1; i < list->count; i++) {
+        if (strcmp(list->paths[i], list->paths[count - 1]) == 0) {
+            free(list->paths[i]);
+        } else {
+            list->paths[count++] = list->paths[i];
         }
     }
-    return false;
+    list->count = count;
 }
 
 uint32_t archive_day_number(const char *day) {
@@ -180,7 +186,7 @@ int archive_list(struct archive_list *list, const char *state,
     while (result == QRES_OK && (entry = readdir(files)) != NULL) {
         char name[64];
 
-        if (take_name(entry->d_name, name) && !is_listed(list, name) &&
+        if (take_name(entry->d_name, name) &&
             memcmp(name, first_day, DAY_LENGTH) >= 0 &&
             memcmp(name, last_day, DAY_LENGTH) <= 0) {
             result = add_path(list, folder, name);
@@ -193,7 +199,7 @@ int archive_list(struct archive_list *list, const char *state,
         return fault_set(fault, QRES_E_MEMORY, "out of memory");
     }
     if (list->count != 0) {
-        qsort(list->paths, list->count, sizeof *list->paths, compare_paths);
+        sort_and_merge(list);
     }
     return QRES_OK;
 }
