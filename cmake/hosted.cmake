@@ -63,6 +63,16 @@ else()
   message(STATUS "libmosquitto 2 not found: qresd has no MQTT support")
 endif()
 
+# So does forwarding over HTTP.
+find_path(CURL_INCLUDE_DIR curl/curl.h)
+mark_as_advanced(CURL_INCLUDE_DIR)
+if(CURL_INCLUDE_DIR AND ZLIB_INCLUDE_DIR AND ZLIB_LIBRARY)
+  set(curl ON)
+else()
+  set(curl OFF)
+  message(STATUS "libcurl or zlib not found: qresd cannot forward over HTTP")
+endif()
+
 # Each line of tools/host_layers.txt is a module: its directory below host/ and
 # the modules that it uses, by the last part of their paths. host/file/scan/*.c
 # becomes the static library qres_host_scan. host_closure_scan lists that module
@@ -80,7 +90,11 @@ if(NOT sodium)
                         "|known_keys|masked_[a-z]+)$")
 endif()
 if(NOT mosquitto)
-  string(APPEND omitted "|^mqtt_(library|dial|outbox|packets)$")
+  string(APPEND omitted "|^mqtt_(library|dial|outbox|packets)$"
+                        "|^forward_mqtt$")
+endif()
+if(NOT curl)
+  string(APPEND omitted "|^(curl_library|forward_http)$")
 endif()
 if(NOT (UV_INCLUDE_DIR AND UV_LIBRARY))
   string(APPEND omitted "|^link_udp$")
@@ -182,9 +196,12 @@ if(http_server)
 endif()
 
 if(mosquitto)
-  target_compile_definitions(qres_host_mqtt PRIVATE QRES_HAVE_MOSQUITTO=1)
-  target_include_directories(qres_host_mqtt SYSTEM PRIVATE
-    ${MOSQUITTO_INCLUDE_DIR} ${UV_INCLUDE_DIR})
+  foreach(module mqtt sender)
+    target_compile_definitions(qres_host_${module} PRIVATE
+      QRES_HAVE_MOSQUITTO=1)
+    target_include_directories(qres_host_${module} SYSTEM PRIVATE
+      ${MOSQUITTO_INCLUDE_DIR} ${UV_INCLUDE_DIR})
+  endforeach()
   target_link_libraries(qres_host_mqtt PUBLIC ${CMAKE_DL_LIBS} ${UV_LIBRARY})
 endif()
 
@@ -201,6 +218,13 @@ if(PCRE2_INCLUDE_DIR AND PCRE2_LIBRARY)
 else()
   set(pcre2 OFF)
   message(STATUS "PCRE2 not found: InfluxQL has no regular expressions")
+endif()
+
+if(curl)
+  target_compile_definitions(qres_host_sender PRIVATE QRES_HAVE_CURL=1)
+  target_include_directories(qres_host_sender SYSTEM PRIVATE
+    ${CURL_INCLUDE_DIR} ${ZLIB_INCLUDE_DIR})
+  target_link_libraries(qres_host_sender PUBLIC ${CMAKE_DL_LIBS})
 endif()
 
 # Input that gzip packed.

@@ -15,6 +15,7 @@
 #include "coding.h"
 #include "estimates_child.h"
 #include "fit_child.h"
+#include "forward_child.h"
 #include "heap.h"
 #include "life_cycle.h"
 #include "listening.h"
@@ -201,6 +202,18 @@ static int run_recorder(struct recorder *recorder) {
     return code;
 }
 
+/* Signals to the whole service are left to the recorder, which stops it. */
+static int run_forwarder(char **arguments) {
+    static const int ignored[] = {SIGINT,  SIGTERM, SIGHUP,
+                                  SIGUSR1, SIGPIPE, SIGXFSZ};
+
+    for (size_t i = 0; i < sizeof ignored / sizeof *ignored; i++) {
+        (void)signal(ignored[i], SIG_IGN);
+    }
+    (void)wall_clock_set(getenv(WALL_CLOCK_NAME));
+    return forward_child_run(arguments);
+}
+
 static int print_help_topic(const char *topic) {
     struct cli_line line = {.program = &qresd_program};
 
@@ -241,6 +254,10 @@ int main(int argc, char **argv) {
     if (argc == 5 && strcmp(argv[1], FIT_OPTION) == 0) {
         (void)wall_clock_set(getenv(WALL_CLOCK_NAME));
         return fit_child_run(argv + 2);
+    }
+    if (argc == 2 + FORWARD_CHILD_ARGUMENT_COUNT &&
+        strcmp(argv[1], FORWARD_CHILD_OPTION) == 0) {
+        return run_forwarder(argv + 2);
     }
     if ((argc == 2 || argc == 3) && strcmp(argv[1], "help") == 0) {
         return print_help_topic(argv[2]);

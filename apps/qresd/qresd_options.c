@@ -8,9 +8,11 @@
 #include <stdlib.h>
 
 #include "cli_parse.h"
+#include "forwarders.h"
 #include "hook.h"
 #include "predictive_input.h"
 #include "presets.h"
+#include "receiver_link.h"
 #include "setting_keys.h"
 #include "settings_address.h"
 #include "settings_mqtt.h"
@@ -63,7 +65,8 @@ static const struct cli_option qresd_option_table[] = {
      "storm, calm, still, moves, silent, back, unwritten, written, new-file, "
      "suspect, frozen, missing, healthy, replaced, joined, banned, healed, "
      "expiring, expired, renewed, revoked, "
-     "converged",
+     "converged, forward-failed, forward-resumed, forward-rejected, "
+     "forward-dropped, duplicate-site",
      SETTING},
     {"join", "FILE", NULL,
      "join a swarm with a join file from `qres swarm init`; may be given "
@@ -227,6 +230,36 @@ static const struct cli_option qresd_option_table[] = {
      "detect anomalies in COLUMN, or in FIELD{TAG=VALUE}, with the gene or "
      "shared library FILE; may be repeated",
      SETTING},
+    {"forward", "URL", NULL,
+     "send all rows to InfluxDB, VictoriaMetrics or qresd at "
+     "http[s]://HOST[:PORT][/PATH], or to qresd through the broker at "
+     "mqtt[s]://HOST[:PORT][/TOPIC]; may be repeated, each time followed by "
+     "its own settings",
+     SETTING},
+    {"forward-interval", "INTERVAL", NULL,
+     "send new rows this often (default: 10s for HTTP, 1m for MQTT)", SETTING},
+    {"forward-credentials-file", "FILE", NULL,
+     "log in with the line USER:PASSWORD, or the HTTP token, in FILE", SETTING},
+    {"forward-ca-file", "FILE", NULL,
+     "trust the PEM certificates in FILE (default: those of the system)",
+     SETTING},
+    {"forward-cert-file", "FILE", NULL,
+     "present the PEM client certificate in FILE", SETTING},
+    {"forward-key-file", "FILE", NULL,
+     "unencrypted PEM key of that certificate", SETTING},
+    {"forward-secret-file", "FILE", NULL,
+     "authenticate batches over MQTT with the secret in FILE", SETTING},
+    {"site", "NAME", NULL,
+     "value of the tag site in forwarded rows (default: the host name with a "
+     "random suffix, kept in the state directory)",
+     SETTING},
+    {"receive", "TOPIC", NULL,
+     "store the rows that other recorders forward to TOPIC; requires --mqtt",
+     SETTING},
+    {"receive-secret-file", "PATH", NULL,
+     "file with the secret of all senders, or directory with a file for each "
+     "site",
+     SETTING},
     {"config", "FILE", NULL,
      "read options from FILE as KEY = VALUE lines, with one [stream NAME] "
      "section per stream",
@@ -345,6 +378,8 @@ const struct cli_program qresd_program = {
         "qresd --udp field=5150 --uplinks field --schema '60s+3 temp/100 hum'\n"
         "# Accept writes from Telegraf and InfluxDB clients\n"
         "qresd --http 8086 --influx yes\n"
+        "# Also forward all rows to a central database\n"
+        "qresd --udp hut=5140 --forward 'http://central:8086/write?db=plant'\n"
         "# Check that the sources in a configuration file deliver rows\n"
         "qresd --config qresd.ini --test\n",
     .manual_head = ".TH QRESD 8 2026-12-21 \"QRES\" \"System Administration\"\n"
@@ -473,8 +508,8 @@ static bool complete_settings(const struct qresd_options *options,
                               char reason[REASON_SIZE]) {
     struct settings *settings = options->settings;
     /* Presets can be shown before there is anything to record. */
-    bool is_empty =
-        settings->count == 0 && settings->join_count == 0 && !settings->influx;
+    bool is_empty = settings->count == 0 && settings->join_count == 0 &&
+                    !settings_accept_measurements(settings);
 
     if (!assign_early_schemas(options, reason) ||
         !presets_apply(settings, reason)) {
@@ -489,7 +524,9 @@ static bool complete_settings(const struct qresd_options *options,
                                   reason) &&
            (options->tend || settings_check_addresses(settings, reason)) &&
            (options->tend || options->show ||
-            settings_mqtt_check_files(settings, reason));
+            (settings_mqtt_check_files(settings, reason) &&
+             forwarders_check(settings, reason) &&
+             receiver_link_check(settings, reason)));
 }
 
 bool qresd_options_parse(struct qresd_options *options, int count,

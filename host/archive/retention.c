@@ -9,6 +9,7 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
+#include <sys/statvfs.h>
 #include <unistd.h>
 
 #include "archive_paths.h"
@@ -23,6 +24,10 @@
 #define DAYS_MAX     100000
 #define STEPPED_DAYS 7
 
+/* A disk is nearly full if its free space is below both. */
+#define FREE_SIZE_MIN (UINT64_C(256) << 20)
+#define FREE_DIVISOR  10 /* of its size */
+
 /* Clocks that were never set start in 1970, or in 1980 with GPS and FAT. */
 #define CLOCK_SET_DAY "1981-01-01"
 
@@ -34,6 +39,7 @@ struct day_file {
     size_t order; /* of listing, which is by day within a stream */
     uint64_t size;
     char arrived[ARCHIVE_DAY_SIZE];
+    bool is_spared;            /* by the guard */
     char *rollups;             /* directory; NULL if the stream never has any */
     struct rollup_file rollup; /* the current one; size 0: none */
 };
@@ -409,6 +415,68 @@ static void begin_pass(struct pass *pass, const struct retention *limits) {
     }
 }
 
+static bool is_over_size(const struct retention *limits,
+                         const struct retention_result *result) {
+    return limits->bytes != 0 && result->bytes > limits->bytes &&
+           (limits->rollup_days == 0 || limits->has_maintenance_run);
+}
+
+static bool is_disk_nearly_full(const char *path) {
+    struct statvfs disk;
+
+    return statvfs(path, &disk) == 0 &&
+           disk.f_bavail < disk.f_blocks / FREE_DIVISOR &&
+           (uint64_t)disk.f_bavail * disk.f_frsize < FREE_SIZE_MIN;
+}
+
+static bool is_needed(const struct retention_guard *guard,
+                      const struct day_file *file) {
+    return guard->is_needed != NULL &&
+           guard->is_needed(guard->context, file->path,
+                            file->stream != NULL ? &file->segment : NULL);
+}
+
+static void delete_due(struct pass *pass, const struct retention *limits,
+                       struct retention_result *result) {
+    for (size_t i = 0; i < pass->count; i++) {
+        struct day_file *file = &pass->files[i];
+        bool is_urgent = is_over_size(limits, result);
+
+        if ((strcmp(file->arrived, pass->oldest) >= 0 && !is_urgent) ||
+            strcmp(file->arrived, pass->recent) >= 0) {
+            continue;
+        }
+        file->is_spared = is_needed(&limits->guard, file);
+        if (!file->is_spared && expire(pass, file, is_urgent)) {
+            result->bytes -= file->size;
+            result->deleted++;
+        }
+    }
+}
+
+static void delete_spared(struct pass *pass, const struct retention *limits,
+                          struct retention_result *result) {
+    const struct retention_guard *guard = &limits->guard;
+
+    if (guard->is_needed == NULL) {
+        return;
+    }
+    for (size_t i = 0; i < pass->count; i++) {
+        const struct day_file *file = &pass->files[i];
+
+        if (file->is_spared &&
+            (is_over_size(limits, result) ||
+             (strcmp(file->arrived, pass->oldest) < 0 &&
+              is_disk_nearly_full(file->path))) &&
+            is_needed(guard, file) && expire(pass, file, true)) {
+            guard->on_deleted(guard->context);
+            result->bytes -= file->size;
+            result->deleted++;
+        }
+    }
+    guard->on_end(guard->context);
+}
+
 int retention_apply(const char *state, const struct retention *limits,
                     struct retention_result *result, struct fault *fault) {
     struct pass pass = {.state = state, .now_s = limits->now_s};
@@ -420,19 +488,13 @@ int retention_apply(const char *state, const struct retention *limits,
     for (size_t i = 0; i < pass.count; i++) {
         result->bytes += pass.files[i].size;
     }
+    if (error == QRES_OK) {
+        delete_due(&pass, limits, result);
+        delete_spared(&pass, limits, result);
+    }
     for (size_t i = 0; i < pass.count; i++) {
         const struct day_file *file = &pass.files[i];
-        bool is_over_size =
-            limits->bytes != 0 && result->bytes > limits->bytes &&
-            (limits->rollup_days == 0 || limits->has_maintenance_run);
-        bool is_due = strcmp(file->arrived, pass.oldest) < 0 || is_over_size;
 
-        if (error == QRES_OK && is_due &&
-            strcmp(file->arrived, pass.recent) < 0 &&
-            expire(&pass, file, is_over_size)) {
-            result->bytes -= file->size;
-            result->deleted++;
-        }
         free(file->path);
         free(file->arrivals);
         free(file->stream);

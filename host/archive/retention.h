@@ -8,9 +8,24 @@
 #define QRES_ARCHIVE_RETENTION_H
 
 #include "archive.h"
+#include "segment_list.h"
 
 /* Rows that arrived within this time are never deleted, even after midnight. */
 #define RETENTION_GRACE_S 3600
+
+/*
+ * Protects files that are still needed. They are deleted last, and only to meet
+ * the limit of bytes or if they have expired and the disk is nearly full.
+ */
+struct retention_guard {
+    /* `segment` is NULL for a day file. */
+    bool (*is_needed)(void *context, const char *path,
+                      const struct segment *segment);
+    /* The file of the last call was deleted although it is needed. */
+    void (*on_deleted)(void *context);
+    void (*on_end)(void *context); /* of each pass */
+    void *context;
+};
 
 struct retention {
     int64_t now_s;  /* since 1970 */
@@ -28,6 +43,7 @@ struct retention {
      */
     unsigned rollup_days;
     bool has_maintenance_run;
+    struct retention_guard guard; /* zeroed: none */
 };
 
 struct retention_result {

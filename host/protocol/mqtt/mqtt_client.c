@@ -39,7 +39,9 @@
 static void advance(struct mqtt_client *client);
 
 static enum mqtt_flow flow_of(const struct mqtt_client *client) {
-    return client->config.callbacks->flow(client->config.context);
+    return client->config.callbacks->flow != NULL
+               ? client->config.callbacks->flow(client->config.context)
+               : MQTT_FLOW_OPEN;
 }
 
 /* ---- connecting --------------------------------------------------------- */
@@ -196,7 +198,8 @@ static void release_or_drain(struct mqtt_client *client) {
         }
         return;
     }
-    if (config->callbacks->is_durable(config->context)) {
+    if (config->callbacks->is_durable == NULL ||
+        config->callbacks->is_durable(config->context)) {
         connection->released_count = connection->held_count;
         connection->released_ms = now_ms;
         connection->held_count = 0;
@@ -485,6 +488,10 @@ bool mqtt_client_publish(struct mqtt_client *client, const char *topic,
     return client->closing_ms == 0 && mqtt_outbox_add(client, topic, payload);
 }
 
+void mqtt_client_discard(struct mqtt_client *client) {
+    mqtt_outbox_free(client);
+}
+
 const struct mqtt_client_stats *
 mqtt_client_stats(const struct mqtt_client *client) {
     return &client->stats;
@@ -523,6 +530,10 @@ int mqtt_client_open(struct mqtt_client **out,
 }
 
 /* No client exists to call the others with. */
+
+void mqtt_client_discard(struct mqtt_client *client) {
+    (void)client;
+}
 
 void mqtt_client_update(struct mqtt_client *client) {
     (void)client;

@@ -31,7 +31,10 @@ enum mqtt_flow {
     MQTT_FLOW_STALLED /* the same, and it cannot store those that it has */
 };
 
-/* All are required. They may call only mqtt_client_publish() and _update(). */
+/*
+ * They may call only mqtt_client_publish() and _update(). An owner that stores
+ * no messages and has no obsolete filters needs only `on_message`.
+ */
 struct mqtt_callbacks {
     /* False: it was not kept, so the client reconnects to receive it again. */
     bool (*on_message)(void *context, const struct mqtt_message *message);
@@ -89,6 +92,8 @@ void mqtt_client_update(struct mqtt_client *client);
 /* Queues a copy of a message, also while disconnected; false if it cannot. */
 bool mqtt_client_publish(struct mqtt_client *client, const char *topic,
                          struct qres_cell payload);
+/* Forgets the unconfirmed publications, so that closing does not send them. */
+void mqtt_client_discard(struct mqtt_client *client);
 const struct mqtt_client_stats *
 mqtt_client_stats(const struct mqtt_client *client);
 /*

@@ -22,7 +22,9 @@ void mqtt_notice(const struct mqtt_client *client, const char *format, ...) {
     va_start(arguments, format);
     (void)vsnprintf(text, sizeof text, format, arguments);
     va_end(arguments);
-    client->config.callbacks->on_notice(client->config.context, text);
+    if (client->config.callbacks->on_notice != NULL) {
+        client->config.callbacks->on_notice(client->config.context, text);
+    }
 }
 
 void mqtt_end(struct mqtt_connection *connection, const char *reason) {

@@ -11,6 +11,7 @@
 #include <unistd.h>
 
 #include "archive_paths.h"
+#include "forward_receipts.h"
 #include "hook.h"
 #include "name_table.h"
 #include "recorded_names.h"
@@ -23,10 +24,11 @@
 struct recovery {
     const char *state;
     bool is_found;
-    bool is_abandoned;       /* the log that is being read */
-    bool has_series;         /* the same */
-    struct name_table tails; /* the names of its records so far */
-    struct fault failure;    /* the first */
+    bool is_abandoned;                /* the log that is being read */
+    bool has_series;                  /* the same */
+    struct name_table tails;          /* the names of its records so far */
+    struct forward_receipts receipts; /* in those records */
+    struct fault failure;             /* the first */
 };
 
 static int note_abandoned(void *context, const char *file,
@@ -82,7 +84,12 @@ static int recover_record(void *context, const struct shared_log_record *record,
     uint64_t link = tail_link_of(record);
     struct fault of_tail = {0};
 
-    recovery->has_series |= record->kind == SHARED_LOG_SERIES;
+    if (record->kind == SHARED_LOG_SERIES) {
+        recovery->has_series = true;
+        return fault_code(
+            fault, forward_receipts_add(&recovery->receipts,
+                                        series_record_note(record->payload)));
+    }
     if (!recovery->is_abandoned || link == 0 ||
         name_table_find(&recovery->tails, name) != NAME_NONE) {
         return QRES_OK;
@@ -140,7 +147,9 @@ static int recover_log(void *context, const char *file, struct fault *fault) {
     if (log.has_series) {
         struct fault of_series = {0};
 
-        if (series_store_checkpoint(log.state, &of_series) != QRES_OK) {
+        if (series_store_checkpoint(log.state, &of_series) != QRES_OK ||
+            forward_receipts_save(&log.receipts, log.state, &of_series) !=
+                QRES_OK) {
             log.failure = of_series;
         }
     }
@@ -154,6 +163,7 @@ static int recover_log(void *context, const char *file, struct fault *fault) {
         all->failure = log.failure;
     }
     name_table_free(&log.tails);
+    forward_receipts_free(&log.receipts);
     free(path);
     return QRES_OK;
 }

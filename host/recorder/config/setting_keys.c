@@ -15,6 +15,7 @@
 #include "predictor_settings.h"
 #include "presets.h"
 #include "settings_address.h"
+#include "settings_forward.h"
 #include "settings_mqtt.h"
 
 #define DAYS_MOST   100000
@@ -127,8 +128,7 @@ static bool check_http(const char *value, char reason[REASON_SIZE]) {
     return settings_parse_address(SOCKET_OF_HTTP, value, &ignored, reason);
 }
 
-/* 0 if the text is not a valid interval. */
-static uint64_t parse_interval_ms(const char *text) {
+uint64_t setting_interval_ms(const char *text) {
     size_t digits = strspn(text, "0123456789");
     const char *unit = text + digits;
     uint64_t count = digits < 10 ? strtoul(text, NULL, 10) : 0;
@@ -141,15 +141,15 @@ static uint64_t parse_interval_ms(const char *text) {
 }
 
 static bool check_sync(const char *value, char reason[REASON_SIZE]) {
-    return parse_interval_ms(value) != 0 ||
+    return setting_interval_ms(value) != 0 ||
            refuse_value(reason, "sync", value,
                         "expected an interval from 1ms to 60m, such as 200ms, "
                         "30s or 5m");
 }
 
 uint64_t settings_sync_ms(const struct settings *settings) {
-    return parse_interval_ms(settings->sync != NULL ? settings->sync
-                                                    : SYNC_DEFAULT);
+    return setting_interval_ms(settings->sync != NULL ? settings->sync
+                                                      : SYNC_DEFAULT);
 }
 
 static bool check_sensitivity(const char *value, char reason[REASON_SIZE]) {
@@ -224,6 +224,8 @@ static bool put_by_name(const struct setting_key *key, void *target,
 #define STREAM_VALUE(parser, member)                                           \
     .put = (parser), .offset = offsetof(struct stream_setting, member),        \
     .is_of_stream = true
+#define OF_TARGET(option)                                                      \
+    .put = settings_forward_put, .offset = (option), .can_repeat = true
 #define STREAM_TEXT(member) STREAM_VALUE(put_text, member), .is_text = true
 
 const struct setting_key setting_keys[] = {
@@ -273,6 +275,16 @@ const struct setting_key setting_keys[] = {
     {"predictor", .put = predictor_settings_put, .can_repeat = true},
     {"anomaly-sensitivity", TEXT(anomaly_sensitivity),
      .check = check_sensitivity},
+    {"site", TEXT(forward.site), .check = settings_forward_check_site},
+    {"forward", OF_TARGET(FORWARD_URL)},
+    {"forward-interval", OF_TARGET(FORWARD_INTERVAL)},
+    {"forward-credentials-file", OF_TARGET(FORWARD_CREDENTIALS_FILE)},
+    {"forward-ca-file", OF_TARGET(FORWARD_CA_FILE)},
+    {"forward-cert-file", OF_TARGET(FORWARD_CERT_FILE)},
+    {"forward-key-file", OF_TARGET(FORWARD_KEY_FILE)},
+    {"forward-secret-file", OF_TARGET(FORWARD_SECRET_FILE)},
+    {"receive", TEXT(forward.receive), .check = settings_forward_check_topic},
+    {"receive-secret-file", TEXT(forward.receive_secret_file)},
     {"by-name", STREAM_VALUE(put_by_name, by_name)},
     {"key", STREAM_TEXT(key), .check = input_settings_check_key},
     {"time", STREAM_TEXT(time), .check = input_settings_check_time},
@@ -288,7 +300,7 @@ const struct setting_key setting_keys[] = {
     {.name = NULL}};
 
 _Static_assert(sizeof setting_keys / sizeof setting_keys[0] <= SETTING_KEYS,
-               "each key has a bit");
+               "each key has an origin");
 
 const struct setting_key *setting_key_find(const char *name) {
     for (const struct setting_key *key = setting_keys; key->name != NULL;

@@ -32,6 +32,8 @@ const struct setting_key *setting_key_find(const char *name);
 /* Frees the strings of a struct stream_setting, or else a struct settings. */
 void setting_keys_free(void *target, bool is_stream);
 
+/* Parses 200ms, 30s or 5m, up to an hour; 0 if the text is invalid. */
+uint64_t setting_interval_ms(const char *text);
 /* Writes `PROBLEM "VALUE": REMEDY` and returns false. */
 bool setting_refuse(char reason[REASON_SIZE], const char *problem,
                     const char *value, const char *remedy);

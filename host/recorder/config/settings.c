@@ -13,6 +13,7 @@
 #include "near_word.h"
 #include "predictor_settings.h"
 #include "setting_keys.h"
+#include "settings_forward.h"
 
 #define WATCH_DAYS 56 /* four weeks to know neighbours by, four to judge */
 
@@ -291,7 +292,7 @@ bool settings_target_stream(const struct settings *settings, const char *target,
                        settings->streams[index].name);
         return true;
     }
-    if (target == NULL || !(settings->influx ||
+    if (target == NULL || !(settings_accept_measurements(settings) ||
                             (column != NULL && strchr(column, '{') != NULL))) {
         return false;
     }
@@ -339,7 +340,7 @@ bool settings_put(struct settings *settings, const char *stream,
         return setting_refuse(reason, "duplicate key", key, "set it only once");
     }
     number = (size_t)(found - setting_keys);
-    settings->seen |= UINT64_C(1) << number;
+    settings->is_seen[number] = true;
     settings->origins[number] = settings->origin;
     return found->put(found, settings, value, reason);
 }
@@ -348,7 +349,7 @@ const struct setting_origin *settings_origin(const struct settings *settings,
                                              const char *key) {
     const struct setting_key *found = setting_key_find(key);
 
-    return found != NULL && (settings->seen >> (found - setting_keys) & 1) != 0
+    return found != NULL && settings->is_seen[found - setting_keys]
                ? &settings->origins[found - setting_keys]
                : NULL;
 }
@@ -385,6 +386,7 @@ void settings_free(struct settings *settings) {
         free(settings->joins[i]);
     }
     predictor_settings_free(settings);
+    settings_forward_free(settings);
     setting_keys_free(settings, false);
     *settings = (struct settings){.source_types = settings->source_types};
 }

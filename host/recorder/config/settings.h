@@ -13,6 +13,7 @@
 #include <stdint.h>
 #include <stdio.h>
 
+#include "forward_target.h"
 #include "source_type.h"
 #include "stream_name.h"
 #include "terms.h"
@@ -21,7 +22,8 @@
 #define STREAMS_MOST 1000 /* in the configuration */
 #define JOINS_MOST   2    /* a swarm, and a neighbourhood */
 
-#define PREDICTORS_MAX 64
+#define PREDICTORS_MAX      64
+#define FORWARD_TARGETS_MAX 8
 
 #define SYNC_DEFAULT        "1s"
 #define MAX_STREAMS_DEFAULT 1000 /* that measurements create */
@@ -83,7 +85,16 @@ struct setting_origin {
     unsigned line;
 };
 
-#define SETTING_KEYS 64 /* bits of `seen` */
+struct forward_settings {
+    struct forward_target targets[FORWARD_TARGETS_MAX];
+    struct setting_origin origins[FORWARD_TARGETS_MAX][FORWARD_OPTION_COUNT];
+    size_t count;
+    char *site;                /* NULL: see forward_default_site() */
+    char *receive;             /* a topic; or NULL */
+    char *receive_secret_file; /* or a directory with a file for each site */
+};
+
+#define SETTING_KEYS 96 /* at least the size of setting_keys */
 
 /* Zeroed but for `source_types`, it has the defaults. */
 struct settings {
@@ -117,6 +128,7 @@ struct settings {
     bool http_read_only; /* and changes nothing */
     bool influx;         /* HTTP accepts InfluxDB writes */
     struct mqtt_settings mqtt;
+    struct forward_settings forward;
     struct predictor_setting predictors[PREDICTORS_MAX];
     size_t predictor_count;
     uint64_t keep_size;
@@ -128,7 +140,7 @@ struct settings {
     unsigned max_streams;         /* 0: MAX_STREAMS_DEFAULT */
     char *anomaly_sensitivity;    /* or NULL */
     unsigned max_series;          /* 0: MAX_SERIES_DEFAULT */
-    uint64_t seen;                /* keys outside streams, a bit each */
+    bool is_seen[SETTING_KEYS];   /* keys outside streams */
     struct setting_origin origin; /* of keys that are put from now on */
     struct setting_origin origins[SETTING_KEYS];
     char warnings[SETTINGS_WARNINGS_MAX][REASON_SIZE]; /* the first ones */
@@ -185,6 +197,12 @@ bool settings_check(const struct settings *settings, char reason[REASON_SIZE]);
 /* Logs the warnings, and streams that `state` has under a truncated name. */
 void settings_warn(const struct settings *settings, const char *state);
 void settings_free(struct settings *settings);
+
+/* Whether clients or other recorders can create streams. */
+static inline bool
+settings_accept_measurements(const struct settings *settings) {
+    return settings->influx || settings->forward.receive != NULL;
+}
 
 static inline unsigned settings_max_streams(const struct settings *settings) {
     return settings->max_streams != 0 ? settings->max_streams

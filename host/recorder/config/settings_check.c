@@ -8,6 +8,7 @@
 #include "input_settings.h"
 #include "predictor_settings.h"
 #include "settings.h"
+#include "settings_forward.h"
 #include "settings_mqtt.h"
 
 static bool refuse(char reason[REASON_SIZE], const char *text) {
@@ -96,12 +97,13 @@ static bool check_http(const struct settings *settings,
 
 bool settings_check(const struct settings *settings, char reason[REASON_SIZE]) {
     if (settings->count == 0 && settings->join_count == 0 &&
-        !settings->influx) {
+        !settings_accept_measurements(settings)) {
         return refuse(reason,
                       "nothing to record: add a source with --stdin, "
                       "--follow, --udp, --post, --topic or --influx yes");
     }
     return check_members(settings, reason) && check_streams(settings, reason) &&
            check_http(settings, reason) &&
+           settings_forward_check(settings, reason) &&
            settings_mqtt_check(settings, reason);
 }

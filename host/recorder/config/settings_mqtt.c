@@ -112,7 +112,8 @@ bool settings_mqtt_check(const struct settings *settings,
     if (mqtt->url == NULL) {
         return check_without_broker(settings, has_topic, reason);
     }
-    if (!has_topic && mqtt->events == NULL) {
+    if (!has_topic && mqtt->events == NULL &&
+        settings->forward.receive == NULL) {
         return refuse_combination(
             reason, "mqtt",
             "is unused: add --topic STREAM=PATTERN or --mqtt-events TOPIC");

@@ -9,6 +9,7 @@
 #include <string.h>
 
 #include "mqtt_topic.h"
+#include "settings_forward.h"
 #include "settings_mqtt.h"
 
 struct shown {
@@ -23,17 +24,16 @@ static const char *choose_quote(const char *value) {
                                                                        : "'";
 }
 
-/* `name` is what `key` is called below its heading. */
-static void show_text(const struct shown *shown, const char *key,
-                      const char *name, const char *value) {
-    const struct setting_origin *origin = settings_origin(shown->settings, key);
+static void show_line(const struct shown *shown,
+                      const struct setting_origin *origin, const char *name,
+                      const char *value) {
     int width = value == NULL ? 0 : (int)(strlen(name) + strlen(value));
     const char *quote;
 
     if (value == NULL) {
         return;
     }
-    quote = strcmp(key, "exec") == 0 ? "" : choose_quote(value);
+    quote = strcmp(name, "exec") == 0 ? "" : choose_quote(value);
     (void)fprintf(shown->out, "%s = %s%s%s%*s ; ", name, quote, value, quote,
                   width < 34 ? 34 - width : 0, "");
     if (origin == NULL) {
@@ -45,6 +45,12 @@ static void show_text(const struct shown *shown, const char *key,
     } else {
         (void)fputs("command line\n", shown->out);
     }
+}
+
+/* `name` is what `key` is called below its heading. */
+static void show_text(const struct shown *shown, const char *key,
+                      const char *name, const char *value) {
+    show_line(shown, settings_origin(shown->settings, key), name, value);
 }
 
 static void show_number(const struct shown *shown, const char *key,
@@ -129,6 +135,25 @@ static void show_mqtt(const struct shown *shown) {
          i++) {
         show_text(shown, values[i][0], values[i][0], values[i][1]);
     }
+}
+
+static void show_forwarding(const struct shown *shown) {
+    const struct forward_settings *forward = &shown->settings->forward;
+
+    show_text(shown, "site", "site", forward->site);
+    for (size_t i = 0; i < forward->count; i++) {
+        const struct forward_target *target = &forward->targets[i];
+
+        for (unsigned k = 0; k < FORWARD_OPTION_COUNT; k++) {
+            show_line(
+                shown,
+                target->options[k] != NULL ? &forward->origins[i][k] : NULL,
+                settings_forward_key(k), settings_forward_value(target, k));
+        }
+    }
+    show_text(shown, "receive", "receive", forward->receive);
+    show_text(shown, "receive-secret-file", "receive-secret-file",
+              forward->receive_secret_file);
 }
 
 /* A key that can repeat has each of its arguments on a line of `places`. */
@@ -219,6 +244,7 @@ void settings_show(const struct settings *settings, const char *state,
                   : "1");
     show_text(&shown, "exec", "exec", settings->exec);
     show_mqtt(&shown);
+    show_forwarding(&shown);
     show_members(&shown);
     if (settings->join_count != 0) {
         show_privacy(&shown);

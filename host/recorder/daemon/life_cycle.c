@@ -53,7 +53,8 @@ void recorder_leave_swarm(struct recorder *recorder) {
     recorder->sink_context.membership = NULL;
     recorder->status.membership = NULL;
     membership_end(recorder->membership);
-    if (recorder->settings.count == 0 && recorder->web == NULL) {
+    if (recorder->settings.count == 0 && recorder->web == NULL &&
+        recorder->settings.forward.receive == NULL) {
         recorder_stop(recorder);
     }
 }
@@ -111,12 +112,21 @@ static void share_forecast(struct recorder *recorder, bool is_behind) {
 static bool has_input_ended(const struct recorder *recorder) {
     const struct settings *settings = &recorder->settings;
     bool has_ended =
-        recorder->is_test || (settings->count != 0 && !settings->influx);
+        recorder->is_test ||
+        (settings->count != 0 && !settings_accept_measurements(settings));
 
     for (size_t i = 0; i < settings->count && has_ended; i++) {
         has_ended = recorder->set.sources[i].is_over;
     }
     return has_ended;
+}
+
+/* At the end of the input, its rows are sent first. A signal does not wait. */
+static bool tick_forwarders(struct recorder *recorder, bool is_stored) {
+    return forwarders_tick(&recorder->forwarders,
+                           recorder->is_ending ? FORWARD_STOP
+                           : is_stored         ? FORWARD_FINISH
+                                               : FORWARD_CONTINUE);
 }
 
 static void is_second(uv_timer_t *timer) {
@@ -129,7 +139,8 @@ static void is_second(uv_timer_t *timer) {
 
     process_load_tick(&recorder->status.load);
     join_again(recorder);
-    if (!recorder->is_test) {
+    /* After a failed start, nothing would protect the unsent rows. */
+    if (recorder->tending.guard.is_needed != NULL) {
         tending_trim(&recorder->tending, &recorder->settings, recorder->state);
     }
     source_set_tick(&recorder->set);
@@ -153,11 +164,13 @@ static void is_second(uv_timer_t *timer) {
     is_done &= is_over;
     recorder->last_ticks += is_over && is_failing && !was_busy;
     if (!is_over && !recorder->is_test && !is_behind &&
-        (recorder->settings.count != 0 || recorder->settings.influx)) {
+        (recorder->settings.count != 0 ||
+         settings_accept_measurements(&recorder->settings))) {
         tending_tick(&recorder->tending);
     }
     share_forecast(recorder, is_behind || is_over);
-    if (!is_done && recorder->last_ticks < LAST_TICKS) {
+    is_done |= recorder->last_ticks >= LAST_TICKS;
+    if (!tick_forwarders(recorder, is_done) || !is_done) {
         /* What is left need not wait for a second; a slow disk has its time. */
         (void)uv_timer_start(timer, is_second,
                              is_over && !is_failing ? 20 : TICK_MS, 0);
@@ -166,6 +179,8 @@ static void is_second(uv_timer_t *timer) {
     uv_close((uv_handle_t *)timer, NULL);
     group_commit_stop(&recorder->group);
     recorder->on_finish(recorder);
+    forward_receiver_close(&recorder->receiver);
+    receiver_link_close(&recorder->receiving);
     mqtt_link_close(recorder->mqtt);
     membership_end(recorder->membership);
     status_close(&recorder->status, recorder->is_again);
@@ -204,6 +219,24 @@ static bool init_sources(struct recorder *recorder) {
     return true;
 }
 
+static bool open_forwarding(struct recorder *recorder) {
+    if (recorder->is_test) {
+        return true;
+    }
+    if (!forwarders_open(&recorder->forwarders, &recorder->settings)) {
+        return false;
+    }
+    recorder->tending.guard = forwarders_guard(&recorder->forwarders);
+    recorder->status.forwarders = &recorder->forwarders;
+    recorder->status.receiving = &recorder->receiving;
+    if (!settings_accept_measurements(&recorder->settings)) {
+        return true;
+    }
+    forward_receiver_open(&recorder->receiver, &recorder->set,
+                          recorder->forwarders.site);
+    return receiver_link_open(&recorder->receiving, &recorder->receiver);
+}
+
 static bool open_web(struct recorder *recorder) {
     const struct web_config config = {&recorder->settings,
                                       &recorder->status,
@@ -229,6 +262,8 @@ int recorder_open(struct recorder *recorder) {
     recorder->learners.state = recorder->is_test ? NULL : recorder->state;
     recorder->detectors.state = recorder->learners.state;
     recorder->sink_context.detectors = &recorder->detectors;
+    recorder->forwarders =
+        (struct forwarders){.state = recorder->state, .hook = &recorder->hook};
     recorder->group = (struct group_commit){
         .state = recorder->state,
         .hook = &recorder->hook,
@@ -237,7 +272,8 @@ int recorder_open(struct recorder *recorder) {
         alert_store_open(&recorder->hook.alerts, recorder->state);
         group_commit_open(&recorder->group);
     }
-    bad = !init_sources(recorder) || !learner_set_open(&recorder->learners);
+    bad = !init_sources(recorder) || !learner_set_open(&recorder->learners) ||
+          !open_forwarding(recorder);
     for (size_t i = 0; i < recorder->settings.count && bad == 0; i++) {
         bad = source_open(&recorder->set.sources[i]);
     }
@@ -266,6 +302,9 @@ int recorder_open(struct recorder *recorder) {
 void recorder_close(struct recorder *recorder) {
     source_set_free(&recorder->set, !recorder->is_stopped);
     mqtt_link_free(recorder->mqtt);
+    receiver_link_free(&recorder->receiving);
+    forward_receiver_free(&recorder->receiver);
+    forwarders_close(&recorder->forwarders);
     group_commit_close(&recorder->group);
     learner_set_close(&recorder->learners);
     membership_free(recorder->membership);

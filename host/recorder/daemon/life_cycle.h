@@ -26,6 +26,9 @@ struct recorder {
     struct learner_set learners;
     struct detector_saver detectors;
     struct tending tending;
+    struct forwarders forwarders;
+    struct forward_receiver receiver;
+    struct receiver_link receiving;
     char *state;
     unsigned last_ticks; /* in vain, since all sources are over */
     bool is_test;

@@ -420,6 +420,7 @@ void tending_trim(struct tending *tending, const struct settings *settings,
     struct retention limits = {.now_s = wall_clock_s(),
                                .days = settings->keep_days,
                                .bytes = settings->keep_size,
+                               .guard = tending->guard,
                                .rollup_days = settings->keep_hours_days,
                                .has_maintenance_run = tending->has_run};
     struct retention_result result;

@@ -8,6 +8,7 @@
 #define QRESD_TENDING_H
 
 #include "hook.h"
+#include "retention.h"
 #include "settings.h"
 #include "table.h"
 
@@ -20,6 +21,7 @@ struct tending {
     struct qres_buffer text; /* what it says */
     char *lasting;           /* "suspect oven: temp_c reads ...", a line each */
     uint64_t next_ms;        /* time of the loop */
+    struct retention_guard guard;
     unsigned trim_ticks;
     int64_t clock_s;        /* the wall clock at the last tick */
     uint64_t clock_ms;      /* the time of the loop then */

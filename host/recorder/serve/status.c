@@ -13,6 +13,7 @@
 #include <sys/statvfs.h>
 #include <unistd.h>
 
+#include "forward_status.h"
 #include "archive_paths.h"
 #include "listening.h"
 #include "measurement_input.h"
@@ -157,6 +158,7 @@ char *status_text(struct status *status, uint64_t stamp) {
         membership_write(status->membership, stamp, &json);
     }
     mqtt_link_write_status(status->mqtt, &json);
+    forward_status_write(status, &json);
     status_write_streams(status, &json);
     write_limits(status->set, &json);
     json_close(&json, '}');

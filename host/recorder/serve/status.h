@@ -9,9 +9,11 @@
 
 #include <uv.h>
 
+#include "forwarders.h"
 #include "membership.h"
 #include "mqtt_link.h"
 #include "process_load.h"
+#include "receiver_link.h"
 #include "source_set.h"
 #include "tending.h"
 #include "json_writer.h"
@@ -25,6 +27,8 @@ struct status {
     const struct learner_set *learners;
     struct membership *membership; /* or NULL */
     const struct mqtt_link *mqtt;  /* or NULL */
+    const struct forwarders *forwarders;
+    const struct receiver_link *receiving;
     struct process_load load;
     uv_pipe_t socket;
     char *path;

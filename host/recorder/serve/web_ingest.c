@@ -330,7 +330,8 @@ void web_ingest_write(struct web *web, const struct http_request *request,
     struct influx_write *write;
 
     (void)name;
-    if (!web_influx_begin(web, exchange)) {
+    if (!web_influx_begin(web, exchange) ||
+        web_forward_take(web, request, exchange)) {
         return;
     }
     if (precision_ns == 0) {

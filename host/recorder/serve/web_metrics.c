@@ -7,6 +7,7 @@
 #include <math.h>
 #include <string.h>
 
+#include "forward_status.h"
 #include "metrics_text.h"
 #include "uplink_status.h"
 #include "web_parts.h"
@@ -468,6 +469,7 @@ void web_metrics(struct web *web, const struct http_request *request,
         web_write_stream_metrics(web->config.status->set, out);
         uplink_status_write_metrics(web->config.status->set, out);
         web_write_predictive_metrics(web->config.status->set, out);
+        forward_status_write_metrics(web->config.status, out);
         if (web->config.status->membership != NULL) {
             write_membership(web->config.status->membership, asks, out);
         }

@@ -8,6 +8,7 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "forward_status.h"
 #include "monitor_sink.h"
 #include "settings_mqtt.h"
 #include "series_listing.h"
@@ -412,6 +413,7 @@ void web_write_settings(struct web *web, struct json *json) {
     write_membership(settings, json);
     write_privacy(settings, json);
     write_mqtt(settings, json);
+    forward_status_write_settings(web->config.status, json);
     json_text(json, "preset", settings->preset);
     json_bool(json, "masked", settings->masked);
     json_bool(json, "proofs-always", settings->proofs_always);

@@ -8,6 +8,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "forward_message.h"
 #include "mqtt_session.h"
 #include "source_table.h"
 #include "topic_source.h"
@@ -84,6 +85,11 @@ static bool on_message(void *context, const struct mqtt_message *message) {
     struct mqtt_link *link = context;
     enum topic_outcome outcome = TOPIC_NO_MATCH;
 
+    /* A wide pattern would record the batches that carry its own rows. */
+    if (forward_message_is_one(message->topic, message->payload)) {
+        link->skipped[MQTT_SKIP_UNMATCHED]++;
+        return true;
+    }
     if (is_own_event(link, message)) {
         link->skipped[MQTT_SKIP_OWN_EVENT]++;
         return true;

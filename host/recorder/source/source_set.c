@@ -127,37 +127,52 @@ static int add_measurement(struct source_set *set, const char *name,
     return fault_code(fault, result);
 }
 
-int source_set_put(struct source_set *set, struct source *origin,
-                   struct qres_cell measurement, const struct series_row *row,
-                   struct stream **into, struct fault *fault) {
+struct stream *source_set_stream(struct source_set *set,
+                                 const struct source *origin,
+                                 struct qres_cell measurement,
+                                 struct fault *fault) {
     char name[STREAM_NAME_SIZE];
     struct source *source;
 
     if (set->is_closed) {
-        return fault_set(fault, QRES_E_STATE,
-                         "the recorder is stopping; retry later");
+        (void)fault_set(fault, QRES_E_STATE,
+                        "the recorder is stopping; retry later");
+        return NULL;
     }
     if (!stream_name_escape(measurement, name)) {
-        return fault_set(fault, QRES_E_LIMIT,
-                         "the measurement name exceeds %d bytes, counting 3 "
-                         "for each byte that is not a letter or digit",
-                         STREAM_NAME_MAX);
+        (void)fault_set(fault, QRES_E_LIMIT,
+                        "the measurement name exceeds %d bytes, counting 3 "
+                        "for each byte that is not a letter or digit",
+                        STREAM_NAME_MAX);
+        return NULL;
     }
     source = source_set_find(set, name);
     if (source == NULL) {
         if (add_measurement(set, name, fault) != QRES_OK) {
-            return fault->result;
+            return NULL;
         }
         source = &set->sources[set->count - 1];
     }
     if (source->type != &measurement_source && source != origin) {
-        return refuse_foreign(name, fault);
+        (void)refuse_foreign(name, fault);
+        return NULL;
+    }
+    return &source->stream;
+}
+
+int source_set_put(struct source_set *set, struct source *origin,
+                   struct qres_cell measurement, const struct series_row *row,
+                   struct stream **into, struct fault *fault) {
+    struct stream *stream = source_set_stream(set, origin, measurement, fault);
+
+    if (stream == NULL) {
+        return fault->result;
     }
     if (into != NULL) {
-        *into = &source->stream;
+        *into = stream;
     }
-    stream_note_input(&source->stream);
-    return stream_put_series(&source->stream, row, fault);
+    stream_note_input(stream);
+    return stream_put_series(stream, row, fault);
 }
 
 bool source_set_is_full(const struct source_set *set) {

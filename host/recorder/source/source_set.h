@@ -44,6 +44,11 @@ struct source *source_set_find(const struct source_set *set, const char *name);
 int source_set_put(struct source_set *set, struct source *origin,
                    struct qres_cell measurement, const struct series_row *row,
                    struct stream **into, struct fault *fault);
+/* The stream that such a row would go to; NULL after the same errors. */
+struct stream *source_set_stream(struct source_set *set,
+                                 const struct source *origin,
+                                 struct qres_cell measurement,
+                                 struct fault *fault);
 /* Whether too many rows of measurements are waiting for the disk. */
 bool source_set_is_full(const struct source_set *set);
 /* Once a second: forgets series that have been idle for a day. */

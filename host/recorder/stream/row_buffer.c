@@ -161,6 +161,22 @@ static int add_records(struct stream *stream, struct row_buffer *buffer,
     return QRES_OK;
 }
 
+int row_buffer_add_record(struct stream *stream, struct qres_cell payload,
+                          const struct series_record_writer *writer,
+                          uint64_t row_count) {
+    struct row_buffer *buffer =
+        add_buffer(stream, STREAM_ROWS, (struct qres_cell){0});
+
+    QRES_ASSERT(row_count != 0 && payload.size <= SHARED_LOG_PAYLOAD_MAX);
+    if (add_records(stream, buffer, payload) != QRES_OK) {
+        return QRES_E_MEMORY;
+    }
+    buffer->is_series = true;
+    buffer->record = *writer;
+    buffer->count = row_count;
+    return QRES_OK;
+}
+
 int stream_put_journal(struct stream *stream, struct qres_cell record,
                        bool is_message) {
     struct row_buffer *buffer = find_latest(stream, STREAM_JOURNAL);

@@ -31,6 +31,10 @@ struct row_buffer *row_buffer_add(struct stream *stream,
                                   const struct stream_row *row);
 /* The same for series. Returns 0 or QRES_E_MEMORY. */
 int row_buffer_add_series(struct stream *stream, const struct series_row *row);
+/* The same for the start of a new record. */
+int row_buffer_add_record(struct stream *stream, struct qres_cell payload,
+                          const struct series_record_writer *writer,
+                          uint64_t row_count);
 /* Frees a list of written buffers, but may keep one as stream->spare. */
 void row_buffer_recycle(struct stream *stream, struct row_buffer *list);
 void row_buffer_free(struct row_buffer *list);

@@ -136,6 +136,27 @@ static void print_first_series(const struct stream *stream,
     (void)putchar('\n');
 }
 
+static void log_series_limit(struct stream *stream, const struct fault *fault) {
+    if (!stream->has_logged_series_limit) {
+        stream->has_logged_series_limit = true;
+        news("%s: rows of further series are stored without sensor checks or "
+             "hourly rollups: %s",
+             stream->config.name, fault->reason);
+    }
+}
+
+static void observe_series(struct stream *stream, const struct series_row *row,
+                           const uint32_t *numbers) {
+    if (row->has_own_time) {
+        count_outliers(stream, series_seconds(row->time_ns));
+    }
+    for (struct sink *sink = stream->sinks; sink != NULL; sink = sink->next) {
+        if (sink->type->put_series != NULL) {
+            sink->type->put_series(sink, row, numbers);
+        }
+    }
+}
+
 /*
  * A replay counts the stored rows, and cannot know which ones met the limit on
  * the first reading. So a followed file's rows bypass only the index and sinks.
@@ -143,12 +164,7 @@ static void print_first_series(const struct stream *stream,
  */
 static int put_unindexed(struct stream *stream, const struct series_row *row,
                          struct fault *fault) {
-    if (!stream->has_logged_series_limit) {
-        stream->has_logged_series_limit = true;
-        news("%s: rows of further series are stored without sensor checks or "
-             "hourly rollups: %s",
-             stream->config.name, fault->reason);
-    }
+    log_series_limit(stream, fault);
     *fault = (struct fault){0};
     if (fault_code(fault, row_buffer_add_series(stream, row)) == QRES_OK) {
         stream->stats.read[STREAM_ROWS]++;
@@ -178,14 +194,36 @@ int stream_put_series(struct stream *stream, const struct series_row *row,
         return fault->result;
     }
     stream->stats.read[STREAM_ROWS]++;
-    if (row->has_own_time) {
-        count_outliers(stream, series_seconds(row->time_ns));
+    observe_series(stream, row, numbers);
+    return QRES_OK;
+}
+
+static int index_buffered(void *context, const struct series_row *row,
+                          struct fault *fault) {
+    struct stream *stream = context;
+    const uint32_t *numbers;
+
+    if (series_index_add(&stream->series, stream->config.budget, row, &numbers,
+                         fault) == QRES_OK) {
+        observe_series(stream, row, numbers);
+    } else {
+        log_series_limit(stream, fault);
+        *fault = (struct fault){0};
     }
-    for (struct sink *sink = stream->sinks; sink != NULL; sink = sink->next) {
-        if (sink->type->put_series != NULL) {
-            sink->type->put_series(sink, row, numbers);
-        }
+    return QRES_OK;
+}
+
+int stream_put_record(struct stream *stream, struct qres_cell payload,
+                      const struct series_record_writer *writer,
+                      uint64_t row_count) {
+    struct fault ignored = {0}; /* the rows are stored in any case */
+
+    if (row_buffer_add_record(stream, payload, writer, row_count) != QRES_OK) {
+        return QRES_E_MEMORY;
     }
+    stream->stats.read[STREAM_ROWS] += row_count;
+    stream_note_input(stream);
+    (void)series_record_read(payload, 0, index_buffered, stream, &ignored);
     return QRES_OK;
 }
 

@@ -16,6 +16,7 @@
 #include "qres-files.h"
 #include "row_time.h"
 #include "series_index.h"
+#include "series_record.h"
 #include "series_store.h"
 #include "stream_name.h"
 
@@ -216,6 +217,14 @@ int stream_put_row(struct stream *stream, enum stream_content content,
  */
 int stream_put_series(struct stream *stream, const struct series_row *row,
                       struct fault *fault);
+/*
+ * The same for the payload of a log record, which becomes durable atomically.
+ * `writer` is the one that wrote it. Rows beyond max-series bypass only the
+ * sinks. Returns 0, or QRES_E_MEMORY without buffering any row.
+ */
+int stream_put_record(struct stream *stream, struct qres_cell payload,
+                      const struct series_record_writer *writer,
+                      uint64_t row_count);
 /* Counts a row that was refused, and logs the reason at most once a minute. */
 void stream_reject(struct stream *stream, const char *reason);
 

@@ -14,6 +14,7 @@
 
 #define HAS_OWN_TIME 1u
 #define HAS_NAMES    2u /* otherwise those of the previous row apply */
+#define IS_NOTE      4u
 
 /* ---- writing ------------------------------------------------------------ */
 
@@ -114,6 +115,14 @@ int series_record_put(struct series_record_writer *writer,
     return QRES_OK;
 }
 
+int series_record_put_note(struct qres_buffer *payload, struct qres_cell note) {
+    QRES_ASSERT(payload->size == 0 && note.size != 0);
+    return qres_buffer_varint(payload, IS_NOTE) == QRES_OK &&
+                   qres_buffer_varint(payload, note.size) == QRES_OK
+               ? qres_buffer_put(payload, note.text, note.size)
+               : QRES_E_MEMORY;
+}
+
 /* ---- reading ------------------------------------------------------------ */
 
 static void take_value(struct qres_reader *in, struct series_value *value) {
@@ -183,6 +192,14 @@ static int take_row(struct qres_reader *in, struct qres_buffer *names,
     return result;
 }
 
+struct qres_cell series_record_note(struct qres_cell payload) {
+    struct qres_reader in;
+
+    qres_reader_init(&in, payload.text, payload.size);
+    return qres_reader_u8(&in) == IS_NOTE ? take_text(&in)
+                                          : (struct qres_cell){NULL, 0};
+}
+
 int series_record_read(struct qres_cell payload, uint64_t first_sequence,
                        series_row_put *put, void *context,
                        struct fault *fault) {
@@ -192,6 +209,10 @@ int series_record_read(struct qres_cell payload, uint64_t first_sequence,
     int result = QRES_OK;
 
     qres_reader_init(&in, payload.text, payload.size);
+    if (series_record_note(payload).size != 0) {
+        (void)qres_reader_u8(&in);
+        (void)take_text(&in);
+    }
     for (; in.position < payload.size && result == QRES_OK; row.sequence++) {
         row.revision = row.sequence;
         result = take_row(&in, &fields, &row);

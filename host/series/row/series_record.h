@@ -19,6 +19,13 @@ struct series_record_writer {
     size_t names_at; /* offset of the last list of field names; 0: none */
 };
 
+/*
+ * Begins an empty payload with a note, which becomes durable atomically with
+ * the rows. Returns 0 or QRES_E_MEMORY.
+ */
+int series_record_put_note(struct qres_buffer *payload, struct qres_cell note);
+/* Empty if the payload has none. */
+struct qres_cell series_record_note(struct qres_cell payload);
 /* Appends a row. Returns 0, or QRES_E_MEMORY and changes nothing. */
 int series_record_put(struct series_record_writer *writer,
                       struct qres_buffer *payload,

@@ -1,0 +1,276 @@
+/*
+ * series_queue.c: the series rows of a stream in the order of their revisions.
+ *
+ * Module: forward/queue. Spec: spec/forwarding.md 1. A segment is sorted by
+ * key, so each window that overlaps it decodes all of it. Its size limit bounds
+ * that repetition, and the time for a backlog is therefore linear.
+ *
+ * Rows are not merged here. That would move values to a later position only
+ * within this window, and a restart in between would skip them.
+ */
+#include <stdlib.h>
+
+#include "queue_kinds.h"
+#include "segment_reader.h"
+#include "shared_log.h"
+
+#define ORDER(a, b) (((a) > (b)) - ((a) < (b)))
+#define READ_TRIES  20 /* while compaction replaces segments */
+
+struct copied_record {
+    uint32_t queue;
+    uint64_t position;
+    size_t offset; /* in `payloads` */
+    size_t size;
+};
+
+static size_t count_records(const struct forward_queues *queues) {
+    return queues->records.size / sizeof(struct copied_record);
+}
+
+static const struct copied_record *
+record_at(const struct forward_queues *queues, size_t index) {
+    return (const struct copied_record *)(const void *)queues->records.data +
+           index;
+}
+
+static bool is_last_of_queue(const struct forward_queues *queues,
+                             size_t index) {
+    return index + 1 == count_records(queues) ||
+           record_at(queues, index + 1)->queue !=
+               record_at(queues, index)->queue;
+}
+
+static int read_record(const struct forward_queues *queues, size_t index,
+                       series_row_put *put, void *context,
+                       struct fault *fault) {
+    const struct copied_record *record = record_at(queues, index);
+    const struct qres_cell payload = {queues->payloads.data + record->offset,
+                                      record->size};
+
+    return series_record_read(payload, record->position, put, context, fault);
+}
+
+/* ---- the logs ----------------------------------------------------------- */
+
+static int copy_record(void *context, const struct shared_log_record *record,
+                       struct fault *fault) {
+    struct forward_queues *queues = context;
+    const struct copied_record copy = {
+        forward_cursor_add(&queues->cursor, record->name, FORWARD_SERIES_QUEUE),
+        record->position, queues->payloads.size, record->payload.size};
+
+    return copy.queue != NAME_NONE &&
+                   qres_buffer_put(&queues->payloads, record->payload.text,
+                                   copy.size) == QRES_OK &&
+                   qres_buffer_put(&queues->records, &copy, sizeof copy) ==
+                       QRES_OK
+               ? QRES_OK
+               : fault_code(fault, QRES_E_MEMORY);
+}
+
+static int compare_records(const void *left, const void *right) {
+    const struct copied_record *a = left;
+    const struct copied_record *b = right;
+
+    return a->queue != b->queue ? ORDER(a->queue, b->queue)
+                                : ORDER(a->position, b->position);
+}
+
+static int raise_end(void *context, const struct series_row *row,
+                     struct fault *fault) {
+    struct queue_mark *mark = context;
+
+    (void)fault;
+    mark->end = row->sequence < mark->end ? mark->end : row->sequence + 1;
+    return QRES_OK;
+}
+
+int series_queue_read_logs(struct forward_queues *queues, struct fault *fault) {
+    struct shared_log_selection selection = {.kind = SHARED_LOG_SERIES};
+    int result;
+
+    queues->records.size = queues->payloads.size = 0;
+    result = shared_log_select(queues->state, &selection, copy_record, queues,
+                               fault);
+    if (count_records(queues) != 0) {
+        qsort(queues->records.data, count_records(queues),
+              sizeof(struct copied_record), compare_records);
+    }
+    for (size_t i = 0; i < count_records(queues) && result == QRES_OK; i++) {
+        if (is_last_of_queue(queues, i)) {
+            struct forward_queue *queue =
+                forward_cursor_at(&queues->cursor, record_at(queues, i)->queue);
+
+            result = read_record(queues, i, raise_end, &queue->mark, fault);
+        }
+    }
+    return result;
+}
+
+/* ---- a window ----------------------------------------------------------- */
+
+struct window_read {
+    struct forward_window *window;
+    struct segment_list list;
+    struct qres_buffer damaged; /* struct segment */
+};
+
+static bool is_in_window(void *context, const struct series_row *head) {
+    const struct forward_window *window = context;
+
+    return head->revision >= window->first && head->revision < window->end;
+}
+
+static void shrink(struct forward_window *window) {
+    while (row_set_size(&window->rows.set) > window->size_max &&
+           window->end - window->first > 1) {
+        window->end -= (window->end - window->first + 2) / 4;
+        row_set_filter(&window->rows.set, is_in_window, window);
+    }
+}
+
+static uint64_t count_overlap(const struct forward_window *window,
+                              const struct segment *segment) {
+    uint64_t first = segment->first_sequence > window->first
+                         ? segment->first_sequence
+                         : window->first;
+    uint64_t end = segment->end_sequence < window->end ? segment->end_sequence
+                                                       : window->end;
+
+    return first < end ? end - first : 0;
+}
+
+static int read_groups(struct forward_window *window,
+                       struct segment_reader *reader, struct fault *fault) {
+    const struct segment_summary *summary = &reader->summary;
+    const struct group_summary *groups = (const void *)summary->groups.data;
+    const struct segment_selection selection = {.numbers = &window->rows.fields,
+                                                .keeps = is_in_window,
+                                                .context = window};
+
+    for (uint32_t i = 0; i < summary->fields.count; i++) {
+        if (name_table_add(&window->rows.fields,
+                           name_table_at(&summary->fields, i)) == NAME_NONE) {
+            return fault_code(fault, QRES_E_MEMORY);
+        }
+    }
+    /* The row groups after a damaged one are still sent. */
+    for (size_t i = 0; i < summary->groups.size / sizeof *groups; i++) {
+        struct fault own = {0};
+
+        if (segment_reader_group(reader, &groups[i], &selection,
+                                 &window->rows.set, &own) != QRES_OK) {
+            *fault = own;
+            if (!queue_is_damage(own.result)) {
+                break;
+            }
+        }
+        shrink(window);
+    }
+    return fault->result;
+}
+
+static int read_segment(struct window_read *read, const struct segment *segment,
+                        struct fault *fault) {
+    struct segment_reader reader;
+    struct fault own = {0};
+
+    if (segment_reader_open(&reader, &read->list, segment, &own) == QRES_OK) {
+        (void)read_groups(read->window, &reader, &own);
+    }
+    segment_reader_free(&reader);
+    if (queue_is_damage(own.result)) {
+        read->window->damage = own;
+        return fault_code(
+            fault, qres_buffer_put(&read->damaged, segment, sizeof *segment));
+    }
+    *fault = own;
+    return own.result;
+}
+
+static bool is_stored(const struct segment_list *list,
+                      const struct series_row *row) {
+    return row->sequence < list->end_sequence &&
+           row->sequence <
+               segment_list_stored(list, segment_month(segment_day(
+                                             series_seconds(row->time_ns))));
+}
+
+static int add_logged(void *context, const struct series_row *row,
+                      struct fault *fault) {
+    struct window_read *read = context;
+
+    return is_in_window(read->window, row) && !is_stored(&read->list, row)
+               ? fault_code(fault, forward_rows_add(&read->window->rows, row))
+               : QRES_OK;
+}
+
+static int read_logged(const struct forward_queues *queues, uint32_t number,
+                       struct window_read *read, struct fault *fault) {
+    int result = QRES_OK;
+
+    for (size_t i = 0; i < count_records(queues) && result == QRES_OK; i++) {
+        const struct copied_record *record = record_at(queues, i);
+
+        if (record->queue == number && record->position < read->window->end &&
+            (is_last_of_queue(queues, i) ||
+             record[1].position > read->window->first)) {
+            result = read_record(queues, i, add_logged, read, fault);
+            shrink(read->window);
+        }
+    }
+    return result;
+}
+
+static int read_once(const struct forward_queues *queues, uint32_t number,
+                     struct forward_window *window, struct fault *fault) {
+    struct window_read read = {.window = window};
+    const struct segment *damaged;
+    char stream[STREAM_NAME_SIZE];
+    int result;
+
+    (void)forward_cursor_name(&queues->cursor, number, stream);
+    result = segment_list_read(&read.list, queues->state, stream, fault);
+    for (size_t i = 0; i < read.list.count && result == QRES_OK; i++) {
+        if (count_overlap(window, &read.list.segments[i]) != 0) {
+            result = read_segment(&read, &read.list.segments[i], fault);
+        }
+    }
+    if (result == QRES_OK) {
+        result = read_logged(queues, number, &read, fault);
+    }
+    damaged = (const void *)read.damaged.data;
+    window->lost_count = 0;
+    for (size_t i = 0; i < read.damaged.size / sizeof *damaged; i++) {
+        window->lost_count += count_overlap(window, &damaged[i]);
+    }
+    qres_buffer_free(&read.damaged);
+    segment_list_free(&read.list);
+    return result;
+}
+
+static int compare_positions(const void *left, const void *right) {
+    const struct set_row *a = left;
+    const struct set_row *b = right;
+
+    return a->revision != b->revision ? ORDER(a->revision, b->revision)
+                                      : ORDER(a->first_value, b->first_value);
+}
+
+int series_queue_read(const struct forward_queues *queues, uint32_t number,
+                      struct forward_window *window, struct fault *fault) {
+    struct row_set *set = &window->rows.set;
+    int result = QRES_E_FOUND;
+
+    for (unsigned i = 0; i < READ_TRIES && result == QRES_E_FOUND; i++) {
+        *fault = (struct fault){0};
+        row_set_clear(set);
+        result = read_once(queues, number, window, fault);
+    }
+    if (row_set_count(set) != 0) {
+        qsort(set->rows.data, row_set_count(set), sizeof(struct set_row),
+              compare_positions);
+    }
+    return result;
+}

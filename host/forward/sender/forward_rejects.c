@@ -1,0 +1,93 @@
+/*
+ * forward_rejects.c: sets rejected rows aside as line protocol.
+ *
+ * Module: forward/sender.
+ */
+#include "forward_rejects.h"
+
+#include <errno.h>
+#include <inttypes.h>
+#include <stdio.h>
+#include <sys/stat.h>
+
+#include "forward_files.h"
+#include "forward_line.h"
+#include "forward_message.h"
+
+/* Then it replaces FILE.old. Each fits the default max-body of a recorder. */
+#define FILE_SIZE_MAX ((uint64_t)15 << 20)
+
+/* InfluxDB looks for the end of a string or an escape even in a comment. */
+static void put_comment(struct forward_rejects *rejects, const char *text) {
+    char line[2 * FORWARD_PROBLEM_SIZE];
+
+    (void)snprintf(line, sizeof line, "# %s\n", text);
+    for (const char *at = line; *at != '\0'; at++) {
+        rejects->lacks_memory |=
+            qres_buffer_put(&rejects->text, *at == '"' ? "'" : at,
+                            *at != '\\') != QRES_OK;
+    }
+}
+
+void forward_rejects_add(struct forward_rejects *rejects,
+                         struct qres_cell measurement,
+                         const struct series_row *row, const char *reason) {
+    struct fault fault = {0};
+
+    rejects->count++;
+    if (strcmp(rejects->reason, reason) != 0) {
+        (void)snprintf(rejects->reason, sizeof rejects->reason, "%s", reason);
+        put_comment(rejects, rejects->reason);
+    }
+    if (forward_line_put(measurement, row, &rejects->text, &fault) != QRES_OK) {
+        char name[FORWARD_TEXT_SIZE];
+        char key[FORWARD_TEXT_SIZE];
+        char text[2 * FORWARD_TEXT_SIZE + 64];
+
+        forward_copy_text(measurement, name);
+        forward_copy_text(row->key, key);
+        (void)snprintf(text, sizeof text, "only in the archive: %s,%s %" PRId64,
+                       name, key, row->time_ns);
+        put_comment(rejects, text);
+    }
+}
+
+static int append(const char *path, struct qres_cell text,
+                  struct fault *fault) {
+    char old[FORWARD_PATH_SIZE + 8];
+    struct stat facts = {0};
+
+    if (stat(path, &facts) != 0 && errno != ENOENT) {
+        return fault_system(fault, "cannot open " FORWARD_REJECTED_FILE);
+    }
+    if (facts.st_size != 0 &&
+        (uint64_t)facts.st_size + text.size > FILE_SIZE_MAX) {
+        (void)snprintf(old, sizeof old, "%s.old", path);
+        if (rename(path, old) != 0) {
+            return fault_system(fault, "cannot rename " FORWARD_REJECTED_FILE);
+        }
+        facts.st_size = 0;
+    }
+    return forward_file_write(path, (uint64_t)facts.st_size, text, fault);
+}
+
+int forward_rejects_save(const struct forward_rejects *rejects,
+                         const struct forward_config *config,
+                         struct forward_report *report, struct fault *fault) {
+    char path[FORWARD_PATH_SIZE];
+
+    if (rejects->count == 0) {
+        return QRES_OK;
+    }
+    if (rejects->lacks_memory) {
+        return fault_code(fault, QRES_E_MEMORY);
+    }
+    forward_path(config->state, config->target->options[FORWARD_URL],
+                 FORWARD_REJECTED_FILE, path);
+    if (append(path, forward_bytes(&rejects->text), fault) != QRES_OK) {
+        return fault->result;
+    }
+    report->rejected += rejects->count;
+    memcpy(report->rejection, rejects->reason, sizeof report->rejection);
+    return QRES_OK;
+}

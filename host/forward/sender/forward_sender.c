@@ -1,0 +1,346 @@
+/*
+ * forward_sender.c: decides when to survey, send, retry and save the cursor.
+ *
+ * Module: forward/sender. Spec: spec/forwarding.md 1.1 and 5. A round sends
+ * each queue up to the end that its survey found.
+ */
+#include "forward_sender.h"
+
+#include <stdio.h>
+#include <time.h>
+#include <unistd.h>
+
+#include "forward_delivery.h"
+
+#define TICK_MS        1000
+#define SURVEY_MAX_MS  60000 /* keeps the backlog current between rounds */
+#define BACKOFF_MIN_MS 1000
+#define BACKOFF_MAX_MS 60000
+#define RECOVERY_MS    10000 /* a round that lasts so long ends a failure */
+/* A crash repeats the rows since the last save; each save wears the flash. */
+#define SAVE_MS        60000
+#define SAVE_ROW_COUNT 100000
+/* The sender of a recorder that crashed needs a moment to exit. */
+#define LOCK_WAIT_MS 5000
+#define LOCK_POLL_MS 20
+
+struct sender {
+    const struct forward_config *config;
+    const char *url;
+    int lock;
+    struct forward_queues queues;
+    struct forward_delivery delivery;
+    uint32_t first_queue; /* of the next round */
+    uint64_t round_ms;    /* when that is due */
+    uint64_t started_ms;  /* of the current round */
+    uint64_t backoff_ms;  /* 0: the last round succeeded */
+    uint64_t saved_ms;
+    uint64_t saved_count; /* of sent rows */
+};
+
+static uint64_t now_ms(void) {
+    struct timespec now = {0};
+
+    (void)clock_gettime(CLOCK_MONOTONIC, &now);
+    return (uint64_t)now.tv_sec * 1000 + (uint64_t)now.tv_nsec / 1000000;
+}
+
+static uint64_t lesser(uint64_t a, uint64_t b) {
+    return a < b ? a : b;
+}
+
+static const struct forward_transport *
+find_transport(const struct forward_target *target, struct fault *fault) {
+    bool is_mqtt = forward_target_url(target).is_mqtt;
+
+#ifdef QRES_HAVE_MOSQUITTO
+    if (is_mqtt) {
+        return &forward_mqtt;
+    }
+#endif
+#ifdef QRES_HAVE_CURL
+    if (!is_mqtt) {
+        return &forward_http;
+    }
+#endif
+    (void)fault_set(
+        fault, QRES_E_FOUND,
+        "this build lacks that protocol; install %s and build again",
+        is_mqtt ? "libmosquitto-dev" : "libcurl4-openssl-dev and zlib1g-dev");
+    return NULL;
+}
+
+int forward_sender_check(const struct forward_target *target,
+                         struct fault *fault) {
+    const struct mqtt_broker server = forward_target_server(target);
+    const char *secret = target->options[FORWARD_SECRET_FILE];
+    struct forward_key key;
+
+    if (find_transport(target, fault) != NULL &&
+        mqtt_broker_check(&server, fault) == QRES_OK && secret != NULL) {
+        (void)forward_key_read(&key, secret, fault);
+    }
+    return fault->result;
+}
+
+/* ---- reports and the cursor --------------------------------------------- */
+
+static void report(struct sender *sender) {
+    sender->delivery.report.backlog =
+        forward_cursor_backlog(&sender->queues.cursor);
+    sender->config->on_report(sender->config->context,
+                              &sender->delivery.report);
+}
+
+static void set_problem(struct sender *sender, const char *text) {
+    (void)snprintf(sender->delivery.report.problem, FORWARD_PROBLEM_SIZE, "%s",
+                   text);
+}
+
+static int save(struct sender *sender, struct fault *fault) {
+    sender->saved_ms = now_ms();
+    sender->saved_count = sender->delivery.report.sent;
+    return forward_cursor_save(&sender->queues.cursor, sender->config->state,
+                               sender->url, fault);
+}
+
+/* Sending continues if the disk is full, because that allows deleting rows. */
+static void save_if_due(struct sender *sender) {
+    if (now_ms() - sender->saved_ms >= SAVE_MS ||
+        sender->delivery.report.sent - sender->saved_count >= SAVE_ROW_COUNT) {
+        (void)save(sender, &sender->queues.problem);
+    }
+}
+
+/* Starts the epochs of all queues that need one, so that they share a sync. */
+static int start_epochs(struct sender *sender, struct fault *fault) {
+    const struct forward_cursor *cursor = &sender->queues.cursor;
+
+    for (uint32_t i = 0; i < cursor->names.count; i++) {
+        struct queue_mark *mark = &forward_cursor_at(cursor, i)->mark;
+
+        if (mark->epoch == 0 && mark->position < mark->end &&
+            forward_random(&mark->epoch, fault) != QRES_OK) {
+            return fault->result;
+        }
+    }
+    return save(sender, fault);
+}
+
+/* ---- a round ------------------------------------------------------------ */
+
+static bool send_window(struct sender *sender, struct forward_source *source) {
+    struct forward_delivery *delivery = &sender->delivery;
+    const struct forward_window *window = source->window;
+    uint64_t rejected = delivery->report.rejected;
+
+    while (source->mark->position < window->end) {
+        if (forward_must_stop(sender->config) ||
+            !forward_delivery_greet(delivery) ||
+            !forward_delivery_send(delivery, source)) {
+            return false;
+        }
+        if (delivery->report.rejected != rejected) { /* set them aside once */
+            rejected = delivery->report.rejected;
+            (void)save(sender, &sender->queues.problem);
+        }
+        if (now_ms() - sender->started_ms >= RECOVERY_MS) {
+            set_problem(sender, sender->queues.problem.reason);
+        }
+        save_if_due(sender);
+        report(sender);
+    }
+    if (window->lost_count != 0) {
+        delivery->report.dropped += window->lost_count;
+        (void)snprintf(delivery->report.damage, FORWARD_PROBLEM_SIZE, "%s",
+                       window->damage.reason);
+    }
+    return true;
+}
+
+/* False if the target failed. A queue that cannot be read holds up no other. */
+static bool send_queue(struct sender *sender, uint32_t number) {
+    struct forward_queues *queues = &sender->queues;
+    struct forward_queue *queue = forward_cursor_at(&queues->cursor, number);
+    struct queue_mark *mark = &queue->mark;
+    char stream[STREAM_NAME_SIZE];
+    char name[STREAM_NAME_SIZE];
+    struct qres_cell measurement = {(const uint8_t *)name, 0};
+    struct fault fault = {0};
+    bool is_up = true;
+
+    (void)forward_cursor_name(&queues->cursor, number, stream);
+    measurement.size = stream_name_unescape(stream, name);
+    while (is_up && fault.result == QRES_OK && mark->position < mark->end) {
+        struct forward_window window = {.first = mark->position,
+                                        .end = mark->limit != 0 ? mark->limit
+                                                                : mark->end,
+                                        .size_max = FORWARD_WINDOW_SIZE};
+        struct forward_source source = {measurement, &window, mark, 0};
+
+        if (((mark->epoch != 0 && mark->epoch == queue->saved.epoch) ||
+             start_epochs(sender, &fault) == QRES_OK) &&
+            forward_queues_read(queues, number, &window, &fault) == QRES_OK) {
+            is_up = send_window(sender, &source);
+        }
+        forward_rows_free(&window.rows);
+        if (mark->limit != 0 && mark->position == mark->limit) {
+            mark->epoch = mark->limit = 0;
+        }
+    }
+    if (fault.result != QRES_OK) {
+        (void)fault_set(&queues->problem, fault.result, "%.60s: %s", stream,
+                        fault.reason);
+    }
+    return is_up;
+}
+
+/*
+ * After a failure the next queue goes first, in case the stream is the cause.
+ */
+static bool send_queues(struct sender *sender) {
+    uint32_t count = sender->queues.cursor.names.count;
+
+    sender->delivery.knows_relay = false;
+    if (!forward_delivery_greet(&sender->delivery)) {
+        return false;
+    }
+    for (uint32_t i = 0; i < count; i++) {
+        uint32_t number = (sender->first_queue + i) % count;
+
+        if (!send_queue(sender, number)) {
+            sender->first_queue = number + 1;
+            return false;
+        }
+    }
+    sender->first_queue = 0;
+    return true;
+}
+
+/* The random part keeps gateways from returning all at once after an outage. */
+static void back_off(struct sender *sender, bool has_progressed) {
+    uint64_t interval_ms = sender->config->interval_ms;
+    uint64_t asked_ms = sender->delivery.answer.retry_after_ms;
+    struct fault ignored = {0};
+    uint64_t delay_ms = 0;
+
+    sender->backoff_ms =
+        sender->backoff_ms == 0 || has_progressed
+            ? lesser(interval_ms, BACKOFF_MIN_MS)
+            : lesser(2 * sender->backoff_ms, interval_ms > BACKOFF_MAX_MS
+                                                 ? interval_ms
+                                                 : BACKOFF_MAX_MS);
+    (void)forward_random(&delay_ms, &ignored);
+    delay_ms = sender->backoff_ms - delay_ms % (sender->backoff_ms / 2 + 1);
+    sender->round_ms = now_ms() + (asked_ms > delay_ms ? asked_ms : delay_ms);
+}
+
+static void run_round(struct sender *sender) {
+    struct forward_delivery *delivery = &sender->delivery;
+    uint64_t backlog = forward_cursor_backlog(&sender->queues.cursor);
+
+    sender->started_ms = now_ms();
+    sender->round_ms = sender->started_ms + sender->config->interval_ms;
+    if (send_queues(sender)) {
+        sender->backoff_ms = 0;
+        set_problem(sender, sender->queues.problem.reason);
+    } else if (!forward_must_stop(sender->config)) {
+        delivery->is_greeted = false;
+        delivery->report.failures++;
+        set_problem(sender, delivery->answer.text);
+        back_off(sender,
+                 forward_cursor_backlog(&sender->queues.cursor) < backlog);
+    }
+}
+
+static void survey_and_send(struct sender *sender, bool is_last) {
+    struct fault fault = {0};
+
+    if (forward_queues_survey(&sender->queues, &fault) != QRES_OK) {
+        set_problem(sender, fault.reason);
+        sender->round_ms = now_ms() + sender->config->interval_ms;
+    } else if (is_last || now_ms() >= sender->round_ms) {
+        report(sender);
+        run_round(sender);
+    }
+    forward_queues_rest(&sender->queues);
+    save_if_due(sender);
+    report(sender);
+}
+
+/* ---- life cycle --------------------------------------------------------- */
+
+static enum forward_command wait_for_turn(struct sender *sender) {
+    const struct forward_config *config = sender->config;
+    uint64_t due_ms =
+        lesser(sender->round_ms,
+               now_ms() + lesser(config->interval_ms, SURVEY_MAX_MS));
+    enum forward_command command = config->wait(config->context, 0);
+
+    for (uint64_t at_ms = now_ms();
+         command == FORWARD_CONTINUE && at_ms < due_ms; at_ms = now_ms()) {
+        if (sender->delivery.transport->tick != NULL) {
+            sender->delivery.transport->tick(sender->delivery.link);
+        }
+        command =
+            config->wait(config->context, (int)lesser(due_ms - at_ms, TICK_MS));
+    }
+    return command;
+}
+
+static int open_cursor(struct sender *sender, struct fault *fault) {
+    const struct forward_config *config = sender->config;
+    uint64_t deadline_ms = now_ms() + LOCK_WAIT_MS;
+    char path[FORWARD_PATH_SIZE];
+
+    forward_path(config->state, sender->url, "lock", path);
+    do {
+        *fault = (struct fault){0};
+        sender->lock = forward_file_lock(path, false, fault);
+    } while (sender->lock == QRES_E_STATE && now_ms() < deadline_ms &&
+             config->wait(config->context, LOCK_POLL_MS) != FORWARD_STOP);
+    if (sender->lock < 0 ||
+        forward_cursor_load(&sender->queues.cursor, config->state, sender->url,
+                            fault) != QRES_OK) {
+        return fault->result;
+    }
+    forward_queues_seal(&sender->queues);
+    (void)save(sender, &sender->queues.problem);
+    report(sender);
+    return QRES_OK;
+}
+
+void forward_sender_run(const struct forward_config *config) {
+    struct fault fault = {0};
+    const struct forward_transport *transport =
+        find_transport(config->target, &fault);
+    struct sender sender = {
+        .config = config,
+        .url = config->target->options[FORWARD_URL],
+        .lock = -1,
+        .queues.state = config->state,
+        .delivery = {.config = config, .transport = transport}};
+
+    if (transport != NULL && open_cursor(&sender, &fault) == QRES_OK &&
+        forward_random(&sender.delivery.session, &fault) == QRES_OK &&
+        transport->open(&sender.delivery.link, config, &fault) == QRES_OK) {
+        enum forward_command command = FORWARD_CONTINUE;
+
+        while (command == FORWARD_CONTINUE &&
+               (command = wait_for_turn(&sender)) != FORWARD_STOP) {
+            survey_and_send(&sender, command == FORWARD_FINISH);
+        }
+        (void)save(&sender, &fault);
+    }
+    if (fault.result != QRES_OK) {
+        set_problem(&sender, fault.reason);
+        report(&sender);
+    }
+    if (sender.lock >= 0) {
+        (void)close(sender.lock);
+    }
+    if (transport != NULL) {
+        transport->close(sender.delivery.link);
+    }
+    forward_cursor_free(&sender.queues.cursor);
+}

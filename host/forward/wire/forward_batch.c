@@ -1,0 +1,422 @@
+/*
+ * forward_batch.c: compresses the rows of a batch, column by column.
+ *
+ * Module: forward/wire. Spec: spec/forwarding.md 3.
+ */
+#include "forward_batch.h"
+
+#include <math.h>
+#include <stdlib.h>
+
+#include "forward_group.h"
+#include "shared_log.h"
+#include "text_coder.h"
+
+#define CELL_COUNT_MAX ((size_t)1 << 18) /* part of the format */
+
+enum { KEY_ROW_COUNT, KEY_FIRST_TIME, KEY_COLUMN_COUNT };
+enum { ROW_TIME_STEP, ROW_OWN_TIME, ROW_VALUES };
+
+struct value_column {
+    uint32_t field;
+    uint8_t type; /* enum series_type */
+    int64_t null; /* a cell that no value has */
+};
+
+/* What both directions know about a batch. */
+struct layout {
+    size_t row_count;
+    size_t key_count;
+    size_t column_count;
+    size_t string_count;
+    struct value_column *columns;
+    struct forward_group keys;
+    struct forward_group rows;
+};
+
+static enum qres_type page_type_of(uint8_t type) {
+    return type == SERIES_FLOAT ? QRES_TYPE_F64 : QRES_TYPE_I64;
+}
+
+static int allocate_layout(struct layout *layout) {
+    size_t width = layout->column_count + ROW_VALUES;
+    int result;
+
+    if (layout->column_count == 0 ||
+        layout->row_count > FORWARD_BATCH_ROWS_MAX ||
+        width > QRES_COLUMNS_MAX ||
+        layout->row_count * width > CELL_COUNT_MAX) {
+        return QRES_E_LIMIT;
+    }
+    layout->columns = calloc(layout->column_count, sizeof *layout->columns);
+    result = layout->columns == NULL
+                 ? QRES_E_MEMORY
+                 : forward_group_init(&layout->keys, layout->key_count,
+                                      KEY_COLUMN_COUNT);
+    return result == QRES_OK
+               ? forward_group_init(&layout->rows, layout->row_count,
+                                    (uint32_t)width)
+               : result;
+}
+
+static void free_layout(struct layout *layout) {
+    free(layout->columns);
+    forward_group_free(&layout->keys);
+    forward_group_free(&layout->rows);
+}
+
+/* ---- encoding ----------------------------------------------------------- */
+
+struct encoder {
+    const struct forward_rows *source;
+    struct layout layout;
+    uint32_t (*numbers)[SERIES_TYPE_COUNT]; /* by field: 1 + its column, or 0 */
+    bool *is_present;                       /* column after column */
+    struct name_table strings;
+};
+
+static bool starts_key(const struct set_row *rows, size_t index) {
+    return index == 0 || rows[index].key != rows[index - 1].key;
+}
+
+static int plan_columns(struct encoder *encoder) {
+    const struct row_set *set = &encoder->source->set;
+    const struct set_row *rows = row_set_rows(set);
+    struct layout *layout = &encoder->layout;
+
+    encoder->numbers = calloc((size_t)encoder->source->fields.count + 1,
+                              sizeof *encoder->numbers);
+    if (encoder->numbers == NULL) {
+        return QRES_E_MEMORY;
+    }
+    layout->row_count = row_set_count(set);
+    for (size_t i = 0; i < layout->row_count; i++) {
+        layout->key_count += starts_key(rows, i);
+        for (uint32_t k = 0; k < rows[i].value_count; k++) {
+            const struct set_value *value =
+                &row_set_values(set)[rows[i].first_value + k];
+
+            encoder->numbers[value->field][value->type] = 1;
+        }
+    }
+    for (uint32_t i = 0; i < encoder->source->fields.count; i++) {
+        for (unsigned type = SERIES_FLOAT; type < SERIES_TYPE_COUNT; type++) {
+            if (encoder->numbers[i][type] != 0) {
+                encoder->numbers[i][type] = (uint32_t)++layout->column_count;
+            }
+        }
+    }
+    return allocate_layout(layout);
+}
+
+static void fill_times(struct layout *layout, const struct set_row *rows) {
+    int64_t *steps = forward_group_cells(&layout->rows, ROW_TIME_STEP);
+    size_t key = layout->key_count - 1;
+    int64_t step = 0;
+
+    /* Backwards, so that an ignored step repeats the next and costs nothing. */
+    for (size_t i = layout->row_count; i-- > 0;) {
+        forward_group_cells(&layout->keys, KEY_ROW_COUNT)[key]++;
+        if (starts_key(rows, i)) {
+            forward_group_cells(&layout->keys, KEY_FIRST_TIME)[key--] =
+                rows[i].time_ns;
+        } else {
+            step = qres_sub64_wrap(rows[i].time_ns, rows[i - 1].time_ns);
+        }
+        steps[i] = step;
+        forward_group_cells(&layout->rows, ROW_OWN_TIME)[i] =
+            rows[i].has_own_time;
+    }
+}
+
+static int fill_row(struct encoder *encoder, size_t index) {
+    const struct row_set *set = &encoder->source->set;
+    const struct set_row *row = &row_set_rows(set)[index];
+    struct layout *layout = &encoder->layout;
+
+    for (uint32_t i = 0; i < row->value_count; i++) {
+        const struct set_value *value =
+            &row_set_values(set)[row->first_value + i];
+        uint32_t column = encoder->numbers[value->field][value->type] - 1;
+        int64_t cell = qres_int64(value->bits);
+
+        if (value->type == SERIES_STRING) {
+            cell = name_table_add(&encoder->strings,
+                                  row_set_value(set, value).text);
+            if (cell == NAME_NONE) {
+                return QRES_E_MEMORY;
+            }
+        }
+        layout->columns[column] =
+            (struct value_column){value->field, value->type, 0};
+        forward_group_cells(&layout->rows, ROW_VALUES + column)[index] = cell;
+        encoder->is_present[column * layout->row_count + index] = true;
+    }
+    return QRES_OK;
+}
+
+/* The null is the first cell from the codec's missing one on that is unused. */
+static void fill_nulls(struct encoder *encoder, uint32_t index) {
+    struct layout *layout = &encoder->layout;
+    struct value_column *column = &layout->columns[index];
+    enum qres_type type = page_type_of(column->type);
+    int64_t *cells = forward_group_cells(&layout->rows, ROW_VALUES + index);
+
+    layout->rows.columns[ROW_VALUES + index].type = (uint8_t)type;
+    column->null = qres_type_missing(type);
+    for (size_t i = 0; i < layout->row_count;) {
+        if (cells[i++] == column->null) {
+            column->null++;
+            i = 0;
+        }
+    }
+    for (size_t i = 0; i < layout->row_count; i++) {
+        if (!encoder->is_present[index * layout->row_count + i]) {
+            cells[i] = column->null;
+        }
+    }
+}
+
+static int fill_groups(struct encoder *encoder) {
+    struct layout *layout = &encoder->layout;
+
+    encoder->is_present =
+        calloc(layout->row_count * layout->column_count + 1, sizeof(bool));
+    if (encoder->is_present == NULL) {
+        return QRES_E_MEMORY;
+    }
+    fill_times(layout, row_set_rows(&encoder->source->set));
+    for (size_t i = 0; i < layout->row_count; i++) {
+        if (fill_row(encoder, i) != QRES_OK) {
+            return QRES_E_MEMORY;
+        }
+    }
+    for (uint32_t i = 0; i < layout->column_count; i++) {
+        fill_nulls(encoder, i);
+    }
+    layout->string_count = encoder->strings.count;
+    return QRES_OK;
+}
+
+static int write_texts(const struct encoder *encoder, struct qres_buffer *out) {
+    const struct row_set *set = &encoder->source->set;
+    const struct layout *layout = &encoder->layout;
+    struct qres_cell *texts =
+        calloc(layout->key_count + layout->column_count + layout->string_count,
+               sizeof *texts);
+    struct qres_buffer page = {0};
+    size_t count = 0;
+    int result;
+
+    if (texts == NULL) {
+        return QRES_E_MEMORY;
+    }
+    for (size_t i = 0; i < layout->row_count; i++) {
+        if (starts_key(row_set_rows(set), i)) {
+            texts[count++] =
+                name_table_at(&set->keys, row_set_rows(set)[i].key);
+        }
+    }
+    for (size_t i = 0; i < layout->column_count; i++) {
+        texts[count++] =
+            name_table_at(&encoder->source->fields, layout->columns[i].field);
+    }
+    for (uint32_t i = 0; i < layout->string_count; i++) {
+        texts[count++] = name_table_at(&encoder->strings, i);
+    }
+    result = qres_text_pack(texts, count, &page);
+    if (result == QRES_OK) {
+        result = forward_put_text(out, forward_bytes(&page));
+    }
+    qres_buffer_free(&page);
+    free(texts);
+    return result;
+}
+
+static int write_batch(struct encoder *encoder, struct qres_buffer *out) {
+    struct layout *layout = &encoder->layout;
+    int result;
+
+    if (qres_buffer_varint(out, layout->row_count) != QRES_OK ||
+        qres_buffer_varint(out, layout->key_count) != QRES_OK ||
+        qres_buffer_varint(out, layout->column_count) != QRES_OK ||
+        qres_buffer_varint(out, layout->string_count) != QRES_OK ||
+        write_texts(encoder, out) != QRES_OK) {
+        return QRES_E_MEMORY;
+    }
+    for (size_t i = 0; i < layout->column_count; i++) {
+        const struct value_column *column = &layout->columns[i];
+        int64_t missing = qres_type_missing(page_type_of(column->type));
+
+        if (qres_buffer_put(out, &column->type, 1) != QRES_OK ||
+            qres_buffer_varint(out, (uint64_t)(column->null ^ missing)) !=
+                QRES_OK) {
+            return QRES_E_MEMORY;
+        }
+    }
+    result = forward_group_write(&layout->keys, out);
+    return result == QRES_OK ? forward_group_write(&layout->rows, out) : result;
+}
+
+int forward_batch_encode(const struct forward_rows *rows,
+                         struct qres_buffer *out) {
+    struct encoder encoder = {.source = rows};
+    int result = plan_columns(&encoder);
+
+    if (result == QRES_OK) {
+        result = fill_groups(&encoder);
+    }
+    if (result == QRES_OK) {
+        result = write_batch(&encoder, out);
+    }
+    free_layout(&encoder.layout);
+    free(encoder.numbers);
+    free(encoder.is_present);
+    name_table_free(&encoder.strings);
+    return result;
+}
+
+/* ---- decoding ----------------------------------------------------------- */
+
+struct decoder {
+    struct forward_rows *target;
+    struct layout layout;
+    struct qres_buffer text;
+    struct qres_buffer ends; /* uint32_t: of the keys, names and strings */
+};
+
+static struct qres_cell text_at(const struct decoder *decoder, size_t index) {
+    const uint32_t *ends = (const void *)decoder->ends.data;
+    uint32_t start = index == 0 ? 0 : ends[index - 1];
+
+    return ends[index] == start ? forward_text("")
+                                : (struct qres_cell){decoder->text.data + start,
+                                                     ends[index] - start};
+}
+
+static int read_columns(struct decoder *decoder, struct qres_reader *in) {
+    struct layout *layout = &decoder->layout;
+    const struct qres_cell page = forward_take_text(in);
+    int result = qres_text_unpack(page.text, page.size,
+                                  layout->key_count + layout->column_count +
+                                      layout->string_count,
+                                  &decoder->text, &decoder->ends);
+
+    for (size_t i = 0; i < layout->column_count && result == QRES_OK; i++) {
+        struct value_column *column = &layout->columns[i];
+
+        column->type = qres_reader_u8(in);
+        column->null = qres_int64(qres_reader_varint(in)) ^
+                       qres_type_missing(page_type_of(column->type));
+        column->field = name_table_add(&decoder->target->fields,
+                                       text_at(decoder, layout->key_count + i));
+        if (column->field == NAME_NONE) {
+            return QRES_E_MEMORY;
+        }
+        if (column->type == SERIES_NULL || column->type >= SERIES_TYPE_COUNT) {
+            return QRES_E_DATA;
+        }
+    }
+    return result;
+}
+
+static int read_batch(struct decoder *decoder, struct qres_reader *in) {
+    struct layout *layout = &decoder->layout;
+    int result;
+
+    layout->row_count = qres_reader_size(in, FORWARD_BATCH_ROWS_MAX);
+    layout->key_count = qres_reader_size(in, layout->row_count);
+    layout->column_count = qres_reader_size(in, QRES_COLUMNS_MAX);
+    layout->string_count =
+        qres_reader_size(in, layout->row_count * layout->column_count);
+    if (in->error != QRES_OK) {
+        return QRES_E_DATA;
+    }
+    result = allocate_layout(layout);
+    if (result == QRES_OK) {
+        result = read_columns(decoder, in);
+    }
+    if (result == QRES_OK) {
+        result = forward_group_read(&layout->keys, in);
+    }
+    return result == QRES_OK ? forward_group_read(&layout->rows, in) : result;
+}
+
+static int add_value(struct decoder *decoder, const struct value_column *column,
+                     int64_t cell) {
+    const struct layout *layout = &decoder->layout;
+    struct row_set *set = &decoder->target->set;
+    struct series_value value = {.type = (enum series_type)column->type,
+                                 .integer = cell};
+
+    if (cell == column->null) {
+        return QRES_OK;
+    }
+    if ((value.type == SERIES_FLOAT && isnan(value.real)) ||
+        (value.type == SERIES_BOOLEAN && value.natural > 1) ||
+        (value.type == SERIES_STRING &&
+         value.natural >= layout->string_count) ||
+        set->text.size > SHARED_LOG_PAYLOAD_MAX) {
+        return QRES_E_DATA;
+    }
+    if (value.type == SERIES_STRING) {
+        value.text = text_at(decoder, layout->key_count + layout->column_count +
+                                          (size_t)cell);
+    }
+    return row_set_add_value(set, column->field, &value);
+}
+
+static int add_rows_of_key(struct decoder *decoder, size_t key) {
+    const struct layout *layout = &decoder->layout;
+    const struct forward_group *rows = &layout->rows;
+    size_t first = row_set_count(&decoder->target->set);
+    uint64_t count =
+        (uint64_t)forward_group_cells(&layout->keys, KEY_ROW_COUNT)[key];
+    struct series_row head = {
+        .time_ns = forward_group_cells(&layout->keys, KEY_FIRST_TIME)[key],
+        .key = text_at(decoder, key)};
+    int result = QRES_OK;
+
+    if (count > layout->row_count - first || head.key.size > SERIES_KEY_MAX) {
+        return QRES_E_DATA;
+    }
+    for (size_t i = first; i < first + count && result == QRES_OK; i++) {
+        if (i != first) {
+            head.time_ns = qres_add64_wrap(
+                head.time_ns, forward_group_cells(rows, ROW_TIME_STEP)[i]);
+        }
+        head.has_own_time = forward_group_cells(rows, ROW_OWN_TIME)[i] != 0;
+        result = head.time_ns == INT64_MIN
+                     ? QRES_E_DATA
+                     : row_set_add(&decoder->target->set, &head);
+        for (uint32_t k = 0; k < layout->column_count && result == QRES_OK;
+             k++) {
+            result = add_value(decoder, &layout->columns[k],
+                               forward_group_cells(rows, ROW_VALUES + k)[i]);
+        }
+    }
+    return result;
+}
+
+int forward_batch_decode(struct qres_cell bytes, struct forward_rows *rows) {
+    struct decoder decoder = {.target = rows};
+    struct qres_reader in;
+    int result;
+
+    QRES_ASSERT(row_set_count(&rows->set) == 0);
+    qres_reader_init(&in, bytes.text, bytes.size);
+    result = read_batch(&decoder, &in);
+    for (size_t i = 0; i < decoder.layout.key_count && result == QRES_OK; i++) {
+        result = add_rows_of_key(&decoder, i);
+    }
+    if (result != QRES_E_MEMORY &&
+        (result != QRES_OK || in.error != QRES_OK ||
+         in.position != bytes.size ||
+         row_set_count(&rows->set) != decoder.layout.row_count)) {
+        result = QRES_E_DATA;
+    }
+    free_layout(&decoder.layout);
+    qres_buffer_free(&decoder.text);
+    qres_buffer_free(&decoder.ends);
+    return result;
+}

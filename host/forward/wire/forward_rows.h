@@ -1,0 +1,60 @@
+/*
+ * forward_rows.h: rows on their way to a target, and their `site` tag.
+ *
+ * Module: forward/wire. Spec: spec/forwarding.md 1.2.
+ */
+#ifndef QRES_FORWARD_ROWS_H
+#define QRES_FORWARD_ROWS_H
+
+#include <string.h>
+
+#include "row_set.h"
+#include "series_builder.h"
+#include "series_record.h"
+
+#define FORWARD_SITE_SIZE 64 /* with a NUL byte */
+
+/* Zeroed is empty. The revision of a row is its position in its queue. */
+struct forward_rows {
+    struct row_set set;
+    struct name_table fields;
+};
+
+/* The payload of one record of a receiver's log. */
+struct forward_record {
+    struct qres_buffer payload;
+    struct series_record_writer writer;
+};
+
+static inline struct qres_cell forward_text(const char *text) {
+    return (struct qres_cell){(const uint8_t *)text, strlen(text)};
+}
+
+static inline struct qres_cell forward_bytes(const struct qres_buffer *buffer) {
+    return (struct qres_cell){buffer->data, buffer->size};
+}
+
+bool forward_site_is_valid(struct qres_cell site);
+/* How many levels of the key's `site` tag are `site`. */
+unsigned forward_site_count(struct qres_cell key, const char *site);
+
+/* Copies a row without its nulls. Returns 0 or QRES_E_MEMORY. */
+int forward_rows_add(struct forward_rows *rows, const struct series_row *row);
+/* Adds a value to the last row. Returns 0 or QRES_E_MEMORY. */
+int forward_rows_add_value(struct forward_rows *rows, struct qres_cell name,
+                           const struct series_value *value);
+/* Builds a row as the target stores it. Returns as series_builder_finish(). */
+int forward_rows_tagged(const struct forward_rows *rows, size_t index,
+                        const char *site, struct series_builder *builder,
+                        struct series_row *row, struct fault *fault);
+/*
+ * Fills a zeroed record with a note and all rows, tagged. Returns as above, or
+ * QRES_E_LIMIT if they do not fit. The caller frees the payload in any case.
+ */
+int forward_rows_record(const struct forward_rows *rows, const char *site,
+                        struct qres_cell note, struct forward_record *record,
+                        struct fault *fault);
+/* Leaves it empty. */
+void forward_rows_free(struct forward_rows *rows);
+
+#endif

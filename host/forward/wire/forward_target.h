@@ -1,0 +1,47 @@
+/*
+ * forward_target.h: the URL of a target, and the files needed to reach it.
+ *
+ * Module: forward/wire. A valid URL contains no credential, so it may be
+ * logged. No error message repeats an invalid one.
+ */
+#ifndef QRES_FORWARD_TARGET_H
+#define QRES_FORWARD_TARGET_H
+
+#include "mqtt_broker.h"
+
+#define FORWARD_URL_MAX       512 /* bytes, also of a topic */
+#define FORWARD_TOPIC_SIZE    (FORWARD_URL_MAX + 80) /* with level and site */
+#define FORWARD_TOPIC_DEFAULT "qres"
+
+/* The settings of a target, which are NULL unless they were given. */
+enum forward_option {
+    FORWARD_URL,
+    FORWARD_INTERVAL,
+    FORWARD_CREDENTIALS_FILE,
+    FORWARD_CA_FILE,
+    FORWARD_CERT_FILE,
+    FORWARD_KEY_FILE,
+    FORWARD_SECRET_FILE,
+    FORWARD_OPTION_COUNT
+};
+
+struct forward_target {
+    char *options[FORWARD_OPTION_COUNT];
+};
+
+struct forward_url {
+    bool is_mqtt;
+    struct mqtt_url server; /* also of HTTP */
+    /* The topic, or the complete URL to post to. */
+    char place[FORWARD_URL_MAX + 32];
+};
+
+/* Returns 0 or QRES_E_ARG. */
+int forward_url_parse(struct forward_url *url, const char *text,
+                      struct fault *fault);
+/* The URL of a target, which must be valid. */
+struct forward_url forward_target_url(const struct forward_target *target);
+/* Its server and files, for either protocol. It points into the target. */
+struct mqtt_broker forward_target_server(const struct forward_target *target);
+
+#endif

@@ -1,0 +1,172 @@
+/*
+ * settings_forward.c: the settings of forwarding and of receiving.
+ *
+ * Module: recorder/config.
+ */
+#include "settings_forward.h"
+
+#include <stdlib.h>
+
+#include "forward_rows.h"
+#include "mqtt_topic.h"
+
+#define HTTP_INTERVAL_DEFAULT "10s"
+#define MQTT_INTERVAL_DEFAULT "1m" /* larger batches compress better */
+
+static bool refuse(char reason[REASON_SIZE], const char *subject,
+                   const char *problem) {
+    (void)snprintf(reason, REASON_SIZE, "%s: %s", subject, problem);
+    return false;
+}
+
+static bool add_target(struct forward_settings *forward, const char *url,
+                       char reason[REASON_SIZE]) {
+    struct fault fault = {0};
+    struct forward_url parsed;
+
+    if (forward_url_parse(&parsed, url, &fault) != QRES_OK) {
+        return refuse(reason, "invalid forward URL", fault.reason);
+    }
+    for (size_t i = 0; i < forward->count; i++) {
+        if (strcmp(forward->targets[i].options[FORWARD_URL], url) == 0) {
+            return setting_refuse(reason, "duplicate forward URL", url,
+                                  "set it only once");
+        }
+    }
+    if (forward->count == FORWARD_TARGETS_MAX) {
+        return setting_refuse(reason, "cannot forward to", url,
+                              "the limit is 8 targets");
+    }
+    return setting_put_text(
+               &forward->targets[forward->count].options[FORWARD_URL],
+               "forward", url, reason) &&
+           ++forward->count != 0;
+}
+
+static bool add_option(struct forward_settings *forward,
+                       const struct setting_key *key, const char *value,
+                       char reason[REASON_SIZE]) {
+    char **option;
+
+    if (forward->count == 0) {
+        return setting_refuse(
+            reason, "misplaced key", key->name,
+            "put it after the forward URL that it applies to");
+    }
+    option = &forward->targets[forward->count - 1].options[key->offset];
+    if (*option != NULL) {
+        return setting_refuse(reason, "duplicate key", key->name,
+                              "set it only once after each forward URL");
+    }
+    if (key->offset == FORWARD_INTERVAL && setting_interval_ms(value) == 0) {
+        return setting_refuse(
+            reason, "invalid forward-interval value", value,
+            "expected an interval from 1ms to 60m, such as 10s or 5m");
+    }
+    return setting_put_text(option, key->name, value, reason);
+}
+
+bool settings_forward_put(const struct setting_key *key, void *target,
+                          const char *value, char reason[REASON_SIZE]) {
+    struct settings *settings = target;
+    struct forward_settings *forward = &settings->forward;
+    bool is_valid = key->offset == FORWARD_URL
+                        ? add_target(forward, value, reason)
+                        : add_option(forward, key, value, reason);
+
+    if (is_valid) {
+        forward->origins[forward->count - 1][key->offset] = settings->origin;
+    }
+    return is_valid;
+}
+
+bool settings_forward_check_site(const char *value, char reason[REASON_SIZE]) {
+    return forward_site_is_valid(forward_text(value)) ||
+           setting_refuse(reason, "invalid site value", value,
+                          "expected 1 to 63 letters, digits, '-', '_' or '.', "
+                          "not starting with '.'");
+}
+
+bool settings_forward_check_topic(const char *value, char reason[REASON_SIZE]) {
+    struct fault fault = {0};
+
+    if (strlen(value) > FORWARD_URL_MAX || strstr(value, "://") != NULL) {
+        return refuse(
+            reason, "invalid receive value",
+            "expected a topic of at most 512 bytes, such as qres; the mqtt "
+            "setting names the broker");
+    }
+    return mqtt_topic_check(value, &fault) == QRES_OK ||
+           setting_refuse(reason, "invalid receive value", value, fault.reason);
+}
+
+/* NULL if there is none. */
+static const char *find_conflict(const struct forward_target *target) {
+    const struct mqtt_broker server = forward_target_server(target);
+    bool is_mqtt = forward_target_url(target).is_mqtt;
+
+    if (is_mqtt != (target->options[FORWARD_SECRET_FILE] != NULL)) {
+        return is_mqtt
+                   ? "MQTT requires forward-secret-file, with the secret of "
+                     "the "
+                     "receiver's receive-secret-file"
+                   : "forward-secret-file applies only to MQTT; for a token or "
+                     "password, set forward-credentials-file";
+    }
+    if ((server.cert_file == NULL) != (server.key_file == NULL)) {
+        return "forward-cert-file and forward-key-file must be set together";
+    }
+    return !server.url.is_secure &&
+                   (server.ca_file != NULL || server.cert_file != NULL)
+               ? "certificates require TLS; use https:// or mqtts://"
+               : NULL;
+}
+
+bool settings_forward_check(const struct settings *settings,
+                            char reason[REASON_SIZE]) {
+    const struct forward_settings *forward = &settings->forward;
+
+    for (size_t i = 0; i < forward->count; i++) {
+        const char *conflict = find_conflict(&forward->targets[i]);
+
+        if (conflict != NULL) {
+            return setting_refuse(reason, "cannot forward to",
+                                  forward->targets[i].options[FORWARD_URL],
+                                  conflict);
+        }
+    }
+    if (forward->receive != NULL && settings->mqtt.url == NULL) {
+        return refuse(reason, "receive requires a broker",
+                      "add --mqtt mqtt://HOST:PORT");
+    }
+    return (forward->receive == NULL) ==
+               (forward->receive_secret_file == NULL) ||
+           refuse(reason, "receive and receive-secret-file",
+                  "set both or neither");
+}
+
+const char *settings_forward_key(enum forward_option option) {
+    const struct setting_key *key = setting_keys;
+
+    while (key->put != settings_forward_put || key->offset != (size_t)option) {
+        key++;
+    }
+    return key->name;
+}
+
+const char *settings_forward_value(const struct forward_target *target,
+                                   enum forward_option option) {
+    if (option == FORWARD_INTERVAL && target->options[option] == NULL) {
+        return forward_target_url(target).is_mqtt ? MQTT_INTERVAL_DEFAULT
+                                                  : HTTP_INTERVAL_DEFAULT;
+    }
+    return target->options[option];
+}
+
+void settings_forward_free(struct settings *settings) {
+    for (size_t i = 0; i < settings->forward.count; i++) {
+        for (unsigned k = 0; k < FORWARD_OPTION_COUNT; k++) {
+            free(settings->forward.targets[i].options[k]);
+        }
+    }
+}
