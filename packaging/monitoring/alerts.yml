@@ -107,3 +107,15 @@ groups:
         labels: {severity: info}
         annotations:
           summary: "{{ $labels.instance }}: the privacy budget for swarm {{ $labels.swarm }} is spent"
+      - alert: QresForwardingDown
+        expr: qres_forward_up == 0
+        for: 30m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }}: cannot forward to {{ $labels.target }}"
+          description: "The rows wait in the archive. /api/status has the reason."
+      - alert: QresRowsNotForwarded
+        expr: increase(qres_forward_rejected_rows_total[1h]) > 0 or increase(qres_forward_dropped_rows_total[1h]) > 0
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }}: rows for {{ $labels.target }} were rejected or dropped"

@@ -97,3 +97,15 @@ tests:
           - {labels: '{alertname="QresCertificateExpiring"}', value: 1}
           - {labels: '{alertname="QresNodeRevoked"}', value: 1}
           - {labels: '{alertname="QresNodeUnhealthy"}', value: 1}
+  - interval: 1m
+    input_series:
+      - {series: 'qres_forward_up{instance="hut", target="a"}', values: '0x99'}
+      - {series: 'qres_forward_dropped_rows_total{instance="hut", target="a"}', values: '0x20 5x79'}
+    promql_expr_test:
+      - expr: 'count(ALERTS{alertstate="firing"}) by (alertname)'
+        eval_time: 10m
+      - expr: 'count(ALERTS{alertstate="firing"}) by (alertname)'
+        eval_time: 70m
+        exp_samples:
+          - {labels: '{alertname="QresForwardingDown"}', value: 1}
+          - {labels: '{alertname="QresRowsNotForwarded"}', value: 1}

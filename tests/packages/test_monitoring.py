@@ -8,6 +8,7 @@ member of a swarm of its own, on ports of this machine that the system chooses.
 from __future__ import annotations
 
 import json
+import os
 import re
 import subprocess
 import sys
@@ -30,15 +31,17 @@ PATIENCE_S = 60  # on a machine that is busy
 def measured() -> set[str]:
     """The names that /metrics explains, and those that follow from a histogram."""
     with tempfile.TemporaryDirectory() as folder:
-        port, = free_ports(1)
+        port, target = free_ports(2)
         subprocess.run([BUILD / "qres", "swarm", "init", "hill", "--nodes", "2",
                         "--contacts", f"127.0.0.1:{port}"], cwd=folder, check=True,
                        capture_output=True)
         log = Path(folder, "log")
         recorder = subprocess.Popen(
             [BUILD / "qresd", "--state", "state", "--stdin", "oven", "--http", "0",
+             "--forward", f"http://127.0.0.1:{target}",
              "--join", "hill/node-01.join", "--listen", f"127.0.0.1:{port}"],
-            cwd=folder, stdin=subprocess.PIPE, stderr=log.open("w"))
+            cwd=folder, stdin=subprocess.PIPE, stderr=log.open("w"),
+            env=dict(os.environ, no_proxy="*"))
         try:
             end = time.monotonic() + PATIENCE_S
             while not (found := re.search(r"listening on (http://\S*)\n",
@@ -50,7 +53,7 @@ def measured() -> set[str]:
                                         timeout=PATIENCE_S) as answer:
                 text = answer.read().decode()
         finally:
-            recorder.kill()
+            recorder.terminate()
             recorder.wait()
     kinds = dict(re.findall(r"^# TYPE (\S+) (\S+)$", text, re.MULTILINE))
     return set(kinds) | {f"{name}_bucket" for name, kind in kinds.items()
