@@ -217,3 +217,16 @@ if(sodium AND http_server)
     COMMAND ${CMAKE_COMMAND} -E env "PATH=${PROJECT_BINARY_DIR}:$ENV{PATH}"
             ${PROJECT_SOURCE_DIR}/examples/python/run_swarm.sh)
 endif()
+if(curl AND mosquitto AND http_server)
+  foreach(name forward forward_databases forward_mqtt)
+    qres_test(daemon.${name} LABELS cli COMMAND ${Python3_EXECUTABLE}
+      ${CMAKE_CURRENT_SOURCE_DIR}/test_${name}.py ${PROJECT_BINARY_DIR})
+  endforeach()
+  qres_test(long.forward.kills LABELS long:forward TIMEOUT 7200
+    COMMAND ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/test_forward.py
+            ${PROJECT_BINARY_DIR} 500 kills_lose_and_duplicate_nothing)
+  qres_test(long.forward.sites LABELS long:forward TIMEOUT 7200
+    COMMAND ${Python3_EXECUTABLE}
+            ${CMAKE_CURRENT_SOURCE_DIR}/test_forward_mqtt.py
+            ${PROJECT_BINARY_DIR} twenty_gateways_survive_restarts)
+endif()

@@ -5,6 +5,7 @@ Usage: test_dask.py TREE QRES. One TAP row a test. QRES_SEEDS adds seeds.
 """
 
 import io
+import os
 import subprocess
 import sys
 import time
@@ -111,9 +112,10 @@ def test_filters_on_dates_clocks_and_categories(directory):
         assert frame["n"].compute().tolist() == [1], name
 
 
-def recorder(directory, stream):
+def recorder(directory, stream, *options):
     return subprocess.Popen(
-        [Path(sys.argv[2]).with_name("qresd"), "--state", directory, "--stdin", stream],
+        [Path(sys.argv[2]).with_name("qresd"), "--state", directory, "--stdin", stream,
+         *options], env=dict(os.environ, no_proxy="*"),
         stdin=subprocess.PIPE, stderr=subprocess.DEVNULL, text=True)
 
 
@@ -154,6 +156,24 @@ def test_series_of_a_running_recorder(directory):
     part = qres.read_dask(directory / "archive/air", ["n"], start="2025-02-02",
                           stop="2025-02-03", filters=[("room", "==", "r0")])
     assert part.npartitions == 1 and list(computed(part)["n"]) == [*range(768, 792, 3)]
+
+
+def test_central_archive_of_several_sites(directory):
+    with subprocess.Popen(
+            [Path(sys.argv[2]).with_name("qresd"), "--state", directory, "--http", "0",
+             "--influx", "yes"], stderr=subprocess.PIPE, text=True) as central:
+        try:
+            url = next(x for x in central.stderr if "listening on" in x).split()[-1]
+            for number, site in enumerate(("north", "south")):
+                with recorder(directory / site, "oven", "--site", site,
+                              "--forward", url) as gateway:
+                    gateway.stdin.write(
+                        "time,temp\n" + 100 * f"2025-01-01T00:00:00Z,{number}.5\n")
+            frame = qres.read_dask(directory / "archive/oven")
+            sums = frame.groupby("site")["temp"].sum().compute()
+        finally:
+            central.terminate()
+    assert sums.to_dict() == {"north": 50, "south": 150}
 
 
 def test_errors(directory):
