@@ -196,6 +196,9 @@ if(Python3_FOUND AND TARGET qresd AND CMAKE_SYSTEM_NAME STREQUAL Linux
   qres_test(bench.ingest LABELS long:ingest TIMEOUT 1800
     COMMAND ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/run_ingest.py
             ${PROJECT_BINARY_DIR} --check)
+  qres_test(bench.forward LABELS long:forward TIMEOUT 1800
+    COMMAND ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/run_forward.py
+            ${PROJECT_BINARY_DIR})
   qres_test(bench.sensor_check LABELS long:ingest TIMEOUT 1800
     COMMAND ${Python3_EXECUTABLE}
             ${CMAKE_CURRENT_SOURCE_DIR}/run_sensor_check.py ${PROJECT_BINARY_DIR})
