@@ -217,7 +217,7 @@ SECTIONS = {
         "mqtt": Key(
             "URL",
             "The broker: `mqtt://HOST[:PORT]` (port 1883), or `mqtts://HOST[:PORT]` "
-            "(port 8883) for TLS. Requires `topic` or `mqtt-events`.",
+            "(port 8883) for TLS. Requires `topic`, `mqtt-events` or `receive`.",
         ),
         "mqtt-client-id": Key(
             "text", "Name of the session at the broker.", "`STATE/mqtt/client-id`"
@@ -236,6 +236,46 @@ SECTIONS = {
             "`telegraf` joins nested field names with `_` instead of `.`, and adds "
             "the tag `topic` to every row.",
             "`qres`",
+        ),
+    },
+    "Forwarding keys": {
+        "site": Key(
+            "name",
+            "Value of the tag `site` in forwarded rows: up to 63 letters, digits, "
+            "`-`, `_` or `.`.",
+            "`STATE/forward/site`",
+        ),
+        "forward": Key(
+            "URL",
+            "A target: `http[s]://HOST[:PORT][/PATH]` (path `/write`) or "
+            "`mqtt[s]://HOST[:PORT][/TOPIC]` (topic `qres`). May be repeated.",
+        ),
+        "forward-interval": Key(
+            "interval",
+            "How often new rows are sent: `1ms` to `60m`.",
+            "`10s`; `1m` for MQTT",
+        ),
+        "forward-credentials-file": Key(
+            "path", "File with the line `USER:PASSWORD`, or for HTTP a token."
+        ),
+        "forward-ca-file": Key(
+            "path", "Trusted certificates in PEM format.", "those of the system"
+        ),
+        "forward-cert-file": Key("path", "Client certificate in PEM format."),
+        "forward-key-file": Key("path", "Unencrypted key of the client certificate."),
+        "forward-secret-file": Key(
+            "path",
+            "File with 16 to 1,024 bytes that authenticate batches. Required for "
+            "MQTT. Only its owner may have access to it.",
+        ),
+        "receive": Key(
+            "topic",
+            "Store the rows that other recorders forward to this topic. Requires "
+            "`mqtt` and `receive-secret-file`, but no other source.",
+        ),
+        "receive-secret-file": Key(
+            "path",
+            "The senders' secret file, or a directory with one named after each site.",
         ),
     },
     "Swarm keys": {
@@ -318,6 +358,10 @@ These keys belong in a `[stream NAME]` section. Each stream has exactly one sour
 `stdin`, `follow`, `udp`, `post` or `topic`. On the command line, the stream name is
 part of the argument, as in `--stdin cpu` or `--udp hut=5140`.""",
     "MQTT keys": "See [Record MQTT topics](../guides/mqtt.md).",
+    "Forwarding keys": """\
+Each `forward-*` key belongs to the preceding `forward`. See
+[Forward rows to a database](../guides/forward.md) and
+[Collect many sites](../guides/many-sites.md).""",
     "Swarm keys": "See [Run a swarm](../guides/run-a-swarm.md).",
     "Privacy keys": """\
 The `privacy-*` keys require `privacy`. With `masked` and a roster that shares the
@@ -351,7 +395,7 @@ value. An invalid line prevents startup and is reported with its line number.
 | Line | `KEY = VALUE` or `[SECTION]`, up to 1 MiB. Surrounding spaces are ignored. |
 | Comment | A line that starts with `;` or `#`, or the rest of a line after a space and `;`. |
 | Quotes | Needed only if a value contains a space and `;`. Otherwise they are part of the value, except in `exec`. |
-| Repeated key | An error, even if one use is on the command line. The exceptions are `join`, `topic` and `schema`. |
+| Repeated key | An error, even if one use is on the command line. The exceptions are `join`, `topic`, `schema` and the keys of a `forward` target. |
 | `[stream NAME]` | Holds the stream keys. `NAME` has 1 to 100 letters, digits, `-`, `_` or `.`, and does not start with `.`. Put all other keys before the first section, or in one of the two below. |
 | `[stream NAME/PART]` | One of several sources whose rows are joined into the stream `NAME`. |
 | `[privacy]` | Optional. Here `epsilon` means `privacy`, and the `privacy-` prefix can be omitted. |

@@ -76,6 +76,16 @@ EVENTS = {
         "replaced": "A replacement device has taken the place of a node in the "
         "neighbourhood.",
     },
+    "Forwarding events": {
+        "forward-failed": "Rows cannot be forwarded, and wait in the archive. The text "
+        "has the target and the cause.",
+        "forward-resumed": "Forwarding works again after `forward-failed`.",
+        "forward-rejected": "Rows were rejected and set aside. Raised at most once a "
+        "minute for each target.",
+        "forward-dropped": "Unsent rows were deleted by retention, or are damaged.",
+        "duplicate-site": "At a receiver: two senders use the same site. Repeats at "
+        "most hourly.",
+    },
     "WebSocket events": {
         "missed": "The client read too slowly, so events were skipped. The only other "
         "field is `count`, the number skipped.",
@@ -104,6 +114,7 @@ and 60 of each in all. The rest are counted in one event per kind and stream. Th
 lists 50 earlier faults per stream, and 500 in all. The file `STATE/watched/STREAM` has
 every current fault.""",
     "Swarm events": "In these events, `stream` is the name of the swarm.",
+    "Forwarding events": "In these events, `stream` is the site of the sender.",
     "WebSocket events": "This kind is neither logged nor passed to `exec`.",
 }
 
@@ -162,6 +173,7 @@ def metric_rows(root: Path) -> Iterator[list[str]]:
     )
     code += read_code(serve / "uplink_status.c")
     code += read_code(serve / "web_predictive.c")
+    code += read_code(serve / "forward_status.c")
     labels = {
         "qres_predictive_rows_total": [
             "`stream`",
@@ -177,7 +189,12 @@ def metric_rows(root: Path) -> Iterator[list[str]]:
         "qres_slot_delivery_seconds": ["`swarm`"],
         "qres_mqtt_skipped_total": [label("reason", mqtt_skip_reasons(root))],
     }
-    for array, name in ("stream_metrics", "`stream`"), ("swarm_metrics", "`swarm`"):
+    for array, name in (
+        ("stream_metrics", "`stream`"),
+        ("swarm_metrics", "`swarm`"),
+        ("target_metrics", "`target`"),
+        ("site_metrics", "`site`"),
+    ):
         labels |= {
             found[1]: [name] for found in METRIC.finditer(initialiser(code, array))
         }
