@@ -8,14 +8,11 @@
 #include <stdlib.h>
 
 #include "cli_parse.h"
-#include "forwarders.h"
-#include "hook.h"
+#include "life_cycle.h"
 #include "predictive_input.h"
 #include "presets.h"
-#include "receiver_link.h"
 #include "setting_keys.h"
 #include "settings_address.h"
-#include "settings_mqtt.h"
 #include "source_table.h"
 
 #define FIELD_OF(name) offsetof(struct qresd_options, name)
@@ -524,9 +521,7 @@ static bool complete_settings(const struct qresd_options *options,
                                   reason) &&
            (options->tend || settings_check_addresses(settings, reason)) &&
            (options->tend || options->show ||
-            (settings_mqtt_check_files(settings, reason) &&
-             forwarders_check(settings, reason) &&
-             receiver_link_check(settings, reason)));
+            recorder_check_files(settings, reason));
 }
 
 bool qresd_options_parse(struct qresd_options *options, int count,

@@ -7,8 +7,17 @@
 
 #include <stdlib.h>
 
+#include "settings_mqtt.h"
+
 #define TICK_MS    1000
 #define LAST_TICKS 5 /* for a disk that is full when all is over */
+
+bool recorder_check_files(const struct settings *settings,
+                          char reason[REASON_SIZE]) {
+    return settings_mqtt_check_files(settings, reason) &&
+           forwarders_check(settings, reason) &&
+           receiver_link_check(settings, reason);
+}
 
 void recorder_stop(struct recorder *recorder) {
     recorder->is_ending = true;

@@ -48,6 +48,10 @@ struct recorder {
     void (*on_finish)(struct recorder *recorder);
 };
 
+/* Whether the files of brokers and targets can be used. */
+bool recorder_check_files(const struct settings *settings,
+                          char reason[REASON_SIZE]);
+
 /* Starts the tick on the initialised loop. Returns 0 or a libuv error. */
 int recorder_start_timer(struct recorder *recorder);
 

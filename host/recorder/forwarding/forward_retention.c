@@ -20,9 +20,10 @@ static struct queue_mark find_mark(struct forwarder *forwarder,
                                   forwarder->url, &ignored);
     }
     number = forward_cursor_find(&forwarder->cursor, stream, file);
-    return number == NAME_NONE
-               ? (struct queue_mark){0}
-               : forward_cursor_at(&forwarder->cursor, number)->mark;
+    if (number == NAME_NONE) {
+        return (struct queue_mark){0};
+    }
+    return forward_cursor_at(&forwarder->cursor, number)->mark;
 }
 
 static uint64_t count_in_segment(struct queue_mark mark,
