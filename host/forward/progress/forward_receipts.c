@@ -22,7 +22,7 @@ static const uint8_t magic[] = {'Q', 'R', 'E', 'S', 'R', 'C', 'P', 1};
 
 struct forward_receipt forward_receipt_of(const struct forward_request *batch,
                                           int64_t now_s) {
-    struct forward_receipt receipt;
+    struct forward_receipt receipt = {{0}};
     struct qres_blake3 hash;
     uint8_t epoch[8];
 

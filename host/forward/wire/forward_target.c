@@ -37,7 +37,7 @@ static bool is_plain(const char *text) {
     while (text[size] > ' ' && text[size] <= '~' && text[size] != '#') {
         size++;
     }
-    return text[size] == '\0' && size <= FORWARD_URL_MAX;
+    return size <= FORWARD_URL_MAX && text[size] == '\0';
 }
 
 static bool parse_authority(struct net_address *address, const char *text,
