@@ -57,13 +57,13 @@ real; each device is another part of a recording. Timestamps are regular.
 
 ## Catching up
 
-Each gateway has a backlog of 50 devices with ten weather fields, which report
+Each gateway has a backlog of 10 devices with ten weather fields, which report
 every minute. All gateways start at once. The central recorder has the default settings.
 
 {capacity}
 
 CPU time includes the start, the exit and child processes, and thus checkpoints and
-anomaly detection. The first hourly maintenance of the gateways is included too.
+anomaly detection. Elapsed time depends on the other load of the machine.
 """
 
 
@@ -210,7 +210,7 @@ def record_backlog(bench: Bench, data: Path, days: int) -> Path:
     text = "".join(
         line(Point(60 * i, "fleet", f"device=d{k}", fields[(500 * k + i) % len(rows)]))
         for i in range(1440 * days)
-        for k in range(50)
+        for k in range(10)
     )
     recorder = bench.recorder("--anomaly-sensitivity", "off")
     command = [*recorder.command()[:3], *recorder.options, "--stdin", "lines"]
@@ -219,7 +219,7 @@ def record_backlog(bench: Bench, data: Path, days: int) -> Path:
 
 
 def measure_capacity(bench: Bench, data: Path, count: int, days: int) -> list[str]:
-    archive, rows = record_backlog(bench, data, days), 50 * 1440 * days
+    archive, rows = record_backlog(bench, data, days), 10 * 1440 * days
     receiving, sending, gateways = Usage(), Usage(), []
     with bench.central(receiving) as central, ExitStack() as stack:
         start = time.monotonic()
@@ -253,7 +253,7 @@ def capacity_table(bench: Bench, data: Path) -> str:
     header = ["Gateways", "Samples", "Elapsed, s"]
     for side in "Central", "Gateway":
         header += [f"{side}: samples per CPU second", "Peak RSS + largest child, MB"]
-    loads = (1, 7), (1, 14), (GATEWAYS, 1)
+    loads = (1, 7), (GATEWAYS, 1)
     return table(header, [measure_capacity(bench, data, *load) for load in loads])
 
 
