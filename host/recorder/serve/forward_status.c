@@ -135,23 +135,20 @@ void forward_status_write_settings(const struct status *status,
                                    struct json *json) {
     const struct forward_settings *forward = &status->set->settings->forward;
 
-    if (forward->count != 0) {
-        json_text(json, "site", status->forwarders->site);
-        json_open(json, "forward", '[');
-        for (size_t i = 0; i < forward->count; i++) {
-            json_open(json, NULL, '{');
-            for (unsigned k = 0; k < FORWARD_OPTION_COUNT; k++) {
-                json_text(json, settings_forward_key(k),
-                          settings_forward_value(&forward->targets[i], k));
-            }
-            json_close(json, '}');
+    json_text(json, "site",
+              forward->count != 0 ? status->forwarders->site : forward->site);
+    json_open(json, "forward", '[');
+    for (size_t i = 0; i < forward->count; i++) {
+        json_open(json, NULL, '{');
+        for (unsigned k = 0; k < FORWARD_OPTION_COUNT; k++) {
+            json_text(json, settings_forward_key(k),
+                      settings_forward_value(&forward->targets[i], k));
         }
-        json_close(json, ']');
+        json_close(json, '}');
     }
-    if (forward->receive != NULL) {
-        json_text(json, "receive", forward->receive);
-        json_text(json, "receive-secret-file", forward->receive_secret_file);
-    }
+    json_close(json, ']');
+    json_text(json, "receive", forward->receive);
+    json_text(json, "receive-secret-file", forward->receive_secret_file);
 }
 
 /* ---- metrics ------------------------------------------------------------ */

@@ -1,8 +1,8 @@
 /*
  * forward_status.h: forwarding in the status, the metrics and the settings.
  *
- * Module: recorder/serve. A recorder that neither forwards nor receives has
- * none of these members and metrics.
+ * Module: recorder/serve. The status and the metrics have these entries only
+ * if the recorder forwards or receives.
  */
 #ifndef QRESD_FORWARD_STATUS_H
 #define QRESD_FORWARD_STATUS_H
