@@ -353,6 +353,25 @@ static bool delete_rows(struct pass *pass, const struct day_file *file) {
                                 : delete_file(pass, file);
 }
 
+/* Without the segment, the values that it replaces would count again. */
+static bool has_predecessor(struct pass *pass, const struct day_file *file) {
+    const struct segment_list *list = &pass->locked;
+    bool exists = false;
+
+    if (file->stream == NULL || !lock_stream(pass, file->stream)) {
+        return false;
+    }
+    for (size_t i = 0; i < list->count && !exists; i++) {
+        if (rollup_is_successor(&file->segment, &list->segments[i])) {
+            char *path = segment_path(list, &list->segments[i]);
+
+            exists = path == NULL || access(path, F_OK) == 0;
+            free(path);
+        }
+    }
+    return exists;
+}
+
 /* spec/rollups.md 1. The lock of the stream keeps compaction out. */
 static bool replace_by_rollup(struct pass *pass, const struct day_file *file) {
     struct rollup_file rollup = file->rollup;
@@ -376,17 +395,26 @@ static bool replace_by_rollup(struct pass *pass, const struct day_file *file) {
     return is_deleted;
 }
 
+static bool needs_rollup(const struct pass *pass, const struct day_file *file) {
+    return file->rollups != NULL &&
+           archive_day_number(file->arrived) >= pass->oldest_rollup_day;
+}
+
 /* Returns whether the file was deleted. */
 static bool expire(struct pass *pass, const struct day_file *file,
                    bool is_urgent) {
-    bool needs_rollup =
-        file->rollups != NULL &&
-        archive_day_number(file->arrived) >= pass->oldest_rollup_day;
+    bool is_retained = needs_rollup(pass, file);
 
-    if (needs_rollup && file->rollup.size != 0) {
-        return replace_by_rollup(pass, file);
+    if (is_retained && !is_urgent && has_predecessor(pass, file)) {
+        return false;
     }
-    if ((needs_rollup && !is_urgent) || !delete_rows(pass, file)) {
+    if (is_retained && file->rollup.size != 0) {
+        if (rollup_is_intact(file->rollups, &file->rollup)) {
+            return replace_by_rollup(pass, file);
+        }
+        rollup_delete(file->rollups, &file->rollup); /* to be written again */
+    }
+    if ((is_retained && !is_urgent) || !delete_rows(pass, file)) {
         return false;
     }
     if (file->rollup.is_current) {
@@ -417,8 +445,7 @@ static void begin_pass(struct pass *pass, const struct retention *limits) {
 
 static bool is_over_size(const struct retention *limits,
                          const struct retention_result *result) {
-    return limits->bytes != 0 && result->bytes > limits->bytes &&
-           (limits->rollup_days == 0 || limits->has_maintenance_run);
+    return limits->bytes != 0 && result->bytes > limits->bytes;
 }
 
 static bool is_disk_nearly_full(const char *path) {
@@ -436,7 +463,8 @@ static bool is_needed(const struct retention_guard *guard,
                             file->stream != NULL ? &file->segment : NULL);
 }
 
-static void delete_due(struct pass *pass, const struct retention *limits,
+/* Returns false if the rest has to wait for maintenance. */
+static bool delete_due(struct pass *pass, const struct retention *limits,
                        struct retention_result *result) {
     for (size_t i = 0; i < pass->count; i++) {
         struct day_file *file = &pass->files[i];
@@ -446,12 +474,18 @@ static void delete_due(struct pass *pass, const struct retention *limits,
             strcmp(file->arrived, pass->recent) >= 0) {
             continue;
         }
+        /* Newer files must not be deleted in place of one that waits. */
+        if (is_urgent && !limits->has_maintenance_run &&
+            needs_rollup(pass, file) && file->rollup.size == 0) {
+            return false;
+        }
         file->is_spared = is_needed(&limits->guard, file);
         if (!file->is_spared && expire(pass, file, is_urgent)) {
             result->bytes -= file->size;
             result->deleted++;
         }
     }
+    return true;
 }
 
 static void delete_spared(struct pass *pass, const struct retention *limits,
@@ -474,7 +508,6 @@ static void delete_spared(struct pass *pass, const struct retention *limits,
             result->deleted++;
         }
     }
-    guard->on_end(guard->context);
 }
 
 int retention_apply(const char *state, const struct retention *limits,
@@ -488,9 +521,11 @@ int retention_apply(const char *state, const struct retention *limits,
     for (size_t i = 0; i < pass.count; i++) {
         result->bytes += pass.files[i].size;
     }
-    if (error == QRES_OK) {
-        delete_due(&pass, limits, result);
+    if (error == QRES_OK && delete_due(&pass, limits, result)) {
         delete_spared(&pass, limits, result);
+    }
+    if (limits->guard.on_end != NULL) {
+        limits->guard.on_end(limits->guard.context);
     }
     for (size_t i = 0; i < pass.count; i++) {
         const struct day_file *file = &pass.files[i];

@@ -205,6 +205,31 @@ def damaged_rollups_are_written_again(node):
     model.check()
 
 
+def rows_wait_for_an_intact_rollup(node):
+    model = Model(node)
+    model.add(1, range(0, DAY_S, 900))
+    maintain(node, 3, *KEEP)
+    for path in rollups(node):
+        path.write_bytes(path.read_bytes()[:-1])
+    expire(node, 9, *KEEP)
+    assert len(sources(node)) == 2
+    maintain(node, 9, *KEEP)
+    expire(node, 9, "--keep-size", "1", "--keep-hours-days", "100")
+    assert not sources(node)
+    model.check()
+
+
+def corrections_outlast_a_forecast(node):
+    model = Model(node)
+    model.add(0, range(0, 3 * DAY_S, 900), *KEEP)
+    model.add(1, range(DAY_S, DAY_S + 9000, 900), *KEEP)
+    for day in range(6, 11):
+        maintain(node, day, *KEEP)
+        expire(node, day, *KEEP)
+        model.check()
+    assert not sources(node)
+
+
 def restored_files_count_once(node):
     model = Model(node)
     model.add(1, range(0, DAY_S, 900))
@@ -256,6 +281,8 @@ CASES = [
     running_recorder_summarises_before_keep_size,
     interrupted_deletion_counts_once,
     damaged_rollups_are_written_again,
+    rows_wait_for_an_intact_rollup,
+    corrections_outlast_a_forecast,
     restored_files_count_once,
     queries_run_during_maintenance,
     stored_rollups_stay_readable,

@@ -238,6 +238,11 @@ void tending_tick(struct tending *tending) {
 }
 
 void tending_stop(struct tending *tending) {
+    if (tending->awaits_rollups && !tending->has_run) {
+        news("warning: with keep-hours-days, retention waits for maintenance, "
+             "which this run did not complete; if all runs are short, schedule "
+             "`qresd --tend` with the same settings");
+    }
     if (tending->handles != 0 &&
         !uv_is_closing((uv_handle_t *)&tending->process)) {
         (void)uv_process_kill(&tending->process, SIGTERM);
@@ -429,6 +434,8 @@ void tending_trim(struct tending *tending, const struct settings *settings,
     if (tending->clock_ms == 0) { /* before the first row */
         visit_streams(settings, state, recover_rollups);
     }
+    tending->awaits_rollups =
+        limits.rollup_days != 0 && (limits.days != 0 || limits.bytes != 0);
     watch_clock(tending, limits.now_s);
     if (tending->has_new_rollups && limits.rollup_days != 0) {
         tending->has_new_rollups = false;

@@ -29,6 +29,7 @@ struct tending {
     bool is_over_size;
     bool has_run; /* the other process has ended, or failed to start */
     bool has_new_rollups;
+    bool awaits_rollups; /* retention depends on the other process */
 };
 
 /* Says if settings keep columns from ever being told apart. */
