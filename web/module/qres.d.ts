@@ -72,7 +72,10 @@ export interface Guesses {
     taps: number;
     /** [rows][taps] The inputs, newest first, in Q16.16; see `shift`. */
     changes: Int32Array;
-    /** [rows][taps] The weights of the NLMS predictor, in Q16.16. */
+    /**
+     * [rows][taps] The weights of the NLMS predictor, in Q16.16. Updates take
+     * effect one sample later, so a prediction uses the previous sample's weights.
+     */
     weights: Int32Array;
     /**
      * [rows][3] The differences, in steps, of three candidate predictions: the
@@ -91,6 +94,16 @@ export interface Guesses {
     expectedValue: Float64Array;
     /** [rows][3] Each candidate's predicted value, in the column's unit. */
     candidateValues: Float64Array;
+    /**
+     * [rows][3] Each candidate's exponentially weighted mean absolute error, in
+     * steps. The selection compares these errors.
+     */
+    errors: Float64Array;
+    /**
+     * [rows] The estimated bits that the NLMS predictor recently saved. It can be
+     * selected only while this is positive.
+     */
+    credit: Float64Array;
 }
 /** A period during which a sensor was faulty, as reported by `qres watch`. */
 export interface Suspicion {

@@ -151,6 +151,8 @@ class OpenTable extends Opened {
             shift,
             expectedValue: memory.float64(values, rows),
             candidateValues: memory.float64(values + 8 * rows, 3 * rows),
+            errors: memory.float64(values + 32 * rows, 3 * rows),
+            credit: memory.float64(values + 56 * rows, rows),
         };
         memory.call.guesses_free(at);
         return guesses;

@@ -6,8 +6,8 @@
   import type { Field } from "../recording";
   import type { Timeline } from "../replay/timeline";
   import { decimal } from "../words";
-  import { graph, LAYERS } from "./graph";
-  import { horizontal, vertical } from "./layout";
+  import { graph, LAYERS } from "./network";
+  import { horizontal, vertical } from "./geometry";
   import { ONE, type Moment } from "./moment";
 
   interface Props {

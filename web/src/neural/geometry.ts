@@ -1,5 +1,5 @@
-/* layout.ts: positions of the layers: left to right, or top to bottom on a phone. */
-import type { Link, Node } from "./graph";
+/* geometry.ts: positions of the layers: left to right, or top to bottom on a phone. */
+import type { Link, Node } from "./network";
 
 /** The centre and the size, in pixels. */
 interface Box {

@@ -1,4 +1,4 @@
-/* graph.ts: the five stages of one prediction, as layers of nodes with links. */
+/* network.ts: the five stages of one prediction, as layers of nodes with links. */
 import { quantity, type Field } from "../recording";
 import type { Timeline } from "../replay/timeline";
 import { change, decimal } from "../words";

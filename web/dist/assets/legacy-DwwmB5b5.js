@@ -1,1 +1,0 @@
-import{xt as e}from"./index-BvXwWiiO.js";e();
