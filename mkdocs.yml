@@ -53,6 +53,8 @@ nav:
           - guides/explore.md
           - guides/query-the-recorder.md
           - guides/grafana.md
+          - guides/forward.md
+          - guides/many-sites.md
           - guides/connect-other-systems.md
           - guides/check-health.md
           - guides/monitor-the-recorder.md
@@ -142,6 +144,7 @@ nav:
           - contributing/design-duckdb.md
           - contributing/design-series.md
           - contributing/design-query-engine.md
+          - contributing/design-forwarding.md
           - contributing/design-uplink.md
           - contributing/design-nodes.md
           - contributing/design-swarm.md
