@@ -5,14 +5,10 @@
  */
 #include "day_scan.h"
 
-#include <errno.h>
-#include <math.h>
 #include <stdlib.h>
 #include <unistd.h>
 
 #include "day_rows.h"
-#include "json_text.h"
-#include "number.h"
 #include "rollup_list.h"
 #include "value_math.h"
 
@@ -111,43 +107,6 @@ int day_scan_fields(const char *path, struct segment_summary *schema,
 
 /* ---- rows --------------------------------------------------------------- */
 
-static struct series_value parse_literal(const char *literal) {
-    struct qres_cell text = query_text(literal);
-    struct qres_number number;
-    double real;
-
-    if (literal[0] == 't' || literal[0] == 'f') {
-        return value_of_boolean(literal[0] == 't');
-    }
-    real = qres_number_scan(&number, text.text, text.size, '.')
-               ? qres_real_value(&number, text)
-               : strtod(literal, NULL);
-    if (fabs(real) >= 0x1p53) {
-        char *end;
-        int64_t integer = (errno = 0, strtoll(literal, &end, 10));
-
-        if (errno == 0 && *end == '\0') {
-            return value_of_integer(integer);
-        }
-    }
-    return value_of_real(real);
-}
-
-/* One word among the readings of a day can make their column one of text. */
-static enum stored_kind classify(const struct query_cell *cell,
-                                 char literal[QRES_SHAPE_CELL_MAX]) {
-    enum stored_kind kind = query_cell_classify(cell, literal);
-    struct qres_cell text = query_cell_trim(cell->value.text);
-
-    if (kind != STORED_STRING || text.size >= QRES_SHAPE_CELL_MAX ||
-        !json_is_number(text.text, text.size)) {
-        return kind;
-    }
-    memcpy(literal, text.text, text.size);
-    literal[text.size] = '\0';
-    return STORED_LITERAL;
-}
-
 static int parse_row(struct scanned_day *day, struct qres_cell line,
                      uint32_t field_count) {
     const struct query_cell *cells;
@@ -160,17 +119,10 @@ static int parse_row(struct scanned_day *day, struct qres_cell line,
     memset(day->values, 0, field_count * sizeof *day->values);
     for (size_t i = 1; i < day->cells.size / sizeof *cells && result == QRES_OK;
          i++) {
-        struct series_value *value = &day->values[day->fields[cells[i].column]];
-        char literal[QRES_SHAPE_CELL_MAX];
-        enum stored_kind kind = classify(&cells[i], literal);
+        uint32_t column = cells[i].column;
 
-        if (kind == STORED_LITERAL) {
-            *value = parse_literal(literal);
-        } else if (kind == STORED_STRING) {
-            *value = value_of_text(query_cell_trim(cells[i].value.text));
-            result = query_cell_unquote(&value->text,
-                                        &day->strings[cells[i].column]);
-        }
+        result = query_cell_value(&cells[i], &day->strings[column],
+                                  &day->values[day->fields[column]]);
     }
     return result;
 }

@@ -8,6 +8,8 @@
 #include <math.h>
 #include <stdio.h>
 
+#include "device_message.h"
+#include "json_text.h"
 #include "number_text.h"
 #include "query_columns.h"
 
@@ -115,6 +117,28 @@ enum stored_kind query_cell_classify(const struct query_cell *cell,
     }
     return !is_string && is_bracketed_null(meaning, bare) ? STORED_NULL
                                                           : STORED_STRING;
+}
+
+int query_cell_value(const struct query_cell *cell, struct qres_buffer *room,
+                     struct series_value *value) {
+    char literal[QRES_SHAPE_CELL_MAX];
+    enum stored_kind kind = query_cell_classify(cell, literal);
+    struct qres_cell text = query_cell_trim(cell->value.text);
+
+    *value = (struct series_value){.type = SERIES_NULL};
+    if (kind == STORED_NULL) {
+        return QRES_OK;
+    }
+    /* One word among the readings of a day can make their column text. */
+    if (kind == STORED_LITERAL || json_is_number(text.text, text.size)) {
+        *value = device_message_value(
+            kind == STORED_LITERAL ? query_text(literal) : text);
+        if (value->type != SERIES_STRING) {
+            return QRES_OK;
+        }
+    }
+    *value = cell->value;
+    return query_cell_unquote(&value->text, room);
 }
 
 unsigned query_cell_types(const struct stored_format *format) {

@@ -9,7 +9,6 @@
 
 #include "day_reader.h"
 #include "day_survey.h"
-#include "device_message.h"
 #include "qres/hash.h"
 #include "queue_kinds.h"
 #include "row_reader.h"
@@ -127,20 +126,14 @@ static int add_cell(struct day_read *read, uint32_t column,
                     struct qres_cell text) {
     struct query_cell cell = {.format = &read->file.columns[column].format,
                               .value = {.type = SERIES_STRING, .text = text}};
-    char literal[QRES_SHAPE_CELL_MAX];
-    enum stored_kind kind = query_cell_classify(&cell, literal);
+    struct series_value value;
+    int result = query_cell_value(&cell, &read->room, &value);
 
-    if (kind == STORED_NULL) {
-        return QRES_OK;
+    if (result != QRES_OK || value.type == SERIES_NULL) {
+        return result;
     }
-    if (kind == STORED_LITERAL) {
-        cell.value = device_message_value(forward_text(literal));
-    } else if (query_cell_unquote(&cell.value.text, &read->room) != QRES_OK) {
-        return QRES_E_MEMORY;
-    }
-    return forward_rows_add_value(&read->window->rows,
-                                  forward_bytes(&read->names.names[column]),
-                                  &cell.value);
+    return forward_rows_add_value(
+        &read->window->rows, forward_bytes(&read->names.names[column]), &value);
 }
 
 static int add_line(struct day_read *read, struct qres_cell line) {
