@@ -96,6 +96,7 @@
     border-top: 1px solid var(--line);
   }
   [data-header] {
+    min-width: 7.5em;
     color: var(--ink2);
   }
   a {

@@ -1,1 +1,0 @@
-import{xt as e}from"./index-BYB7r3Ht.js";e();
