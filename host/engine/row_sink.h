@@ -30,7 +30,7 @@ struct row_sink {
     bool is_complete;
 };
 
-enum row_order {
+enum read_order {
     ROWS_UNORDERED,
     ROWS_ASCENDING,
     ROWS_DESCENDING,

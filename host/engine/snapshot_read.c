@@ -163,7 +163,7 @@ static struct ns_range take_period(const struct stream_snapshot *snapshot,
 }
 
 static int read_periods(struct stream_snapshot *snapshot, struct ns_range range,
-                        enum row_order order,
+                        enum read_order order,
                         const struct row_request *request) {
     bool is_descending = order == ROWS_DESCENDING || order == ROWS_NEWEST_FIRST;
     bool is_sorted = order == ROWS_ASCENDING || order == ROWS_DESCENDING;
@@ -191,7 +191,7 @@ static int read_periods(struct stream_snapshot *snapshot, struct ns_range range,
 }
 
 int stream_snapshot_read(struct stream_snapshot *snapshot,
-                         struct ns_range range, enum row_order order,
+                         struct ns_range range, enum read_order order,
                          const struct row_request *request) {
     bool uses_rollups = order == ROWS_UNORDERED && accepts_rollups(request);
     /* Calendar ranges end at 23:59:59, and no rows can complete that hour. */

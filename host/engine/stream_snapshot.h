@@ -45,7 +45,7 @@ int stream_snapshot_open(struct stream_snapshot *snapshot, const char *state,
                          struct query_control *control);
 /* Reads all or part of that range. Only ROWS_UNORDERED can use rollups. */
 int stream_snapshot_read(struct stream_snapshot *snapshot,
-                         struct ns_range range, enum row_order order,
+                         struct ns_range range, enum read_order order,
                          const struct row_request *request);
 /* Includes the times of all rows and rollups. */
 struct ns_range stream_snapshot_span(const struct stream_snapshot *snapshot);

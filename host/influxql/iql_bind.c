@@ -191,8 +191,8 @@ static void add_tag_hint(struct iql_plan *plan, const struct iql_node *term) {
 
 /* NOLINTBEGIN(misc-no-recursion): bounded by IQL_HEIGHT_MAX */
 
-static unsigned bind(struct iql_plan *plan, struct iql_node *node,
-                     bool is_condition) {
+static unsigned bind_expression(struct iql_plan *plan, struct iql_node *node,
+                                bool is_condition) {
     unsigned uses = 0;
 
     if (node->kind == IQL_NAME) {
@@ -214,9 +214,9 @@ static unsigned bind(struct iql_plan *plan, struct iql_node *node,
         iql_fail(plan->query,
                  "unsupported wildcard or regular expression as an operand");
     } else if (node->kind == IQL_BINARY) {
-        uses = bind(plan, node->left, is_condition);
+        uses = bind_expression(plan, node->left, is_condition);
         if (node->operation != IQL_MATCH && node->operation != IQL_MISMATCH) {
-            uses |= bind(plan, node->right, is_condition);
+            uses |= bind_expression(plan, node->right, is_condition);
         }
         if (!is_condition) {
             set_binary_type(plan, node);
@@ -226,7 +226,7 @@ static unsigned bind(struct iql_plan *plan, struct iql_node *node,
     } else if (node->function->id == FN_SCALAR) {
         for (struct iql_node *argument = node->left; argument != NULL;
              argument = argument->next) {
-            uses |= bind(plan, argument, is_condition);
+            uses |= bind_expression(plan, argument, is_condition);
             node->type = apply_type(plan, node->function, argument->type);
         }
     } else if (is_condition) {
@@ -260,8 +260,9 @@ static void bind_terms(struct iql_plan *plan, struct iql_node *node) {
         node->right->value.type == SERIES_BOOLEAN) {
         return;
     }
-    terms = (bind(plan, node, true) & USES_FIELD) != 0 ? &plan->row_condition
-                                                       : &plan->key_condition;
+    terms = (bind_expression(plan, node, true) & USES_FIELD) != 0
+                ? &plan->row_condition
+                : &plan->key_condition;
     *terms = *terms == NULL
                  ? node
                  : iql_make_binary(plan->query, IQL_AND, *terms, node);
@@ -273,7 +274,7 @@ static void bind_terms(struct iql_plan *plan, struct iql_node *node) {
 void iql_bind(struct iql_plan *plan) {
     for (struct iql_node *column = plan->columns;
          column != NULL && iql_is_ok(plan->query); column = column->next) {
-        unsigned uses = bind(plan, column, false);
+        unsigned uses = bind_expression(plan, column, false);
 
         plan->has_bare_names |= (uses & (USES_FIELD | USES_TAG)) != 0;
         if (uses == 0) {

@@ -14,15 +14,15 @@
 struct demand {
     struct qres_cell measurement;
     struct ns_range range;
-    enum row_order order;
+    enum read_order order;
     struct row_request request;
 };
 
-static bool is_sorted(enum row_order order) {
+static bool is_sorted(enum read_order order) {
     return order == ROWS_ASCENDING || order == ROWS_DESCENDING;
 }
 
-static enum row_order order_of(const struct iql_plan *plan) {
+static enum read_order order_of(const struct iql_plan *plan) {
     return plan->is_descending ? ROWS_DESCENDING : ROWS_ASCENDING;
 }
 
@@ -60,8 +60,8 @@ static unsigned find_rollup_parts(const struct iql_plan *plan) {
     return parts;
 }
 
-static enum row_order choose_input_order(struct iql_stage *stage,
-                                         enum row_order demanded) {
+static enum read_order choose_input_order(struct iql_stage *stage,
+                                          enum read_order demanded) {
     const struct iql_plan *plan = stage->plan;
     const struct iql_statement *statement = plan->statement;
     size_t count = iql_call_count(plan);
