@@ -136,10 +136,12 @@ def json_strings_survive_restarts_and_compaction(node):
         assert node.record(json_lines(added)) == 0
         assert sorted(recorded(node, "x"), key=str) == sorted(rows, key=str)
     before = recorded(node, "x")
+    path, = (node.state / "archive/x").glob("*.qres")
+    assert path.read_bytes()[6:8] == b"\1\2", "quoted strings need format 1.2"
     assert node.tend("x") == ["x: compacted 2026-01-02 from"]
     assert recorded(node, "x") == before
     path, = (node.state / "archive/x").iterdir()
-    assert path.read_bytes()[6:8] == b"\1\2", "quoted strings need format 1.2"
+    assert path.read_bytes()[6:8] == b"\1\3", "compaction adds transforms"
 
 
 def numeric_columns_accept_json_strings(node):
