@@ -1,0 +1,2 @@
+lag r0 200
+predict r0
