@@ -23,8 +23,11 @@ def with_checksum(data):
     return bytes(data[:-4]) + struct.pack("<I", crc32c(data[:-4]))
 
 
-def rekey(blank, contact_port):
-    """The join file and its new swarm ID. Its loopback contact gets the port."""
+def rekey(blank, contact_port, authority_seed=None):
+    """The join file and its new swarm ID. Its loopback contact gets the port.
+
+    Join files of one swarm require the same 32 bytes as `authority_seed`.
+    """
     sodium = ctypes.CDLL(ctypes.util.find_library("sodium") or "libsodium.so")
     sodium.sodium_init()
 
@@ -45,7 +48,7 @@ def rekey(blank, contact_port):
     policy = bytearray(blank[40:216])
     certificate = bytearray(blank[216:440])
     rest = bytearray(blank[440:])
-    policy[40:72], authority = key_pair(os.urandom(32))
+    policy[40:72], authority = key_pair(authority_seed or os.urandom(32))
     swarm = blake3(b"qres/1/swarm" + policy[40:112])
     policy[8:40] = certificate[8:40] = swarm
     policy[112:] = sign(b"qres/1/policy" + swarm)

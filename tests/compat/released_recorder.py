@@ -34,6 +34,18 @@ def run(*words, **options):
                           capture_output=True, timeout=TIMEOUT_S, **options)
 
 
+def parse_settings(text):
+    """The (section, key, value) triples in the output of --show."""
+    section, found = "", set()
+    for line in text.decode().splitlines():
+        line = line.split(";")[0].strip()
+        if line.startswith("["):
+            section = line
+        elif "=" in line:
+            found.add((section, *(part.strip() for part in line.split("=", 1))))
+    return found
+
+
 class Recorder:
     """A qresd process in the directory `work`, with `work`/state as its state."""
 

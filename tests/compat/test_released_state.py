@@ -1,20 +1,33 @@
 #!/usr/bin/env python3
-"""test_released_state.py: qresd resumes from the state and settings of release 0.3.
+"""test_released_state.py: qresd resumes from the state and settings of releases.
 
 Usage: test_released_state.py BUILD [CASE...]. Prints TAP. test_released.py checks
 the rows that the stored archives contain; these cases check that they survive.
+The cases of release 0.3 are here, and those of 0.4 in the modules named for it.
+vector_average_0_4 waits for a swarm, and runs only if it is named.
 """
 
 import json
 import os
 import shutil
 import sys
-import tempfile
-import traceback
-from concurrent.futures import ThreadPoolExecutor
+from functools import partial
 from pathlib import Path
 
-from released_recorder import STORED, WRITTEN_S, Recorder, clock, members, run
+sys.path.insert(0, str(Path(__file__).resolve().parents[1] / "support"))
+
+import archive_0_4
+import features_0_4
+import tap
+from released_recorder import (
+    STORED,
+    WRITTEN_S,
+    Recorder,
+    clock,
+    members,
+    parse_settings,
+    run,
+)
 
 BUILD = Path(sys.argv[1]).resolve()
 
@@ -23,18 +36,6 @@ def query(state, stream):
     done = run(BUILD / "qres", "query", "--state", state, stream)
     assert done.returncode == 0, done.stderr
     return done.stdout
-
-
-def parse_settings(text):
-    """The (section, key, value) triples in the output of --show."""
-    section, found = "", set()
-    for line in text.decode().splitlines():
-        line = line.split(";")[0].strip()
-        if line.startswith("["):
-            section = line
-        elif "=" in line:
-            found.add((section, *(part.strip() for part in line.split("=", 1))))
-    return found
 
 
 def settings(work):
@@ -131,27 +132,12 @@ def event_log(work):
     assert report["nodes"][0]["serial"] == 2, report
 
 
-def run_case(case):
-    """The traceback if the case fails."""
-    with tempfile.TemporaryDirectory() as work:
-        try:
-            case(Path(work))
-        except Exception:
-            return traceback.format_exc()
-    return ""
-
-
 def main():
-    cases = [case for case in (crashed_recorder, member, neighbour, event_log, settings)
-             if case.__name__ in sys.argv[2:] or not sys.argv[2:]]
-    with ThreadPoolExecutor(len(cases)) as pool:
-        failures = list(pool.map(run_case, cases))
-    print(f"1..{len(cases)}")
-    for number, (case, failure) in enumerate(zip(cases, failures), 1):
-        print(f"{'not ok' if failure else 'ok'} {number} - 0.3: {case.__name__}")
-        for line in failure.splitlines():
-            print(f"# {line}")
-    return any(failures)
+    slow = features_0_4.SLOW_CASES if sys.argv[2:] else ()
+    later = [(f"{case.__name__}_0_4", partial(case, BUILD))
+             for case in (*archive_0_4.CASES, *features_0_4.CASES, *slow)]
+    return tap.run([crashed_recorder, *later, member, neighbour, event_log, settings],
+                   sys.argv[2:], fixture=tap.temporary_directory, parallel=6)
 
 
 sys.exit(main())
