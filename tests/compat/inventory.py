@@ -26,6 +26,7 @@ STORED = ROOT / "tests/compat/released/0.2/stored"
 sys.path.insert(0, str(ROOT / "tools"))
 import tree  # noqa: E402  (its folder is no package)
 
+SHOWN_MAX = 40
 HEAD = """# inventory.txt: what was released, written by tests/compat/inventory.py add.
 # Lines are added. One that is removed or changed breaks somebody's program.
 """
@@ -153,14 +154,14 @@ def declarations(door):
         for found in re.findall(r"^(\w[\w\s*]+\bqres_\w+\([^;{]+);", code,
                                 re.MULTILINE):
             yield f"function {name} {squeeze(found)}"
-    for found in re.findall(r"static inline\s+([^;{]+)\{", code):
+    for found in re.findall(r"static (?:inline|QRES_\w+)\s+([^;{]+)\{", code):
         yield f"inline {name} {squeeze(found)}"
     for found in re.findall(r"^typedef ([^;{]+);", code, re.MULTILINE):
         yield f"type {name} {squeeze(found)}"
     structs = re.findall(r"^(struct qres_\w+) \{(.*?)^\}", code,
                          re.MULTILINE | re.DOTALL)
     structs += [(found[1], found[0]) for found in re.findall(
-        r"^typedef struct \{(.*?)^\} (qres_\w+)", code,
+        r"^typedef struct (?:\w+ )?\{(.*?)^\} (qres_\w+)", code,
         re.MULTILINE | re.DOTALL)]
     for struct, body in structs:
         for place, field in enumerate(fields(body)):
@@ -206,14 +207,16 @@ def of_python(python):
 
 
 def has_all_programs(build):
-    """Whether it has qres-sim, and qresd with swarms and HTTP."""
+    """Whether it has qres-sim, and qresd with swarms, HTTP, MQTT and forwarding."""
     cache = (build / "CMakeCache.txt").read_text()
     return (all((build / name).exists() for name in ("qresd", "qres-sim"))
-            and not re.search(r"(SODIUM|HTTP_PARSER|WSLAY|LIBMD)\w*-NOTFOUND", cache))
+            and not re.search(r"(SODIUM|HTTP_PARSER|WSLAY|LIBMD|CURL|ZLIB|MOSQUITTO)"
+                              r"\w*-NOTFOUND", cache))
 
 
 def of_build(build, work):
-    import inventory_commands  # needs the stored files
+    import inventory_0_4  # these need the stored files
+    import inventory_commands
 
     keys = inventory_commands.keys
     qres, sim = build / "qres", build / "qres-sim"
@@ -223,7 +226,8 @@ def of_build(build, work):
     if sim.exists():
         parts += [options(sim), simulation(sim, work, keys)]
     if has_all_programs(build):
-        parts.append(inventory_commands.offered(build, work))
+        parts += [inventory_commands.offered(build, work),
+                  inventory_0_4.offered(build, work)]
     return parts
 
 
@@ -282,7 +286,7 @@ def main():
         new.update(of_python(build / "python/bin/python" if build
                              else sys.executable))
     gone = list(missing(old, new))
-    for line in gone:
+    for line in gone[:SHOWN_MAX]:
         print(f"gone or changed: {line}")
     print(f"{len(old)} things were released, {len(gone)} are missing, "
           f"{len(new - old)} are new")

@@ -120,21 +120,26 @@ def calls(build, work):
         yield f"attack {name}"
 
 
+def setting_keys(qresd, file):
+    """The keys of a configuration file, if qresd accepts it."""
+    if run(qresd, "--config", file, "--show").returncode != 0:
+        return
+    section = "[]"
+    for heading, key in re.findall(r"^(\[\w+)|^([a-z-]+) =", file.read_text(),
+                                   re.MULTILINE):
+        if heading:
+            section = heading + "]"
+        else:
+            yield f"setting {section} {key}"
+
+
 def settings(qresd):
     """The options in the help, and the keys that work in a file and as options."""
     usage = run(qresd, "--help").stdout.decode()
     for option in re.findall(r"^  (--[a-z-]+)", usage, re.MULTILINE):
         yield f"setting {option}"
     for file in sorted((STORED / "settings").iterdir()):
-        section = "[]"
-        if run(qresd, "--config", file, "--show").returncode != 0:
-            continue
-        for heading, key in re.findall(r"^(\[\w+)|^([a-z-]+) =", file.read_text(),
-                                       re.MULTILINE):
-            if heading:
-                section = heading + "]"
-            else:
-                yield f"setting {section} {key}"
+        yield from setting_keys(qresd, file)
     top = (STORED / "settings/all.ini").read_text().split("[")[0]
     pairs = re.findall(r"^([a-z-]+) = (.*)", top, re.MULTILINE)
     options = [f"--{key}={value}" for key, value in pairs]
@@ -146,7 +151,7 @@ def metrics(text):
     for name, kind in re.findall(r"^# TYPE (\S+) (\w+)", text, re.MULTILINE):
         yield f"metric {name} {kind}"
     for name, labels in re.findall(r"^(\w+)\{(.*)\}", text, re.MULTILINE):
-        for label in re.findall(r'(\w+)="', labels):
+        for label in re.findall(r'(\w+)="(?:[^"\\]|\\.)*"', labels):
             yield f"metric {name} label {label}"
 
 

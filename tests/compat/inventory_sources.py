@@ -10,7 +10,9 @@ from pathlib import Path
 # Most events take days to provoke, so their kinds are looked up as C strings.
 EVENTS = ("storm", "calm", "still", "moves", "silent", "back", "unwritten", "written",
           "new-file", "suspect", "frozen", "missing", "healthy", "joined", "banned",
-          "healed", "replaced", "missed")
+          "healed", "replaced", "missed", "anomaly", "converged", "expiring", "expired",
+          "renewed", "revoked", "forward-failed", "forward-resumed", "forward-rejected",
+          "forward-dropped", "duplicate-site")
 # Keys of the OpenAPI document that only give it structure.
 STRUCTURE = ("properties", "content", "schema", "responses", "items",
              "application/json")
@@ -23,6 +25,7 @@ def npm(root, fields):
             "exports"].items():
         yield f"npm {path}"
         while isinstance(target, dict):  # conditional exports
+            yield from (f"npm {path} condition {name}" for name in target)
             target = target["default"]
         if not target.endswith(".js"):
             continue
