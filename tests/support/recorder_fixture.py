@@ -129,11 +129,15 @@ class Process(subprocess.Popen):
         Child processes that share the log have then ended too. `output` is the
         standard output, if that is a pipe.
         """
+        if self.poll() is not None and self.stdin is not None:
+            with suppress(BrokenPipeError):
+                self.stdin.close()
         if self.stdin is not None and self.stdin.closed:
             self.stdin = None
         if self.stdout is not None and self.stdout.closed:
             self.stdout = None
-        self.output = self.communicate(text or None, HANG_LIMIT_S)[0]
+        data = text if self.stdin is not None else None
+        self.output = self.communicate(data, HANG_LIMIT_S)[0] or ""
         self._log_reader.join(HANG_LIMIT_S)
         assert not self._log_reader.is_alive(), f"a child process hangs:\n{self.log}"
         return self.returncode
@@ -225,7 +229,7 @@ class Recorder:
         environment: Mapping[str, str] = os.environ,
     ) -> None:
         self.build = build
-        self.folder = Path(folder)
+        self.folder = Path(folder).absolute()
         self.state = self.folder / state
         self.environment = environment
         self.started: list[subprocess.Popen[Any]] = []
@@ -244,6 +248,7 @@ class Recorder:
         program: str | Path = "qresd",
         stdin: Any = subprocess.PIPE,
         file_size_limit: int | None = None,
+        new_session: bool = False,
         **variables: str,
     ) -> Process:
         """Starts `program` of the build, with additional environment variables."""
@@ -253,6 +258,7 @@ class Recorder:
             stdout=subprocess.PIPE,
             cwd=self.folder,
             env={**self.environment, **variables},
+            start_new_session=new_session,
         )
         self.started.append(self.process)
         self._port: int | None = None
@@ -306,8 +312,9 @@ class Recorder:
     def wait_for_http(self) -> int:
         """Waits until the process listens, and returns its port."""
         if self._port is None:
-            found = self.wait_for_log(r"listening on http://\S*:(\d+)\s")
-            self._port = int(found[1])
+            # Release 0.3 logs "answers at".
+            pattern = r"(?:listening on|answers at) http://\S*:(\d+)\s"
+            self._port = int(self.wait_for_log(pattern)[1])
         return self._port
 
     @property

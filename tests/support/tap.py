@@ -15,7 +15,8 @@ import time
 import traceback
 from collections.abc import Callable, Iterable, Iterator, Sequence
 from concurrent.futures import ThreadPoolExecutor
-from contextlib import AbstractContextManager, ExitStack, contextmanager
+from contextlib import AbstractContextManager, contextmanager, nullcontext
+from itertools import chain
 from pathlib import Path
 from typing import Any, NamedTuple
 from unittest import SkipTest as Skip
@@ -26,6 +27,17 @@ FAILURE_COLUMNS_MAX = 200
 Function = Callable[..., object]
 Case = Function | tuple[str, Function]
 Fixture = Callable[[], AbstractContextManager[Any]]
+
+
+class Chain(NamedTuple):
+    """Cases that run in order on one value of `fixture`, and stop at a failure.
+
+    Each requires the state that the previous ones leave, so selecting a case also
+    selects those. The first case includes the setup, and the last one the cleanup.
+    """
+
+    fixture: Fixture | None
+    cases: Sequence[Case]
 
 
 class Result(NamedTuple):
@@ -61,48 +73,55 @@ def comment(text: str) -> None:
     print("".join(f"# {line}\n" for line in shorten(text)), end="", flush=True)
 
 
-def run_case(function: Function, fixture: Fixture | None) -> Result:
+def run_case(function: Callable[[], object]) -> Result:
     start = time.monotonic()
     try:
-        with ExitStack() as stack:
-            function(*([stack.enter_context(fixture())] if fixture else []))
+        function()
     except Skip as reason:
         return Result(time.monotonic() - start, skip_reason=str(reason))
-    except Exception as error:
-        own_frame = error.__traceback__
-        lines = traceback.format_exception(type(error), error, own_frame.tb_next)
-        return Result(time.monotonic() - start, failure="".join(lines))
+    except Exception:
+        return Result(time.monotonic() - start, failure=traceback.format_exc())
     return Result(time.monotonic() - start)
 
 
-def run_until_failure(
-    functions: Iterable[Function], fixture: Fixture | None
+def run_chain(
+    fixture: Fixture | None, functions: Sequence[Function]
 ) -> Iterator[Result]:
-    has_failed = False
-    for function in functions:
-        if has_failed:
-            yield Result(0, failure="not run: it requires a case that failed")
-        else:
-            result = run_case(function, fixture)
-            has_failed = result.failure is not None
-            yield result
+    def steps() -> Iterator[None]:
+        with fixture() if fixture else nullcontext() as value:
+            for index, function in enumerate(functions):
+                if index > 0:
+                    yield
+                function(*([value] if fixture else []))
+        yield
+
+    step = steps().__next__
+    result = Result(0)
+    for _ in functions:
+        if result.failure is not None:
+            result = Result(0, failure="not run: it requires a case that failed")
+        elif result.skip_reason is None:
+            result = run_case(step)
+        yield result
 
 
 def select(
-    cases: Iterable[Case], names: Sequence[str], dependent: bool
-) -> list[tuple[str, Function]]:
-    named = [
-        case if isinstance(case, tuple) else (case.__name__, case) for case in cases
-    ]
-    known = [name for name, _ in named]
+    cases: Iterable[Case | Chain], names: Sequence[str], fixture: Fixture | None
+) -> list[tuple[Fixture | None, list[tuple[str, Function]]]]:
+    """Returns the fixture and the named cases of each chain that has to run."""
+    selected, known = [], []
+    for each in cases:
+        own, members = each if isinstance(each, Chain) else (fixture, [each])
+        named = [c if isinstance(c, tuple) else (c.__name__, c) for c in members]
+        known += [name for name, _ in named]
+        while names and named and named[-1][0] not in names:
+            named.pop()
+        if named:
+            selected.append((own, named))
     for name in names:
         if name not in known:
             raise SystemExit(f"unknown case '{name}'; expected: {', '.join(known)}")
-    if not names:
-        return named
-    if dependent:
-        return named[: 1 + max(map(known.index, names))]
-    return [case for case in named if case[0] in names]
+    return selected
 
 
 def report(number: int, name: str, result: Result) -> None:
@@ -115,7 +134,7 @@ def report(number: int, name: str, result: Result) -> None:
 
 
 def run(
-    cases: Iterable[Case],
+    cases: Iterable[Case | Chain],
     names: Sequence[str] = (),
     *,
     fixture: Fixture | None = None,
@@ -124,28 +143,25 @@ def run(
 ) -> int:
     """Prints the plan and one row per case. Returns the exit status.
 
-    cases      functions, or pairs of a name and a function
+    cases      functions, pairs of a name and a function, or chains of these
     names      the cases to run; all if it is empty
-    fixture    returns a context manager for each case, whose value is the argument
-               of the case; without it, cases have no argument
+    fixture    returns a context manager for each case outside a chain, whose value
+               is the argument of the case; without it, those cases have no argument
     parallel   the number of threads, for cases that mostly wait
-    dependent  each case requires the state that the previous ones leave, so they
-               run in order, also before a named case, and stop at a failure
+    dependent  all cases are one `Chain` with that fixture
     """
-    assert parallel == 1 or not dependent
-    selected = select(cases, names, dependent)
-    functions = [function for _, function in selected]
-    print(f"1..{len(selected)}", flush=True)
+    if dependent:
+        cases = [Chain(fixture, list(cases))]
+    chains = select(cases, names, fixture)
+    rows = [name for _, named in chains for name, _ in named]
+    print(f"1..{len(rows)}", flush=True)
+    runs = [run_chain(own, [case for _, case in named]) for own, named in chains]
     status = 0
     pool = ThreadPoolExecutor(parallel)
     try:
-        if dependent:
-            results = run_until_failure(functions, fixture)
-        else:
-            apply = pool.map if parallel > 1 else map
-            results = apply(lambda function: run_case(function, fixture), functions)
+        results = chain.from_iterable(pool.map(list, runs) if parallel > 1 else runs)
         for index, result in enumerate(results):
-            report(index + 1, selected[index][0], result)
+            report(index + 1, rows[index], result)
             status |= result.failure is not None
     finally:
         pool.shutdown(cancel_futures=True)
