@@ -1,4 +1,4 @@
-"""free_ports.py: UDP ports of this machine that nobody else gets meanwhile.
+"""free_ports.py: UDP and TCP ports of this machine that nobody else gets meanwhile.
 
 Systems give sockets without a port one from 32768 on: a port from there, free a
 moment ago, may be taken when the program that a test starts wants it.
@@ -36,8 +36,9 @@ def free_ports(count: int, host: str = "127.0.0.1", width: int = 1) -> list[int]
             try:
                 for each in range(port, port + width):
                     claim(each)
-                    probe = socket.socket(socket.AF_INET, socket.SOCK_DGRAM)
-                    stack.enter_context(probe).bind((host, each))
+                    for kind in socket.SOCK_DGRAM, socket.SOCK_STREAM:
+                        probe = socket.socket(socket.AF_INET, kind)
+                        stack.enter_context(probe).bind((host, each))
             except OSError:
                 continue
         ports.add(port)
