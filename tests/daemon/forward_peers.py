@@ -11,8 +11,8 @@ import time
 from contextlib import suppress
 from pathlib import Path
 
-from test_influx import Influx, table
-from test_recorder import PATIENCE_S, Node, free_ports
+from harness import Node, free_ports, wait_until
+from influx_recorder import Influx, table
 
 T0 = int(time.time()) // 60 * 60 - 86400
 os.environ["no_proxy"] = "*"
@@ -87,13 +87,12 @@ class Site(Influx):
         return self.status()["forward"]["targets"][index]
 
     def wait(self, index=0, problem="", **wanted):
-        end = time.monotonic() + PATIENCE_S
-        while True:
+        def find():
             target = self.target(index)
-            if wanted.items() <= target.items() and problem in str(target["problem"]):
-                return target
-            assert time.monotonic() < end, target
-            time.sleep(0.02)
+            has_problem = problem in str(target["problem"])
+            return wanted.items() <= target.items() and has_problem and target
+
+        return wait_until(find, lambda: (wanted, problem, self.target(index)))
 
     def rejected_text(self):
         return Path(self.target()["directory"], "rejected.lp").read_text()

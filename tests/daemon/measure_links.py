@@ -18,11 +18,10 @@ from functools import partial
 from pathlib import Path
 
 from faulty_network import Faults
+from harness import BUILD, tap
+from member_swarm import NODES, SHARES, FarSwarm, have_a_model
 from replayed import read, replay
-from test_links import SHARES, FarSwarm, have_a_model
-from test_member import NODES
 
-BUILD = Path(sys.argv[1]).resolve()
 ROUND_S = 5
 #        loss %, network, seconds to the first common model, rounds to measure
 CASES = ((0, "wifi", 35, 20), (50, "wifi", 35, 20), (90, "bad", 170, 45))
@@ -59,14 +58,11 @@ def measure(nodes: int, loss: int, network: str, rounds: int) -> tuple[float, fl
     second."""
     with tempfile.TemporaryDirectory() as folder:
         begin = time.monotonic()
-        swarm = FarSwarm(folder, Faults(loss=loss / 100, **SHARES), "--round",
-                         str(ROUND_S), "--network", network, nodes=nodes)
-        try:
+        with FarSwarm(folder, Faults(loss=loss / 100, **SHARES), "--round",
+                      str(ROUND_S), "--network", network, nodes=nodes) as swarm:
             whole = time.time()
             time.sleep(begin + rounds * ROUND_S - time.monotonic())
             sent = sum(swarm.network.sent) / nodes / (time.monotonic() - begin)
-        finally:
-            swarm.end()
         return find_first_model(Path(folder), nodes) - whole, sent
 
 
@@ -130,33 +126,26 @@ def flood(swarm: FarSwarm, seconds: int) -> tuple[float, float, int]:
 
 def main() -> int:
     with tempfile.TemporaryDirectory() as folder:
-        swarm = FarSwarm(folder, Faults(**SHARES), "--round", str(ROUND_S))
-        try:
+        with FarSwarm(folder, Faults(**SHARES), "--round", str(ROUND_S)) as swarm:
             swarm.wait_for(partial(have_a_model, NODES), 600)
             rate, cost_us, missed = flood(swarm, 30)
             print(f"# garbage: {rate:.0f} datagrams a second, {cost_us:.1f} us each, "
                   f"{missed} rounds missed")
             print(f"# killed members speak again {count_rounds_lost(swarm)} rounds later, "
                   "or sooner", flush=True)
-        finally:
-            swarm.end()
     return compare()
 
 
+def compare_one(nodes: int, loss: int, network: str, limit_s: int, rounds: int) -> None:
+    first_s, sent = measure(nodes, loss, network, rounds)
+    wanted = simulate(nodes, loss, rounds)
+    tap.comment(f"{first_s:.0f} s, {sent:.0f} B/s, simulated {wanted:.0f}")
+    assert first_s <= limit_s and abs(sent / wanted - 1) <= 0.25
+
+
 def compare() -> int:
-    sizes = [int(word) for word in sys.argv[2:]]
-    print(f"1..{len(sizes) * len(CASES)}")
-    faults = number = 0
-    for nodes in sizes:
-        for loss, network, limit_s, rounds in CASES:
-            number += 1
-            first_s, sent = measure(nodes, loss, network, rounds)
-            wanted = simulate(nodes, loss, rounds)
-            is_right = first_s <= limit_s and abs(sent / wanted - 1) <= 0.25
-            faults += not is_right
-            print(f"{'ok' if is_right else 'not ok'} {number} - {nodes} nodes, {loss} %: "
-                  f"{first_s:.0f} s, {sent:.0f} B/s, simulated {wanted:.0f}", flush=True)
-    return 1 if faults else 0
+    return tap.run((f"{nodes} nodes, {case[0]} %", partial(compare_one, nodes, *case))
+                   for nodes in map(int, sys.argv[2:]) for case in CASES)
 
 
 if __name__ == "__main__":

@@ -9,12 +9,11 @@ import shutil
 import socket
 import subprocess
 import threading
-import time
 from collections.abc import Iterable
 from pathlib import Path
 from typing import BinaryIO, Self
 
-from test_recorder import PATIENCE_S, free_ports
+from harness import HANG_LIMIT_S, free_ports, wait_until
 
 CONNECT, CONNACK, PUBLISH, PUBACK, SUBSCRIBE, SUBACK = 1, 2, 3, 4, 8, 9
 MOSQUITTO = shutil.which("mosquitto", path=f"{os.environ['PATH']}:/usr/sbin")
@@ -67,17 +66,18 @@ class Broker:
         assert MOSQUITTO is not None
         with self.log.open("w") as log:
             self.process = subprocess.Popen([MOSQUITTO, "-c", self.config], stderr=log)
-        deadline = time.monotonic() + PATIENCE_S
-        while " running" not in self.log.read_text():
+
+        def is_running() -> bool:
             assert self.process.poll() is None, self.log.read_text()
-            assert time.monotonic() < deadline
-            time.sleep(0.01)
+            return " running" in self.log.read_text()
+
+        wait_until(is_running, "the broker")
 
     def stop(self) -> None:
         """In order, so that it saves its sessions."""
         if self.process is not None:
             self.process.terminate()
-            self.process.wait(PATIENCE_S)
+            self.process.wait(HANG_LIMIT_S)
 
     def __enter__(self) -> Self:
         self.start()
@@ -99,7 +99,7 @@ class Client:
     """MQTT 3.1.1 with a clean session."""
 
     def __init__(self, port: int) -> None:
-        self.socket = socket.create_connection(("127.0.0.1", port), PATIENCE_S)
+        self.socket = socket.create_connection(("127.0.0.1", port), HANG_LIMIT_S)
         self.file = self.socket.makefile("rb")
         self.socket.sendall(pack(16, string("MQTT") + b"\4\2\0\0" + string("")))
         assert read_packet(self.file) == (CONNACK << 4, b"\0\0")

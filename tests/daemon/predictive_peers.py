@@ -10,7 +10,7 @@ import subprocess
 import threading
 import time
 
-from test_recorder import BUILD, PATIENCE_S, free_ports
+from harness import BUILD, HANG_LIMIT_S, compile_library, free_ports, preload_variables
 
 COLD, DIGEST, ASK = 0, 5, 6
 
@@ -68,7 +68,7 @@ def udp_socket():
 # ---- the recorder -----------------------------------------------------------
 
 
-class Recorder:
+class Receiver:
     """qresd with the predictive stream x."""
 
     def __init__(self, node, link, *options, **variables):
@@ -81,8 +81,8 @@ class Recorder:
     def start(self, **variables):
         self.process = self.node.start(*self.words, **variables)
         self.node.wait_for(
-            lambda: self.process.poll() is not None or self.node.status())
-        assert self.process.poll() is None, self.process.stderr.read()
+            lambda: self.process.poll() is not None or self.node.stream_status())
+        assert self.process.poll() is None, self.process.log
 
     def stop(self):
         self.process.terminate()
@@ -93,7 +93,7 @@ class Recorder:
         self.node.end(self.process)
 
     def report(self):
-        return self.node.status().get("predictive", {})
+        return self.node.stream_status().get("predictive", {})
 
     def device(self, name="127.0.0.1"):
         return next((device for device in self.report().get("devices", [])
@@ -178,18 +178,13 @@ class Sender:
         self.dropped = self.requests = 0
         self.is_kept = True
         folder = recorder.node.folder
-        if not (folder / "patient.c").exists():
-            (folder / "patient.c").write_text(PATIENT_POLL)
-            recorder.node.load(folder / "patient.c")
         self.keep = folder / "keep"
         self.keep.touch()
         self.process = subprocess.Popen(
             [BUILD / "qres", "stream", "send", table, "-f", "--link", link, "--udp",
              f"127.0.0.1:{self.near.getsockname()[1]}", *options,
              *(("--device", name) if name else ())], cwd=folder,
-            env=dict(os.environ, LD_PRELOAD=str(folder / "patient.so"),
-                     ASAN_OPTIONS=os.environ.get("ASAN_OPTIONS", "")
-                     + ":verify_asan_link_order=0"))
+            env=os.environ | preload_variables(compile_library(PATIENT_POLL)))
         self.thread = threading.Thread(target=self.relay)
         self.thread.start()
 
@@ -201,7 +196,7 @@ class Sender:
         self.keep.unlink(missing_ok=True)
         if kind is not None:
             self.process.kill()
-        self.thread.join(PATIENCE_S)
+        self.thread.join(HANG_LIMIT_S)
         self.process.kill()
         self.near.close()
         self.far.close()

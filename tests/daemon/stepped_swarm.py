@@ -10,7 +10,6 @@ from __future__ import annotations
 
 import heapq
 import mmap
-import os
 import re
 import socket
 import struct
@@ -18,18 +17,20 @@ import subprocess
 import sys
 import time
 from collections import Counter
-from collections.abc import Iterable
+from collections.abc import Callable, Iterable
 from contextlib import closing, suppress
 from pathlib import Path
 from typing import NamedTuple
 
 from faulty_network import HEADERS
-from vector_swarm import PATIENCE_S, Swarm, calm_readings
+from recorder_group import RecorderGroup
+from vector_swarm import Swarm, calm_readings
 
 sys.path.insert(0, str(Path(__file__).resolve().parents[1] / "support"))
 
-from faulty_disk import build_library
 from free_ports import free_ports
+from preload_library import named_library
+from recorder_fixture import HANG_LIMIT_S
 
 DAY_S = 86400
 UNITS_S = {"s": 1, "min": 60, "h": 3600, "days": DAY_S}
@@ -60,17 +61,16 @@ class SteppedSwarm(Swarm):
         policy = next(directory.glob("fleet/*.join")).read_bytes().partition(b"QRP1")[2]
         return report, Policy(*struct.unpack_from("<QI4H", policy, 76))
 
-    def __init__(self, build: Path, directory: Path, nodes: int, *options: str) -> None:
+    def __init__(self, build: Path, directory: Path, nodes: int, *options: str,
+                 contacts: int = 1) -> None:
         directory.mkdir()
-        self.build = build
-        self.directory = directory
+        RecorderGroup.__init__(self, build, directory)
         self.numbers = range(1, nodes + 1)
         self.udp = free_ports(nodes)
         self.http = {}
-        self.members = {}
-        self.environment = dict(os.environ)
+        addresses = ",".join(f"127.0.0.1:{port}" for port in self.udp[:contacts])
         self.report, self.policy = self.create(build, directory, nodes, "--contacts",
-                                               f"127.0.0.1:{self.udp[0]}", *options)
+                                               addresses, *options)
         self.round_s = self.policy.round_us / 1e6
         # Timers have a resolution of `speed` ms, and a lower speed costs more steps.
         self.speed = speed = int(2 * self.round_s)
@@ -90,16 +90,14 @@ class SteppedSwarm(Swarm):
         self.listener.listen()
         self.environment.update(
             QRES_CLOCK=f"{start_us // 10**6},{start_us // 10**6},{speed}",
-            LD_PRELOAD=str(build_library(directory, "stepped_clock")),
-            STEPPED_CLOCK=str(directory),
-            ASAN_OPTIONS=os.environ.get("ASAN_OPTIONS", "")
-            + ":verify_asan_link_order=0")
+            STEPPED_CLOCK=str(directory))
+        self.preloads = [named_library("stepped_clock")]
 
     def __exit__(self, kind: object, *rest: object) -> None:
         """A recorder may wait for a timer before it exits."""
         for member in self.members.values():
             member.terminate()
-        end = time.monotonic() + PATIENCE_S
+        end = time.monotonic() + HANG_LIMIT_S
         while running := [n for n, p in self.members.items() if p.poll() is None]:
             assert time.monotonic() < end, self.log(running[0])
             self.now_us += 20000
@@ -126,25 +124,29 @@ class SteppedSwarm(Swarm):
         assert found, self.report
         return float(found[1]) * units[found[2]]
 
+    def start(self, number: int, *options: str, qresd: Path | None = None) -> None:
+        super().start(number, *options, qresd=qresd)
+        self.controls[number] = self.listener.accept()[0]
+        self.controls[number].settimeout(HANG_LIMIT_S)
+        self.settle([number])
+
     def start_all(self, *options: str) -> None:
         for number in self.numbers:
             self.start(number, "--post", "x", *options)
-            self.controls[number] = self.listener.accept()[0]
-            self.controls[number].settimeout(PATIENCE_S)
+
+    def post_rows(self, number: int, values: Iterable[float]) -> None:
+        """The response is not awaited, because it may depend on a timer."""
+        text = "value\n" + "".join(f"{value:.2f}\n" for value in values)
+        with closing(self.send(number, "/api/v1/streams/x/samples", text,
+                               **{"Content-Type": "text/csv"})):
             self.settle([number])
 
     def feed(self, rows: int) -> None:
-        """Gives each node further readings of a calm sensor.
-
-        The responses are not awaited, because they may depend on a timer.
-        """
+        """Gives each node further readings of a calm sensor."""
         for number, readings in self.readings.items():
             assert len(readings) >= rows
-            text = "value\n" + "".join(f"{value:.2f}\n" for value in readings[:rows])
+            self.post_rows(number, readings[:rows])
             del readings[:rows]
-            with closing(self.send(number, "/api/v1/streams/x/samples", text,
-                                   **{"Content-Type": "text/csv"})):
-                self.settle([number])
 
     def settle(self, numbers: Iterable[int]) -> None:
         """Waits until these nodes, and all that they send to, are idle."""
@@ -175,6 +177,15 @@ class SteppedSwarm(Swarm):
                 if self.timers[number] == timer_us:
                     due.add(number)
             self.settle(due)
+
+    def advance_until(self, condition: Callable[[], object], what: str,
+                      rounds_max: int = 200) -> None:
+        """Tests the condition twice per round."""
+        end_s = self.now_s + rounds_max * self.round_s
+        while not condition():
+            assert self.now_s < end_s, f"{rounds_max} rounds passed without {what}"
+            self.settle(self.controls)  # requests may have set timers
+            self.advance(self.now_s + self.round_s / 2)
 
     def bytes_sent(self, from_s: float, until_s: float) -> Counter[int]:
         """Per node, with the headers of IPv4 and UDP."""

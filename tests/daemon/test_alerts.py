@@ -5,14 +5,14 @@ Usage: test_alerts.py BUILD. Prints TAP.
 """
 
 import sys
-import tempfile
 import time
-from pathlib import Path
+from contextlib import contextmanager
 
-from vector_swarm import Swarm, calm_readings, post_rows, wait_until
+from harness import BUILD, NAMES, swarm_directory, tap, wait_until
+from vector_swarm import Swarm, calm_readings, post_rows
 
-BUILD = Path(sys.argv[1]).resolve()
 ROUTE = "/api/v1/alerts"
+JOURNAL = "state1/alerts/journal"
 
 
 def active(swarm, kind):
@@ -25,7 +25,9 @@ def write_journal(journal, *records):
     journal.write_text("\n".join("\t".join(map(str, record)) for record in records))
 
 
-def every_stuck_device_survives_a_crash(swarm, journal):
+def every_stuck_device_survives_a_crash(swarm):
+    journal = swarm.directory / JOURNAL
+
     def write(devices, first, values):
         lines = "".join(f"room,id={device} t={value:.2f} {start_s + first + i}\n"
                         for i, value in enumerate(values) for device in devices)
@@ -48,7 +50,8 @@ def every_stuck_device_survives_a_crash(swarm, journal):
     assert ended in swarm.get(1, ROUTE)["alerts"]
 
 
-def parameters_select_and_damage_is_skipped(swarm, journal):
+def parameters_select_and_damage_is_skipped(swarm):
+    journal = swarm.directory / JOURNAL
     write_journal(journal, ("storm", 0, 10, 20, 0, "a", "t", "one"),
                   ("unknown", 0, 10, 20, 0, "a", "t", "skipped"),
                   ("storm", 0, 10**18, 20, 0, "a", "t", "skipped"),
@@ -63,7 +66,8 @@ def parameters_select_and_damage_is_skipped(swarm, journal):
         assert swarm.request(1, f"{ROUTE}?{query}")[0] == 400, query
 
 
-def recovery_ends_alerts_and_compaction_keeps_faults(swarm, journal):
+def recovery_ends_alerts_and_compaction_keeps_faults(swarm):
+    journal = swarm.directory / JOURNAL
     write_journal(journal, ("suspect", 0, 5, "-", 0, "x", "value", "drift"),
                   ("silent", 0, 5, "-", 0, "x", "", "pause"),
                   ("missing", 0, 5, "-", 0, "other", "value", "unchecked"),
@@ -80,17 +84,14 @@ def recovery_ends_alerts_and_compaction_keeps_faults(swarm, journal):
     assert {each["text"] for each in found if each["end_ms"] is None} == {"unchecked"}
 
 
-def main():
-    cases = (every_stuck_device_survives_a_crash,
-             parameters_select_and_damage_is_skipped,
-             recovery_ends_alerts_and_compaction_keeps_faults)
-    print(f"1..{len(cases)}")
-    for number, case in enumerate(cases, 1):
-        with (tempfile.TemporaryDirectory() as top,
-              Swarm(BUILD, Path(top) / "work", 6, speed=1) as swarm):
-            case(swarm, swarm.directory / "state1/alerts/journal")
-        print(f"ok {number} - {case.__name__}", flush=True)
+@contextmanager
+def fixture():
+    with swarm_directory() as directory, Swarm(BUILD, directory, 6, speed=1) as swarm:
+        yield swarm
 
+
+CASES = (every_stuck_device_survives_a_crash, parameters_select_and_damage_is_skipped,
+         recovery_ends_alerts_and_compaction_keeps_faults)
 
 if __name__ == "__main__":
-    main()
+    sys.exit(tap.run(CASES, NAMES, fixture=fixture, parallel=3))

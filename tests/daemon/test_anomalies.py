@@ -14,9 +14,9 @@ import urllib.request
 from datetime import UTC, datetime
 from xml.etree import ElementTree
 
-from test_monitor import START_S, line, send, wait_for_rows
-from test_recorder import BUILD, PATIENCE_S, main
-from test_web import read_metrics
+from harness import BUILD, HANG_LIMIT_S, main
+from http_api import read_metrics
+from series_input import START_S, line, wait_for_rows
 
 HOOK = ("--exec", "sh -c 'echo \"$@\" >>events' sh")
 
@@ -138,16 +138,16 @@ def restarted_recorder_agrees_with_the_command(node):
 
 def survives_a_crash_and_counts_events(node):
     process = node.start("--stdin", "x")
-    send(process, table(steady(0, 600)))
+    process.write(table(steady(0, 600)))
     node.wait_for((node.state / "detectors/x.bin").exists)
     process.kill()
     process.wait()
     process = node.start("--stdin", "x", "--http", "0", *HOOK)
     node.hear(process, "listening on")
-    send(process, table([*steady(600, 640), f"{stamp(640)},91.2", *steady(641, 680)]))
+    process.write(table([*steady(600, 640), f"{stamp(640)},91.2", *steady(641, 680)]))
     wait_for_rows(node, 80)
     address = re.search(r"listening on (\S+)", node.heard)[1]
-    with urllib.request.urlopen(address + "/metrics", timeout=PATIENCE_S) as answer:
+    with urllib.request.urlopen(address + "/metrics", timeout=HANG_LIMIT_S) as answer:
         values = read_metrics(answer.read().decode())
     assert values["qres_stream_anomalies_total", 'stream="x"'] == 1
     assert values["qres_anomalies_total", 'stream="x",column="t"'] == 1

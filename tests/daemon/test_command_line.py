@@ -13,24 +13,15 @@ import signal
 import socket
 import subprocess
 import sys
-import tempfile
-import time
-import traceback
 from contextlib import contextmanager
-from pathlib import Path
 from unittest import SkipTest
 
-sys.path.insert(0, str(Path(__file__).resolve().parents[1] / "support"))
-
-from free_ports import free_ports
-
-BUILD = Path(sys.argv[1]).resolve()
-TIMEOUT_S = 120
+from harness import BUILD, HANG_LIMIT_S, NAMES, Recorder, free_ports, tap
 
 
 def run(work, program, *words):
     return subprocess.run([BUILD / program, *map(str, words)], cwd=work, input="",
-                          capture_output=True, text=True, timeout=TIMEOUT_S)
+                          capture_output=True, text=True, timeout=HANG_LIMIT_S)
 
 
 def show(work, *words):
@@ -105,41 +96,20 @@ def completes_options_and_choices(work):
         assert found.strip() == expected, (words, found)
 
 
-def wait_for(find):
-    end = time.monotonic() + TIMEOUT_S
-    while not (found := find()):
-        assert time.monotonic() < end, "timed out"
-        time.sleep(0.05)
-    return found
-
-
 @contextmanager
 def recorder(work, *words):
     """Yields a running qresd, and a function that waits for a pattern in its log."""
-    with (work / "log").open("w") as log:
-        command = [BUILD / "qresd", "--state", "state", *map(str, words)]
-        process = subprocess.Popen(command, cwd=work,
-                                   stdin=subprocess.DEVNULL, stderr=log)
-
     def logged(pattern):
-        def find():
-            has_ended = process.poll() is not None
-            text = (work / "log").read_text()
-            if "libhttp-parser" in text:
-                raise SkipTest("no HTTP server")
-            found = re.search(pattern, text, re.S)
-            assert found or not has_ended, text
-            return found
-        return wait_for(find)
+        found = running.wait_for_log(f"(?s)libhttp-parser|{pattern}")
+        if "libhttp-parser" in running.log:
+            raise SkipTest("no HTTP server")
+        return found
 
-    try:
+    with Recorder(BUILD, work) as running:
+        process = running.start(*words, stdin=subprocess.DEVNULL)
         logged("recording to")
         yield process, logged
-        process.terminate()
-        assert process.wait(TIMEOUT_S) == 0, (work / "log").read_text()
-    finally:
-        process.kill()
-        process.wait()
+        running.stop()
 
 
 def require_ipv6():
@@ -157,7 +127,7 @@ def send(number, port, text):
 
 
 def ask(number, port, host):
-    connection = http.client.HTTPConnection(number, port, timeout=TIMEOUT_S)
+    connection = http.client.HTTPConnection(number, port, timeout=HANG_LIMIT_S)
     try:
         connection.request("GET", "/health", headers={"Host": host})
         return connection.getresponse().status
@@ -239,24 +209,5 @@ CASES = (accepts_released_spellings, reports_usage_errors,
          requires_a_token_beyond_loopback)
 
 
-def main():
-    names = sys.argv[2:]
-    cases = [case for case in CASES if case.__name__ in names or not names]
-    has_failed = False
-    print(f"1..{len(cases)}")
-    for number, case in enumerate(cases, 1):
-        with tempfile.TemporaryDirectory() as work:
-            try:
-                case(Path(work))
-                print(f"ok {number} - {case.__name__}")
-            except SkipTest as reason:
-                print(f"ok {number} - {case.__name__} # SKIP {reason}")
-            except Exception:
-                has_failed = True
-                print(f"not ok {number} - {case.__name__}")
-                for line in traceback.format_exc().splitlines():
-                    print(f"# {line[:600]}")
-    return has_failed
-
-
-sys.exit(main())
+if __name__ == "__main__":
+    sys.exit(tap.run(CASES, NAMES, fixture=tap.temporary_directory))

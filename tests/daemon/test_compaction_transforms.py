@@ -11,10 +11,8 @@ import sys
 from datetime import datetime, timedelta, timezone
 from pathlib import Path
 
-from test_influx import column
-from test_recorder import main
-from test_retention import DAY_S, NOON, clock
-from test_series_storage import run_at, segments
+from harness import DAY_S, NOON, clock, main
+from influx_recorder import column, run_at, segments
 
 # Each batch is too short for a transformed page, so only compaction writes one.
 BATCH_ROWS, BATCH_COUNT = 200, 4

@@ -6,59 +6,44 @@ directories and listen on loopback only.
 """
 
 import json
-import os
 import shutil
 import signal
 import subprocess
 import sys
 import tempfile
-import time
-import traceback
-from concurrent.futures import ThreadPoolExecutor
 from contextlib import contextmanager
 from pathlib import Path
 
-sys.path.insert(0, str(Path(__file__).resolve().parents[1] / "support"))
+from harness import (
+    BUILD,
+    HANG_LIMIT_S,
+    NAMES,
+    Recorder,
+    compile_library,
+    free_ports,
+    preload_variables,
+    tap,
+    wait_until,
+)
 
-from free_ports import free_ports
-
-BUILD = Path(sys.argv[1]).resolve()
-TIMEOUT_S = 120
 LONG_NAME = "building_north_floor_three_room_twelve_sensor_temperature"
 
 
 def run(work, program, *words, text=""):
     return subprocess.run([BUILD / program, *map(str, words)], cwd=work, input=text,
-                          capture_output=True, text=True, timeout=TIMEOUT_S)
-
-
-def wait_for(find):
-    end = time.monotonic() + TIMEOUT_S
-    while not (found := find()):
-        assert time.monotonic() < end, "timed out"
-        time.sleep(0.05)
-    return found
+                          capture_output=True, text=True, timeout=HANG_LIMIT_S)
 
 
 @contextmanager
-def recorder(work, *words, **options):
-    """A running qresd, whose messages go to `work`/log."""
-    with (work / "log").open("w") as log:
-        process = subprocess.Popen([BUILD / "qresd", *map(str, words)], cwd=work,
-                                   stdin=subprocess.PIPE, stderr=log, text=True,
-                                   **options)
-    try:
-        wait_for(lambda: "recording to" in logged(work) or process.poll() is not None)
+def recorder(work, state, *words, **variables):
+    """Yields a running qresd, which must exit successfully."""
+    with Recorder(BUILD, work) as running:
+        running.state = state  # relative, as the length of the path is tested
+        process = running.start(*words, **variables)
+        process.wait_for_log("recording to")
         yield process
         process.terminate()
-        assert process.wait(TIMEOUT_S) == 0, logged(work)
-    finally:
-        process.kill()
-        process.wait()
-
-
-def logged(work):
-    return (work / "log").read_text()
+        assert process.wait(HANG_LIMIT_S) == 0, process.log
 
 
 def status(work, state):
@@ -180,11 +165,11 @@ def run_hook(work, script, arguments=""):
     (work / "q.ini").write_text(f"exec = {arguments or './hook'}\n"
                                 "[stream x]\nstdin = yes\n")
     shutil.rmtree(work / "s", ignore_errors=True)
-    with recorder(work, "--state", "s", "--config", "q.ini") as process:
+    with recorder(work, "s", "--config", "q.ini") as process:
         process.stdin.write("v\n" + rows)
         process.stdin.close()
-        process.wait(TIMEOUT_S)
-    return logged(work)
+        process.wait(HANG_LIMIT_S)
+    return process.log
 
 
 def hook_errors_are_logged(work):
@@ -203,7 +188,7 @@ def hook_outlives_the_recorder(work):
                        "echo late >&2 && touch done) &")
     finally:
         (work / "go").touch()
-    wait_for((work / "done").exists)
+    wait_until((work / "done").exists)
 
 
 def hook_arguments(work):
@@ -228,24 +213,19 @@ def status_with_a_long_path(work):
     for size in 99, 110, 600:
         state = Path(*["d" * 49] * (size // 50), "e" * (size % 50 + 1))
         (work / state).mkdir(parents=True)
-        with recorder(work, "--state", state, "--follow", "x=a.csv") as process:
+        with recorder(work, state, "--follow", "x=a.csv") as process:
             assert status(work, state)[0]["pid"] == process.pid
             process.send_signal(signal.SIGHUP)
-            wait_for(lambda: logged(work).count("recording to") == 2)
+            wait_until(lambda: process.log.count("recording to") == 2)
             assert status(work, state)[0]["pid"] == process.pid
         assert not [path for path in work.rglob("*") if path.is_socket()]
 
 
 def status_without_sockets(work):
     """bind() fails as it does on exFAT."""
-    (work / "bind.c").write_text(
-        "#include <errno.h>\nint bind(void) { errno = EPERM; return -1; }\n")
-    subprocess.run(["cc", "-shared", "-fPIC", "bind.c", "-o", "bind.so"], cwd=work,
-                   check=True)
-    environment = dict(
-        os.environ, LD_PRELOAD=work / "bind.so",
-        ASAN_OPTIONS=os.environ.get("ASAN_OPTIONS", "") + ":verify_asan_link_order=0")
-    with recorder(work, "--state", "s", "--stdin", "x", env=environment) as process:
+    environment = preload_variables(compile_library(
+        "#include <errno.h>\nint bind(void) { errno = EPERM; return -1; }\n"))
+    with recorder(work, "s", "--stdin", "x", **environment) as process:
         for words in ["status"], ["status", "--json"], ["leave"]:
             done = run(work, "qres", "node", *words, "--state", "s")
             assert done.returncode == 1 and "no recorder" not in done.stderr, done
@@ -260,8 +240,8 @@ def status_without_sockets(work):
 # ---- cert install -------------------------------------------------------------------
 
 
-def member_options(state):
-    return ["--state", state, "--stdin", "x", "--join", "own/node-01.join",
+def member_options():
+    return ["--stdin", "x", "--join", "own/node-01.join",
             "--listen", f"127.0.0.1:{free_ports(1)[0]}"]
 
 
@@ -271,7 +251,7 @@ def create_swarms(work, nodes=4):
         run(work, "qres", "swarm", "init", name, "--nodes", nodes)
         run(work, "qres", "cert", "revoke", name, *range(2, nodes + 1))
         shutil.copy(work / name / "node-02.revoked", work / f"{name}.revoked")
-    assert run(work, "qresd", *member_options("s")).returncode == 0
+    assert run(work, "qresd", "--state", "s", *member_options()).returncode == 0
 
 
 def install(work, state, *files):
@@ -297,7 +277,7 @@ def install_requires_a_member(work):
     done = install(work, "s", "own.revoked")
     assert (done.returncode, done.stdout) == (0, ""), done
     assert "no effect until the member in s is started" in done.stderr, done
-    with recorder(work, *member_options("s")):
+    with recorder(work, "s", *member_options()):
         assert status(work, "s")[0]["node"]["revoked"] == [2]
         done = install(work, "s", "own/node-03.revoked")
         assert (done.returncode, done.stderr) == (0, ""), done
@@ -336,30 +316,13 @@ SWARM_CASES = (install_requires_a_member, install_for_a_member_of_release_03,
                install_within_the_limit)
 
 
-def run_case(case):
-    """The traceback if the case fails."""
-    with tempfile.TemporaryDirectory() as work:
-        try:
-            case(Path(work))
-        except Exception:
-            return traceback.format_exc()
-    return ""
-
-
 def main():
     with tempfile.TemporaryDirectory() as work:
         init = run(work, "qres", "swarm", "init", "a", "--nodes", 1)
     has_swarms = "libsodium" not in init.stderr
-    cases = [case for case in CASES + (SWARM_CASES if has_swarms else ())
-             if case.__name__ in sys.argv[2:] or not sys.argv[2:]]
-    with ThreadPoolExecutor(4) as pool:
-        failures = list(pool.map(run_case, cases))
-    print(f"1..{len(cases)}")
-    for number, (case, failure) in enumerate(zip(cases, failures), 1):
-        print(f"{'not ok' if failure else 'ok'} {number} - {case.__name__}")
-        for line in failure.splitlines():
-            print(f"# {line[:400]}")
-    return any(failures)
+    cases = CASES + (SWARM_CASES if has_swarms else ())
+    return tap.run(cases, NAMES, fixture=tap.temporary_directory, parallel=4)
 
 
-sys.exit(main())
+if __name__ == "__main__":
+    sys.exit(main())

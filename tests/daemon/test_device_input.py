@@ -11,8 +11,8 @@ import socket
 import sys
 import time
 
-from test_input_formats import json_lines, objects, qres, stored_rows
-from test_recorder import KILLS, free_ports, main
+from harness import KILLS, free_ports, main
+from query_output import json_lines, objects, qres, stored_rows
 
 HOUR = ("--from", "2025-06-01T10:00:00Z", "--to", "2025-06-01T11:00:00Z")
 HOUR_S = 1748772000
@@ -269,7 +269,7 @@ def line_protocol_waits_for_a_slow_disk(node):
 def statsd_arrives_in_datagrams(node):
     port, = free_ports(1)
     process = node.start("--udp", f"x=127.0.0.1:{port}")
-    node.wait_for(node.status)
+    node.wait_for(node.stream_status)
     with socket.socket(socket.AF_INET, socket.SOCK_DGRAM) as sender:
         for datagram in b"hits:1|c\nhits:1|c", b"temp:21.5|g|#room:hall", b"temp:x|g":
             sender.sendto(datagram, ("127.0.0.1", port))
@@ -340,7 +340,7 @@ def follow_with_kills(node, make_lines, *options):
     count = 0
     for _ in range(KILLS // 4):
         process = node.start(*words, preload=preload)
-        node.wait_for(node.status)
+        node.wait_for(node.stream_status)
         end = time.monotonic() + rng.uniform(0.2, 1.2)
         while time.monotonic() < end:
             with log.open("a") as file:
@@ -348,7 +348,7 @@ def follow_with_kills(node, make_lines, *options):
             count += 7
             time.sleep(0.02)
         process.kill()
-        process.communicate()
+        process.finish()
     with log.open("a") as file:
         # Text in a followed file is held until the next line, so end with a row.
         if "could not be read" in make_lines(count):

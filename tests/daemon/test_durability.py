@@ -12,27 +12,34 @@ the other kinds every STRIDE-th one; a build with sanitizers tries fewer still.
 import contextlib
 import errno
 import http.client
-import json
 import os
 import re
 import shutil
 import signal
 import subprocess
 import sys
-import tempfile
 import time
 import traceback
 from collections import Counter
 from concurrent.futures import ThreadPoolExecutor
 from dataclasses import dataclass
-from pathlib import Path
+from functools import partial
 
-sys.path.insert(0, str(Path(__file__).resolve().parents[1] / "support"))
+from harness import (
+    BUILD,
+    COUNT,
+    FOREVER,
+    HANG_LIMIT_S,
+    NAMES,
+    NORMAL_PRIORITY,
+    FaultyDisk,
+    Recorder,
+    compile_library,
+    named_library,
+    tap,
+    wait_until,
+)
 
-from faulty_disk import FOREVER, FaultyDisk, build_library  # noqa: E402
-
-BUILD = Path(sys.argv[1]).resolve()
-PATIENCE_S = 120
 CHILD_DIED = "process exited unexpectedly"
 AT_A_TIME = 12  # the recorder retries once a second, so most of a run is waiting
 
@@ -64,21 +71,12 @@ def rows(day, first, count, extra=""):
     ]
 
 
-def wait_for(condition):
-    end = time.monotonic() + PATIENCE_S
-    while not condition():
-        assert time.monotonic() < end, "timed out"
-        time.sleep(0.2)
-
-
-class Run:
+class Run(Recorder):
     """One scenario on its own disk."""
 
-    def __init__(self, library, directory, fault, call, variant):
-        self.directory = Path(directory)
-        self.disk = FaultyDisk(library, self.directory / "disk")
-        self.state = self.disk.root / "state"
-        self.log = self.directory / "stderr"
+    def __init__(self, directory, fault, call, variant):
+        self.disk = FaultyDisk(named_library("disk_faults"), directory / "disk")
+        super().__init__(BUILD, directory, self.disk.root / "state")
         self.fault, self.call, self.variant = fault, call, variant
         self.process = None
         self.calls = []
@@ -96,30 +94,25 @@ class Run:
         )
 
     def start(self, *words, stdin=subprocess.DEVNULL, clock=None):
-        with self.log.open("w") as log:
-            self.process = subprocess.Popen(
-                [BUILD / "qresd", "--state", self.state, "--watch-days", "0", *words],
-                stdin=stdin,
-                stdout=subprocess.DEVNULL,
-                stderr=log,
-                env=self.disk.env() | ({"QRES_CLOCK": clock} if clock else {}),
-                start_new_session=True,
-            )
+        variables = self.disk.env(compile_library(NORMAL_PRIORITY))
+        variables |= {"QRES_CLOCK": clock} if clock else {}
+        words = ("--watch-days", "0", *words)
+        super().start(*words, stdin=stdin, new_session=True, **variables)
 
     def kill(self):
         """Also the processes that compress its rows."""
         if self.process is not None:
             with contextlib.suppress(ProcessLookupError):
                 os.killpg(self.process.pid, signal.SIGKILL)
-            self.process.wait()
+            self.process.finish()
 
     def has_crashed(self):
         """If so, the disk works again and has lost what the fault says."""
-        if self.fault.crash_after is not None and CHILD_DIED in self.log.read_text():
+        if self.fault.crash_after is not None and CHILD_DIED in self.log:
             self.kill()  # an idle recorder would outlive the crash of its child
         if self.process.poll() is None:
             return False
-        assert self.process.returncode == -9, self.log.read_text()
+        assert self.process.returncode == -9, self.log
         self.kill()
         self.disk.plan()
         if self.fault.cuts_power:
@@ -142,7 +135,7 @@ class Run:
 
     def read_durable(self, stream="x"):
         """The rows that a power cut would leave now."""
-        copy = self.directory / "copy"
+        copy = self.folder / "copy"
         shutil.rmtree(copy, ignore_errors=True)
         self.disk.snapshot(copy)
         return self.read(stream, copy / "state")
@@ -174,18 +167,14 @@ POSTS = (
 
 def post(run, head, body, path="/api/v1/streams/x/samples"):
     """The HTTP status, or None if the recorder did not answer."""
-    port = re.search(r"http://[\w.]+:(\d+)", run.log.read_text())
-    if port is None:
+    wait_until(lambda: "http://" in run.log or run.process.poll() is not None)
+    if "http://" not in run.log:
         return 503
-    client = http.client.HTTPConnection("127.0.0.1", int(port[1]), timeout=PATIENCE_S)
     try:
         text = "\n".join([head, *body, ""])
-        client.request("POST", path, text, {"Content-Type": "text/csv"})
-        return client.getresponse().status
+        return run.request("POST", path, text, {"Content-Type": "text/csv"}).status
     except (OSError, http.client.HTTPException):
         return None
-    finally:
-        client.close()
 
 
 def posts(run):
@@ -195,10 +184,10 @@ def posts(run):
     run.arm()
     run.start(*words)
     for head, body in POSTS:
-        end = time.monotonic() + PATIENCE_S
+        end = time.monotonic() + HANG_LIMIT_S
         status = 503
         while status == 503:
-            assert time.monotonic() < end, run.log.read_text()
+            assert time.monotonic() < end, run.log
             if run.has_crashed():
                 unanswered += accepted
                 accepted = []
@@ -208,7 +197,7 @@ def posts(run):
         assert status in (200, 202, None), status
         accepted += body
         if status is None:
-            run.process.wait(PATIENCE_S)
+            run.process.wait(HANG_LIMIT_S)
         elif status == 200:
             acknowledged += accepted
             accepted = []
@@ -217,7 +206,7 @@ def posts(run):
     check(run.read(), acknowledged, unanswered + accepted)
     late = rows(1, 600, 1) + rows(2, 600, 1)  # recovers the logs of both days
     run.start(*words)
-    wait_for(lambda: post(run, "time,v", late) == 200)
+    wait_until(lambda: post(run, "time,v", late) == 200)
     check(run.read_durable(), acknowledged + late, unanswered + accepted)
 
 
@@ -236,7 +225,7 @@ def points(batch):
 def is_checkpointed(run, count):
     """Whether a segment covers the first rows, or the attempt has failed."""
     names = [path.name for path in run.state.glob("archive/x/series/2*.qres")]
-    return "cannot checkpoint" in run.log.read_text() or any(
+    return "cannot checkpoint" in run.log or any(
         int(re.split("[-_]", name)[3]) >= count for name in names
     )
 
@@ -265,11 +254,11 @@ def line_protocol(run):
     run.start(*words, clock=clock)
     for batch in range(6):
         lines, stored = points(batch)
-        wait_for(lambda lines=lines: is_written(lines))
+        wait_until(lambda lines=lines: is_written(lines))
         acknowledged += stored
         check(run.read_durable(), acknowledged)
         if batch in (1, 3):
-            wait_for(is_stored)
+            wait_until(is_stored)
     run.cut_power()
     assert run.read() == acknowledged
 
@@ -290,23 +279,19 @@ def table_checkpoints(run):
     run.arm()
     run.start(*words, clock=clock)
     for number, row in enumerate(rows(1, 0, 6)):
-        wait_for(lambda: not has_restarted() and "http://" in run.log.read_text())
+        wait_until(lambda: not has_restarted() and "http://" in run.log)
         is_safe = post(run, "time,v", [row]) == 200
         (acknowledged if is_safe else unanswered).append(row)
         check(run.read_durable(), acknowledged, unanswered)
         if number == 2 and is_safe:
-            wait_for(lambda row=row: has_restarted() or row in tail.read_text())
+            wait_until(lambda row=row: has_restarted() or row in tail.read_text())
     run.cut_power()
     check(run.read(), acknowledged, unanswered)
 
 
 def is_idle(run):
     """Whether the recorder reports all that it has read as durable."""
-    report = subprocess.run(
-        [BUILD / "qres", "node", "status", "--json", "--state", run.state],
-        capture_output=True,
-    ).stdout
-    for node in json.loads(report or "[]"):
+    if node := run.status():
         (stream,) = node["streams"]
         has_looked = stream["rows_read"] or node["process"]["uptime_s"] >= 0.3
         is_safe = stream["writes"] and stream["rows_safe"] == stream["rows_read"]
@@ -326,16 +311,16 @@ def follow_to_end(run, source, lines, *options):
             run.start(*words)
         return is_idle(run) and any(row.endswith(lines[-1]) for row in run.read())
 
-    wait_for(is_done)
+    wait_until(is_done)
     run.process.terminate()
-    assert run.process.wait(PATIENCE_S) in (0, -9), run.log.read_text()
+    assert run.process.wait(HANG_LIMIT_S) in (0, -9), run.log
     if run.process.returncode != 0:
         run.has_crashed()
 
 
 def followed_file(run):
     """Every line counts as acknowledged, as the file can be read again."""
-    source = run.directory / "log.csv"
+    source = run.folder / "log.csv"
     first = rows(1, 0, 25) + rows(2, 0, 3)
     second = rows(2, 3, 30)
     third = rows(2, 33, 2)
@@ -352,7 +337,7 @@ def followed_file(run):
 
 def alternating_days(run):
     """A device sends its backlog between the current rows."""
-    source = run.directory / "log.csv"
+    source = run.folder / "log.csv"
     pairs = zip(rows(3, 0, 12), rows(1, 0, 6) + rows(2, 0, 6), strict=True)
     lines = [row for pair in pairs for row in pair]
     run.arm()
@@ -364,7 +349,7 @@ def alternating_days(run):
 
 def followed_series(run):
     """Rows that are stamped on arrival never merge, so a repeated one shows."""
-    source = run.directory / "log.csv"
+    source = run.folder / "log.csv"
     lines = [f"d{i % 3},{i}" for i in range(30)]
     run.arm()
     for first, end in ((0, 20), (20, 25), (25, 30)):
@@ -377,11 +362,11 @@ def followed_series(run):
 
 def record(run, lines):
     """The exit status of a recorder that reads these lines from a file."""
-    source = run.directory / "input.csv"
+    source = run.folder / "input.csv"
     source.write_text("\n".join(["time,v", *lines, ""]))
     with source.open() as stdin:
         run.start("--stdin", "x", stdin=stdin)
-    return run.process.wait(PATIENCE_S)
+    return run.process.wait(HANG_LIMIT_S)
 
 
 def compaction(run):
@@ -391,7 +376,7 @@ def compaction(run):
         assert record(run, stored[first : first + 600]) == 0
     run.arm()
     run.start("--tend", "--stdin", "x")
-    if run.process.wait(PATIENCE_S) == -9:
+    if run.process.wait(HANG_LIMIT_S) == -9:
         run.has_crashed()
     assert run.read() == stored
     assert run.read_durable() == stored
@@ -410,7 +395,7 @@ def recovery(run):
     for batch in range(3):
         lines, stored = points(batch)
         run.start(*words)
-        wait_for(lambda lines=lines: post(run, "", lines, "/write?precision=s") == 204)
+        wait_until(lambda body=lines: post(run, "", body, "/write?precision=s") == 204)
         series += stored
         for part in (rows(1, 4 * batch, 2), rows(1, 4 * batch + 2, 2)):
             assert post(run, "time,v", part, path) == 200
@@ -418,14 +403,14 @@ def recovery(run):
         run.cut_power()
     run.arm()
     run.start("--tend", *words)
-    if run.process.wait(PATIENCE_S) == -9:
+    if run.process.wait(HANG_LIMIT_S) == -9:
         run.has_crashed()
     assert (run.read(), run.read("t")) == (series, table)
     assert (run.read_durable(), run.read_durable("t")) == (series, table)
     run.calls = run.disk.calls()
     run.disk.plan()
     run.start("--tend", *words)
-    assert run.process.wait(PATIENCE_S) == 0, run.log.read_text()
+    assert run.process.wait(HANG_LIMIT_S) == 0, run.log
     assert not list(run.state.glob("wal/*"))
     assert len(list(run.state.glob("archive/x/series/*.qres*"))) == 1
     run.cut_power()
@@ -437,8 +422,8 @@ def dead_disk(run):
     sent = rows(1, 0, 30) + rows(2, 0, 5) + rows(3, 0, 5)
     run.arm()
     status = record(run, sent)
-    count = int(re.search(r"x: (\d+) rows synced", run.log.read_text())[1])
-    assert status == (0 if count == len(sent) else 3), run.log.read_text()
+    count = int(re.search(r"x: (\d+) rows synced", run.log)[1])
+    assert status == (0 if count == len(sent) else 3), run.log
     run.cut_power()
     assert run.read() == sent[:count]
 
@@ -466,14 +451,14 @@ SAMPLED = (
 )
 
 
-def attempt(library, scenario, fault, call, variant):
+def attempt(scenario, fault, call, variant):
     """The calls that were made, and what went wrong."""
-    with tempfile.TemporaryDirectory(ignore_cleanup_errors=True) as directory:
-        run = Run(library, directory, fault, call, variant)
+    with tap.temporary_directory() as directory:
+        run = Run(directory, fault, call, variant)
         try:
             scenario(run)
         except (AssertionError, OSError, subprocess.SubprocessError):
-            return run.calls, traceback.format_exc(limit=-2) + run.log.read_text()
+            return run.calls, traceback.format_exc(limit=-2) + run.log
         finally:
             run.kill()
         return run.calls, ""
@@ -496,48 +481,41 @@ def choose(calls, number, stride, thinning):
     return [(call, i + number) for i, call in enumerate(calls[number % step :: step])]
 
 
+def sweep(pool, scenario, baseline, number, fault, thinning):
+    """One case: a scenario with one kind of fault at each chosen call."""
+    if baseline is None:
+        raise tap.Skip("built without HTTP")
+    calls, wrong = baseline.result()
+    assert calls and not wrong, wrong
+    pairs = choose(distinct_calls(calls), number, COUNT, thinning)
+    jobs = [pool.submit(attempt, scenario, fault, *pair) for pair in pairs]
+    failures = [
+        f"call {call} ({calls[call - 1]}), variant {variant % 4}\n{text}"
+        for (call, variant), job in zip(pairs, jobs, strict=True)
+        if (text := job.result()[1])
+    ]
+    summary = f"{len(jobs)} runs over {len(calls)} calls, {len(failures)} failed"
+    tap.comment(f"{scenario.__name__}: {fault.name}: {summary}")
+    assert not failures, failures[0]
+
+
 def main():
-    stride = int(sys.argv[2])
     program = (BUILD / "qresd").read_bytes()
     thinning = 10 if b"__asan_init" in program else 1
-    reports = []
-    with (
-        tempfile.TemporaryDirectory() as scratch,
-        ThreadPoolExecutor(AT_A_TIME) as pool,
-    ):
-        library = build_library(scratch)
+    cases = []
+    with ThreadPoolExecutor(AT_A_TIME) as pool:
         for scenario, faults in SCENARIOS.items():
-            if sys.argv[3:] and scenario.__name__ not in sys.argv[3:]:
+            if NAMES and scenario.__name__ not in NAMES:
                 continue
             needs_http = scenario in (posts, line_protocol, table_checkpoints, recovery)
-            if needs_http and b"/api/v1/streams" not in program:
-                name = f"{scenario.__name__} # SKIP built without HTTP"
-                reports.append((name, [], []))
-                continue
-            calls, wrong = attempt(library, scenario, Fault("none", count=0), 0, 0)
-            assert calls and not wrong, wrong
-            numbers = distinct_calls(calls)
-            share = 6 if scenario in SAMPLED else 1
+            baseline = None
+            if not needs_http or b"/api/v1/streams" in program:
+                baseline = pool.submit(attempt, scenario, Fault("none", count=0), 0, 0)
+            share = thinning * (6 if scenario in SAMPLED else 1)
             for number, fault in enumerate(faults, scenario is dead_disk):
-                runs = [
-                    (*pair, pool.submit(attempt, library, scenario, fault, *pair))
-                    for pair in choose(numbers, number, stride, thinning * share)
-                ]
-                reports.append((f"{scenario.__name__}: {fault.name}", calls, runs))
-        return report(reports)
-
-
-def report(reports):
-    failed = False
-    for number, (name, calls, runs) in enumerate(reports, 1):
-        wrong = [(c, v, job.result()[1]) for c, v, job in runs if job.result()[1]]
-        print(f"# {len(runs)} runs over {len(calls)} calls, {len(wrong)} failed")
-        for call, variant, text in wrong[:3]:
-            text = f"call {call} ({calls[call - 1]}), variant {variant % 4}\n{text}"
-            print("# " + text.replace("\n", "\n# "))
-        print(f"{'not ok' if wrong else 'ok'} {number} - {name}", flush=True)
-        failed |= bool(wrong)
-    return int(failed)
+                case = partial(sweep, pool, scenario, baseline, number, fault, share)
+                cases.append((f"{scenario.__name__}: {fault.name}", case))
+        return tap.run(cases, parallel=AT_A_TIME)
 
 
 if __name__ == "__main__":

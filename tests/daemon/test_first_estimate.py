@@ -12,14 +12,13 @@ from __future__ import annotations
 import math
 import subprocess
 import sys
-import tempfile
 import time
-from pathlib import Path
+from contextlib import contextmanager
 
+from harness import BUILD, NAMES, swarm_directory, tap, wait_until
 from swarm_package import find_python, install
-from vector_swarm import MODEL, Swarm, wait_until
+from vector_swarm import MODEL, Swarm
 
-BUILD = Path(sys.argv[1]).resolve()
 PYTHON = find_python()
 LENGTH = 41  # two blocks, one of them padded
 FOUNDERS = range(1, 6)
@@ -124,24 +123,22 @@ def replaces_it_with_the_verified_model(swarm: Swarm) -> None:
     assert not model["estimate"] and "peer" not in model and model["digest"], model
 
 
-def main() -> None:
-    cases = [refuses_unusable_genes, serves_an_estimate, clients_mark_it,
-             serves_none_without_the_same_gene, never_answers_a_submission_with_it,
-             replaces_it_with_the_verified_model]
-    print(f"1..{len(cases)}")
-    with tempfile.TemporaryDirectory() as directory, Swarm(
-            BUILD, Path(directory) / "swarm", 8, "--vector", str(LENGTH),
-            speed=20) as swarm:
+@contextmanager
+def fixture():
+    with swarm_directory() as directory, Swarm(
+            BUILD, directory, 8, "--vector", str(LENGTH), speed=20) as swarm:
         train_genes(swarm)
         now = int(time.time())  # nothing expires in a swarm's first 255 rounds
         swarm.environment["QRES_CLOCK"] = f"{now},{now + 1000},20"
         for number in FOUNDERS:
             swarm.start(number, "--first-estimate", "run.gene")
         swarm.average({number: model_at(1.25) for number in FOUNDERS})
-        for index, case in enumerate(cases, 1):
-            case(swarm)
-            print(f"ok {index} - {case.__name__}", flush=True)
+        yield swarm
 
+
+CASES = (refuses_unusable_genes, serves_an_estimate, clients_mark_it,
+         serves_none_without_the_same_gene, never_answers_a_submission_with_it,
+         replaces_it_with_the_verified_model)
 
 if __name__ == "__main__":
-    main()
+    sys.exit(tap.run(CASES, NAMES, fixture=fixture, dependent=True))

@@ -10,46 +10,37 @@ from __future__ import annotations
 import json
 import math
 import random
-import subprocess
 import sys
-import tempfile
 import time
 from collections.abc import Callable
+from contextlib import contextmanager
 from pathlib import Path
 from typing import Any
 
-sys.path.insert(0, str(Path(__file__).resolve().parents[1] / "support"))
+from harness import BUILD, NAMES, free_ports, tap, wait_until
+from recorder_group import RecorderGroup
 
-from free_ports import free_ports
-from vector_swarm import wait_until
-
-BUILD = Path(sys.argv[1]).resolve()
 NODES = 9  # four links fewer than there are members
-PATIENCE_S = 90  # on a machine that is busy
 CALM = 1200  # readings until a mind knows what calm is
 
 Member = dict[str, Any]
 
 
-class Fleet:
+class Fleet(RecorderGroup):
     """Recorders with a state folder each; node N reads what the test writes."""
 
-    def __init__(self, folder: str) -> None:
-        self.folder = Path(folder)
-        self.members: dict[int, subprocess.Popen[str]] = {}
+    def __init__(self, folder: Path) -> None:
+        super().__init__(BUILD, folder)
         self.draws = random.Random(20)
         self.read = 0
         self.ports = free_ports(NODES)
-        subprocess.run([BUILD / "qres", "swarm", "init", "fleet", "--nodes", str(NODES),
-                        "--round", "1", "--contacts", f"127.0.0.1:{self.ports[0]}"],
-                       cwd=folder, check=True, capture_output=True)
+        self.qres("swarm", "init", "fleet", "--nodes", str(NODES), "--round", "1",
+                  "--contacts", f"127.0.0.1:{self.ports[0]}")
 
     def start(self, number: int) -> None:
-        self.members[number] = subprocess.Popen(
-            [BUILD / "qresd", "--state", f"state{number}", "--stdin", "x", "--join",
-             f"fleet/node-{number:02}.join", "--listen",
-             f"127.0.0.1:{self.ports[number - 1]}"], text=True, cwd=self.folder,
-            stdin=subprocess.PIPE, stderr=self.log(number).open("a"))
+        self.launch(number, f"state{number}", "--stdin", "x", "--join",
+                    f"fleet/node-{number:02}.join", "--listen",
+                    f"127.0.0.1:{self.ports[number - 1]}")
         level = 0.0
         lines = []
         for _ in range(CALM):  # a sensor that goes back to 20 degrees
@@ -57,14 +48,8 @@ class Fleet:
             lines.append(f"{20 + level:.2f}\n")
         self.say(number, lines)
 
-    def log(self, number: int) -> Path:
-        return self.folder / f"log{number}"
-
     def say(self, number: int, lines: list[str]) -> None:
-        pipe = self.members[number].stdin
-        assert pipe is not None
-        pipe.writelines(lines)
-        pipe.flush()
+        self.members[number].write("".join(lines))
 
     def storm(self, number: int) -> None:
         """Some more of weather that no member knows yet."""
@@ -72,34 +57,21 @@ class Fleet:
         self.say(number, [
             f"{20 + 100 * math.sin(i * 2.1) * (1 + math.sin(i * 0.7) / 3):.2f}\n"
             for i in range(self.read - 200, self.read)])
-
-    def words(self, *options: str) -> str:
-        return subprocess.run([BUILD / "qres", "node", "status", "--state", "state1",
-                               *options], cwd=self.folder, check=True,
-                              capture_output=True, text=True).stdout
+        time.sleep(0.1)  # the storm must last until a census has reported it
 
     def ask(self) -> dict[str, Any]:
         """What the first one says."""
-        node: dict[str, Any] = json.loads(self.words("--json"))[0]["node"]
+        node: dict[str, Any] = self.nodes("state1")[1]
         node["all"] = {each["serial"]: each for each in node["members"]}
         return node
 
     def wait_for(self, what: Callable[[dict[str, Any]], bool],
                  meanwhile: Callable[[], None] = lambda: None) -> dict[str, Any]:
-        end = time.monotonic() + PATIENCE_S
-        while True:
+        def find() -> dict[str, Any] | None:
             node = self.ask()
-            if what(node):
-                return node
-            assert time.monotonic() < end, json.dumps(node)
-            meanwhile()
-            time.sleep(0.2)
+            return node if what(node) else meanwhile()
 
-    def end(self) -> None:
-        for member in self.members.values():
-            member.terminate()
-        for number, member in self.members.items():
-            assert member.wait(timeout=PATIENCE_S) == 0, self.log(number).read_text()
+        return wait_until(find, lambda: json.dumps(self.ask()))
 
 
 def far_from_first(node: dict[str, Any]) -> int:
@@ -111,7 +83,7 @@ def far_from_first(node: dict[str, Any]) -> int:
 def all_are_known(fleet: Fleet) -> None:
     for number in range(1, NODES + 1):
         fleet.start(number)
-    wait_until(lambda: "recording to" in fleet.log(1).read_text(), "the first node")
+    wait_until(lambda: "recording to" in fleet.log(1), "the first node")
     node = fleet.wait_for(lambda node: sum(
         each["sent_bytes"] is not None for each in node["members"]) == NODES)
     assert node["fleet"]["members"] == node["fleet"]["calm"] == NODES, node
@@ -133,13 +105,12 @@ def storm_of_a_stranger_is_seen(fleet: Fleet) -> None:
     healed = next(each for each in node["members"] if each["healed_by"])
     line = (f"node {healed['serial']} adopted a gene (predictor) "
             f"from node {healed['healed_by']}\n")
-    assert line in fleet.log(healed["serial"]).read_text(), line
+    assert line in fleet.log(healed["serial"]), line
 
 
 def dead_member_is_missed(fleet: Fleet) -> None:
     far = far_from_first(fleet.ask())
-    fleet.members[far].kill()
-    fleet.members.pop(far).wait()
+    fleet.kill(far)
 
     def is_missed(node: dict[str, Any]) -> bool:
         heard = {number: each["heard_s"] for number, each in node["all"].items()}
@@ -148,19 +119,13 @@ def dead_member_is_missed(fleet: Fleet) -> None:
     assert fleet.wait_for(is_missed)["fleet"]["members"] == NODES
 
 
-def main() -> int:
-    cases = (all_are_known, storm_of_a_stranger_is_seen, dead_member_is_missed)
-    print(f"1..{len(cases)}")
-    with tempfile.TemporaryDirectory() as folder:
-        fleet = Fleet(folder)
-        try:
-            for number, case in enumerate(cases, 1):
-                case(fleet)  # the next one needs what it leaves
-                print(f"ok {number} - {case.__name__}", flush=True)
-        finally:
-            fleet.end()
-    return 0
+@contextmanager
+def fixture():
+    with tap.temporary_directory() as folder, Fleet(folder) as fleet:
+        yield fleet
 
+
+CASES = (all_are_known, storm_of_a_stranger_is_seen, dead_member_is_missed)
 
 if __name__ == "__main__":
-    sys.exit(main())
+    sys.exit(tap.run(CASES, NAMES, fixture=fixture, dependent=True))

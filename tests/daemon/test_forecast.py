@@ -9,14 +9,14 @@ import datetime
 import json
 import math
 import sys
-import tempfile
 import time
-import traceback
+from contextlib import contextmanager
+from functools import partial
 from pathlib import Path
 
-from vector_swarm import MODEL, Swarm, wait_until
+from harness import BUILD, NAMES, swarm_directory, tap, wait_until
+from vector_swarm import MODEL, Swarm
 
-BUILD = Path(sys.argv[1]).resolve()
 SAMPLES = Path(__file__).resolve().parents[2] / "samples"
 ROWS = [line.split(",") for line in (SAMPLES / "stations.csv").read_text().split()[1:]]
 NOW = 1400  # the row of the present hour; later rows score the forecast
@@ -155,6 +155,13 @@ def traffic_stays_small(swarm):
           f"after {(time.monotonic() - begin) * speed / 3600:.1f} hours")
 
 
+@contextmanager
+def forecast_swarm(options, speed):
+    with swarm_directory() as directory, Swarm(
+            BUILD, directory, 6, "--forecast", *options, speed=speed) as swarm:
+        yield swarm
+
+
 def main():
     if sys.argv[2:] == ["traffic"]:
         cases = [peers_share_weights_unasked, traffic_stays_small]
@@ -165,20 +172,9 @@ def main():
                  weights_survive_a_crash_without_peers]
         # With freshness decay, one late member would change the weights of a step.
         options, speed = ["--no-freshness"], 10
-    print(f"1..{len(cases)}")
-    with tempfile.TemporaryDirectory() as top, Swarm(
-            BUILD, Path(top) / "swarm", 6, "--forecast", *options,
-            speed=speed) as swarm:
-        for number, case in enumerate(cases, 1):
-            try:
-                case(swarm)
-            except Exception:
-                logs = "".join(swarm.log(member) for member in swarm.members)
-                print("# " + (traceback.format_exc() + logs).replace("\n", "\n# "))
-                print(f"not ok {number} - {case.__name__}")
-                return 1
-            print(f"ok {number} - {case.__name__}", flush=True)
-    return 0
+    names = [name for name in NAMES if name != "traffic"]
+    fixture = partial(forecast_swarm, options, speed)
+    return tap.run(cases, names, fixture=fixture, dependent=True)
 
 
 if __name__ == "__main__":

@@ -15,7 +15,7 @@ import time
 from pathlib import Path
 
 from forward_peers import T0, Mock, Site, forward, lines, secret_file
-from test_recorder import BUILD, KILLS, PATIENCE_S, ROOT, main
+from harness import BUILD, HANG_LIMIT_S, KILLS, ROOT, main
 
 
 def pair(node):
@@ -171,7 +171,7 @@ def lost_replies_and_power_cuts_duplicate_nothing(node):
     loses = [True]
 
     def relay(body):
-        link = http.client.HTTPConnection("127.0.0.1", central.port, PATIENCE_S)
+        link = http.client.HTTPConnection("127.0.0.1", central.port, HANG_LIMIT_S)
         kind = "application/vnd.qres.forward" if body else "text/plain"
         link.request("POST", "/write", body, {"Content-Type": kind})
         reply = link.getresponse().read()

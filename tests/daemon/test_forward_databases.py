@@ -15,17 +15,13 @@ from pathlib import Path
 from urllib.parse import quote
 
 from forward_peers import ACCEPT, T0, Mock, Site, forward, lines, secret_file
+from harness import BUILD, main
 from mqtt_peers import make_certificate
-from test_recorder import BUILD, ROOT, free_ports, main
-
-sys.path.insert(0, str(ROOT / "bench"))
-
-from ingest_servers import InfluxDB, VictoriaMetrics
+from reference_databases import InfluxDB, VictoriaMetrics
 
 
 def create(node, kind):
     server = kind(node.folder / "server", BUILD)
-    (server.port,) = free_ports(1)
     url = f"http://127.0.0.1:{server.port}/write?db=plant"
     return server, Site(node, "north", *forward(url)).start()
 

@@ -11,8 +11,8 @@ import sys
 import time
 
 from forward_peers import T0, Site, forward, lines, secret_file
+from harness import main
 from mqtt_peers import MOSQUITTO, Broker, Client, make_certificate
-from test_recorder import main
 
 
 def start_central(node, broker, secrets=None):

@@ -6,7 +6,7 @@ Usage: test_hours.py BUILD [CASE...]. Prints TAP.
 
 import sys
 
-from test_recorder import main, stations
+from harness import main, stations
 
 HEADER = "time,column,decimals,readings,sum,last,first_s,last_s,change_s,same_s"
 

@@ -15,8 +15,8 @@ import tempfile
 import time
 from contextlib import ExitStack, contextmanager
 
-import test_web
-from test_web import BUILD, PATIENCE_S, Answer, Listener, recorder
+from harness import BUILD, HANG_LIMIT_S, NAMES, Response, tap, wait_until
+from http_api import Listener, recorder
 
 PATH = "/api/v1/streams/x/samples"
 CSV = {"Content-Type": "text/csv"}
@@ -42,7 +42,7 @@ def guarded(*words):
 
 
 def connect(it):
-    return socket.create_connection(("127.0.0.1", it.port), PATIENCE_S)
+    return socket.create_connection(("127.0.0.1", it.port), HANG_LIMIT_S)
 
 
 def head(method, path, headers):
@@ -53,12 +53,12 @@ def head(method, path, headers):
 def response(client):
     with http.client.HTTPResponse(client) as answer:
         answer.begin()
-        return Answer(answer)
+        return Response(answer)
 
 
 def run_client(*words, body=b""):
     done = subprocess.run(
-        words, input=body, capture_output=True, check=False, timeout=PATIENCE_S
+        words, input=body, capture_output=True, check=False, timeout=HANG_LIMIT_S
     )
     assert done.returncode == 0, done
     return done
@@ -156,7 +156,8 @@ def limits_bodies():
                 assert answer.status == status, answer.body
         # This client reads nothing until it has sent more than the buffers hold.
         answer = it.ask(PATH, "POST", bytes(20 << 20), CSV)
-        assert answer.code() == "too-large" and b"max-body" in answer.body, answer.body
+        assert answer.json()["code"] == "too-large", answer.body
+        assert b"max-body" in answer.body, answer.body
         empty = iter([gzip.compress(b"") * 1000])
         assert it.ask(PATH, "POST", empty, GZIP).status == 413
 
@@ -300,7 +301,7 @@ def accepts_configured_hosts():
 
 def ask_until(it, path, status, headers):
     """Pipelines requests, so that even a slow machine exceeds a rate."""
-    end = time.monotonic() + PATIENCE_S
+    end = time.monotonic() + HANG_LIMIT_S
     while True:
         with connect(it) as client, client.makefile("rb") as stream:
             client.sendall(
@@ -322,10 +323,7 @@ def limits_rates_separately():
         assert [it.ask("/api", headers=BEARER).status for _ in range(4)] == [200] * 4
         assert "max-rate" in ask_until(it, "/api", 429, BEARER)["message"]
         assert "max-rate" in ask_until(it, "/ping", 503, BEARER)["error"]
-        end = time.monotonic() + PATIENCE_S
-        while it.ask("/api", headers=BEARER).status != 200:
-            assert time.monotonic() < end
-            time.sleep(0.1)
+        wait_until(lambda: it.ask("/api", headers=BEARER).status == 200, "admission")
 
 
 def keeps_the_token_secret():
@@ -343,7 +341,7 @@ def keeps_the_token_secret():
             )
             if path.startswith("/ping") and answer.body:
                 assert answer.json()["error"] == answer.json()["message"]
-        assert TOKEN not in it.log.read_text()
+        assert TOKEN not in it.log
 
 
 def closes_the_longest_idle_connection():
@@ -371,7 +369,7 @@ def serves_many_writers():
         for client in clients:
             assert client.recv(100) == b"HTTP/1.1 100 Continue\r\n\r\n"
         answer = it.ask("/health")
-        assert (answer.status, answer.code()) == (503, "busy"), answer.body
+        assert (answer.status, answer.json()["code"]) == (503, "busy"), answer.body
         for client, body in zip(clients, bodies):
             client.sendall(body)
         for client in clients:
@@ -440,4 +438,4 @@ if __name__ == "__main__":
     if not (shutil.which("curl") and shutil.which("node")):
         print("1..0 # SKIP requires curl and node")
         sys.exit(77)
-    sys.exit(test_web.main(CASES))
+    sys.exit(tap.run(CASES, NAMES, parallel=4))

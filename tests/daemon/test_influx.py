@@ -4,7 +4,6 @@
 Usage: test_influx.py BUILD [KILLS] [CASE...]. Prints TAP.
 """
 
-import csv
 import errno
 import gzip
 import http.client
@@ -20,68 +19,22 @@ import sys
 import time
 from concurrent.futures import ThreadPoolExecutor
 from datetime import datetime
+from functools import partial
 from urllib.parse import quote
 
-from test_recorder import BUILD, KILLS, PATIENCE_S, free_ports, main
+from harness import (
+    BUILD,
+    HANG_LIMIT_S,
+    KILLS,
+    free_ports,
+    main,
+    read_response,
+    send_request,
+    wait_until,
+)
+from influx_recorder import T0, TOKEN, Influx, column, table
 
-T0 = 1700000000
-TOKEN = "a-token-for-this-test"
 KILLS_PER_STATE = 50
-
-
-class Influx:
-    """A recorder with the InfluxDB routes."""
-
-    def __init__(self, node, *options, **start):
-        self.node = node
-        self.process = node.start("--http", "0", "--influx", "yes", *options, **start)
-        node.heard = ""
-        node.hear(self.process, "listening on")
-        self.port = int(re.search(r"listening on \S*:(\d+)", node.heard)[1])
-
-    def ask(self, method, path, body=None, headers=None):
-        connection = http.client.HTTPConnection("127.0.0.1", self.port, PATIENCE_S)
-        try:
-            connection.request(method, path, body, headers or {})
-            response = connection.getresponse()
-            response.text = response.read().decode()
-            return response
-        finally:
-            connection.close()
-
-    def write(self, text, path="/write?precision=s", headers=None):
-        """Retries after 503, which a busy machine can cause."""
-        end = time.monotonic() + PATIENCE_S
-        while True:
-            response = self.ask("POST", path, text.encode(), headers)
-            if response.status != 503 or time.monotonic() > end:
-                return response
-            time.sleep(0.1)
-
-    def metric(self, name):
-        text = self.ask("GET", "/metrics").text
-        return int(re.search(rf"^{re.escape(name)} (\d+)$", text, re.MULTILINE)[1])
-
-    def stop(self):
-        self.process.terminate()
-        assert self.node.end(self.process) == 0, self.node.said
-
-
-def table(node, stream, *options):
-    done = subprocess.run(
-        [BUILD / "qres", "query", "--state", node.state, *options, "--", stream],
-        capture_output=True,
-        text=True,
-        check=False,
-    )
-    if "no such stream" in done.stderr:
-        return []
-    assert done.returncode == 0, done.stderr
-    return list(csv.DictReader(done.stdout.splitlines(keepends=True)))
-
-
-def column(node, stream, name):
-    return [row[name] for row in table(node, stream)]
 
 
 def partial_write(response):
@@ -157,7 +110,7 @@ def every_precision(node):
 def requests_of_telegraf(node):
     """As plugins/outputs/influxdb/http.go makes them, on one connection."""
     server = Influx(node)
-    connection = http.client.HTTPConnection("127.0.0.1", server.port, PATIENCE_S)
+    connection = http.client.HTTPConnection("127.0.0.1", server.port, HANG_LIMIT_S)
     connection.request(
         "POST",
         "/query",
@@ -399,7 +352,7 @@ def standard_input_feeds_measurements(node):
             stdin=file,
             check=True,
             capture_output=True,
-            timeout=PATIENCE_S,
+            timeout=HANG_LIMIT_S,
         )
     assert (node.state / "archive/x/measurements").read_text().split() == [
         "m0",
@@ -425,7 +378,7 @@ def log_and_status_name_line_protocol(node):
 
         def is_routed():
             sender.sendto("Küche,d=a v=1".encode(), ("127.0.0.1", port))
-            return len(node.report().get("streams", ())) == 2
+            return len(node.status().get("streams", ())) == 2
 
         node.wait_for(is_routed)
     node.hear(process, "gate: detected line protocol")
@@ -500,24 +453,18 @@ class Client:
         self.is_done = False
 
     def post(self, body):
-        connection = http.client.HTTPConnection("127.0.0.1", self.port, PATIENCE_S)
         try:
-            connection.request("POST", "/write?precision=s", body)
-            status = connection.getresponse().status
+            request = send_request(self.port, "POST", "/write?precision=s", body)
+            status = read_response(request).status
         except (OSError, http.client.HTTPException):
             return False
-        finally:
-            connection.close()
         assert status in (204, 503), status
         return status == 204
 
     def run(self):
         while not self.is_done:
             number = next(self.numbers)
-            end = time.monotonic() + PATIENCE_S
-            while not self.post(batch(number)):
-                assert time.monotonic() < end
-                time.sleep(0.02)
+            wait_until(partial(self.post, batch(number)), "an acknowledgement")
             self.acknowledged.append(number)
 
 

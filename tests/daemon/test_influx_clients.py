@@ -12,12 +12,12 @@ from datetime import datetime
 
 import influxdb
 import influxdb_client
+from harness import HANG_LIMIT_S, free_ports, main
+from influx_recorder import T0, TOKEN, Influx, column, table
 from influxdb.exceptions import InfluxDBClientError
 from influxdb_client import Point, WriteOptions
 from influxdb_client.client.write_api import SYNCHRONOUS
 from influxdb_client.rest import ApiException
-from test_influx import T0, TOKEN, Influx, column, table
-from test_recorder import PATIENCE_S, free_ports, main
 
 TAGS = {"room name": "Küche, 1=a"}
 FIELDS = {"t": 21.37, "count": 2**62 + 1, "open": False, "note": 'a "b" \\ c'}
@@ -119,7 +119,7 @@ def connect(server, token=TOKEN, **options):
         f"http://127.0.0.1:{server.port}",
         token,
         org="o",
-        timeout=PATIENCE_S * 1000,
+        timeout=HANG_LIMIT_S * 1000,
         **options,
     )
 

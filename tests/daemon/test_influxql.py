@@ -10,38 +10,15 @@ import json
 import math
 import random
 import socket
-import subprocess
 import sys
 from concurrent.futures import ThreadPoolExecutor
 from urllib.parse import urlencode
 
-from test_influx import TOKEN, Influx
-from test_recorder import BUILD, main
+from harness import main
+from influx_recorder import TOKEN, Influx
+from influxql_command import QUIET, T0, command, values
 
-T0 = 1748736000  # 2025-06-01T00:00:00Z
 FORM = {"Content-Type": "application/x-www-form-urlencoded;charset=UTF-8"}
-QUIET = ("--watch-days", "0", "--anomaly-sensitivity", "off")
-
-
-def command(state, text, *options):
-    return subprocess.run(
-        [BUILD / "qres", "query", "--state", state, "--influxql", text, *options],
-        capture_output=True,
-        text=True,
-        check=False,
-    )
-
-
-def result(state, text):
-    done = command(state, text, "--json")
-    assert done.returncode == 0, done.stderr
-    return json.loads(done.stdout)["results"][0]
-
-
-def values(state, text):
-    """The rows of all series, without their times."""
-    series = result(state, text).get("series", [])
-    return [row[1:] for each in series for row in each["values"]]
 
 
 def post(server, text, path="/query?epoch=s", headers=None):

@@ -14,13 +14,10 @@ from concurrent.futures import ThreadPoolExecutor
 from functools import partial
 from urllib.parse import urlencode
 
+from harness import BUILD, HANG_LIMIT_S, main
+from influx_recorder import Influx
 from influxql_queries import all_queries, climate_lines, late_lines, other_lines
-from test_influx import Influx
-from test_recorder import BUILD, PATIENCE_S, ROOT, main
-
-sys.path.insert(0, str(ROOT / "bench"))
-
-from ingest_servers import InfluxDB, Usage
+from reference_databases import InfluxDB, Usage
 
 FORM = {"Content-Type": "application/x-www-form-urlencoded"}
 WRITE = "/write?db=bench&precision=ms"
@@ -30,7 +27,7 @@ def ask(port, numbered):
     """Alternates between Grafana's two request shapes and that of a plain client."""
     number, text = numbered
     form = urlencode({"q": text})
-    connection = http.client.HTTPConnection("127.0.0.1", port, PATIENCE_S)
+    connection = http.client.HTTPConnection("127.0.0.1", port, HANG_LIMIT_S)
     if number % 3 == 0:
         connection.request("GET", f"/query?db=bench&epoch=ms&{form}")
     elif number % 3 == 1:

@@ -8,16 +8,14 @@ input in RELEASED: from standard input in `piped`, from a file in `followed`, an
 as the part `p` in `parts`. It is frozen.
 """
 
-import csv
-import io
 import json
 import signal
 import struct
-import subprocess
 import sys
 from pathlib import Path
 
-from test_recorder import BUILD, main
+from harness import main
+from query_output import json_lines, objects, qres, stored_rows
 
 STATE_0_3 = Path(__file__).resolve().parent / "state_0_3.json"
 
@@ -62,22 +60,8 @@ RELEASED = {name: DELIMITED[name] for name in (
 RELEASED["pipe"] = (["a|b"], "N|2")
 
 
-def qres(*words):
-    return subprocess.run([BUILD / "qres", *words], capture_output=True,
-                          check=True).stdout.decode()
-
-
-def objects(text):
-    return [json.loads(line) for line in text.split("\n") if line]
-
-
 def recorded(node, stream):
     return objects(qres("query", "--state", node.state, stream, "--jsonl"))
-
-
-def stored_rows(node, stream):
-    text = qres("query", "--state", node.state, stream)
-    return list(csv.reader(io.StringIO(text, newline="")))
 
 
 def write_inputs(node, inputs, suffix=""):
@@ -122,10 +106,6 @@ def string_rows(first, count):
     return [{"time": f"2026-01-02T{i // 60 % 24:02}:{i % 60:02}:00Z",
              "v": i * i % 1009, "id": str(i % 7), "state": ("NA", "", None)[i % 3]}
             for i in range(first, first + count)]
-
-
-def json_lines(rows):
-    return "".join(json.dumps(row) + "\n" for row in rows)
 
 
 def json_strings_survive_restarts_and_compaction(node):

@@ -15,14 +15,12 @@ import signal
 import struct
 import subprocess
 import sys
-import tempfile
 from collections.abc import Iterable, Iterator
-from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
-from vector_swarm import Swarm, wait_until
+from harness import BUILD, swarm_directory, tap, wait_until
+from vector_swarm import Swarm
 
-BUILD = Path(sys.argv[1]).resolve()
 COMPILER = sys.argv[2]
 ROOT = Path(__file__).resolve().parents[2]
 REGIMES = ("calm", "prestorm", "storm", "adapting")
@@ -43,7 +41,6 @@ class Recorders(Swarm):
     def __init__(self, directory: Path, alone: Iterable[int] = ()) -> None:
         super().__init__(BUILD, directory, 5)
         self.alone = set(alone)
-        self.earlier: dict[int, str] = {}
 
     def arguments(self, number: int) -> list[str]:
         own = super().arguments(number)
@@ -51,7 +48,6 @@ class Recorders(Swarm):
 
     def restart(self, number: int, *options: str) -> None:
         self.stop(number)
-        self.earlier[number] = self.earlier.get(number, "") + self.log(number)
         self.start(number, *options)
 
     def write(self, number: int, text: str) -> None:
@@ -65,7 +61,7 @@ class Recorders(Swarm):
             f"{value / 100:.2f},1,2,3,4,5\n" for value in values))
 
     def events(self, number: int) -> list[str]:
-        text = self.earlier.get(number, "") + self.log(number)
+        text = self.full_log(number)
         return re.findall(r"(?<=anomaly )detected|(?<=anomaly )ended|adopted", text)
 
     def stream(self, number: int) -> dict:
@@ -125,7 +121,7 @@ def take(values: Iterator[int], count: int) -> list[int]:
     return list(itertools.islice(values, count))
 
 
-def gene_of_a_neighbour_ends_a_storm(directory: Path) -> str:
+def gene_of_a_neighbour_ends_a_storm(directory: Path) -> None:
     donor, patient, isolated, plain = 1, 2, 3, 4
     with Recorders(directory, alone=[plain]) as swarm:
         swarm.assemble("cycles.gene", CYCLES_GENE)
@@ -168,7 +164,7 @@ def gene_of_a_neighbour_ends_a_storm(directory: Path) -> str:
         assert ", gene cycles.gene, trains the node\n" in text, text
         swarm.stop(patient)
         swarm.run("qres-sim", "replay", "events", check=True)
-    return f"rows in the storm: {storm} with the gene, over 8192 without"
+    tap.comment(f"rows in the storm: {storm} with the gene, over 8192 without")
 
 
 def storm_outlives_restart_and_leaving(directory: Path) -> None:
@@ -221,7 +217,6 @@ def storm_outlives_a_crash_but_not_its_predictor(directory: Path) -> None:
         wait_until((directory / "state1" / "learners").exists, "the directory")
         wait_until(is_saved, "the saved storm")
         swarm.kill(1)
-        swarm.earlier[1] = swarm.log(1)
         swarm.start(1, *option)
         assert swarm.stream(1)["is_storm"]
         swarm.rows(1, take(values, 32))
@@ -366,7 +361,7 @@ def count_storms(swarm: Recorders, number: int, values: list[int]) -> int:
     return swarm.events(number).count("detected")
 
 
-def own_gene_prevents_alarms(directory: Path) -> str:
+def own_gene_prevents_alarms(directory: Path) -> None:
     """Each change returns after 200 rows, half as large again."""
     draws = random.Random(8)
     steps = [0] * 200
@@ -383,10 +378,10 @@ def own_gene_prevents_alarms(directory: Path) -> str:
             {"column": "v", "kind": "gene", "file": "echo.gene", "regime": "calm",
              "samples": 3000, "trains_node": False}]
         assert swarm.get(2, "/api/config")["settings"]["predictor"] == ["x:v=echo.gene"]
-    return f"storms in 3000 rows: {default} by default, {own} with the gene"
+    tap.comment(f"storms in 3000 rows: {default} by default, {own} with the gene")
 
 
-def own_neuron_prevents_alarms(directory: Path) -> str:
+def own_neuron_prevents_alarms(directory: Path) -> None:
     """A freezer defrosts for 30 of every 1,000 rows, and then fails to."""
     values = [value + (2000 if 100 <= i % 1000 < 130 and i < 10000 else 0)
               for i, value in enumerate(take(walk(8), 10110))]
@@ -406,7 +401,7 @@ def own_neuron_prevents_alarms(directory: Path) -> str:
         swarm.restart(2, "--predictor", "x:v=cycle.so")
         count_storms(swarm, 2, [0])
         assert swarm.events(2) == ["detected", "ended"]
-    return f"storms in 10 regular cycles: {default} by default, 0 with the library"
+    tap.comment(f"storms in 10 cycles: {default} by default, 0 with the library")
 
 
 def own_neuron_may_expect_a_new_level(directory: Path) -> None:
@@ -478,17 +473,5 @@ CASES = (gene_of_a_neighbour_ends_a_storm, storm_outlives_restart_and_leaving,
          own_neuron_may_expect_a_new_level, wrong_predictors_are_refused)
 
 
-def main() -> int:
-    cases = [case for case in CASES if case.__name__ in sys.argv[3:]] or CASES
-    print(f"1..{len(cases)}")
-    with tempfile.TemporaryDirectory() as directory, ThreadPoolExecutor(3) as pool:
-        results = pool.map(lambda case: case(Path(directory, case.__name__)), cases)
-        for number, (case, figures) in enumerate(zip(cases, results), 1):
-            print(f"ok {number} - {case.__name__}", flush=True)
-            if figures:
-                print(f"# {figures}")
-    return 0
-
-
 if __name__ == "__main__":
-    sys.exit(main())
+    sys.exit(tap.run(CASES, sys.argv[3:], fixture=swarm_directory, parallel=3))

@@ -8,8 +8,6 @@ length is for those that have not.
 
 from __future__ import annotations
 
-import json
-import os
 import random
 import shutil
 import subprocess
@@ -21,12 +19,10 @@ from contextlib import suppress
 from pathlib import Path
 from typing import Any
 
-sys.path.insert(0, str(Path(__file__).resolve().parents[1] / "support"))
+from harness import BUILD, HANG_LIMIT_S, NAMES, free_ports, tap, wait_until
+from recorder_group import RecorderGroup
+from vector_swarm import calm_readings
 
-from free_ports import free_ports
-
-BUILD = Path(sys.argv[1]).resolve()
-PATIENCE_S = 300  # on a machine that is busy a round may fail, and the next one too
 IS_LONG = sys.argv[2:] == ["long"]
 PERIOD_S = 40 if IS_LONG else 24  # of masked rounds; a step of them waits a quarter
 LEAD_S = 4  # before the first of them, to find each other
@@ -44,15 +40,14 @@ def qres(folder: Path, *words: str) -> str:
     return done.stdout
 
 
-class Swarm:
+class Swarm(RecorderGroup):
     """Node N is recorder N; `faults` has what some do wrong."""
 
     def __init__(self, folder: Path, count: int, faults: dict[int, str],
                  *options: str, roster: tuple[str, ...] = ()) -> None:
-        self.folder = folder
+        super().__init__(BUILD, folder)
         self.options = options
         self.ports = free_ports(count)
-        self.members: dict[int, subprocess.Popen[str]] = {}
         qres(folder, "swarm", "init", "fleet", "--nodes", str(count), "--round", "1",
              "--contacts", f"127.0.0.1:{self.ports[0]}", "--quiet")
         founded_s = int(time.time())
@@ -60,27 +55,17 @@ class Swarm:
              *roster)
         # The first masked round begins soon.
         now_s = int(time.time())
-        os.environ["QRES_CLOCK"] = f"{now_s},{founded_s + PERIOD_S - LEAD_S},1"
+        self.environment["QRES_CLOCK"] = f"{now_s},{founded_s + PERIOD_S - LEAD_S},1"
         for number in range(1, count + 1):
             self.start(number, faults.get(number))
 
     def start(self, number: int, fault: str | None = None) -> None:
-        draws = random.Random(number)
-        level = 0.0
-        member = subprocess.Popen(
-            [BUILD / ("qresd" if fault is None else "qresd_faulty"), "--state", "state",
-             "--stdin", f"t{number}", "--masked", "yes", "--join",
-             f"fleet/node-{number:02}.join", "--listen",
-             f"127.0.0.1:{self.ports[number - 1]}", *self.options], cwd=self.folder,
-            text=True,
-            env=os.environ | {"QRES_FAULTY": fault or ""}, stdin=subprocess.PIPE,
-            stderr=(self.folder / f"log{number}").open("a"))
-        self.members[number] = member
-        assert member.stdin is not None
-        for _ in range(READINGS):
-            level = 0.9 * level + draws.gauss(0, 1)
-            member.stdin.write(f"{20 + level:.2f}\n")
-        member.stdin.flush()
+        member = self.launch(
+            number, "state", "--stdin", f"t{number}", "--masked", "yes", "--join",
+            f"fleet/node-{number:02}.join", "--listen",
+            f"127.0.0.1:{self.ports[number - 1]}", *self.options,
+            program="qresd" if fault is None else "qresd_faulty", QRES_FAULTY=fault or "")
+        member.write("".join(f"{value:.2f}\n" for value in calm_readings(number, READINGS)))
 
     def read_more(self) -> None:
         """An update goes into one sum: the next one needs new readings."""
@@ -93,28 +78,24 @@ class Swarm:
                 member.stdin.flush()
 
     def look(self) -> Nodes:
-        found = json.loads(qres(self.folder, "node", "status", "--json", "--state",
-                                "state") or "[]")
-        return {each["node"]["serial"]: each["node"] for each in found}
+        return self.nodes("state")
 
     def wait_for(self, what: Callable[[Nodes], bool]) -> Nodes:
-        end = time.monotonic() + PATIENCE_S
-        while True:
+        def find() -> list[Nodes]:
             self.read_more()
             nodes = self.look()
-            if what(nodes):
-                return nodes
-            assert time.monotonic() < end, (json.dumps(nodes, indent=1), self.logs())
-            time.sleep(0.1)
+            return [nodes] if what(nodes) else []
+
+        return wait_until(find, lambda: f"{self.look()}\n{self.logs()}")[0]
 
     def logs(self) -> str:
-        return "\n".join(path.read_text() for path in sorted(self.folder.glob("log*")))
+        return "\n".join(map(self.full_log, self.recorders))
 
     def end(self) -> None:
         for member in self.members.values():
             member.terminate()
         for member in self.members.values():
-            member.wait(timeout=PATIENCE_S)
+            member.wait(timeout=HANG_LIMIT_S)
 
 
 def have_one_sum(nodes: Nodes, count: int, updates: int) -> bool:
@@ -147,7 +128,7 @@ def sum_is_that_of_all(folder: Path) -> None:
     swarm = Swarm(folder, 6, {2: "deal"})
     try:
         check_sum(swarm.wait_for(lambda nodes: have_one_sum(nodes, 6, 6)))
-        logs = [(folder / f"log{number}").read_text() for number in range(1, 7)]
+        logs = [swarm.full_log(number) for number in range(1, 7)]
         named = [log for log in logs if "node 2 violated the protocol" in log]
         assert len(named) == 1 and "distributed key shares" in named[0], logs
         swarm.wait_for(lambda nodes: len({node["model"] for node in nodes.values()}) == 1
@@ -168,7 +149,7 @@ def rosters_that_do_not_count(folder: Path) -> None:
              *(words or ("--masked", "yes")),
              "--join", "fleet/node-01.join", "--listen",
              f"127.0.0.1:{free_ports(1)[0]}"], cwd=folder, capture_output=True,
-            text=True, check=False, input="", timeout=PATIENCE_S)
+            text=True, check=False, input="", timeout=HANG_LIMIT_S)
         assert (done.returncode == 0) == (wanted in {"", NO_PART, UNMASKED}), done
         assert wanted in done.stderr, done
 
@@ -231,7 +212,7 @@ def roster_is_renewed(folder: Path) -> None:
     try:
         old = roster.read_bytes()
         swarm.wait_for(lambda nodes: have_one_sum(nodes, 5, 5))
-        qres(folder, "swarm", "roster", "fleet", "--round", str(2 * PERIOD_S), "--quiet")
+        swarm.qres("swarm", "roster", "fleet", "--round", str(2 * PERIOD_S), "--quiet")
         number = int.from_bytes(roster.read_bytes()[40:48], "little")
         swarm.wait_for(lambda nodes: len(nodes) == 5 and all(
             node["masked"]["roster"] == number for node in nodes.values()))
@@ -251,8 +232,7 @@ def release_is_in_each_sum(folder: Path) -> None:
     try:
         first = swarm.wait_for(lambda nodes: have_one_sum(nodes, 5, 5))
         check_sum(first)
-        swarm.members[1].kill()
-        swarm.members[1].wait()
+        swarm.kill(1)
         swarm.start(1)
         then = swarm.wait_for(lambda nodes: have_one_sum(nodes, 5, 5)
                               and nodes[1]["masked"]["round"] > first[1]["masked"]["round"])
@@ -274,8 +254,7 @@ def who_cannot_prove_is_left_out(folder: Path) -> None:
             node["masked"]["owing"] == [2] for node in nodes.values()
             if node["serial"] in honest))
         assert all(node["masked"]["proofs"] == "on demand" for node in nodes.values()), nodes
-        swarm.members[1].kill()
-        swarm.members[1].wait()
+        swarm.kill(1)
         swarm.start(1)
         nodes = swarm.wait_for(lambda nodes: have_one_sum(
             {serial: node for serial, node in nodes.items() if serial in honest}, 5, 5))
@@ -283,7 +262,7 @@ def who_cannot_prove_is_left_out(folder: Path) -> None:
         assert "node 2 is excluded from secure aggregation" in qres(
             folder, "node", "status", "--state", "state")
         for number in honest - {1}:
-            log = (folder / f"log{number}").read_text()
+            log = swarm.full_log(number)
             assert log.count("sent no proof that its update") == 1, log
             assert "node 2 sent no proof that its update" in log, log
     finally:
@@ -294,12 +273,7 @@ def main() -> int:
     cases = ([members_vanish_at_each_step, release_is_in_each_sum, roster_is_renewed,
               who_cannot_prove_is_left_out] if IS_LONG else
              [rosters_that_do_not_count, sum_is_that_of_all])
-    print(f"1..{len(cases)}")
-    for number, case in enumerate(cases, 1):
-        with tempfile.TemporaryDirectory() as folder:
-            case(Path(folder))
-        print(f"ok {number} - {case.__name__}", flush=True)
-    return 0
+    return tap.run(cases, [] if IS_LONG else NAMES, fixture=tap.temporary_directory)
 
 
 if __name__ == "__main__":

@@ -9,98 +9,18 @@ from __future__ import annotations
 
 import json
 import random
-import signal
 import subprocess
 import sys
-import tempfile
 import time
-from collections.abc import Callable
+from contextlib import contextmanager
 from functools import partial
-from pathlib import Path
 from typing import Any
 
-sys.path.insert(0, str(Path(__file__).resolve().parents[1] / "support"))
-
 import replayed
-from free_ports import free_ports
+from harness import BUILD, COUNT, HANG_LIMIT_S, NAMES, free_ports, tap
+from member_swarm import NODES, Swarm
 
-BUILD = Path(sys.argv[1]).resolve()
-KILLS = int(sys.argv[2]) if sys.argv[2:] else 2
-NODES = 8
-PATIENCE_S = 60  # on a machine that is busy
-
-
-class Swarm:
-    """Recorders that share a state folder; node N records stream tN."""
-
-    states: tuple[str, ...] = ("state",)
-    host = "127.0.0.1"
-
-    def __init__(self, folder: str, ports: list[int], contacts: list[int],
-                 *options: str) -> None:
-        """`ports`: where each listens; `contacts`: where two of them are called."""
-        self.folder = Path(folder)
-        self.ports = ports
-        self.members: dict[int, subprocess.Popen[str]] = {}
-        self.starts = 0
-        self.seen: set[replayed.Seen] = set()
-        self.qres("swarm", "init", "fleet", "--nodes", str(len(ports)), *options,
-                  "--contacts", ",".join(f"127.0.0.1:{port}" for port in contacts[:2]))
-
-    def qres(self, *words: str, or_none: bool = False) -> str:
-        done = subprocess.run([BUILD / "qres", *words], cwd=self.folder,
-                              capture_output=True, text=True, check=False)
-        assert done.returncode in (0, int(or_none)), done.stderr
-        return done.stdout
-
-    def start(self, number: int, state: str = "state") -> None:
-        digits = 2 if len(self.ports) < 100 else 3
-        member = subprocess.Popen(
-            [BUILD / "qresd", "--state", state, "--stdin", f"t{number}", "--join",
-             f"fleet/node-{number:0{digits}}.join", "--listen",
-             f"{self.host}:{self.ports[number - 1]}", "--record-events",
-             f"node{number}.events"], text=True, cwd=self.folder,
-            stdin=subprocess.PIPE, stderr=(self.folder / f"log{number}").open("a"))
-        self.starts += 1
-        draws = random.Random(self.starts)  # it has something else to say
-        level = 0.0
-        assert member.stdin is not None
-        for _ in range(100):  # a sensor that goes back to 20 degrees
-            level = 0.9 * level + draws.gauss(0, 1)
-            member.stdin.write(f"{20 + level:.2f}\n")
-        member.stdin.flush()
-        self.members[number] = member
-
-    def kill(self, number: int) -> None:
-        self.members[number].send_signal(signal.SIGKILL)
-        self.members.pop(number).wait()
-
-    def look(self) -> dict[int, dict[str, Any]]:
-        """What each node says of itself."""
-        nodes = [each for state in self.states for each in json.loads(
-            self.qres("node", "status", "--json", "--state", state, or_none=True))]
-        found = {each["node"]["serial"]: each["node"] for each in nodes
-                 if "node" in each}
-        self.seen |= {replayed.Seen(serial, node["round"], node["model"])
-                      for serial, node in found.items() if node["model"] is not None}
-        return found
-
-    def wait_for(self, what: Callable[[dict[int, dict[str, Any]]], bool],
-                 patience_s: float = PATIENCE_S) -> dict[int, dict[str, Any]]:
-        end = time.monotonic() + patience_s
-        while True:
-            nodes = self.look()
-            if what(nodes):
-                return nodes
-            assert time.monotonic() < end, json.dumps(nodes, indent=1)
-            time.sleep(0.1)
-
-    def end(self) -> None:
-        for member in self.members.values():
-            member.terminate()
-        for number, member in self.members.items():
-            log = self.folder / f"log{number}"
-            assert member.wait(timeout=PATIENCE_S) == 0, log.read_text()[-2000:]
+KILLS = 2 if COUNT is None else COUNT
 
 
 def agree(nodes: dict[int, dict[str, Any]]) -> bool:
@@ -131,8 +51,8 @@ def says_what_it_cannot_learn(swarm: Swarm) -> None:
         done = subprocess.run(
             [BUILD / "qresd", "--state", "first", "--stdin", "x", "--speaks",
              f"x:{column}", "--join", "fleet/node-01.join", "--listen",
-             f"127.0.0.1:{swarm.ports[0]}"], cwd=swarm.folder, input="a,b\n1,2\n",
-            capture_output=True, text=True, check=False, timeout=PATIENCE_S)
+             f"127.0.0.1:{swarm.ports[0]}"], cwd=swarm.directory, input="a,b\n1,2\n",
+            capture_output=True, text=True, check=False, timeout=HANG_LIMIT_S)
         assert done.returncode == 0, done
         assert done.stderr.count("the input has no column c") == wanted, done
 
@@ -176,8 +96,8 @@ def one_process_is_a_node(swarm: Swarm) -> None:
     for state in "state", "other":
         done = subprocess.run(
             [BUILD / "qresd", "--state", state, "--join", "fleet/node-01.join",
-             "--listen", f"127.0.0.1:{free_ports(1)[0]}"], cwd=swarm.folder,
-            capture_output=True, text=True, check=False, timeout=PATIENCE_S)
+             "--listen", f"127.0.0.1:{free_ports(1)[0]}"], cwd=swarm.directory,
+            capture_output=True, text=True, check=False, timeout=HANG_LIMIT_S)
         assert done.returncode == 3, done
         assert "another qresd is already using this join file" in done.stderr, done
 
@@ -192,27 +112,22 @@ def members_leave(swarm: Swarm) -> None:
 
 
 def logs_replay(swarm: Swarm) -> None:
-    swarm.end()
-    replayed.check_models(BUILD, swarm.folder, swarm.seen)
-    replayed.check_fault(BUILD, swarm.folder / "node1.events")
-    replayed.check_damage(BUILD, swarm.folder / "node2.events")
+    swarm.stop_all()
+    replayed.check_models(BUILD, swarm.directory, swarm.seen)
+    replayed.check_fault(BUILD, swarm.directory / "node1.events")
+    replayed.check_damage(BUILD, swarm.directory / "node2.events")
 
 
-def main() -> int:
-    cases = (says_what_it_cannot_learn, members_agree, one_process_is_a_node,
-             killed_member_is_back, members_leave, logs_replay)
-    print(f"1..{len(cases)}")
-    with tempfile.TemporaryDirectory() as folder:
-        ports = free_ports(NODES)
-        swarm = Swarm(folder, ports, ports, "--round", "1")
-        try:
-            for number, case in enumerate(cases, 1):
-                case(swarm)  # the next one needs what it leaves
-                print(f"ok {number} - {case.__name__}", flush=True)
-        finally:
-            swarm.end()
-    return 0
+@contextmanager
+def fixture():
+    ports = free_ports(NODES)
+    with (tap.temporary_directory() as folder,
+          Swarm(folder, ports, ports, "--round", "1") as swarm):
+        yield swarm
 
+
+CASES = (says_what_it_cannot_learn, members_agree, one_process_is_a_node,
+         killed_member_is_back, members_leave, logs_replay)
 
 if __name__ == "__main__":
-    sys.exit(main())
+    sys.exit(tap.run(CASES, NAMES, fixture=fixture, dependent=True))

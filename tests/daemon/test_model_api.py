@@ -14,29 +14,20 @@ import random
 import select
 import signal
 import sys
-import tempfile
 import time
-import traceback
 from concurrent.futures import ThreadPoolExecutor
-from pathlib import Path
+from contextlib import contextmanager
+from functools import partial
 from types import SimpleNamespace
 
 import replayed
-from test_web import API, Listener, check
-from vector_swarm import (
-    MODEL,
-    PATIENCE_S,
-    Swarm,
-    calm_readings,
-    post_rows,
-    receive,
-    wait_until,
-)
+from harness import BUILD, HANG_LIMIT_S, swarm_directory, tap, wait_until
+from http_api import API, Listener, check
+from vector_swarm import MODEL, Swarm, calm_readings, post_rows, receive
 
-BUILD = Path(sys.argv[1]).resolve()
 TOKEN = "0123456789abcdef"
 OFFSETS = dict(enumerate((-0.5, 0.5, -0.25, 0.25, -0.125, 0.125), 1))  # their mean is 0
-WAIT = f"{MODEL}?timeout={PATIENCE_S}"
+WAIT = f"{MODEL}?timeout={HANG_LIMIT_S}"
 
 
 def body(*weights):
@@ -101,7 +92,7 @@ def refuses_privacy_at_a_reload(swarm):
     swarm.start(1, "--config", settings.name)
     settings.write_text("privacy = 4\n")
     swarm.members[1].send_signal(signal.SIGHUP)
-    assert swarm.members[1].wait(timeout=PATIENCE_S) == 3, swarm.log(1)
+    assert swarm.members[1].wait(timeout=HANG_LIMIT_S) == 3, swarm.log(1)
     del swarm.members[1]
     assert "`privacy` cannot protect" in swarm.log(1)
 
@@ -187,7 +178,7 @@ def keeps_one_submission_at_a_time(swarm):
 
 def limits_waiting_clients(swarm):
     waiting = [swarm.send(1, WAIT, body(3, 2, 1)) for _ in range(17)]
-    answered, _, _ = select.select([each.sock for each in waiting], [], [], PATIENCE_S)
+    answered = select.select([each.sock for each in waiting], [], [], HANG_LIMIT_S)[0]
     refused = next(each for each in waiting if each.sock in answered)
     expect_error(receive(refused), 503, "busy", "too many clients")
     assert swarm.request(1, "/health")[0] == 200
@@ -486,34 +477,20 @@ GROUPS = {
 }
 
 
-def run_group(name):
-    """Returns (case, traceback or None) for each case."""
-    nodes, speed, options, cases = GROUPS[name]
-    results = []
-    try:
-        with tempfile.TemporaryDirectory() as top, Swarm(
-                BUILD, Path(top) / name, nodes, *options.split(), speed=speed) as swarm:
-            for case in cases:
-                case(swarm)
-                results.append((case, None))
-    except Exception:
-        results = results[:len(cases) - 1]  # a failed exit counts against the last
-        results += [(case, traceback.format_exc()) for case in cases[len(results):]]
-    return results
+@contextmanager
+def group_swarm(nodes, speed, options):
+    with swarm_directory() as directory, Swarm(
+            BUILD, directory, nodes, *options.split(), speed=speed) as swarm:
+        yield swarm
 
 
 def main():
     names = [name for name in GROUPS
              if (name.split("-")[0] in sys.argv[2:] or name in sys.argv[2:]
                  if sys.argv[2:] else not name.startswith("slow"))]
-    with ThreadPoolExecutor(len(names)) as pool:
-        results = [each for group in pool.map(run_group, names) for each in group]
-    print(f"1..{len(results)}")
-    for number, (case, failure) in enumerate(results, 1):
-        print(f"{'not ok' if failure else 'ok'} {number} - {case.__name__}")
-    for failure in dict.fromkeys(failure for _, failure in results if failure):
-        print("# " + failure.replace("\n", "\n# "))
-    return int(any(failure for _, failure in results))
+    chains = [tap.Chain(partial(group_swarm, *GROUPS[name][:3]), GROUPS[name][3])
+              for name in names]
+    return tap.run(chains, parallel=len(chains))
 
 
 if __name__ == "__main__":

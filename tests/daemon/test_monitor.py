@@ -13,19 +13,9 @@ import time
 import urllib.request
 from datetime import datetime
 
-from test_recorder import BUILD, PATIENCE_S, Node, free_ports, main, stations
-from test_web import read_metrics
-
-START_S = 1797724800  # 2026-12-20
-
-
-def line(name, fields, time_s):
-    return f"{name} {fields} {time_s}000000000\n"
-
-
-def send(process, text):
-    process.stdin.write(text)
-    process.stdin.flush()
+from harness import BUILD, HANG_LIMIT_S, Node, free_ports, main, stations
+from http_api import read_metrics
+from series_input import START_S, line, wait_for_rows
 
 
 def status_text(node):
@@ -35,15 +25,6 @@ def status_text(node):
         text=True,
         check=False,
     ).stdout
-
-
-def wait_for_rows(node, rows):
-    node.wait_for(
-        lambda: (
-            sum(stream["rows_read"] for stream in node.report().get("streams", []))
-            == rows
-        )
-    )
 
 
 def tend(node):
@@ -174,12 +155,12 @@ def limits_labels_and_names_stuck_series(node):
         "sh -c 'echo \"$@\" >>events' sh",
     )
     node.hear(process, "listening on")
-    send(process, "".join(lines) + line("Küche,d=more", "t=1", START_S))
+    process.write("".join(lines) + line("Küche,d=more", "t=1", START_S))
     node.wait_for(lambda: "1 row rejected" in status_text(node))
     address = re.search(r"listening on (\S+)", node.heard)[1]
 
     def get(path):
-        with urllib.request.urlopen(address + path, timeout=PATIENCE_S) as answer:
+        with urllib.request.urlopen(address + path, timeout=HANG_LIMIT_S) as answer:
             return answer.read().decode()
 
     values = read_metrics(get("/metrics"))
@@ -207,8 +188,7 @@ def limits_labels_and_names_stuck_series(node):
 def reports_the_status_of_thousands_of_streams(node):
     """The answer exceeds 1 MiB. The disk is not needed, so the recorder is killed."""
     process = node.start("--stdin", "x", "--max-streams", "2000", "--watch-days", "0")
-    send(
-        process,
+    process.write(
         "".join(line(f"{'m' * 230}{i},d=a", "t=1", START_S) for i in range(2000)),
     )
     wait_for_rows(node, 2000)
@@ -255,13 +235,12 @@ def node_trains_on_one_series_of_a_measurement(node):
     )
 
     def readings_left():
-        found = re.search(r"after (\d+) more", json.dumps(node.report()))
+        found = re.search(r"after (\d+) more", json.dumps(node.status()))
         return found and int(found[1])
 
     node.wait_for(readings_left)
     before = readings_left()
-    send(
-        process,
+    process.write(
         "".join(
             line(f"m,site=1,d={device}", f"h=1,t={i}", START_S + i // 2)
             for i in range(10)
@@ -270,7 +249,7 @@ def node_trains_on_one_series_of_a_measurement(node):
     )
     wait_for_rows(node, 20)
     node.wait_for(readings_left)
-    assert readings_left() == before - 5, (before, node.report())
+    assert readings_left() == before - 5, (before, node.status())
     for each in process, other:
         each.terminate()
         assert node.end(each) == 0, node.said

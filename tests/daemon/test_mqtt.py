@@ -11,53 +11,23 @@ import subprocess
 import sys
 import time
 import urllib.request
-from datetime import datetime
 
-from mqtt_peers import MOSQUITTO, Broker, Proxy, make_certificate
-from test_recorder import BUILD, PATIENCE_S, free_ports, main
+from harness import HANG_LIMIT_S, free_ports
+from mqtt_peers import Broker, Proxy, make_certificate
+from mqtt_recorder import (
+    await_received,
+    expect,
+    local_time,
+    rows,
+    run_cases,
+    run_qresd,
+    start,
+    status,
+    stop,
+    texts,
+)
 
 SECRET = "hunter2:xyzzy"
-
-
-def start(node, url, *topics, options=(), **variables):
-    """Returns when the recorder has subscribed."""
-    words = [word for topic in topics for word in ("--topic", topic)]
-    process = node.start("--mqtt", url, *words, *options, **variables)
-    node.hear(process, "subscribed to")
-    return process
-
-
-def status(node):
-    return node.report().get("mqtt", {})
-
-
-def await_received(node, count):
-    node.wait_for(lambda: status(node).get("received", 0) >= count)
-
-
-def stop(node, process):
-    process.terminate()
-    assert node.end(process) == 0, node.said
-
-
-def rows(node, stream, timed=False):
-    """Without nulls; and without the time, unless `timed`."""
-    return [
-        {
-            name: datetime.fromisoformat(value).timestamp() if name == "time" else value
-            for name, value in json.loads(line).items()
-            if value is not None and (timed or name != "time")
-        }
-        for line in node.query(stream, "--jsonl")
-    ]
-
-
-def texts(node, stream):
-    return [row["line"] for row in rows(node, f"{stream}.text")]
-
-
-def expect(found, expected):
-    assert found == expected, found
 
 
 def record(node, topics, messages, *options):
@@ -69,22 +39,6 @@ def record(node, topics, messages, *options):
         last = status(node)
         stop(node, process)
     return last
-
-
-def run_qresd(node, *words):
-    return subprocess.run(
-        [BUILD / "qresd", "--state", node.state, *words],
-        capture_output=True,
-        text=True,
-        timeout=PATIENCE_S,
-        check=False,
-    )
-
-
-def local_time(seconds, offset_s=0, separator="T"):
-    return time.strftime(
-        f"%Y-%m-%d{separator}%H:%M:%S", time.gmtime(seconds + offset_s)
-    )
 
 
 # ---- devices ----------------------------------------------------------------
@@ -332,7 +286,7 @@ def credentials_stay_secret(node):
             for path in ("/api/config", "/metrics")
         )
         assert str(login) in config and "\nqres_mqtt_connected 1\n" in metrics
-        visible = config + metrics + json.dumps(node.report())
+        visible = config + metrics + json.dumps(node.status())
         stop(node, process)
     assert (
         "hunter2" not in visible + node.said + run_qresd(node, *words, "--show").stdout
@@ -396,10 +350,9 @@ def silent_broker_blocks_nothing(node):
     with socket.create_server(("127.0.0.1", 0)) as server:
         url = f"mqtts://127.0.0.1:{server.getsockname()[1]}"
         process = node.start("--mqtt", url, "--topic", "x=a", "--stdin", "y")
-        server.settimeout(PATIENCE_S)
+        server.settimeout(HANG_LIMIT_S)
         with server.accept()[0]:
-            process.stdin.write("a,b\n1,2\n")
-            process.stdin.flush()
+            process.write("a,b\n1,2\n")
             node.wait_for(lambda: node.query("y")[1:])
             stop(node, process)
 
@@ -420,13 +373,6 @@ CASES = [
     tls_verifies_the_broker,
     silent_broker_blocks_nothing,
 ]
-
-
-def run_cases(cases):
-    if MOSQUITTO is None:
-        print("1..0 # SKIP mosquitto is not installed")
-        return 77
-    return main(cases)
 
 
 if __name__ == "__main__":

@@ -11,8 +11,9 @@ import sys
 import threading
 import time
 
+from harness import KILLS, controlled_disk
 from mqtt_peers import Broker, Client, Proxy
-from test_mqtt import (
+from mqtt_recorder import (
     await_received,
     expect,
     local_time,
@@ -24,28 +25,8 @@ from test_mqtt import (
     stop,
     texts,
 )
-from test_recorder import KILLS
 
 RARE_SYNC = ("--sync", "60m")
-
-# Syncs wait while the file "slow" exists, and fail while "broken" exists.
-CONTROLLED_DISK = """
-#include <errno.h>
-#include <sys/syscall.h>
-#include <unistd.h>
-static int run_sync(long call, int fd) {
-    while (access("slow", F_OK) == 0) usleep(1000);
-    if (access("broken", F_OK) == 0) return errno = EIO, -1;
-    return (int)syscall(call, fd);
-}
-int fsync(int fd) { return run_sync(SYS_fsync, fd); }
-int fdatasync(int fd) { return run_sync(SYS_fdatasync, fd); }
-"""
-
-
-def controlled_disk(node):
-    (node.folder / "disk.c").write_text(CONTROLLED_DISK)
-    return node.load(node.folder / "disk.c")
 
 
 def numbers(first, end, topic="a"):
@@ -57,7 +38,7 @@ def values(node, stream="x"):
 
 
 def durable(node):
-    return node.status().get("rows_safe", 0)
+    return node.stream_status().get("rows_safe", 0)
 
 
 class Publisher(threading.Thread):
@@ -281,8 +262,7 @@ def test_run_leaves_the_session_alone(node):
 def cause_events(node, listener):
     """Through another stream, which reads standard input."""
     (node.folder / "broken").touch()
-    node.started[-1].stdin.write("a,b\n1,2\n")
-    node.started[-1].stdin.flush()
+    node.started[-1].write("a,b\n1,2\n")
     first = listener.receive()
     (node.folder / "broken").unlink()
     expect(json.loads(listener.receive())["kind"], "written")

@@ -12,24 +12,19 @@ from __future__ import annotations
 import csv
 import datetime
 import json
-import os
 import signal
-import subprocess
 import sys
-import tempfile
 import threading
 import time
 from collections.abc import Callable
+from contextlib import contextmanager
 from pathlib import Path
 from typing import Any
 
 import replayed
+from harness import BUILD, NAMES, free_ports, read_statuses, tap, wait_until
+from recorder_group import RecorderGroup
 
-sys.path.insert(0, str(Path(__file__).resolve().parents[1] / "support"))
-
-from free_ports import free_ports
-
-BUILD = Path(sys.argv[1]).resolve()
 IS_LONG = sys.argv[2:] == ["long"]
 SAMPLE = Path(__file__).resolve().parents[2] / "samples" / "stations.csv"
 NODES = 6
@@ -39,61 +34,46 @@ DAY_S = 86400
 SPEED = 43200 if IS_LONG else 86400  # a day, which is a round, in 2 s or 1 s
 AHEAD_H = 60  # sensors are ahead, as the machine may be busy
 DRIFT_H = 11 * 24  # verdicts take ten days
-PATIENCE_S = 300 if IS_LONG else 100
 
 
-class Hill:
+class Hill(RecorderGroup):
     """Recorders with a state folder each; node N has column N of the sample."""
 
-    def __init__(self, folder: str) -> None:
-        self.folder = Path(folder)
+    def __init__(self, folder: Path) -> None:
+        super().__init__(BUILD, folder)
+        self.skip_syncs()
         self.ports = free_ports(NODES, width=2)
         self.real_s = int(time.time())
-        self.environment = {**os.environ,
-                            "QRES_CLOCK": f"{self.real_s},{START_S},{SPEED}"}
+        self.environment["QRES_CLOCK"] = f"{self.real_s},{START_S},{SPEED}"
         with SAMPLE.open() as file:
             self.rows = list(csv.reader(file))[1:]
-        (self.folder / "hook.sh").write_text('echo "$1 $2 $3" >>events\n')
+        (self.directory / "hook.sh").write_text('echo "$1 $2 $3" >>events\n')
         for name, port, *words in (("fleet", 0, "--kinds", str(NODES)),
                                    ("hill", int(IS_LONG), "--neighbours", "temp")):
             contacts = ",".join(f"127.0.0.1:{each + port}" for each in self.ports[:2])
             self.qres("swarm", "init", name, "--nodes", str(NODES), "--round",
                       str(DAY_S), "--contacts", contacts, *words)
-        self.members: dict[int, subprocess.Popen[str]] = {}
         self.lock = threading.Lock()
         self.is_over = False
         self.hour = 0
         self.sensors = threading.Thread(target=self.read_on)
 
-    def qres(self, *words: str) -> str:
-        done = subprocess.run([BUILD / "qres", *words], cwd=self.folder,
-                              env=self.environment, capture_output=True, text=True,
-                              check=False)
-        assert done.returncode in (0, 1), done.stderr
-        return done.stdout
-
     def start(self, number: int, device: int = 0) -> None:
         """`device` has the place of `number`, if it is another one."""
-        member = subprocess.Popen(
-            [BUILD / "qresd", "--state", f"state{number}", "--stdin", "sensor",
-             "--watch-days", "0",
-             *(["--join", f"fleet/node-{number:02}.join"] if IS_LONG else []),
-             "--join", f"hill/node-{device or number:02}.join", "--listen",
-             f"127.0.0.1:{self.ports[number - 1]}", "--record-events",
-             f"node{number}.events",
-             *(["--exec", "sh hook.sh"] if number == 1 else [])], text=True,
-            cwd=self.folder, env=self.environment, stdin=subprocess.PIPE,
-            stderr=(self.folder / f"log{number}").open("a"))
-        assert member.stdin is not None
-        member.stdin.write("time,temp\n")
         with self.lock:
-            self.members[number] = member
+            self.launch(
+                number, f"state{number}", "--stdin", "sensor", "--watch-days", "0",
+                *(["--join", f"fleet/node-{number:02}.join"] if IS_LONG else []),
+                "--join", f"hill/node-{device or number:02}.join", "--listen",
+                f"127.0.0.1:{self.ports[number - 1]}", "--record-events",
+                f"node{number}.events", *(["--exec", "sh hook.sh"] if number == 1 else [])
+            ).write("time,temp\n")
 
     def stop(self, number: int, how: signal.Signals) -> None:
         with self.lock:
             member = self.members.pop(number)
         member.send_signal(how)
-        member.wait(timeout=PATIENCE_S)
+        member.finish()
 
     def truth(self, number: int, hour: int) -> float:
         return float(self.rows[hour % len(self.rows)][number])
@@ -110,44 +90,34 @@ class Hill:
                         value = self.truth(number, self.hour)
                         if number == DRIFTS and self.hour > DRIFT_H:
                             value += (self.hour - DRIFT_H) / 4
-                        assert member.stdin is not None
-                        member.stdin.write(f"{stamp:%Y-%m-%dT%H:%M:%SZ},{value:.1f}\n")
-                        member.stdin.flush()
+                        member.write(f"{stamp:%Y-%m-%dT%H:%M:%SZ},{value:.1f}\n")
                 self.hour += 1
-            time.sleep(0.02)
+            time.sleep(0.1)
 
     def look(self, number: int) -> dict[str, Any]:
         """What a node says of the neighbourhood; its sensors by their numbers."""
-        answers = json.loads(self.qres("node", "status", "--json", "--state",
-                                       f"state{number}"))
+        answers = read_statuses(self.directory / f"state{number}")
         found: dict[str, Any] = answers[0]["neighbourhood"] if answers else {}
         found["places"] = {each["place"]: each for each in found.get("places", [])}
         return found
 
     def hours(self) -> list[dict[str, str]]:
         """Rows of the stream hill of node 1; none while it is being made."""
-        done = subprocess.run([BUILD / "qres", "query", "--state", "state1", "hill"],
-                              cwd=self.folder, env=self.environment,
-                              capture_output=True, text=True, check=False)
+        done = self.run("qres", "query", "--state", "state1", "hill")
         return list(csv.DictReader(done.stdout.splitlines()))
 
     def wait_for(self, number: int, what: Callable[[dict[str, Any]], bool]
                  ) -> dict[str, Any]:
-        end = time.monotonic() + PATIENCE_S
-        while True:
+        def find() -> dict[str, Any] | None:
             found = self.look(number)
-            if what(found):
-                return found
-            assert time.monotonic() < end, json.dumps(found, indent=1)
-            time.sleep(0.1)
+            return found if what(found) else None
+
+        return wait_until(find, lambda: json.dumps(self.look(number)))
 
     def wait_for_event(self, words: str) -> None:
         """The program of `exec` writes them a moment later."""
-        events = self.folder / "events"
-        end = time.monotonic() + PATIENCE_S
-        while not (events.exists() and words in events.read_text()):
-            assert time.monotonic() < end, words
-            time.sleep(0.1)
+        events = self.directory / "events"
+        wait_until(lambda: events.exists() and words in events.read_text(), words)
 
     def end(self) -> None:
         self.is_over = True
@@ -171,12 +141,8 @@ def members_hear_each_other(hill: Hill) -> None:
 
 def hours_are_recorded(hill: Hill) -> None:
     """What another one read is there, to the tenth."""
-    end = time.monotonic() + PATIENCE_S
-    rows: list[dict[str, str]] = []
-    while not rows:
-        assert time.monotonic() < end
-        time.sleep(0.1)
-        rows = [row for row in hill.hours() if row["node-03.status"] == "exact"]
+    rows = wait_until(lambda: [row for row in hill.hours()
+                               if row["node-03.status"] == "exact"], "an exact hour")
     for row in rows:
         moment = datetime.datetime.fromisoformat(row["time"])
         hour = (int(moment.timestamp()) - START_S) // 3600
@@ -194,14 +160,14 @@ def a_dead_sensor_goes_on(hill: Hill) -> None:
     hill.stop(DIES, signal.SIGKILL)
     for number in set(range(1, NODES + 1)) - {DIES}:
         hill.wait_for(number, lambda found: has(found, DIES, "missing"))
-    rows: list[dict[str, str]] = []
-    end = time.monotonic() + PATIENCE_S
-    while len(rows) < 24:
-        assert time.monotonic() < end, rows
+
+    def find_estimates() -> list[dict[str, str]]:
         rows = [row for row in hill.hours()
                 if row[f"node-{DIES:02}.status"] == "estimated"
                 and float(row[f"node-{DIES:02}.bound"]) > 0]
-        time.sleep(0.1)
+        return rows if len(rows) >= 24 else []
+
+    rows = wait_until(find_estimates, "a day of estimates")
     missed = 0.0
     for row in rows:
         moment = datetime.datetime.fromisoformat(row["time"])
@@ -232,16 +198,13 @@ def another_device_takes_its_place(hill: Hill) -> None:
 
 def they_share_a_model_as_well(hill: Hill) -> None:
     """Each recorder is a node of two swarms."""
-    end = time.monotonic() + PATIENCE_S
-    while True:
-        node = json.loads(hill.qres("node", "status", "--json", "--state",
-                                    "state3"))[0]["node"]
-        if node["trouble"] is None and node["same"] == node["shown"] >= NODES - 1:
-            break
-        assert time.monotonic() < end, node
-        time.sleep(0.1)
+    def has_agreed() -> bool:
+        node = hill.nodes("state3")[3]
+        return node["trouble"] is None and node["same"] == node["shown"] >= NODES - 1
+
+    wait_until(has_agreed, lambda: hill.nodes("state3"))
     hill.stop(3, signal.SIGTERM)
-    files = list(hill.folder.glob("state3/swarm/*/reputation.json"))
+    files = list(hill.directory.glob("state3/swarm/*/reputation.json"))
     assert len(files) == 1, files  # neighbours have no points
     assert all(each["trusted"] for each in json.loads(files[0].read_text())["authors"])
 
@@ -249,7 +212,16 @@ def they_share_a_model_as_well(hill: Hill) -> None:
 def logs_replay(hill: Hill) -> None:
     """Each node of a machine has one."""
     hill.end()
-    assert replayed.check_logs(BUILD, hill.folder) == (1 + IS_LONG) * NODES
+    assert replayed.check_logs(BUILD, hill.directory) == (1 + IS_LONG) * NODES
+
+
+@contextmanager
+def fixture():
+    with tap.temporary_directory() as folder, Hill(folder) as hill:
+        try:
+            yield hill
+        finally:
+            hill.end()
 
 
 def main() -> int:
@@ -258,16 +230,7 @@ def main() -> int:
         cases += [all_find_who_drifts, a_dead_sensor_goes_on, a_restart_forgets_nothing,
                   another_device_takes_its_place, they_share_a_model_as_well]
     cases.append(logs_replay)
-    print(f"1..{len(cases)}")
-    with tempfile.TemporaryDirectory() as folder:
-        hill = Hill(folder)
-        try:
-            for number, case in enumerate(cases, 1):
-                case(hill)  # the next one needs what it leaves
-                print(f"ok {number} - {case.__name__}", flush=True)
-        finally:
-            hill.end()
-    return 0
+    return tap.run(cases, [] if IS_LONG else NAMES, fixture=fixture, dependent=True)
 
 
 if __name__ == "__main__":

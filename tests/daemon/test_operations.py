@@ -9,15 +9,13 @@ import itertools
 import json
 import signal
 import sys
-import tempfile
 import time
 from concurrent.futures import ThreadPoolExecutor
 from datetime import datetime
-from pathlib import Path
 
-from vector_swarm import Swarm, calm_readings, free_ports, post_rows, wait_until
+from harness import BUILD, NAMES, free_ports, swarm_directory, tap, wait_until
+from vector_swarm import Swarm, calm_readings, post_rows
 
-BUILD = Path(sys.argv[1]).resolve()
 DAY_S = 86400
 STRIDE = 7_207_200_000  # spec/certificates.md 1
 
@@ -374,15 +372,12 @@ CASES = [ninth_node_joins_and_nodes_are_revoked, renews_before_and_after_expiry,
 
 
 def main():
-    named = [case for case in CASES + LONG_CASES if case.__name__ in sys.argv[2:]]
-    cases = LONG_CASES if sys.argv[2:] == ["long"] else named or CASES
-    print(f"1..{len(cases)}")
-    with tempfile.TemporaryDirectory() as top, ThreadPoolExecutor(3) as pool:
-        runs = [pool.submit(case, Path(top) / str(n)) for n, case in enumerate(cases)]
-        for number, (case, run) in enumerate(zip(cases, runs), 1):
-            run.result()
-            print(f"ok {number} - {case.__name__}", flush=True)
+    if NAMES == ["long"]:
+        cases, names = LONG_CASES, []
+    else:
+        cases, names = CASES + LONG_CASES if NAMES else CASES, NAMES
+    return tap.run(cases, names, fixture=swarm_directory, parallel=3)
 
 
 if __name__ == "__main__":
-    main()
+    sys.exit(main())

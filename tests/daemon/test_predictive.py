@@ -18,11 +18,12 @@ import time
 import urllib.request
 from datetime import datetime
 
+from harness import HANG_LIMIT_S, INSTANT_SYNC, ROOT, compile_library, free_ports, main
 from predictive_peers import (
     ASK,
     COLD,
     DIGEST,
-    Recorder,
+    Receiver,
     Sender,
     check_rows,
     qres,
@@ -32,7 +33,6 @@ from predictive_peers import (
     udp_socket,
     wrap,
 )
-from test_recorder import PATIENCE_S, ROOT, free_ports, main
 
 BOUNDS = {"n": 0, "p": 0.2, "t": 0.1}
 MODEL = ("--view", "f64", "--bound", "0,0.2,0.1", "--heartbeat", "32")
@@ -58,7 +58,7 @@ def weather(node, count=200, name="a.csv", first=0):
 
 def linked(node, *options, **variables):
     qres(node, "stream", "link", "a.csv", *MODEL, "-o", "a.link")
-    return Recorder(node, "a.link", *options, **variables)
+    return Receiver(node, "a.link", *options, **variables)
 
 
 def one_way(node, *model, table="a.csv", name="a.qst"):
@@ -110,7 +110,7 @@ def missing_end_is_logged(node):
     """A frame 240 ahead of the expected one looks like a duplicate."""
     weather(node, 300)
     frames = one_way(node, "--view", "f64", "--heartbeat", "4000")[1]
-    recorder = Recorder(node, "a.qst")
+    recorder = Receiver(node, "a.qst")
     for name, sent in (("whole", frames[:5] + frames[3:]),
                        ("gap", frames[:5] + [frames[9]]),
                        ("wrapped", frames[:5] + [frames[245]])):
@@ -128,7 +128,7 @@ def sender_runs_twice(node):
     """The second file has another link, which appears while the recorder runs."""
     first, second = weather(node), weather(node, name="b.csv", first=900)
     (node.folder / "links").mkdir()
-    recorder = Recorder(node, "links")
+    recorder = Receiver(node, "links")
     for runs, table in enumerate(("a.csv", "a.csv", "b.csv"), 1):
         with Sender(recorder, table, f"links/{table}.link", *MODEL):
             found = recorder.wait_for_rows(200 * runs)
@@ -141,7 +141,7 @@ def named_devices_share_a_port(node):
     hall, roof = weather(node), weather(node, name="b.csv", first=900)
     (node.folder / "links").mkdir()
     port = free_ports(1)[0]
-    recorder = Recorder(node, "links", *(("--http", str(port)) if HAS_HTTP else ()))
+    recorder = Receiver(node, "links", *(("--http", str(port)) if HAS_HTTP else ()))
     exact = ("--view", "f32", "--wait", "3")
     with (Sender(recorder, "a.csv", "links/a.link", *MODEL, "--pace", "1", loss=0.1,
                  name="hall"),
@@ -171,7 +171,7 @@ def second_unnamed_sender_gets_its_port(node):
     first = one_way(node, name="links/a.link")[1]
     second = one_way(node, table="b.csv", name="links/b.link")[1]
     later_key = [i for i, frame in enumerate(first) if frame[0] & 7 == COLD][1]
-    recorder = Recorder(node, "links")
+    recorder = Receiver(node, "links")
     with udp_socket() as old, udp_socket() as new:
         recorder.feed(old, first[:1])
         recorder.feed(new, second[:5])
@@ -190,7 +190,7 @@ def frames_of_release_0_3_are_recorded(node):
         qres(node, "stream", "receive", "jena.qst", "-o", "-").splitlines()))
     frames = read_stream(node.folder / "jena.qst")[1]
     end = max(i for i, frame in enumerate(frames[:300]) if frame[0] & 7 == COLD) + 1
-    recorder = Recorder(node, "jena.qst")
+    recorder = Receiver(node, "jena.qst")
     with udp_socket() as sender:
         recorder.feed(sender, frames[:end])
     recorder.stop()
@@ -238,7 +238,7 @@ def crash_around_the_sync_stores_each_row_once(node):
     (node.folder / "level.asm").write_text("level r0\npredict r0\n")
     qres(node, "gene", "asm", "level.asm", "-o", "level.gene")
     frames = one_way(node, *MODEL, "--gene", "level.gene")[1]
-    recorder = Recorder(node, "a.qst", preload=node.slow_disk(100))
+    recorder = Receiver(node, "a.qst", preload=node.slow_disk(100))
     with udp_socket() as sender:
         sender.sendto(frames[0], recorder.address)
         node.wait_for((node.state / "predictive/x/0").exists)
@@ -257,14 +257,14 @@ def crash_around_the_sync_stores_each_row_once(node):
 def damaged_state_resumes_with_a_key_frame(node):
     weather(node)
     digest, frames = one_way(node)
-    recorder = Recorder(node, "a.qst")
+    recorder = Receiver(node, "a.qst")
     with udp_socket() as sender:
         recorder.feed(sender, frames[:5])
         recorder.stop()
         state = node.state / "predictive/x/0"
         state.write_bytes(state.read_bytes()[:-1])
         recorder.start()
-        sender.settimeout(PATIENCE_S)
+        sender.settimeout(HANG_LIMIT_S)
         sender.sendto(frames[5], recorder.address)
         assert sender.recv(99) == seal(digest, bytes([ASK, 0, 1, 0, 0, 0]))
         key = [i for i, frame in enumerate(frames) if frame[0] & 7 == COLD][1]
@@ -280,7 +280,7 @@ def damaged_state_resumes_with_a_key_frame(node):
 def digest_mismatch_drops_the_waiting_rows(node):
     source = weather(node)
     digest, frames = one_way(node)
-    recorder = Recorder(node, "a.qst")
+    recorder = Receiver(node, "a.qst")
     with udp_socket() as sender:
         recorder.feed(sender, frames[:4])
         assert recorder.device()["rows_waiting"] == 3
@@ -296,7 +296,7 @@ def digest_mismatch_drops_the_waiting_rows(node):
 def late_rows_are_spread_over_the_gap(node):
     weather(node, 30)
     frames = one_way(node)[1]
-    recorder = Recorder(node, "a.qst")
+    recorder = Receiver(node, "a.qst")
     with udp_socket() as sender:
         recorder.feed(sender, frames[:1])
         time.sleep(1)
@@ -312,7 +312,7 @@ def timestamp_column_gives_the_times(node):
     stamps = [start, start + 600, start + 600, start + 600, 17, start + 1200.25]
     write_table(node, "a.csv", [{"v": n, "ts": ts} for n, ts in enumerate(stamps)])
     frames = one_way(node, "--view", "f64")[1]
-    recorder = Recorder(node, "a.qst", "--time", "x=ts")
+    recorder = Receiver(node, "a.qst", "--time", "x=ts")
     with udp_socket() as sender:
         recorder.feed(sender, frames)
     recorder.stop()
@@ -330,7 +330,7 @@ def corrected_clock_is_followed(node):
     weather(node, 30)
     frames = one_way(node)[1]
     now = int(time.time())
-    recorder = Recorder(node, "a.qst", QRES_CLOCK=f"{now},{now + 86400},1")
+    recorder = Receiver(node, "a.qst", QRES_CLOCK=f"{now},{now + 86400},1")
     with udp_socket() as sender:
         recorder.feed(sender, frames[:1])
         recorder.stop()
@@ -344,7 +344,7 @@ def invalid_times_leave_nothing_in_the_state(node):
     write_table(node, "a.csv", [{"v": n * n % 97, "ts": 1748772000 if n == 29 else n}
                                 for n in range(30)])
     frames = one_way(node, "--view", "f64", "--heartbeat", "4")[1]
-    recorder = Recorder(node, "a.qst", "--time", "x=ts")
+    recorder = Receiver(node, "a.qst", "--time", "x=ts")
     with udp_socket() as sender:
         recorder.feed(sender, frames)
     recorder.wait_for_rows(1)
@@ -364,14 +364,14 @@ def silence_needs_two_missed_heartbeats(node):
     weather(node)
     frames = one_way(node, *MODEL[:-1], "64", "--wait", "50")[1]
     now = int(time.time())
-    recorder = Recorder(node, "a.qst", QRES_CLOCK=f"{now},{now},100")
+    recorder = Receiver(node, "a.qst", QRES_CLOCK=f"{now},{now},100")
     with udp_socket() as sender:
         recorder.feed(sender, frames[:1])
         time.sleep(0.6)
         recorder.feed(sender, frames[1:2])
         node.hear(recorder.process, "two heartbeats")
         assert int(re.search(r"for (\d+) s", node.heard)[1]) >= 2 * 60
-        status = node.status()
+        status = node.stream_status()
         assert status["is_silent"] and status["devices_silent"] == 1
         recorder.wait_for_rows(50)  # stored without a digest
         recorder.feed(sender, frames[2:3])
@@ -388,7 +388,7 @@ def predicted_values_are_not_stuck(node):
          "dead": draws.randrange(1000) if n < 400 else 5} for n in range(3000)])
     frames = one_way(node, "--view", "f64", "--bound", "20,0", "--heartbeat", "4000",
                      "--wait", "50")[1]
-    recorder = Recorder(node, "a.qst")
+    recorder = Receiver(node, "a.qst")
     with udp_socket() as sender:
         recorder.feed(sender, frames)
     recorder.stop()
@@ -401,7 +401,7 @@ def storm_of_the_sender_is_reported(node):
     write_table(node, "a.csv", [{"v": draws.randrange(9000 if 1200 < n < 1230 else 9)}
                                 for n in range(1500)])
     frames = one_way(node, "--view", "f64", "--bound", "2")[1]
-    recorder = Recorder(node, "a.qst")
+    recorder = Receiver(node, "a.qst")
     with udp_socket() as sender:
         recorder.feed(sender, [wrap("pump", frame) for frame in frames])
     recorder.stop()
@@ -417,7 +417,7 @@ def digest_is_requested_only_without_a_backlog(node):
     frames = one_way(node, "--view", "f64", "--bound", "2", "--heartbeat", "4000",
                      "--wait", "50")[1]
     assert len(frames) < 100  # the socket's buffer holds them
-    recorder = Recorder(node, "a.qst")
+    recorder = Receiver(node, "a.qst")
     with udp_socket() as late, udp_socket() as prompt:
         recorder.process.send_signal(signal.SIGSTOP)
         os.waitpid(recorder.process.pid, os.WUNTRACED)
@@ -430,7 +430,7 @@ def digest_is_requested_only_without_a_backlog(node):
             recorder.feed(prompt, [wrap("prompt", frame)])
             if select.select([prompt], [], [], 0)[0]:
                 break
-        prompt.settimeout(PATIENCE_S)
+        prompt.settimeout(HANG_LIMIT_S)
         assert prompt.recv(99)[0] == ASK
     recorder.stop()
 
@@ -447,7 +447,7 @@ def predicted_hours_are_not_frozen(node):
             for name in "abcd"})
     write_table(node, "a.csv", rows)
     frames = one_way(node, "--view", "f64", "--bound", "0,1r,1r,1r,1r", "--wait", "9")
-    recorder = Recorder(node, "a.qst", "--time", "x=ts")
+    recorder = Receiver(node, "a.qst", "--time", "x=ts")
     with udp_socket() as sender:
         recorder.feed(sender, frames[1])
     recorder.stop()
@@ -464,7 +464,7 @@ def foreign_datagrams_are_counted(node):
     weather(node, 30, "b.csv", 900)
     own, other = one_way(node)[1], one_way(node, table="b.csv", name="b.qst")[1]
     damaged = own[1][:-1] + bytes([own[1][-1] ^ 1])
-    recorder = Recorder(node, "a.qst")
+    recorder = Receiver(node, "a.qst")
     foreign = [b"temp=21.5\n", b"\0", bytes(1500), wrap("hall", own[0])[:-1]]
     with udp_socket() as sender:
         recorder.feed(sender, own[:1])
@@ -483,9 +483,7 @@ def foreign_datagrams_are_counted(node):
 def devices_are_limited(node):
     weather(node, 30)
     frames = one_way(node)[1]
-    (node.folder / "fast.c").write_text(
-        "int fsync(int fd) { return 0 * fd; } int fdatasync(int fd) { return 0 * fd; }")
-    recorder = Recorder(node, "a.qst", preload=node.load(node.folder / "fast.c"))
+    recorder = Receiver(node, "a.qst", preload=compile_library(INSTANT_SYNC))
     with udp_socket() as sender, udp_socket() as last:
         # Each period spans a pass, so no device falls silent on a slow machine.
         for frame in frames[:2]:

@@ -14,8 +14,8 @@ import struct
 import subprocess
 import sys
 
-from predictive_peers import Recorder, check_rows, qres, udp_socket
-from test_recorder import BUILD, PATIENCE_S, ROOT, main
+from harness import BUILD, HANG_LIMIT_S, ROOT, main
+from predictive_peers import Receiver, check_rows, qres, udp_socket
 
 READINGS = 400
 BOUNDS = {"c0": 12, "c1": 0}
@@ -75,7 +75,7 @@ def boot(node, recorder):
     finally:
         for fifo in fifos:  # the firmware exits when its radio fails
             os.close(fifo)
-    assert firmware.wait(PATIENCE_S) == 0 and requests > 5
+    assert firmware.wait(HANG_LIMIT_S) == 0 and requests > 5
 
 
 def firmware_is_recorded_across_a_reboot(node):
@@ -86,7 +86,7 @@ def firmware_is_recorded_across_a_reboot(node):
          "--bound", "12,0", "-o", "sensor.link")
     os.mkfifo(node.folder / "radio.out")
     os.mkfifo(node.folder / "radio.in")
-    recorder = Recorder(node, "sensor.link")
+    recorder = Receiver(node, "sensor.link")
     boot(node, recorder)
     check_rows(recorder.wait_for_rows(READINGS, "probe-1"), source, BOUNDS)
     assert recorder.device("probe-1")["rows_lost"] == 0

@@ -7,96 +7,61 @@ machine, on a port that was free a moment ago.
 
 from __future__ import annotations
 
-import json
 import subprocess
 import sys
-import tempfile
-import time
 from collections.abc import Callable
-from contextlib import suppress
-from pathlib import Path
+from contextlib import contextmanager, suppress
 from typing import Any
 
-sys.path.insert(0, str(Path(__file__).resolve().parents[1] / "support"))
-
-from free_ports import free_ports
-
-BUILD = Path(sys.argv[1]).resolve()
-PATIENCE_S = 60  # on a machine that is busy
+from harness import BUILD, HANG_LIMIT_S, NAMES, Node, free_ports, tap, wait_until
 
 
-class Recorder:
-    def __init__(self, folder: Path, *terms: str) -> None:
-        self.folder = folder
-        self.log = folder / "log"
-        self.process = subprocess.Popen(
-            [BUILD / "qresd", "--state", "state", "--stdin", "t", "--join",
-             "fleet/node-01.join", "--listen", f"127.0.0.1:{free_ports(1)[0]}", *terms],
-            text=True, cwd=folder, stdin=subprocess.PIPE, stderr=self.log.open("w"))
-        assert self.process.stdin is not None
-        with suppress(BrokenPipeError):  # one that refuses to start may be gone
-            for i in range(1100):
-                self.process.stdin.write(f"{20 + i * i % 37 / 10}\n")
-            self.process.stdin.flush()
-
-    def wait_for(self, what: Callable[[dict[str, Any]], bool]) -> dict[str, Any]:
-        end = time.monotonic() + PATIENCE_S
-        while True:
-            done = subprocess.run(
-                [BUILD / "qres", "node", "status", "--json", "--state", "state"],
-                cwd=self.folder, capture_output=True, text=True, check=False)
-            found = json.loads(done.stdout) if done.returncode == 0 else []
-            privacy: dict[str, Any] = found[0]["node"]["privacy"] if found else {}
-            if privacy and what(privacy):
-                return privacy
-            assert time.monotonic() < end, (done, self.log.read_text())
-            time.sleep(0.1)
-
-    def end(self, is_killed: bool = False) -> None:
-        if is_killed:
-            self.process.kill()
-        else:
-            self.process.terminate()
-        self.process.wait(timeout=PATIENCE_S)
+def start(node: Node, *terms: str) -> None:
+    process = node.start("--stdin", "t", "--join", "fleet/node-01.join", "--listen",
+                         f"127.0.0.1:{free_ports(1)[0]}", *terms)
+    with suppress(BrokenPipeError):  # one that refuses to start may be gone
+        process.write("".join(f"{20 + i * i % 37 / 10}\n" for i in range(1100)))
 
 
-def release_outlives_a_kill(folder: Path) -> None:
-    recorder = Recorder(folder, "--privacy", "8")
-    first = recorder.wait_for(lambda privacy: privacy["speaks"])
+def wait_for(node: Node, what: Callable[[dict[str, Any]], bool]) -> dict[str, Any]:
+    def find() -> Any:
+        privacy = node.status().get("node", {}).get("privacy")
+        return privacy and what(privacy) and privacy
+
+    return wait_until(find, lambda: f"{node.status()}\n{node.log}")
+
+
+def release_outlives_a_kill(node: Node) -> None:
+    start(node, "--privacy", "8")
+    first = wait_for(node, lambda privacy: privacy["speaks"])
     assert (first["releases"], first["releases_left"]) == (1, 3), first
     assert 3 < first["spent_epsilon"] < 4, first
-    recorder.end(is_killed=True)
-    budget = next(folder.glob("state/swarm/*/budget"))
+    node.kill()
+    budget = next(node.folder.glob("state/swarm/*/budget"))
     inode = budget.stat().st_ino
-    recorder = Recorder(folder, "--privacy", "8")
-    again = recorder.wait_for(lambda privacy: privacy["speaks"])
+    start(node, "--privacy", "8")
+    again = wait_for(node, lambda privacy: privacy["speaks"])
     assert again == first, again
     assert budget.stat().st_ino != inode, "published without writing the file again"
-    recorder.end()
+    node.stop()
 
 
-def spent_budget_is_silence(folder: Path) -> None:
+def spent_budget_is_silence(node: Node) -> None:
     """What was told counts against less epsilon, too; a release ends with its days."""
-    recorder = Recorder(folder, "--privacy", "3", "--privacy-days", "0.00001")
-    privacy = recorder.wait_for(lambda privacy: not privacy["speaks"])
+    start(node, "--privacy", "3", "--privacy-days", "0.00001")
+    privacy = wait_for(node, lambda privacy: not privacy["speaks"])
     assert (privacy["releases"], privacy["releases_left"]) == (1, 0), privacy
-    end = time.monotonic() + PATIENCE_S
-    while "budget is spent" not in recorder.log.read_text():  # it looks now and then
-        assert time.monotonic() < end, recorder.log.read_text()
-        time.sleep(0.1)
-    recorder.end()
+    node.wait_for_log("budget is spent")  # it looks now and then
+    node.stop()
 
 
-def budget_that_is_left_out_is_told(folder: Path) -> None:
-    recorder = Recorder(folder)
-    end = time.monotonic() + PATIENCE_S
-    while "`privacy` is now off" not in recorder.log.read_text():
-        assert time.monotonic() < end, recorder.log.read_text()
-        time.sleep(0.1)
-    recorder.end()
+def budget_that_is_left_out_is_told(node: Node) -> None:
+    start(node)
+    node.wait_for_log("`privacy` is now off")
+    node.stop()
 
 
-def terms_without_effect_are_refused(folder: Path) -> None:
+def terms_without_effect_are_refused(node: Node) -> None:
     """Who gives them believes that the node is private."""
     join = ("--join", "fleet/node-01.join")
     for words, wanted in (((*join, "--privacy-days", "30"), "require --privacy"),
@@ -104,32 +69,28 @@ def terms_without_effect_are_refused(folder: Path) -> None:
                           ((*join, "--privacy-delta", "1"), "invalid privacy-delta value")):
         done = subprocess.run(
             [BUILD / "qresd", "--state", "state", "--stdin", "t", *words], text=True,
-            cwd=folder, capture_output=True, stdin=subprocess.DEVNULL, check=False)
+            cwd=node.folder, capture_output=True, stdin=subprocess.DEVNULL, check=False)
         assert done.returncode == 2 and wanted in done.stderr, (words, done)
 
 
-def damaged_budget_is_no_new_one(folder: Path) -> None:
-    budget = next(folder.glob("state/swarm/*/budget"))
+def damaged_budget_is_no_new_one(node: Node) -> None:
+    budget = next(node.folder.glob("state/swarm/*/budget"))
     budget.write_bytes(budget.read_bytes()[:-1])
-    recorder = Recorder(folder, "--privacy", "8")
-    assert recorder.process.wait(timeout=PATIENCE_S) == 3
-    assert "is corrupt" in recorder.log.read_text()
+    start(node, "--privacy", "8")
+    assert node.process.wait(HANG_LIMIT_S) == 3
+    assert "is corrupt" in node.log
 
 
-def main() -> int:
-    cases = (release_outlives_a_kill, spent_budget_is_silence,
-             budget_that_is_left_out_is_told, terms_without_effect_are_refused,
-             damaged_budget_is_no_new_one)
-    print(f"1..{len(cases)}")
-    with tempfile.TemporaryDirectory() as name:
-        folder = Path(name)
-        subprocess.run([BUILD / "qres", "swarm", "init", "fleet", "--nodes", "5", "-q"],
-                       cwd=folder, check=True)
-        for number, case in enumerate(cases, 1):
-            case(folder)  # the next one needs what it leaves
-            print(f"ok {number} - {case.__name__}", flush=True)
-    return 0
+@contextmanager
+def fixture():
+    with tap.temporary_directory() as folder, Node(folder) as node:
+        node.qres("swarm", "init", "fleet", "--nodes", "5", "-q").check_returncode()
+        yield node
 
+
+CASES = (release_outlives_a_kill, spent_budget_is_silence,
+         budget_that_is_left_out_is_told, terms_without_effect_are_refused,
+         damaged_budget_is_no_new_one)
 
 if __name__ == "__main__":
-    sys.exit(main())
+    sys.exit(tap.run(CASES, NAMES, fixture=fixture, dependent=True))

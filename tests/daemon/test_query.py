@@ -8,13 +8,12 @@ import http.client
 import itertools
 import json
 import os
-import re
 import subprocess
 import sys
-import time
 import urllib.parse
+from contextlib import closing
 
-from test_recorder import BUILD, PATIENCE_S, main
+from harness import BUILD, main, send_request, wait_until
 
 
 def day(number, header="time,temp"):
@@ -32,33 +31,26 @@ def day(number, header="time,temp"):
 
 
 def serve(node):
-    process = node.start("--http", "0", "--post", "live")
-    node.hear(process, "listening on")
-    while not re.search(r"listening on \S+\n", node.heard):
-        node.heard += os.read(process.stderr.fileno(), 4096).decode()
-    return int(re.search(r"listening on http://\S*:(\d+)\n", node.heard)[1])
+    node.start("--http", "0", "--post", "live")
+    return node.wait_for_http()
 
 
 def request(port, stream, query="", body=None):
     """The status, the body, and whether the body is complete."""
-    while True:
-        connection = http.client.HTTPConnection("127.0.0.1", port, timeout=PATIENCE_S)
-        try:
-            connection.request(
-                "POST" if body else "GET",
-                f"/api/v1/streams/{stream}/samples{query}",
-                body,
-                {"Content-Type": "text/csv"} if body else {},
-            )
+
+    def attempt():
+        method = "POST" if body else "GET"
+        path = f"/api/v1/streams/{stream}/samples{query}"
+        headers = {"Content-Type": "text/csv"} if body else {}
+        with closing(send_request(port, method, path, body, headers)) as connection:
             response = connection.getresponse()
-            result = response.status, response.read(), True
-        except http.client.IncompleteRead as error:
-            result = response.status, error.partial, False
-        finally:
-            connection.close()
-        if result[0] != 429:  # the server's rate limit
-            return result
-        time.sleep(0.1)
+            try:
+                result = response.status, response.read(), True
+            except http.client.IncompleteRead as error:
+                result = response.status, error.partial, False
+        return response.status != 429 and result
+
+    return wait_until(attempt, "the server's rate limit")
 
 
 def command(node, stream, *words, **variables):

@@ -14,7 +14,7 @@ import subprocess
 import sys
 import time
 
-from test_recorder import BUILD, main
+from harness import BUILD, main
 
 START = 1740700800  # 2025-02-28, so that two days cross a month
 

@@ -8,157 +8,32 @@ folders for temporary files and on sockets of this machine that it opens.
 from __future__ import annotations
 
 import contextlib
-import json
 import os
 import random
 import resource
-import select
 import shutil
 import signal
 import socket
 import subprocess
 import sys
-import tempfile
 import time
-import traceback
 from collections.abc import Callable, Iterable
-from concurrent.futures import ThreadPoolExecutor
 from datetime import datetime, timedelta, timezone
 from functools import partial
 from pathlib import Path
-from typing import Any
 
-sys.path.insert(0, str(Path(__file__).resolve().parents[1] / "support"))
-
-from faulty_disk import FaultyDisk, build_library
-from free_ports import free_ports
-
-BUILD = Path(sys.argv[1]).resolve()
-KILLS = int(sys.argv.pop(2)) if sys.argv[2:] and sys.argv[2].isdigit() else 20
-ROOT = Path(__file__).resolve().parents[2]
-AT_A_TIME = 6
-PATIENCE_S = 120  # on a machine that is busy
-
-
-class Node:
-    """A folder with a recorder."""
-
-    fair = ""  # what gives the process that tends its share of a busy machine
-
-    def __init__(self, folder: str) -> None:
-        self.folder = Path(folder)
-        self.state = self.folder / "state"
-        self.said = ""
-        self.heard = ""  # of that, before its end
-        self.disk: FaultyDisk | None = None
-        self.started: list[subprocess.Popen[str]] = []
-
-    def start(self, *words: str, limit: int | None = None,
-              preload: str = "", **variables: str) -> subprocess.Popen[str]:
-        process = subprocess.Popen(
-            [BUILD / "qresd", "--state", self.state, *words], text=True,
-            stdin=subprocess.PIPE, stdout=subprocess.PIPE,
-            stderr=subprocess.PIPE, cwd=self.folder,
-            env=dict(self.disk.env() if self.disk else os.environ,
-                     LD_PRELOAD=f"{preload}:{self.fair}", **variables,
-                     ASAN_OPTIONS=os.environ.get(
-                         "ASAN_OPTIONS", "") + ":verify_asan_link_order=0"))
-        self.started.append(process)
-        if limit is not None:  # before it has anything to write
-            resource.prlimit(process.pid, resource.RLIMIT_FSIZE,
-                             (limit, resource.RLIM_INFINITY))
-        return process
-
-    def load(self, source: Path) -> str:
-        """What is to be loaded before a program."""
-        made = self.folder / f"{source.stem}.so"
-        subprocess.run(["cc", "-D_GNU_SOURCE", "-shared", "-fPIC", source, "-o",
-                        made], check=True)
-        return str(made)
-
-    def note_synced(self) -> str:
-        """What to load before a program whose power will be cut."""
-        self.disk = FaultyDisk(build_library(self.folder), self.state)
-        return str(self.disk.library)
-
-    def slow_disk(self, pause_ms: int) -> str:
-        """What to load before a program, so that it waits for its disk."""
-        slow = self.folder / "slow.c"
-        slow.write_text("#include <unistd.h>\n#include <sys/syscall.h>\n" + "".join(
-            f"int {name}(int fd) {{ usleep({pause_ms}000); "
-            f"return (int)syscall(SYS_{name}, fd); }}\n"
-            for name in ("fsync", "fdatasync")))
-        return self.load(slow)
-
-    def end(self, process: subprocess.Popen[str], text: str = "") -> int:
-        """Its exit code, once its input is over; `said` has its messages."""
-        self.printed, rest = process.communicate(text, timeout=PATIENCE_S)
-        self.said, self.heard = self.heard + rest, ""
-        return process.returncode
-
-    def hear(self, process: subprocess.Popen[str], words: str) -> None:
-        """Waits until it says so. One process at a time is listened to."""
-        assert process.stderr is not None
-        while words not in self.heard:
-            is_there = select.select([process.stderr], [], [], PATIENCE_S)[0]
-            more = os.read(process.stderr.fileno(), 4096) if is_there else b""
-            assert more, f"never said {words!r}: {self.heard}"
-            self.heard += more.decode()
-
-    def record(self, text: str, *words: str) -> int:
-        return self.end(self.start("--stdin", "x", *words), text)
-
-    def tend(self, stream: str, *words: str) -> list[str]:
-        """The first four words of each printed line, without the word "column"."""
-        if "--config" not in words:
-            words = ("--stdin", stream, *words)
-        process = self.start("--tend", *words)
-        assert self.end(process) == 0, self.said
-        # A byte 0 ends what was told, before days are coded.
-        told = self.printed.replace("\0", "").replace(": column ", ": ")
-        return [" ".join(line.split()[:4]) for line in told.splitlines()]
-
-    def query(self, *words: str) -> list[str]:
-        done = subprocess.run(
-            [BUILD / "qres", "query", "--state", self.state, *words],
-            capture_output=True, text=True, check=False)
-        if "no such stream" in done.stderr:
-            return []  # nothing is safe yet
-        assert done.returncode == 0, done.stderr
-        return done.stdout.splitlines()
-
-    def rows(self, stream: str = "x") -> list[str]:
-        """What the program said, without times."""
-        return [line.split(",", 1)[1] for line in self.query(stream)]
-
-    def report(self) -> dict[str, Any]:
-        text = subprocess.run(
-            [BUILD / "qres", "node", "status", "--json", "--state",
-             self.state], capture_output=True, text=True, check=False).stdout
-        nodes = json.loads(text)
-        return nodes[0] if nodes else {}
-
-    def status(self) -> dict[str, object]:
-        # One answer: a recorder that starts again gives none for a moment.
-        report = self.report()
-        return report["streams"][0] if report else {}
-
-    def has_safe(self, stream: str, rows: int) -> bool:
-        """Of those that came since the last start."""
-        status = self.status()
-        return status.get("name") == stream and status["rows_safe"] == rows
-
-    def wait_for(self, what: Callable[[], object],
-                 patience_s: int = PATIENCE_S) -> None:
-        end = time.monotonic() + patience_s
-        while not what():
-            assert time.monotonic() < end, "waited in vain"
-            time.sleep(0.05)
-
-
-def count(first: int, last: int) -> str:
-    return "".join(f"{i},{i * i % 1009}\n" for i in range(first, last))
-
+from harness import (
+    BUILD,
+    HANG_LIMIT_S,
+    KILLS,
+    Node,
+    compile_library,
+    count,
+    free_ports,
+    main,
+    stations,
+    wait_until,
+)
 
 # ---- cases ------------------------------------------------------------------
 
@@ -195,7 +70,7 @@ def follows_a_file_that_is_written_anew(node: Node) -> None:
         rows.extend(count(first, last).split())
 
     def wait(safe: int) -> None:
-        node.wait_for(lambda: int(str(node.status().get("rows_safe", -1))) >= safe)
+        node.wait_for(lambda: int(str(node.stream_status().get("rows_safe", -1))) >= safe)
 
     write(0, 5)
     process = node.start("--follow", f"x={log}")
@@ -217,7 +92,7 @@ def reads_to_the_end_of_a_moved_file(node: Node) -> None:
 
     def run(safe: int) -> None:
         process = node.start("--follow", f"x={log}")
-        node.wait_for(lambda: int(str(node.status().get("rows_safe", -1))) >= safe)
+        node.wait_for(lambda: int(str(node.stream_status().get("rows_safe", -1))) >= safe)
         process.terminate()
         assert node.end(process) == 0
 
@@ -237,7 +112,7 @@ def reads_to_the_end_of_a_copied_file(node: Node) -> None:
     log = node.folder / "log"
     log.write_text("a,b\n" + count(0, 5))
     process = node.start("--follow", f"x={log}")
-    node.wait_for(lambda: node.status().get("rows_safe"))
+    node.wait_for(lambda: node.stream_status().get("rows_safe"))
     for first in (5, 105, 205):
         node.wait_for(lambda: node.rows()[-1:] == count(first - 1, first).split())
         with log.open("a") as file:
@@ -258,10 +133,10 @@ def reads_a_copy_at_the_next_start(node: Node) -> None:
     known = 0
     for more in (5, 400):  # a file that is shorter than before, and a longer one
         process = node.start("--follow", f"x={log}")
-        node.wait_for(lambda: node.status().get("rows_safe") == end - known)
+        node.wait_for(lambda: node.stream_status().get("rows_safe") == end - known)
         known = end
         process.kill()
-        process.communicate()
+        process.finish()
         with log.open("a") as file:
             file.write(count(end, end + 100))
         shutil.copy(log, f"{log}.1")
@@ -300,7 +175,7 @@ def passes_over_no_row_of_another_file(node: Node) -> None:
     node.wait_for(lambda: any(node.state.glob("archive/x/*-tail")))
     node.wait_for(lambda: node.rows()[-1:] == count(49, 50).split())
     process.kill()
-    process.communicate()
+    process.finish()
     log.write_text("a,b\n" + count(60, 200))
     process = node.start("--follow", f"x={log}")
     node.wait_for(lambda: node.rows()[-1:] == count(199, 200).split())
@@ -333,13 +208,13 @@ def waits_for_another_recorder(node: Node) -> None:
     log = node.folder / "log"
     log.write_text(count(0, 2000))
     first = node.start("--follow", f"x={log}", preload=node.slow_disk(300))
-    node.wait_for(lambda: int(str(node.status().get("rows_safe", 0))) > 0)
+    node.wait_for(lambda: int(str(node.stream_status().get("rows_safe", 0))) > 0)
     second = node.start("--follow", f"x={log}")
     node.hear(second, "another recorder is following")
     with log.open("a") as file:
         file.write(count(2000, 3000))
     first.terminate()
-    assert first.wait(PATIENCE_S) == 0
+    assert first.wait(HANG_LIMIT_S) == 0
     with log.open("a") as file:
         file.write(count(3000, 3100))
     node.wait_for(lambda: node.rows()[-1:] == count(3099, 3100).split())
@@ -370,14 +245,14 @@ def follows_a_file(node: Node) -> None:
 
     def run(safe: int, number: int) -> None:
         process = node.start("--follow", f"x={log}")
-        node.wait_for(lambda: int(str(node.status().get("rows_safe", -1))) >= safe)
+        node.wait_for(lambda: int(str(node.stream_status().get("rows_safe", -1))) >= safe)
         process.send_signal(number)
         node.end(process)
 
     process = node.start("--follow", f"x={log}")
     node.hear(process, f"x: waiting for {log}: No such file")
     log.write_text("a b\n1 1\n2")
-    node.wait_for(lambda: node.status().get("rows_safe") == 1)
+    node.wait_for(lambda: node.stream_status().get("rows_safe") == 1)
     process.terminate()
     assert node.end(process) == 0
     with log.open("a") as file:
@@ -400,10 +275,10 @@ def takes_datagrams(node: Node) -> None:
         assert "address already in use" in node.said, node.said
     with socket.socket(socket.AF_INET, socket.SOCK_DGRAM) as sender:
         process = node.start("--udp", f"x={port}")
-        node.wait_for(node.status)
+        node.wait_for(node.stream_status)
         for i in range(5):
             sender.sendto(b"%d;7" % i, ("127.0.0.1", port))
-        node.wait_for(lambda: node.status()["rows_safe"] == 5)
+        node.wait_for(lambda: node.stream_status()["rows_safe"] == 5)
         process.terminate()
         assert node.end(process) == 0
     assert node.rows() == ["c1,c2", *(f"{i},7" for i in range(5))]
@@ -417,12 +292,12 @@ def puts_what_speaks_together_into_a_row(node: Node) -> None:
     with socket.socket(socket.AF_INET, socket.SOCK_DGRAM) as sender:
         for first in (0, 2):
             process = node.start("--config", str(path))
-            node.wait_for(node.status)
+            node.wait_for(node.stream_status)
             for i in range(first, first + 2):
                 for name in ("north", "south") if i % 2 else ("south", "north"):
                     sender.sendto(b"%s %d.5" % (name.encode(), i),
                                   ("127.0.0.1", port))
-            node.wait_for(lambda: node.status()["rows_safe"] == 2)
+            node.wait_for(lambda: node.stream_status()["rows_safe"] == 2)
             process.terminate()
             assert node.end(process) == 0
     assert node.rows() == ["south,north", *(f"{i}.5,{i}.5" for i in range(4))]
@@ -481,11 +356,11 @@ def reads_settings_again(node: Node) -> None:
         (node.folder / name).write_text("t\n1\n")
     path.write_text("[stream x]\nfollow = a\n")
     process = node.start("--config", str(path))
-    node.wait_for(lambda: node.status().get("rows_safe") == 1)
+    node.wait_for(lambda: node.stream_status().get("rows_safe") == 1)
     path.write_text("[stream y]\nfollow = b\nhm = 3\n")
     process.send_signal(signal.SIGHUP)
     node.hear(process, "q.ini:3: unknown key")
-    assert node.status()["name"] == "x"
+    assert node.stream_status()["name"] == "x"
     path.write_text("[stream y]\nfollow = b\n")
     process.send_signal(signal.SIGHUP)
     node.wait_for(lambda: node.has_safe("y", 1))
@@ -499,7 +374,7 @@ def says_that_its_clock_is_another(node: Node) -> None:
     done = subprocess.run(
         [BUILD / "qresd", "--state", node.state, "--stdin", "x"], input="a\n1\n",
         env=dict(os.environ, QRES_CLOCK="1000000000,1000086400,1"), text=True,
-        capture_output=True, check=False, timeout=PATIENCE_S)
+        capture_output=True, check=False, timeout=HANG_LIMIT_S)
     assert done.returncode == 0 and "QRES_CLOCK is set" in done.stderr, done
 
 
@@ -510,7 +385,7 @@ def waits_for_no_program(node: Node) -> None:
     hook.chmod(0o755)
     told = node.folder / "told"
     (node.folder / "a").write_text("t\n" + count(0, 2000))
-    process = node.start("--follow", "x=a", "--exec", str(hook), limit=100)
+    process = node.start("--follow", "x=a", "--exec", str(hook), file_size_limit=100)
     unlimited = (resource.RLIM_INFINITY, resource.RLIM_INFINITY)
     try:
         node.wait_for(lambda: told.exists() and told.read_text())
@@ -531,12 +406,33 @@ def waits_for_no_program(node: Node) -> None:
                 os.kill(int(line), signal.SIGKILL)
 
 
+# Keeps a socket with the wildcard address on loopback, where it still conflicts
+# with the socket of 127.0.0.1.
+LOOPBACK_BIND = """
+#undef _GNU_SOURCE
+#define _DEFAULT_SOURCE
+#include <netinet/in.h>
+#include <string.h>
+#include <sys/syscall.h>
+#include <unistd.h>
+int bind(int fd, const struct sockaddr *address, socklen_t size) {
+    struct sockaddr_storage copy;
+    struct sockaddr_in *v4 = (struct sockaddr_in *)&copy;
+    memcpy(&copy, address, size);
+    if (v4->sin_family == AF_INET && v4->sin_addr.s_addr == INADDR_ANY) {
+        v4->sin_addr.s_addr = htonl(INADDR_LOOPBACK);
+    }
+    return (int)syscall(SYS_bind, fd, &copy, size);
+}
+"""
+
+
 def misses_nothing_while_it_reads_settings(node: Node) -> None:
     """Neither datagrams nor questions, and no second signal ends it."""
     port, other = free_ports(2)
     path = node.folder / "q.ini"
     path.write_text(f"[stream x]\nudp = {port}\n[stream y]\nudp = {other}\n")
-    process = node.start("--config", str(path))
+    process = node.start("--config", str(path), preload=compile_library(LOOPBACK_BIND))
     node.hear(process, "recording to")
     sent = 0
     with socket.socket(socket.AF_INET, socket.SOCK_DGRAM) as sender:
@@ -547,12 +443,12 @@ def misses_nothing_while_it_reads_settings(node: Node) -> None:
             for _ in range(20):
                 sender.sendto(b"%d" % sent, ("127.0.0.1", port))
                 sent += 1
-            assert node.status()["name"] == "x"
+            assert node.stream_status()["name"] == "x"
         node.wait_for(lambda: node.rows()[-1:] == [str(sent - 1)])
         # Now another socket has that port.
         path.write_text(f"[stream x]\nudp = 0.0.0.0:{port}\n")
         process.send_signal(signal.SIGHUP)
-        node.wait_for(lambda: len(node.report()["streams"]) == 1)
+        node.wait_for(lambda: len(node.status()["streams"]) == 1)
         sender.sendto(b"%d" % sent, ("127.0.0.1", port))
         node.wait_for(lambda: node.rows()[-1:] == [str(sent)])
     process.terminate()
@@ -565,18 +461,19 @@ def loses_nothing_when_killed(node: Node) -> None:
     rng = random.Random(7)
     sent = 0
     known: set[int] = set()
-    for _ in range(KILLS):
+    for number in range(KILLS):
         process = node.start("--stdin", "x")
-        assert process.stdin is not None
         first, safe = sent, 0
         end = time.monotonic() + rng.uniform(0.1, 1.5)
         while time.monotonic() < end:
-            process.stdin.write(count(sent, sent + 100))
-            process.stdin.flush()
+            process.write(count(sent, sent + 100))
             sent += 100
-            safe = int(str(node.status().get("rows_safe", 0)))
+            time.sleep(0.02)
+            safe = int(str(node.stream_status().get("rows_safe", 0)))
+        if number == 0:  # a slow machine may sync nothing before the other kills
+            safe = wait_until(lambda: node.stream_status().get("rows_safe"), "a sync")
         process.kill()
-        process.communicate()
+        process.finish()
         known |= set(range(first, first + safe))
     assert node.record(count(sent, sent + 1)) == 0
     found = [int(row.split(",")[0]) for row in node.rows()[1:]]
@@ -608,14 +505,14 @@ def reads_each_line_once(node: Node) -> None:
                 time.sleep(0.01)
                 file.write("5\n")
         if number == 0:  # a moved file is found only if its position was saved
-            node.wait_for(lambda: node.status().get("rows_safe"))
+            node.wait_for(lambda: node.stream_status().get("rows_safe"))
         if number == KILLS // 4:
             log.rename(f"{log}.1")
             log.write_text("a,b\n")
         process.kill()
-        process.communicate()
+        process.finish()
     process = node.start("--follow", f"x={log}")
-    node.wait_for(lambda: node.rows()[-1:] == rows[-1:], PATIENCE_S + KILLS)
+    node.wait_for(lambda: node.rows()[-1:] == rows[-1:], KILLS)
     process.terminate()
     assert node.end(process) == 0
     found = node.rows()[1:]
@@ -650,13 +547,13 @@ def gathers_each_line_once(node: Node) -> None:
                                  else f"{i},,")
             time.sleep(0.01)
         if number == 0:  # it knows the file, or would not look for a moved one
-            node.wait_for(lambda: node.status().get("rows_safe"))
+            node.wait_for(lambda: node.stream_status().get("rows_safe"))
             log.rename(f"{log}.1")
             log.write_text("")
         process.kill()
-        process.communicate()
+        process.finish()
     process = node.start(*words)
-    node.wait_for(lambda: node.rows()[-1:] == ticks[-2:-1], PATIENCE_S + KILLS)
+    node.wait_for(lambda: node.rows()[-1:] == ticks[-2:-1], KILLS)
     process.terminate()
     assert node.end(process) == 0
     assert node.rows() == ["a,b,b.2", *ticks[:-1]]
@@ -693,10 +590,10 @@ def joins_each_line_of_its_parts_once(node: Node) -> None:
                     file.write(lines)
             time.sleep(0.02)
         process.kill()
-        process.communicate()
+        process.finish()
     process = node.start(*words)
     node.wait_for(lambda: any(kept["a"][-1][:20] in row for row in node.query("x")[-1:]),
-                  PATIENCE_S + KILLS)
+                  KILLS)
     node.wait_for(lambda: node.query("x.a.text", "--columns", "line")[-1:] ==
                   kept["a.text"][-1:])  # it stands behind the last row
     process.terminate()
@@ -718,7 +615,7 @@ def joins_every_cell_of_its_parts(node: Node) -> None:
         "2026-03-01T00:02:00Z,7,8,9\n")
     (node.folder / "b").write_text("time,v\n2026-03-01T00:00:00Z,10\n")
     process = node.start("--follow", "x/a=a", "--follow", "x/b=b")
-    node.wait_for(lambda: node.status().get("rows_safe") == 3)
+    node.wait_for(lambda: node.stream_status().get("rows_safe") == 3)
     process.terminate()
     assert node.end(process) == 0
     names, *rows = node.query("x")
@@ -742,14 +639,14 @@ def keeps_all_when_power_fails(node: Node) -> None:
                 file.write(count(sent, sent + 30))
             sent += 30
             time.sleep(0.01)
-        safe = int(str(node.status().get("rows_safe", 0)))
+        safe = int(str(node.stream_status().get("rows_safe", 0)))
         process.kill()
-        process.communicate()
+        process.finish()
         before = len(node.rows()) if safe else 0
         node.disk.cut_power()
         assert not safe or before >= len(node.rows()) > safe
     process = node.start("--follow", f"x={log}")
-    node.wait_for(lambda: len(node.rows()) > sent, PATIENCE_S + KILLS)
+    node.wait_for(lambda: len(node.rows()) > sent, KILLS)
     process.terminate()
     assert node.end(process) == 0
     assert node.rows()[1:] == count(0, sent).split()
@@ -770,27 +667,30 @@ def knows_what_it_said_when_power_fails(node: Node) -> None:
         process = own.start(
             "--stdin", "x", "--join", f"{node.folder}/two/node-0{number}.join",
             "--listen", places[number - 1], preload=preload)
-        assert process.stdin is not None
-        process.stdin.write(count(0, 100))
-        process.stdin.flush()
+        process.write(count(0, 100))
         return process
 
     def spoken() -> int:
-        return int(node.report().get("node", {}).get("spoken") or 0)
+        return int(node.status().get("node", {}).get("spoken") or 0)
+
+    def published() -> int:
+        """A node lists its own update once it may be sent. `spoken` can be ahead."""
+        speakers = node.status().get("node", {}).get("speakers", [])
+        return max((each["round"] for each in speakers if each["serial"] == 1), default=0)
 
     node.started.append(start(other, 2))
     preload = node.note_synced()
     # It has recorded before, so nothing else syncs the state folder.
     assert node.end(node.start("--stdin", "x", preload=preload), count(0, 9)) == 0
     process = start(node, 1, preload)
-    node.wait_for(lambda: spoken() > 3)
-    said = spoken()
+    node.wait_for(lambda: published() > 3)
+    said = published()
     process.kill()
-    process.communicate()
+    process.finish()
     node.disk.cut_power()
     start(node, 1)
-    node.wait_for(node.report)
-    assert spoken() >= said - 1  # the last one may not have been written yet
+    node.wait_for(lambda: "node" in node.status())
+    assert spoken() >= said
 
 
 def waits_for_a_full_disk(node: Node) -> None:
@@ -798,13 +698,11 @@ def waits_for_a_full_disk(node: Node) -> None:
     # The hook inherits the recorder's file size limit, which its output would exceed.
     hook.write_text('#!/bin/sh\nulimit -S -f unlimited\nprintf "%s|" "$@" >>told\n')
     hook.chmod(0o755)
-    process = node.start("--stdin", "x", "--exec", f"{hook} now", limit=100)
-    assert process.stdin is not None
-    process.stdin.write(count(0, 2000))
-    process.stdin.flush()
+    process = node.start("--stdin", "x", "--exec", f"{hook} now", file_size_limit=100)
+    process.write(count(0, 2000))
     told = node.folder / "told"
     node.wait_for(lambda: told.exists() and "unwritten" in told.read_text())
-    assert node.status()["rows_safe"] == 0
+    assert node.stream_status()["rows_safe"] == 0
     unlimited = (resource.RLIM_INFINITY, resource.RLIM_INFINITY)
     resource.prlimit(process.pid, resource.RLIMIT_FSIZE, unlimited)
     assert node.end(process, count(2000, 2100)) == 0
@@ -846,10 +744,8 @@ def waits_for_a_disk_that_is_read_only(node: Node) -> None:
     node.state.mkdir()
     (node.state / "run").mkdir()
     process = node.start("--stdin", "x", preload=node.load(source))
-    assert process.stdin is not None
-    process.stdin.write(count(0, 300))
-    process.stdin.flush()
-    node.wait_for(lambda: node.status().get("writes") is False)
+    process.write(count(0, 300))
+    node.wait_for(lambda: node.stream_status().get("writes") is False)
     lock.unlink()
     assert node.end(process, count(300, 400)) == 0, node.said
     assert "will retry: cannot create the directory: Read-only" in node.said, node.said
@@ -859,15 +755,12 @@ def waits_for_a_disk_that_is_read_only(node: Node) -> None:
 
 def keeps_the_end_of_a_table_on_a_full_disk(node: Node) -> None:
     process = node.start("--stdin", "x")
-    assert process.stdin is not None
-    process.stdin.write("a,b\n1,1\n")
-    process.stdin.flush()
-    node.wait_for(lambda: node.status().get("rows_safe") == 1)
+    process.write("a,b\n1,1\n")
+    node.wait_for(lambda: node.stream_status().get("rows_safe") == 1)
     whole = resource.RLIM_INFINITY
     resource.prlimit(process.pid, resource.RLIMIT_FSIZE, (10, whole))
-    process.stdin.write("2,2\nc,d,e\n3,3,3\n")
-    process.stdin.flush()
-    node.wait_for(lambda: node.status()["writes"] is False)
+    process.write("2,2\nc,d,e\n3,3,3\n")
+    node.wait_for(lambda: node.stream_status()["writes"] is False)
     resource.prlimit(process.pid, resource.RLIMIT_FSIZE, (whole, whole))
     assert node.end(process) == 0
     assert node.rows() == ["a,b,c,d,e", "1,1,,,", "2,2,,,", ",,3,3,3"]
@@ -904,13 +797,10 @@ def loses_no_row_with_its_coder(node: Node) -> None:
     preload = node.load(source)
     for first, die_at in ((0, "1"), (2000, "2")):
         (node.folder / "died").unlink(missing_ok=True)
-        os.environ["DIE_AT"] = die_at
-        process = node.start("--stdin", "x", preload=preload)
-        assert process.stdin is not None
+        process = node.start("--stdin", "x", preload=preload, DIE_AT=die_at)
         for at in range(first, first + 1900, 100):
-            process.stdin.write(count(at, at + 100))
-            process.stdin.flush()
-            time.sleep(0.1)
+            process.write(count(at, at + 100))
+            time.sleep(0.1)  # rows must trickle in, as from a sensor
         node.wait_for((node.folder / "died").exists)
         assert node.end(process, count(first + 1900, first + 2000)) == 0
         assert "the compression process exited unexpectedly" in node.said, node.said
@@ -920,10 +810,8 @@ def loses_no_row_with_its_coder(node: Node) -> None:
 
 def ends_on_a_slow_disk(node: Node) -> None:
     process = node.start("--stdin", "x", preload=node.slow_disk(700))
-    assert process.stdin is not None
-    process.stdin.write(count(0, 100))
-    process.stdin.flush()
-    time.sleep(0.6)
+    process.write(count(0, 100))
+    node.wait_for(lambda: node.stream_status().get("rows_read"))
     assert node.end(process, count(100, 200)) == 0, node.said
     assert node.rows()[1:] == count(0, 200).split()
 
@@ -971,11 +859,9 @@ def takes_a_clock_that_is_set(node: Node) -> None:
     log.write_text(count(0, 100))
     words = ("--stdin", "x", "--follow", f"y={log}", "--keep-days", "30")
     process = node.start(*words, preload=node.load(source))
-    assert process.stdin is not None
     for at, days in enumerate((0, -2, 3, 0)):
         shift.write_text(str(days * 86400))
-        process.stdin.write(count(100 * at, 100 * at + 100))
-        process.stdin.flush()
+        process.write(count(100 * at, 100 * at + 100))
         if at != 0:
             with log.open("a") as file:
                 file.write(count(100 * at, 100 * at + 100))
@@ -1047,7 +933,7 @@ def passes_damaged_state(node: Node) -> None:
     place = node.state / "follow/x"
     for number in range(2):
         process = node.start("--follow", f"x={log}")
-        node.wait_for(lambda: node.status().get("rows_safe") == 30)
+        node.wait_for(lambda: node.stream_status().get("rows_safe") == 30)
         if number == 0:
             process.terminate()
             assert node.end(process) == 0
@@ -1055,7 +941,7 @@ def passes_damaged_state(node: Node) -> None:
     shutil.rmtree(node.state / "archive")
     with log.open("a") as file:
         file.write(count(30, 40))
-    node.wait_for(lambda: node.status()["rows_safe"] == 40)
+    node.wait_for(lambda: node.stream_status()["rows_safe"] == 40)
     process.kill()
     assert node.end(process) != 0
     assert "the saved read position is corrupt" in node.said, node.said
@@ -1070,7 +956,7 @@ def names_columns_again_where_its_file_is_gone(node: Node) -> None:
     log = node.folder / "log"
     log.write_text("a,b\n" + count(0, 30))
     process = node.start("--follow", f"x={log}")
-    node.wait_for(lambda: node.status().get("rows_safe") == 30)
+    node.wait_for(lambda: node.stream_status().get("rows_safe") == 30)
     node.wait_for(lambda: list((node.state / "archive/x").glob("*.qres")))
     path, = (node.state / "archive/x").glob("*.qres")
     path.unlink()
@@ -1102,9 +988,8 @@ def takes_old_files_away(node: Node) -> None:
 def shares_no_stream(node: Node) -> None:
     first = node.start("--stdin", "x")
     assert first.stdin is not None
-    first.stdin.write("1,1\n")
-    first.stdin.flush()
-    node.wait_for(lambda: node.status().get("rows_safe") == 1)
+    first.write("1,1\n")
+    node.wait_for(lambda: node.stream_status().get("rows_safe") == 1)
     assert node.record("2,2\n") == 3
     assert "1 rows lost" in node.said, node.said
     assert node.end(first) == 0
@@ -1123,24 +1008,6 @@ def shows_a_row(node: Node) -> None:
         assert node.end(node.start("--test", "--follow", f"x={name}")) == 3
         assert reason in node.said, node.said
     assert not node.state.exists()
-
-
-def stations(hours: int) -> list[str]:
-    """Rows of six thermometers up to now: one lies, one froze, one died."""
-    now = datetime.now(timezone.utc).replace(minute=0, second=0, microsecond=0)
-    lines = (ROOT / "samples/stations.csv").read_text().splitlines()
-    rows = [lines[0]]
-    for left, line in zip(range(hours, 0, -1), lines[1:]):
-        cells = line.split(",")
-        cells[0] = (now - timedelta(hours=left)).strftime("%Y-%m-%dT%H:%M:%SZ")
-        if 48 < left <= 240:
-            cells[2] = f"{float(cells[2]) + 3:.1f}"
-        if 48 < left <= 100:
-            cells[4] = "21.4"
-        if left <= 100:
-            cells[5] = ""
-        rows.append(",".join(cells))
-    return rows
 
 
 def takes_years_of_history(node: Node) -> None:
@@ -1176,7 +1043,7 @@ def tells_which_column_lies(node: Node) -> None:
     hook.chmod(0o755)
     assert node.record("\n".join(rows[:-48]) + "\n") == 0
     process = node.start("--stdin", "x", "--exec", str(hook))
-    node.wait_for(lambda: node.status().get("events"))
+    node.wait_for(lambda: node.stream_status().get("events"))
     text = subprocess.run([BUILD / "qres", "node", "status", "--state",
                            node.state], capture_output=True, text=True,
                           check=False).stdout
@@ -1204,7 +1071,7 @@ def tells_what_a_file_has_of_the_past(node: Node) -> None:
                              for i in range(2400)))
     process = node.start("--follow", f"x={log}", "--follow", f"y={storm}",
                          preload=node.slow_disk(10))
-    node.wait_for(lambda: node.status().get("events"))
+    node.wait_for(lambda: node.stream_status().get("events"))
     process.terminate()
     assert node.end(process) == 0
     assert "x: column Dongsi has been faulty " in node.said, node.said
@@ -1242,7 +1109,7 @@ def codes_old_days_anew(node: Node) -> None:
         process = node.start("--tend", "--stdin", "x", "--watch-days", "0")
         time.sleep(rng.uniform(0, 0.1))
         process.kill()
-        process.communicate()
+        process.finish()
         assert node.query("x")[1:] == kept
     assert node.tend("x") in ([f"x: compacted {path.stem} from"], [])
     assert path.stat().st_size < before, (path.stat().st_size, before)
@@ -1260,11 +1127,11 @@ def stays_small(node: Node) -> None:
         words += ["--follow", f"s{i}={node.folder}/f{i}"]
     process = node.start(*words)
     for first in (1000, 2000):
-        node.wait_for(lambda: node.status().get("rows_safe") == first)
+        node.wait_for(lambda: node.stream_status().get("rows_safe") == first)
         for i in range(streams):
             with (node.folder / f"f{i}").open("a") as file:
                 file.write(count(first, first + 1000))
-    node.wait_for(lambda: node.status()["rows_safe"] == 3000)
+    node.wait_for(lambda: node.stream_status()["rows_safe"] == 3000)
     memory = Path(f"/proc/{process.pid}/smaps_rollup")
     is_watched = b"__asan_init" in (BUILD / "qresd").read_bytes()
     if memory.exists() and not is_watched:
@@ -1303,48 +1170,5 @@ CASES: Iterable[Callable[[Node], None]] = (
     is_quiet_about_strangers, codes_old_days_anew, stays_small)
 
 
-def run(case: Callable[[Node], None]) -> str:
-    """What went wrong, or nothing."""
-    # A coder that outlives its killed parent may still end its file.
-    with tempfile.TemporaryDirectory(ignore_cleanup_errors=True) as folder:
-        node = Node(folder)
-        try:
-            case(node)
-        except (AssertionError, OSError, subprocess.SubprocessError,
-                ValueError, KeyError):
-            return traceback.format_exc()
-        finally:
-            for process in node.started:
-                process.kill()
-                process.wait()
-    return ""
-
-
-def main(every: Iterable[Callable[[Node], None]] = CASES) -> int:
-    """Cases mostly wait, so several do it at a time."""
-    bad = 0
-    wanted = sys.argv[2:]
-    cases = [case for case in every if not wanted or case.__name__ in wanted]
-    # Some count the files of a day, and so must not see another day begin.
-    left_s = 86400 - time.time() % 86400
-    if left_s < 120:
-        time.sleep(left_s)
-    with (tempfile.TemporaryDirectory() as folder,
-          ThreadPoolExecutor(AT_A_TIME) as pool):
-        fair = Path(folder) / "fair.c"
-        fair.write_text("int setpriority(int kind, unsigned who, int value) "
-                        "{ return 0 * kind * (int)who * value; }\n")
-        Node.fair = Node(folder).load(fair)
-        for number, (case, wrong) in enumerate(
-                zip(cases, pool.map(run, cases)), 1):
-            if wrong:
-                bad += 1
-                print("# " + wrong.replace("\n", "\n# "))
-            print(f"{'not ok' if wrong else 'ok'} {number} - {case.__name__}",
-                  flush=True)
-    return int(bad != 0)
-
-
 if __name__ == "__main__":
-    os.environ.pop("QRES_STATE", None)
-    sys.exit(main())
+    sys.exit(main(CASES))

@@ -9,26 +9,8 @@ import random
 import shutil
 import sys
 import time
-from datetime import UTC, datetime
 
-from test_recorder import main
-
-DAY_S = 86400
-NOON = 1797768000  # 2026-12-20T12:00:00Z
-
-
-def stamp(time_s):
-    return datetime.fromtimestamp(time_s, UTC).strftime("%Y-%m-%dT%H:%M:%SZ")
-
-
-def clock(time_s):
-    return f"{int(time.time())},{time_s},1"
-
-
-def run_at(node, time_s, text, *words):
-    """Records text with the clock at time_s. Retention runs before any row."""
-    process = node.start("--stdin", "x", *words, QRES_CLOCK=clock(time_s))
-    assert node.end(process, text) == 0, node.said
+from harness import DAY_S, NOON, clock, main, run_at, stamp
 
 
 def days(node):
@@ -102,10 +84,9 @@ def keep_size_deletes_by_arrival(node):
 def outliers_are_counted(node):
     process = node.start("--stdin", "x", QRES_CLOCK=clock(NOON))
     times = (946684800, 946684801, NOON, 12, NOON + 1, 4102444800, NOON - DAY_S)
-    process.stdin.write("time,v\n" + "".join(f"{stamp(t)},1\n" for t in times))
-    process.stdin.flush()
+    process.write("time,v\n" + "".join(f"{stamp(t)},1\n" for t in times))
     node.wait_for(lambda: node.has_safe("x", len(times)))
-    assert node.status()["time_outliers"] == 4
+    assert node.stream_status()["time_outliers"] == 4
     assert node.end(process) == 0
     assert node.said.count("check the clock of the device") == 1, node.said
 
@@ -133,8 +114,7 @@ def gateway_whose_clock_is_set_forward(node):
         """)
     words = ("--stdin", "x", "--keep-days", "10")
     process = node.start(*words, preload=node.load(source))
-    process.stdin.write("v\n1\n")
-    process.stdin.flush()
+    process.write("v\n1\n")
     node.wait_for(lambda: node.has_safe("x", 1))
     (node.folder / "is-set").touch()
     assert node.end(process, "2\n") == 0
@@ -146,8 +126,7 @@ def idle_stream_expires_while_running(node):
     """Its file is open when it becomes too old. A day passes in a second."""
     fast = f"{int(time.time())},{NOON},{DAY_S}"
     process = node.start("--stdin", "x", QRES_CLOCK=fast)
-    process.stdin.write("v\n1\n")
-    process.stdin.flush()
+    process.write("v\n1\n")
     node.wait_for(lambda: node.has_safe("x", 1))
 
     def is_deleted():

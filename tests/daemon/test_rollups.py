@@ -11,10 +11,9 @@ import shutil
 import sys
 from concurrent.futures import ThreadPoolExecutor
 
-from test_influx import Influx
-from test_influxql import QUIET, T0, command, result, values
-from test_recorder import ROOT, main
-from test_retention import DAY_S, clock, run_at, stamp
+from harness import DAY_S, ROOT, clock, main, run_at, stamp
+from influx_recorder import Influx
+from influxql_command import QUIET, T0, command, result, values
 
 KEEP = ("--keep-days", "5", "--keep-hours-days", "100")
 HOURLY = (

@@ -7,26 +7,14 @@ Usage: test_series_storage.py BUILD [CASE...]. Prints TAP.
 import shutil
 import sys
 
-from test_influx import Influx, column
-from test_recorder import main
-from test_retention import DAY_S, NOON, clock
-
-
-def run_at(node, time_s, text, *options):
-    """Writes line protocol with the clock at time_s. Retention runs once."""
-    server = Influx(node, *options, QRES_CLOCK=clock(time_s))
-    assert not text or server.write(text).status == 204
-    server.stop()
+from harness import DAY_S, NOON, main
+from influx_recorder import Influx, column, run_at, segments
 
 
 def expire_at(node, time_s, *options):
     """Retention skips a stream that compaction has locked, so it runs twice."""
     for _ in range(2):
         run_at(node, time_s, "", *options)
-
-
-def segments(node, stream):
-    return sorted((node.state / "archive" / stream / "series").glob("*.qres"))
 
 
 def keep_days_counts_from_arrival(node):

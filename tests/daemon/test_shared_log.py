@@ -8,14 +8,13 @@ import resource
 import subprocess
 import sys
 
-from test_recorder import BUILD, main
+from harness import BUILD, main
 
 HOUR = "2026-03-01T00"
 
 
 def send(node, process, text, rows):
-    process.stdin.write(text)
-    process.stdin.flush()
+    process.write(text)
     node.wait_for(lambda: node.has_safe("x", rows))
 
 
@@ -67,12 +66,11 @@ def damage_is_reported_and_later_rows_survive(node):
 def rows_wait_for_the_sync_interval(node):
     process = node.start("--stdin", "x", "--sync", "60m")
     send(node, process, f"time,v\n{HOUR}:00:00Z,1\n", 1)  # starts the interval
-    process.stdin.write(f"{HOUR}:00:01Z,2\n")
-    process.stdin.flush()
-    node.wait_for(lambda: node.status()["rows_read"] == 2)
-    later_s = node.report()["process"]["uptime_s"] + 2.5
-    node.wait_for(lambda: node.report()["process"]["uptime_s"] > later_s)
-    assert node.status()["rows_safe"] == 1
+    process.write(f"{HOUR}:00:01Z,2\n")
+    node.wait_for(lambda: node.stream_status()["rows_read"] == 2)
+    later_s = node.status()["process"]["uptime_s"] + 2.5
+    node.wait_for(lambda: node.status()["process"]["uptime_s"] > later_s)
+    assert node.stream_status()["rows_safe"] == 1
     assert node.end(process) == 0
     assert node.rows() == ["v", "1", "2"]
     for value in ("0s", "5", "61m", "1.5s"):
@@ -97,17 +95,15 @@ def alternating_days_share_their_syncs(node):
 
 def claimed_stream_fails_alone(node):
     first = node.start("--stdin", "one")
-    first.stdin.write("a,id=1 v=1i 1772323200000000000\n" * 3)
-    first.stdin.flush()
+    first.write("a,id=1 v=1i 1772323200000000000\n" * 3)
     node.wait_for(lambda: len(node.query("a")) == 2)
     second = node.start("--stdin", "two")
-    second.stdin.write("".join(f"{m},id=2 v=2i 1772323201000000000\n" for m in "aab"))
-    second.stdin.flush()
+    second.write("".join(f"{m},id=2 v=2i 1772323201000000000\n" for m in "aab"))
     node.hear(second, "another recorder writes the series")
     node.wait_for(lambda: len(node.query("b")) == 2)
     assert len(node.query("a")) == 2
     first.kill()
-    first.communicate()
+    first.finish()
     node.hear(second, "writing resumed")
     assert node.end(second) == 0
     assert node.rows("a") == ["id,v", "1,1", "2,2"]
@@ -126,7 +122,7 @@ def a_thousand_streams_start(node):
     )
     node.started.append(process)
     node.wait_for(lambda: (node.state / "follow/s999.lock").exists())
-    node.wait_for(lambda: len(node.report().get("streams", ())) == 1000)
+    node.wait_for(lambda: len(node.status().get("streams", ())) == 1000)
     assert "Too many open files" not in (node.folder / "log.err").read_text()
 
 

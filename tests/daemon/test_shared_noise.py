@@ -10,19 +10,16 @@ from __future__ import annotations
 import math
 import struct
 import sys
-import tempfile
 import time
 from collections.abc import Iterable
 from concurrent.futures import ThreadPoolExecutor
+from functools import partial
 from itertools import count
 from pathlib import Path
 
-sys.path.insert(0, str(Path(__file__).resolve().parents[1] / "support"))
+from harness import BUILD, NAMES, tap, wait_until
+from vector_swarm import MODEL, Swarm, calm_readings, post_rows
 
-from instant_disk import instant_disk
-from vector_swarm import MODEL, Swarm, calm_readings, post_rows, wait_until
-
-BUILD = Path(sys.argv[1]).resolve()
 SPEED = 8
 ROUND_S = 400  # each step of a round waits for a quarter of this
 PERIOD = 216  # rounds from one sum to the next, with --days 1
@@ -37,7 +34,7 @@ class Group(Swarm):
         self.created = int(time.time())
         self.lead_s = lead_s
         super().__init__(BUILD, directory, 5, speed=1)
-        self.environment |= instant_disk(directory)
+        self.skip_syncs()
         self.run("qres", "swarm", "roster", "fleet", *roster, check=True)
 
     def restart(self, at_s: int, options: dict[int, tuple[str, ...]],
@@ -191,22 +188,19 @@ def useless_settings_are_reported_first(directory: Path, lead_s: float) -> None:
         assert "warning" not in group.log(1), group.log(1)
 
 
-def main() -> int:
-    cases = (each_share_enters_one_sum, a_round_below_the_minimum_is_aborted,
-             useless_settings_are_reported_first)
-    print(f"1..{len(cases)}")
-    for number, case in enumerate(cases, 1):
-        for attempt in count():
-            try:
-                with tempfile.TemporaryDirectory() as name:
-                    case(Path(name) / "swarm", 1.5 * 2**attempt)
-                break
-            except LateRound:
-                assert attempt < 4, "rounds keep failing"
-                print("# a node missed a round; starting again", flush=True)
-        print(f"ok {number} - {case.__name__}", flush=True)
-    return 0
+def retry_late_rounds(case) -> None:
+    for attempt in count():
+        try:
+            with tap.temporary_directory() as directory:
+                return case(directory / "swarm", 1.5 * 2**attempt)
+        except LateRound:
+            assert attempt < 4, "rounds keep failing"
+            tap.comment("a node missed a round; starting again")
 
+
+CASES = (each_share_enters_one_sum, a_round_below_the_minimum_is_aborted,
+         useless_settings_are_reported_first)
 
 if __name__ == "__main__":
-    sys.exit(main())
+    cases = [(case.__name__, partial(retry_late_rounds, case)) for case in CASES]
+    sys.exit(tap.run(cases, NAMES))

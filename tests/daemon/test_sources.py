@@ -16,7 +16,7 @@ import termios
 import time
 import urllib.request
 
-from test_recorder import BUILD, count, free_ports, main
+from harness import BUILD, count, free_ports, main
 
 HEAD = "a,b\n"
 
@@ -293,7 +293,7 @@ def stop_during_a_slow_retry(node):
     (node.folder / "broken").rename(node.folder / "stalled")
     node.wait_for((node.folder / "entered").exists)
     append(log, count(6, 12))
-    node.wait_for(lambda: node.status()["rows_read"] == 12)
+    node.wait_for(lambda: node.stream_status()["rows_read"] == 12)
     process.terminate()
     time.sleep(6.5)  # longer than the recorder retries a failing disk at its end
     (node.folder / "stalled").unlink()
@@ -487,7 +487,7 @@ def kernel_drops_are_counted(node):
     flood(process, port)
     process.send_signal(signal.SIGCONT)
     node.hear(process, "the kernel has dropped")
-    dropped = node.status()["datagrams_dropped"]
+    dropped = node.stream_status()["datagrams_dropped"]
     assert dropped > 0
     node.wait_for(lambda: node.has_safe("x", SENT - dropped))
     text = subprocess.check_output(

@@ -16,11 +16,13 @@ import tempfile
 import threading
 from collections import OrderedDict
 from concurrent.futures import ThreadPoolExecutor
+from contextlib import contextmanager
 from http.server import BaseHTTPRequestHandler, HTTPServer
 from pathlib import Path
 
 import swarm_package
-from vector_swarm import MODEL, PATIENCE_S, Swarm, free_ports, wait_until
+from harness import BUILD, HANG_LIMIT_S, NAMES, free_ports, tap, wait_until
+from vector_swarm import MODEL, Swarm
 
 try:
     import numpy as np
@@ -28,7 +30,6 @@ except ImportError:
     PYTHON = swarm_package.find_python()
     os.execv(PYTHON, [PYTHON, "-B", *sys.argv])
 
-BUILD = Path(sys.argv[1]).resolve()
 TEMPORARY = tempfile.TemporaryDirectory()
 WORK = Path(TEMPORARY.name)
 swarm_package.install(WORK)
@@ -67,7 +68,8 @@ def script(*responses: bytes) -> None:
 
 def command(url: str, *words: str, text: str = "") -> subprocess.CompletedProcess[str]:
     return subprocess.run([BUILD / "qres", "swarm", *words, "--url", url], input=text,
-                          cwd=WORK, capture_output=True, text=True, timeout=PATIENCE_S)
+                          cwd=WORK, capture_output=True, text=True,
+                          timeout=HANG_LIMIT_S)
 
 
 def fails(done: subprocess.CompletedProcess[str], code: int, message: str) -> None:
@@ -233,7 +235,7 @@ def clients_survive_a_restart(swarm: Swarm) -> None:
     def has_published(number: int) -> bool:
         return swarm.node(number)["vector"]["submission"] == "published"
 
-    clients = {number: qres.Swarm(urls[number], timeout=PATIENCE_S) for number in urls}
+    clients = {n: qres.Swarm(url, timeout=HANG_LIMIT_S) for n, url in urls.items()}
     with ThreadPoolExecutor(len(urls)) as pool:
         start(1)
         start(2)
@@ -258,20 +260,18 @@ def clients_survive_a_restart(swarm: Swarm) -> None:
         assert (done.stdout, done.stderr) == ("1\n2\n3\n", ""), done
 
 
-def main() -> int:
-    cases = (python_keeps_the_structure, python_rejects_bad_arguments,
-             command_reads_all_formats, command_rejects_bad_input,
-             clients_repeat_only_temporary_failures, recorder_errors_reach_the_user,
-             clients_survive_a_restart)
-    print(f"1..{len(cases)}")
+@contextmanager
+def fixture():
     threading.Thread(target=server.serve_forever, daemon=True).start()
     with TEMPORARY, Swarm(BUILD, WORK / "swarm", 5, "--vector", "3",
                           "--norm", "10") as swarm:
-        for number, case in enumerate(cases, 1):
-            case(swarm)
-            print(f"ok {number} - {case.__name__}", flush=True)
-    return 0
+        yield swarm
 
+
+CASES = (python_keeps_the_structure, python_rejects_bad_arguments,
+         command_reads_all_formats, command_rejects_bad_input,
+         clients_repeat_only_temporary_failures, recorder_errors_reach_the_user,
+         clients_survive_a_restart)
 
 if __name__ == "__main__":
-    sys.exit(main())
+    sys.exit(tap.run(CASES, NAMES, fixture=fixture, dependent=True))

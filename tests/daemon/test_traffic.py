@@ -11,14 +11,13 @@ import statistics
 import subprocess
 import sys
 import tempfile
-import traceback
 from contextlib import contextmanager
 from functools import partial
 from pathlib import Path
 
+from harness import BUILD, NAMES, tap
 from stepped_swarm import DAY_S, UNITS_BYTES, UNITS_S, SteppedSwarm
 
-BUILD = Path(sys.argv[1]).resolve()
 SCENARIO = Path(__file__).resolve().parents[2] / "sim/scenarios/calm-day.ini"
 
 
@@ -185,17 +184,7 @@ def main():
         cases = {case.__name__: case for case in (
             keeps_a_budget_of_8000_bytes, polls_the_swarm_only_on_request,
             one_publisher_per_round_keeps_a_model, calm_day_has_a_policy_from_init)}
-    print(f"1..{len(cases)}")
-    failures = 0
-    for number, (name, case) in enumerate(cases.items(), 1):
-        try:
-            case()
-            print(f"ok {number} - {name}", flush=True)
-        except Exception:
-            failures += 1
-            print(f"not ok {number} - {name}")
-            print("# " + traceback.format_exc().replace("\n", "\n# "), flush=True)
-    return int(failures != 0)
+    return tap.run(cases.items(), [] if NAMES[:1] == ["sweep"] else NAMES)
 
 
 if __name__ == "__main__":

@@ -13,20 +13,21 @@ import os
 import re
 import subprocess
 import sys
-import tempfile
 from collections import defaultdict
+from contextlib import contextmanager
 from pathlib import Path
 from statistics import mean
 
 import swarm_package
 from faulty_network import Faults, FaultyNetwork
-from vector_swarm import MODEL, PATIENCE_S, Swarm, free_ports, wait_until
+from harness import BUILD, HANG_LIMIT_S, free_ports, swarm_directory, tap, wait_until
+from vector_swarm import MODEL, Swarm
 
-BUILD = Path(sys.argv[1]).resolve()
 EXAMPLE, NODES = (sys.argv[2], int(sys.argv[3])) if sys.argv[2:] else ("classifier", 6)
 SCRIPT, LENGTH = {"classifier": ("train_together.py", 52),
                   "network": ("train_network.py", 4356)}[EXAMPLE]
 SPEED = 2 if sys.argv[2:] else 4  # rounds per second
+PYTHON = swarm_package.find_python()
 KILLED, LATE = 2, NODES  # the killed member is one of the two contacts
 SURVIVORS = [number for number in range(1, NODES + 1) if number != KILLED]
 
@@ -95,7 +96,7 @@ def survivors_finish(swarm: Training) -> None:
     swarm.kill(KILLED)
     swarm.train(LATE)
     for number in SURVIVORS:
-        assert swarm.trainers[number].wait(timeout=10 * PATIENCE_S) == 0, number
+        assert swarm.trainers[number].wait(timeout=4 * HANG_LIMIT_S) == 0, number
         assert all(number in each["contributors"] for each in swarm.results(number))
     assert swarm.results(LATE)[0]["step"] > swarm.results(KILLED)[0]["step"]
 
@@ -145,18 +146,14 @@ def together_beats_alone(swarm: Training) -> None:
     assert min(together) > mean(alone) and mean(together) > mean(alone) + 5
 
 
-def main() -> int:
-    python = swarm_package.find_python()
-    cases = (survivors_finish, all_links_were_lossy, each_step_has_one_model,
-             all_end_with_one_model, together_beats_alone)
-    print(f"1..{len(cases)}")
-    with (tempfile.TemporaryDirectory() as directory,
-          Training(Path(directory) / "swarm", python) as swarm):
-        for number, case in enumerate(cases, 1):
-            case(swarm)
-            print(f"ok {number} - {case.__name__}", flush=True)
-    return 0
+@contextmanager
+def fixture():
+    with swarm_directory() as directory, Training(directory, PYTHON) as swarm:
+        yield swarm
 
+
+CASES = (survivors_finish, all_links_were_lossy, each_step_has_one_model,
+         all_end_with_one_model, together_beats_alone)
 
 if __name__ == "__main__":
-    sys.exit(main())
+    sys.exit(tap.run(CASES, fixture=fixture, dependent=True))

@@ -10,9 +10,9 @@ import random
 import sys
 from functools import partial
 
+from harness import KILLS
 from mqtt_peers import Broker
-from test_mqtt import expect, rows, run_cases, start, stop, texts
-from test_recorder import KILLS as SEEDS
+from mqtt_recorder import expect, rows, run_cases, start, stop, texts
 from uplink_devices import Frame, devices
 from uplink_firmware import (
     CPU,
@@ -168,14 +168,9 @@ def run(seed, node):
     assert repaired >= 100, repaired
 
 
-def case(seed):
-    function = partial(run, seed)
-    function.__name__ = f"seed_{seed}"
-    return function
-
-
 if __name__ == "__main__":
     if missing := CPU.missing():
         print(f"1..0 # SKIP {missing[0]} is not installed")
         sys.exit(77)
-    sys.exit(run_cases([case(seed) for seed in range(SEEDS)]))
+    seeds = range(KILLS)  # the count of the command line
+    sys.exit(run_cases([(f"seed_{seed}", partial(run, seed)) for seed in seeds]))

@@ -13,10 +13,9 @@ import sys
 import threading
 import time
 
+from harness import KILLS, ROOT, controlled_disk, free_ports, main
 from mqtt_peers import MOSQUITTO, Broker, Proxy
-from test_mqtt import expect, rows, start, stop, texts
-from test_mqtt_delivery import controlled_disk
-from test_recorder import KILLS, ROOT, free_ports, main
+from mqtt_recorder import expect, rows, start, stop, texts
 from uplink_devices import (
     SCHEMA,
     UPLINKS,
@@ -147,13 +146,13 @@ def a_replay_stores_only_the_last_rows(node):
     port, frames = free_ports(1)[0], simulate(240)
     process = serve(node, port)
     post(port, "banner\n" + lines(frames[:-4]), kind="text/plain")
-    node.wait_for(lambda: node.status()["rows_safe"] >= 200)
+    node.wait_for(lambda: node.stream_status()["rows_safe"] >= 200)
     send(port, frames[-4:])
-    before = node.status()["rows_safe"]
+    before = node.stream_status()["rows_safe"]
     kill(node, process)
     process = serve(node, port)
     await_rows(node, 240)
-    status = node.status()
+    status = node.stream_status()
     stop(node, process)
     assert 240 - before <= status["rows_read"] <= 20, status
     expect((status["rows_rejected"], texts(node, "x")), (0, ["banner"]))
@@ -200,7 +199,7 @@ def a_failing_disk_acknowledges_nothing(node):
 
 
 def frames_that_miss_the_journal_fail_the_run(node):
-    process = node.start("--stdin", "x", *UPLINKS, limit=200)
+    process = node.start("--stdin", "x", *UPLINKS, file_size_limit=200)
     assert node.end(process, lines(simulate(60))) == 3, node.said
     assert "messages did not reach the uplink journal" in node.said, node.said
     record(node, lines(simulate(60)))

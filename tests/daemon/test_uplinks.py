@@ -14,10 +14,10 @@ import subprocess
 import sys
 import time
 
+from harness import BUILD, free_ports, main
+from http_api import HttpRecorder, check_answer
 from mqtt_peers import MOSQUITTO, Broker
-from test_mqtt import expect, rows, run_qresd, start, stop, texts
-from test_recorder import BUILD, free_ports, main
-from test_web import Recorder, check_answer
+from mqtt_recorder import expect, rows, run_qresd, start, stop, texts
 from uplink_devices import (
     SCHEMA,
     START_S,
@@ -86,7 +86,7 @@ def udp_accepts_envelopes_on_loopback(node):
         sender.sendto(lines(simulate(20, "b")).encode(), ("127.0.0.1", port))
         process.send_signal(signal.SIGCONT)
     await_rows(node, 20, "b")
-    expect(node.status()["rows_rejected"], 2)
+    expect(node.stream_status()["rows_rejected"], 2)
     stop(node, process)
     check_rows(node, range(120), start_s=None)
     check_rows(node, range(20), "b")
@@ -101,7 +101,7 @@ def serial_ports_and_fifos_tolerate_banners_and_partial_lines(node):
         process = node.start("--follow", f"x={place}", *UPLINKS)
         text = lines(simulate(40, device)).replace("\n", "\r\n").encode()
         os.write(file, b"3fa9\r\nboot \xfe v1\r\n" + text[:70])
-        node.wait_for(lambda: node.status().get("rows_rejected") == 2)
+        node.wait_for(lambda: node.stream_status().get("rows_rejected") == 2)
         os.write(file, text[70:])
         await_rows(node, 40, device)
         stop(node, process)
@@ -130,7 +130,7 @@ def webhooks_accept_all_events(node):
     for body, reason in ("", "empty"), ("hello", "DEVICE HEX"):
         status, answer = post(port, body)
         assert status == 400 and reason in json.dumps(answer), answer
-    expect(node.status()["uplinks"]["messages_ignored"], 2)
+    expect(node.stream_status()["uplinks"]["messages_ignored"], 2)
     stop(node, process)
     expect(node.said.count("device a that is not on LoRaWAN port 1;"), 1)
     check_rows(node, range(60))
@@ -282,15 +282,12 @@ def the_status_reports_each_device(node):
     assert "device b: 45 rows received, 0 repaired, 5 lost" in printed, printed
     stop(node, process)
 
-    it = Recorder(str(node.folder), "--post", "x", *UPLINKS)
-    try:
+    with HttpRecorder(node.folder, "--post", "x", *UPLINKS) as it:
         for path in "/api/v1/streams", "/api/config":
             check_answer("GET", path, it.ask(path))
         streams = it.ask("/api/v1/streams").json()["streams"]
         expect(streams[0]["uplinks"]["devices"], [a, b])
-    finally:
-        it.process.terminate()
-        it.process.communicate()
+        it.stop()
 
 
 def batches_and_repairs_raise_no_false_events(node):
@@ -307,7 +304,7 @@ def batches_and_repairs_raise_no_false_events(node):
         before = devices(node).get("a", {}).get("rows_received", 0)
         post(port, lines(frames[i : i + 20]), kind="text/plain")
         node.wait_for(lambda n=before: devices(node)["a"]["rows_received"] > n)
-    status = node.status()
+    status = node.stream_status()
     stop(node, process)
     expect((status["series_stuck"], status["time_outliers"]), (1, 0))
     expect(node.said.count("is stuck"), 1)

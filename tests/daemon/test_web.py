@@ -8,7 +8,6 @@ ports that the system chooses.
 from __future__ import annotations
 
 import base64
-import hashlib
 import http.client
 import json
 import os
@@ -22,145 +21,29 @@ import socket
 import subprocess
 import sys
 import tempfile
-import time
-import traceback
-from collections.abc import Callable, Iterator
-from concurrent.futures import ThreadPoolExecutor
-from contextlib import ExitStack, contextmanager, suppress
+from collections.abc import Callable
+from contextlib import ExitStack, suppress
 from functools import partial
 from pathlib import Path
-from typing import Any
 
-sys.path.insert(0, str(Path(__file__).resolve().parents[1] / "support"))
+from harness import BUILD, HANG_LIMIT_S, NAMES, ROOT, free_ports, tap, wait_until
+from http_api import (
+    API,
+    SAMPLES,
+    HttpRecorder,
+    Listener,
+    check,
+    check_answer,
+    read_metrics,
+    recorder,
+)
 
-from free_ports import free_ports
-
-BUILD = Path(sys.argv[1]).resolve()
-ROOT = Path(__file__).resolve().parents[2]
-API: dict[str, Any] = json.loads((ROOT / "docs/openapi.json").read_text())
-AT_A_TIME = 4
-PATIENCE_S = 60  # on a machine that is busy
 ROWS = "time,temp,wind\n" + "".join(
     f"2026-12-20T10:{i // 60:02}:{i % 60:02}Z,{20 + i % 7 / 10:.1f},{i % 5}\n"
     for i in range(200))
 
 
-class Answer:
-    def __init__(self, answer: http.client.HTTPResponse) -> None:
-        self.body = answer.read()
-        self.status = answer.status
-        self.type = (answer.getheader("Content-Type") or "").split(";")[0]
-        self.headers = {name.lower(): text for name, text in answer.getheaders()}
-
-    def json(self) -> Any:
-        return json.loads(self.body)
-
-    def code(self) -> str:
-        return str(self.json()["code"])
-
-
-class Recorder:
-    """A process with a stream x from its standard input."""
-
-    def __init__(self, folder: str, *words: str,
-                 program: Path = BUILD / "qresd") -> None:
-        self.folder = Path(folder)
-        self.state = self.folder / "state"
-        self.log = self.folder / "log"
-        self.process = subprocess.Popen(
-            [program, "--state", self.state, "--http", "0", *words],
-            stdin=subprocess.PIPE, stderr=self.log.open("a"), text=True,
-            cwd=folder)
-        self.port = int(self.wait_for_text(r"listening on http://\S*:(\d+)\n"))
-
-    def wait_for_text(self, pattern: str) -> str:
-        """Its first group, once the log has it."""
-        end = time.monotonic() + PATIENCE_S
-        while True:
-            found = re.search(pattern, self.log.read_text(errors="replace"))
-            if found:
-                return found[1] if found.groups() else found[0]
-            assert self.process.poll() is None, self.log.read_bytes()
-            assert time.monotonic() < end, self.log.read_text()
-            time.sleep(0.02)
-
-    def ask(self, path: str, method: str = "GET", body: bytes | None = None,
-            headers: dict[str, str] | None = None) -> Answer:
-        connection = http.client.HTTPConnection("127.0.0.1", self.port,
-                                                timeout=PATIENCE_S)
-        try:
-            connection.request(method, path, body, headers or {})
-            return Answer(connection.getresponse())
-        finally:
-            connection.close()
-
-    def wait_for(self, path: str, what: Callable[[Any], bool]) -> Any:
-        end = time.monotonic() + PATIENCE_S
-        while True:
-            said = self.ask(path).json()
-            if what(said):
-                return said
-            assert time.monotonic() < end, said
-            time.sleep(0.05)
-
-    def say(self, text: str) -> None:
-        assert self.process.stdin is not None
-        self.process.stdin.write(text)
-        self.process.stdin.flush()
-
-    def end(self) -> int:
-        self.process.terminate()
-        self.process.communicate(timeout=PATIENCE_S)
-        return self.process.returncode
-
-
-@contextmanager
-def recorder(*words: str) -> Iterator[Recorder]:
-    with tempfile.TemporaryDirectory() as folder:
-        made = Recorder(folder, *(words or ("--stdin", "x")))
-        try:
-            yield made
-            assert made.end() == 0, made.log.read_text()
-        finally:
-            made.process.kill()
-            made.process.wait()
-
-
 # ---- the document ------------------------------------------------------------
-
-
-def check(schema: dict[str, Any], value: Any, where: str) -> None:
-    """Exactly what it says: no key more, and none less."""
-    if "$ref" in schema:
-        schema = API["components"]["schemas"][schema["$ref"].rsplit("/", 1)[1]]
-    kinds = schema["type"] if isinstance(schema["type"], list) else [schema["type"]]
-    right: dict[str, Any] = {"object": dict, "array": list, "string": str, "boolean": bool,
-             "integer": int, "number": (int, float), "null": type(None)}
-    assert any(isinstance(value, right[kind]) and
-               (kind == "boolean") == isinstance(value, bool)
-               for kind in kinds), f"{where}: {value!r} is no {kinds}"
-    assert value in schema.get("enum", [value]), f"{where}: {value!r}"
-    if isinstance(value, dict):
-        allowed = set(schema["properties"])
-        assert set(schema["required"]) <= set(value) <= allowed, \
-            f"{where}: {set(value) ^ allowed}"
-        for key, inner in value.items():
-            check(schema["properties"][key], inner, f"{where}.{key}")
-    if isinstance(value, list):
-        for inner in value:
-            check(schema["items"], inner, f"{where}[]")
-
-
-def check_answer(method: str, path: str, answer: Answer) -> None:
-    """An answer to a path of the document, in which {name} stands."""
-    known = API["paths"][path][method.lower()]["responses"]
-    status = str(answer.status)
-    status = status if status in known else f"{status[0]}XX"
-    assert status in known, f"{method} {path}: {answer.status} {answer.body!r}"
-    contents = known[status]["content"]
-    assert answer.type in contents, f"{method} {path}: {answer.type}"
-    if answer.type == "application/json":
-        check(contents[answer.type]["schema"], answer.json(), f"{method} {path}")
 
 
 OF_MEMBERS = [f"/api/v1/{what}" for what in ("peers", "rounds", "reputation", "genes")]
@@ -178,7 +61,7 @@ def has_all_routes() -> None:
 
 def says_what_is_documented() -> None:
     with recorder() as it:
-        it.say(ROWS)
+        it.process.write(ROWS)
         it.wait_for("/api/status",
                     lambda said: said["streams"][0]["rows_safe"] == 200)
         models = it.ask("/api/analytics").json()["streams"][0]["columns"]
@@ -195,9 +78,6 @@ def says_what_is_documented() -> None:
                                          }.get(path, 200)
                 head = it.ask(path, "HEAD")
                 assert head.status == answer.status and not head.body, path
-
-
-SAMPLES = "/api/v1/streams/{name}/samples"
 
 
 def says_each_documented_status() -> None:
@@ -290,39 +170,6 @@ def estimates_are_as_documented() -> None:
         assert low < 27.9 < high < 37.9  # the true and the drifted reading
 
 
-class Listener:
-    """As much of WebSocket as events need."""
-
-    def __init__(self, it: Recorder, path: str = "/api/v1/events",
-                 **headers: str) -> None:
-        self.socket = socket.create_connection(("127.0.0.1", it.port), PATIENCE_S)
-        key = base64.b64encode(os.urandom(16)).decode()
-        lines = {"Host": "localhost", "Upgrade": "websocket", "Connection": "Upgrade",
-                 "Sec-WebSocket-Key": key, "Sec-WebSocket-Version": "13", **headers}
-        self.socket.sendall((f"GET {path} HTTP/1.1\r\n" + "".join(
-            f"{name}: {text}\r\n" for name, text in lines.items()) + "\r\n").encode())
-        self.stream = self.socket.makefile("rb")
-        self.status = int(self.stream.readline().split()[1])
-        accept = ""
-        while (line := self.stream.readline().decode().strip()):
-            name, text = line.split(": ", 1)
-            accept = text if name.lower() == "sec-websocket-accept" else accept
-        if self.status == 101:
-            assert accept == base64.b64encode(hashlib.sha1(
-                f"{key}258EAFA5-E914-47DA-95CA-C5AB0DC85B11".encode()).digest()).decode()
-
-    def next(self) -> Any:
-        kind, size = self.stream.read(2)
-        assert kind == 0x81, kind  # a whole text
-        if size == 126:
-            size = int.from_bytes(self.stream.read(2), "big")
-        return json.loads(self.stream.read(size))
-
-    def close(self) -> None:
-        self.stream.close()
-        self.socket.close()
-
-
 def tells_events() -> None:
     still = "time,a\n" + "".join(f"2026-12-20T{i // 60:02}:{i % 60:02}:00Z,{i % 9}\n"
                                  for i in range(600))
@@ -336,7 +183,7 @@ def tells_events() -> None:
             other = Listener(it, path, **headers)
             assert other.status in (403, 404), (path, headers, other.status)
             other.close()
-        it.say(still + "".join(f"2026-12-21T{i // 60:02}:{i % 60:02}:00Z,5\n"
+        it.process.write(still + "".join(f"2026-12-21T{i // 60:02}:{i % 60:02}:00Z,5\n"
                                for i in range(1000)))
         for each in listeners:
             event = each.next()
@@ -386,7 +233,7 @@ def tells_of_its_swarm() -> None:
             level = 0.0
             for _ in range(400):  # a sensor that goes back to 20 degrees
                 level = 0.9 * level + each.gauss(0, 1)
-                members[draws].say(f"{20 + level:.2f}\n")
+                members[draws].process.write(f"{20 + level:.2f}\n")
         it = members[0]
         it.wait_for("/api/v1/rounds", lambda said: any(
             each["words"] == 5 and each["model"] and each["same"] >= 3
@@ -441,7 +288,7 @@ def gives_its_pages() -> None:
         wanted = re.search(r'Content-Security-Policy"\s+content="([^"]+)"', index)
         assert wanted and page.headers["content-security-policy"].startswith(wanted[1])
         head = it.ask("/", "HEAD")
-        assert (head.headers, head.body) == (page.headers, b""), head.headers
+        assert (head.headers.items(), head.body) == (page.headers.items(), b""), head.headers
         assert it.ask("/", "POST").status == 404
 
 
@@ -564,7 +411,7 @@ def refuses_what_its_preset_excludes() -> None:
                            "post cannot be combined with http-read-only"),
                           (("--masked", "yes", "--stdin", "x"), "require a swarm")):
         done = subprocess.run([BUILD / "qresd", *words], input="", text=True, check=False,
-                              capture_output=True, timeout=PATIENCE_S)
+                              capture_output=True, timeout=HANG_LIMIT_S)
         assert done.returncode == 2 and wanted in done.stderr, (words, done)
 
 
@@ -597,7 +444,7 @@ def tells_of_a_disk_that_is_full() -> None:
 def connect_slowly(port: int) -> socket.socket:
     """For 0.1 MB of an answer. Else the system buffers 4 MB, and it is sent."""
     client = socket.socket()
-    client.settimeout(PATIENCE_S)
+    client.settimeout(HANG_LIMIT_S)
     client.setsockopt(socket.SOL_SOCKET, socket.SO_RCVBUF, 4096)
     client.setsockopt(socket.IPPROTO_TCP, socket.TCP_MAXSEG, 536)
     client.connect(("127.0.0.1", port))
@@ -612,7 +459,7 @@ def gives_rows_as_fast_as_they_are_taken() -> None:
         f"2026-12-{10 + i // 20000}T{i % 20000 // 3600:02}:{i // 60 % 60:02}:"
         f"{i % 60:02}Z{line}\n" for i, line in enumerate(day.splitlines()))
     with recorder() as it:
-        it.say(text)
+        it.process.write(text)
         it.wait_for("/api/stats", lambda said: said["stats"]["rows_safe"] == 40000)
         before = it.ask("/api/status").json()["process"]["anonymous_bytes"]
         slow = [connect_slowly(it.port) for _ in range(4)]
@@ -628,10 +475,7 @@ def gives_rows_as_fast_as_they_are_taken() -> None:
             assert after < before + (1 << 20), (before, after)
         for each in slow:
             each.close()  # and the processes that read for them end
-        end = time.monotonic() + PATIENCE_S
-        while (answer := it.ask(path)).status == 503:
-            assert time.monotonic() < end
-            time.sleep(0.05)
+        answer = it.ask_while(503, path)
         header, *rows = text.splitlines(True)
         rows.sort(key=lambda row: row.split(",")[0])
         assert answer.body.decode() == "".join([header, *rows])
@@ -640,14 +484,11 @@ def gives_rows_as_fast_as_they_are_taken() -> None:
 def tells_that_a_day_is_damaged() -> None:
     path = SAMPLES.replace("{name}", "x")
     with recorder() as it:
-        it.say(ROWS)
+        it.process.write(ROWS)
         it.wait_for("/api/stats", lambda said: said["stats"]["rows_safe"] == 200)
         day = it.state / "archive/x/2026-12-20.qres"
         log = day.with_suffix(".qres-tail")  # has the same rows until it is emptied
-        end = time.monotonic() + PATIENCE_S
-        while not day.exists() or log.read_bytes():
-            assert time.monotonic() < end
-            time.sleep(0.05)
+        wait_until(lambda: day.exists() and not log.read_bytes(), "the day's file")
         day.write_bytes(day.read_bytes()[:20] + b"damaged")
         answer = it.ask(path)
         assert answer.status == 500, answer.body
@@ -665,15 +506,16 @@ def is_there_after_it_read_its_settings() -> None:
                    {"Content-Type": "text/csv"})
             settings.write_text("[stream box]\npost = yes\n[stream other]\npost = 1\n")
             it.process.send_signal(signal.SIGHUP)
-            streams: list[str] = []
-            end = time.monotonic() + PATIENCE_S
-            while streams != ["box", "other"]:
-                assert time.monotonic() < end, streams
+
+            def has_both_streams() -> bool:
                 with suppress(http.client.RemoteDisconnected, ConnectionResetError):
-                    streams = [each["name"] for each in
-                               it.ask("/api/v1/streams").json()["streams"]]
-            assert it.port == int(it.wait_for_text(
-                r"(?s)reloading the configuration.*listening on http://\S*:(\d+)\n"))
+                    streams = it.ask("/api/v1/streams").json()["streams"]
+                    return [each["name"] for each in streams] == ["box", "other"]
+                return False
+
+            wait_until(has_both_streams, "the new stream")
+            assert it.port == int(it.wait_for_log(
+                r"(?s)reloading the configuration.*listening on http://\S*:(\d+)\n")[1])
             rows = it.ask(SAMPLES.replace("{name}", "box")).body
             assert rows.startswith(b"time,a\n") and rows.endswith(b",1\n"), rows
 
@@ -683,8 +525,7 @@ def outlives_an_upgrade() -> None:
     with tempfile.TemporaryDirectory() as folder:
         program = Path(folder) / "qresd"
         shutil.copy(BUILD / "qresd", program)
-        it = Recorder(folder, "--post", "x", program=program)
-        try:
+        with HttpRecorder(folder, "--post", "x", program=program) as it:
             path = SAMPLES.replace("{name}", "x")
             it.ask(path, "POST", b"a\n1\n", {"Content-Type": "text/csv"})
             for is_there in (True, False):
@@ -694,13 +535,10 @@ def outlives_an_upgrade() -> None:
                 answer = it.ask(path)
                 assert answer.status == 200 and answer.body.endswith(b",1\n"), \
                     answer.body
-                it.log.write_text("")
+                start = len(it.log)
                 it.process.send_signal(signal.SIGHUP)
-                it.port = int(it.wait_for_text(r"listening on http://\S*:(\d+)\n"))
-            assert it.end() == 0, it.log.read_text()
-        finally:
-            it.process.kill()
-            it.process.wait()
+                it.wait_for_log(rf"listening on http://\S*:{it.port}\n", start)
+            it.stop()
 
 
 def answers_each_request_once() -> None:
@@ -721,7 +559,7 @@ def answers_each_request_once() -> None:
                 (health + long + health + end, [b"status", b"status"]),
                 (b"GET /none" + host + long + health + end, [b"code", b"status"])):
             with socket.create_connection(("127.0.0.1", it.port),
-                                          PATIENCE_S) as each:
+                                          HANG_LIMIT_S) as each:
                 each.sendall(said)
                 each.shutdown(socket.SHUT_WR)
                 heard = b"".join(iter(partial(each.recv, 65536), b""))
@@ -737,14 +575,14 @@ def holds_few_bodies_at_a_time() -> None:
             b"Content-Length: %d\r\n\r\n" % size)
     with recorder("--post", "x", "--max-body", "256K") as it, ExitStack() as stack:
         each = [stack.enter_context(socket.create_connection(
-            ("127.0.0.1", it.port), PATIENCE_S)) for _ in range(6)]
+            ("127.0.0.1", it.port), HANG_LIMIT_S)) for _ in range(6)]
         for one in each:
             one.sendall(head + b"a\n")
         it.wait_for("/api/stats", lambda told: told["stats"]["connections"] == 7)
         for one in each:
             with suppress(ConnectionError):  # who is refused need not say all
                 one.sendall(b"1\n" * (size // 2 - 2))
-        said = [one.recv(12) for one in select.select(each, [], [], PATIENCE_S)[0]]
+        said = [one.recv(12) for one in select.select(each, [], [], HANG_LIMIT_S)[0]]
         assert b"HTTP/1.1 503" in said, said
 
 
@@ -755,17 +593,14 @@ def refuses_a_crowd_for_now() -> None:
     csv = {"Content-Type": "text/csv"}
     head = (f"POST {path} HTTP/1.1\r\nHost: localhost\r\nContent-Type: text/csv\r\n"
             f"Content-Length: {size}\r\n\r\n").encode()
-    end = time.monotonic() + PATIENCE_S
     with recorder("--post", "x", "--max-body", "256K") as it, ExitStack() as stack:
         for _ in range(4):  # all but the last byte of each
             one = stack.enter_context(socket.create_connection(
-                ("127.0.0.1", it.port), PATIENCE_S))
+                ("127.0.0.1", it.port), HANG_LIMIT_S))
             one.sendall(head + b"a\n" + b"1\n" * (size // 2 - 2) + b"1")
-        while (answer := it.ask(path, "POST", b"a\n1\n2\n", csv)).status == 200:
-            assert time.monotonic() < end
-            time.sleep(0.05)
+        answer = it.ask_while(200, path, "POST", b"a\n1\n2\n", csv)
         check_answer("POST", SAMPLES, answer)
-        assert (answer.status, answer.code()) == (503, "busy"), answer.body
+        assert (answer.status, answer.json()["code"]) == (503, "busy"), answer.body
 
 
 def bears_any_request() -> None:
@@ -788,49 +623,19 @@ def bears_any_request() -> None:
                         b" HTTP/1.1\r\nHost: localhost\r\n" + said + b"\r\n\r\n")
             try:
                 with socket.create_connection(("127.0.0.1", it.port),
-                                              PATIENCE_S) as each:
+                                              HANG_LIMIT_S) as each:
                     each.sendall(said)
                     if draws.random() < 0.5:
                         each.shutdown(socket.SHUT_WR)
                         each.recv(100)
             except OSError as error:  # it need not listen to the end
                 assert not isinstance(error, TimeoutError), said
-        end = time.monotonic() + PATIENCE_S
-        while it.ask("/health").status != 200:  # too many came
-            assert time.monotonic() < end
-            time.sleep(0.05)
-
-
-def read_metrics(text: str) -> dict[tuple[str, str], float]:
-    """The text format, strictly: a name has help and type once, then its values."""
-    label = r'[a-z]+="(?:[^"\\\n]|\\[\\"n])*"'
-    value = re.compile(rf"([a-z_]+)(?:\{{({label}(?:,{label})*)\}})? (-?[0-9.e+-]+)")
-    types: dict[str, str] = {}
-    values: dict[tuple[str, str], float] = {}
-    assert text.endswith("\n")
-    lines = iter(text.splitlines())
-    for line in lines:
-        if line.startswith("# HELP "):
-            name = line.split()[2]
-            assert name not in types, name
-            _, kind, same, types[name] = next(lines).split()
-            assert (kind, same) == ("TYPE", name)
-            assert types[name] == ("counter" if name.endswith("_total")
-                                   else "histogram" if "delivery" in name
-                                   else "gauge"), name
-            continue
-        found = value.fullmatch(line)
-        name, kind = list(types.items())[-1]
-        assert found and found[1] in ([name] if kind != "histogram" else [
-            f"{name}_{part}" for part in ("bucket", "sum", "count")]), line
-        assert (found[1], found[2] or "") not in values, line
-        values[found[1], found[2] or ""] = float(found[3])
-    return values
+        wait_until(lambda: it.ask("/health").status == 200, "the end of the overload")
 
 
 def has_metrics() -> None:
     with recorder() as it:
-        it.say(ROWS)
+        it.process.write(ROWS)
         it.wait_for("/api/status",
                     lambda said: said["streams"][0]["rows_safe"] == 200)
         values = read_metrics(it.ask("/metrics").body.decode())
@@ -848,7 +653,7 @@ def names_are_unique_utf8() -> None:
     with recorder() as it:
         it.process.stdin.buffer.write(
             b"time," + b",".join(name for name, _ in names) + b"\n")
-        it.say("".join(f"2026-12-20T10:00:{i:02}Z" + f",{i}.5" * len(names) + "\n"
+        it.process.write("".join(f"2026-12-20T10:00:{i:02}Z" + f",{i}.5" * len(names) + "\n"
                        for i in range(40)))
         it.wait_for("/api/status", lambda said: said["streams"][0]["rows_safe"] == 40)
         values = read_metrics(it.ask("/metrics").body.decode())
@@ -927,7 +732,7 @@ def says_that_its_port_is_taken() -> None:
                 done = subprocess.run(
                     [BUILD / "qresd", "--state", folder, "--stdin", "x", "--http", name],
                     input="", capture_output=True, text=True, check=False,
-                    timeout=PATIENCE_S)
+                    timeout=HANG_LIMIT_S)
             assert done.returncode == 3 and \
                 f"cannot serve HTTP on {name}: Address already in use" in done.stderr, done
 
@@ -936,7 +741,7 @@ def takes_rows_for_posted_streams_only() -> None:
     """Other columns in the stream of a program would make text of its lines."""
     path = SAMPLES.replace("{name}", "x")
     with recorder() as it:
-        it.say(ROWS)
+        it.process.write(ROWS)
         it.wait_for("/api/status",
                     lambda said: said["streams"][0]["rows_safe"] == 200)
         answer = it.ask(path, "POST", b"time,a\n2026-12-20T10:00:00Z,1\n",
@@ -982,7 +787,7 @@ def refuses_to_start_open() -> None:
             done = subprocess.run(
                 [BUILD / "qresd", "--state", f"{folder}/state", "--stdin", "x",
                  *words], input="", capture_output=True, text=True, check=False,
-                timeout=PATIENCE_S)
+                timeout=HANG_LIMIT_S)
             assert done.returncode == code and wanted in done.stderr, (words, done)
 
 
@@ -1001,31 +806,5 @@ CASES: tuple[Callable[[], None], ...] = (
     takes_rows_for_posted_streams_only, accepts_posts_as_compress_does)
 
 
-def run(case: Callable[[], None]) -> str:
-    """What went wrong, or nothing."""
-    try:
-        case()
-    except (AssertionError, OSError, subprocess.SubprocessError, ValueError,
-            KeyError, http.client.HTTPException):
-        return traceback.format_exc()
-    return ""
-
-
-def main(all_cases: tuple[Callable[[], None], ...] = CASES) -> int:
-    """Cases mostly wait, so several do it at a time."""
-    bad = 0
-    cases = [case for case in all_cases
-             if not sys.argv[2:] or case.__name__ in sys.argv[2:]]
-    print(f"1..{len(cases)}")
-    with ThreadPoolExecutor(AT_A_TIME) as pool:
-        for number, (case, wrong) in enumerate(zip(cases, pool.map(run, cases)), 1):
-            if wrong:
-                bad += 1
-                print("# " + wrong.replace("\n", "\n# "))
-            print(f"{'not ok' if wrong else 'ok'} {number} - {case.__name__}",
-                  flush=True)
-    return int(bad != 0)
-
-
 if __name__ == "__main__":
-    sys.exit(main())
+    sys.exit(tap.run(CASES, NAMES, parallel=4))

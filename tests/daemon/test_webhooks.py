@@ -10,22 +10,13 @@ import json
 import subprocess
 import sys
 import tempfile
-from concurrent.futures import ThreadPoolExecutor
 from datetime import UTC, datetime, timedelta
 from pathlib import Path
 from typing import Any
 from zoneinfo import ZoneInfo
 
-from test_web import (
-    BUILD,
-    PATIENCE_S,
-    SAMPLES,
-    Answer,
-    Recorder,
-    check_answer,
-    recorder,
-    run,
-)
+from harness import BUILD, HANG_LIMIT_S, NAMES, Response, tap
+from http_api import SAMPLES, HttpRecorder, check_answer, recorder
 
 URL = SAMPLES.replace("{name}", "s")
 JSON = "application/json"
@@ -33,14 +24,14 @@ LINES = "application/x-ndjson"
 TEN = "2025-06-01T10:00:00Z"
 
 
-def post(it: Recorder, body: Any, kind: str = JSON, query: str = "") -> Answer:
+def post(it: HttpRecorder, body: Any, kind: str = JSON, query: str = "") -> Response:
     text = body if isinstance(body, str) else json.dumps(body, indent=2)
     answer = it.ask(URL + query, "POST", text.encode(), {"Content-Type": kind})
     check_answer("POST", SAMPLES, answer)
     return answer
 
 
-def store(it: Recorder, count: int, body: Any, kind: str = JSON,
+def store(it: HttpRecorder, count: int, body: Any, kind: str = JSON,
           query: str = "") -> None:
     answer = post(it, body, kind, query)
     assert answer.json() == {"rows": count, "safe": True}, answer.body
@@ -50,7 +41,7 @@ def read_rows(state: Path, *words: str) -> list[dict[str, Any]]:
     """Without nulls, and with `time` as a datetime."""
     result = subprocess.run(
         [BUILD / "qres", "query", "--state", state, "s", "--jsonl", *words],
-        capture_output=True, text=True, timeout=PATIENCE_S, check=True)
+        capture_output=True, text=True, timeout=HANG_LIMIT_S, check=True)
     rows = [json.loads(line) for line in result.stdout.splitlines()]
     return [{name: datetime.fromisoformat(value) if name == "time" else value
              for name, value in row.items() if value is not None} for row in rows]
@@ -67,16 +58,13 @@ def uplinks_survive_a_crash_and_retries_merge() -> None:
                 "rxInfo": [{"rssi": -77}]}
 
     with tempfile.TemporaryDirectory() as folder:
-        it = Recorder(folder, "--post", "s", "--key", "s=deviceInfo.devEui")
-        try:
+        with HttpRecorder(folder, "--post", "s", "--key", "s=deviceInfo.devEui") as it:
             store(it, 1, uplink("00b2", 9, {"depth": 21.5}), query="?event=up")
             store(it, 1, uplink("00b2", 9, {"depth": 21.5}),
                   "Application/JSON; charset=utf-8")
             store(it, 2, [uplink("0007", 1, {"open": True}),
                           uplink("0007", 2, {"code": "12"})], "application/vnd.x+json")
-        finally:
-            it.process.kill()
-            it.process.communicate()
+            it.kill()
         common = {"dr": 3, "rxInfo.0.rssi": -77}
         rows = read_rows(it.state)
     assert rows == [
@@ -130,7 +118,8 @@ def refused_requests_store_nothing() -> None:
                 ([{"id": i, "v": 9} for i in (1, 3, 4)], JSON, "limit", "max-series"),
                 ("id,v\n1,9\n3,9\n4,9\n", "text/csv", "limit", "max-series")):
             answer = post(it, body, kind)
-            assert (answer.status, answer.code()) == (400, code), (body, answer.body)
+            found = answer.status, answer.json()["code"]
+            assert found == (400, code), (body, answer.body)
             assert reason in answer.json()["message"], answer.body
         for kind in ("application/jsonp", "application/x-www-form-urlencoded"):
             assert post(it, {"id": 1, "v": 9}, kind).status == 415
@@ -164,7 +153,7 @@ def local_times_cross_daylight_saving_changes() -> None:
 
 def record(state: Path, text: str, *words: str) -> subprocess.CompletedProcess[str]:
     return subprocess.run([BUILD / "qresd", "--state", state, *words], input=text,
-                          capture_output=True, text=True, timeout=PATIENCE_S,
+                          capture_output=True, text=True, timeout=HANG_LIMIT_S,
                           check=False)
 
 
@@ -217,18 +206,5 @@ CASES = [uplinks_survive_a_crash_and_retries_merge,
          queries_know_the_zone_of_table_rows, settings_are_checked_and_shown]
 
 
-def main() -> int:
-    cases = [case for case in CASES
-             if not sys.argv[2:] or case.__name__ in sys.argv[2:]]
-    print(f"1..{len(cases)}")
-    with ThreadPoolExecutor(4) as pool:
-        errors = list(pool.map(run, cases))
-    for number, (case, error) in enumerate(zip(cases, errors), 1):
-        if error:
-            print("# " + error.replace("\n", "\n# "))
-        print(f"{'not ok' if error else 'ok'} {number} - {case.__name__}")
-    return int(any(errors))
-
-
 if __name__ == "__main__":
-    sys.exit(main())
+    sys.exit(tap.run(CASES, NAMES, parallel=4))

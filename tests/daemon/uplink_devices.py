@@ -1,7 +1,6 @@
 """uplink_devices.py: simulated sensors, their messages, and checks of their rows."""
 
 import base64
-import http.client
 import json
 import random
 import sys
@@ -9,8 +8,8 @@ import time
 from datetime import UTC, datetime
 from typing import NamedTuple
 
-from test_mqtt import rows
-from test_recorder import PATIENCE_S, ROOT
+from harness import ROOT, read_response, send_request
+from mqtt_recorder import rows
 
 sys.path.insert(0, str(ROOT / "spec" / "reference"))
 
@@ -95,7 +94,7 @@ def check_rows(node, numbers, device="a", start_s=START_S):
 
 
 def devices(node):
-    listed = node.status().get("uplinks", {}).get("devices", [])
+    listed = node.stream_status().get("uplinks", {}).get("devices", [])
     return {device["name"]: device for device in listed}
 
 
@@ -114,13 +113,9 @@ def record(node, text, *options):
 
 
 def ask(port, method, path, body=None, kind="application/json"):
-    connection = http.client.HTTPConnection("127.0.0.1", port, timeout=PATIENCE_S)
-    try:
-        connection.request(method, path, body, {"Content-Type": kind})
-        answer = connection.getresponse()
-        return answer.status, answer.read().decode()
-    finally:
-        connection.close()
+    request = send_request(port, method, path, body, {"Content-Type": kind})
+    response = read_response(request)
+    return response.status, response.text
 
 
 def post(port, body, query="", kind="application/json"):
@@ -132,5 +127,5 @@ def serve(node, port, *options, **variables):
     """Starts a recorder with a webhook, and returns when it answers."""
     words = ("--post", "x", "--http", str(port), *(options or UPLINKS))
     process = node.start(*words, **variables)
-    node.wait_for(lambda: process.poll() is not None or node.status())
+    node.wait_for(lambda: process.poll() is not None or node.stream_status())
     return process

@@ -6,7 +6,7 @@ import time
 from dataclasses import dataclass
 from typing import NamedTuple
 
-from test_recorder import ROOT
+from harness import ROOT
 from uplink_devices import Frame
 
 sys.path.insert(0, str(ROOT / "tools"))
