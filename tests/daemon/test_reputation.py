@@ -3,33 +3,37 @@
 
 Usage: test_reputation.py BUILD [long]. Prints TAP. With `long`, 15 honest nodes face
 50 Sybils, and the test waits until the Sybils' updates have left the global model.
+
+The clock advances only while all nodes are idle, so all limits count rounds. With a
+free clock the result would depend on the machine: if the nodes with exact updates start
+and receive their readings four or more rounds apart, they never distrust each other.
 """
 
 from __future__ import annotations
 
 import csv
 import math
-import os
 import random
 import sys
-import tempfile
-import traceback
-from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
-from vector_swarm import MODEL, Swarm, post_rows, wait_until
+from harness import BUILD, NAMES, swarm_directory, tap
+from stepped_swarm import SteppedSwarm
+from vector_swarm import MODEL
 
-BUILD = Path(sys.argv[1]).resolve()
 IS_LONG = sys.argv[2:] == ["long"]
 ROWS = 2000
 EXACT, NOISED = range(1, 9), range(9, 12)
-# A node skips rounds while its disk is busy with the syncs of another test.
-MEMORY = "/dev/shm" if os.access("/dev/shm", os.W_OK) else None
 
 with (Path(__file__).resolve().parents[2] / "samples/jena.csv").open() as table:
     WEATHER = [[float(cell) for cell in column[1:]]
                for column in list(zip(*csv.reader(table)))[1:]]
 PRESSURE, TEMPERATURE, HUMIDITY, WIND_DIRECTION = (WEATHER[i] for i in (0, 1, 4, 13))
+
+
+def create(directory, nodes, *options, period="1"):
+    return SteppedSwarm(BUILD, directory, nodes, "--round", period, *options,
+                        contacts=2)
 
 
 def scores(swarm, number):
@@ -49,46 +53,53 @@ def peers(swarm, number):
 def bans_sybils_within_four_rounds(directory):
     """The Sybils are the majority and publish before any honest node can judge."""
     honest_count, sybil_count, period = (15, 50, "2") if IS_LONG else (5, 11, "1")
-    with Swarm(BUILD, directory, honest_count + sybil_count, "--publishers", "all",
-               "--round", period, speed=1) as swarm:
+    with create(directory, honest_count + sybil_count, "--publishers", "all",
+                period=period) as swarm:
         honest = set(swarm.numbers[:honest_count])
         sybils = set(swarm.numbers[honest_count:])
         for number in swarm.numbers:
             swarm.start(number, "--post", "x",
                         qresd=BUILD / "qresd_sybil" if number in sybils else None)
         for number in sybils:
-            post_rows(swarm, number, TEMPERATURE[:300])
-        wait_until(lambda: all(swarm.node(number)["authors"] == sybil_count
-                               for number in honest), "a model of the Sybils")
+            swarm.post_rows(number, TEMPERATURE[:300])
+        swarm.advance_until(
+            lambda: all(swarm.node(number)["authors"] == sybil_count for number in
+            honest),
+            "a model of the Sybils")
         assert min(swarm.get(1, MODEL)["weights"]) > 0.5
         assert not any(scores(swarm, number) for number in honest)
 
-        def rounds_to_ban(number):
-            post_rows(swarm, number, TEMPERATURE[20 * number:][:300])
-            first = swarm.node(number)["round"]
-            wait_until(lambda: distrusted(swarm, number) == sybils, "the bans")
-            return swarm.node(number)["round"] - first
-
-        with ThreadPoolExecutor(honest_count) as pool:
-            rounds = max(pool.map(rounds_to_ban, honest))
+        for number in honest:
+            swarm.post_rows(number, TEMPERATURE[20 * number:][:300])
+        first = swarm.node(1)["round"]
+        swarm.advance_until(
+            lambda: all(distrusted(swarm, n) == sybils for n in honest),
+            "the bans")
+        rounds = swarm.node(1)["round"] - first
         print(f"# {honest_count} nodes banned {sybil_count} Sybils in {rounds} rounds")
         assert rounds <= 4, rounds
-        wait_until(lambda: not any(peers(swarm, number) & sybils for number in honest),
-                   "the end of all links to Sybils")
+        swarm.advance_until(
+            lambda: not any(peers(swarm, number) & sybils for number in honest),
+            "the end of all links to Sybils")
         assert set(swarm.node(1)["distrusted"]) == sybils
         assert swarm.metric(1, "qres_distrusted_nodes") == sybil_count
         status = swarm.run("qres", "node", "status", "--state", "state1", check=True)
         assert "  distrusted for harmful updates: " in status.stdout, status
         assert any("is distrusted" in swarm.log(number) for number in honest)
-        wait_until(lambda: all(set(scores(swarm, number)) >= honest - {number}
-                               for number in honest), "ratings of the honest nodes")
+        swarm.advance_until(
+            lambda: all(set(scores(swarm, number)) >= honest - {number} for number in
+            honest),
+            "ratings of the honest nodes")
         assert all(distrusted(swarm, number) == sybils for number in honest)
         if IS_LONG:
             cut_off = swarm.node(1)["round"]
-            wait_until(lambda: swarm.node(1)["round"] >= cut_off + 32, "half a window")
-            wait_until(lambda: all(swarm.get(number, MODEL)["contributors"]
-                                   == sorted(honest) for number in honest),
-                       "a model of the honest nodes")
+            swarm.advance_until(
+                lambda: swarm.node(1)["round"] >= cut_off + 32,
+                "half a window")
+            swarm.advance_until(
+                lambda: all(swarm.get(number, MODEL)["contributors"] == sorted(honest)
+                for number in honest),
+                "a model of the honest nodes")
             print(f"# clean model {swarm.node(1)['round'] - cut_off} rounds later")
 
 
@@ -105,51 +116,44 @@ def start_unlike_sensors(swarm):
     """Starts eight nodes with exact updates and three with very noisy ones."""
     for number, readings in enumerate(unlike_sensors(), 1):
         swarm.start(number, "--post", "x")
-        post_rows(swarm, number, readings)
+        swarm.post_rows(number, readings)
     for number in NOISED:
         swarm.start(number, "--post", "x", "--privacy", "1")
-        post_rows(swarm, number, TEMPERATURE[:ROWS])
+        swarm.post_rows(number, TEMPERATURE[:ROWS])
 
 
 def trusts_unlike_sensors_and_noised_updates(directory):
-    with Swarm(BUILD, directory, NOISED[-1], speed=4) as swarm:
+    with create(directory, NOISED[-1]) as swarm:
         start_unlike_sensors(swarm)
         for number in EXACT:
-            wait_until(lambda number=number: sum(
-                each["words"] >= 10 for each in scores(swarm, number).values())
-                == NOISED[-1] - 1, "ten ratings of every peer")
+            swarm.advance_until(
+                lambda number=number: sum(each["words"] >= 10 for each in scores(swarm,
+                number).values()) == NOISED[-1] - 1,
+                "ten ratings of every peer")
             assert all(each["points"] == min(50 + 2 * each["words"], 100) / 100
                        for each in scores(swarm, number).values())
 
 
 def distrusts_them_if_declared_alike(directory):
     """The control: these weights do harm on other nodes."""
-    with Swarm(BUILD, directory, NOISED[-1], "--kinds", str(NOISED[-1]),
-               speed=4) as swarm:
+    with create(directory, NOISED[-1], "--kinds", str(NOISED[-1])) as swarm:
         start_unlike_sensors(swarm)
         for authors in EXACT, NOISED:
-            wait_until(lambda authors=authors: any(
-                distrusted(swarm, number) & set(authors) for number in EXACT),
+            swarm.advance_until(
+                lambda authors=authors: any(distrusted(swarm, number) & set(authors) for
+                number in EXACT),
                 "distrust")
 
 
 def kinds_none_rates_nobody(directory):
-    with Swarm(BUILD, directory, 5, "--kinds", "none", speed=4) as swarm:
+    with create(directory, 5, "--kinds", "none") as swarm:
         for number in swarm.numbers:
             swarm.start(number, "--post", "x")
-            post_rows(swarm, number, TEMPERATURE[20 * number:][:300])
-        wait_until(lambda: all(swarm.node(number)["authors"] == 5
-                               for number in swarm.numbers), "a global model")
+            swarm.post_rows(number, TEMPERATURE[20 * number:][:300])
+        swarm.advance_until(
+            lambda: all(swarm.node(number)["authors"] == 5 for number in swarm.numbers),
+            "a global model")
         assert not any(scores(swarm, number) for number in swarm.numbers)
-
-
-def run_case(case):
-    try:
-        with tempfile.TemporaryDirectory(dir=MEMORY) as top:
-            case(Path(top) / "swarm")
-    except Exception:
-        return traceback.format_exc()
-    return None
 
 
 def main():
@@ -157,14 +161,7 @@ def main():
     if not IS_LONG:
         cases += [trusts_unlike_sensors_and_noised_updates,
                   distrusts_them_if_declared_alike, kinds_none_rates_nobody]
-    with ThreadPoolExecutor(2) as pool:
-        failures = list(pool.map(run_case, cases))
-    print(f"1..{len(cases)}")
-    for number, (case, failure) in enumerate(zip(cases, failures), 1):
-        print(f"{'not ok' if failure else 'ok'} {number} - {case.__name__}")
-        if failure:
-            print("# " + failure.replace("\n", "\n# "))
-    return int(any(failures))
+    return tap.run(cases, [] if IS_LONG else NAMES, fixture=swarm_directory)
 
 
 if __name__ == "__main__":
