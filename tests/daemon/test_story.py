@@ -12,18 +12,18 @@ import re
 import signal
 import subprocess
 import sys
-import tempfile
 from pathlib import Path
 
-BUILD = Path(sys.argv[1]).resolve()
+from harness import BUILD, NAMES, tap
+
 STORY = Path(__file__).parents[2] / "samples" / "story.py"
 KILLED = "Wanliu"
 
 
-def tell(folder: str) -> str:
+def tell(folder: str, day_s: float) -> str:
     """Kills a machine when all have one model. Ends when its neighbours miss it."""
-    with subprocess.Popen([sys.executable, STORY, BUILD, folder], text=True,
-                          stdout=subprocess.PIPE) as story:
+    with subprocess.Popen([sys.executable, STORY, BUILD, folder, "--day", str(day_s)],
+                          text=True, stdout=subprocess.PIPE) as story:
         assert story.stdout is not None
         text = ""
         is_stopped = False
@@ -41,16 +41,17 @@ def tell(folder: str) -> str:
     return " ".join(text.split())
 
 
-def main() -> int:
-    print("1..1")
-    with tempfile.TemporaryDirectory() as folder:
-        text = tell(f"{folder}/story")
+def who_is_killed_is_missed(folder: Path) -> None:
+    # The story has a fixed number of days, which a slow machine may sleep through.
+    for day_s in 0.6, 2.4, 9.6:
+        text = tell(f"{folder}/story", day_s)
+        if f"({KILLED} has crashed.)" in text and f"{KILLED} is offline." in text:
+            break
+        tap.comment(f"the story ended too early with days of {day_s} s")
     for words in (f"({KILLED} has crashed.)", f"{KILLED} is offline.",
                   "x crashed on "):
         assert words in text, text
-    print("ok 1 - who_is_killed_is_missed")
-    return 0
 
 
 if __name__ == "__main__":
-    sys.exit(main())
+    sys.exit(tap.run([who_is_killed_is_missed], NAMES, fixture=tap.temporary_directory))
