@@ -31,8 +31,14 @@ enum section {
 
 #define NUMBER_COUNT 6
 
+/*
+ * The QRES_VERSION of the release that last changed the saved members or their
+ * meaning. Later releases continue its streams without a key frame.
+ */
+#define LAYOUT_VERSION 400
+
 /* In the byte order of the machine, which is thereby part of the stamp. */
-static const uint32_t layout[] = {QRES_VERSION,
+static const uint32_t layout[] = {LAYOUT_VERSION,
                                   sizeof(struct qres_model),
                                   sizeof(struct qres_stream_coder),
                                   sizeof(struct qres_stream_marks),

@@ -12,8 +12,8 @@
 int predictive_state_pack(const struct predictive_device *device,
                           struct qres_buffer *image);
 /*
- * Allocates a device whose outbox is not delivered yet. If another build wrote
- * the image, or its link lacks the column `time`, the device has no session and
+ * Allocates a device whose outbox is not delivered yet. If the layout differs,
+ * or the image's link lacks the column `time`, the device has no session and
  * continues with the next key frame. Returns 0, QRES_E_DATA or QRES_E_MEMORY.
  */
 int predictive_state_unpack(struct predictive_device **device,
