@@ -18,8 +18,8 @@ extern "C" {
 #endif
 
 /* Library version, for #if: major * 10000 + minor * 100 + patch. */
-#define QRES_VERSION      400
-#define QRES_VERSION_TEXT "0.4.0"
+#define QRES_VERSION      500
+#define QRES_VERSION_TEXT "0.5.0"
 
 #if defined(__GNUC__) || defined(__clang__)
 #define QRES_API        __attribute__((visibility("default")))
