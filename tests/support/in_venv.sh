@@ -17,4 +17,8 @@ if ! cmp -s "$wanted" "$venv/requirements.txt"; then
     fi
     cp "$wanted" "$venv/requirements.txt"
 fi
-exec "$venv/bin/python" -B "$@"
+# Only imported modules are compiled, once, and no bytecode goes into the tree.
+PYTHONPYCACHEPREFIX=$(cd "$venv" && pwd)/bytecode
+export PYTHONPYCACHEPREFIX
+unset PYTHONDONTWRITEBYTECODE PYTHONPATH
+exec "$venv/bin/python" "$@"
