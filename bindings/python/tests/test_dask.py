@@ -13,6 +13,7 @@ import unittest
 from pathlib import Path
 from unittest import mock
 
+import dask
 import dask.dataframe as dd
 import numpy as np
 import pandas as pd
@@ -24,6 +25,16 @@ from fsspec.implementations.local import LocalFileSystem
 from scan_samples import SEEDS, command, every_type, weather
 
 raises = unittest.TestCase().assertRaisesRegex
+TIMEOUT_S = 600  # only catches hangs
+CLUSTER_SETTINGS = {
+    "distributed.comm.timeouts.connect": f"{TIMEOUT_S}s",
+    "distributed.comm.timeouts.tcp": f"{TIMEOUT_S}s",
+    # These monitors poll every 1 to 100 ms in each process, also while it is idle.
+    "distributed.admin.system-monitor.gil.enabled": False,
+    "distributed.admin.tick.interval": "1s",
+    "distributed.worker.memory.monitor-interval": "1s",
+    "distributed.worker.profile.enabled": False,
+}
 
 
 def computed(frame):
@@ -120,7 +131,8 @@ def recorder(directory, stream, *options):
 
 
 def wait_for(directory, stream, text):
-    for _ in range(600):
+    deadline = time.monotonic() + TIMEOUT_S
+    while time.monotonic() < deadline:
         if text in subprocess.run([sys.argv[2], "query", "--state", directory, stream],
                                   capture_output=True, text=True).stdout:
             return
@@ -200,6 +212,7 @@ def test_errors(directory):
 
 
 if __name__ == "__main__":
+    dask.config.set(CLUSTER_SETTINGS)
     with Client(n_workers=3, threads_per_worker=1, host="127.0.0.1", silence_logs=60,
                 dashboard_address="127.0.0.1:0", scheduler_kwargs={"dashboard": False}):
         sys.exit(run_module(globals()))

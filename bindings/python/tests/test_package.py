@@ -333,7 +333,7 @@ def main():
                 print(f"ok {number} - {name}", flush=True)
             except Exception:  # each is a failed case
                 failed += 1
-                print("# " + traceback.format_exc().replace("\n", "\n# "))
+                print("# " + traceback.format_exc()[-3000:].replace("\n", "\n# "))
                 print(f"not ok {number} - {name}", flush=True)
     return failed != 0
 

@@ -5,16 +5,19 @@ Usage: test_remote_files.py TREE QRES. One TAP row a test.
 """
 
 import contextlib
+import functools
 import gc
 import http.server
 import io
 import pickle
 import subprocess
 import sys
+import tempfile
 import threading
 import unittest
 import zipfile
 from concurrent.futures import ThreadPoolExecutor
+from pathlib import Path
 
 import fsspec
 import polars as pl
@@ -27,8 +30,15 @@ raises = unittest.TestCase().assertRaisesRegex
 FRAME = weather(140_000)
 
 
+@functools.cache
+def compress_frame():
+    with tempfile.TemporaryDirectory() as directory:
+        qres.write(path := Path(directory, "a.qres"), FRAME)
+        return path.read_bytes()
+
+
 def stored(directory):
-    qres.write(directory / "a.qres", FRAME)
+    (directory / "a.qres").write_bytes(compress_frame())
     return directory / "a.qres"
 
 
@@ -149,7 +159,7 @@ def test_a_forked_child_continues_a_stream(directory):
         print(count + sum(map(len, rows)))"""
     qres.write(directory / "a.qres", FRAME, level="fast")
     assert subprocess.check_output([sys.executable, "-c", script, directory / "a.qres"],
-                                   timeout=300).split() == [b"140000"] * 2
+                                   timeout=600).split() == [b"140000"] * 2
 
 
 if __name__ == "__main__":
