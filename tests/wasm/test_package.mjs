@@ -11,6 +11,7 @@ import { tmpdir } from "node:os";
 import { join, resolve } from "node:path";
 import { pathToFileURL } from "node:url";
 import { Worker } from "node:worker_threads";
+import { assertSameBytes, describeError } from "../web/failures.mjs";
 
 const dist = join(resolve(process.argv[2]), "dist");
 const bring = (name) => import(pathToFileURL(join(dist, name)).href);
@@ -23,15 +24,20 @@ const lines = stations.toString().trimEnd().split("\n");
 let count = 0;
 
 function test(name, run) {
-  run();
-  console.log(`ok ${++count} - ${name}`);
+  try {
+    run();
+    console.log(`ok ${++count} - ${name}`);
+  } catch (error) {
+    console.log(`not ok ${++count} - ${name}\n${describeError(error)}`);
+    process.exitCode = 1;
+  }
 }
 
 test("text comes back, also from a level by name", () => {
   const file = qres.compress(stations, { level: "edge" });
 
   assert.ok(file.length < stations.length / 8);
-  assert.deepEqual(Buffer.from(qres.text(file)), stations);
+  assertSameBytes(qres.text(file), stations);
 });
 
 test("a table has names, times and numbers", () => {

@@ -8,6 +8,7 @@ import { execFileSync } from "node:child_process";
 import { mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join, resolve } from "node:path";
+import { assertSameBytes, describeError } from "../web/failures.mjs";
 
 const build = resolve(process.argv[2]);
 const directory = mkdtempSync(join(tmpdir(), "qres-typed-"));
@@ -24,8 +25,13 @@ let count = 0;
 process.on("exit", () => rmSync(directory, { recursive: true }));
 
 function test(name, check) {
-  check();
-  console.log(`ok ${++count} - ${name}`);
+  try {
+    check();
+    console.log(`ok ${++count} - ${name}`);
+  } catch (error) {
+    console.log(`not ok ${++count} - ${name}\n${describeError(error)}`);
+    process.exitCode = 1;
+  }
 }
 
 const heap = (module, at, size) => Buffer.from(module.memory.buffer, at, size);
@@ -148,14 +154,14 @@ for (const name of readdirSync(directory)) {
     assert.equal(decoder.rows(small), whole.rows(table));
     assert.equal(whole.columns(table), lines[0].length);
     assert.equal(decoder.columns(small), lines[0].length);
-    assert.equal(text(whole, table), csv);
-    assert.equal(text(decoder, small), csv);
+    assertSameBytes(text(whole, table), csv);
+    assertSameBytes(text(decoder, small), csv);
     lines[0].forEach((title, column) => {
       assert.equal(string(whole, whole.words(table, column, 0)), title);
       assert.equal(string(decoder, decoder.name(small, column)), title);
       compareColumn(table, small, column, rows.map((row) => row[column]));
     });
-    assert.equal(text(decoder, small), csv, "again, after single columns");
+    assertSameBytes(text(decoder, small), csv); // again, after single columns
     whole.close(table);
     decoder.close(small);
   });

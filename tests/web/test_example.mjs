@@ -9,6 +9,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { after, test } from "node:test";
 import { isAccessible, open, require, root, shows, withBrowser } from "./browser.mjs";
+import { assertSameBytes } from "./failures.mjs";
 
 const typescript = require("typescript");
 const folder = mkdtempSync(join(tmpdir(), "web_example_"));
@@ -53,14 +54,15 @@ async function drop(page, name, bytes) {
   await page.dispatchEvent("main", "drop", { dataTransfer: data });
 }
 
-async function save(page, button) {
+async function assertSaves(page, button, name, content) {
   const [download] = await Promise.all([
     page.waitForEvent("download"),
     page.getByRole("link", { name: button }).click(),
   ]);
   const path = join(folder, "saved");
   await download.saveAs(path);
-  return [download.suggestedFilename(), readFileSync(path)];
+  assert.equal(download.suggestedFilename(), name);
+  assertSameBytes(readFileSync(path), content);
 }
 
 /** With the addresses that it asks for. */
@@ -99,12 +101,12 @@ test("a table is shown, and saved as the command writes it", () =>
     assert.equal(await page.locator("figure").count(), 7);
     assert.equal(await page.locator("figure svg").count(), 6);
     await shows(page.locator("#odd"), "No faulty sensors detected.");
-    assert.deepEqual(await save(page, "Save as .qres"), ["stations.qres", file]);
-    assert.deepEqual(await save(page, "Save as text"), ["stations.csv", stations]);
+    await assertSaves(page, "Save as .qres", "stations.qres", file);
+    await assertSaves(page, "Save as text", "stations.csv", stations);
     // And that file again, from which the text comes.
     await drop(page, "Süd Ölpumpe.qres", file);
     await shows(page.locator("#status"), "Süd Ölpumpe.qres: 2,928 rows");
-    assert.deepEqual(await save(page, "Save as text"), ["Süd Ölpumpe.csv", stations]);
+    await assertSaves(page, "Save as text", "Süd Ölpumpe.csv", stations);
     await isAccessible(page);
   }));
 
@@ -116,10 +118,8 @@ test("a typed table is shown, and saved as CSV", () =>
     await drop(page, "typed.qres", readFileSync(join(folder, "archive.qres")));
     await shows(page.locator("#status"), "typed.qres: 250 rows, 17 columns");
     assert.equal(await page.locator("figure svg").count(), 11);
-    assert.deepEqual(await save(page, "Save as text"), [
-      "typed.csv",
-      run("qres", "decompress", "-q", "archive.qres", "-o", "-"),
-    ]);
+    const csv = run("qres", "decompress", "-q", "archive.qres", "-o", "-");
+    await assertSaves(page, "Save as text", "typed.csv", csv);
   }));
 
 test("a sensor that lies from one day on is named", () =>
@@ -158,7 +158,7 @@ test("of a large file and a small one behind it, the last is shown", () =>
     const large = `number,value\n${rows.join("")}`;
     await drop(page, "large.csv", large);
     await shows(page.locator("#status"), "large.csv: 100,000 rows, 2 columns");
-    assert.equal((await save(page, "Save as text"))[1].toString(), large);
+    await assertSaves(page, "Save as text", "large.csv", large);
     await drop(page, "large.csv", large);
     await drop(page, "small.csv", "a\n1\n2\n");
     await shows(page.locator("#status"), "small.csv: 2 rows");

@@ -6,6 +6,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { test } from "node:test";
 import { answers, dist, open, root, shows, withBrowser } from "./browser.mjs";
+import { assertSameBytes } from "./failures.mjs";
 
 const SENSORS = [
   { column: 1, allowed: 0.3 },
@@ -54,7 +55,7 @@ test("the shipped recording is the sample, to the byte", () => {
   const file = readdirSync(assets).find((name) => name.endsWith(".qres"));
   const out = join(tmpdir(), "web_sample.csv");
   execFileSync(qres, ["decompress", "-f", "-o", out, join(assets, file)]);
-  assert.deepEqual(readFileSync(out), readFileSync(sample));
+  assertSameBytes(readFileSync(out), readFileSync(sample));
 });
 
 test("going to a reading shows what playing to it shows", () =>
@@ -67,7 +68,7 @@ test("going to a reading shows what playing to it shows", () =>
     await page.keyboard.press("Home");
     assert.notEqual(await state(), played);
     await page.keyboard.press("End");
-    assert.equal(await state(), played);
+    assertSameBytes(await state(), played);
   }));
 
 test("keys play, step and leap", () =>
