@@ -12,6 +12,8 @@ import { createRequire } from "node:module";
 import { tmpdir } from "node:os";
 import { join, resolve } from "node:path";
 import { promisify } from "node:util";
+import { launch } from "../web/chromium.mjs";
+import { describeError } from "../web/failures.mjs";
 
 const [built, executablePath] = process.argv.slice(2).map((path) => resolve(path));
 if (!fs.existsSync(executablePath)) {
@@ -181,14 +183,14 @@ npm("install", `./${npm("pack", built)}`);
 const { load } = await import(join(built, "dist/qres.js"));
 const digest = (await load(join(built, "dist/qres.wasm"))).digest();
 await new Promise((done) => server.listen(0, "127.0.0.1", done));
-const browser = await require("playwright-core").chromium.launch({ executablePath });
+const browser = await launch(require("playwright-core").chromium, executablePath);
 
 for (const [index, [name, check]] of Object.entries(CASES).entries()) {
   try {
     await check();
     console.log(`ok ${index + 1} - ${name}`);
   } catch (error) {
-    console.log(`not ok ${index + 1} - ${name}\n`, error);
+    console.log(`not ok ${index + 1} - ${name}\n${describeError(error)}`);
     process.exitCode = 1;
   }
 }

@@ -10,6 +10,7 @@ import { createRequire } from "node:module";
 import { extname, join, normalize } from "node:path";
 import { after, before } from "node:test";
 import { fileURLToPath } from "node:url";
+import { launch, TIMEOUT_MS } from "./chromium.mjs";
 
 export const root = fileURLToPath(new URL("../..", import.meta.url));
 export const dist = join(root, "web", "dist");
@@ -48,16 +49,15 @@ export let address = "";
 
 /**
  * Starts a server and a browser for the tests of a file, and ends them. `from`
- * has the bytes of a path, or throws.
+ * has the bytes of a path, or throws. The headless shell is preferred, because
+ * it opens a page in half the processor time of the full browser.
  */
 export function withBrowser(from = fromDist) {
   find = from;
   before(async () => {
     await new Promise((done) => server.listen(0, "127.0.0.1", done));
     address = `http://127.0.0.1:${server.address().port}/`;
-    browser = await chromium.launch({
-      executablePath: process.env.QRES_CHROMIUM,
-    });
+    browser = await launch(chromium, process.env.QRES_HEADLESS_SHELL ?? process.env.QRES_CHROMIUM);
   });
   after(async () => {
     await browser?.close();
@@ -65,20 +65,35 @@ export function withBrowser(from = fromDist) {
   });
 }
 
+/** Passes the full browser to `use`, for features that the headless shell lacks. */
+export async function withFullBrowser(use) {
+  const full = await launch(chromium, process.env.QRES_CHROMIUM);
+  try {
+    await use(full);
+  } finally {
+    await full.close();
+  }
+}
+
 /**
  * Opens a page at 1440x900 in the dark, if nothing else is wanted, waits until
  * `ready` is in it, and lets `use` have it. Afterwards no error may have come,
  * but for those of Chromium about a server that is lost.
  */
-export async function open(hash, use, { ready = "h2", route, at = address, losing = false, ...options } = {}) {
-  const context = await browser.newContext({
+export async function open(
+  hash,
+  use,
+  { ready = "h2", route, at = address, losing = false, using = browser, ...options } = {},
+) {
+  const context = await using.newContext({
     viewport: { width: 1440, height: 900 },
     colorScheme: "dark",
+    locale: "en-US",
     ...options,
   });
+  context.setDefaultTimeout(TIMEOUT_MS);
   const page = await context.newPage();
   const faults = [];
-  page.setDefaultTimeout(60000); // the machine may be busy
   page.on("pageerror", (error) => faults.push(error.message));
   page.on("console", (message) => {
     if (losing && /net::ERR_/.test(message.text())) return;

@@ -7,8 +7,7 @@ import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { dist } from "./browser.mjs";
-
-const PATIENCE_MS = 60000; // the machine may be busy
+import { TIMEOUT_MS } from "./chromium.mjs";
 
 export class Recorder {
   #folder = mkdtempSync(join(tmpdir(), "web_recorder_"));
@@ -35,7 +34,7 @@ export class Recorder {
     });
     let log = "";
     this.port = await new Promise((done, fail) => {
-      const late = setTimeout(() => fail(new Error(log)), PATIENCE_MS);
+      const late = setTimeout(() => fail(new Error(log)), TIMEOUT_MS).unref();
       this.#process.on("exit", () => fail(new Error(log)));
       this.#process.stderr.on("data", (text) => {
         log += text;
@@ -49,6 +48,7 @@ export class Recorder {
 
   /** As a power cut would. */
   async kill() {
+    if (this.#process.exitCode !== null || this.#process.signalCode !== null) return;
     const ended = new Promise((done) => this.#process.once("exit", done));
     this.#process.kill("SIGKILL");
     await ended;

@@ -3,7 +3,7 @@ import assert from "node:assert/strict";
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { test } from "node:test";
-import { answers, fits, isAccessible, open, root, shows, withBrowser } from "./browser.mjs";
+import { answers, fits, isAccessible, open, root, shows, withBrowser, withFullBrowser } from "./browser.mjs";
 
 const PAGES = ["hive", "weather", "neural"];
 const { claims } = JSON.parse(readFileSync(join(root, "web/sample/evidence.json"), "utf8"));
@@ -187,14 +187,16 @@ test("with colours of the system, regimes are told by their shapes", () =>
     { forcedColors: "active", colorScheme: "dark" },
   ));
 
+async function isInstallable(page) {
+  const session = await page.context().newCDPSession(page);
+  const { errors, data } = await session.send("Page.getAppManifest");
+  assert.deepEqual(errors, []);
+  assert.equal(JSON.parse(data).name, "QRES");
+  const { installabilityErrors } = await session.send("Page.getInstallabilityErrors");
+  const faults = installabilityErrors.map(({ errorId }) => errorId);
+  // Windows of tests are private ones, which install nothing.
+  assert.deepEqual(faults.filter((fault) => fault !== "in-incognito"), []);
+}
+
 test("a browser offers to install it as an app", () =>
-  open("weather", async (page) => {
-    const session = await page.context().newCDPSession(page);
-    const { errors, data } = await session.send("Page.getAppManifest");
-    assert.deepEqual(errors, []);
-    assert.equal(JSON.parse(data).name, "QRES");
-    const { installabilityErrors } = await session.send("Page.getInstallabilityErrors");
-    const faults = installabilityErrors.map(({ errorId }) => errorId);
-    // Windows of tests are private ones, which install nothing.
-    assert.deepEqual(faults.filter((fault) => fault !== "in-incognito"), []);
-  }));
+  withFullBrowser((using) => open("weather", isInstallable, { using })));
