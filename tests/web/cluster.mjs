@@ -4,13 +4,21 @@ import { once } from "node:events";
 import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
+import { createInterface } from "node:readline";
 import { dist, root } from "./browser.mjs";
 
 const program = (name) => join(process.env.QRES_BUILD, name);
 
-function freePorts(count) {
-  const script = `from free_ports import free_ports; print(list(free_ports(${count})))`;
-  return JSON.parse(execFileSync("python3", ["-Bc", script], { cwd: join(root, "tests/support") }));
+/** Parallel tests avoid the ports while the child lives, which is until this process ends. */
+export async function reservePorts(count) {
+  const script = `import sys, free_ports
+print(free_ports.free_ports(${count}), flush=True)
+sys.stdin.read()`;
+  const options = { cwd: join(root, "tests/support"), stdio: ["pipe", "pipe", "inherit"] };
+  const child = spawn("python3", ["-Bc", script], options);
+  const [line] = await once(createInterface(child.stdout), "line");
+  for (const handle of [child, child.stdin, child.stdout]) handle.unref();
+  return JSON.parse(line);
 }
 
 /** Members are numbered from 1, have rounds of 1 s, and accept line protocol. */
@@ -19,10 +27,10 @@ export class Cluster {
   #processes = new Map();
   #http = [];
 
-  constructor(count) {
-    this.peers = freePorts(count).map((port) => `127.0.0.1:${port}`);
+  constructor(ports) {
+    this.peers = ports.map((port) => `127.0.0.1:${port}`);
     const contacts = this.peers.slice(0, 2).join();
-    this.qres("swarm", "init", "fleet", "--nodes", count, "--round", 1, "--contacts", contacts);
+    this.qres("swarm", "init", "fleet", "--nodes", ports.length, "--round", 1, "--contacts", contacts);
   }
 
   qres(...words) {

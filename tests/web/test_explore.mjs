@@ -4,6 +4,7 @@ import { join } from "node:path";
 import { after, before, test } from "node:test";
 import { fits, isAccessible, open, root, shows, withBrowser } from "./browser.mjs";
 import { exported, faultyStations, HOUR, iso, opacityAt, plotted, qres, READY } from "./explore.mjs";
+import { assertSameBytes } from "./failures.mjs";
 import { Recorder } from "./recorder.mjs";
 
 const END = Math.floor(Date.now() / HOUR) * HOUR;
@@ -67,7 +68,7 @@ test("all columns and days are plotted; zoom, URL and export agree", () =>
       const expected = rows.map(([time, value]) => [time, value, value, value]);
       assert.deepEqual(await plotted(page, `readings ${name}`), expected);
     }
-    assert.equal(await exported(page), stored("query", "box"));
+    assertSameBytes(await exported(page), stored("query", "box"));
 
     await shows(page.locator(".charts li"), "Offline");
     await page.waitForSelector(READY);
@@ -77,13 +78,14 @@ test("all columns and days are plotted; zoom, URL and export agree", () =>
     await page.mouse.down();
     await page.mouse.move(x + width / 2, y + 50);
     await page.mouse.up();
+    await page.waitForURL(/[?&]from=/);
     const { from, to } = Object.fromEntries(new URLSearchParams(page.url()));
     assert.ok(Math.abs(Date.parse(from) - (START + 240 * HOUR)) < 2 * HOUR, from);
     assert.ok(Math.abs(Date.parse(to) - (START + 480 * HOUR)) < 3 * HOUR, to);
     await page.reload();
     const csv = stored("query", "box", "--from", from, "--to", to);
     assertSummarises(await plotted(page, "readings Wanliu"), readings(csv));
-    assert.equal(await exported(page), csv);
+    assertSameBytes(await exported(page), csv);
     await page.goBack();
     await shows(page.locator(".legend td"), "960");
   }));
@@ -133,7 +135,7 @@ test("a device with markup in its name keeps its spike and its gap", () =>
     assert.equal(line.filter(([, mean]) => mean === null).length, 1);
     assert.ok((await opacityAt(page, END - HOUR + 500000, 98)) > 40, "spike");
     assert.equal(await opacityAt(page, END - HOUR + 2200000), 0, "gap");
-    assert.equal(await exported(page), query());
+    assertSameBytes(await exported(page), query());
 
     // A year whose end cuts a bucket, just before the spike.
     const to = iso(END - HOUR + 500000);
@@ -146,7 +148,7 @@ test("a device with markup in its name keeps its spike and its gap", () =>
     assertSummarises(await plotted(page, label), readings(query("--to", to)));
     await page.getByRole("searchbox").fill("plain");
     await page.getByRole("checkbox", { name: "plain" }).check();
-    assert.equal(await exported(page, `plugs, device=${MARKUP}`), query("--to", to));
+    assertSameBytes(await exported(page, `plugs, device=${MARKUP}`), query("--to", to));
   }));
 
 test("live rows appear, also after a restart; local times have their zone", () =>
@@ -195,11 +197,11 @@ test("without a recorder, it opens .qres files, and wide and long CSV files", ()
     await page.getByRole("button", { name: "Plot all" }).click();
     const csv = qres("cat", path, "--columns", "Date Time,Tdew (degC)");
     assertSummarises(await plotted(page, "readings Tdew (degC)"), readings(csv));
-    assert.equal(await exported(page), csv);
+    assertSameBytes(await exported(page), csv);
 
     await drop(page, "june.csv", faultyStations());
     await shows(page.locator(".charts li"), /Faulty\s+Dongsi since 2016-06-13 20:00 UTC/);
-    assert.equal(await exported(page), faultyStations());
+    assertSameBytes(await exported(page), faultyStations());
 
     const rows = [1, 2, 3].flatMap((i) => [`2026-01-0${i},a,${i}`, `2026-01-0${i},b,${-i}`]);
     await drop(page, "long.csv", `day,room,temp\n${rows.join("\n")}\n`);

@@ -4,12 +4,12 @@ import { readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { after, before, test } from "node:test";
 import { fits, isAccessible, open, root, shows, withBrowser } from "./browser.mjs";
-import { Cluster } from "./cluster.mjs";
+import { Cluster, reservePorts } from "./cluster.mjs";
 
 const HOUR_MS = 3600000;
 const MARKUP = `<img src=x onerror="alert(1)">,<b>&amp;`;
 const FIRST = ["--post", "x", "--follow", "stations=stations.csv"];
-const cluster = new Cluster(7);
+const cluster = new Cluster(await reservePorts(7));
 const noise = (count) =>
   Array.from({ length: count }, (_, i) => (20 + Math.sin(i / 5) + Math.sin(i * i) / 4).toFixed(2));
 

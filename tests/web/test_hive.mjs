@@ -168,33 +168,44 @@ test("what changes is told once, and what makes no sense is dropped", () => {
 test("nobody asks for a page that is not seen, and who comes back has the news", () => {
   const members = swarm(100, 0);
   const answer = answering(members);
-  let asked = 0;
-  const hide = (page, isHidden) =>
-    page.evaluate((value) => {
+  const instrument = () => {
+    const { fetch } = window;
+    window.requests = [];
+    window.fetch = (url, options) => {
+      window.requests.push(String(url));
+      return fetch(url, options);
+    };
+    window.setHidden = (value) => {
       Object.defineProperty(document, "hidden", { value, configurable: true });
       document.dispatchEvent(new Event("visibilitychange"));
-    }, isHidden);
+    };
+  };
   return open(
     "hive",
     async (page) => {
       await shows(page.locator(".answer"), "No active alerts");
-      await hide(page, true);
-      await page.waitForTimeout(500); // for an answer that is on its way
-      const before = asked;
+      await page.waitForFunction(() => {
+        // The request for alerts is the last one of a poll.
+        if (!requests.at(-1).includes("api/v1/alerts")) return false;
+        requests.length = 0;
+        setHidden(true);
+        return true;
+      });
       members[6] = member(7, "storm", { since_s: 3 });
-      await page.waitForTimeout(2500);
-      assert.equal(asked, before);
-      await hide(page, false);
+      await page.clock.runFor(10000); // five polling periods
+      assert.deepEqual(await page.evaluate(() => requests), []);
+      await page.evaluate(() => setHidden(false));
       await shows(page.locator(".answer"), "1 active alert");
       members[6] = member(7, "calm", { heard_s: 400, is_silent: true });
       await shows(page.locator(".events li"), "Node 7: overdue");
       await shows(page.locator("header"), "99 of 100 nodes responding");
     },
     {
-      route: served((address) => {
-        asked++;
-        return answer(address);
-      }),
+      route: async (page) => {
+        await page.clock.install();
+        await page.addInitScript(instrument);
+        await served(answer)(page);
+      },
     },
   );
 });

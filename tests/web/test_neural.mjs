@@ -89,7 +89,7 @@ test("another sensor has an address", () =>
     await page.getByLabel("Field").selectOption("Pressure");
     await shows(page.locator("header"), "Sample data, Jena, 28 Jan 2016 08:20 Jena time");
     await shows(page.locator(".answer"), "mbar");
-    assert.match(page.url(), /sensor=Pressure/);
+    await page.waitForURL(/sensor=Pressure/);
     await page.evaluate(() => (location.hash = "neural?sensor=humidity"));
     await shows(page.locator(".answer"), "%");
   }));

@@ -92,7 +92,7 @@ test("a live stream drives both pages, also after the recorder restarts", async 
     await shows(header, "Live, air,device=z");
     await page.getByRole("button", { name: "Sample" }).click();
     await shows(header, "Sample data");
-    assert.doesNotMatch(page.url(), /stream=/);
+    assert.doesNotMatch(await page.evaluate(() => location.href), /stream=/);
   };
   await open("neural", use, { at: recorder.address, losing: true });
 });
