@@ -1,14 +1,14 @@
 # tests/wasm/CMakeLists.txt: the modules of bindings/wasm, in Node.
 find_program(NODE node)
 if(TARGET wasm AND NODE)
-  qres_test(wasm.module LABELS wasm COMMAND ${NODE} tests/wasm/test_module.mjs
-    ${PROJECT_BINARY_DIR}/bindings/wasm)
-  qres_test(wasm.arrange LABELS wasm COMMAND ${NODE} tests/wasm/test_arrange.mjs
-    ${PROJECT_BINARY_DIR}/bindings/wasm)
+  qres_test(wasm.module GROUP web NEEDS wasm wasm_digest
+    COMMAND ${NODE} tests/wasm/test_module.mjs ${PROJECT_BINARY_DIR}/bindings/wasm)
+  qres_test(wasm.arrange GROUP web NEEDS wasm
+    COMMAND ${NODE} tests/wasm/test_arrange.mjs ${PROJECT_BINARY_DIR}/bindings/wasm)
   add_executable(write_typed_tables write_typed_tables.c)
   target_link_libraries(write_typed_tables PRIVATE ${host_libraries} libqres)
-  qres_test(wasm.typed LABELS wasm COMMAND ${NODE} tests/wasm/test_typed.mjs
-    ${PROJECT_BINARY_DIR})
+  qres_test(wasm.typed GROUP web NEEDS wasm write_typed_tables
+    COMMAND ${NODE} tests/wasm/test_typed.mjs ${PROJECT_BINARY_DIR})
 endif()
 # The modules' own part of a C library, beside that of this machine.
 if(TARGET wasm)
@@ -31,7 +31,7 @@ decimal_table=decoder_decimal_table")
   # Not -I: port/pthread.h must not hide the header of this machine.
   target_compile_options(test_decoder_numbers PRIVATE -iquote ${port})
   target_link_libraries(test_decoder_numbers PRIVATE ${host_libraries} libqres)
-  qres_test(wasm.decoder_numbers LABELS wasm COMMAND test_decoder_numbers)
+  qres_test(wasm.decoder_numbers GROUP web COMMAND test_decoder_numbers)
 endif()
 # The package takes tools from npm: TypeScript and eslint, as package-lock.json
 # has them.
