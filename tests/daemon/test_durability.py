@@ -18,12 +18,14 @@ import shutil
 import signal
 import subprocess
 import sys
+import tempfile
 import time
 import traceback
 from collections import Counter
 from concurrent.futures import ThreadPoolExecutor
 from dataclasses import dataclass
 from functools import partial
+from pathlib import Path
 
 from harness import (
     BUILD,
@@ -41,6 +43,7 @@ from harness import (
 )
 
 CHILD_DIED = "process exited unexpectedly"
+SCRATCH = tempfile.TemporaryDirectory()
 AT_A_TIME = 12  # the recorder retries once a second, so most of a run is waiting
 
 
@@ -372,8 +375,13 @@ def record(run, lines):
 def compaction(run):
     """A past day with many small row groups and a log is rewritten."""
     stored = rows(1, 0, 2403)
-    for first in range(0, len(stored), 600):
-        assert record(run, stored[first : first + 600]) == 0
+    prepared = Path(SCRATCH.name, "compaction")
+    if prepared.exists():
+        shutil.copytree(prepared, run.state)
+    else:  # the run without a fault, which precedes all others
+        for first in range(0, len(stored), 600):
+            assert record(run, stored[first : first + 600]) == 0
+        shutil.copytree(run.state, prepared)
     run.arm()
     run.start("--tend", "--stdin", "x")
     if run.process.wait(HANG_LIMIT_S) == -9:
@@ -458,7 +466,7 @@ def attempt(scenario, fault, call, variant):
         try:
             scenario(run)
         except (AssertionError, OSError, subprocess.SubprocessError):
-            return run.calls, traceback.format_exc(limit=-2) + run.log
+            return run.calls, traceback.format_exc(limit=-3) + run.log
         finally:
             run.kill()
         return run.calls, ""
@@ -503,7 +511,7 @@ def main():
     program = (BUILD / "qresd").read_bytes()
     thinning = 10 if b"__asan_init" in program else 1
     cases = []
-    with ThreadPoolExecutor(AT_A_TIME) as pool:
+    with SCRATCH, ThreadPoolExecutor(AT_A_TIME) as pool:
         for scenario, faults in SCENARIOS.items():
             if NAMES and scenario.__name__ not in NAMES:
                 continue

@@ -10,7 +10,7 @@ import random
 import sys
 from functools import partial
 
-from harness import KILLS
+from harness import KILLS, tap
 from mqtt_peers import Broker
 from mqtt_recorder import expect, rows, run_cases, start, stop, texts
 from uplink_devices import Frame, devices
@@ -140,9 +140,8 @@ def check_counts(device, stored, counts):
     return least
 
 
-def run(seed, node):
+def run(firmware, seed, node):
     rng = random.Random(seed)
-    firmware = build_firmware(node.folder)
     fleet = [
         Device("barn", is_ttn=True, restamps=False),
         Device("mast", is_ttn=True, restamps=True),
@@ -172,5 +171,7 @@ if __name__ == "__main__":
     if missing := CPU.missing():
         print(f"1..0 # SKIP {missing[0]} is not installed")
         sys.exit(77)
-    seeds = range(KILLS)  # the count of the command line
-    sys.exit(run_cases([(f"seed_{seed}", partial(run, seed)) for seed in seeds]))
+    with tap.temporary_directory() as directory:
+        case = partial(run, build_firmware(directory))
+        seeds = range(KILLS)  # the count of the command line
+        sys.exit(run_cases([(f"seed_{seed}", partial(case, seed)) for seed in seeds]))

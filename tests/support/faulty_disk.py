@@ -113,13 +113,18 @@ class FaultyDisk:
         return f"d{inode}"
 
     def _restore(self, key, path):
-        durable = self.state / key
-        content = durable.read_bytes() if durable.exists() else b""
+        # Sweeps call this for every file of every snapshot, and pathlib is slow.
+        try:
+            with open(f"{self.state}/{key}", "rb", buffering=0) as durable:
+                content = durable.read()
+        except FileNotFoundError:
+            content = b""
         if key.startswith("f"):
-            path.write_bytes(content)
+            with open(path, "wb") as file:
+                file.write(content)
             return
-        path.mkdir()
+        os.mkdir(path)
         for line in content.decode().splitlines():
             inner, mode, name = line.split(" ", 2)
-            self._restore(inner, path / name)
-            (path / name).chmod(int(mode, 8))
+            self._restore(inner, f"{path}/{name}")
+            os.chmod(f"{path}/{name}", int(mode, 8))
