@@ -14,7 +14,7 @@ import time
 TOP = os.path.dirname(os.path.dirname(os.path.abspath(__file__)))
 CONFORM = os.path.join(TOP, "tests", "conformance")
 FIRMWARE = os.path.join(TOP, "firmware")
-TIME_LIMIT_S = 600
+TIME_LIMIT_S = 3000  # only catches hangs
 
 WARNINGS = ["-Wall", "-Wextra", "-Wpedantic", "-Wshadow", "-Wconversion",
             "-Wsign-conversion", "-Wstrict-prototypes",

@@ -9,6 +9,7 @@ blurred: lines of the part `blur` are patterns whose matches become ~.
 --update writes what came, for a person to read.
 """
 
+import difflib
 import os
 import pathlib
 import re
@@ -17,10 +18,14 @@ import signal
 import subprocess
 import sys
 import tempfile
+from functools import partial
 
 HERE = pathlib.Path(__file__).resolve().parent
 ROOT = HERE.parent.parent
-PATIENCE_S = 300  # with one case, on a machine that is busy
+sys.path.insert(0, str(ROOT / "tests/support"))
+import tap
+
+HANG_LIMIT_S = 1200  # per case, with sanitizers on a busy machine
 
 
 def read_test(path):
@@ -47,7 +52,7 @@ def run_script(script, build):
             stdin=subprocess.DEVNULL, stdout=subprocess.PIPE,
             stderr=subprocess.PIPE, start_new_session=True)
         try:
-            out, err = shell.communicate(timeout=PATIENCE_S)
+            out, err = shell.communicate(timeout=HANG_LIMIT_S)
         except subprocess.TimeoutExpired:  # with all that it has started
             os.killpg(shell.pid, signal.SIGKILL)
             out, err = shell.communicate()
@@ -65,11 +70,10 @@ def blur(came, patterns):
 
 def difference(wanted, came):
     for part in ("exit", "stdout", "stderr"):
-        if wanted.get(part, "") != came[part]:
-            yield f"{part} should be:"
-            yield from wanted.get(part, "").splitlines()
-            yield f"{part} is:"
-            yield from came[part].splitlines()
+        yield from difflib.unified_diff(
+            wanted.get(part, "").splitlines(keepends=True),
+            came[part].splitlines(keepends=True),
+            f"expected {part}", f"actual {part}")
 
 
 def write_test(path, test, came):
@@ -83,28 +87,23 @@ def write_test(path, test, came):
     path.write_text(text)
 
 
+def run_test(path, build):
+    test = read_test(path)
+    came = blur(run_script(test["script"], build), test.get("blur", ""))
+    if "--update" in sys.argv:
+        write_test(path, test, came)
+    elif text := "".join(difference(test, came)):
+        raise AssertionError("\n" + text)
+
+
 def main():
     build = pathlib.Path(sys.argv[1]).resolve()
-    update = "--update" in sys.argv
-    names = [a for a in sys.argv[2:] if a != "--update"]
-    tests = sorted(p for p in HERE.glob("*.test")
-                   if not names or p.stem in names)
     if shutil.which("qres", path=str(build)) is None:
         raise SystemExit(f"no qres in {build}")
-    failed = 0
-    print(f"1..{len(tests)}")
-    for number, path in enumerate(tests, 1):
-        test = read_test(path)
-        came = blur(run_script(test["script"], build), test.get("blur", ""))
-        if update:
-            write_test(path, test, came)
-            continue
-        lines = list(difference(test, came))
-        failed += bool(lines)
-        print(f"{'not ok' if lines else 'ok'} {number} - {path.stem}")
-        for line in lines:
-            print(f"# {line}")
-    return failed != 0
+    return tap.run([(path.stem, partial(run_test, path, build))
+                    for path in sorted(HERE.glob("*.test"))],
+                   [name for name in sys.argv[2:] if name != "--update"],
+                   parallel=2)
 
 
 sys.exit(main())

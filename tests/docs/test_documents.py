@@ -41,7 +41,7 @@ FENCE = re.compile(r"^```(c|console|console measured|bytes \S+)\n(.*?)^```$",
 DUMP = re.compile(r" *(\d+)  ((?:[0-9a-f]{2} )*[0-9a-f]{2})(?:  |$)")
 PEERS = re.compile(r"^(zstd|xz|lz4|brotli|bzip2)\b")
 NUMBER = re.compile(r"^[\d.]+$")
-WAIT_SECONDS = 60
+WAIT_SECONDS = 600  # only catches hangs
 
 
 class Runner:
@@ -62,7 +62,8 @@ class Runner:
                         QRES_STATE=str(self.folder / "state"))}
 
     def run(self, *command):
-        return subprocess.run(command, check=False, timeout=100, **self.options)
+        return subprocess.run(command, check=False, timeout=WAIT_SECONDS,
+                              **self.options)
 
     def output(self, command: str) -> list[str]:
         """Runs a shell command and returns the lines that it printed."""

@@ -31,9 +31,9 @@ first_rows() {
     grep -q '21.5' "$log.test"
 }
 
-# patiently COMMAND...: until it succeeds, for a minute.
+# patiently COMMAND...: until it succeeds, for ten minutes.
 patiently() {
-    for _ in $(seq 120); do
+    for _ in $(seq 1200); do
         "$@" && return 0
         sleep 0.5
     done

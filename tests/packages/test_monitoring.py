@@ -25,7 +25,7 @@ from free_ports import free_ports
 
 BUILD = Path(sys.argv[1]).resolve()
 MONITORING = Path(__file__).resolve().parents[2] / "packaging/monitoring"
-PATIENCE_S = 60  # on a machine that is busy
+PATIENCE_S = 600  # on a machine that is busy
 
 
 def measured() -> set[str]:

@@ -145,7 +145,7 @@ static const char *check_file(struct run *run, const struct source *source,
     const char *problem;
     double seconds;
 
-    (void)alarm(60);
+    (void)alarm(600);
     problem = run->is_restore ? restore_text(run, source, good)
                               : decode_cells(run, source, good);
     (void)alarm(0);

@@ -30,7 +30,7 @@ from random import Random
 
 from table_source import TYPES, Table, draw_array, draw_table
 
-SECONDS = 300  # of a process; a build with a sanitizer is slow
+SECONDS = 1200  # of a process; a build with a sanitizer is slow
 REFUSED = (2, 4)  # exit codes of input that does not fit
 HEAD_LINES = 20  # odd rows on top may be taken for titles
 KINDS = ("csv", "npy", "raw")
