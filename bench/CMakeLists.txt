@@ -64,7 +64,7 @@ if(Python3_FOUND AND TARGET qres AND NOT CMAKE_CROSSCOMPILING)
 
   # Exact sizes of the shipped samples; run_sizes.py --write takes new ones.
   if(NOT QRES_SANITIZE) # the same sizes
-    qres_test(bench.sizes
+    qres_test(bench.sizes GROUP extended
       COMMAND ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/run_sizes.py
               $<TARGET_FILE:qres>)
   endif()
@@ -94,7 +94,7 @@ endif()
 if(hosted AND NOT CMAKE_CROSSCOMPILING)
   add_executable(lives lives.c)
   target_link_libraries(lives PRIVATE libqres qres_flags m)
-  qres_test(bench.lives COMMAND lives samples/jena.csv)
+  qres_test(bench.lives GROUP extended COMMAND lives samples/jena.csv)
 endif()
 
 # Rules that merge the words of a swarm, against liars.
@@ -126,7 +126,7 @@ if(Python3_FOUND AND NOT CMAKE_CROSSCOMPILING AND NOT QRES_SANITIZE
    AND NOT CMAKE_BUILD_TYPE STREQUAL Debug)
   add_executable(count_neuron count_neuron.c)
   target_link_libraries(count_neuron PRIVATE libqres qres_flags)
-  qres_test(bench.neuron TIMEOUT 300
+  qres_test(bench.neuron GROUP extended
     COMMAND ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/count_neuron.py
             $<TARGET_FILE:count_neuron>)
 endif()
@@ -138,7 +138,7 @@ if(Python3_FOUND AND NOT CMAKE_CROSSCOMPILING AND NOT QRES_SANITIZE
   target_compile_definitions(count_codec PRIVATE
                              QRES_BUILD_TYPE="${CMAKE_BUILD_TYPE}")
   target_link_libraries(count_codec PRIVATE libqres qres_flags)
-  qres_test(bench.instructions TIMEOUT 300
+  qres_test(bench.instructions GROUP extended
     COMMAND ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/count_codec.py
             $<TARGET_FILE:count_codec>)
 endif()
@@ -155,7 +155,7 @@ if(TARGET qres_host_gene AND NOT CMAKE_CROSSCOMPILING)
   add_executable(reboot reboot.c)
   target_compile_definitions(reboot PRIVATE _DEFAULT_SOURCE)
   target_link_libraries(reboot PRIVATE qres_host_gene libqres qres_flags m)
-  qres_test(bench.reboot COMMAND reboot samples/jena.csv ${scratch}/reboot)
+  qres_test(bench.reboot GROUP extended COMMAND reboot samples/jena.csv ${scratch}/reboot)
 endif()
 
 # Forecast errors on real fleets, alone and with the fleet's weights.
@@ -171,7 +171,7 @@ endif()
 if(TARGET qres_host_link AND NOT CMAKE_CROSSCOMPILING)
   add_executable(link_load link_load.c)
   target_link_libraries(link_load PRIVATE qres_host_link qres_flags)
-  qres_test(bench.link_load COMMAND link_load)
+  qres_test(bench.link_load GROUP extended COMMAND link_load)
 endif()
 
 # Swarms of 1,000 to 10,000 nodes.

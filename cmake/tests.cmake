@@ -1,13 +1,6 @@
-# cmake/tests.cmake: every test is a CTest test.
-#
-# A test prints the rows that can fail alone as TAP lines ("ok 3 - name",
-# "not ok 4 - name"), or none if it is one case; tools/count_cases.py counts
-# them. Tests run in the root of the tree and write below $TMPDIR only.
+# cmake/tests.cmake: the unit tests, and the directories with other tests.
 
-set(scratch ${PROJECT_BINARY_DIR}/scratch)
-file(MAKE_DIRECTORY ${scratch})
-set(test_environment CMOCKA_MESSAGE_OUTPUT=TAP TMPDIR=${scratch}
-    QRES_BUILD=${PROJECT_BINARY_DIR} UBSAN_OPTIONS=print_stacktrace=1)
+include(cmake/test_groups.cmake)
 
 # Where sanitizers watch or lines are counted, a test takes ten times as long:
 # it tries fewer seeds there and has no limits of time and memory.
@@ -15,26 +8,6 @@ set(slow_build)
 if(QRES_SANITIZE OR CMAKE_BUILD_TYPE STREQUAL Debug)
   set(slow_build QRES_SLOW_BUILD)
 endif()
-
-# qres_test(name [LABELS label...] [TIMEOUT seconds] COMMAND program [arg...])
-function(qres_test name)
-  cmake_parse_arguments(test "" "TIMEOUT" "LABELS;COMMAND" ${ARGN})
-  if(NOT test_TIMEOUT)
-    set(test_TIMEOUT 600)
-  endif()
-  add_test(NAME ${name} COMMAND ${test_COMMAND}
-           WORKING_DIRECTORY ${PROJECT_SOURCE_DIR})
-  set_tests_properties(${name} PROPERTIES
-    ENVIRONMENT "${test_environment}" TIMEOUT ${test_TIMEOUT}
-    LABELS "${test_LABELS}" SKIP_RETURN_CODE 77)
-  # The longest first, so that all cores are busy to the end.
-  if(test_LABELS MATCHES "slow|matrix|cli|sim")
-    set_tests_properties(${name} PROPERTIES COST 100)
-  elseif(test_LABELS MATCHES "property|reference|model")
-    set_tests_properties(${name} PROPERTIES COST 10)
-  endif()
-  set_property(GLOBAL APPEND PROPERTY qres_tests ${name})
-endfunction()
 
 # room -> the rooms below it, from the layer table.
 file(STRINGS tools/layers.txt layers REGEX ":")
@@ -86,13 +59,14 @@ function(add_unit_test source)
     add_dependencies(${group} ${name})
   endforeach()
   string(REGEX REPLACE "^test_" "unit." test ${name})
+  set(group main)
   if(test STREQUAL unit.table_tail) # takes longer than all others of its room
     if(QRES_SANITIZE OR CMAKE_C_FLAGS MATCHES --coverage)
       return()
     endif()
-    list(APPEND labels slow)
+    set(group extended)
   endif()
-  qres_test(${test} LABELS ${labels} COMMAND ${name})
+  qres_test(${test} GROUP ${group} LABELS ${labels} COMMAND ${name})
 endfunction()
 
 if(hosted AND NOT CMAKE_CROSSCOMPILING)
@@ -141,7 +115,7 @@ if(hosted AND NOT CMAKE_CROSSCOMPILING)
     target_link_libraries(${name} PRIVATE ${CMOCKA_LIBRARY} qres_flags)
     add_dependencies(unit.swarm ${name})
     add_dependencies(core.tests ${name})
-    qres_test(unit.swarm_small_lean LABELS unit core COMMAND ${name})
+    qres_test(unit.swarm_small_lean GROUP main LABELS unit core COMMAND ${name})
   else()
     message(STATUS "cmocka not found: no unit tests")
   endif()
@@ -163,7 +137,7 @@ endforeach()
 # In a build with --coverage, the figures are the last test.
 if(CMAKE_C_FLAGS MATCHES --coverage)
   get_property(all_tests GLOBAL PROPERTY qres_tests)
-  qres_test(coverage LABELS coverage TIMEOUT 900
+  qres_test(coverage LABELS coverage long:coverage
     COMMAND tools/check_coverage.sh ${PROJECT_BINARY_DIR})
   set_tests_properties(coverage PROPERTIES DEPENDS "${all_tests}")
 endif()

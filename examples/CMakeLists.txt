@@ -16,18 +16,18 @@ foreach(example one_call streaming)
   add_executable(${example} ${example}.c)
   target_link_libraries(${example} PRIVATE libqres qres_flags)
 endforeach()
-qres_test(example.one_call LABELS example COMMAND one_call)
-qres_test(example.streaming LABELS example COMMAND streaming
+qres_test(example.one_call GROUP main COMMAND one_call)
+qres_test(example.streaming GROUP main COMMAND streaming
           ${scratch}/streaming.qres)
 add_executable(read_column read_column.c)
 target_link_libraries(read_column PRIVATE qres::files qres_flags)
-qres_test(example.read_column LABELS example COMMAND read_column
+qres_test(example.read_column GROUP main COMMAND read_column
           samples/jena.csv "T (degC)" 2016-01-22 2016-01-23)
 set_tests_properties(example.read_column PROPERTIES
   PASS_REGULAR_EXPRESSION "^-7\\.67\n$")
 add_executable(scan_files scan_files.c)
 target_link_libraries(scan_files PRIVATE qres::files qres_flags)
-qres_test(example.scan_files LABELS example COMMAND scan_files
+qres_test(example.scan_files GROUP main COMMAND scan_files
           "samples/j*.csv" "T (degC)" 10)
 set_tests_properties(example.scan_files PROPERTIES
   PASS_REGULAR_EXPRESSION "^449 rows\n$")
@@ -41,7 +41,7 @@ if(TARGET qres_host_library AND TARGET qres)
     target_link_libraries(record PRIVATE qres_host_library qres_flags)
   endif()
   # Two runs of two rows, read while they still wait beside the file.
-  qres_test(example.record LABELS example COMMAND sh -c
+  qres_test(example.record GROUP main COMMAND sh -c
     "rm -f $1 $1-tail && $0 $1 2 && $0 $1 2 && test $($2 cat $1 | wc -l) = 5"
     $<TARGET_FILE:record> ${scratch}/record.qres $<TARGET_FILE:qres>)
 endif()
@@ -49,7 +49,7 @@ endif()
 # An interpreter cannot load a library that is built with a sanitizer.
 find_package(Python3 COMPONENTS Interpreter)
 if(Python3_FOUND AND TARGET qres AND NOT QRES_SANITIZE AND NOT QRES_FUZZ)
-  qres_test(example.read_qres LABELS example COMMAND ${Python3_EXECUTABLE}
+  qres_test(example.read_qres GROUP main COMMAND ${Python3_EXECUTABLE}
             ${CMAKE_CURRENT_SOURCE_DIR}/python/test_read_qres.py
             $<TARGET_FILE:qres> $<TARGET_FILE:libqres_shared>)
 endif()

@@ -9,11 +9,11 @@ if(QRES_REQUIRE_ALL)
   list(APPEND options --require-all)
 endif()
 set(report ${Python3_EXECUTABLE} tools/firmware_report.py ${options})
-qres_test(firmware.uplink LABELS firmware
+qres_test(firmware.uplink GROUP firmware
   COMMAND ${Python3_EXECUTABLE} tools/uplink_footprint.py ${options} check)
 # One CPU for every day; the others take the same code and three times as long.
 foreach(command gate exact check)
-  qres_test(firmware.${command} LABELS firmware slow TIMEOUT 900
+  qres_test(firmware.${command} GROUP firmware
     COMMAND ${report} --cpu Cortex-M3 ${command})
   set_tests_properties(firmware.${command} PROPERTIES
     RESOURCE_LOCK firmware_build)

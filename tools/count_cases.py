@@ -1,81 +1,150 @@
 #!/usr/bin/env python3
 """count_cases.py: counts the cases in the JUnit files that ctest wrote.
 
-Usage: count_cases.py [--require-all] FILE... A case is a TAP row that a test printed, or a
-test that printed none. A case that ran in several builds is one case, failed
-if it failed in any, skipped if it ran in none. Rows that a test announced
-and did not reach failed, and a test that failed without a failed row is a
-failed case of its own. Prints failures, the ten slowest tests and the sum;
-exits 1 if a case failed, if there is none or, with --require-all, if a tool
-was missing: if a case of the platform matrix, of the checks or of the
-dashboard was skipped.
+Usage: count_cases.py [--require-all] FILE... A case is a TAP row that a test
+printed, or a test that printed none. A case that ran in several builds is one
+case, failed if it failed in any, skipped if it ran in none. Rows that a test
+announced and did not reach have failed. A missing file, and a test that failed
+without a failed row, are failed cases of their own. With --require-all, a
+skipped case fails, unless its reason begins with "not applicable".
+
+Prints the ten slowest tests, an excerpt of each failure and the sum. Exits with
+1 if a case failed or none passed.
 """
 
 import re
 import sys
-import xml.etree.ElementTree as xml
+from collections import Counter
+from dataclasses import dataclass
+from pathlib import Path
+from xml.etree import ElementTree
 
 ROW = re.compile(r"^(ok|not ok) (\d+) ?(?:- )?(.*)$", re.MULTILINE)
 PLAN = re.compile(r"^1\.\.(\d+)$", re.MULTILINE)
-TOOLS = ("amalgamation.", "check.", "matrix.", "web.")
-ORDER = ["skipped", "passed", "failed"]
+INAPPLICABLE = "# SKIP not applicable"  # no package would make the case run
+# The outcome of a case in several builds is the last of these.
+OUTCOMES = ("skipped", "not applicable", "passed", "failed")
+EXCERPT_LINES = 24
+EXCERPT_COLUMNS = 160
+EXCERPT_COUNT = 5  # further failed tests get one line each
+SKIPPED_COUNT = 20
 
 
-def rows_of(output):
-    """(name, outcome) of each row; a row announced but missing failed."""
-    rows = []
-    for verdict, number, name in ROW.findall(output):
+@dataclass
+class Test:
+    """One run of a CTest test."""
+
+    directory: Path
+    name: str
+    status: str
+    seconds: float
+    output: str
+
+
+def read_tests(path: Path) -> list[Test]:
+    if not path.is_file():
+        return [Test(path.parent, path.name, "failed", 0,
+                     f"{path} is missing: its tests did not run")]
+    tests = []
+    for test in ElementTree.parse(path).iter("testcase"):
+        status = {"run": "passed", "fail": "failed"}.get(test.get("status", ""),
+                                                         "skipped")
+        output = test.findtext("system-out") or ""
+        # CTest also lists as skipped a test whose program or fixture is missing.
+        skip = test.find("skipped")
+        if skip is not None and not skip.get("message", "").startswith("SKIP_"):
+            status = "failed"
+        elif status == "skipped" and INAPPLICABLE in output:
+            status = "not applicable"
+        tests.append(Test(path.parent, test.get("name", ""), status,
+                          float(test.get("time", 0)), output))
+    return tests
+
+
+def rows_of(output: str) -> list[tuple[str, str]]:
+    """Returns the name and outcome of each TAP row."""
+    rows: list[tuple[str, str]] = []
+    names = set()
+    for verdict, number, text in ROW.findall(output):
+        name, skip, _ = text.partition("# SKIP")
         outcome = "passed" if verdict == "ok" else "failed"
-        if "# SKIP" in name:
-            outcome = "skipped"
-        name = name.replace("# SKIP", "").strip() or f"row {number}"
-        if (name, outcome) in rows:
+        if skip:
+            outcome = "not applicable" if INAPPLICABLE in text else "skipped"
+        name = name.strip() or f"row {number}"
+        if name in names:
             name += f" (row {number})"
+        names.add(name)
         rows.append((name, outcome))
     planned = sum(int(count) for count in PLAN.findall(output))
-    rows += [(f"row {n + 1} was not reached", "failed")
-             for n in range(len(rows), planned)]
-    return rows
+    return rows + [(f"row {n + 1} was not reached", "failed")
+                   for n in range(len(rows), planned)]
 
 
-def cases_of(test):
-    """(name, outcome) of each case of one JUnit test."""
-    status = {"run": "passed", "fail": "failed"}.get(test.get("status"),
-                                                     "skipped")
-    rows = rows_of(test.findtext("system-out") or "")
-    if not rows:
-        return [(test.get("name"), status)]
-    cases = [(f"{test.get('name')}: {name}", outcome)
-             for name, outcome in rows]
-    if status == "failed" and all(o != "failed" for _, o in cases):
-        cases.append((f"{test.get('name')} (as a whole)", "failed"))
+def cases_of(test: Test) -> list[tuple[str, str]]:
+    """Returns the name and outcome of each case."""
+    cases = [(f"{test.name}: {name}", outcome)
+             for name, outcome in rows_of(test.output)]
+    if not cases:
+        return [(test.name, test.status)]
+    if test.status != "passed" and all(o != test.status for _, o in cases):
+        cases.append((f"{test.name} (as a whole)", test.status))
     return cases
 
 
-def main():
-    cases, times = {}, []
-    files = [a for a in sys.argv[1:] if a != "--require-all"]
-    for path in files:
-        build = path.rsplit("/", 2)[-2]
-        for test in xml.parse(path).iter("testcase"):
-            times.append((float(test.get("time")), build, test.get("name")))
-            for name, outcome in cases_of(test):
-                if outcome == "failed":
-                    print(f"failed in {build}: {name}")
-                cases[name] = max(cases.get(name, "skipped"), outcome,
-                                  key=ORDER.index)
-    for name in (name for name in cases if cases[name] == "skipped"):
-        print(f"skipped: {name}")
-    print("ten slowest:")
-    for seconds, build, name in sorted(times, reverse=True)[:10]:
-        print(f"{seconds:8.1f} s  {build}  {name}")
-    count = {outcome: list(cases.values()).count(outcome)
-             for outcome in ORDER}
+def excerpt(output: str) -> list[str]:
+    """Returns the lines around the first failed row, or the last lines."""
+    lines = [line for line in output.splitlines() if not line.startswith("ok ")]
+    first = next((n for n, line in enumerate(lines) if line.startswith("not ok")),
+                 len(lines))
+    start = max(0, min(first - EXCERPT_LINES // 4, len(lines) - EXCERPT_LINES))
+    return [line[:EXCERPT_COLUMNS] for line in lines[start:start + EXCERPT_LINES]]
+
+
+def print_failures(tests: list[Test]) -> None:
+    """Saves the complete output of each failed test beside its JUnit file."""
+    count = 0
+    for test in tests:
+        failed = [name for name, outcome in cases_of(test) if outcome == "failed"]
+        if not failed:
+            continue
+        more = f" and {len(failed) - 1} more" if len(failed) > 1 else ""
+        print(f"failed in {test.directory.name}: {failed[0][:EXCERPT_COLUMNS]}{more}")
+        log = test.directory / "failures" / f"{test.name}.log"
+        log.parent.mkdir(parents=True, exist_ok=True)
+        log.write_text(test.output, encoding="utf-8")
+        count += 1
+        if count <= EXCERPT_COUNT:
+            for line in excerpt(test.output):
+                print(f"  | {line}")
+        print(f"  complete output: {log}")
+
+
+def main() -> int:
+    requires_all = "--require-all" in sys.argv
+    tests = [test for name in sys.argv[1:] if name != "--require-all"
+             for test in read_tests(Path(name))]
+    cases: dict[str, str] = {}
+    for test in tests:
+        for name, outcome in cases_of(test):
+            cases[name] = max(cases.get(name, outcome), outcome, key=OUTCOMES.index)
+
+    print("slowest tests:")
+    for test in sorted(tests, key=lambda test: -test.seconds)[:10]:
+        print(f"{test.seconds:8.0f} s  {test.name} ({test.directory.name})")
+    print_failures(tests)
+    skipped = [name for name, outcome in cases.items() if outcome == "skipped"]
+    for name in skipped[:SKIPPED_COUNT]:
+        print(f"{'required but skipped' if requires_all else 'skipped'}: {name}")
+    if len(skipped) > SKIPPED_COUNT:
+        print(f"and {len(skipped) - SKIPPED_COUNT} more skipped cases")
+
+    count = Counter(cases.values())
+    if requires_all:
+        count["failed"] += count.pop("skipped", 0)
     print(f"cases: {count['passed']} passed, {count['failed']} failed, "
-          f"{count['skipped']} skipped")
-    lacking = len(files) < len(sys.argv) - 1 and any(
-        cases[name] == "skipped" for name in cases if name.startswith(TOOLS))
-    sys.exit(1 if count["failed"] or not count["passed"] or lacking else 0)
+          f"{count['skipped'] + count['not applicable']} skipped")
+    return 1 if count["failed"] or not count["passed"] else 0
 
 
-main()
+if __name__ == "__main__":
+    sys.exit(main())

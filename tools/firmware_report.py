@@ -119,7 +119,7 @@ def board_of(cpu, level, options):
     tool = board.row.missing()
     if tool is not None:
         print(f"firmware_report: {tool} not found; "
-              "run tools/install-packages test")
+              "run tools/install-packages firmware")
         sys.exit(1 if options.require_all else SKIPPED)
     return board
 

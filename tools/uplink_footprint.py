@@ -117,7 +117,8 @@ def main() -> int:
     options = parser.parse_args()
     if missing := [name for target in CPUS.values() for name in target.missing()]:
         print(
-            f"uplink_footprint: {missing[0]} not found; run tools/install-packages test"
+            f"uplink_footprint: {missing[0]} not found; "
+            "run tools/install-packages firmware"
         )
         return 1 if options.require_all else SKIPPED
     footprints = {

@@ -184,11 +184,7 @@ if(TARGET qres_simulator)
 endif()
 
 get_property(wasm_modules GLOBAL PROPERTY wasm_modules)
-set(all)
-if(QRES_TESTS)
-  set(all ALL)
-endif()
-add_custom_target(wasm ${all} DEPENDS ${wasm_modules})
+add_custom_target(wasm DEPENDS ${wasm_modules})
 
 # The npm package, as a folder; and with it the example, ready to be served.
 find_program(NPM npm)

@@ -10,44 +10,44 @@ endif()
 
 set(tools ${PROJECT_SOURCE_DIR}/tools)
 foreach(check layers limits tree links headers sizes contexts)
-  qres_test(check.${check} LABELS check
+  qres_test(check.${check} GROUP lint LABELS check
     COMMAND ${Python3_EXECUTABLE} ${tools}/check_${check}.py)
 endforeach()
-qres_test(check.errors LABELS check
+qres_test(check.errors GROUP lint LABELS check
   COMMAND ${Python3_EXECUTABLE} ${tools}/reference/make_reference.py
           ${PROJECT_BINARY_DIR} --check errors)
 foreach(check float stack)
-  qres_test(check.${check} LABELS check slow
+  qres_test(check.${check} GROUP lint LABELS check
     COMMAND ${Python3_EXECUTABLE} ${tools}/check_${check}.py)
 endforeach()
 foreach(check format packages python shell shifts)
-  qres_test(check.${check} LABELS check COMMAND ${tools}/check_${check}.sh)
+  qres_test(check.${check} GROUP lint LABELS check COMMAND ${tools}/check_${check}.sh)
 endforeach()
-qres_test(check.cppcheck LABELS check slow
+qres_test(check.cppcheck GROUP lint LABELS check
   COMMAND ${tools}/check_cppcheck.sh)
 # One target is for every day; the matrix asks the same of the others.
 file(STRINGS ${tools}/undefined.txt lines REGEX "^[a-z]")
 foreach(line ${lines})
   string(REGEX MATCH "^[^ ]+" target "${line}")
-  set(labels check)
+  set(placement GROUP lint LABELS check)
   if(NOT target STREQUAL x86-64)
-    set(labels long:symbols)
+    set(placement LABELS long:symbols)
   endif()
-  qres_test(check.symbols.${target} LABELS ${labels}
+  qres_test(check.symbols.${target} ${placement}
     COMMAND ${Python3_EXECUTABLE} ${tools}/check_symbols.py
             ${PROJECT_SOURCE_DIR} ${target})
 endforeach()
-qres_test(check.tidy LABELS check slow
+qres_test(check.tidy GROUP lint LABELS check
   COMMAND ${tools}/check_tidy.sh ${PROJECT_BINARY_DIR} quick)
 qres_test(check.analyzer LABELS long:analyzer TIMEOUT 3600
   COMMAND ${tools}/check_tidy.sh ${PROJECT_BINARY_DIR})
-qres_test(check.planted LABELS check slow TIMEOUT 900
+qres_test(check.planted GROUP lint LABELS check
   COMMAND ${Python3_EXECUTABLE}
           ${CMAKE_CURRENT_SOURCE_DIR}/test_planted.py)
 # Both install the same tools.
 set_tests_properties(check.python check.planted PROPERTIES
   RESOURCE_LOCK python_checks)
-qres_test(check.counting LABELS check
+qres_test(check.counting GROUP lint LABELS check
   COMMAND ${Python3_EXECUTABLE}
           ${CMAKE_CURRENT_SOURCE_DIR}/test_counting.py)
 
@@ -55,6 +55,6 @@ qres_test(check.counting LABELS check
 file(GLOB generators RELATIVE ${tools} CONFIGURE_DEPENDS ${tools}/make_*.py)
 foreach(generator ${generators})
   string(REGEX REPLACE "^make_(.*).py$" "check.\\1" name ${generator})
-  qres_test(${name} LABELS check
+  qres_test(${name} GROUP lint LABELS check
     COMMAND ${Python3_EXECUTABLE} ${tools}/${generator} --check)
 endforeach()

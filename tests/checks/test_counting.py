@@ -12,8 +12,9 @@ from pathlib import Path
 TOOL = Path(__file__).resolve().parent.parent.parent / "tools/count_cases.py"
 
 
-def test(name, status, output=""):
-    return (f'<testcase name="{name}" time="1" status="{status}">'
+def test(name, status, output="", reason="SKIP_RETURN_CODE=77"):
+    skipped = f'<skipped message="{reason}"/>' if status == "notrun" else ""
+    return (f'<testcase name="{name}" time="1" status="{status}">{skipped}'
             f"<system-out>{output}</system-out></testcase>")
 
 
@@ -39,18 +40,32 @@ ROWS = [
     ("two rows of one name are two cases",
      [[test("a", "run", "1..2\nok 1 - x\nok 2 - x\n")]], 0, (2, 0, 0)),
     ("nothing ran is a failure", [[]], 1, (0, 0, 0)),
+    ("a missing results file is a failure", [[test("a", "run")], None], 1, (1, 1, 0)),
+    ("a missing program is a failure",
+     [[test("a", "notrun", reason="Unable to find executable"), test("b", "run")]],
+     1, (1, 1, 0)),
+    ("a long failure prints one screen",
+     [[test("a", "fail", "not ok 1 - x\n" + ("# " + "x" * 500 + "\n") * 5000)]],
+     1, (0, 1, 0)),
+    ("many failed rows print one screen",
+     [[test("a", "fail", "1..5000\n")]], 1, (0, 5000, 0)),
 ]
 
 
 STRICT = [
     ("a missing platform is a failure",
-     [[test("matrix.a", "notrun"), test("b", "run")]], 1, (1, 0, 1)),
+     [[test("matrix.a", "notrun"), test("b", "run")]], 1, (1, 1, 0)),
     ("a missing tool is a failure",
-     [[test("check.a", "run", "1..2\nok 1 - x # SKIP\nok 2 - y\n")]],
-     1, (1, 0, 1)),
-    ("another skip is not",
-     [[test("unit.a", "notrun"), test("b", "run")]], 0, (1, 0, 1)),
+     [[test("daemon.a", "run", "1..2\nok 1 - x # SKIP\nok 2 - y\n")]],
+     1, (1, 1, 0)),
+    ("a row that does not apply is not",
+     [[test("a", "run", "1..2\nok 1 - x # SKIP not applicable: root\nok 2 - y\n")]],
+     0, (1, 0, 1)),
+    ("a test that does not apply is not",
+     [[test("a", "notrun", "1..0 # SKIP not applicable: root"), test("b", "run")]],
+     0, (1, 0, 1)),
 ]
+SCREEN_LINES, SCREEN_COLUMNS = 40, 200
 
 
 def run(builds, *options):
@@ -60,10 +75,14 @@ def run(builds, *options):
         for number, tests in enumerate(builds):
             files.append(Path(folder, f"build{number}", "junit.xml"))
             files[-1].parent.mkdir()
-            files[-1].write_text(f"<testsuite>{''.join(tests)}</testsuite>")
+            if tests is not None:
+                files[-1].write_text(f"<testsuite>{''.join(tests)}</testsuite>")
         done = subprocess.run([sys.executable, TOOL, *options, *files],
                               stdout=subprocess.PIPE, text=True)
-    return done.returncode, done.stdout.splitlines()[-1]
+    lines = done.stdout.splitlines()
+    if len(lines) > SCREEN_LINES or max(map(len, lines)) > SCREEN_COLUMNS:
+        return done.returncode, "more than one screen"
+    return done.returncode, lines[-1]
 
 
 def main():

@@ -16,26 +16,26 @@ target_link_options(qres_faulty PRIVATE
   LINKER:--wrap=malloc,--wrap=calloc,--wrap=realloc
   LINKER:--wrap=mkstemp64)
 
-qres_test(cli LABELS cli TIMEOUT 600
+qres_test(cli GROUP main NEEDS qres_faulty
   COMMAND ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/run_cli.py
           $<TARGET_FILE_DIR:qres>)
 
-qres_test(cli.preambles LABELS cli TIMEOUT 600
+qres_test(cli.preambles GROUP main
   COMMAND ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/test_preambles.py
           $<TARGET_FILE_DIR:qres>)
 
-qres_test(cli.nonblocking LABELS cli
+qres_test(cli.nonblocking GROUP main
   COMMAND ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/test_nonblocking.py
           $<TARGET_FILE_DIR:qres>)
 
 # The manual page and the completion come from the table of options.
-qres_test(cli.manual LABELS cli
+qres_test(cli.manual GROUP docs
   COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/check_manual.sh $<TARGET_FILE:qres>)
 
 # The examples and option values in the help work with the real programs.
 # The test is about the texts, which are the same with sanitizers.
 if(NOT QRES_SANITIZE)
-  qres_test(cli.help LABELS cli TIMEOUT 900
+  qres_test(cli.help GROUP docs
     COMMAND ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/test_help.py
             $<TARGET_FILE_DIR:qres>)
 endif()
@@ -43,7 +43,7 @@ endif()
 # Where threads are watched for races, the cases that have some.
 if(QRES_SANITIZE STREQUAL thread)
   foreach(case compress_threads decompress_threads_damaged)
-    qres_test(cli.${case} LABELS cli TIMEOUT 600
+    qres_test(cli.${case} GROUP main
       COMMAND ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/run_cli.py
               $<TARGET_FILE_DIR:qres> ${case})
   endforeach()

@@ -6,15 +6,21 @@ if(NOT Python3_FOUND OR NOT TARGET qres OR CMAKE_CROSSCOMPILING)
   return()
 endif()
 set(here ${CMAKE_CURRENT_SOURCE_DIR})
-qres_test(compat.released LABELS compat COMMAND ${Python3_EXECUTABLE}
+qres_test(compat.released GROUP main COMMAND ${Python3_EXECUTABLE}
   ${here}/test_released.py $<TARGET_FILE:qres>)
 if(TARGET qresd)
   set(cases settings crashed_recorder)
-  if(sodium AND http_server AND TARGET qres-sim)
-    set(cases) # all
+  if(sodium AND http_server AND curl AND TARGET qres-sim)
+    set(cases) # all that need no running swarm
+    qres_test(compat.vector_swarm GROUP extended COMMAND ${Python3_EXECUTABLE}
+      ${here}/test_released_state.py ${PROJECT_BINARY_DIR} vector_average_0_4)
   endif()
-  qres_test(compat.state LABELS compat COMMAND ${Python3_EXECUTABLE}
+  qres_test(compat.state GROUP main COMMAND ${Python3_EXECUTABLE}
     ${here}/test_released_state.py ${PROJECT_BINARY_DIR} ${cases})
+  if(mosquitto)
+    qres_test(compat.mqtt GROUP peers COMMAND ${Python3_EXECUTABLE}
+      ${here}/test_released_mqtt.py ${PROJECT_BINARY_DIR})
+  endif()
 endif()
 if(TARGET qresd AND sodium AND http_server)
   qres_test(long.mixed_recorders LABELS long:mixed-recorders TIMEOUT 3600
@@ -22,7 +28,7 @@ if(TARGET qresd AND sodium AND http_server)
             ${PROJECT_BINARY_DIR})
 endif()
 if(NOT QRES_SANITIZE)
-  qres_test(compat.inventory LABELS compat COMMAND ${Python3_EXECUTABLE}
+  qres_test(compat.inventory GROUP main COMMAND ${Python3_EXECUTABLE}
     ${here}/inventory.py check ${PROJECT_BINARY_DIR})
 endif()
 
@@ -35,6 +41,6 @@ if(NOT QRES_SANITIZE)
   target_link_libraries(mixed_side PRIVATE libqres qres_flags)
   add_executable(mixed_swarm mixed_swarm.c)
   target_link_libraries(mixed_swarm PRIVATE qres_flags ${CMAKE_DL_LIBS})
-  qres_test(compat.mixed_swarm LABELS compat COMMAND ${here}/test_mixed_swarm.sh
+  qres_test(compat.mixed_swarm GROUP extended COMMAND ${here}/test_mixed_swarm.sh
     $<TARGET_FILE:mixed_swarm> $<TARGET_FILE:mixed_side>)
 endif()

@@ -11,8 +11,8 @@ trap 'rm -rf "$work"' EXIT
 if ! git -C "$here/../.." archive -o "$work/tree.tar" "$released:" \
     core include tests/conformance 2>"$work/log"; then
     sed 's/^/# /' "$work/log"
-    echo "1..0 # SKIP no history here: nobody checked that members of the" \
-        "release and of this version form one swarm"
+    echo "1..0 # SKIP not applicable: this copy lacks the history from which" \
+        "the released library is built"
     exit 77
 fi
 tar -xf "$work/tree.tar" -C "$work"

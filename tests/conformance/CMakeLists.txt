@@ -23,7 +23,7 @@ target_compile_definitions(conformance PRIVATE
 if(NOT hosted)
   target_compile_options(conformance PRIVATE -ffreestanding)
 endif()
-qres_test(conformance COMMAND ${matrix} check --
+qres_test(conformance GROUP main COMMAND ${matrix} check --
   ${CMAKE_CROSSCOMPILING_EMULATOR} $<TARGET_FILE:conformance>)
 if(CMAKE_CROSSCOMPILING OR QRES_SANITIZE)
   return()
@@ -35,7 +35,7 @@ if(QRES_REQUIRE_ALL)
 endif()
 # Core as one file is the same core, and quicker to compile.
 set(single ${PROJECT_BINARY_DIR}/amalgamation)
-qres_test(amalgamate COMMAND ${Python3_EXECUTABLE} tools/amalgamate.py
+qres_test(amalgamate GROUP firmware COMMAND ${Python3_EXECUTABLE} tools/amalgamate.py
   ${single})
 set_tests_properties(amalgamate PROPERTIES FIXTURES_SETUP amalgamation)
 
@@ -54,7 +54,7 @@ set_tests_properties(amalgamate PROPERTIES FIXTURES_SETUP amalgamation)
 #   cortex-m4, -m33  armhf, which has their instructions for signals
 set(daily i386-O1 aarch64-O1 armhf-O1 s390x-O1 cortex-m0-Os wasm32-O2)
 function(add_matrix_test name)
-  qres_test(matrix.${name} LABELS matrix COMMAND ${matrix} ${matrix_options}
+  qres_test(matrix.${name} GROUP firmware LABELS matrix COMMAND ${matrix} ${matrix_options}
     ${ARGN})
 endfunction()
 

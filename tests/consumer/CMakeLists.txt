@@ -6,22 +6,22 @@ endif()
 
 # What is installed here, other tests may use: they require `installed`.
 set(installed ${scratch}/installed)
-qres_test(consumer.install LABELS slow
+qres_test(consumer.install GROUP main
   COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/install.sh
           ${CMAKE_COMMAND} ${PROJECT_BINARY_DIR} ${installed})
 set_tests_properties(consumer.install PROPERTIES FIXTURES_SETUP installed)
 
 get_target_property(soversion libqres_shared SOVERSION)
-qres_test(consumer LABELS slow COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/test_consumer.sh
+qres_test(consumer GROUP packages COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/test_consumer.sh
   ${CMAKE_COMMAND} ${installed} ${PROJECT_VERSION} ${soversion})
 set_tests_properties(consumer PROPERTIES FIXTURES_REQUIRED installed)
 
 # The build itself, as others meet it.
-qres_test(consumer.build LABELS slow TIMEOUT 1800 COMMAND
+qres_test(consumer.build GROUP packages COMMAND
   ${CMAKE_CURRENT_SOURCE_DIR}/test_build.sh ${CMAKE_COMMAND}
   ${PROJECT_BINARY_DIR})
 
 # Programs that were built on a released version, built again.
-qres_test(compat.clients LABELS compat
+qres_test(compat.clients GROUP main
   COMMAND ${PROJECT_SOURCE_DIR}/tests/compat/test_clients.sh ${installed})
 set_tests_properties(compat.clients PROPERTIES FIXTURES_REQUIRED installed)

@@ -117,7 +117,7 @@ def require_ipv6():
         with socket.socket(socket.AF_INET6, socket.SOCK_DGRAM) as probe:
             probe.bind(("::1", 0))
     except OSError as error:
-        raise SkipTest(f"no IPv6: {error}") from error
+        raise SkipTest(f"not applicable: no IPv6: {error}") from error
 
 
 def send(number, port, text):

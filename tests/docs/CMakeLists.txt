@@ -4,15 +4,15 @@ if(NOT Python3_FOUND OR NOT TARGET qres OR CMAKE_CROSSCOMPILING
    OR QRES_SANITIZE OR QRES_FUZZ OR CMAKE_C_FLAGS MATCHES --coverage)
   return()
 endif()
-qres_test(docs.shown LABELS docs
+qres_test(docs.shown GROUP docs
   COMMAND ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/test_documents.py
           ${PROJECT_BINARY_DIR})
 foreach(name site lengths)
-  qres_test(docs.${name} LABELS docs
+  qres_test(docs.${name} GROUP docs
     COMMAND ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/test_${name}.py)
 endforeach()
 if(TARGET qresd AND TARGET qres-sim)
-  qres_test(docs.reference LABELS docs
+  qres_test(docs.reference GROUP docs
     COMMAND ${Python3_EXECUTABLE}
             ${PROJECT_SOURCE_DIR}/tools/reference/make_reference.py
             ${PROJECT_BINARY_DIR} --check)

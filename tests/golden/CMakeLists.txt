@@ -6,41 +6,41 @@ if(NOT Python3_FOUND)
 endif()
 
 # Python compares texts: once is enough, as for the checks.
-qres_test(golden.tables LABELS golden check
+qres_test(golden.tables GROUP extended LABELS golden check
   COMMAND ${Python3_EXECUTABLE} tools/make_tables.py --check)
-qres_test(golden.arithmetic LABELS golden check
+qres_test(golden.arithmetic GROUP extended LABELS golden check
   COMMAND ${Python3_EXECUTABLE} spec/reference/arithmetic.py --check)
-qres_test(golden.neuron LABELS golden check
+qres_test(golden.neuron GROUP extended LABELS golden check
   COMMAND ${Python3_EXECUTABLE} spec/reference/neuron.py --check)
-qres_test(golden.regime LABELS golden check
+qres_test(golden.regime GROUP extended LABELS golden check
   COMMAND ${Python3_EXECUTABLE} spec/reference/regime.py --check)
-qres_test(golden.watch LABELS golden check
+qres_test(golden.watch GROUP extended LABELS golden check
   COMMAND ${Python3_EXECUTABLE} spec/reference/watch.py --check)
-qres_test(golden.neighbourhood LABELS golden check
+qres_test(golden.neighbourhood GROUP extended LABELS golden check
   COMMAND ${Python3_EXECUTABLE} spec/reference/neighbourhood.py --check)
-qres_test(golden.still LABELS golden check
+qres_test(golden.still GROUP extended LABELS golden check
   COMMAND ${Python3_EXECUTABLE} spec/reference/still.py --check)
-qres_test(golden.privacy LABELS golden check
+qres_test(golden.privacy GROUP extended LABELS golden check
   COMMAND ${Python3_EXECUTABLE} spec/reference/privacy.py --check)
-qres_test(golden.reputation LABELS golden check
+qres_test(golden.reputation GROUP extended LABELS golden check
   COMMAND ${Python3_EXECUTABLE} spec/reference/reputation.py --check)
-qres_test(golden.proofs LABELS golden check
+qres_test(golden.proofs GROUP extended LABELS golden check
   COMMAND ${Python3_EXECUTABLE} spec/reference/norm_vectors.py --check)
-qres_test(golden.masking LABELS golden check
+qres_test(golden.masking GROUP extended LABELS golden check
   COMMAND ${Python3_EXECUTABLE} spec/reference/masking.py --check)
 qres_test(long.golden.proofs LABELS long:golden TIMEOUT 3600
   COMMAND ${Python3_EXECUTABLE} spec/reference/norm_vectors.py --check --all)
-qres_test(golden.model LABELS golden check
+qres_test(golden.model GROUP extended LABELS golden check
   COMMAND ${Python3_EXECUTABLE} spec/reference/model.py --check)
-qres_test(golden.genes LABELS golden check
+qres_test(golden.genes GROUP extended LABELS golden check
   COMMAND ${Python3_EXECUTABLE} spec/reference/gene.py --check)
-qres_test(golden.swarm LABELS golden check
+qres_test(golden.swarm GROUP extended LABELS golden check
   COMMAND ${Python3_EXECUTABLE} spec/reference/swarm.py --check)
-qres_test(golden.storms LABELS golden check
+qres_test(golden.storms GROUP extended LABELS golden check
   COMMAND ${Python3_EXECUTABLE} spec/reference/swarm.py --storms --check)
-qres_test(golden.vector LABELS golden check
+qres_test(golden.vector GROUP extended LABELS golden check
   COMMAND ${Python3_EXECUTABLE} spec/reference/vector.py --check)
-qres_test(golden.uplink LABELS golden check
+qres_test(golden.uplink GROUP extended LABELS golden check
   COMMAND ${Python3_EXECUTABLE} spec/reference/uplink_vectors.py --check)
 
 # Write pages.txt, files.txt and errors.txt, lanes.txt, curves.txt, swift.txt,
@@ -59,6 +59,6 @@ foreach(maker make_golden make_golden_lanes make_golden_curves make_golden_swift
 endforeach()
 set_target_properties(make_golden_streams PROPERTIES EXCLUDE_FROM_ALL OFF)
 if(NOT CMAKE_CROSSCOMPILING)
-  qres_test(golden.streams LABELS golden
+  qres_test(golden.streams GROUP main LABELS golden
     COMMAND make_golden_streams --check tests/golden/1.0/streams.txt)
 endif()

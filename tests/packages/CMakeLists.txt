@@ -7,7 +7,7 @@ find_package(Python3 COMPONENTS Interpreter)
 if(Python3_FOUND)
   set(library_test ${CMAKE_CURRENT_SOURCE_DIR}/test_uplink_library.py
     ${PROJECT_VERSION} ${CMAKE_COMMAND})
-  qres_test(packages.uplink_library
+  qres_test(packages.uplink_library GROUP packages
     COMMAND ${Python3_EXECUTABLE} ${library_test})
   qres_test(long.uplink_managers LABELS long:packages
     COMMAND ${PROJECT_SOURCE_DIR}/tests/support/in_venv.sh ${Python3_EXECUTABLE}
@@ -18,10 +18,10 @@ endif()
 if(NOT TARGET qresd)
   return()
 endif()
-qres_test(packages.install LABELS slow TIMEOUT 1800 COMMAND
+qres_test(packages.install GROUP packages COMMAND
   ${CMAKE_CURRENT_SOURCE_DIR}/test_packages.sh ${PROJECT_BINARY_DIR})
 if(http_server AND sodium AND Python3_FOUND)
-  qres_test(packages.monitoring LABELS cli COMMAND ${Python3_EXECUTABLE}
+  qres_test(packages.monitoring GROUP packages COMMAND ${Python3_EXECUTABLE}
     ${CMAKE_CURRENT_SOURCE_DIR}/test_monitoring.py ${PROJECT_BINARY_DIR})
 endif()
 qres_test(long.service LABELS long:packages COMMAND

@@ -18,7 +18,7 @@ work=$(mktemp -d)
 trap 'rm -rf "$work"' EXIT
 
 if ! unshare --mount --pid --fork "$layered" "$work" true; then
-    echo "skipped: this user may not mount a layer"
+    echo "1..0 # SKIP not applicable: this user may not mount an overlay"
     exit 77
 fi
 echo 1..10

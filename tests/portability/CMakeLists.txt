@@ -9,7 +9,7 @@ target_include_directories(test_full_sync PRIVATE ${host_directory_io})
 target_compile_definitions(test_full_sync PRIVATE _POSIX_C_SOURCE=200809L
   F_FULLFSYNC=51)
 target_link_libraries(test_full_sync PRIVATE qres_flags)
-qres_test(portability.full_sync COMMAND test_full_sync)
+qres_test(portability.full_sync GROUP main COMMAND test_full_sync)
 
 find_package(Python3 COMPONENTS Interpreter)
 if(NOT Python3_FOUND OR QRES_SANITIZE OR CMAKE_C_FLAGS MATCHES --coverage)

@@ -24,7 +24,7 @@ target_compile_definitions(mutate PRIVATE _POSIX_C_SOURCE=200809L
   _FILE_OFFSET_BITS=64 ${slow_build})
 target_link_libraries(mutate PRIVATE qres_host_library qres_flags)
 foreach(way decoder restore)
-  qres_test(property.mutate.${way} LABELS property TIMEOUT 600
+  qres_test(property.mutate.${way} GROUP extended
     COMMAND mutate ${way} 6000)
   qres_test(long.mutate.${way} LABELS long:mutate TIMEOUT 7200
     COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/run_mutate.sh $<TARGET_FILE:mutate>
@@ -34,19 +34,19 @@ endforeach()
 add_executable(expansion expansion.c)
 target_compile_definitions(expansion PRIVATE ${slow_build})
 target_link_libraries(expansion PRIVATE libqres qres_flags)
-qres_test(property.expansion LABELS property COMMAND expansion)
+qres_test(property.expansion GROUP extended COMMAND expansion)
 
 add_executable(link_loss link_loss.c)
 target_link_libraries(link_loss PRIVATE libqres qres_flags)
-qres_test(property.link_loss LABELS property COMMAND link_loss 300)
+qres_test(property.link_loss GROUP extended COMMAND link_loss 300)
 
 add_executable(power_cut power_cut.c)
 target_link_libraries(power_cut PRIVATE libqres qres_flags)
-qres_test(property.power_cut LABELS property COMMAND power_cut 10000)
+qres_test(property.power_cut GROUP extended COMMAND power_cut 10000)
 
 add_executable(stream_faults stream_faults.c)
 target_link_libraries(stream_faults PRIVATE libqres qres_flags)
-qres_test(property.stream_faults LABELS property
+qres_test(property.stream_faults GROUP extended
   COMMAND stream_faults 50000)
 qres_test(long.stream_faults LABELS long:stream_faults TIMEOUT 3600
   COMMAND stream_faults 1000000)
@@ -54,54 +54,54 @@ qres_test(long.stream_faults LABELS long:stream_faults TIMEOUT 3600
 add_executable(lattices lattices.c)
 target_link_libraries(lattices PRIVATE libqres qres_flags m)
 target_include_directories(lattices PRIVATE ${PROJECT_SOURCE_DIR}/tests/support)
-qres_test(property.lattices LABELS property COMMAND lattices)
+qres_test(property.lattices GROUP extended COMMAND lattices)
 
 add_executable(readings readings.c)
 target_link_libraries(readings PRIVATE libqres qres_flags m)
 target_include_directories(readings PRIVATE
   ${PROJECT_SOURCE_DIR}/tests/support)
-qres_test(property.readings LABELS property COMMAND readings)
+qres_test(property.readings GROUP extended COMMAND readings)
 
 add_executable(related related.c)
 target_link_libraries(related PRIVATE libqres qres_flags m)
 target_include_directories(related PRIVATE ${PROJECT_SOURCE_DIR}/tests/support)
-qres_test(property.related LABELS property COMMAND related ${relations})
+qres_test(property.related GROUP extended COMMAND related ${relations})
 qres_test(long.related LABELS long:related TIMEOUT 7200 COMMAND related 100000)
 
 add_executable(programs programs.c)
 target_link_libraries(programs PRIVATE libqres qres_flags)
 target_include_directories(programs PRIVATE
   ${PROJECT_SOURCE_DIR}/tests/support)
-qres_test(property.programs LABELS property COMMAND programs ${programs})
+qres_test(property.programs GROUP extended COMMAND programs ${programs})
 qres_test(long.programs LABELS long:programs TIMEOUT 7200
   COMMAND programs 3000000)
 
 add_executable(evolution evolution.c)
 target_link_libraries(evolution PRIVATE libqres qres_flags)
-qres_test(property.evolution LABELS property TIMEOUT 600
+qres_test(property.evolution GROUP extended
   COMMAND evolution ${evolutions})
 qres_test(long.evolution LABELS long:evolution TIMEOUT 7200
   COMMAND evolution 1000)
 
 add_executable(dreams dreams.c)
 target_link_libraries(dreams PRIVATE libqres qres_flags)
-qres_test(property.dreams LABELS property TIMEOUT 600 COMMAND dreams ${dreams})
+qres_test(property.dreams GROUP extended COMMAND dreams ${dreams})
 
 add_executable(minds minds.c)
 target_link_libraries(minds PRIVATE libqres qres_flags)
-qres_test(property.minds LABELS property TIMEOUT 600 COMMAND minds ${minds})
+qres_test(property.minds GROUP extended COMMAND minds ${minds})
 qres_test(long.minds LABELS long:minds TIMEOUT 7200 COMMAND minds 300)
 
 add_executable(reputations reputations.c)
 target_link_libraries(reputations PRIVATE libqres qres_flags)
-qres_test(property.reputations LABELS property TIMEOUT 600
+qres_test(property.reputations GROUP extended
   COMMAND reputations ${reputations})
 qres_test(long.reputations LABELS long:reputations TIMEOUT 7200
   COMMAND reputations 5000)
 
 add_executable(robust_training robust_training.c)
 target_link_libraries(robust_training PRIVATE libqres qres_flags m)
-qres_test(property.robust_training LABELS property COMMAND robust_training)
+qres_test(property.robust_training GROUP extended COMMAND robust_training)
 
 # Masked rounds and norm proofs in which somebody changes something.
 foreach(row "masking masked_lies" "proof changed_proofs")
@@ -113,7 +113,7 @@ foreach(row "masking masked_lies" "proof changed_proofs")
     target_compile_definitions(${name} PRIVATE QRES_CHECKED)
     target_include_directories(${name} PRIVATE ../fuzz ../unit)
     target_link_libraries(${name} PRIVATE qres_host_${room} qres_flags)
-    qres_test(property.${name} LABELS property COMMAND ${name} ${changes})
+    qres_test(property.${name} GROUP extended COMMAND ${name} ${changes})
     qres_test(long.${name} LABELS long:${name} TIMEOUT 14400
       COMMAND ${name} 1000000)
   endif()
@@ -123,7 +123,7 @@ endforeach()
 if(TARGET qres_host_proof)
   add_executable(honest_proofs honest_proofs.c)
   target_link_libraries(honest_proofs PRIVATE qres_host_proof qres_flags)
-  qres_test(property.honest_proofs LABELS property COMMAND honest_proofs 16)
+  qres_test(property.honest_proofs GROUP extended COMMAND honest_proofs 16)
   qres_test(long.honest_proofs LABELS long:honest_proofs TIMEOUT 14400
     COMMAND honest_proofs 10000)
 endif()
@@ -162,7 +162,7 @@ if(TARGET qres_host_masking AND VALGRIND_INCLUDE_DIR AND VALGRIND
           commitment_make mask_row_open)
     target_link_options(masked_secrets PRIVATE LINKER:--wrap=${name})
   endforeach()
-  qres_test(property.masked_secrets LABELS property
+  qres_test(property.masked_secrets GROUP extended
     COMMAND ${VALGRIND} -q --error-exitcode=1
             --suppressions=tests/property/masked_secrets.supp
             $<TARGET_FILE:masked_secrets>)
@@ -173,7 +173,7 @@ add_executable(process_state process_state.c)
 target_compile_definitions(process_state PRIVATE _POSIX_C_SOURCE=200809L)
 target_link_libraries(process_state PRIVATE qres_host_watch qres_flags)
 target_link_options(process_state PRIVATE LINKER:--wrap=umask)
-qres_test(property.process_state LABELS property
+qres_test(property.process_state GROUP extended
   COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/with_locales.sh
           $<TARGET_FILE:process_state>)
 
@@ -191,7 +191,7 @@ if(TARGET qres_host_proof AND CMOCKA_LIBRARY AND NOT slow_build)
   set(proof_faults ${Python3_EXECUTABLE}
       ${CMAKE_CURRENT_SOURCE_DIR}/test_proof_faults.py ${CMAKE_C_COMPILER}
       $<TARGET_FILE:libqres> ${SODIUM_LIBRARY} ${CMOCKA_LIBRARY})
-  qres_test(property.proof_faults LABELS property COMMAND ${proof_faults})
+  qres_test(property.proof_faults GROUP extended COMMAND ${proof_faults})
   qres_test(long.proof_faults LABELS long:proof_faults TIMEOUT 3600
     COMMAND ${proof_faults} all)
 endif()
@@ -204,7 +204,7 @@ foreach(row "files 200 4000" "bombs 1 1" "kill 20 200" "stream 20 300")
   list(GET row 0 mode)
   list(GET row 1 count)
   list(GET row 2 long_count)
-  qres_test(property.command.${mode} LABELS property TIMEOUT 600
+  qres_test(property.command.${mode} GROUP extended
     COMMAND ${hostile} ${mode} ${count})
   if(NOT mode STREQUAL bombs)
     qres_test(long.command.${mode} LABELS long:command TIMEOUT 7200
@@ -220,7 +220,7 @@ if(slow_build)
 else()
   set(random_count 1000) # long.tables tries 100,000
 endif()
-qres_test(property.tables LABELS property TIMEOUT 1200
+qres_test(property.tables GROUP extended
   COMMAND ${random_tables} ${random_count})
 qres_test(long.tables LABELS long:tables TIMEOUT 14400
   COMMAND ${random_tables} 100000 --seed 2 --jobs 2)
@@ -231,9 +231,9 @@ target_link_libraries(library_client PRIVATE qres_host_library qres_flags)
 set(boundaries ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/boundaries.py
     $<TARGET_FILE:qres> $<TARGET_FILE:library_client>)
 if(slow_build)
-  qres_test(property.boundaries LABELS property COMMAND ${boundaries} 1 1)
+  qres_test(property.boundaries GROUP extended COMMAND ${boundaries} 1 1)
 else()
-  qres_test(property.boundaries LABELS property COMMAND ${boundaries} 2)
+  qres_test(property.boundaries GROUP extended COMMAND ${boundaries} 2)
 endif()
 qres_test(long.boundaries LABELS long:boundaries TIMEOUT 7200
   COMMAND ${boundaries} 300 2)
@@ -243,19 +243,19 @@ add_executable(table_client table_client.c)
 target_link_libraries(table_client PRIVATE qres_host_library qres_flags)
 set(same_table ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/same_table.py
     $<TARGET_FILE:qres> $<TARGET_FILE:table_client>)
-qres_test(property.same_table LABELS property TIMEOUT 600 COMMAND ${same_table})
+qres_test(property.same_table GROUP extended COMMAND ${same_table})
 if(TARGET qresd)
-  qres_test(property.same_table.recorder LABELS property TIMEOUT 600
+  qres_test(property.same_table.recorder GROUP extended
     COMMAND ${same_table} $<TARGET_FILE:qresd>)
 endif()
-qres_test(property.array_layouts LABELS property TIMEOUT 600
+qres_test(property.array_layouts GROUP extended
   COMMAND ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/array_layouts.py
           $<TARGET_FILE:qres>)
 
 # Error bounds, as a user checks them.
 set(error_bounds ${Python3_EXECUTABLE}
     ${CMAKE_CURRENT_SOURCE_DIR}/error_bounds.py $<TARGET_FILE:qres>)
-qres_test(property.error_bounds LABELS property COMMAND ${error_bounds} 1)
+qres_test(property.error_bounds GROUP extended COMMAND ${error_bounds} 1)
 qres_test(long.error_bounds LABELS long:error_bounds TIMEOUT 7200
   COMMAND ${error_bounds} 500 1)
 
@@ -268,7 +268,7 @@ set(failing_writes ${Python3_EXECUTABLE}
 if(slow_build)
   set(failing_calls some)
 endif()
-qres_test(property.failing_writes LABELS property
+qres_test(property.failing_writes GROUP extended
   COMMAND ${failing_writes} ${failing_calls})
 qres_test(long.failing_writes LABELS long:failing_writes TIMEOUT 7200
   COMMAND ${failing_writes} all)
@@ -276,7 +276,7 @@ qres_test(long.failing_writes LABELS long:failing_writes TIMEOUT 7200
 # Tables with like columns: each cell stays below its name.
 set(random_joins ${Python3_EXECUTABLE}
     ${CMAKE_CURRENT_SOURCE_DIR}/random_joins.py $<TARGET_FILE:qres>)
-qres_test(property.joins LABELS property TIMEOUT 600
+qres_test(property.joins GROUP extended
   COMMAND ${random_joins} 100)
 qres_test(long.joins LABELS long:joins TIMEOUT 7200
   COMMAND ${random_joins} 20000 --first 1000)
@@ -284,13 +284,13 @@ qres_test(long.joins LABELS long:joins TIMEOUT 7200
 # Rows by time, against what Python makes of the times.
 set(time_selection ${Python3_EXECUTABLE}
     ${CMAKE_CURRENT_SOURCE_DIR}/time_selection.py $<TARGET_FILE:qres>)
-qres_test(property.times LABELS property TIMEOUT 600
+qres_test(property.times GROUP extended
   COMMAND ${time_selection} 40)
 qres_test(long.times LABELS long:times TIMEOUT 7200
   COMMAND ${time_selection} 5000 100)
 
 # Transformed pages, on tables with each kind of structure.
-qres_test(property.structured LABELS property TIMEOUT 600
+qres_test(property.structured GROUP extended
   COMMAND ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/structured_tables.py
           $<TARGET_FILE:qres>)
 
@@ -303,7 +303,7 @@ set(recorded_schemas ${Python3_EXECUTABLE}
     ${CMAKE_CURRENT_SOURCE_DIR}/recorded_schemas.py
     $<TARGET_FILE:record_client>)
 set_seeds(schemas 100)
-qres_test(property.schemas LABELS property TIMEOUT 600
+qres_test(property.schemas GROUP extended
   COMMAND ${recorded_schemas} ${schemas} tests/fuzz/corpus/csv
           tests/fuzz/corpus/rewrite)
 qres_test(long.schemas LABELS long:schemas TIMEOUT 7200
@@ -315,7 +315,7 @@ target_link_libraries(rows PRIVATE qres_flags)
 set(long_stream ${Python3_EXECUTABLE}
     ${CMAKE_CURRENT_SOURCE_DIR}/long_stream.py $<TARGET_FILE:qres>
     $<TARGET_FILE:rows>)
-qres_test(property.long_stream LABELS property TIMEOUT 600
+qres_test(property.long_stream GROUP extended
   COMMAND ${long_stream} 24)
 qres_test(long.stream LABELS long:stream TIMEOUT 14400
   COMMAND ${long_stream} 10000 --results bench/results/stream.md)
@@ -324,17 +324,17 @@ add_executable(privacy_audit privacy_audit.c)
 target_link_libraries(privacy_audit PRIVATE qres_host_privacy qres_flags m)
 target_include_directories(privacy_audit PRIVATE
   ${PROJECT_SOURCE_DIR}/tests/support)
-qres_test(property.privacy_audit LABELS property COMMAND privacy_audit 4000)
-qres_test(property.shared_noise_audit LABELS property
+qres_test(property.privacy_audit GROUP extended COMMAND privacy_audit 4000)
+qres_test(property.shared_noise_audit GROUP extended
   COMMAND privacy_audit 4000 shared)
-qres_test(property.shared_noise_audit_halved LABELS property
+qres_test(property.shared_noise_audit_halved GROUP extended
   COMMAND privacy_audit 4000 shared-halved)
 qres_test(long.privacy_audit LABELS long:privacy_audit TIMEOUT 3600
   COMMAND privacy_audit 100000)
 
 add_executable(zone_offsets zone_offsets.c)
 target_link_libraries(zone_offsets PRIVATE qres_host_message qres_flags)
-qres_test(property.time_zones LABELS property COMMAND ${Python3_EXECUTABLE}
+qres_test(property.time_zones GROUP extended COMMAND ${Python3_EXECUTABLE}
   ${CMAKE_CURRENT_SOURCE_DIR}/time_zones.py $<TARGET_FILE:zone_offsets>)
 qres_test(long.time_zones LABELS long:time_zones COMMAND ${Python3_EXECUTABLE}
   ${CMAKE_CURRENT_SOURCE_DIR}/time_zones.py $<TARGET_FILE:zone_offsets> all)

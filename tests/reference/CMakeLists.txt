@@ -5,34 +5,34 @@ if(NOT Python3_FOUND)
   return()
 endif()
 
-qres_test(reference.golden LABELS reference check
+qres_test(reference.golden GROUP extended LABELS check
   COMMAND ${Python3_EXECUTABLE} tests/reference/reference_golden.py)
 if(TARGET qres AND NOT CMAKE_CROSSCOMPILING AND NOT QRES_SANITIZE)
-  qres_test(reference.differential LABELS reference slow
+  qres_test(reference.differential GROUP extended
     COMMAND ${Python3_EXECUTABLE} tests/reference/reference_differential.py
             $<TARGET_FILE:qres>)
-  qres_test(reference.packets LABELS reference
+  qres_test(reference.packets GROUP extended
     COMMAND ${Python3_EXECUTABLE} tests/reference/reference_packets.py
             $<TARGET_FILE:qres>)
-  qres_test(reference.typed LABELS reference
+  qres_test(reference.typed GROUP extended
     COMMAND ${Python3_EXECUTABLE} tests/reference/reference_typed.py
             $<TARGET_FILE:qres>)
-  qres_test(reference.layers LABELS reference
+  qres_test(reference.layers GROUP extended
     COMMAND ${Python3_EXECUTABLE} tests/reference/reference_layers.py
             $<TARGET_FILE:qres>)
-  qres_test(reference.patterns LABELS reference
+  qres_test(reference.patterns GROUP extended
     COMMAND ${Python3_EXECUTABLE} tests/reference/reference_patterns.py
             $<TARGET_FILE:qres>)
-  qres_test(reference.transforms LABELS reference
+  qres_test(reference.transforms GROUP extended
     COMMAND ${Python3_EXECUTABLE} -B tests/reference/reference_transforms.py
             $<TARGET_FILE:qres>)
-  qres_test(reference.json LABELS reference
+  qres_test(reference.json GROUP extended
     COMMAND ${Python3_EXECUTABLE} tests/reference/reference_json.py
             $<TARGET_FILE:qres>)
-  qres_test(reference.layouts LABELS reference
+  qres_test(reference.layouts GROUP extended
     COMMAND ${Python3_EXECUTABLE} tests/reference/reference_layouts.py
             $<TARGET_FILE:qres>)
-  qres_test(reference.formatter LABELS reference
+  qres_test(reference.formatter GROUP peers
     COMMAND ${PROJECT_SOURCE_DIR}/tests/support/in_venv.sh
             ${Python3_EXECUTABLE} ${PROJECT_BINARY_DIR}/quickjs
             tests/reference/formatter_engines.txt
@@ -42,15 +42,15 @@ if(TARGET qres AND NOT CMAKE_CROSSCOMPILING AND NOT QRES_SANITIZE)
   if(TARGET qresd)
     set(recorder $<TARGET_FILE:qresd>)
   endif()
-  qres_test(reference.series LABELS reference
+  qres_test(reference.series GROUP extended
     COMMAND ${Python3_EXECUTABLE} tests/reference/reference_series.py
             $<TARGET_FILE:qres> ${recorder})
-  qres_test(reference.trees LABELS reference
+  qres_test(reference.trees GROUP extended
     COMMAND ${Python3_EXECUTABLE} -B tests/reference/reference_trees.py
             ${CMAKE_C_COMPILER} $<TARGET_FILE:libqres>)
   set(faults ${Python3_EXECUTABLE} tests/reference/reference_faults.py
       $<TARGET_FILE:qres> ${CMAKE_C_COMPILER} $<TARGET_FILE:libqres>)
-  qres_test(reference.faults LABELS reference COMMAND ${faults})
+  qres_test(reference.faults GROUP extended COMMAND ${faults})
   # They tell of the tests alone, not of core.
   qres_test(long.reference.faults TIMEOUT 3600 LABELS long:reference
     COMMAND ${faults} planted)
@@ -62,7 +62,7 @@ if(TARGET qres_host_frames AND NOT CMAKE_CROSSCOMPILING)
     qres_flags)
   set(uplink ${Python3_EXECUTABLE} tests/reference/reference_uplink.py
       $<TARGET_FILE:reference_uplink_driver>)
-  qres_test(reference.uplink LABELS reference COMMAND ${uplink} 25)
+  qres_test(reference.uplink GROUP extended COMMAND ${uplink} 25)
   qres_test(long.reference.uplink TIMEOUT 3600 LABELS long:reference
     COMMAND ${uplink} 1000)
 endif()
@@ -70,7 +70,7 @@ endif()
 # An interpreter cannot load a library that is built with a sanitizer.
 if(TARGET libqres_shared AND NOT CMAKE_CROSSCOMPILING AND NOT QRES_SANITIZE
    AND NOT QRES_FUZZ)
-  qres_test(reference.anomaly LABELS reference
+  qres_test(reference.anomaly GROUP extended
     COMMAND ${Python3_EXECUTABLE} tests/reference/reference_anomaly.py
             $<TARGET_FILE:libqres_shared>)
 endif()

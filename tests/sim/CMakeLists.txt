@@ -13,7 +13,7 @@ function(sim_test name)
     _POSIX_C_SOURCE=200809L)
   target_link_libraries(test_${name} PRIVATE qres_simulator ${CMOCKA_LIBRARY}
     Threads::Threads qres_flags)
-  qres_test(sim.${name} LABELS sim COMMAND test_${name})
+  qres_test(sim.${name} GROUP main COMMAND test_${name})
 endfunction()
 
 sim_test(world flood.c)
@@ -29,7 +29,7 @@ add_executable(digest_run digest_run.c)
 target_compile_definitions(digest_run PRIVATE QRES_CHECKED)
 target_link_libraries(digest_run PRIVATE qres_simulator qres_flags)
 if(Python3_FOUND AND NOT CMAKE_CROSSCOMPILING AND NOT QRES_SANITIZE)
-  qres_test(matrix.sim LABELS matrix COMMAND ${Python3_EXECUTABLE}
+  qres_test(matrix.sim GROUP firmware LABELS matrix COMMAND ${Python3_EXECUTABLE}
     tests/sim/test_platforms.py $<TARGET_FILE:digest_run>
     x86-64-clang-O0 s390x-O1)
 endif()
@@ -40,7 +40,7 @@ target_compile_definitions(board_member PRIVATE _POSIX_C_SOURCE=200809L)
 target_include_directories(board_member PRIVATE ${PROJECT_SOURCE_DIR}/firmware)
 target_link_libraries(board_member PRIVATE libqres qres_flags)
 if(Python3_FOUND AND NOT CMAKE_CROSSCOMPILING AND NOT QRES_SANITIZE)
-  qres_test(sim.board LABELS sim COMMAND ${Python3_EXECUTABLE}
+  qres_test(sim.board GROUP firmware COMMAND ${Python3_EXECUTABLE}
     tests/sim/test_board.py $<TARGET_FILE:board_member>)
 endif()
 
@@ -49,9 +49,9 @@ if(TARGET qres-sim AND NOT CMAKE_CROSSCOMPILING)
   if(QRES_SANITIZE)
     set(runs small)
   endif()
-  qres_test(sim.short_runs LABELS sim COMMAND
+  qres_test(sim.short_runs GROUP extended COMMAND
     ${CMAKE_CURRENT_SOURCE_DIR}/short_runs.sh $<TARGET_FILE:qres-sim> ${runs})
-  qres_test(sim.sim_manual LABELS sim COMMAND
+  qres_test(sim.sim_manual GROUP docs COMMAND
     ${CMAKE_CURRENT_SOURCE_DIR}/sim_manual.sh $<TARGET_FILE:qres-sim>)
   qres_test(long.soak LABELS long:soak TIMEOUT 7200
     COMMAND qres-sim soak --minutes 60)

@@ -9,10 +9,10 @@ if(QRES_REQUIRE_ALL)
 endif()
 
 # These compile the header themselves, so one build is enough.
-qres_test(uplink.warnings LABELS check
+qres_test(uplink.warnings GROUP firmware LABELS check
   COMMAND ${Python3_EXECUTABLE} tests/uplink/test_uplink_warnings.py ${required})
 if(TARGET reference_uplink_driver)
-  qres_test(uplink.golden LABELS golden check
+  qres_test(uplink.golden GROUP firmware LABELS golden check
     COMMAND ${Python3_EXECUTABLE} tests/uplink/test_uplink_golden.py
             $<TARGET_FILE:reference_uplink_driver> ${required})
 endif()

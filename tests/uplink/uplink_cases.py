@@ -12,7 +12,7 @@ DEVICE = Path(__file__).resolve().parent / "scripted_sensor.c"
 def require(*targets):
     """Skips the test if a tool is missing, or fails it with --require-all."""
     if missing := [name for target in targets for name in target.missing()]:
-        print(f"{missing[0]} not found; run tools/install-packages test")
+        print(f"{missing[0]} not found; run tools/install-packages firmware")
         sys.exit(1 if "--require-all" in sys.argv else 77)
 
 

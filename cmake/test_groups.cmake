@@ -1,0 +1,91 @@
+# cmake/test_groups.cmake: registers CTest tests, each in one group of ./check.
+#
+# A test prints the rows that can fail alone as TAP lines ("ok 3 - name",
+# "not ok 4 - name"), or none if it is one case; tools/count_cases.py counts
+# them. Tests run in the root of the tree and write below $TMPDIR only.
+
+# The target group.NAME builds what the tests with the label group:NAME need.
+set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS
+             tools/test_groups.txt)
+file(STRINGS tools/test_groups.txt test_groups REGEX "^[a-z]")
+list(TRANSFORM test_groups REPLACE " .*" "")
+list(REMOVE_ITEM test_groups sanitize) # reruns the tests of other groups
+foreach(group ${test_groups})
+  add_custom_target(group.${group})
+  foreach(product libqres libqres_shared ${files_libraries} qres qresd qres-sim
+          qres_duckdb qres_documents)
+    if(TARGET ${product} AND NOT group MATCHES "^(lint|models)$")
+      add_dependencies(group.${group} ${product})
+    endif()
+  endforeach()
+endforeach()
+
+# Debian's packages provide NumPy and venv only to Debian's interpreter, which
+# need not be the first on PATH.
+if(EXISTS /etc/debian_version AND EXISTS /usr/bin/python3)
+  set(Python3_EXECUTABLE /usr/bin/python3 CACHE FILEPATH "Python of the tests")
+endif()
+find_package(Python3 COMPONENTS Interpreter)
+set(test_programs ${PROJECT_BINARY_DIR}/test-programs)
+set(scratch ${PROJECT_BINARY_DIR}/scratch)
+file(MAKE_DIRECTORY ${scratch} ${test_programs})
+if(Python3_FOUND) # for scripts that start with `env python3`
+  file(CREATE_LINK ${Python3_EXECUTABLE} ${test_programs}/python3 SYMBOLIC)
+endif()
+
+# No result may depend on the caller's locale, time zone, proxy or settings.
+set(test_environment CMOCKA_MESSAGE_OUTPUT=TAP TMPDIR=${scratch}
+    QRES_BUILD=${PROJECT_BINARY_DIR} UBSAN_OPTIONS=print_stacktrace=1
+    LANG=C.UTF-8 TZ=UTC PYTHONDONTWRITEBYTECODE=1 PYTHONUNBUFFERED=1)
+set(test_environment_changes LANGUAGE LC_ALL LC_COLLATE LC_CTYPE LC_MESSAGES
+    LC_NUMERIC LC_TIME QRES_CLOCK QRES_STATE)
+list(TRANSFORM test_environment_changes APPEND =unset:)
+list(APPEND test_environment_changes PATH=path_list_prepend:${test_programs}
+     no_proxy=set:localhost,127.0.0.1,::1)
+
+# The limit only catches hangs: it is over ten times the slowest test's duration.
+set(test_timeout_s 3600)
+
+# qres_test(name GROUP group [LABELS label...] [NEEDS target...] [COST seconds]
+#           [TIMEOUT seconds] COMMAND program [arg...])
+#
+# A test with a label long:NAME has no group. The group builds the targets that
+# COMMAND names, and those in NEEDS. Tests with the highest COST start first, so
+# that all processors stay busy to the end.
+function(qres_test name)
+  cmake_parse_arguments(test "" "GROUP;COST;TIMEOUT" "LABELS;NEEDS;COMMAND"
+                        ${ARGN})
+  if(test_LABELS MATCHES "(^|;)long:")
+    if(test_GROUP)
+      message(FATAL_ERROR "test ${name} has both a GROUP and a long: label")
+    endif()
+  elseif(test_GROUP IN_LIST test_groups)
+    list(APPEND test_LABELS group:${test_GROUP})
+    string(REGEX MATCHALL "TARGET_FILE:[^>]+" named "${test_COMMAND}")
+    list(TRANSFORM named REPLACE "^TARGET_FILE:" "")
+    list(GET test_COMMAND 0 program)
+    if(TARGET ${program})
+      list(APPEND named ${program})
+    endif()
+    foreach(target ${named} ${test_NEEDS})
+      add_dependencies(group.${test_GROUP} ${target})
+    endforeach()
+  else()
+    list(JOIN test_groups ", " known)
+    message(FATAL_ERROR "test ${name} has GROUP '${test_GROUP}'; expected one "
+                        "of ${known}, or a label long:NAME")
+  endif()
+  if(NOT test_TIMEOUT)
+    set(test_TIMEOUT ${test_timeout_s})
+  endif()
+  add_test(NAME ${name} COMMAND ${test_COMMAND}
+           WORKING_DIRECTORY ${PROJECT_SOURCE_DIR})
+  set_tests_properties(${name} PROPERTIES
+    ENVIRONMENT "${test_environment}"
+    ENVIRONMENT_MODIFICATION "${test_environment_changes}"
+    TIMEOUT ${test_TIMEOUT} LABELS "${test_LABELS}" SKIP_RETURN_CODE 77)
+  if(test_COST)
+    set_tests_properties(${name} PROPERTIES COST ${test_COST})
+  endif()
+  set_property(GLOBAL APPEND PROPERTY qres_tests ${name})
+endfunction()
