@@ -163,16 +163,10 @@ if(TARGET qres_host_monitor)
   target_link_libraries(qres_host_monitor PUBLIC ${CMAKE_DL_LIBS})
 endif()
 
-# The script that `qres uplink formatter` prints, as a string in C.
-set(script host/protocol/frames/uplink_formatter.js)
-set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS ${script})
-file(READ ${script} script HEX)
-string(REGEX REPLACE "(..)" "0x\\1,\n" script "${script}")
-file(CONFIGURE OUTPUT generated/uplink_formatter_script.c @ONLY CONTENT
-  "extern const char uplink_formatter_script[];
-const char uplink_formatter_script[] = {\n${script}0};\n")
-target_sources(qres_host_frames PRIVATE
-  ${PROJECT_BINARY_DIR}/generated/uplink_formatter_script.c)
+# The script that `qres uplink formatter` prints.
+include(${CMAKE_CURRENT_LIST_DIR}/embed_file.cmake)
+qres_embed_file(qres_host_frames uplink_formatter_script
+                host/protocol/frames/uplink_formatter.js)
 
 if(sodium)
   target_compile_definitions(qres_host_crypto PUBLIC QRES_HAVE_SODIUM=1)

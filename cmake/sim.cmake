@@ -29,26 +29,14 @@ const struct sim_shelf_entry sim_shelf[] = {
 const size_t sim_shelf_count = sizeof sim_shelf / sizeof sim_shelf[0] - 1;
 ")
 
-foreach(sample jena stations)
-  file(READ samples/${sample}.csv bytes HEX)
-  string(REGEX REPLACE "(..)" "0x\\1," bytes "${bytes}")
-  string(REGEX REPLACE "(0x0a,)" "\\1\n" bytes "${bytes}")
-  file(CONFIGURE OUTPUT generated/${sample}.c @ONLY CONTENT
-    "#include \"shelf.h\"
-
-const char sim_@sample@[] = {
-@bytes@0};
-")
-endforeach()
-
 file(GLOB sim_sources CONFIGURE_DEPENDS sim/*.c)
 if(NOT TARGET qres_host_masking)
   list(FILTER sim_sources EXCLUDE REGEX "/(ghost|proving)[^/]*$")
 endif()
 add_library(qres_simulator STATIC ${sim_sources}
-  ${PROJECT_BINARY_DIR}/generated/shelf.c
-  ${PROJECT_BINARY_DIR}/generated/jena.c
-  ${PROJECT_BINARY_DIR}/generated/stations.c)
+  ${PROJECT_BINARY_DIR}/generated/shelf.c)
+qres_embed_file(qres_simulator sim_jena samples/jena.csv)
+qres_embed_file(qres_simulator sim_stations samples/stations.csv)
 target_include_directories(qres_simulator PUBLIC sim
   PRIVATE ${INIH_INCLUDE_DIR})
 target_compile_definitions(qres_simulator PRIVATE
