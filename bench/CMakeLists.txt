@@ -155,7 +155,8 @@ if(TARGET qres_host_gene AND NOT CMAKE_CROSSCOMPILING)
   add_executable(reboot reboot.c)
   target_compile_definitions(reboot PRIVATE _DEFAULT_SOURCE)
   target_link_libraries(reboot PRIVATE qres_host_gene libqres qres_flags m)
-  qres_test(bench.reboot GROUP extended COMMAND reboot samples/jena.csv ${scratch}/reboot)
+  qres_test(bench.reboot GROUP extended
+    COMMAND reboot samples/jena.csv ${scratch}/reboot)
 endif()
 
 # Forecast errors on real fleets, alone and with the fleet's weights.

@@ -9,21 +9,22 @@ if(NOT Python3_FOUND)
 endif()
 
 set(tools ${PROJECT_SOURCE_DIR}/tools)
-foreach(check layers limits tree links headers sizes contexts)
+foreach(check layers limits tree links sizes contexts)
   qres_test(check.${check} GROUP lint LABELS check
     COMMAND ${Python3_EXECUTABLE} ${tools}/check_${check}.py)
 endforeach()
 qres_test(check.errors GROUP lint LABELS check
   COMMAND ${Python3_EXECUTABLE} ${tools}/reference/make_reference.py
           ${PROJECT_BINARY_DIR} --check errors)
-foreach(check float stack)
-  qres_test(check.${check} GROUP lint LABELS check
+foreach(check float headers stack)
+  qres_test(check.${check} GROUP lint COST 40 LABELS check
     COMMAND ${Python3_EXECUTABLE} ${tools}/check_${check}.py)
 endforeach()
 foreach(check format packages python shell shifts)
-  qres_test(check.${check} GROUP lint LABELS check COMMAND ${tools}/check_${check}.sh)
+  qres_test(check.${check} GROUP lint LABELS check
+    COMMAND ${tools}/check_${check}.sh)
 endforeach()
-qres_test(check.cppcheck GROUP lint LABELS check
+qres_test(check.cppcheck GROUP lint COST 130 LABELS check
   COMMAND ${tools}/check_cppcheck.sh)
 # One target is for every day; the matrix asks the same of the others.
 file(STRINGS ${tools}/undefined.txt lines REGEX "^[a-z]")
@@ -37,11 +38,11 @@ foreach(line ${lines})
     COMMAND ${Python3_EXECUTABLE} ${tools}/check_symbols.py
             ${PROJECT_SOURCE_DIR} ${target})
 endforeach()
-qres_test(check.tidy GROUP lint LABELS check
+qres_test(check.tidy GROUP lint COST 130 LABELS check
   COMMAND ${tools}/check_tidy.sh ${PROJECT_BINARY_DIR} quick)
 qres_test(check.analyzer LABELS long:analyzer TIMEOUT 3600
   COMMAND ${tools}/check_tidy.sh ${PROJECT_BINARY_DIR})
-qres_test(check.planted GROUP lint LABELS check
+qres_test(check.planted GROUP lint COST 40 LABELS check
   COMMAND ${Python3_EXECUTABLE}
           ${CMAKE_CURRENT_SOURCE_DIR}/test_planted.py)
 # Both install the same tools.

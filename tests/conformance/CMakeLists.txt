@@ -35,11 +35,11 @@ if(QRES_REQUIRE_ALL)
 endif()
 # Core as one file is the same core, and quicker to compile.
 set(single ${PROJECT_BINARY_DIR}/amalgamation)
-qres_test(amalgamate GROUP firmware COMMAND ${Python3_EXECUTABLE} tools/amalgamate.py
-  ${single})
+qres_test(amalgamate GROUP firmware COST 100
+  COMMAND ${Python3_EXECUTABLE} tools/amalgamate.py ${single})
 set_tests_properties(amalgamate PROPERTIES FIXTURES_SETUP amalgamation)
 
-# What ./check takes, from one file, at the level that takes least: -O1, or -Os
+# What ./check firmware takes, from one file, at the level that takes least: -O1, or -Os
 # where tables are small. The library as a build has it, room by room, is the
 # test `conformance`. All else is for ./check --long, as something here has the
 # same traits:
@@ -54,8 +54,8 @@ set_tests_properties(amalgamate PROPERTIES FIXTURES_SETUP amalgamation)
 #   cortex-m4, -m33  armhf, which has their instructions for signals
 set(daily i386-O1 aarch64-O1 armhf-O1 s390x-O1 cortex-m0-Os wasm32-O2)
 function(add_matrix_test name)
-  qres_test(matrix.${name} GROUP firmware LABELS matrix COMMAND ${matrix} ${matrix_options}
-    ${ARGN})
+  qres_test(matrix.${name} GROUP firmware COST 50 LABELS matrix
+    COMMAND ${matrix} ${matrix_options} ${ARGN})
 endfunction()
 
 # Lines that `tools/matrix.py list` prints, as a list.

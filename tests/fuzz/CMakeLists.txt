@@ -80,7 +80,8 @@ foreach(source ${targets})
   if(TARGET core.tests AND labels MATCHES core)
     add_dependencies(core.tests ${target}_replay)
   endif()
-  qres_test(fuzz.${name} GROUP extended LABELS ${labels} COMMAND ${target}_replay ${corpus})
+  qres_test(fuzz.${name} GROUP extended LABELS ${labels}
+    COMMAND ${target}_replay ${corpus})
 
   if(QRES_FUZZ)
     add_executable(${target} ${source})

@@ -24,7 +24,7 @@ target_compile_definitions(mutate PRIVATE _POSIX_C_SOURCE=200809L
   _FILE_OFFSET_BITS=64 ${slow_build})
 target_link_libraries(mutate PRIVATE qres_host_library qres_flags)
 foreach(way decoder restore)
-  qres_test(property.mutate.${way} GROUP extended
+  qres_test(property.mutate.${way} GROUP main
     COMMAND mutate ${way} 6000)
   qres_test(long.mutate.${way} LABELS long:mutate TIMEOUT 7200
     COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/run_mutate.sh $<TARGET_FILE:mutate>
@@ -38,15 +38,15 @@ qres_test(property.expansion GROUP extended COMMAND expansion)
 
 add_executable(link_loss link_loss.c)
 target_link_libraries(link_loss PRIVATE libqres qres_flags)
-qres_test(property.link_loss GROUP extended COMMAND link_loss 300)
+qres_test(property.link_loss GROUP main COMMAND link_loss 300)
 
 add_executable(power_cut power_cut.c)
 target_link_libraries(power_cut PRIVATE libqres qres_flags)
-qres_test(property.power_cut GROUP extended COMMAND power_cut 10000)
+qres_test(property.power_cut GROUP main COMMAND power_cut 10000)
 
 add_executable(stream_faults stream_faults.c)
 target_link_libraries(stream_faults PRIVATE libqres qres_flags)
-qres_test(property.stream_faults GROUP extended
+qres_test(property.stream_faults GROUP main
   COMMAND stream_faults 50000)
 qres_test(long.stream_faults LABELS long:stream_faults TIMEOUT 3600
   COMMAND stream_faults 1000000)
@@ -54,13 +54,13 @@ qres_test(long.stream_faults LABELS long:stream_faults TIMEOUT 3600
 add_executable(lattices lattices.c)
 target_link_libraries(lattices PRIVATE libqres qres_flags m)
 target_include_directories(lattices PRIVATE ${PROJECT_SOURCE_DIR}/tests/support)
-qres_test(property.lattices GROUP extended COMMAND lattices)
+qres_test(property.lattices GROUP main COMMAND lattices)
 
 add_executable(readings readings.c)
 target_link_libraries(readings PRIVATE libqres qres_flags m)
 target_include_directories(readings PRIVATE
   ${PROJECT_SOURCE_DIR}/tests/support)
-qres_test(property.readings GROUP extended COMMAND readings)
+qres_test(property.readings GROUP main COMMAND readings)
 
 add_executable(related related.c)
 target_link_libraries(related PRIVATE libqres qres_flags m)
@@ -173,7 +173,7 @@ add_executable(process_state process_state.c)
 target_compile_definitions(process_state PRIVATE _POSIX_C_SOURCE=200809L)
 target_link_libraries(process_state PRIVATE qres_host_watch qres_flags)
 target_link_options(process_state PRIVATE LINKER:--wrap=umask)
-qres_test(property.process_state GROUP extended
+qres_test(property.process_state GROUP main
   COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/with_locales.sh
           $<TARGET_FILE:process_state>)
 
@@ -220,7 +220,7 @@ if(slow_build)
 else()
   set(random_count 1000) # long.tables tries 100,000
 endif()
-qres_test(property.tables GROUP extended
+qres_test(property.tables GROUP extended COST 80
   COMMAND ${random_tables} ${random_count})
 qres_test(long.tables LABELS long:tables TIMEOUT 14400
   COMMAND ${random_tables} 100000 --seed 2 --jobs 2)
@@ -243,19 +243,19 @@ add_executable(table_client table_client.c)
 target_link_libraries(table_client PRIVATE qres_host_library qres_flags)
 set(same_table ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/same_table.py
     $<TARGET_FILE:qres> $<TARGET_FILE:table_client>)
-qres_test(property.same_table GROUP extended COMMAND ${same_table})
+qres_test(property.same_table GROUP extended COST 25 COMMAND ${same_table})
 if(TARGET qresd)
   qres_test(property.same_table.recorder GROUP extended
     COMMAND ${same_table} $<TARGET_FILE:qresd>)
 endif()
-qres_test(property.array_layouts GROUP extended
+qres_test(property.array_layouts GROUP main
   COMMAND ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/array_layouts.py
           $<TARGET_FILE:qres>)
 
 # Error bounds, as a user checks them.
 set(error_bounds ${Python3_EXECUTABLE}
     ${CMAKE_CURRENT_SOURCE_DIR}/error_bounds.py $<TARGET_FILE:qres>)
-qres_test(property.error_bounds GROUP extended COMMAND ${error_bounds} 1)
+qres_test(property.error_bounds GROUP main COMMAND ${error_bounds} 1)
 qres_test(long.error_bounds LABELS long:error_bounds TIMEOUT 7200
   COMMAND ${error_bounds} 500 1)
 
@@ -303,7 +303,7 @@ set(recorded_schemas ${Python3_EXECUTABLE}
     ${CMAKE_CURRENT_SOURCE_DIR}/recorded_schemas.py
     $<TARGET_FILE:record_client>)
 set_seeds(schemas 100)
-qres_test(property.schemas GROUP extended
+qres_test(property.schemas GROUP extended COST 30
   COMMAND ${recorded_schemas} ${schemas} tests/fuzz/corpus/csv
           tests/fuzz/corpus/rewrite)
 qres_test(long.schemas LABELS long:schemas TIMEOUT 7200

@@ -29,9 +29,9 @@ add_executable(digest_run digest_run.c)
 target_compile_definitions(digest_run PRIVATE QRES_CHECKED)
 target_link_libraries(digest_run PRIVATE qres_simulator qres_flags)
 if(Python3_FOUND AND NOT CMAKE_CROSSCOMPILING AND NOT QRES_SANITIZE)
-  qres_test(matrix.sim GROUP firmware LABELS matrix COMMAND ${Python3_EXECUTABLE}
-    tests/sim/test_platforms.py $<TARGET_FILE:digest_run>
-    x86-64-clang-O0 s390x-O1)
+  qres_test(matrix.sim GROUP firmware COST 60 LABELS matrix
+    COMMAND ${Python3_EXECUTABLE} tests/sim/test_platforms.py
+            $<TARGET_FILE:digest_run> x86-64-clang-O0 s390x-O1)
 endif()
 
 # A member on a small board, in a swarm that lives here.
@@ -49,7 +49,7 @@ if(TARGET qres-sim AND NOT CMAKE_CROSSCOMPILING)
   if(QRES_SANITIZE)
     set(runs small)
   endif()
-  qres_test(sim.short_runs GROUP extended COMMAND
+  qres_test(sim.short_runs GROUP extended COST 300 COMMAND
     ${CMAKE_CURRENT_SOURCE_DIR}/short_runs.sh $<TARGET_FILE:qres-sim> ${runs})
   qres_test(sim.sim_manual GROUP docs COMMAND
     ${CMAKE_CURRENT_SOURCE_DIR}/sim_manual.sh $<TARGET_FILE:qres-sim>)
