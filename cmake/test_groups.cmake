@@ -41,7 +41,7 @@ set(test_environment_changes LANGUAGE LC_ALL LC_COLLATE LC_CTYPE LC_MESSAGES
     LC_NUMERIC LC_TIME QRES_CLOCK QRES_STATE)
 list(TRANSFORM test_environment_changes APPEND =unset:)
 list(APPEND test_environment_changes PATH=path_list_prepend:${test_programs}
-     no_proxy=set:localhost,127.0.0.1,::1)
+     no_proxy=string_prepend:localhost,127.0.0.1,::1,)
 
 # The limit only catches hangs: it is over ten times the slowest test's duration.
 set(test_timeout_s 3600)

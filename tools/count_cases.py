@@ -66,9 +66,13 @@ def rows_of(output: str) -> list[tuple[str, str]]:
     rows: list[tuple[str, str]] = []
     names = set()
     for verdict, number, text in ROW.findall(output):
-        name, skip, _ = text.partition("# SKIP")
+        name, skip, reason = text.partition("# SKIP")
         outcome = "passed" if verdict == "ok" else "failed"
-        if skip:
+        if skip and not name:
+            # cmocka prints the name in place of a reason. Its tests run no tools:
+            # they are skipped without a CPU feature, IPv6 or optional test vectors.
+            name, outcome = reason, "not applicable"
+        elif skip:
             outcome = "not applicable" if INAPPLICABLE in text else "skipped"
         name = name.strip() or f"row {number}"
         if name in names:
@@ -132,9 +136,11 @@ def main() -> int:
     for test in sorted(tests, key=lambda test: -test.seconds)[:10]:
         print(f"{test.seconds:8.0f} s  {test.name} ({test.directory.name})")
     print_failures(tests)
-    skipped = [name for name, outcome in cases.items() if outcome == "skipped"]
-    for name in skipped[:SKIPPED_COUNT]:
-        print(f"{'required but skipped' if requires_all else 'skipped'}: {name}")
+    skipped = sorted(((outcome, name) for name, outcome in cases.items()
+                      if outcome in OUTCOMES[:2]), reverse=True)
+    for outcome, name in skipped[:SKIPPED_COUNT]:
+        is_required = requires_all and outcome == "skipped"
+        print(f"{'required but skipped' if is_required else outcome}: {name}")
     if len(skipped) > SKIPPED_COUNT:
         print(f"and {len(skipped) - SKIPPED_COUNT} more skipped cases")
 

@@ -61,6 +61,8 @@ STRICT = [
     ("a row that does not apply is not",
      [[test("a", "run", "1..2\nok 1 - x # SKIP not applicable: root\nok 2 - y\n")]],
      0, (1, 0, 1)),
+    ("a row that cmocka skips is not",
+     [[test("a", "run", "1..2\nnot ok 1 # SKIP x\nok 2 - y\n")]], 0, (1, 0, 1)),
     ("a test that does not apply is not",
      [[test("a", "notrun", "1..0 # SKIP not applicable: root"), test("b", "run")]],
      0, (1, 0, 1)),
