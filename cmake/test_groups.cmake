@@ -9,7 +9,6 @@ set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS
              tools/test_groups.txt)
 file(STRINGS tools/test_groups.txt test_groups REGEX "^[a-z]")
 list(TRANSFORM test_groups REPLACE " .*" "")
-list(REMOVE_ITEM test_groups sanitize) # reruns the tests of other groups
 foreach(group ${test_groups})
   add_custom_target(group.${group})
   foreach(product libqres libqres_shared ${files_libraries} qres qresd qres-sim
@@ -19,6 +18,7 @@ foreach(group ${test_groups})
     endif()
   endforeach()
 endforeach()
+list(REMOVE_ITEM test_groups sanitize) # reruns the tests of other groups
 
 # Debian's packages provide NumPy and venv only to Debian's interpreter, which
 # need not be the first on PATH.
@@ -51,7 +51,9 @@ set(test_timeout_s 3600)
 #
 # A test with a label long:NAME has no group. The group builds the targets that
 # COMMAND names, and those in NEEDS. Tests with the highest COST start first, so
-# that all processors stay busy to the end.
+# that all processors stay busy to the end. The group sanitize reruns main and
+# the fuzz corpora, except tests whose label `check` marks them as independent of
+# the build.
 function(qres_test name)
   cmake_parse_arguments(test "" "GROUP;COST;TIMEOUT" "LABELS;NEEDS;COMMAND"
                         ${ARGN})
@@ -61,6 +63,12 @@ function(qres_test name)
     endif()
   elseif(test_GROUP IN_LIST test_groups)
     list(APPEND test_LABELS group:${test_GROUP})
+    set(groups ${test_GROUP})
+    if((test_GROUP STREQUAL "main" OR "fuzz" IN_LIST test_LABELS)
+       AND NOT "check" IN_LIST test_LABELS)
+      list(APPEND test_LABELS sanitize)
+      list(APPEND groups sanitize)
+    endif()
     string(REGEX MATCHALL "TARGET_FILE:[^>]+" named "${test_COMMAND}")
     list(TRANSFORM named REPLACE "^TARGET_FILE:" "")
     list(GET test_COMMAND 0 program)
@@ -68,7 +76,9 @@ function(qres_test name)
       list(APPEND named ${program})
     endif()
     foreach(target ${named} ${test_NEEDS})
-      add_dependencies(group.${test_GROUP} ${target})
+      foreach(group ${groups})
+        add_dependencies(group.${group} ${target})
+      endforeach()
     endforeach()
   else()
     list(JOIN test_groups ", " known)
