@@ -43,7 +43,7 @@ list(TRANSFORM test_environment_changes APPEND =unset:)
 list(APPEND test_environment_changes PATH=path_list_prepend:${test_programs}
      no_proxy=string_prepend:localhost,127.0.0.1,::1,)
 
-# The limit only catches hangs: it is over ten times the slowest test's duration.
+# The limit only catches hangs, and must hold on a machine three times slower.
 set(test_timeout_s 3600)
 
 # qres_test(name GROUP group [LABELS label...] [NEEDS target...] [COST seconds]
