@@ -24,10 +24,19 @@ function environment(home) {
   };
 }
 
+/** Helper processes of Chromium outlive it, and may write while their home is removed. */
+function removeHome(home) {
+  try {
+    rmSync(home, { recursive: true, force: true });
+  } catch (error) {
+    if (error.code !== "ENOTEMPTY") throw error;
+  }
+}
+
 /** `chromium` is Playwright's browser type, which also avoids /dev/shm. */
 export function launch(chromium, executablePath) {
   const home = mkdtempSync(join(tmpdir(), "web_home_"));
-  process.on("exit", () => rmSync(home, { recursive: true, force: true, maxRetries: 5 }));
+  process.on("exit", () => removeHome(home));
   return chromium.launch({
     executablePath,
     env: environment(home),

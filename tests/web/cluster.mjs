@@ -5,9 +5,8 @@ import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { createInterface } from "node:readline";
-import { dist, root } from "./browser.mjs";
-
-const program = (name) => join(process.env.QRES_BUILD, name);
+import { root } from "./browser.mjs";
+import { Qresd } from "./qresd.mjs";
 
 /** Parallel tests avoid the ports while the child lives, which is until this process ends. */
 export async function reservePorts(count) {
@@ -35,7 +34,7 @@ export class Cluster {
 
   qres(...words) {
     const options = { cwd: this.directory, encoding: "utf8", stdio: "pipe" };
-    return execFileSync(program("qres"), words.map(String), options);
+    return execFileSync(join(process.env.QRES_BUILD, "qres"), words.map(String), options);
   }
 
   address(number) {
@@ -46,29 +45,14 @@ export class Cluster {
     const words = [
       ...["--state", `state${number}`, "--join", `fleet/node-0${number}.join`],
       ...["--listen", this.peers[number - 1], "--http", `127.0.0.1:${this.#http[number] ?? 0}`],
-      ...["--dashboard", dist, "--influx", "yes", ...options],
+      ...["--influx", "yes", ...options],
     ];
-    const stdio = ["ignore", "ignore", "pipe"];
-    const child = spawn(program("qresd"), words, { cwd: this.directory, stdio });
-    this.#processes.set(number, child);
-    let log = "";
-    this.#http[number] = await new Promise((done, fail) => {
-      child.on("exit", () => {
-        this.#processes.delete(number);
-        fail(new Error(log));
-      });
-      child.stderr.on("data", (text) => {
-        log += text;
-        const [, port] = /listening on http:\/\/\S*:(\d+)\s/.exec(log) ?? [];
-        if (port) done(port);
-      });
-    });
+    this.#processes.set(number, new Qresd(words, this.directory));
+    this.#http[number] = await this.#processes.get(number).port;
   }
 
-  async kill(number, signal = "SIGKILL") {
-    const child = this.#processes.get(number);
-    child.kill(signal);
-    await once(child, "exit");
+  kill(number, signal) {
+    return this.#processes.get(number).kill(signal);
   }
 
   async post(number, path, body, type = "text/csv") {
@@ -79,6 +63,6 @@ export class Cluster {
 
   async end() {
     await Promise.all([...this.#processes.keys()].map((number) => this.kill(number, "SIGTERM")));
-    rmSync(this.directory, { recursive: true, force: true, maxRetries: 5 });
+    rmSync(this.directory, { recursive: true });
   }
 }
