@@ -1131,13 +1131,15 @@ def stays_small(node: Node) -> None:
         for i in range(streams):
             with (node.folder / f"f{i}").open("a") as file:
                 file.write(count(first, first + 1000))
-    node.wait_for(lambda: node.stream_status()["rows_safe"] == 3000)
+    node.wait_for(lambda: [row["rows_safe"] for row in node.status().get("streams", ())]
+                  == [3000] * streams)
     memory = Path(f"/proc/{process.pid}/smaps_rollup")
     is_watched = b"__asan_init" in (BUILD / "qresd").read_bytes()
     if memory.exists() and not is_watched:
         def anonymous_kb() -> int:
             return int(memory.read_text().split("Anonymous:")[1].split()[0])
-        assert anonymous_kb() < 1200, anonymous_kb()
+        # Free pages are returned once per second.
+        node.wait_for(lambda: anonymous_kb() < 1200)
     process.terminate()
     assert node.end(process) == 0
     assert node.said.count(" 3000 rows synced") == streams, node.said

@@ -23,7 +23,14 @@ void heap_retain(void) {
     (void)mallopt(M_MMAP_THRESHOLD, RETAINED / 2);
     (void)mallopt(M_TRIM_THRESHOLD, RETAINED);
 }
+
+void heap_release(void) {
+    (void)malloc_trim(0);
+}
 #else
+void heap_release(void) {
+}
+
 void heap_retain(void) {
 }
 

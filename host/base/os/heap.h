@@ -12,5 +12,7 @@ void heap_share(void);
  * For a short-lived process: freed memory is reused, which saves page faults.
  */
 void heap_retain(void);
+/* Returns the free pages inside the heap to the system; free() keeps them. */
+void heap_release(void);
 
 #endif

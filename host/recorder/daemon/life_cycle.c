@@ -7,6 +7,7 @@
 
 #include <stdlib.h>
 
+#include "heap.h"
 #include "settings_mqtt.h"
 
 #define TICK_MS    1000
@@ -146,6 +147,7 @@ static void is_second(uv_timer_t *timer) {
     bool is_behind = false;
     bool was_busy = false; /* a slow attempt is not a failed one */
 
+    heap_release();
     process_load_tick(&recorder->status.load);
     join_again(recorder);
     /* After a failed start, nothing would protect the unsent rows. */
