@@ -17,7 +17,6 @@ import shutil
 import signal
 import subprocess
 import sys
-import tempfile
 from functools import partial
 
 HERE = pathlib.Path(__file__).resolve().parent
@@ -41,7 +40,7 @@ def read_test(path):
 
 
 def run_script(script, build):
-    with tempfile.TemporaryDirectory() as folder:
+    with tap.temporary_directory() as folder:
         # The interpreter itself: a launcher before it may take longer.
         python = os.path.dirname(sys.executable)
         path = f"{build}:{HERE}:{python}:{os.environ['PATH']}"

@@ -8,12 +8,12 @@ builds that program from the history of this repository.
 import os
 import subprocess
 import sys
-import tempfile
 from functools import partial
 from pathlib import Path
 
 sys.path.insert(0, str(Path(__file__).resolve().parents[1] / "daemon"))
 
+from harness import tap
 from test_operations import STRIDE, expiry_s, install, set_clock, start_learning
 from vector_swarm import Swarm, calm_readings, free_ports, post_rows, wait_until
 
@@ -116,8 +116,7 @@ def old_recorder_refuses_new_options(work, old):
 def main():
     cases = (versions_agree, old_peers_accept_added_and_renewed_nodes,
              old_members_ignore_census_details, old_recorder_refuses_new_options)
-    with tempfile.TemporaryDirectory() as top:
-        work = Path(top)
+    with tap.temporary_directory() as work:
         old = Path(sys.argv[2]).resolve() if sys.argv[2:] else build_old_recorder(work)
         if old is None:
             print("1..0 # SKIP the repository's history is not available")

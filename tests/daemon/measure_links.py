@@ -56,7 +56,7 @@ def find_first_model(folder: Path, nodes: int) -> float:
 def measure(nodes: int, loss: int, network: str, rounds: int) -> tuple[float, float]:
     """Seconds from the start of the last node to the first common model, bytes a node and
     second."""
-    with tempfile.TemporaryDirectory() as folder:
+    with tap.temporary_directory() as folder:
         begin = time.monotonic()
         with FarSwarm(folder, Faults(loss=loss / 100, **SHARES), "--round",
                       str(ROUND_S), "--network", network, nodes=nodes) as swarm:
@@ -125,7 +125,7 @@ def flood(swarm: FarSwarm, seconds: int) -> tuple[float, float, int]:
 
 
 def main() -> int:
-    with tempfile.TemporaryDirectory() as folder:
+    with tap.temporary_directory() as folder:
         with FarSwarm(folder, Faults(**SHARES), "--round", str(ROUND_S)) as swarm:
             swarm.wait_for(partial(have_a_model, NODES), 600)
             rate, cost_us, missed = flood(swarm, 30)

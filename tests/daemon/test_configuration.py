@@ -20,6 +20,7 @@ from harness import (
     NAMES,
     Recorder,
     compile_library,
+    copy_live_directory,
     free_ports,
     preload_variables,
     tap,
@@ -230,7 +231,7 @@ def status_without_sockets(work):
             done = run(work, "qres", "node", *words, "--state", "s")
             assert done.returncode == 1 and "no recorder" not in done.stderr, done
             assert "is running" in done.stderr and "not permitted" in done.stderr, done
-        shutil.copytree(work / "s", work / "crashed")
+        copy_live_directory(work / "s", work / "crashed")
         (work / f"crashed/run/{process.pid}").rename(work / "crashed/run/1")
     for state in "s", "crashed":
         done = run(work, "qres", "node", "status", "--state", state)

@@ -15,7 +15,7 @@ import time
 from pathlib import Path
 
 from forward_peers import T0, Mock, Site, forward, lines, secret_file
-from harness import BUILD, HANG_LIMIT_S, KILLS, ROOT, main
+from harness import BUILD, HANG_LIMIT_S, KILLS, ROOT, copy_live_directory, main
 
 
 def pair(node):
@@ -211,7 +211,7 @@ def restored_and_wiped_gateways_lose_nothing(node):
     state, backup = north.node.state, node.folder / "backup"
     north.put(lines(0, 10))
     north.wait(sent=10)
-    shutil.copytree(state, backup, ignore=shutil.ignore_patterns("run"))
+    copy_live_directory(state, backup, "run")
     north.put(lines(10, 30))
     north.wait(sent=30)
     north.kill()
@@ -233,9 +233,7 @@ def clones_are_both_stored_and_reported(node):
     north.wait(sent=10)
     clone = Site(node, "clone", *north.options)
     clone.name = "north"
-    shutil.copytree(
-        north.node.state, clone.node.state, ignore=shutil.ignore_patterns("run")
-    )
+    copy_live_directory(north.node.state, clone.node.state, "run")
     for first, site in (10, clone.start()), (20, north):
         site.put(lines(first, first + 10))
         central.expect(range(first + 10))

@@ -18,7 +18,7 @@ import sys
 from collections.abc import Iterable, Iterator
 from pathlib import Path
 
-from harness import BUILD, swarm_directory, tap, wait_until
+from harness import BUILD, copy_live_directory, swarm_directory, tap, wait_until
 from vector_swarm import Swarm
 
 COMPILER = sys.argv[2]
@@ -206,8 +206,8 @@ def storm_outlives_a_crash_but_not_its_predictor(directory: Path) -> None:
 
         def is_saved() -> bool:
             """Whether a recorder that starts from a copy of the state knows of it."""
-            shutil.copytree(directory / "state1" / "learners",
-                            directory / "state2" / "learners", dirs_exist_ok=True)
+            copy_live_directory(directory / "state1" / "learners",
+                                directory / "state2" / "learners")
             swarm.start(2, *option)
             is_storm = swarm.stream(2)["is_storm"]
             swarm.stop(2)

@@ -10,7 +10,6 @@ import re
 import statistics
 import subprocess
 import sys
-import tempfile
 from contextlib import contextmanager
 from functools import partial
 from pathlib import Path
@@ -23,7 +22,7 @@ SCENARIO = Path(__file__).resolve().parents[2] / "sim/scenarios/calm-day.ini"
 
 @contextmanager
 def running(nodes, options):
-    with (tempfile.TemporaryDirectory() as directory,
+    with (tap.temporary_directory() as directory,
           SteppedSwarm(BUILD, Path(directory) / "s", nodes, *options.split()) as swarm):
         swarm.start_all()
         swarm.feed(200)
@@ -99,7 +98,7 @@ def one_publisher_per_round_keeps_a_model():
 
 def calm_day_has_a_policy_from_init():
     keys = dict(re.findall(r"^(\w+) = (\w+)", SCENARIO.read_text(), re.MULTILINE))
-    with tempfile.TemporaryDirectory() as directory:
+    with tap.temporary_directory() as directory:
         policy = SteppedSwarm.create(BUILD, Path(directory), int(keys["nodes"]),
                                      "--daily-bytes", "8000")[1]
     assert policy.round_us == int(keys["period"]) * 3600 * 10**6, policy

@@ -193,7 +193,7 @@ def tells_events() -> None:
 
 
 def leaves_a_swarm_and_joins_it() -> None:
-    with tempfile.TemporaryDirectory() as folder:
+    with tap.temporary_directory() as folder:
         place, absent = (f"127.0.0.1:{port}" for port in free_ports(2))
         subprocess.run([BUILD / "qres", "swarm", "init", "fleet", "--nodes", "5",
                         "--contacts", absent], cwd=folder, check=True,
@@ -221,7 +221,7 @@ def leaves_a_swarm_and_joins_it() -> None:
 
 def tells_of_its_swarm() -> None:
     """Five members of one kind, of which each judges the others."""
-    with tempfile.TemporaryDirectory() as folder, ExitStack() as stack:
+    with tap.temporary_directory() as folder, ExitStack() as stack:
         ports = free_ports(5)
         subprocess.run([BUILD / "qres", "swarm", "init", "fleet", "--nodes", "5", "--kinds",
                         "5", "--round", "1", "--contacts", f"127.0.0.1:{ports[0]}"],
@@ -296,7 +296,7 @@ def gives_no_other_files() -> None:
     """What lies beside the folder, links, folders, pipes, hidden files."""
     token = "0123456789abcdef0123"
     key = base64.b64encode(f"any:{token}".encode()).decode()
-    with tempfile.TemporaryDirectory() as folder:
+    with tap.temporary_directory() as folder:
         pages = Path(folder, "pages")
         (pages / "assets").mkdir(parents=True)
         for name in ("secret", "pages/index.html", "pages/assets/a.js", "pages/.hidden",
@@ -336,7 +336,7 @@ def lists_all_settings() -> None:
     helped = subprocess.run([BUILD / "qresd", "--help"], check=True, capture_output=True,
                             text=True).stdout
     options = set(re.findall(r"^  --([a-z-]+)", helped, re.MULTILINE))
-    with tempfile.TemporaryDirectory() as folder:
+    with tap.temporary_directory() as folder:
         token = Path(folder) / "token"
         token.write_text("0123456789abcdef0123\n")
         token.chmod(0o600)
@@ -361,7 +361,7 @@ def holds_what_its_preset_says() -> None:
     for preset, epsilon, masked, stop in (("minimal", None, False, 409),
                                           ("production", 8, False, 202),
                                           ("high-security", 4, True, 403)):
-        with tempfile.TemporaryDirectory() as folder:
+        with tap.temporary_directory() as folder:
             subprocess.run([BUILD / "qres", "swarm", "init", "fleet", "--nodes", "5"],
                            cwd=folder, check=True, capture_output=True)
             subprocess.run([BUILD / "qres", "swarm", "roster", "fleet"], cwd=folder,
@@ -373,7 +373,8 @@ def holds_what_its_preset_says() -> None:
             token.chmod(0o600)
             text = (ROOT / f"examples/recorder/{preset}.ini").read_text()
             path = Path(folder, "qresd.ini")
-            path.write_text(text.replace("/etc/qres", folder).replace("/var/log", folder)
+            path.write_text(text.replace("/etc/qres", str(folder))
+                            .replace("/var/log", str(folder))
                             .replace("http = 7380\n", ""))
             words = ["--config", str(path), "--listen", f"127.0.0.1:{free_ports(1)[0]}"]
             with recorder(*words) as it:
@@ -498,7 +499,7 @@ def tells_that_a_day_is_damaged() -> None:
 
 def is_there_after_it_read_its_settings() -> None:
     """Its port is never closed: who asks meanwhile waits, or is cut off at worst."""
-    with tempfile.TemporaryDirectory() as folder:
+    with tap.temporary_directory() as folder:
         settings = Path(folder) / "qresd.ini"
         settings.write_text("[stream box]\npost = yes\n")
         with recorder("--config", str(settings)) as it:
@@ -522,7 +523,7 @@ def is_there_after_it_read_its_settings() -> None:
 
 def outlives_an_upgrade() -> None:
     """Another program has its name: both the running one and the next go on."""
-    with tempfile.TemporaryDirectory() as folder:
+    with tap.temporary_directory() as folder:
         program = Path(folder) / "qresd"
         shutil.copy(BUILD / "qresd", program)
         with HttpRecorder(folder, "--post", "x", program=program) as it:
@@ -672,7 +673,7 @@ def names_are_unique_utf8() -> None:
 def swarm_labels_are_unique_utf8() -> None:
     """A swarm named in Windows-1252, and one named as its neighbourhood."""
     for name, expected in (b"caf\xe9", {"café", "hill"}), (b"hill", {"hill", "hill_1"}):
-        with tempfile.TemporaryDirectory() as folder:
+        with tap.temporary_directory() as folder:
             words = ["--stdin", "x", "--listen", f"127.0.0.1:{free_ports(1, width=2)[0]}"]
             for own, *more in (os.fsdecode(name),), ("hill", "--neighbours", "t"):
                 place = tempfile.mkdtemp(dir=folder)
@@ -703,7 +704,7 @@ def tells_who_may_ask() -> None:
 
 
 def wants_its_token() -> None:
-    with tempfile.TemporaryDirectory() as folder:
+    with tap.temporary_directory() as folder:
         token = Path(folder) / "token"
         token.write_text("0123456789abcdef0123\n")
         token.chmod(0o600)
@@ -728,7 +729,7 @@ def says_that_its_port_is_taken() -> None:
             other.listen()
             port = other.getsockname()[1]
             name = f"{place}:{port}" if family == socket.AF_INET else f"[{place}]:{port}"
-            with tempfile.TemporaryDirectory() as folder:
+            with tap.temporary_directory() as folder:
                 done = subprocess.run(
                     [BUILD / "qresd", "--state", folder, "--stdin", "x", "--http", name],
                     input="", capture_output=True, text=True, check=False,
@@ -766,7 +767,7 @@ def accepts_posts_as_compress_does() -> None:
 
 
 def refuses_to_start_open() -> None:
-    with tempfile.TemporaryDirectory() as folder:
+    with tap.temporary_directory() as folder:
         token = Path(folder) / "token"
         token.write_text("0123456789abcdef0123\n")
         token.chmod(0o644)

@@ -9,7 +9,6 @@ from __future__ import annotations
 import json
 import subprocess
 import sys
-import tempfile
 from datetime import UTC, datetime, timedelta
 from pathlib import Path
 from typing import Any
@@ -57,7 +56,7 @@ def uplinks_survive_a_crash_and_retries_merge() -> None:
                 "deviceInfo": {"devEui": device}, "object": readings,
                 "rxInfo": [{"rssi": -77}]}
 
-    with tempfile.TemporaryDirectory() as folder:
+    with tap.temporary_directory() as folder:
         with HttpRecorder(folder, "--post", "s", "--key", "s=deviceInfo.devEui") as it:
             store(it, 1, uplink("00b2", 9, {"depth": 21.5}), query="?event=up")
             store(it, 1, uplink("00b2", 9, {"depth": 21.5}),
@@ -160,8 +159,7 @@ def record(state: Path, text: str, *words: str) -> subprocess.CompletedProcess[s
 def queries_know_the_zone_of_table_rows() -> None:
     text = "time,v\n2025-06-01 05:00:00,1\n2025-06-01 12:00:00,2\n"
     words = ("--stdin", "s", "--time-zone", "s=Asia/Tokyo")
-    with tempfile.TemporaryDirectory() as folder:
-        state = Path(folder)
+    with tap.temporary_directory() as state:
         file = state / "archive/s/time-zone"
         assert record(state, text, *words, "--test").returncode == 0
         assert not file.exists()
@@ -175,8 +173,7 @@ def queries_know_the_zone_of_table_rows() -> None:
 
 
 def settings_are_checked_and_shown() -> None:
-    with tempfile.TemporaryDirectory() as folder:
-        state = Path(folder)
+    with tap.temporary_directory() as state:
         for words, reason in (
                 ("--stdin s --time-zone s=Mars/Olympus", "unknown time zone 'Mars/"),
                 ("--stdin s --key s=a,,b", 'invalid key value "a,,b"'),

@@ -12,7 +12,6 @@ import os
 import re
 import subprocess
 import sys
-import tempfile
 import time
 import urllib.request
 from collections.abc import Iterator
@@ -21,6 +20,7 @@ from typing import Any
 
 sys.path.insert(0, str(Path(__file__).resolve().parents[1] / "support"))
 
+import tap
 from free_ports import free_ports
 
 BUILD = Path(sys.argv[1]).resolve()
@@ -30,7 +30,7 @@ PATIENCE_S = 600  # on a machine that is busy
 
 def measured() -> set[str]:
     """The names that /metrics explains, and those that follow from a histogram."""
-    with tempfile.TemporaryDirectory() as folder:
+    with tap.temporary_directory() as folder:
         port, target = free_ports(2)
         subprocess.run([BUILD / "qres", "swarm", "init", "hill", "--nodes", "2",
                         "--contacts", f"127.0.0.1:{port}"], cwd=folder, check=True,

@@ -15,6 +15,7 @@ import os
 import re
 import resource
 import select
+import shutil
 import socket
 import subprocess
 import threading
@@ -62,6 +63,19 @@ def preload_variables(*libraries: str | Path) -> dict[str, str]:
         "ASAN_OPTIONS": os.environ.get("ASAN_OPTIONS", "")
         + ":verify_asan_link_order=0",
     }
+
+
+def copy_live_directory(source: Path, target: Path, *omitted: str) -> None:
+    """Copies what a running recorder writes, without the files that it removes."""
+
+    def copy_file(path: str, copy: str) -> None:
+        with suppress(FileNotFoundError):
+            shutil.copy2(path, copy)
+
+    ignore = shutil.ignore_patterns(*omitted)
+    shutil.copytree(
+        source, target, ignore=ignore, copy_function=copy_file, dirs_exist_ok=True
+    )
 
 
 class Process(subprocess.Popen):
