@@ -27,6 +27,18 @@ struct fault {
 #endif
 
 /*
+ * Returns the result of `call` from the current function unless it is QRES_OK.
+ * Use it only where the function has nothing to release.
+ */
+#define RETURN_IF_ERROR(call)                                                  \
+    do {                                                                       \
+        int call_result_ = (call);                                             \
+        if (call_result_ != QRES_OK) {                                         \
+            return call_result_;                                               \
+        }                                                                      \
+    } while (0)
+
+/*
  * Both return `result`, and keep what was written down before. The reason for
  * QRES_E_MEMORY is always "out of memory".
  */
@@ -34,6 +46,11 @@ int fault_set(struct fault *fault, int result, const char *format, ...)
     PRINTF_LIKE(3, 4);
 int fault_at(struct fault *fault, int result, uint64_t offset,
              const char *format, ...) PRINTF_LIKE(4, 5);
+/* Records that an allocation failed, and returns QRES_E_MEMORY. */
+static inline int fault_memory(struct fault *fault) {
+    (void)fault_set(fault, QRES_E_MEMORY, "out of memory");
+    return QRES_E_MEMORY;
+}
 /* Records a bare result code, if it is an error, with its standard text. */
 int fault_code(struct fault *fault, int result);
 /*
