@@ -156,8 +156,8 @@ static int begin_row(struct rollup_builder *builder, struct series_row head,
 
     builder->row_count++;
     if (set->keys.count != 0 && ns_range_has(builder->hour, head.time_ns) &&
-        series_compare_text(name_table_at(&set->keys, set->keys.count - 1),
-                            head.key) == 0) {
+        qres_cell_compare(name_table_at(&set->keys, set->keys.count - 1),
+                          head.key) == 0) {
         return QRES_OK;
     }
     result = end_hour(builder);
@@ -256,7 +256,7 @@ static int find_update(struct key_cursor *later, const struct series_row *head,
     while ((result = peek_row(later, update, fault)) == QRES_OK &&
            *update != NULL) {
         struct series_row other = row_set_head(&later->window.set, *update);
-        int order = series_compare_text(other.key, head->key);
+        int order = qres_cell_compare(other.key, head->key);
 
         if (order > 0 || (order == 0 && other.time_ns > head->time_ns)) {
             *update = NULL;

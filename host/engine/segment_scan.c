@@ -163,8 +163,7 @@ static uint64_t find_key_end(const struct segment_batch *batch,
     while (end - first > 1) {
         uint64_t middle = first + (end - first) / 2;
 
-        if (series_compare_text(segment_text_at(batch->keys, middle), key) ==
-            0) {
+        if (qres_cell_compare(segment_text_at(batch->keys, middle), key) == 0) {
             first = middle;
         } else {
             end = middle;

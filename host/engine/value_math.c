@@ -21,9 +21,8 @@ static bool is_negative(const struct series_value *integer) {
 
 int value_compare(const struct series_value *a, const struct series_value *b) {
     if (!value_is_number(a) || !value_is_number(b)) {
-        return a->type != b->type ? ORDER(a->type, b->type)
-               : a->type == SERIES_STRING
-                   ? series_compare_text(a->text, b->text)
+        return a->type != b->type          ? ORDER(a->type, b->type)
+               : a->type == SERIES_STRING  ? qres_cell_compare(a->text, b->text)
                : a->type == SERIES_BOOLEAN ? ORDER(a->integer, b->integer)
                                            : 0;
     }

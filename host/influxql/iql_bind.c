@@ -197,13 +197,13 @@ static unsigned bind_expression(struct iql_plan *plan, struct iql_node *node,
 
     if (node->kind == IQL_NAME) {
         if (node->cast == 0 &&
-            series_compare_text(node->name, query_text("time")) == 0 &&
+            qres_cell_compare(node->name, query_text("time")) == 0 &&
             name_table_find(&plan->schema.fields, node->name) == NAME_NONE) {
             iql_fail(plan->query, "unsupported use of time in an expression; "
                                   "it can only be compared with a constant");
         }
         if (is_condition && node->cast == 0 &&
-            series_compare_text(node->name, query_text("_name")) == 0) {
+            qres_cell_compare(node->name, query_text("_name")) == 0) {
             iql_fail(
                 plan->query,
                 "unsupported condition on _name; select measurements in FROM");

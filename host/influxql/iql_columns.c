@@ -231,7 +231,7 @@ void iql_plan_columns(struct iql_plan *plan) {
          node = next) {
         next = node->next;
         if (node->kind != IQL_NAME || node->cast != 0 ||
-            series_compare_text(node->name, query_text("time")) != 0) {
+            qres_cell_compare(node->name, query_text("time")) != 0) {
             has_field = true;
             add_field(&list, node);
         } else if (node->alias.size != 0) {

@@ -65,7 +65,7 @@ bool iql_selects(struct iql_query *query, const struct iql_node *node,
     return node->kind == IQL_REGEX
                ? iql_regex_match(query, node->regex, text)
                : node->kind == IQL_WILDCARD ||
-                     series_compare_text(node->name, text) == 0;
+                     qres_cell_compare(node->name, text) == 0;
 }
 
 struct iql_node *iql_parse_regex(struct iql_lexer *lexer) {

@@ -14,7 +14,7 @@ struct qres_cell iql_tag_value(struct series_key_reader *reader,
     struct series_tag tag;
 
     for (reader->rest = key; series_key_next(reader, &tag);) {
-        if (series_compare_text(tag.name, name) == 0) {
+        if (qres_cell_compare(tag.name, name) == 0) {
             return tag.value;
         }
     }

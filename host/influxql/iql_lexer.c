@@ -24,7 +24,7 @@ int64_t influxql_unit(struct qres_cell name) {
                  {"w", 7 * DAY_NS}};
 
     for (size_t i = 0; i < sizeof units / sizeof units[0]; i++) {
-        if (series_compare_text(name, query_text(units[i].name)) == 0) {
+        if (qres_cell_compare(name, query_text(units[i].name)) == 0) {
             return units[i].ns;
         }
     }

@@ -248,7 +248,7 @@ static int select_key(struct row_sink *sink, struct qres_cell key,
     struct iql_output *output = (struct iql_output *)sink;
 
     *is_wanted = true;
-    if (series_compare_text(key, iql_buffer_text(&output->key)) == 0) {
+    if (qres_cell_compare(key, iql_buffer_text(&output->key)) == 0) {
         return QRES_OK;
     }
     output->is_new_key = true;

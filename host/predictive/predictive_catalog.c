@@ -24,7 +24,7 @@ static int add_link(struct predictive_catalog *catalog,
         if (other->wire.stream.digest != wire->stream.digest) {
             continue;
         }
-        return series_compare_text(predictive_link_payload(other), payload) == 0
+        return qres_cell_compare(predictive_link_payload(other), payload) == 0
                    ? QRES_OK
                    : fault_set(fault, QRES_E_DATA,
                                "another link has the same checksum; create "

@@ -58,8 +58,8 @@ static int find_time(struct predictive_link *link, const char *time,
     for (uint32_t i = 0; i < link->column_count; i++) {
         const struct qres_buffer *name = &link->names[2 * (size_t)i];
 
-        if (series_compare_text((struct qres_cell){name->data, name->size},
-                                cell_of(time)) != 0) {
+        if (qres_cell_compare((struct qres_cell){name->data, name->size},
+                              cell_of(time)) != 0) {
             continue;
         }
         if (link->wire.packets.columns[i].type == QRES_TYPE_F32 ||
@@ -236,7 +236,7 @@ uint64_t predictive_row_approximate(const struct series_row *row) {
         const struct series_value *status = &row->fields[i + 1].value;
 
         if (status->type == SERIES_STRING &&
-            series_compare_text(status->text, cell_of(exact_text)) != 0) {
+            qres_cell_compare(status->text, cell_of(exact_text)) != 0) {
             bits |= UINT64_C(1) << i;
         }
     }

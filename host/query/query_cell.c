@@ -75,7 +75,7 @@ struct qres_cell query_cell_trim(struct qres_cell text) {
 }
 
 static bool is_word(struct qres_cell text, const char *word) {
-    return series_compare_text(text, query_text(word)) == 0;
+    return qres_cell_compare(text, query_text(word)) == 0;
 }
 
 /* Tools such as nvidia-smi write [N/A] and [Not Supported]. */

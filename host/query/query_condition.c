@@ -90,8 +90,8 @@ bool query_conditions_allow(const struct archive_query *query,
     for (size_t i = 0; i < query->request.where_count; i++) {
         const struct series_tag *tag = &query->conditions[i].tag;
 
-        if (series_compare_text(tag->name, query_text("measurement")) == 0 &&
-            series_compare_text(tag->value, query_text(measurement)) != 0) {
+        if (qres_cell_compare(tag->name, query_text("measurement")) == 0 &&
+            qres_cell_compare(tag->value, query_text(measurement)) != 0) {
             return false;
         }
     }
@@ -132,7 +132,7 @@ static int match_one(struct archive_query *query,
     }
     *is_match = condition->is_in_name
                     ? series_key_matches(key_of(text), &condition->tag, 1)
-                    : series_compare_text(text, condition->tag.value) == 0;
+                    : qres_cell_compare(text, condition->tag.value) == 0;
     return result;
 }
 

@@ -23,7 +23,7 @@ import platforms
 
 DEBIAN = {"aarch64-O2": "arm64", "armhf-O2": "armhf", "s390x-O2": "s390x"}
 TESTS = "proof_norm", "proof_forgeries"
-ROOMS = "swarm/proof", "swarm/crypto", "base/json", "base/io"
+ROOMS = "swarm/proof", "swarm/crypto", "base/json", "base/io", "base/collections"
 
 
 class Missing(Exception):

@@ -27,7 +27,7 @@ static int check_line(void *context, const struct series_row *row,
         FUZZ_REQUIRE(line_protocol_parse(context, forward_bytes(&line), &name,
                                          &parsed, fault) == QRES_OK);
         FUZZ_REQUIRE(parsed.time_ns == row->time_ns &&
-                     series_compare_text(parsed.key, row->key) == 0);
+                     qres_cell_compare(parsed.key, row->key) == 0);
     }
     qres_buffer_free(&line);
     return QRES_OK;

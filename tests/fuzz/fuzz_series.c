@@ -29,8 +29,8 @@ static int copy_row(void *context, const struct series_row *row,
 
 static bool are_equal(const struct qres_buffer *a,
                       const struct qres_buffer *b) {
-    return series_compare_text((struct qres_cell){a->data, a->size},
-                               (struct qres_cell){b->data, b->size}) == 0;
+    return qres_cell_compare((struct qres_cell){a->data, a->size},
+                             (struct qres_cell){b->data, b->size}) == 0;
 }
 
 static void try_rows(struct qres_cell input) {

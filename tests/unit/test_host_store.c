@@ -101,7 +101,7 @@ static struct series_value value_of(unsigned field, unsigned stamp) {
 
 static bool are_equal(struct series_value a, struct series_value b) {
     return a.type == b.type &&
-           (a.type == SERIES_STRING ? series_compare_text(a.text, b.text) == 0
+           (a.type == SERIES_STRING ? qres_cell_compare(a.text, b.text) == 0
                                     : a.natural == b.natural);
 }
 
@@ -264,13 +264,13 @@ static void expect_row(const struct series_row *row,
     assert_true(row->revision >= model->revision);
     assert_int_equal(row->time_ns, expected->time_ns);
     assert_int_equal(row->has_own_time, expected->has_own_time);
-    assert_int_equal(series_compare_text(row->key, expected->key), 0);
+    assert_int_equal(qres_cell_compare(row->key, expected->key), 0);
     assert_int_equal(row->field_count, expected->field_count);
     for (size_t i = 0; i < expected->field_count; i++) {
         size_t k = 0;
 
-        while (series_compare_text(row->fields[k].name,
-                                   expected->fields[i].name) != 0) {
+        while (qres_cell_compare(row->fields[k].name,
+                                 expected->fields[i].name) != 0) {
             assert_true(++k < row->field_count);
         }
         assert_true(are_equal(row->fields[k].value, expected->fields[i].value));

@@ -98,8 +98,8 @@ static void random_batches_are_restored_exactly(void **state) {
             forward_rows_free(&rows[i]);
         }
         if (fault.result != QRES_OK ||
-            series_compare_text(forward_bytes(&records[0].payload),
-                                forward_bytes(&records[1].payload)) != 0) {
+            qres_cell_compare(forward_bytes(&records[0].payload),
+                              forward_bytes(&records[1].payload)) != 0) {
             fail_msg("seed %u: %s", (unsigned)seed, fault.reason);
         }
         qres_buffer_free(&records[0].payload);

@@ -159,7 +159,7 @@ static bool has_value(const struct series_row *row,
                              strlen(column->name)};
 
     for (size_t i = 0; i < row->field_count; i++) {
-        if (series_compare_text(row->fields[i].name, name) == 0) {
+        if (qres_cell_compare(row->fields[i].name, name) == 0) {
             found = row->fields[i].value;
         }
     }

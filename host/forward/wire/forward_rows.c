@@ -28,7 +28,7 @@ static struct qres_cell find_site_tag(struct qres_cell key,
 
     reader->rest = key;
     while (series_key_next(reader, &tag)) {
-        if (series_compare_text(tag.name, forward_text(SITE_TAG)) == 0) {
+        if (qres_cell_compare(tag.name, forward_text(SITE_TAG)) == 0) {
             return tag.value;
         }
     }

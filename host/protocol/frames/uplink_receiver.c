@@ -136,7 +136,7 @@ static size_t find_device(const struct uplink_receiver *receiver,
     for (size_t high = receiver->device_count; low != high;) {
         size_t middle = low + (high - low) / 2;
 
-        if (series_compare_text(receiver->devices[middle]->stats.device, name) <
+        if (qres_cell_compare(receiver->devices[middle]->stats.device, name) <
             0) {
             low = middle + 1;
         } else {
@@ -195,8 +195,8 @@ int uplink_receiver_put(struct uplink_receiver *receiver,
         return QRES_OK;
     }
     if (index != receiver->device_count &&
-        series_compare_text(receiver->devices[index]->stats.device,
-                            frame->device) == 0) {
+        qres_cell_compare(receiver->devices[index]->stats.device,
+                          frame->device) == 0) {
         device = receiver->devices[index];
     } else if (make_room(receiver, frame)) {
         device = uplink_device_create(

@@ -201,8 +201,8 @@ static void load_device(struct transfer *io, struct uplink_receiver *receiver) {
 
     if (io->result != QRES_OK ||
         (count != 0 &&
-         series_compare_text(receiver->devices[count - 1]->stats.device,
-                             name) >= 0)) {
+         qres_cell_compare(receiver->devices[count - 1]->stats.device, name) >=
+             0)) {
         fail(io, QRES_E_DATA);
         return;
     }

@@ -172,7 +172,7 @@ static int read_pass(struct pass *pass, const struct name_table *fields,
 static int compare_members(const void *left, const void *right) {
     const struct member *a = left;
     const struct member *b = right;
-    int order = series_compare_text(a->key, b->key);
+    int order = qres_cell_compare(a->key, b->key);
 
     if (a->pool != b->pool) {
         return a->pool < b->pool ? -1 : 1;

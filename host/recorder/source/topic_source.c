@@ -149,8 +149,7 @@ static int read_topic(struct delivery *delivery, const struct mqtt_match *match,
 
         if (name.size == 0) {
             needs_topic = true;
-        } else if (series_compare_text(name, cell_of(MQTT_FIELD_WILDCARD)) !=
-                   0) {
+        } else if (qres_cell_compare(name, cell_of(MQTT_FIELD_WILDCARD)) != 0) {
             series_builder_tag(builder, name, value);
             has_tags = true;
         } else if (append_level(&reader->field, value, separator_of(reader)) !=

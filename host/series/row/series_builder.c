@@ -73,10 +73,10 @@ void series_builder_tag(struct series_builder *builder, struct qres_cell name,
                         "a tag value contains a NUL byte");
         return;
     }
-    while (at != 0 && series_compare_text(tags[at - 1].name, name) >= 0) {
+    while (at != 0 && qres_cell_compare(tags[at - 1].name, name) >= 0) {
         at--;
     }
-    if (at == count || series_compare_text(tags[at].name, name) != 0) {
+    if (at == count || qres_cell_compare(tags[at].name, name) != 0) {
         if (count == SERIES_TAG_COUNT_MAX) {
             (void)fault_set(&builder->fault, QRES_E_LIMIT,
                             "a row has more than %d tags",

@@ -49,7 +49,7 @@ static bool repeats_names(const struct series_record_writer *writer,
         return false;
     }
     for (size_t i = 0; i < row->field_count; i++) {
-        if (series_compare_text(take_text(&in), row->fields[i].name) != 0) {
+        if (qres_cell_compare(take_text(&in), row->fields[i].name) != 0) {
             return false;
         }
     }

@@ -7,13 +7,6 @@
 
 #include <string.h>
 
-int series_compare_text(struct qres_cell a, struct qres_cell b) {
-    size_t common = a.size < b.size ? a.size : b.size;
-    int order = common == 0 ? 0 : memcmp(a.text, b.text, common);
-
-    return order != 0 ? order : (a.size > b.size) - (a.size < b.size);
-}
-
 /* Consumes `rest` through the first unescaped `end`. */
 static struct qres_cell unescape_until(struct qres_cell *rest, uint8_t end,
                                        uint8_t *out, size_t out_size) {
@@ -50,8 +43,8 @@ static bool has_tag(struct qres_cell key, const struct series_tag *wanted) {
 
     reader.rest = key;
     while (series_key_next(&reader, &tag)) {
-        if (series_compare_text(tag.name, wanted->name) == 0) {
-            return series_compare_text(tag.value, wanted->value) == 0;
+        if (qres_cell_compare(tag.name, wanted->name) == 0) {
+            return qres_cell_compare(tag.value, wanted->value) == 0;
         }
     }
     return wanted->value.size == 0;

@@ -89,7 +89,4 @@ bool series_key_next(struct series_key_reader *reader, struct series_tag *tag);
 /* Whether the key has all `tags`. An empty value selects keys without it. */
 bool series_key_matches(struct qres_cell key, const struct series_tag *tags,
                         size_t tag_count);
-/* Orders byte strings as memcmp does, the shorter first. */
-int series_compare_text(struct qres_cell a, struct qres_cell b);
-
 #endif

@@ -38,7 +38,7 @@ int row_set_add(struct row_set *set, const struct series_row *row) {
 
     added.key = count == 0 ? NAME_NONE : row_set_rows(set)[count - 1].key;
     if (added.key == NAME_NONE ||
-        series_compare_text(name_table_at(&set->keys, added.key), row->key) !=
+        qres_cell_compare(name_table_at(&set->keys, added.key), row->key) !=
             0) {
         added.key = name_table_add(&set->keys, row->key);
     }
@@ -191,8 +191,8 @@ static bool are_equal(const struct row_set *set, const struct set_value *a,
     if (a->type != b->type || a->type != SERIES_STRING) {
         return a->type == b->type && a->bits == b->bits;
     }
-    return series_compare_text(row_set_value(set, a).text,
-                               row_set_value(set, b).text) == 0;
+    return qres_cell_compare(row_set_value(set, a).text,
+                             row_set_value(set, b).text) == 0;
 }
 
 /*

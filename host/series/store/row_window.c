@@ -20,7 +20,7 @@ struct window_group {
 
 static int compare_places(bool is_by_key, struct qres_cell key, int64_t time_ns,
                           const struct series_row *head) {
-    int order = is_by_key ? series_compare_text(key, head->key) : 0;
+    int order = is_by_key ? qres_cell_compare(key, head->key) : 0;
 
     return order != 0 ? order
                       : (time_ns > head->time_ns) - (time_ns < head->time_ns);

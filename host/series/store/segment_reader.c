@@ -156,7 +156,7 @@ static bool excludes_by_range(const struct segment_summary *summary,
     bool excludes = false;
 
     for (uint32_t i = 0; i < summary->tags.count; i++) {
-        if (series_compare_text(name_table_at(&summary->tags, i), tag->name) <
+        if (qres_cell_compare(name_table_at(&summary->tags, i), tag->name) <
             0) {
             return false;
         }
@@ -166,8 +166,8 @@ static bool excludes_by_range(const struct segment_summary *summary,
     if (series_builder_finish(&builder, &prefix, &ignored) == QRES_OK) {
         first.size =
             first.size < prefix.key.size ? first.size : prefix.key.size;
-        excludes = series_compare_text(last, prefix.key) < 0 ||
-                   series_compare_text(first, prefix.key) > 0;
+        excludes = qres_cell_compare(last, prefix.key) < 0 ||
+                   qres_cell_compare(first, prefix.key) > 0;
     }
     series_builder_free(&builder);
     return excludes;
@@ -291,7 +291,7 @@ static int add_row(struct group_read *read, const struct qres_cells *cells,
         return QRES_E_DATA;
     }
     if (row == 0 || (selection->tag_count != 0 &&
-                     series_compare_text(head.key, read->key) != 0)) {
+                     qres_cell_compare(head.key, read->key) != 0)) {
         read->key = head.key;
         read->key_matches =
             series_key_matches(head.key, selection->tags, selection->tag_count);

@@ -279,8 +279,8 @@ static int begin_row(struct segment_writer *writer,
     struct group_summary *group = &writer->group;
     struct qres_buffer *key = &writer->last_key;
     bool is_new_key =
-        series_compare_text((struct qres_cell){key->data, key->size},
-                            head->key) != 0;
+        qres_cell_compare((struct qres_cell){key->data, key->size},
+                          head->key) != 0;
     int result = QRES_OK;
 
     if (group->row_count == writer->packer.group_rows ||

@@ -155,8 +155,8 @@ static int add_outer_segments(struct series_scan *scan) {
 }
 
 static int compare_names(const void *a, const void *b) {
-    return series_compare_text(*(const struct qres_cell *)a,
-                               *(const struct qres_cell *)b);
+    return qres_cell_compare(*(const struct qres_cell *)a,
+                             *(const struct qres_cell *)b);
 }
 
 static int sort_tags(struct series_scan *scan) {

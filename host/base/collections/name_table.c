@@ -1,15 +1,13 @@
 /*
  * name_table.c: a hash table with linear probing.
  *
- * Module: series/row.
+ * Module: base/collections.
  */
 #include "name_table.h"
 
 #include <stdbool.h>
 #include <stdlib.h>
 #include <string.h>
-
-#include "series_row.h"
 
 #define SLOT_COUNT_MIN 16
 #define TEXT_SIZE_MAX  ((size_t)1 << 30)
@@ -121,8 +119,8 @@ struct numbered_name {
 };
 
 static int compare_numbered_names(const void *a, const void *b) {
-    return series_compare_text(((const struct numbered_name *)a)->text,
-                               ((const struct numbered_name *)b)->text);
+    return qres_cell_compare(((const struct numbered_name *)a)->text,
+                             ((const struct numbered_name *)b)->text);
 }
 
 int name_table_order(const struct name_table *table, uint32_t *order) {

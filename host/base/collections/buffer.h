@@ -1,7 +1,7 @@
 /*
  * buffer.h: a growable byte buffer, and a view of bytes.
  *
- * Module: base/io.
+ * Module: base/collections.
  */
 #ifndef QRES_BUFFER_H
 #define QRES_BUFFER_H
@@ -15,6 +15,9 @@ struct qres_cell {
     const uint8_t *text;
     size_t size;
 };
+
+/* Orders byte strings as memcmp does, the shorter first. */
+int qres_cell_compare(struct qres_cell a, struct qres_cell b);
 
 struct qres_buffer {
     uint8_t *data;

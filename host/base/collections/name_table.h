@@ -1,7 +1,7 @@
 /*
  * name_table.h: numbers byte strings in the order of their first appearance.
  *
- * Module: series/row.
+ * Module: base/collections.
  */
 #ifndef QRES_NAME_TABLE_H
 #define QRES_NAME_TABLE_H

@@ -1,7 +1,7 @@
 /*
  * buffer.c: bytes that grow.
  *
- * Room: host/table. Spec: none.
+ * Module: base/collections.
  */
 #include "buffer.h"
 
@@ -9,6 +9,13 @@
 #include <string.h>
 
 #include "qres/bits.h"
+
+int qres_cell_compare(struct qres_cell a, struct qres_cell b) {
+    size_t common = a.size < b.size ? a.size : b.size;
+    int order = common == 0 ? 0 : memcmp(a.text, b.text, common);
+
+    return order != 0 ? order : (a.size > b.size) - (a.size < b.size);
+}
 
 int qres_buffer_put(struct qres_buffer *buffer, const void *bytes,
                     size_t size) {
