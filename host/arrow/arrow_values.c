@@ -5,10 +5,7 @@
  */
 #include "arrow_values.h"
 
-#include <stdlib.h>
-#include <string.h>
-
-#include "qres/hash.h"
+#include "fault.h"
 
 struct qres_cell arrow_value_at(const struct qres_cells *cells, unsigned width,
                                 uint64_t row) {
@@ -44,61 +41,28 @@ arrow_dictionary_cells(const struct arrow_dictionary *dictionary) {
     return (struct qres_cells){dictionary->values.values.data, NULL, ends};
 }
 
-/* The slot that holds the value, or the empty one where it belongs. */
-static uint32_t *find_value_slot(const struct arrow_dictionary *dictionary,
-                                 struct qres_cell value) {
+static struct qres_cell dictionary_value_at(const void *owner, uint32_t index) {
+    const struct arrow_dictionary *dictionary = owner;
     struct qres_cells cells = arrow_dictionary_cells(dictionary);
-    size_t mask = dictionary->slot_count - 1;
-    size_t at = qres_crc32c(0, value.text, value.size) & mask;
 
-    for (; dictionary->slots[at] != 0; at = (at + 1) & mask) {
-        struct qres_cell known = arrow_value_at(
-            &cells, dictionary->values.width, dictionary->slots[at] - 1);
-
-        if (known.size == value.size &&
-            memcmp(known.text, value.text, value.size) == 0) {
-            break;
-        }
-    }
-    return &dictionary->slots[at];
-}
-
-static int grow_value_slots(struct arrow_dictionary *dictionary) {
-    struct qres_cells cells = arrow_dictionary_cells(dictionary);
-    size_t count =
-        dictionary->slot_count != 0 ? 2 * dictionary->slot_count : 64;
-    uint32_t *slots = count <= INT32_MAX ? calloc(count, sizeof *slots) : NULL;
-
-    if (slots == NULL) {
-        return QRES_E_MEMORY;
-    }
-    free(dictionary->slots);
-    dictionary->slots = slots;
-    dictionary->slot_count = count;
-    for (uint32_t i = 0; i < arrow_dictionary_count(dictionary); i++) {
-        struct qres_cell value =
-            arrow_value_at(&cells, dictionary->values.width, i);
-
-        *find_value_slot(dictionary, value) = i + 1;
-    }
-    return QRES_OK;
+    return arrow_value_at(&cells, dictionary->values.width, index);
 }
 
 int arrow_dictionary_add(struct arrow_dictionary *dictionary,
                          struct qres_cell value, uint32_t *index) {
+    const struct hash_keys keys = {
+        dictionary_value_at, dictionary,
+        (uint32_t)arrow_dictionary_count(dictionary)};
     uint32_t *slot;
 
     QRES_ASSERT(value.text != NULL);
-    if (arrow_dictionary_count(dictionary) >= dictionary->slot_count / 2 &&
-        grow_value_slots(dictionary) != QRES_OK) {
+    slot = hash_table_slot(&dictionary->index, keys, value);
+    if (slot == NULL) {
         return QRES_E_MEMORY;
     }
-    slot = find_value_slot(dictionary, value);
     if (*slot == 0) {
-        if (arrow_value_put(&dictionary->values, value) != QRES_OK) {
-            return QRES_E_MEMORY;
-        }
-        *slot = (uint32_t)arrow_dictionary_count(dictionary);
+        RETURN_IF_ERROR(arrow_value_put(&dictionary->values, value));
+        *slot = keys.count + 1;
     }
     *index = *slot - 1;
     return QRES_OK;
@@ -106,5 +70,5 @@ int arrow_dictionary_add(struct arrow_dictionary *dictionary,
 
 void arrow_dictionary_free(struct arrow_dictionary *dictionary) {
     batch_column_free(&dictionary->values);
-    free(dictionary->slots);
+    hash_table_free(&dictionary->index);
 }

@@ -9,6 +9,7 @@
 #define QRES_ARROW_VALUES_H
 
 #include "batch_column.h"
+#include "hash_table.h"
 
 /* One row of a column whose values have that width; 0 for strings. */
 struct qres_cell arrow_value_at(const struct qres_cells *cells, unsigned width,
@@ -18,8 +19,7 @@ int arrow_value_put(struct batch_column *column, struct qres_cell value);
 /* Zeroed, and then its column is reset. */
 struct arrow_dictionary {
     struct batch_column values; /* in the order of their first appearance */
-    uint32_t *slots;            /* hash table of index + 1 */
-    size_t slot_count;
+    struct hash_table index;
 };
 
 static inline size_t

@@ -98,7 +98,7 @@ static void check_view(struct fleet_view *view, uint64_t now_us) {
     for (unsigned i = 0; i <= FLEET_REGIMES; i++) {
         sum += counts.regimes[i];
     }
-    FUZZ_REQUIRE(sum == counts.members && sum == view->count);
+    FUZZ_REQUIRE(sum == counts.members && sum == view->members.count);
 }
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size) {

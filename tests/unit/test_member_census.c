@@ -33,8 +33,8 @@ static unsigned count_answered(const struct world *world) {
     const struct fleet_view *view = &world->people[ASKER].view;
     unsigned count = 0;
 
-    for (uint32_t i = 0; i < view->count; i++) {
-        count += view->members[i].has_answered;
+    for (uint32_t i = 0; i < view->members.count; i++) {
+        count += view->members.items[i].has_answered;
     }
     return count;
 }
@@ -130,8 +130,8 @@ static void all_answer(void **state) {
                   (unsigned)(most - first_most));
     assert_in_range(next / world->count, 1, size->mean);
     assert_in_range(most - first_most, 1, size->most);
-    for (uint32_t i = 0; i < asker->view.count; i++) {
-        const struct fleet_member *member = &asker->view.members[i];
+    for (uint32_t i = 0; i < asker->view.members.count; i++) {
+        const struct fleet_member *member = &asker->view.members.items[i];
 
         assert_int_equal(member->question, asker->census.own[0]);
         assert_int_equal(number_of(&member->address) + 1, member->serial);
@@ -297,7 +297,7 @@ static void garbage_is_dropped(void **state) {
             census_hear(&asker->census, world->now_us, &from, bytes, size));
         free(bytes);
     }
-    assert_int_equal(asker->view.count, 0);
+    assert_int_equal(asker->view.members.count, 0);
     assert_false(census_hear(&asker->census, world->now_us, &from,
                              (const uint8_t *)"\x40", 1));
     assert_false(census_hear(&asker->census, world->now_us, &from,
@@ -320,8 +320,8 @@ static unsigned watch(struct world *world, unsigned seconds) {
         census_watch(&asker->census, world->now_us);
         run(world, 1000);
         count = 0;
-        for (uint32_t i = 0; i < asker->view.count; i++) {
-            struct fleet_member *member = &asker->view.members[i];
+        for (uint32_t i = 0; i < asker->view.members.count; i++) {
+            struct fleet_member *member = &asker->view.members.items[i];
 
             member->is_overdue |= (uint8_t)census_is_missed(
                 &asker->census, member, world->now_us);

@@ -40,7 +40,7 @@ static void members_are_found_by_serial(void **state) {
     for (uint64_t i = 1; i <= COUNT; i += 3) {
         fleet_view_forget(&view, i % 2 != 0 ? i : i << 40);
     }
-    assert_int_equal(view.count, COUNT - COUNT / 3);
+    assert_int_equal(view.members.count, COUNT - COUNT / 3);
     for (uint64_t i = 1; i <= COUNT; i++) {
         const struct fleet_member *member =
             fleet_view_find(&view, i % 2 != 0 ? i : i << 40);
@@ -126,7 +126,7 @@ static void there_is_an_end(void **state) {
         meet(&view, i, i == 77 ? NOW : NOW + i);
     }
     meet(&view, FLEET_MEMBERS_MAX + 1, NOW + SECOND);
-    assert_int_equal(view.count, FLEET_MEMBERS_MAX);
+    assert_int_equal(view.members.count, FLEET_MEMBERS_MAX);
     assert_null(fleet_view_find(&view, 77));
     assert_non_null(fleet_view_find(&view, FLEET_MEMBERS_MAX + 1));
     fleet_view_free(&view);

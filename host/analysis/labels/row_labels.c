@@ -47,19 +47,13 @@ static void join_cells(struct label_reader *reader,
     reader->text[size] = '\0';
 }
 
-static int find_label(struct qres_words *words, const char *text,
+static int find_label(struct name_table *texts, const char *text,
                       uint32_t *label) {
-    struct qres_cell cell = {(const uint8_t *)text, strlen(text)};
-    uint32_t known = words->count;
-    int result = qres_words_find(words, cell, QRES_WORDS_MAX, label);
-
-    if (result == QRES_OK && *label == known) {
-        struct qres_cell *kept = (void *)words->cells.data;
-
-        kept[known].text = (const uint8_t *)strdup(text);
-        result = kept[known].text != NULL ? QRES_OK : QRES_E_MEMORY;
-    }
-    return result == QRES_E_LIMIT ? QRES_E_RANGE : result;
+    *label = name_table_add(
+        texts, (struct qres_cell){(const uint8_t *)text, strlen(text)});
+    return *label == NAME_NONE        ? QRES_E_MEMORY
+           : *label >= QRES_WORDS_MAX ? QRES_E_RANGE
+                                      : QRES_OK;
 }
 
 static int take_batch(struct label_reader *reader,
@@ -73,7 +67,7 @@ static int take_batch(struct label_reader *reader,
         if (row < order->row_count && order->stamps[row].time_s != NO_TIME) {
             join_cells(reader, batch, i);
             result =
-                find_label(&reader->labels->words,
+                find_label(&reader->labels->texts,
                            reader->text[0] != '\0' ? reader->text : LABEL_EMPTY,
                            &reader->labels->of[row]);
         }
@@ -111,21 +105,11 @@ int row_labels_read(struct row_labels *labels, const struct qres_file *file,
 }
 
 const char *row_labels_text(const struct row_labels *labels, uint32_t label) {
-    const struct qres_cell *cells = (const void *)labels->words.cells.data;
-
-    QRES_ASSERT(label < labels->words.count);
-    return (const char *)cells[label].text;
+    return (const char *)name_table_at(&labels->texts, label).text;
 }
 
 void row_labels_free(struct row_labels *labels) {
-    for (uint32_t i = 0; i < labels->words.count; i++) {
-        const char *text = row_labels_text(labels, i);
-        void *owned;
-
-        memcpy(&owned, &text, sizeof owned); /* drops the const */
-        free(owned);
-    }
-    qres_words_free(&labels->words);
+    name_table_free(&labels->texts);
     free(labels->of);
     labels->of = NULL;
 }

@@ -7,6 +7,7 @@
 #define QRES_ROW_LABELS_H
 
 #include "qres-files.h"
+#include "name_table.h"
 #include "row_order.h"
 #include "words.h"
 
@@ -21,8 +22,8 @@ struct label_fields {
 
 /* Zeroed, it gives every row the label 0. */
 struct row_labels {
-    struct qres_words words; /* owns its texts, which are terminated */
-    uint32_t *of;            /* [row_count] index into `words` */
+    struct name_table texts;
+    uint32_t *of; /* [row_count] numbers in `texts` */
 };
 
 /*
@@ -43,7 +44,7 @@ static inline uint32_t row_labels_of(const struct row_labels *labels,
 }
 
 static inline uint32_t row_labels_count(const struct row_labels *labels) {
-    return labels->of != NULL ? labels->words.count : 1;
+    return labels->of != NULL ? labels->texts.count : 1;
 }
 
 #endif

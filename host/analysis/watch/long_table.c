@@ -102,12 +102,12 @@ static void list_candidates(struct search *search) {
 static bool has_numeric_labels(const struct row_labels *labels) {
     uint32_t numeric = 0;
 
-    for (uint32_t i = 0; i < labels->words.count; i++) {
+    for (uint32_t i = 0; i < labels->texts.count; i++) {
         const char *text = row_labels_text(labels, i);
 
         numeric += text[strspn(text, "0123456789+-.,")] == '\0';
     }
-    return 2 * numeric > labels->words.count;
+    return 2 * numeric > labels->texts.count;
 }
 
 /* With a name such as "sensor", any sign of series side by side suffices. */

@@ -20,22 +20,10 @@ int qres_cell_compare(struct qres_cell a, struct qres_cell b) {
 int qres_buffer_put(struct qres_buffer *buffer, const void *bytes,
                     size_t size) {
     QRES_ASSERT(buffer->size <= buffer->capacity);
-    if (size > buffer->capacity - buffer->size) {
-        size_t capacity = buffer->capacity < 64 ? 64 : buffer->capacity;
-        uint8_t *data;
-
-        while (capacity - buffer->size < size) {
-            if (capacity > SIZE_MAX / 2) {
-                return QRES_E_MEMORY;
-            }
-            capacity *= 2;
-        }
-        data = realloc(buffer->data, capacity);
-        if (data == NULL) {
-            return QRES_E_MEMORY;
-        }
-        buffer->data = data;
-        buffer->capacity = capacity;
+    if (size > buffer->capacity - buffer->size &&
+        array_grow(&buffer->data, &buffer->capacity, buffer->size, size, 1) !=
+            QRES_OK) {
+        return QRES_E_MEMORY;
     }
     if (bytes != NULL && size != 0) {
         memcpy(buffer->data + buffer->size, bytes, size);

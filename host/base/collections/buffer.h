@@ -6,18 +6,24 @@
 #ifndef QRES_BUFFER_H
 #define QRES_BUFFER_H
 
-#include <stddef.h>
-#include <stdint.h>
+#include <stdbool.h>
 
-#include "qres/base.h"
+#include "typed_array.h"
 
 struct qres_cell {
     const uint8_t *text;
     size_t size;
 };
 
+static inline bool qres_cell_equals(struct qres_cell a, struct qres_cell b) {
+    return a.size == b.size &&
+           (a.size == 0 || memcmp(a.text, b.text, a.size) == 0);
+}
+
 /* Orders byte strings as memcmp does, the shorter first. */
 int qres_cell_compare(struct qres_cell a, struct qres_cell b);
+
+ARRAY_STRUCT(cell_array, struct qres_cell);
 
 struct qres_buffer {
     uint8_t *data;

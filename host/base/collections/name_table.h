@@ -6,18 +6,16 @@
 #ifndef QRES_NAME_TABLE_H
 #define QRES_NAME_TABLE_H
 
-#include "buffer.h"
+#include "hash_table.h"
 
-#define NAME_NONE UINT32_MAX
+#define NAME_NONE HASH_NONE
 
 /* Zeroed is empty. */
 struct name_table {
     uint32_t count;
     struct qres_buffer text; /* the names, each followed by a NUL byte */
-    struct qres_buffer ends; /* uint32_t [count], offsets in `text` */
-    uint32_t *slots;         /* [slot_count] number + 1; 0: free */
-    uint32_t slot_count;     /* a power of two */
-    uint64_t seed;
+    struct u32_array ends;   /* offsets in `text` */
+    struct hash_table index;
 };
 
 /* The number of a name, or NAME_NONE. */

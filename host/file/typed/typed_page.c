@@ -9,35 +9,11 @@
 #include <string.h>
 
 #include "pattern_encoder.h"
-#include "qres/hash.h"
-#include "words.h"
 
 /* A smaller dictionary costs little. */
 #define SHAPE_WORDS_MIN 16
 
 /* ---- strings ------------------------------------------------------------ */
-
-/* Returns the index of the word, which is added if it is new. */
-static int64_t intern_word(struct typed_page_work *work,
-                           struct qres_cell word) {
-    struct qres_cell *words = (void *)work->words.data;
-    uint32_t *slots = (void *)work->slots.data;
-    size_t mask = work->slots.size / sizeof *slots - 1;
-    size_t slot = qres_crc32c(0, word.text, word.size) & mask;
-
-    for (; slots[slot] != 0; slot = (slot + 1) & mask) {
-        const struct qres_cell *known = &words[slots[slot] - 1];
-
-        if (known->size == word.size &&
-            memcmp(known->text, word.text, word.size) == 0) {
-            return slots[slot] - 1;
-        }
-    }
-    words[work->words.size / sizeof *words] = word;
-    work->words.size += sizeof *words;
-    slots[slot] = (uint32_t)(work->words.size / sizeof *words);
-    return slots[slot] - 1;
-}
 
 /*
  * Stores strings such as timestamps as the numbers of a shape, if one shape
@@ -45,9 +21,8 @@ static int64_t intern_word(struct typed_page_work *work,
  */
 static int try_shape(struct typed_page_work *work, int64_t *cells,
                      uint32_t rows) {
-    const struct qres_cell *words = (const void *)work->words.data;
-    size_t count = work->words.size / sizeof *words;
-    int64_t *numbers = (void *)work->slots.data; /* no longer needed */
+    const struct qres_cell *words = work->words.cells.items;
+    size_t count = work->words.count;
     struct qres_shape shape;
     int result = qres_shape_detect(&shape, words, count);
 
@@ -55,6 +30,7 @@ static int try_shape(struct typed_page_work *work, int64_t *cells,
         shape.kind == QRES_SHAPE_WORDS || shape.nudged) {
         return result;
     }
+    RETURN_IF_ERROR(ARRAY_RESIZE(&work->numbers, count));
     for (size_t i = 0; i < count; i++) {
         uint8_t text[QRES_SHAPE_CELL_MAX];
         uint64_t bits = 0;
@@ -67,10 +43,11 @@ static int try_shape(struct typed_page_work *work, int64_t *cells,
             memcmp(text, words[i].text, words[i].size) != 0) {
             return QRES_OK;
         }
-        numbers[i] = qres_int64(bits);
+        work->numbers.items[i] = qres_int64(bits);
     }
     for (uint32_t i = 0; i < rows; i++) {
-        cells[i] = cells[i] != INT64_MIN ? numbers[cells[i]] : INT64_MIN;
+        cells[i] =
+            cells[i] != INT64_MIN ? work->numbers.items[cells[i]] : INT64_MIN;
     }
     result = qres_buffer_varint(&work->part, 0);
     return result == QRES_OK ? qres_shape_pack(&shape, &work->part) : result;
@@ -79,48 +56,32 @@ static int try_shape(struct typed_page_work *work, int64_t *cells,
 static int fill_strings(struct typed_page_work *work,
                         const struct batch_type *type,
                         const struct typed_slice *slice, int64_t *cells) {
-    size_t slot_count = 2;
-    size_t count;
-    int result;
+    struct qres_words *words = &work->words;
 
-    while (slot_count < 2 * (size_t)slice->count) {
-        slot_count *= 2;
-    }
-    work->slots.size = 0;
-    work->words.size = 0;
-    if (qres_buffer_put(&work->slots, NULL, slot_count * sizeof(uint32_t)) !=
-            QRES_OK ||
-        qres_buffer_put(&work->words, NULL,
-                        slice->count * sizeof(struct qres_cell)) != QRES_OK) {
-        return QRES_E_MEMORY;
-    }
-    memset(work->slots.data, 0, work->slots.size);
-    work->words.size = 0;
+    RETURN_IF_ERROR(qres_words_reset(words, slice->count));
     for (uint32_t i = 0; i < slice->count; i++) {
         struct batch_value value =
             batch_value_at(type, slice->cells, slice->first + i);
+        uint32_t index;
 
-        cells[i] = value.form == BATCH_NULL ? INT64_MIN
-                                            : intern_word(work, value.text);
+        cells[i] = INT64_MIN;
+        if (value.form != BATCH_NULL) {
+            RETURN_IF_ERROR(
+                qres_words_find(words, value.text, UINT32_MAX, &index));
+            cells[i] = index;
+        }
     }
-    count = work->words.size / sizeof(struct qres_cell);
-    if (count == 0) {
+    if (words->count >= SHAPE_WORDS_MIN) {
+        RETURN_IF_ERROR(try_shape(work, cells, slice->count));
+    }
+    if (words->count == 0 || work->part.size != 0) {
         return QRES_OK;
     }
-    result = count >= SHAPE_WORDS_MIN ? try_shape(work, cells, slice->count)
-                                      : QRES_OK;
-    if (result != QRES_OK || work->part.size != 0) {
-        return result;
-    }
-    result = qres_words_sort((void *)work->words.data, (uint32_t)count, cells,
-                             slice->count);
-    if (result == QRES_OK) {
-        result = qres_buffer_varint(&work->part, count);
-    }
-    return result == QRES_OK
-               ? qres_strings_pack((const void *)work->words.data, count,
-                                   &work->forms, &work->part)
-               : result;
+    RETURN_IF_ERROR(
+        qres_words_sort(words->cells.items, words->count, cells, slice->count));
+    RETURN_IF_ERROR(qres_buffer_varint(&work->part, words->count));
+    return qres_strings_pack(words->cells.items, words->count, &work->forms,
+                             &work->part);
 }
 
 /* ---- numbers ------------------------------------------------------------ */
@@ -250,7 +211,7 @@ int64_t typed_page_phase(const struct batch_type *type,
 }
 
 void typed_page_free(struct typed_page_work *work) {
-    qres_buffer_free(&work->slots);
-    qres_buffer_free(&work->words);
+    qres_words_free(&work->words);
+    ARRAY_FREE(&work->numbers);
     qres_buffer_free(&work->part);
 }

@@ -9,6 +9,7 @@
 
 #include "table.h"
 #include "typed_schema.h"
+#include "words.h"
 
 /* Rows `first` to `first + count - 1` of one column. */
 struct typed_slice {
@@ -19,8 +20,8 @@ struct typed_slice {
 
 /* Memory that is reused from page to page. Zeroed at first. */
 struct typed_page_work {
-    struct qres_buffer slots; /* uint32_t: 1 + index of a word, or 0 */
-    struct qres_buffer words; /* struct qres_cell */
+    struct qres_words words;
+    ARRAY(int64_t) numbers; /* of the words, in a shape */
     struct qres_buffer part;
     struct qres_text_forms forms;
 };

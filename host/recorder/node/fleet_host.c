@@ -279,8 +279,8 @@ static void look_at_links(struct node_host *host,
             }
         }
     }
-    for (uint32_t i = 0; i < view->count; i++) {
-        struct fleet_member *member = &view->members[i];
+    for (uint32_t i = 0; i < view->members.count; i++) {
+        struct fleet_member *member = &view->members.items[i];
 
         if (!member->has_answered) {
             fleet_view_regime(view, member,

@@ -78,8 +78,8 @@ void fleet_update_overdue(struct node_host *host) {
     /* The peers of a private node are usually private, and never respond. */
     bool is_private = host->blurring.is_on || host->blurring.is_masked;
 
-    for (uint32_t i = 0; i < view->count; i++) {
-        struct fleet_member *member = &view->members[i];
+    for (uint32_t i = 0; i < view->members.count; i++) {
+        struct fleet_member *member = &view->members.items[i];
         bool is_silent =
             member->is_silent && member->heard_us + view->silent_us <= now_us;
 

@@ -16,7 +16,7 @@ void series_builder_reset(struct series_builder *builder) {
     builder->tags.size = 0;
     builder->fields.size = 0;
     builder->key.size = 0;
-    if (builder->field_names.slots != NULL) {
+    if (builder->field_names.index.slots != NULL) {
         name_table_free(&builder->field_names);
     }
     builder->fault.result = QRES_OK;

@@ -70,7 +70,7 @@ static void put_for_others(struct census *census, uint64_t now_us,
                            size_t size) {
     uint64_t cost = link_address_cost(to, size + LINK_SEALED_ADDS);
     uint64_t planned = census->config->policy->fleet;
-    uint64_t known = census->config->view->count;
+    uint64_t known = census->config->view->members.count;
     uint64_t most = CENSUS_BUDGET +
                     CENSUS_BUDGET_EACH * (known > planned ? known : planned);
 
@@ -109,8 +109,9 @@ static void note_name(struct census *census, uint64_t name) {
 static int lacks_answers(const struct census *census) {
     const struct fleet_view *view = census->config->view;
 
-    for (uint32_t i = 0; i < view->count; i++) {
-        if (!view->members[i].has_answered && !view->members[i].is_silent) {
+    for (uint32_t i = 0; i < view->members.count; i++) {
+        if (!view->members.items[i].has_answered &&
+            !view->members.items[i].is_silent) {
             return 1;
         }
     }
@@ -123,7 +124,7 @@ static int lacks_answers(const struct census *census) {
  */
 static uint64_t wait_of(const struct census *census) {
     uint64_t wait_us =
-        ASK_US + ASK_EACH_US * (uint64_t)census->config->view->count;
+        ASK_US + ASK_EACH_US * (uint64_t)census->config->view->members.count;
     uint64_t soon_us = SOON_US << census->asked;
 
     return census_span(

@@ -26,7 +26,7 @@ enum {
 
 /* Queries at this interval use at most half of another node's budget. */
 static uint64_t spacing_us(const struct census *census) {
-    uint64_t count = census->config->view->count;
+    uint64_t count = census->config->view->members.count;
     uint64_t cost = census->watch.copies * (QUERY_COST + MEMBER_COST * count);
     uint64_t us =
         120 * SECOND_US * cost / (CENSUS_BUDGET + CENSUS_BUDGET_EACH * count);
@@ -51,7 +51,7 @@ int census_watch_needs_details(const struct census *census, uint64_t now_us) {
     return now_us - census->watch.detailed_us >=
                DETAIL_SPACINGS * spacing_us(census) ||
            (census->lacks_certificates &&
-            census->config->view->count <= SMALL_SWARM);
+            census->config->view->members.count <= SMALL_SWARM);
 }
 
 int census_watch_is_due(const struct census *census, uint64_t now_us) {
@@ -61,8 +61,8 @@ int census_watch_is_due(const struct census *census, uint64_t now_us) {
     if (now_us - census->watch.tried_us[0] < spacing_us(census)) {
         return 0;
     }
-    for (uint32_t i = 0; i < view->count; i++) {
-        const struct fleet_member *member = &view->members[i];
+    for (uint32_t i = 0; i < view->members.count; i++) {
+        const struct fleet_member *member = &view->members.items[i];
 
         if (member->serial != own && !member->is_overdue &&
             is_quiet(census, member, now_us, LATE_ROUNDS)) {
@@ -95,7 +95,7 @@ int census_is_missed(const struct census *census,
     const struct census_watch *watch = &census->watch;
     /* Responses get lost more often on long or lossy paths. */
     unsigned misses =
-        watch->copies > 1 || census->config->view->count > SMALL_SWARM
+        watch->copies > 1 || census->config->view->members.count > SMALL_SWARM
             ? CENSUS_MISSES_MAX
             : 2;
     unsigned pending =

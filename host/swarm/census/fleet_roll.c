@@ -24,13 +24,13 @@ struct fleet_roll {
 
 struct fleet_roll *fleet_roll_take(const struct fleet_view *view) {
     struct fleet_roll *roll =
-        malloc(sizeof *roll + view->count * sizeof roll->lines[0]);
+        malloc(sizeof *roll + view->members.count * sizeof roll->lines[0]);
 
     if (roll != NULL) {
-        roll->count = view->count;
+        roll->count = (uint32_t)view->members.count;
     }
-    for (uint32_t i = 0; roll != NULL && i < view->count; i++) {
-        const struct fleet_member *member = &view->members[i];
+    for (uint32_t i = 0; roll != NULL && i < view->members.count; i++) {
+        const struct fleet_member *member = &view->members.items[i];
 
         roll->lines[i].serial = member->serial;
         roll->lines[i].heard_s = member->heard_us / SECOND_US;
@@ -75,7 +75,7 @@ void fleet_roll_read(struct fleet_view *view, const char *path) {
     char line[64];
     uint64_t numbers[3];
 
-    while (file != NULL && view->count < FLEET_MEMBERS_MAX &&
+    while (file != NULL && view->members.count < FLEET_MEMBERS_MAX &&
            fgets(line, sizeof line, file) != NULL && read_line(line, numbers)) {
         struct fleet_member *member = fleet_view_meet(view, numbers[0]);
 

@@ -11,7 +11,6 @@
 #include "node_number.h"
 
 enum {
-    FIRST_ROOM = 64,
     MONTH = 30 * 288, /* as often as a member may be silent */
     DRAWS = 8         /* of 3,000 members one is not drawn in as many turns */
 };
@@ -29,67 +28,41 @@ void fleet_view_begin(struct fleet_view *view, uint64_t now_us,
 }
 
 void fleet_view_free(struct fleet_view *view) {
-    free(view->members);
-    free(view->places);
+    ARRAY_FREE(&view->members);
+    hash_table_free(&view->index);
     memset(view, 0, sizeof *view);
 }
 
 /* ---- by serial ---------------------------------------------------------- */
 
-/* Where a serial stands, or where it would. There is always a free place. */
-static uint32_t *place_of(const struct fleet_view *view, uint64_t serial) {
-    uint32_t at =
-        (uint32_t)(serial * UINT64_C(0x9E3779B97F4A7C15) >> 32) % view->room;
-
-    while (view->places[at] != 0 &&
-           view->members[view->places[at] - 1].serial != serial) {
-        at = (at + 1) % view->room;
-    }
-    return &view->places[at];
+static struct qres_cell serial_key(const uint64_t *serial) {
+    return (struct qres_cell){(const uint8_t *)serial, sizeof *serial};
 }
 
-static void place_all(struct fleet_view *view) {
-    memset(view->places, 0, view->room * sizeof *view->places);
-    for (uint32_t i = 0; i < view->count; i++) {
-        *place_of(view, view->members[i].serial) = i + 1;
-    }
+static struct qres_cell member_key_at(const void *members, uint32_t index) {
+    return serial_key(&((const struct fleet_member *)members)[index].serial);
 }
 
-static int grow(struct fleet_view *view) {
-    uint32_t room = view->room == 0 ? FIRST_ROOM : 2 * view->room;
-    struct fleet_member *members = calloc(room / 2, sizeof *members);
-    uint32_t *places = calloc(room, sizeof *places);
-
-    if (members == NULL || places == NULL) {
-        free(members);
-        free(places);
-        return 0;
-    }
-    if (view->members != NULL) {
-        memcpy(members, view->members, view->count * sizeof *members);
-    }
-    free(view->members);
-    free(view->places);
-    view->members = members;
-    view->places = places;
-    view->room = room;
-    place_all(view);
-    return 1;
+static struct hash_keys member_keys(const struct fleet_view *view) {
+    return (struct hash_keys){member_key_at, view->members.items,
+                              (uint32_t)view->members.count};
 }
 
 struct fleet_member *fleet_view_find(const struct fleet_view *view,
                                      uint64_t serial) {
-    uint32_t place = view->room == 0 ? 0 : *place_of(view, node_number(serial));
+    uint64_t number = node_number(serial);
+    uint32_t index =
+        hash_table_find(&view->index, member_keys(view), serial_key(&number));
 
-    return place == 0 ? NULL : &view->members[place - 1];
+    return index == HASH_NONE ? NULL : &view->members.items[index];
 }
 
 void fleet_view_forget(struct fleet_view *view, uint64_t serial) {
     struct fleet_member *member = fleet_view_find(view, serial);
 
     if (member != NULL) {
-        *member = view->members[--view->count];
-        place_all(view);
+        *member = view->members.items[--view->members.count];
+        hash_table_refill(&view->index, member_keys(view));
     }
 }
 
@@ -103,8 +76,8 @@ static uint64_t earlier(uint64_t one_us, uint64_t other_us) {
 
 void fleet_view_tidy(struct fleet_view *view, uint64_t now_us) {
     view->begun_us = earlier(view->begun_us, now_us);
-    for (uint32_t i = view->count; i-- != 0;) {
-        struct fleet_member *member = &view->members[i];
+    for (size_t i = view->members.count; i-- != 0;) {
+        struct fleet_member *member = &view->members.items[i];
 
         member->heard_us = earlier(member->heard_us, now_us);
         member->answered_us = earlier(member->answered_us, now_us);
@@ -116,12 +89,12 @@ void fleet_view_tidy(struct fleet_view *view, uint64_t now_us) {
 }
 
 static void make_way(struct fleet_view *view) {
-    const struct fleet_member *oldest = view->members;
+    const struct fleet_member *oldest = view->members.items;
 
-    QRES_ASSERT(view->members != NULL);
-    for (uint32_t i = 1; i < view->count; i++) {
-        if (view->members[i].heard_us < oldest->heard_us) {
-            oldest = &view->members[i];
+    QRES_ASSERT(oldest != NULL);
+    for (uint32_t i = 1; i < view->members.count; i++) {
+        if (view->members.items[i].heard_us < oldest->heard_us) {
+            oldest = &view->members.items[i];
         }
     }
     fleet_view_forget(view, oldest->serial);
@@ -129,21 +102,25 @@ static void make_way(struct fleet_view *view) {
 
 struct fleet_member *fleet_view_meet(struct fleet_view *view, uint64_t serial) {
     struct fleet_member *member = fleet_view_find(view, serial);
+    uint32_t *slot;
 
     if (member != NULL) {
         return member;
     }
     serial = node_number(serial);
-    if (view->count == FLEET_MEMBERS_MAX) {
+    if (view->members.count == FLEET_MEMBERS_MAX) {
         make_way(view);
     }
-    if (view->count == view->room / 2 && !grow(view)) {
+    slot =
+        hash_table_slot(&view->index, member_keys(view), serial_key(&serial));
+    if (slot == NULL ||
+        ARRAY_PUSH(&view->members,
+                   (struct fleet_member){.serial = serial,
+                                         .regime = FLEET_UNKNOWN}) != QRES_OK) {
         return NULL;
     }
-    QRES_ASSERT(view->members != NULL);
-    member = &view->members[view->count++];
-    *member = (struct fleet_member){.serial = serial, .regime = FLEET_UNKNOWN};
-    *place_of(view, serial) = view->count;
+    *slot = (uint32_t)view->members.count;
+    member = &view->members.items[*slot - 1];
     fleet_view_touch(view, member);
     return member;
 }
@@ -225,9 +202,9 @@ static int is_silent(const struct fleet_view *view,
 
 void fleet_view_count(struct fleet_view *view, uint64_t now_us, int is_asked,
                       struct fleet_counts *counts) {
-    *counts = (struct fleet_counts){.members = view->count};
-    for (uint32_t i = 0; i < view->count; i++) {
-        struct fleet_member *member = &view->members[i];
+    *counts = (struct fleet_counts){.members = (uint32_t)view->members.count};
+    for (uint32_t i = 0; i < view->members.count; i++) {
+        struct fleet_member *member = &view->members.items[i];
         uint8_t silent = (uint8_t)is_silent(view, member, now_us, is_asked);
 
         if (member->has_answered &&
@@ -257,19 +234,19 @@ static int compare(const void *a, const void *b) {
 
 uint32_t fleet_view_changed(const struct fleet_view *view, uint64_t stamp,
                             const struct fleet_member **out, uint32_t most) {
-    struct change *all = calloc(view->count + 1, sizeof *all);
+    struct change *all = calloc(view->members.count + 1, sizeof *all);
     uint32_t count = 0;
 
-    for (uint32_t i = 0; all != NULL && i < view->count; i++) {
-        if (view->members[i].stamp > stamp) {
-            all[count++] = (struct change){view->members[i].stamp, i};
+    for (uint32_t i = 0; all != NULL && i < view->members.count; i++) {
+        if (view->members.items[i].stamp > stamp) {
+            all[count++] = (struct change){view->members.items[i].stamp, i};
         }
     }
     if (all != NULL) {
         qsort(all, count, sizeof *all, compare);
     }
     for (uint32_t i = 0; i < count && i < most; i++) {
-        out[i] = &view->members[all[i].index];
+        out[i] = &view->members.items[all[i].index];
     }
     free(all);
     return count;

@@ -7,6 +7,7 @@
 #ifndef FLEET_VIEW_H
 #define FLEET_VIEW_H
 
+#include "hash_table.h"
 #include "census_answer.h"
 
 enum {
@@ -56,11 +57,9 @@ struct fleet_counts {
 };
 
 struct fleet_view {
-    struct fleet_member *members; /* in the order in which they were met */
-    uint32_t *places;             /* 1 + index by serial, or 0: open hashing */
-    uint32_t count;
-    uint32_t room;  /* of `places`; that of `members` is half of it */
-    uint64_t stamp; /* of the newest change */
+    ARRAY(struct fleet_member) members; /* in the order of first contact */
+    struct hash_table index;            /* by serial */
+    uint64_t stamp;                     /* of the newest change */
     uint64_t begun_us;
     uint64_t silent_us;   /* without a word: whoever answers questions, */
     uint64_t patience_us; /* and who does not */

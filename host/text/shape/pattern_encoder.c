@@ -318,7 +318,7 @@ static int pack_patterns(const struct qres_cell *cells, size_t count,
     splitter.result =
         number_patterns(&splitter, cells, (uint8_t *)(splitter.rests + count),
                         &keys, selectors);
-    patterns = (void *)keys.cells.data;
+    patterns = keys.cells.items;
     emit_series(&splitter, selectors, count);
     for (uint32_t i = 0; i < keys.count && splitter.result == QRES_OK; i++) {
         size_t before = splitter.patterns.size;

@@ -6,16 +6,16 @@
 #ifndef QRES_WORDS_H
 #define QRES_WORDS_H
 
+#include "hash_table.h"
 #include "table.h"
 
 #define QRES_WORDS_MAX 65535
 
 /* Distinct texts in the order they came. */
 struct qres_words {
-    struct qres_buffer cells; /* struct qres_cell */
-    struct qres_buffer slots; /* uint32_t: index + 1; 0: free */
+    struct cell_array cells;
+    struct hash_table index;
     uint32_t count;
-    size_t bytes; /* of all words */
 };
 
 /*
@@ -24,6 +24,8 @@ struct qres_words {
  */
 int qres_words_find(struct qres_words *words, struct qres_cell cell,
                     uint32_t limit, uint32_t *index);
+/* Removes all words and expects up to `capacity`. 0 or QRES_E_MEMORY. */
+int qres_words_reset(struct qres_words *words, size_t capacity);
 void qres_words_free(struct qres_words *words);
 
 /* How many words a column of `count` cells may have. */

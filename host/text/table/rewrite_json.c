@@ -92,19 +92,19 @@ static uint32_t column_at(const struct qres_rewrite *rewrite, uint32_t order,
 }
 
 /* Room for the cells of one line, on the stack unless the table is wide. */
-struct cell_array {
+struct json_cell_array {
     struct qres_cell *cells;
     struct qres_cell local[64];
 };
 
-static int cell_array_open(struct cell_array *array, uint32_t count) {
+static int cell_array_open(struct json_cell_array *array, uint32_t count) {
     array->cells = count <= sizeof array->local / sizeof *array->local
                        ? array->local
                        : malloc(count * sizeof *array->cells);
     return array->cells != NULL ? QRES_OK : QRES_E_MEMORY;
 }
 
-static void cell_array_close(struct cell_array *array) {
+static void cell_array_close(struct json_cell_array *array) {
     if (array->cells != array->local) {
         free(array->cells);
     }
@@ -186,7 +186,7 @@ int qres_json_cut(const struct qres_rewrite *rewrite, struct qres_cell line,
                   struct qres_buffer *out) {
     uint32_t orders =
         rewrite->keys != rewrite->columns ? rewrite->order_count : 0;
-    struct cell_array values;
+    struct json_cell_array values;
     uint32_t order = 0;
     int result = cell_array_open(&values, rewrite->keys);
 
@@ -378,7 +378,7 @@ static uint32_t read_order(const struct qres_rewrite *rewrite,
 
 int qres_json_join(const struct qres_rewrite *rewrite, struct qres_cell line,
                    struct qres_buffer *out) {
-    struct cell_array array;
+    struct json_cell_array array;
     struct object_writer writer = {
         .rewrite = rewrite, .out = out, .start = out->size};
     uint32_t order = 0;

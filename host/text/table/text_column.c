@@ -32,15 +32,15 @@ static int fill_words(struct qres_table_column *column,
     if (result == QRES_OK) {
         column->shape.kind = QRES_SHAPE_WORDS;
         column->shape.type = QRES_TYPE_I64;
-        result = qres_words_sort((void *)words.cells.data, words.count,
-                                 column->cells, rows);
+        result = qres_words_sort(words.cells.items, words.count, column->cells,
+                                 rows);
     }
     if (result == QRES_OK) {
         result = qres_buffer_varint(&column->text, words.count);
     }
     if (result == QRES_OK) {
-        result = qres_strings_pack((const void *)words.cells.data, words.count,
-                                   forms, &column->text);
+        result = qres_strings_pack(words.cells.items, words.count, forms,
+                                   &column->text);
     }
     qres_words_free(&words);
     return result;

@@ -1,0 +1,74 @@
+/*
+ * typed_array.c: a growable array of any type.
+ *
+ * Module: base/collections.
+ */
+#include "typed_array.h"
+
+#define FIRST_ALLOCATION_SIZE 64
+
+int array_grow(void *items, size_t *capacity, size_t count, size_t extra,
+               size_t item_size) {
+    size_t grown = *capacity != 0 ? *capacity
+                                  : (FIRST_ALLOCATION_SIZE - 1) / item_size + 1;
+    void *memory;
+
+    QRES_ASSERT(count <= *capacity);
+    while (grown - count < extra) {
+        if (grown > SIZE_MAX / 2 / item_size) {
+            return QRES_E_MEMORY;
+        }
+        grown *= 2;
+    }
+    /* The pointer has another type, so it is copied as bytes. */
+    memcpy(&memory, items, sizeof memory);
+    memory = realloc(memory, grown * item_size);
+    if (memory == NULL) {
+        return QRES_E_MEMORY;
+    }
+    memcpy(items, &memory, sizeof memory);
+    *capacity = grown;
+    return QRES_OK;
+}
+
+int array_pad(void *items, size_t *capacity, size_t *count, size_t min_count,
+              size_t item_size) {
+    char *memory;
+
+    if (min_count <= *count) {
+        return QRES_OK;
+    }
+    if (min_count > *capacity &&
+        array_grow(items, capacity, 0, min_count, item_size) != QRES_OK) {
+        return QRES_E_MEMORY;
+    }
+    memcpy(&memory, items, sizeof memory);
+    memset(memory + *count * item_size, 0, (min_count - *count) * item_size);
+    *count = min_count;
+    return QRES_OK;
+}
+
+int string_array_add(struct string_array *strings, const char *text) {
+    char *copy = strdup(text);
+
+    if (copy == NULL || ARRAY_PUSH(strings, copy) != QRES_OK) {
+        free(copy);
+        return QRES_E_MEMORY;
+    }
+    return QRES_OK;
+}
+
+static int compare_string_items(const void *a, const void *b) {
+    return strcmp(*(char *const *)a, *(char *const *)b);
+}
+
+void string_array_sort(struct string_array *strings) {
+    ARRAY_SORT(strings, compare_string_items);
+}
+
+void string_array_free(struct string_array *strings) {
+    for (size_t i = 0; i < strings->count; i++) {
+        free(strings->items[i]);
+    }
+    ARRAY_FREE(strings);
+}
