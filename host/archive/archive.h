@@ -12,6 +12,7 @@
 #include "fault.h"
 #include "table.h"
 
+struct directory;
 struct row_tail;
 struct shared_log_writer;
 
@@ -141,6 +142,9 @@ uint32_t archive_day_number(const char *day);
 void archive_day_of(int64_t time_s, char out[ARCHIVE_DAY_SIZE]);
 
 /* ---- reading, also while others write ----------------------------------- */
+
+/* Opens STATE/archive, with an entry for each stream, as directory_open(). */
+bool archive_list_streams(struct directory *streams, const char *state);
 
 struct archive_list {
     char **paths; /* [count], by day */

@@ -3,7 +3,6 @@
  *
  * Host room: archive.
  */
-#include <dirent.h>
 #include <errno.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -14,6 +13,7 @@
 
 #include "archive.h"
 #include "archive_paths.h"
+#include "directory.h"
 #include "row_reader.h"
 #include "files_door.h"
 #include "folder.h"
@@ -44,6 +44,16 @@ char *archive_path(const char *state, const char *stream, const char *name) {
         path = longer;
     }
     return path;
+}
+
+bool archive_list_streams(struct directory *streams, const char *state) {
+    char *root = archive_path(state, NULL, NULL);
+    bool is_open = directory_open(streams, root);
+    int error = errno;
+
+    free(root);
+    errno = error;
+    return is_open;
 }
 
 /* STATE, archive and STREAM. */
@@ -116,19 +126,14 @@ static int compare_paths(const void *a, const void *b) {
     return recorded_name_compare(*(char *const *)a, *(char *const *)b);
 }
 
-static int add_path(struct archive_list *list, const char *folder,
+static int add_path(struct string_array *paths, const char *folder,
                     const char *name) {
-    char **paths = realloc(list->paths, (list->count + 1) * sizeof *paths);
+    char *path = archive_join(folder, name);
 
-    if (paths == NULL) {
+    if (path == NULL || ARRAY_PUSH(paths, path) != QRES_OK) {
+        free(path);
         return QRES_E_MEMORY;
     }
-    list->paths = paths;
-    paths[list->count] = archive_join(folder, name);
-    if (paths[list->count] == NULL) {
-        return QRES_E_MEMORY;
-    }
-    list->count++;
     return QRES_OK;
 }
 
@@ -169,39 +174,35 @@ int archive_list(struct archive_list *list, const char *state,
                  const char *stream, const char *first_day,
                  const char *last_day, struct fault *fault) {
     char *folder = archive_path(state, stream, NULL);
-    DIR *files = folder == NULL ? NULL : opendir(folder);
-    const struct dirent *entry;
+    struct string_array paths = {0};
+    struct directory files;
+    const char *entry;
     int result = QRES_OK;
 
-    memset(list, 0, sizeof *list);
-    if (files == NULL) {
-        result = folder == NULL
-                     ? fault_set(fault, QRES_E_MEMORY, "out of memory")
-                 : errno == ENOENT
+    if (!directory_open(&files, folder)) {
+        result = errno == ENOENT
                      ? fault_set(fault, QRES_E_FOUND, "no such stream")
                      : fault_system(fault, "cannot read the directory");
-        free(folder);
-        return result;
     }
-    while (result == QRES_OK && (entry = readdir(files)) != NULL) {
+    while (result == QRES_OK && (entry = directory_next(&files)) != NULL) {
         char name[64];
 
-        if (take_name(entry->d_name, name) &&
+        if (take_name(entry, name) &&
             memcmp(name, first_day, DAY_LENGTH) >= 0 &&
             memcmp(name, last_day, DAY_LENGTH) <= 0) {
-            result = add_path(list, folder, name);
+            result = fault_code(fault, add_path(&paths, folder, name));
         }
     }
-    (void)closedir(files);
+    directory_close(&files);
     free(folder);
     if (result != QRES_OK) {
-        archive_list_free(list);
-        return fault_set(fault, QRES_E_MEMORY, "out of memory");
+        string_array_free(&paths);
     }
+    *list = (struct archive_list){paths.items, paths.count};
     if (list->count != 0) {
         sort_and_merge(list);
     }
-    return QRES_OK;
+    return result;
 }
 
 void archive_list_free(struct archive_list *list) {

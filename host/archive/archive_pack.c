@@ -3,7 +3,6 @@
  *
  * Host room: archive.
  */
-#include <dirent.h>
 #include <errno.h>
 #include <fcntl.h>
 #include <stdio.h>
@@ -15,6 +14,7 @@
 #include "append_job.h"
 #include "archive.h"
 #include "archive_paths.h"
+#include "directory.h"
 #include "fold.h"
 #include "folder.h"
 #include "group_index.h"
@@ -57,23 +57,16 @@ static int look(const char *path, bool *is_worth, struct fault *fault) {
 static void clean(const char *path) {
     const char *name = strrchr(path, '/') + 1;
     char *folder = strndup(path, (size_t)(name - path));
-    DIR *files = folder == NULL ? NULL : opendir(folder);
-    const struct dirent *entry;
+    struct directory files;
+    const char *entry;
 
-    while (files != NULL && (entry = readdir(files)) != NULL) {
-        if (entry->d_name[0] == '.' &&
-            strncmp(entry->d_name + 1, name, strlen(name)) == 0) {
-            char *rest = archive_join(folder, entry->d_name);
-
-            if (rest != NULL) {
-                (void)unlink(rest);
-            }
-            free(rest);
+    (void)directory_open(&files, folder);
+    while ((entry = directory_next(&files)) != NULL) {
+        if (entry[0] == '.' && strncmp(entry + 1, name, strlen(name)) == 0) {
+            directory_remove(&files, entry);
         }
     }
-    if (files != NULL) {
-        (void)closedir(files);
-    }
+    directory_close(&files);
     free(folder);
 }
 

@@ -5,7 +5,6 @@
  */
 #include "arrivals.h"
 
-#include <dirent.h>
 #include <errno.h>
 #include <fcntl.h>
 #include <stdio.h>
@@ -14,6 +13,7 @@
 #include <unistd.h>
 
 #include "archive_paths.h"
+#include "directory.h"
 #include "folder.h"
 
 #define DAY_LENGTH (ARCHIVE_DAY_SIZE - 1)
@@ -76,61 +76,31 @@ void arrivals_remove(const char *directory, const struct late_day *arrival) {
     free(path);
 }
 
-static int compare_arrivals(const void *a, const void *b) {
-    return memcmp(a, b, sizeof(struct late_day));
-}
-
-static int read_entries(DIR *entries, struct qres_buffer *list,
-                        struct fault *fault) {
-    for (;;) {
-        struct late_day arrival = {"", ""};
-        const struct dirent *entry;
-
-        errno = 0;
-        entry = readdir(entries);
-        if (entry == NULL) {
-            return errno == 0
-                       ? QRES_OK
-                       : fault_system(
-                             fault,
-                             "cannot list the arrival dates of late rows");
-        }
-        if (strlen(entry->d_name) != 2 * DAY_LENGTH + 1 ||
-            entry->d_name[DAY_LENGTH] != '_') {
-            continue;
-        }
-        memcpy(arrival.day, entry->d_name, DAY_LENGTH);
-        memcpy(arrival.arrived, entry->d_name + DAY_LENGTH + 1, DAY_LENGTH);
-        if (qres_buffer_put(list, &arrival, sizeof arrival) != QRES_OK) {
-            return fault_set(fault, QRES_E_MEMORY, "out of memory");
-        }
-    }
-}
-
 int arrivals_read(struct arrivals *arrivals, const char *directory,
                   struct fault *fault) {
-    DIR *entries = opendir(directory);
-    struct qres_buffer list = {0};
-    int result;
+    struct directory entries;
+    const char *name;
+    int result = QRES_OK;
 
-    *arrivals = (struct arrivals){NULL, 0};
-    if (entries == NULL) {
-        return errno == ENOENT
-                   ? QRES_OK
-                   : fault_system(fault,
-                                  "cannot list the arrival dates of late rows");
+    *arrivals = (struct arrivals){0};
+    if (!directory_open(&entries, directory) && errno != ENOENT) {
+        return fault_system(fault,
+                            "cannot list the arrival dates of late rows");
     }
-    result = read_entries(entries, &list, fault);
-    (void)closedir(entries);
-    if (result != QRES_OK || list.size == 0) {
-        qres_buffer_free(&list);
-        return result;
+    while (result == QRES_OK && (name = directory_next(&entries)) != NULL) {
+        struct late_day arrival = {"", ""};
+
+        if (strlen(name) == 2 * DAY_LENGTH + 1 && name[DAY_LENGTH] == '_') {
+            memcpy(arrival.day, name, DAY_LENGTH);
+            memcpy(arrival.arrived, name + DAY_LENGTH + 1, DAY_LENGTH);
+            result = ARRAY_PUSH(arrivals, arrival);
+        }
     }
-    arrivals->list = (struct late_day *)list.data;
-    arrivals->count = list.size / sizeof *arrivals->list;
-    qsort(arrivals->list, arrivals->count, sizeof *arrivals->list,
-          compare_arrivals);
-    return QRES_OK;
+    directory_close(&entries);
+    if (result != QRES_OK) {
+        ARRAY_FREE(arrivals);
+    }
+    return fault_code(fault, result);
 }
 
 const char *arrivals_last(const struct arrivals *arrivals, const char *day) {
@@ -140,18 +110,18 @@ const char *arrivals_last(const struct arrivals *arrivals, const char *day) {
     while (low < high) { /* the first entry of a later day */
         size_t middle = low + (high - low) / 2;
 
-        if (memcmp(arrivals->list[middle].day, day, DAY_LENGTH) <= 0) {
+        if (memcmp(arrivals->items[middle].day, day, DAY_LENGTH) <= 0) {
             low = middle + 1;
         } else {
             high = middle;
         }
     }
-    return low != 0 && memcmp(arrivals->list[low - 1].day, day, DAY_LENGTH) == 0
-               ? arrivals->list[low - 1].arrived
+    return low != 0 &&
+                   memcmp(arrivals->items[low - 1].day, day, DAY_LENGTH) == 0
+               ? arrivals->items[low - 1].arrived
                : day;
 }
 
 void arrivals_free(struct arrivals *arrivals) {
-    free(arrivals->list);
-    *arrivals = (struct arrivals){NULL, 0};
+    ARRAY_FREE(arrivals);
 }

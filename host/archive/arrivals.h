@@ -17,10 +17,8 @@ struct late_day {
     char arrived[ARCHIVE_DAY_SIZE];
 };
 
-struct arrivals {
-    struct late_day *list; /* [count], sorted by `day`, then `arrived` */
-    size_t count;
-};
+/* Sorted by `day`, then `arrived`. */
+ARRAY_STRUCT(arrivals, struct late_day);
 
 /* STATE/arrivals/STREAM, allocated; NULL without memory. */
 char *arrivals_path(const char *state, const char *stream);

@@ -5,7 +5,6 @@
  */
 #include "retention.h"
 
-#include <dirent.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
@@ -14,6 +13,7 @@
 
 #include "archive_paths.h"
 #include "arrivals.h"
+#include "directory.h"
 #include "rollup_list.h"
 #include "row_tail.h"
 #include "segment_list.h"
@@ -137,7 +137,7 @@ static void prune_arrivals(const struct pass *pass, const char *directory,
     size_t at = 0;
 
     for (size_t i = 0; i < arrivals->count; i++) {
-        const struct late_day *arrival = &arrivals->list[i];
+        const struct late_day *arrival = &arrivals->items[i];
         bool has_file;
 
         while (at < days->count &&
@@ -157,7 +157,7 @@ static void prune_arrivals(const struct pass *pass, const char *directory,
 static int add_stream(struct pass *pass, const char *stream,
                       struct fault *fault) {
     struct fault not_a_stream = {0};
-    struct arrivals arrivals = {NULL, 0};
+    struct arrivals arrivals = {0};
     struct archive_list days;
     char *directory;
     int result;
@@ -294,33 +294,28 @@ static int compare_files(const void *a, const void *b) {
 
 /* The files of all streams, the oldest first. */
 static int list_files(struct pass *pass, struct fault *fault) {
-    char *root = archive_path(pass->state, NULL, NULL);
-    DIR *streams = root == NULL ? NULL : opendir(root);
-    const struct dirent *entry;
+    struct directory streams;
+    const char *stream;
     int result = QRES_OK;
 
-    free(root);
-    if (streams == NULL) {
-        return QRES_OK;
-    }
-    while (result == QRES_OK && (entry = readdir(streams)) != NULL) {
+    (void)archive_list_streams(&streams, pass->state);
+    while (result == QRES_OK && (stream = directory_next(&streams)) != NULL) {
         struct fault ignored = {0};
 
-        if (entry->d_name[0] == '.') {
+        if (stream[0] == '.') {
             continue;
         }
-        if (stream_name_is_stored(entry->d_name) &&
-            !stream_name_is_internal(entry->d_name)) {
-            (void)rollup_list_read(&pass->rollups, pass->state, entry->d_name,
+        if (stream_name_is_stored(stream) && !stream_name_is_internal(stream)) {
+            (void)rollup_list_read(&pass->rollups, pass->state, stream,
                                    &ignored);
         }
-        result = add_stream(pass, entry->d_name, fault);
+        result = add_stream(pass, stream, fault);
         if (result == QRES_OK) {
-            result = add_segments(pass, entry->d_name, fault);
+            result = add_segments(pass, stream, fault);
         }
         rollup_list_free(&pass->rollups);
     }
-    (void)closedir(streams);
+    directory_close(&streams);
     if (pass->count != 0) {
         qsort(pass->files, pass->count, sizeof *pass->files, compare_files);
     }

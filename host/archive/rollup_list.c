@@ -5,7 +5,6 @@
  */
 #include "rollup_list.h"
 
-#include <dirent.h>
 #include <errno.h>
 #include <fcntl.h>
 #include <inttypes.h>
@@ -20,6 +19,7 @@
 #include "archive.h"
 #include "archive_paths.h"
 #include "chunks.h"
+#include "directory.h"
 #include "folder.h"
 #include "qres/hash.h"
 
@@ -198,37 +198,29 @@ static int compare_sources(const void *left, const void *right) {
 
 int rollup_list_read(struct rollup_list *list, const char *state,
                      const char *stream, struct fault *fault) {
-    struct qres_buffer found = {0};
-    const struct dirent *entry;
+    ARRAY(struct rollup_file) found = {0};
+    struct directory entries;
+    const char *name;
     int result = QRES_OK;
-    DIR *entries;
 
     *list = (struct rollup_list){.directory = rollup_directory(state, stream)};
-    if (list->directory == NULL) {
-        return fault_code(fault, QRES_E_MEMORY);
+    if (!directory_open(&entries, list->directory) && errno != ENOENT &&
+        errno != ENOTDIR) {
+        return fault_system(fault, "cannot list the rollups");
     }
-    entries = opendir(list->directory);
-    if (entries == NULL) {
-        return errno == ENOENT || errno == ENOTDIR
-                   ? QRES_OK
-                   : fault_system(fault, "cannot list the rollups");
-    }
-    while (result == QRES_OK && (entry = readdir(entries)) != NULL) {
+    while (result == QRES_OK && (name = directory_next(&entries)) != NULL) {
         struct rollup_file file;
         struct stat facts;
 
-        if (parse_name(entry->d_name, &file) &&
-            fstatat(dirfd(entries), entry->d_name, &facts, 0) == 0) {
+        if (parse_name(name, &file) && directory_stat(&entries, name, &facts)) {
             file.size = (uint64_t)facts.st_size;
-            result = qres_buffer_put(&found, &file, sizeof file);
+            result = ARRAY_PUSH(&found, file);
         }
     }
-    (void)closedir(entries);
-    list->files = (void *)found.data;
-    list->count = found.size / sizeof *list->files;
-    if (list->files != NULL) {
-        qsort(list->files, list->count, sizeof *list->files, compare_sources);
-    }
+    directory_close(&entries);
+    ARRAY_SORT(&found, compare_sources);
+    list->files = found.items;
+    list->count = found.count;
     return fault_code(fault, result);
 }
 

@@ -5,12 +5,12 @@
  */
 #include "rollup_update.h"
 
-#include <dirent.h>
 #include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
 
 #include "archive.h"
+#include "directory.h"
 #include "folder.h"
 #include "query_time.h"
 #include "rollup_list.h"
@@ -107,19 +107,16 @@ static void visit_sources(struct rollup_pass *pass) {
 
 /* Deletes the temporary files of an interrupted update. */
 static void remove_leftovers(const char *directory) {
-    DIR *entries = opendir(directory);
-    const struct dirent *entry;
+    struct directory entries;
+    const char *name;
 
-    if (entries == NULL) {
-        return;
-    }
-    while ((entry = readdir(entries)) != NULL) {
-        if (entry->d_name[0] == '.' &&
-            strstr(entry->d_name, ".rollup") != NULL) {
-            (void)unlinkat(dirfd(entries), entry->d_name, 0);
+    (void)directory_open(&entries, directory);
+    while ((name = directory_next(&entries)) != NULL) {
+        if (name[0] == '.' && strstr(name, ".rollup") != NULL) {
+            directory_remove(&entries, name);
         }
     }
-    (void)closedir(entries);
+    directory_close(&entries);
 }
 
 int rollup_recover(const char *state, const char *stream, struct fault *fault) {

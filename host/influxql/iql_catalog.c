@@ -6,11 +6,11 @@
  */
 #include "iql_catalog.h"
 
-#include <dirent.h>
 #include <errno.h>
 #include <stdlib.h>
 
 #include "archive_paths.h"
+#include "directory.h"
 #include "stream_name.h"
 
 struct iql_catalog {
@@ -21,35 +21,28 @@ struct iql_catalog {
 
 void iql_catalog_find(struct iql_query *query, const struct iql_node *pattern,
                       struct name_table *names) {
-    const struct dirent *entry;
-    DIR *streams;
-    char *root;
+    struct directory streams;
+    const char *stream;
 
     if (pattern != NULL && pattern->kind == IQL_NAME) {
         (void)iql_add_name(query, names, pattern->name);
         return;
     }
-    root = archive_path(query->request->state, NULL, NULL);
-    streams = root == NULL ? NULL : opendir(root);
-    if (streams == NULL && errno != ENOENT) {
+    if (!archive_list_streams(&streams, query->request->state) &&
+        errno != ENOENT) {
         (void)fault_system(&query->control.fault, "cannot list the streams");
     }
-    free(root);
-    if (streams == NULL) {
-        return;
-    }
-    while ((entry = readdir(streams)) != NULL) {
+    while ((stream = directory_next(&streams)) != NULL) {
         char text[STREAM_NAME_SIZE];
-        const struct qres_cell name = {
-            (const uint8_t *)text, stream_name_unescape(entry->d_name, text)};
+        const struct qres_cell name = {(const uint8_t *)text,
+                                       stream_name_unescape(stream, text)};
 
-        if (stream_name_is_stored(entry->d_name) &&
-            !stream_name_is_internal(entry->d_name) &&
+        if (stream_name_is_stored(stream) && !stream_name_is_internal(stream) &&
             (pattern == NULL || iql_selects(query, pattern, name))) {
             (void)iql_add_name(query, names, name);
         }
     }
-    (void)closedir(streams);
+    directory_close(&streams);
 }
 
 bool iql_catalog_has_files(const struct iql_query *query,

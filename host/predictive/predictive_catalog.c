@@ -5,11 +5,12 @@
  */
 #include "predictive_catalog.h"
 
-#include <dirent.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
+
+#include "directory.h"
 
 #define LINK_EXTENSION ".link"
 #define PATH_SIZE      4096
@@ -67,29 +68,22 @@ static void load_file(struct predictive_catalog *catalog, const char *path) {
     }
 }
 
-static int is_link_file(const struct dirent *entry) {
-    const char *extension = strrchr(entry->d_name, '.');
-
-    return entry->d_name[0] != '.' && extension != NULL &&
-           strcmp(extension, LINK_EXTENSION) == 0;
-}
-
 static void load_directory(struct predictive_catalog *catalog) {
-    struct dirent **entries = NULL;
-    int count = scandir(catalog->path, &entries, is_link_file, alphasort);
+    struct directory links;
+    const char *name;
 
-    if (count < 0) {
+    if (!directory_open(&links, catalog->path)) {
         (void)fault_system(&catalog->problem, "list the link directory");
     }
-    for (int i = 0; i < count; i++) {
+    while ((name = directory_next_ending(&links, LINK_EXTENSION)) != NULL) {
         char path[PATH_SIZE];
 
-        (void)snprintf(path, sizeof path, "%s/%s", catalog->path,
-                       entries[i]->d_name);
-        load_file(catalog, path);
-        free(entries[i]);
+        if (name[0] != '.') {
+            (void)snprintf(path, sizeof path, "%s/%s", catalog->path, name);
+            load_file(catalog, path);
+        }
     }
-    free((void *)entries);
+    directory_close(&links);
 }
 
 int predictive_catalog_load(struct predictive_catalog *catalog) {

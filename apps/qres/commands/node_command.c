@@ -3,7 +3,6 @@
  *
  * Program: qres.
  */
-#include <dirent.h>
 #include <errno.h>
 #include <fcntl.h>
 #include <signal.h>
@@ -17,6 +16,7 @@
 
 #include "archive_paths.h"
 #include "buffer.h"
+#include "directory.h"
 #include "json_look.h"
 #include "node_words.h"
 #include "options.h"
@@ -200,26 +200,22 @@ static void ask_one(struct survey *survey, const char *path,
 
 static void ask_all(struct survey *survey, const char *folder) {
     struct qres_buffer text = {0};
-    DIR *sockets = opendir(folder);
-    const struct dirent *entry;
+    struct directory sockets;
+    const char *name;
 
-    if (sockets == NULL && errno != ENOENT) {
+    if (!directory_open(&sockets, folder) && errno != ENOENT) {
         say("%s: cannot look for recorders: %s", folder, strerror(errno));
         survey->is_explained = true;
     }
-    while (sockets != NULL && (entry = readdir(sockets)) != NULL) {
-        char *path = entry->d_name[0] == '.'
-                         ? NULL
-                         : archive_join(folder, entry->d_name);
+    while ((name = directory_next(&sockets)) != NULL) {
+        char *path = name[0] == '.' ? NULL : archive_join(folder, name);
 
         if (path != NULL) {
             ask_one(survey, path, &text);
         }
         free(path);
     }
-    if (sockets != NULL) {
-        (void)closedir(sockets);
-    }
+    directory_close(&sockets);
     qres_buffer_free(&text);
 }
 

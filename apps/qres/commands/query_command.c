@@ -3,7 +3,6 @@
  *
  * Program: qres. archive_query.h reads them, also while the recorder runs.
  */
-#include <dirent.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -12,6 +11,7 @@
 #include "archive_paths.h"
 #include "archive_query.h"
 #include "choices.h"
+#include "directory.h"
 #include "influxql.h"
 #include "interrupt.h"
 #include "options.h"
@@ -65,31 +65,28 @@ static void say_counts(const struct archive_query *query,
     }
 }
 
-static int is_stream(const struct dirent *entry) {
-    return stream_name_is_stored(entry->d_name);
-}
-
 static enum exit_code list_streams(const char *state) {
-    char *folder = archive_path(state, NULL, NULL);
-    struct dirent **streams = NULL;
-    int count =
-        folder == NULL ? 0 : scandir(folder, &streams, is_stream, alphasort);
+    enum exit_code code = EXIT_CODE_NO;
+    struct directory streams;
+    const char *stream;
 
-    if (count <= 0) {
+    (void)archive_list_streams(&streams, state);
+    while ((stream = directory_next(&streams)) != NULL) {
+        char name[STREAM_NAME_SIZE];
+
+        if (stream_name_is_stored(stream)) {
+            stream_name_show(stream, name);
+            print_visible("%s\n", name);
+            code = EXIT_CODE_DONE;
+        }
+    }
+    directory_close(&streams);
+    if (code != EXIT_CODE_DONE) {
         say("no streams in the state directory %s; use --state to select "
             "another",
             state);
     }
-    for (int i = 0; i < count; i++) {
-        char name[STREAM_NAME_SIZE];
-
-        stream_name_show(streams[i]->d_name, name);
-        print_visible("%s\n", name);
-        free(streams[i]);
-    }
-    free(streams);
-    free(folder);
-    return count > 0 ? EXIT_CODE_DONE : EXIT_CODE_NO;
+    return code;
 }
 
 static enum exit_code check_options(const struct options *options) {

@@ -6,7 +6,6 @@
  */
 #include "shared_log.h"
 
-#include <dirent.h>
 #include <errno.h>
 #include <fcntl.h>
 #include <inttypes.h>
@@ -15,6 +14,7 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "directory.h"
 #include "input.h"
 #include "qres/hash.h"
 #include "shared_log_format.h"
@@ -339,11 +339,10 @@ char *shared_log_path(const char *state, const char *file) {
     return path;
 }
 
-static int is_log(const struct dirent *entry) {
-    size_t digits = strspn(entry->d_name, "0123456789");
+static bool is_log(const char *name) {
+    size_t digits = strspn(name, "0123456789");
 
-    return digits != 0 && digits < 10 &&
-           strcmp(entry->d_name + digits, ".wal") == 0;
+    return digits != 0 && digits < 10 && strcmp(name + digits, ".wal") == 0;
 }
 
 int shared_log_list(const char *state,
@@ -351,24 +350,19 @@ int shared_log_list(const char *state,
                                  struct fault *fault),
                     void *context, struct fault *fault) {
     char *path = shared_log_path(state, "");
-    struct dirent **entries = NULL;
+    struct directory logs;
+    const char *name;
     int result = QRES_OK;
-    int count;
 
-    if (path == NULL) {
-        return fault_code(fault, QRES_E_MEMORY);
-    }
-    count = scandir(path, &entries, is_log, alphasort);
-    if (count < 0 && errno != ENOENT && errno != ENOTDIR) {
+    if (!directory_open(&logs, path) && errno != ENOENT && errno != ENOTDIR) {
         result = fault_system(fault, "cannot list the directory wal/");
     }
-    for (int i = 0; i < count; i++) {
-        if (result == QRES_OK) {
-            result = visit(context, entries[i]->d_name, fault);
+    while (result == QRES_OK && (name = directory_next(&logs)) != NULL) {
+        if (is_log(name)) {
+            result = visit(context, name, fault);
         }
-        free(entries[i]);
     }
-    free(entries);
+    directory_close(&logs);
     free(path);
     return result;
 }

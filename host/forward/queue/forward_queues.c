@@ -5,7 +5,6 @@
  */
 #include "forward_queues.h"
 
-#include <dirent.h>
 #include <errno.h>
 #include <fcntl.h>
 #include <stdio.h>
@@ -15,6 +14,7 @@
 
 #include "archive.h"
 #include "archive_paths.h"
+#include "directory.h"
 #include "queue_kinds.h"
 #include "segment_list.h"
 #include "series_store.h"
@@ -90,39 +90,33 @@ static void survey_days(struct forward_queues *queues, const char *stream,
     archive_list_free(&days);
 }
 
-static bool is_forwarded(DIR *archive, const char *name) {
+static bool is_forwarded(const struct directory *archive, const char *name) {
     struct stat facts;
 
     return stream_name_is_stored(name) && !stream_name_is_internal(name) &&
-           fstatat(dirfd(archive), name, &facts, 0) == 0 &&
-           S_ISDIR(facts.st_mode);
+           directory_stat(archive, name, &facts) && S_ISDIR(facts.st_mode);
 }
 
 static int survey_streams(struct forward_queues *queues, struct fault *fault) {
-    char *root = archive_path(queues->state, NULL, NULL);
-    DIR *archive = root == NULL ? NULL : opendir(root);
-    int result = archive != NULL || errno == ENOENT
-                     ? QRES_OK
-                     : fault_system(fault, "cannot list the archive");
-    const struct dirent *entry;
+    struct directory archive;
+    const char *stream;
 
-    free(root);
-    if (archive == NULL) {
-        return result;
+    if (!archive_list_streams(&archive, queues->state) && errno != ENOENT) {
+        return fault_system(fault, "cannot list the archive");
     }
-    while ((entry = readdir(archive)) != NULL) {
+    while ((stream = directory_next(&archive)) != NULL) {
         struct fault own = {0};
 
-        if (is_forwarded(archive, entry->d_name)) {
-            survey_segments(queues, entry->d_name, &own);
-            survey_days(queues, entry->d_name, &own);
+        if (is_forwarded(&archive, stream)) {
+            survey_segments(queues, stream, &own);
+            survey_days(queues, stream, &own);
         }
         if (own.result != QRES_OK) {
-            (void)fault_set(&queues->problem, own.result, "%.60s: %s",
-                            entry->d_name, own.reason);
+            (void)fault_set(&queues->problem, own.result, "%.60s: %s", stream,
+                            own.reason);
         }
     }
-    (void)closedir(archive);
+    directory_close(&archive);
     return QRES_OK;
 }
 

@@ -5,7 +5,6 @@
  */
 #include "tending.h"
 
-#include <dirent.h>
 #include <signal.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -14,6 +13,7 @@
 
 #include "archive.h"
 #include "archive_paths.h"
+#include "directory.h"
 #include "log_recovery.h"
 #include "own_program.h"
 #include "retention.h"
@@ -329,19 +329,16 @@ static void update_rollups(const struct settings *settings, const char *state,
 static void visit_streams(const struct settings *settings, const char *state,
                           void (*visit)(const struct settings *, const char *,
                                         const char *)) {
-    char *root = archive_path(state, NULL, NULL);
-    DIR *streams = root == NULL ? NULL : opendir(root);
-    const struct dirent *entry;
+    struct directory streams;
+    const char *stream;
 
-    while (streams != NULL && (entry = readdir(streams)) != NULL) {
-        if (stream_name_is_stored(entry->d_name)) {
-            visit(settings, state, entry->d_name);
+    (void)archive_list_streams(&streams, state);
+    while ((stream = directory_next(&streams)) != NULL) {
+        if (stream_name_is_stored(stream)) {
+            visit(settings, state, stream);
         }
     }
-    if (streams != NULL) {
-        (void)closedir(streams);
-    }
-    free(root);
+    directory_close(&streams);
 }
 
 static void recover_logs(const char *state) {

@@ -5,12 +5,13 @@
  */
 #include "neighbour_estimates.h"
 
-#include <dirent.h>
 #include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
 
+#include "archive.h"
 #include "archive_paths.h"
+#include "directory.h"
 #include "hour_track.h"
 #include "series_review.h"
 #include "series_store.h"
@@ -21,10 +22,11 @@
 #define SERIES_MAX   200000
 
 /* Adds the other streams that have hourly summaries; edits `entries`. */
-static void add_tables(struct settings *settings, struct dirent **entries,
-                       int count) {
-    for (int i = 0; i < count && settings->count < STREAMS_MOST; i++) {
-        char *name = entries[i]->d_name;
+static void add_tables(struct settings *settings,
+                       const struct string_array *entries) {
+    for (size_t i = 0; i < entries->count && settings->count < STREAMS_MOST;
+         i++) {
+        char *name = entries->items[i];
         char *suffix = strrchr(name, '.');
 
         if (suffix != NULL && strcmp(suffix, ".hours") == 0) {
@@ -39,9 +41,7 @@ static void add_tables(struct settings *settings, struct dirent **entries,
 /* As in the hourly check, a neighbour can be a column of another table. */
 static int check_tables(const struct estimate_request *request,
                         const struct findings *findings) {
-    char *root = archive_path(request->state, NULL, NULL);
-    struct dirent **entries = NULL;
-    int count = root == NULL ? 0 : scandir(root, &entries, NULL, alphasort);
+    struct directory streams;
     struct settings *settings = calloc(1, sizeof *settings);
     char *stream = strdup(request->stream);
     char *qualified = review_join(request->stream, request->column);
@@ -49,22 +49,19 @@ static int check_tables(const struct estimate_request *request,
         .settings = settings, .now_s = request->to_s, .findings = *findings};
     int result = QRES_E_MEMORY;
 
+    (void)archive_list_streams(&streams, request->state);
     if (settings != NULL && stream != NULL && qualified != NULL) {
         settings->streams[settings->count++].name = stream;
-        add_tables(settings, entries, count);
+        add_tables(settings, &streams.names);
         findings->focus->name =
             settings->count > 1 ? qualified : request->column;
         result = table_review_run(&review, request->state);
     }
     table_review_free(&review);
-    for (int i = 0; i < count; i++) {
-        free(entries[i]);
-    }
-    free(entries);
+    directory_close(&streams);
     free(qualified);
     free(stream);
     free(settings);
-    free(root);
     return result;
 }
 

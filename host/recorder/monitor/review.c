@@ -5,12 +5,13 @@
  */
 #include "review.h"
 
-#include <dirent.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
 
+#include "archive.h"
 #include "archive_paths.h"
+#include "directory.h"
 #include "hook.h"
 #include "hour_cache.h"
 #include "series_review.h"
@@ -77,23 +78,19 @@ static bool is_configured(const struct settings *settings, const char *stream) {
 /* Without `check`, only the caches are pruned. */
 static void visit_series_streams(struct check *check, const char *state,
                                  int64_t first_day) {
-    char *root = archive_path(state, NULL, NULL);
-    struct dirent **entries = NULL;
-    int count = root == NULL ? 0 : scandir(root, &entries, NULL, alphasort);
+    struct directory streams;
+    const char *stream;
 
-    for (int i = 0; i < count; i++) {
-        const char *stream = entries[i]->d_name;
-
+    (void)archive_list_streams(&streams, state);
+    while ((stream = directory_next(&streams)) != NULL) {
         if (stream[0] != '.' && series_store_exists(state, stream)) {
             if (check != NULL && !is_configured(check->settings, stream)) {
                 check_stream(check, stream, check->settings->count);
             }
             hour_cache_prune(state, stream, first_day);
         }
-        free(entries[i]);
     }
-    free(entries);
-    free(root);
+    directory_close(&streams);
 }
 
 int review(const struct settings *settings, const char *state) {

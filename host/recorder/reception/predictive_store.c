@@ -5,13 +5,13 @@
  */
 #include "predictive_store.h"
 
-#include <dirent.h>
 #include <errno.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
 #include "archive_paths.h"
+#include "directory.h"
 #include "predictive_state.h"
 
 static char *slot_path(const struct predictive_store *store, size_t slot) {
@@ -177,16 +177,15 @@ static void load_slot(struct predictive_store *store, size_t slot,
 }
 
 static void load_devices(struct predictive_store *store, int64_t now_us) {
-    struct dirent **entries = NULL;
-    int count = scandir(store->directory, &entries, NULL, NULL);
+    struct directory entries;
+    const char *name;
 
-    if (count < 0 && errno != ENOENT) {
+    if (!directory_open(&entries, store->directory) && errno != ENOENT) {
         news("%s: cannot list %s: %s; devices will continue with their next "
              "key frame",
              store->stream->config.name, store->directory, strerror(errno));
     }
-    for (int i = 0; i < count; i++) {
-        const char *name = entries[i]->d_name;
+    while ((name = directory_next(&entries)) != NULL) {
         unsigned long slot = strtoul(name, NULL, 10);
 
         if (name[strspn(name, "0123456789")] == '\0' &&
@@ -194,9 +193,8 @@ static void load_devices(struct predictive_store *store, int64_t now_us) {
             store->router->devices[slot] == NULL) {
             load_slot(store, slot, now_us);
         }
-        free(entries[i]);
     }
-    free((void *)entries);
+    directory_close(&entries);
 }
 
 int predictive_store_open(struct predictive_store *store,

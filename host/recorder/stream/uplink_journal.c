@@ -5,7 +5,6 @@
  */
 #include "uplink_journal.h"
 
-#include <dirent.h>
 #include <errno.h>
 #include <fcntl.h>
 #include <stdio.h>
@@ -16,6 +15,7 @@
 #include <unistd.h>
 
 #include "archive_paths.h"
+#include "directory.h"
 #include "folder.h"
 #include "hook.h"
 #include "output.h"
@@ -48,18 +48,16 @@ static int lock_directory(struct uplink_journal *journal, struct fault *fault) {
 
 static void delete_leftovers(const struct uplink_journal *journal) {
     static const char prefix[] = "." JOURNAL_NAME;
-    DIR *directory = opendir(journal->directory);
-    const struct dirent *entry;
+    struct directory files;
+    const char *name;
 
-    if (directory == NULL) {
-        return;
-    }
-    while ((entry = readdir(directory)) != NULL) {
-        if (strncmp(entry->d_name, prefix, sizeof prefix - 1) == 0) {
-            (void)unlinkat(dirfd(directory), entry->d_name, 0);
+    (void)directory_open(&files, journal->directory);
+    while ((name = directory_next(&files)) != NULL) {
+        if (strncmp(name, prefix, sizeof prefix - 1) == 0) {
+            directory_remove(&files, name);
         }
     }
-    (void)closedir(directory);
+    directory_close(&files);
 }
 
 /* The last run may have ended between a write and its sync. */

@@ -5,7 +5,6 @@
  */
 #include "hour_cache.h"
 
-#include <dirent.h>
 #include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -13,6 +12,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "directory.h"
 #include "output.h"
 #include "qres/hash.h"
 #include "segment_list.h"
@@ -152,24 +152,26 @@ void hour_cache_prune(const char *state, const char *stream,
     uint32_t first_date = segment_day(first_day * DAY_S);
     struct segment_list list;
     struct fault ignored = {0};
-    const struct dirent *entry;
+    struct directory entries;
+    const char *entry;
     char path[PATH_SIZE];
-    DIR *entries = format_path(state, stream, "", path) ? opendir(path) : NULL;
 
-    if (entries == NULL) {
+    if (!format_path(state, stream, "", path) ||
+        !directory_open(&entries, path)) {
         return;
     }
     (void)segment_list_read(&list, state, stream, &ignored);
-    while (ignored.result == QRES_OK && (entry = readdir(entries)) != NULL) {
-        uint32_t date = (uint32_t)strtoul(entry->d_name, NULL, 10);
+    while (ignored.result == QRES_OK &&
+           (entry = directory_next(&entries)) != NULL) {
+        uint32_t date = (uint32_t)strtoul(entry, NULL, 10);
         char name[FILE_NAME_SIZE];
 
         if (date < first_date || !format_name(&list, date, name) ||
-            strcmp(name, entry->d_name) != 0) {
-            (void)unlinkat(dirfd(entries), entry->d_name, 0);
+            strcmp(name, entry) != 0) {
+            directory_remove(&entries, entry);
         }
     }
-    (void)closedir(entries);
+    directory_close(&entries);
     (void)rmdir(path); /* if it is empty */
     segment_list_free(&list);
 }

@@ -5,7 +5,6 @@
  */
 #include "segment_list.h"
 
-#include <dirent.h>
 #include <errno.h>
 #include <fcntl.h>
 #include <inttypes.h>
@@ -16,6 +15,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "directory.h"
 #include "folder.h"
 #include "number.h"
 
@@ -154,42 +154,45 @@ static bool is_temporary(const char *name) {
     return name[0] == '.' && strstr(name, ".qres") != NULL;
 }
 
-static int read_entries(struct segment_list *list, DIR *entries,
-                        struct qres_buffer *found, struct fault *fault) {
-    const struct dirent *entry;
+ARRAY_STRUCT(segment_array, struct segment);
 
-    found->size = 0;
-    rewinddir(entries);
-    while (errno = 0, (entry = readdir(entries)) != NULL) {
-        uint64_t end = read_marker(entry->d_name);
+static int read_entries(struct segment_list *list, struct segment_array *found,
+                        struct fault *fault) {
+    struct directory entries;
+    const char *name;
+    int result = QRES_OK;
+
+    found->count = 0;
+    if (!directory_open(&entries, list->directory) && errno != ENOENT &&
+        errno != ENOTDIR) {
+        return fault_system(fault, "cannot list the series files");
+    }
+    while (result == QRES_OK && (name = directory_next(&entries)) != NULL) {
+        uint64_t end = read_marker(name);
         struct segment segment;
         struct stat facts;
 
-        list->has_leftovers |= is_temporary(entry->d_name);
-        if (parse_name(entry->d_name, &segment)) {
+        list->has_leftovers |= is_temporary(name);
+        if (parse_name(name, &segment)) {
             end = segment.end_sequence;
-            if (fstatat(dirfd(entries), entry->d_name, &facts, 0) == 0) {
+            if (directory_stat(&entries, name, &facts)) {
                 segment.size = (uint64_t)facts.st_size;
             }
-            if (qres_buffer_put(found, &segment, sizeof segment) != QRES_OK) {
-                return fault_code(fault, QRES_E_MEMORY);
-            }
+            result = ARRAY_PUSH(found, segment);
         }
         list->end_sequence =
             end > list->end_sequence ? end : list->end_sequence;
     }
-    return errno == 0 ? QRES_OK
-                      : fault_system(fault, "cannot list the series files");
+    directory_close(&entries);
+    return fault_code(fault, result);
 }
 
-static bool have_same_names(const struct qres_buffer *a,
-                            const struct qres_buffer *b) {
-    const struct segment *first = (const void *)a->data;
-    const struct segment *second = (const void *)b->data;
-    bool is_same = a->size == b->size;
+static bool have_same_names(const struct segment_array *a,
+                            const struct segment_array *b) {
+    bool is_same = a->count == b->count;
 
-    for (size_t i = 0; i < a->size / sizeof *first && is_same; i++) {
-        is_same = compare_segments(&first[i], &second[i]) == 0;
+    for (size_t i = 0; i < a->count && is_same; i++) {
+        is_same = compare_segments(&a->items[i], &b->items[i]) == 0;
     }
     return is_same;
 }
@@ -198,20 +201,19 @@ static bool have_same_names(const struct qres_buffer *a,
  * A listing during compaction can miss both the new segment and an old one, so
  * it is repeated until two agree.
  */
-static int read_steadily(struct segment_list *list, DIR *entries,
-                         struct fault *fault) {
-    struct qres_buffer found[2] = {{0}, {0}};
+static int read_steadily(struct segment_list *list, struct fault *fault) {
+    struct segment_array found[2] = {{0}, {0}};
     bool is_steady = false;
     int result = QRES_OK;
 
     for (unsigned i = 0; i < LIST_TRIES && result == QRES_OK && !is_steady;
          i++) {
-        result = read_entries(list, entries, &found[i % 2], fault);
+        result = read_entries(list, &found[i % 2], fault);
         is_steady = i != 0 && have_same_names(&found[0], &found[1]);
     }
-    qres_buffer_free(&found[1]);
-    list->segments = (void *)found[0].data;
-    list->count = found[0].size / sizeof *list->segments;
+    ARRAY_FREE(&found[1]);
+    list->segments = found[0].items;
+    list->count = found[0].count;
     return result == QRES_OK && !is_steady
                ? fault_set(fault, QRES_E_IO,
                            "the series files keep changing; try again")
@@ -220,22 +222,11 @@ static int read_steadily(struct segment_list *list, DIR *entries,
 
 int segment_list_read(struct segment_list *list, const char *state,
                       const char *stream, struct fault *fault) {
-    DIR *entries;
     int result;
 
     *list =
         (struct segment_list){.directory = segment_directory(state, stream)};
-    if (list->directory == NULL) {
-        return fault_code(fault, QRES_E_MEMORY);
-    }
-    entries = opendir(list->directory);
-    if (entries == NULL) {
-        return errno == ENOENT || errno == ENOTDIR
-                   ? QRES_OK
-                   : fault_system(fault, "cannot list the series files");
-    }
-    result = read_steadily(list, entries, fault);
-    (void)closedir(entries);
+    result = read_steadily(list, fault);
     drop_replaced(list);
     return result;
 }
@@ -270,22 +261,21 @@ void segment_list_free(struct segment_list *list) {
 /* ---- changing ----------------------------------------------------------- */
 
 static void remove_leftovers(const struct segment_list *list) {
-    DIR *entries = opendir(list->directory);
-    const struct dirent *entry;
+    struct directory entries;
+    const char *entry;
 
-    while (entries != NULL && (entry = readdir(entries)) != NULL) {
+    (void)directory_open(&entries, list->directory);
+    while ((entry = directory_next(&entries)) != NULL) {
         struct segment segment;
 
-        if (is_temporary(entry->d_name) ||
-            (parse_name(entry->d_name, &segment) &&
+        if (is_temporary(entry) ||
+            (parse_name(entry, &segment) &&
              bsearch(&segment, list->segments, list->count, sizeof segment,
                      compare_segments) == NULL)) {
-            (void)unlinkat(dirfd(entries), entry->d_name, 0);
+            directory_remove(&entries, entry);
         }
     }
-    if (entries != NULL) {
-        (void)closedir(entries);
-    }
+    directory_close(&entries);
 }
 
 /* The lock of the claim is created only when its directory is durable. */
@@ -348,26 +338,28 @@ int segment_list_lock(struct segment_list *list, const char *state,
 
 /* Leaves an empty file whose name has the sequence, and removes older ones. */
 static int put_marker(const struct segment_list *list, struct fault *fault) {
-    DIR *entries = opendir(list->directory);
+    struct directory entries;
     char name[SEGMENT_NAME_SIZE];
-    const struct dirent *entry;
+    const char *entry;
     int result = QRES_OK;
     int file;
 
-    if (entries == NULL) {
+    if (!directory_open(&entries, list->directory)) {
         return fault_system(fault, "cannot list the series files");
     }
     (void)snprintf(name, sizeof name, MARKER "%" PRIu64, list->end_sequence);
-    file = openat(dirfd(entries), name, O_WRONLY | O_CREAT | O_CLOEXEC, 0666);
-    if (file < 0 || close(file) != 0 || folder_sync_file(dirfd(entries)) != 0) {
+    file =
+        openat(entries.descriptor, name, O_WRONLY | O_CREAT | O_CLOEXEC, 0666);
+    if (file < 0 || close(file) != 0 ||
+        folder_sync_file(entries.descriptor) != 0) {
         result = fault_system(fault, "cannot save the arrival sequence");
     }
-    while (result == QRES_OK && (entry = readdir(entries)) != NULL) {
-        if (read_marker(entry->d_name) - 1 < list->end_sequence - 1) {
-            (void)unlinkat(dirfd(entries), entry->d_name, 0);
+    while (result == QRES_OK && (entry = directory_next(&entries)) != NULL) {
+        if (read_marker(entry) - 1 < list->end_sequence - 1) {
+            directory_remove(&entries, entry);
         }
     }
-    (void)closedir(entries);
+    directory_close(&entries);
     return result;
 }
 

@@ -5,7 +5,6 @@
  */
 #include "member_renewals.h"
 
-#include <dirent.h>
 #include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -13,6 +12,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "directory.h"
 #include "node_number.h"
 #include "output.h"
 
@@ -107,21 +107,21 @@ int member_ban_store(const char *directory, uint64_t serial,
 }
 
 bool member_is_banned_before(const char *directory, uint64_t serial) {
-    DIR *files = serial < NODE_SERIAL_STRIDE ? NULL : opendir(directory);
-    const struct dirent *entry;
+    struct directory files;
+    const char *name;
     bool is_banned = false;
 
-    while (files != NULL && !is_banned && (entry = readdir(files)) != NULL) {
-        if (strncmp(entry->d_name, BAN_PREFIX, strlen(BAN_PREFIX)) == 0) {
-            uint64_t banned =
-                strtoull(entry->d_name + strlen(BAN_PREFIX), NULL, 10);
+    if (serial < NODE_SERIAL_STRIDE || !directory_open(&files, directory)) {
+        return false;
+    }
+    while (!is_banned && (name = directory_next(&files)) != NULL) {
+        if (strncmp(name, BAN_PREFIX, strlen(BAN_PREFIX)) == 0) {
+            uint64_t banned = strtoull(name + strlen(BAN_PREFIX), NULL, 10);
 
             is_banned =
                 banned < serial && node_number(banned) == node_number(serial);
         }
     }
-    if (files != NULL) {
-        (void)closedir(files);
-    }
+    directory_close(&files);
     return is_banned;
 }

@@ -5,7 +5,6 @@
  */
 #include "member_search.h"
 
-#include <dirent.h>
 #include <errno.h>
 #include <fcntl.h>
 #include <inttypes.h>
@@ -14,6 +13,7 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "directory.h"
 #include "join_file.h"
 #include "node_number.h"
 #include "output.h"
@@ -150,24 +150,21 @@ int member_search(struct member_search *search, const char *state,
                   const uint8_t revocation[REVOCATION_SIZE], const char *hints,
                   struct fault *fault) {
     char top[PATH_SIZE];
-    DIR *members = join_path(top, state, "swarm") && sodium_init() >= 0
-                       ? opendir(top)
-                       : NULL;
-    const struct dirent *entry;
+    struct directory members;
+    const char *name;
 
     *search = (struct member_search){0};
-    if (members == NULL) {
+    if (!join_path(top, state, "swarm") || sodium_init() < 0 ||
+        !directory_open(&members, top)) {
         return errno == ENOENT || errno == ENOTDIR
                    ? QRES_OK
                    : fault_system(fault, "cannot list the members");
     }
-    while ((entry = readdir(members)) != NULL) {
-        struct candidate candidate = {entry->d_name, revocation, search,
-                                      UNKNOWN};
+    while ((name = directory_next(&members)) != NULL) {
+        struct candidate candidate = {name, revocation, search, UNKNOWN};
         char directory[PATH_SIZE];
 
-        if (!join_path(directory, top, entry->d_name) ||
-            !is_member(directory, entry->d_name)) {
+        if (!join_path(directory, top, name) || !is_member(directory, name)) {
             continue;
         }
         judge_stored(&candidate, directory);
@@ -180,6 +177,6 @@ int member_search(struct member_search *search, const char *state,
         search->is_running |=
             candidate.verdict != FOREIGN && is_running(directory);
     }
-    (void)closedir(members);
+    directory_close(&members);
     return QRES_OK;
 }

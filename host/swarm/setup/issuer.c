@@ -5,7 +5,6 @@
  */
 #include "issuer.h"
 
-#include <dirent.h>
 #include <fcntl.h>
 #include <inttypes.h>
 #include <sodium.h>
@@ -15,6 +14,7 @@
 #include <unistd.h>
 
 #include "certificate_file.h"
+#include "directory.h"
 #include "node_number.h"
 #include "revocation_file.h"
 #include "swarm_founding.h"
@@ -210,21 +210,16 @@ static int import_certificate_file(struct issuer *issuer, const char *name) {
 
 /* A lost or outdated ledger would otherwise have their serials signed again. */
 static int import_renewals(struct issuer *issuer) {
-    DIR *files = opendir(issuer->folder);
-    const struct dirent *entry;
+    struct directory files;
+    const char *name;
     int result = QRES_OK;
 
-    if (files == NULL) {
-        return QRES_OK;
+    (void)directory_open(&files, issuer->folder);
+    while (result == QRES_OK &&
+           (name = directory_next_ending(&files, ".cert")) != NULL) {
+        result = import_certificate_file(issuer, name);
     }
-    while (result == QRES_OK && (entry = readdir(files)) != NULL) {
-        const char *extension = strrchr(entry->d_name, '.');
-
-        if (extension != NULL && strcmp(extension, ".cert") == 0) {
-            result = import_certificate_file(issuer, entry->d_name);
-        }
-    }
-    (void)closedir(files);
+    directory_close(&files);
     return result;
 }
 

@@ -5,11 +5,11 @@
  */
 #include "join_file.h"
 
-#include <dirent.h>
 #include <sodium.h>
 #include <stdio.h>
 #include <string.h>
 
+#include "directory.h"
 #include "qres/neighbourhood.h"
 #include "secret_file.h"
 
@@ -194,26 +194,23 @@ void join_file_each(const char *directory,
                                  const struct qres_swarm_policy *policy,
                                  const struct join_file *join),
                     void *context) {
-    DIR *files = opendir(directory);
-    const struct dirent *entry;
+    struct directory files;
+    const char *name;
     bool is_wanted = true;
 
-    if (files == NULL) {
-        return;
-    }
-    while (is_wanted && (entry = readdir(files)) != NULL) {
-        const char *extension = strrchr(entry->d_name, '.');
+    (void)directory_open(&files, directory);
+    while (is_wanted &&
+           (name = directory_next_ending(&files, ".join")) != NULL) {
         struct qres_swarm_policy policy;
         struct join_file join;
         char path[4096];
 
-        if (extension != NULL && strcmp(extension, ".join") == 0 &&
-            (size_t)snprintf(path, sizeof path, "%s/%s", directory,
-                             entry->d_name) < sizeof path &&
+        if ((size_t)snprintf(path, sizeof path, "%s/%s", directory, name) <
+                sizeof path &&
             join_file_read(&join, &policy, path) == QRES_OK) {
             is_wanted = take(context, &policy, &join);
             sodium_memzero(&join, sizeof join);
         }
     }
-    (void)closedir(files);
+    directory_close(&files);
 }

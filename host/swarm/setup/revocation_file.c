@@ -5,7 +5,6 @@
  */
 #include "revocation_file.h"
 
-#include <dirent.h>
 #include <errno.h>
 #include <inttypes.h>
 #include <stdio.h>
@@ -13,6 +12,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "directory.h"
 #include "folder.h"
 #include "node_keys.h"
 #include "output.h"
@@ -132,21 +132,18 @@ void revocation_each(const char *state,
                      void (*take)(void *context, const uint8_t *revocation),
                      void *context) {
     char path[PATH_SIZE];
-    const struct dirent *entry;
-    DIR *folder;
+    struct directory files;
+    const char *name;
 
     (void)snprintf(path, sizeof path, FOLDER, state);
-    folder = opendir(path);
-    while (folder != NULL && (entry = readdir(folder)) != NULL) {
+    (void)directory_open(&files, path);
+    while ((name = directory_next(&files)) != NULL) {
         uint8_t revocation[REVOCATION_SIZE];
 
-        (void)snprintf(path, sizeof path, FOLDER "/%s", state, entry->d_name);
-        if (entry->d_name[0] != '.' &&
-            revocation_read(path, revocation) == QRES_OK) {
+        (void)snprintf(path, sizeof path, FOLDER "/%s", state, name);
+        if (name[0] != '.' && revocation_read(path, revocation) == QRES_OK) {
             take(context, revocation);
         }
     }
-    if (folder != NULL) {
-        (void)closedir(folder);
-    }
+    directory_close(&files);
 }

@@ -7,7 +7,6 @@
  */
 #include "roster_founding.h"
 
-#include <dirent.h>
 #include <inttypes.h>
 #include <sodium.h>
 #include <stdio.h>
@@ -15,6 +14,7 @@
 #include <string.h>
 
 #include "authority_ledger.h"
+#include "directory.h"
 #include "join_file.h"
 #include "norm_proof.h"
 #include "output.h"
@@ -115,23 +115,21 @@ static int take_join(struct census *census, const char *path,
 }
 
 static int take_joins(struct census *census, struct fault *fault) {
-    DIR *folder = opendir(census->folder);
-    const struct dirent *entry;
+    struct directory files;
+    const char *name;
     int result = QRES_OK;
 
-    if (folder == NULL) {
+    if (!directory_open(&files, census->folder)) {
         return fault_system(fault, "cannot read the directory");
     }
-    while (result == QRES_OK && (entry = readdir(folder)) != NULL) {
-        const char *end = strrchr(entry->d_name, '.');
+    while (result == QRES_OK &&
+           (name = directory_next_ending(&files, ".join")) != NULL) {
         char path[PATH_SIZE];
 
-        if (end != NULL && strcmp(end, ".join") == 0) {
-            path_in(census->folder, entry->d_name, path);
-            result = take_join(census, path, fault);
-        }
+        path_in(census->folder, name, path);
+        result = take_join(census, path, fault);
     }
-    (void)closedir(folder);
+    directory_close(&files);
     return result;
 }
 
