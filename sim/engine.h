@@ -62,11 +62,7 @@ struct hardship {
     uint64_t again_us; /* when the first of them is heard again, own clock */
 };
 
-struct outbox {
-    struct sim_event *events;
-    size_t count;
-    size_t capacity;
-};
+ARRAY_STRUCT(outbox, struct sim_event);
 
 /* Hosts that one worker moves on; hosts i with i mod count == its number. */
 struct shard {

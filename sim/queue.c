@@ -23,35 +23,26 @@ static int is_before(const struct sim_event *a, const struct sim_event *b) {
 }
 
 int sim_queue_push(struct sim_queue *queue, const struct sim_event *event) {
-    size_t at = queue->count;
+    size_t at = queue->heap.count;
 
-    if (queue->count == queue->capacity) {
-        size_t capacity = queue->capacity != 0 ? 2 * queue->capacity : 256;
-        struct sim_event *events =
-            realloc(queue->events, capacity * sizeof *events);
-
-        if (events == NULL) {
-            return QRES_E_MEMORY;
-        }
-        queue->events = events;
-        queue->capacity = capacity;
+    if (ARRAY_RESIZE(&queue->heap, at + 1) != QRES_OK) {
+        return QRES_E_MEMORY;
     }
-    queue->count++;
-    while (at != 0 && is_before(event, &queue->events[(at - 1) / 4])) {
-        queue->events[at] = queue->events[(at - 1) / 4];
+    while (at != 0 && is_before(event, &queue->heap.items[(at - 1) / 4])) {
+        queue->heap.items[at] = queue->heap.items[(at - 1) / 4];
         at = (at - 1) / 4;
     }
-    queue->events[at] = *event;
+    queue->heap.items[at] = *event;
     return QRES_OK;
 }
 
 /* The first of up to four children that begin at `child`. */
 static size_t first_child(const struct sim_queue *queue, size_t child) {
-    size_t end = child + 4 < queue->count ? child + 4 : queue->count;
+    size_t end = child + 4 < queue->heap.count ? child + 4 : queue->heap.count;
     size_t first = child;
 
     for (size_t i = child + 1; i < end; i++) {
-        if (is_before(&queue->events[i], &queue->events[first])) {
+        if (is_before(&queue->heap.items[i], &queue->heap.items[first])) {
             first = i;
         }
     }
@@ -100,15 +91,15 @@ int sim_queue_append(struct sim_queue *queue, const struct sim_event *event) {
 
 static int is_ring_next(const struct sim_queue *queue) {
     return queue->ring_count != 0 &&
-           (queue->count == 0 ||
-            is_before(ring_at(queue, 0), &queue->events[0]));
+           (queue->heap.count == 0 ||
+            is_before(ring_at(queue, 0), &queue->heap.items[0]));
 }
 
 const struct sim_event *sim_queue_first(const struct sim_queue *queue) {
     if (is_ring_next(queue)) {
         return ring_at(queue, 0);
     }
-    return queue->count != 0 ? &queue->events[0] : NULL;
+    return queue->heap.count != 0 ? &queue->heap.items[0] : NULL;
 }
 
 void sim_queue_pop(struct sim_queue *queue, struct sim_event *event) {
@@ -121,23 +112,23 @@ void sim_queue_pop(struct sim_queue *queue, struct sim_event *event) {
         queue->ring_count--;
         return;
     }
-    QRES_ASSERT(queue->count != 0);
-    *event = queue->events[0];
-    last = queue->events[--queue->count];
-    while (4 * at + 1 < queue->count) {
+    QRES_ASSERT(queue->heap.count != 0);
+    *event = queue->heap.items[0];
+    last = queue->heap.items[--queue->heap.count];
+    while (4 * at + 1 < queue->heap.count) {
         size_t child = first_child(queue, 4 * at + 1);
 
-        if (!is_before(&queue->events[child], &last)) {
+        if (!is_before(&queue->heap.items[child], &last)) {
             break;
         }
-        queue->events[at] = queue->events[child];
+        queue->heap.items[at] = queue->heap.items[child];
         at = child;
     }
-    queue->events[at] = last;
+    queue->heap.items[at] = last;
 }
 
 void sim_queue_close(struct sim_queue *queue) {
-    free(queue->events);
+    ARRAY_FREE(&queue->heap);
     free(queue->ring);
     *queue = (struct sim_queue){0};
 }

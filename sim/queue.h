@@ -9,6 +9,8 @@
 #include <stddef.h>
 #include <stdint.h>
 
+#include "typed_array.h"
+
 #define MESSAGE_TALK 0x8000u
 
 /* Bytes on their way, from malloc(). */
@@ -34,9 +36,7 @@ struct sim_event {
  * a ring for events that mostly come in their order, such as samples.
  */
 struct sim_queue {
-    struct sim_event *events;
-    size_t count;
-    size_t capacity;
+    ARRAY(struct sim_event) heap;
     struct sim_event *ring;
     size_t ring_first;
     size_t ring_count;

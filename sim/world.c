@@ -30,19 +30,10 @@ void shard_push(struct shard *shard, const struct sim_event *event) {
         }
         return;
     }
-    if (out->count == out->capacity) {
-        size_t capacity = out->capacity != 0 ? 2 * out->capacity : 64;
-        struct sim_event *events =
-            realloc(out->events, capacity * sizeof *events);
-
-        if (events == NULL) {
-            shard->result = QRES_E_MEMORY;
-            return;
-        }
-        out->events = events;
-        out->capacity = capacity;
+    if (ARRAY_PUSH(out, *event) != QRES_OK) {
+        shard->result = QRES_E_MEMORY;
+        return;
     }
-    out->events[out->count++] = *event;
     if (event->time_us < shard->soonest_us) {
         shard->soonest_us = event->time_us;
     }
@@ -66,14 +57,13 @@ static void take_in(struct shard *shard) {
             &world->shards[i].out[world->parity ^ 1][shard->number];
 
         for (size_t k = 0; k < out->count; k++) {
-            if (sim_queue_push(&shard->queue, &out->events[k]) != QRES_OK) {
+            if (sim_queue_push(&shard->queue, &out->items[k]) != QRES_OK) {
                 shard->result = QRES_E_MEMORY;
             }
         }
         out->count = 0;
         if (out->capacity > OUTBOX_KEPT) {
-            free(out->events);
-            *out = (struct outbox){0};
+            ARRAY_FREE(out);
         }
     }
 }
@@ -235,13 +225,13 @@ void sim_world_close(struct sim_world *world) {
     for (uint32_t i = 0; world->shards != NULL && i < world->shard_count; i++) {
         struct shard *shard = &world->shards[i];
 
-        free_messages(shard->queue.events, shard->queue.count);
+        free_messages(shard->queue.heap.items, shard->queue.heap.count);
         sim_queue_close(&shard->queue);
         for (uint32_t k = 0; k < 2 * SIM_WORKERS_MAX; k++) {
             struct outbox *out = &shard->out[k % 2][k / 2];
 
-            free_messages(out->events, out->count);
-            free(out->events);
+            free_messages(out->items, out->count);
+            ARRAY_FREE(out);
         }
     }
     for (uint32_t i = 0; world->hosts != NULL && world->hardships != NULL &&

@@ -89,11 +89,12 @@ uint64_t sim_world_in_flight(const struct sim_world *world) {
     for (uint32_t i = 0; i < world->shard_count; i++) {
         const struct shard *shard = &world->shards[i];
 
-        sum += count_datagrams(shard->queue.events, shard->queue.count);
+        sum +=
+            count_datagrams(shard->queue.heap.items, shard->queue.heap.count);
         for (uint32_t k = 0; k < 2 * world->shard_count; k++) {
             const struct outbox *out = &shard->out[k % 2][k / 2];
 
-            sum += count_datagrams(out->events, out->count);
+            sum += count_datagrams(out->items, out->count);
         }
     }
     return sum;

@@ -10,6 +10,7 @@
 #include <string.h>
 
 #include "outcome.h"
+#include "typed_array.h"
 
 #define WORDS_MAX (2 * CHANGES_MAX + 16)
 
@@ -113,35 +114,6 @@ static enum exit_code read_line(struct replay *replay, char *line) {
     return code;
 }
 
-/* All that is left of a file; NULL: `code` says why not. */
-static uint8_t *read_all(FILE *file, size_t *size, enum exit_code *code) {
-    size_t room = 1 << 20;
-    uint8_t *bytes = malloc(room);
-
-    *size = 0;
-    while (bytes != NULL) {
-        uint8_t *more;
-
-        *size += fread(bytes + *size, 1, room - *size, file);
-        if (*size < room) {
-            if (ferror(file) == 0) {
-                return bytes;
-            }
-            *code = EXIT_CODE_IO;
-            free(bytes);
-            return NULL;
-        }
-        room *= 2;
-        more = realloc(bytes, room);
-        if (more == NULL) {
-            free(bytes);
-        }
-        bytes = more;
-    }
-    *code = EXIT_CODE_FAULT;
-    return NULL;
-}
-
 /* The first character, which stays: "QREV" begins a log of events. */
 static int look_at(FILE *file) {
     return ungetc(getc(file), file);
@@ -149,18 +121,21 @@ static int look_at(FILE *file) {
 
 static enum exit_code replay_log(const struct sim_options *options,
                                  FILE *file) {
-    enum exit_code code = EXIT_CODE_DONE;
-    size_t size;
-    uint8_t *bytes = read_all(file, &size, &code);
+    ARRAY(uint8_t) log = {0};
+    enum exit_code code;
 
-    (void)fclose(file);
-    if (bytes == NULL) {
-        return say(code, "%s: %s", options->operand,
-                   code == EXIT_CODE_IO ? "cannot read the file"
-                                        : "out of memory");
+    while (!feof(file) && !ferror(file) &&
+           ARRAY_RESERVE(&log, 65536) == QRES_OK) {
+        log.count +=
+            fread(log.items + log.count, 1, log.capacity - log.count, file);
     }
-    code = replay_events(options, bytes, size);
-    free(bytes);
+    code = ferror(file)
+               ? say(EXIT_CODE_IO, "%s: cannot read the file", options->operand)
+           : !feof(file)
+               ? say(EXIT_CODE_FAULT, "%s: out of memory", options->operand)
+               : replay_events(options, log.items, log.count);
+    (void)fclose(file);
+    ARRAY_FREE(&log);
     return code;
 }
 

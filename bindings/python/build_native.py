@@ -159,8 +159,8 @@ static _Bool files_may_have_grown(const struct qres_file *file) {
     const struct group_index *index = &file->printer.index;
 
     return !files_is_typed(file) ||
-           (index->count != 0 &&
-            index->list[index->count - 1].group.offset > index->fields_offset);
+           (index->places.count != 0 &&
+            index->places.items[index->places.count - 1].group.offset > index->fields_offset);
 }
 
 /* How the numbers in a column of a text table are written. */

@@ -178,7 +178,7 @@ if(TARGET qres_simulator)
   add_wasm_objects(quick_objects quick ${sources})
   string(REPLACE /quick/ /core/ small_objects "${quick_objects}")
   list(REMOVE_ITEM core_objects ${small_objects})
-  list(FILTER host_objects INCLUDE REGEX "/(no_files|input|fault)\\.o$")
+  list(FILTER host_objects INCLUDE REGEX "/(no_files|input|fault|typed_array)\\.o$")
   add_wasm_module(qres-sim ${sim_objects} ${host_objects} ${quick_objects}
     ${core_objects} ${table_objects})
 endif()

@@ -35,7 +35,7 @@ static int look(const char *path, bool *is_worth, struct fault *fault) {
         return result;
     }
     result = group_index_read(&index, &in, GROUP_INDEX_NO_COLUMN, fault);
-    if (result == QRES_OK && index.count > 2) {
+    if (result == QRES_OK && index.places.count > 2) {
         result = qres_open(&file, path, NULL, &error);
         if (result != QRES_OK) {
             (void)fault_set(fault, result, "%s", error.text);
@@ -44,7 +44,7 @@ static int look(const char *path, bool *is_worth, struct fault *fault) {
     if (file != NULL) {
         uint64_t cells = index.rows * qres_file_info(file)->field_count;
 
-        *is_worth = index.count >
+        *is_worth = index.places.count >
                     2 + index.rows / QRES_ROWS_DEFAULT + cells / CELLS_LEAST;
         qres_file_close(file);
     }

@@ -144,8 +144,8 @@ static int summarize_file(const struct dataset_schema *schema,
         file->summary_count = schema->count;
         file->summaries = calloc(schema->count + 1u, sizeof *file->summaries);
         result = file->summaries != NULL ? QRES_OK : QRES_E_MEMORY;
-        for (size_t i = 0; i < index->count && result == QRES_OK; i++) {
-            result = summarize_group(schema, rows, &index->list[i],
+        for (size_t i = 0; i < index->places.count && result == QRES_OK; i++) {
+            result = summarize_group(schema, rows, &index->places.items[i],
                                      file->summaries, fault);
         }
     }
@@ -163,13 +163,14 @@ static int list_file_groups(struct qres_dataset *dataset, uint64_t file,
         return fault_at(fault, QRES_E_END, index->end,
                         "truncated file: no further complete chunk");
     }
-    if (open->info.field_count == 0 && index->count != 0) {
+    if (open->info.field_count == 0 && index->places.count != 0) {
         return fault_set(fault, QRES_E_ARG,
                          "the file is not a table; remove it from the list");
     }
-    for (size_t i = 0; i < index->count && result == QRES_OK; i++) {
-        const struct qres_row_group group = {file, index->list[i].first_row,
-                                             index->list[i].group.row_count};
+    for (size_t i = 0; i < index->places.count && result == QRES_OK; i++) {
+        const struct qres_row_group group = {
+            file, index->places.items[i].first_row,
+            index->places.items[i].group.row_count};
 
         result = qres_buffer_put(&dataset->groups, &group, sizeof group);
         dataset->info.group_count++;

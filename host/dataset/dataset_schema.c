@@ -192,10 +192,10 @@ static int find_null_columns(struct qres_rows *rows, bool *is_null,
     int result = files_directory(rows->file, &rows->job.directory, fault);
 
     memset(is_null, true, rows->columns.count * sizeof *is_null);
-    for (size_t k = 0; k < index->count && result == QRES_OK; k++) {
-        const struct qres_index_group *stored = &index->list[k].group;
-        const struct qres_row_group group = {0, index->list[k].first_row,
-                                             stored->row_count};
+    for (size_t k = 0; k < index->places.count && result == QRES_OK; k++) {
+        const struct qres_index_group *stored = &index->places.items[k].group;
+        const struct qres_row_group group = {
+            0, index->places.items[k].first_row, stored->row_count};
         bool decodes =
             k == 0 && page_directory_find(rows->job.directory, stored->offset,
                                           stored->size) == NULL;

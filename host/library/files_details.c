@@ -36,8 +36,7 @@ struct files_details {
     struct qres_details known;
     struct fault fault;                 /* why there is no more */
     struct qres_stored_column *columns; /* [known.column_count] */
-    struct stored *stored;              /* [stored_count] */
-    uint32_t stored_count;              /* the most columns of a schema */
+    ARRAY(struct stored) stored;        /* empty until a schema was read */
     struct time_columns times;
     struct typed_table typed; /* owns the units of a typed table */
     char first_time[QRES_MOMENT_TEXT_SIZE];
@@ -116,17 +115,8 @@ static int take_schema(struct walk *walk, struct fault *fault) {
     int result;
 
     walk->known->schema_count++;
-    if (own->stored == NULL || count > own->stored_count) {
-        struct stored *grown = realloc(own->stored, count * sizeof *grown);
-
-        if (grown == NULL) {
-            return fault_set(fault, QRES_E_MEMORY, "out of memory");
-        }
-        memset(grown + own->stored_count, 0,
-               (count - own->stored_count) * sizeof *grown);
-        own->stored = grown;
-        own->stored_count = count;
-    }
+    RETURN_IF_ERROR(
+        fault_code(fault, ARRAY_PAD(&own->stored, (size_t)count + 1)));
     result = source_format_read(&walk->reader.schema, &source, fault);
     if (result == QRES_OK) {
         /* At once: its bytes go with the schema, also if the next is bad. */
@@ -189,7 +179,7 @@ static bool has_pattern_page(const struct walk *walk, uint32_t column,
 
 static int take_group(struct walk *walk, const struct file_chunk *chunk,
                       struct fault *fault) {
-    struct stored *stored = walk->own->stored;
+    struct stored *stored = walk->own->stored.items;
     struct file_group group;
     int result = file_reader_group(&walk->reader, chunk, &group, fault);
 
@@ -283,7 +273,7 @@ static int check_time_columns(struct walk *walk, struct table_groups *groups,
                                      &groups->table.group.column[i].shape) &&
             (times->key.count == 0 || times->key.columns[0] != i)) {
             result = time_columns_format(&own, times, groups, i, true, fault);
-            walk->own->stored[i].has_no_format = own.key.count == 0;
+            walk->own->stored.items[i].has_no_format = own.key.count == 0;
         }
     }
     return result;
@@ -306,7 +296,7 @@ static int find_text_times(struct walk *walk, const struct qres_file *file,
         time_numbers_settle(times, &groups.table.dialect, &walk->meanings,
                             NULL);
     }
-    if (result == QRES_OK && groups.index.count != 0) {
+    if (result == QRES_OK && groups.index.places.count != 0) {
         result = check_time_columns(walk, &groups, fault);
     }
     table_groups_close(&groups);
@@ -369,13 +359,13 @@ static const char *say_meaning(const struct walk *walk, uint32_t index,
             return "time";
         }
     }
-    return walk->own->stored[index].has_no_format ? "text" : meaning;
+    return walk->own->stored.items[index].has_no_format ? "text" : meaning;
 }
 
 static void describe_column(struct walk *walk, uint32_t index) {
     const struct qres_schema *schema = &walk->reader.schema;
     const struct qres_column *column = &schema->columns[index];
-    struct stored *stored = &walk->own->stored[index];
+    struct stored *stored = &walk->own->stored.items[index];
     struct qres_stored_column *out = &walk->own->columns[index];
     bool is_table = walk->kind == SOURCE_CSV;
 
@@ -474,7 +464,7 @@ static void read_details(const struct qres_file *file,
     if (result == QRES_OK && walk.in.can_seek && walk.kind >= SOURCE_CSV) {
         (void)find_times(&walk, file, fault);
     }
-    if (own->stored != NULL) {
+    if (own->stored.count != 0) {
         /* Also of a damaged file. */
         (void)describe(&walk, fault);
     }
@@ -494,7 +484,7 @@ void files_details_free(struct files_details *own) {
         typed_table_close(&own->typed);
         files_preamble_free(&own->preamble);
         free(own->columns);
-        free(own->stored);
+        ARRAY_FREE(&own->stored);
         free(own);
     }
 }

@@ -412,9 +412,10 @@ int files_fields(struct qres_file *file, struct fault *fault) {
     /* Without the column that records the key order of JSON objects. */
     file->info.field_count = file->printer.chosen_count;
     file->info.row_count =
-        groups->count != 0 ? groups->list[groups->count - 1].first_row +
-                                 groups->list[groups->count - 1].group.row_count
-                           : 0;
+        groups->places.count != 0
+            ? groups->places.items[groups->places.count - 1].first_row +
+                  groups->places.items[groups->places.count - 1].group.row_count
+            : 0;
     return result == QRES_OK
                ? result
                : fault_set(fault, result,

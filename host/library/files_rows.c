@@ -202,7 +202,7 @@ static int gather(struct qres_rows *rows) {
     const struct qres_options *options = &rows->file->options;
     uint64_t before = rows->count;
     int result = progress_tell(&rows->job.progress, rows->printer.next_place,
-                               rows->printer.index.count, &rows->fault);
+                               rows->printer.index.places.count, &rows->fault);
 
     if (result != QRES_OK) {
         return result;
@@ -234,7 +234,7 @@ int files_rows_decode(struct qres_rows *rows, const struct qres_row_group *part,
     int result = batch_columns_reset(&rows->columns, rows->fields,
                                      printer->chosen_count);
 
-    if (last == printer->index.count) {
+    if (last == printer->index.places.count) {
         return fault_set(
             fault, QRES_E_DATA,
             "the file has fewer rows than when it was opened; open it again");

@@ -27,9 +27,9 @@ static size_t list_selected_groups(const struct printer *printer,
     size_t count = 0;
 
     own->first_place = printer_find_place(printer, printer->first_row);
-    for (size_t i = own->first_place; i < printer->index.count; i++) {
-        uint64_t first = printer->index.list[i].first_row;
-        uint64_t end = first + printer->index.list[i].group.row_count;
+    for (size_t i = own->first_place; i < printer->index.places.count; i++) {
+        uint64_t first = printer->index.places.items[i].first_row;
+        uint64_t end = first + printer->index.places.items[i].group.row_count;
 
         first = first > printer->first_row ? first : printer->first_row;
         end = end < printer->end_row ? end : printer->end_row;
@@ -45,8 +45,8 @@ int files_scan_open(struct qres_rows *rows,
                     const struct qres_selection *selection) {
     const struct printer *printer = &rows->printer;
     const struct qres_file *file = rows->file;
-    struct files_scan *own =
-        calloc(1, sizeof *own + printer->index.count * sizeof *own->groups);
+    struct files_scan *own = calloc(
+        1, sizeof *own + printer->index.places.count * sizeof *own->groups);
     int result;
 
     if (own == NULL) {
@@ -101,7 +101,8 @@ int files_scan_next(struct qres_rows *rows) {
     int result;
 
     if (scan->next == scan->end) {
-        printer->next_place = printer->index.count; /* it reports truncation */
+        printer->next_place =
+            printer->index.places.count; /* it reports truncation */
         return printer_next(printer, &rows->more, &rows->fault);
     }
     result = group_scan_next(scan, &batch, &rows->counts, &rows->unconverted,
@@ -123,8 +124,9 @@ void files_scan_close(struct qres_rows *rows) {
 /* ---- listing row groups ------------------------------------------------- */
 
 uint64_t qres_file_group_count(const struct qres_file *file) {
-    return qres_file_info(file)->field_count != 0 ? file->printer.index.count
-                                                  : 0;
+    return qres_file_info(file)->field_count != 0
+               ? file->printer.index.places.count
+               : 0;
 }
 
 static int list_unpruned(struct qres_rows *rows, struct qres_row_group *groups,
@@ -132,8 +134,8 @@ static int list_unpruned(struct qres_rows *rows, struct qres_row_group *groups,
     struct printer *printer = &rows->printer;
     uint64_t listed = 0;
 
-    for (size_t i = 0; i < printer->index.count; i++) {
-        const struct group_place *place = &printer->index.list[i];
+    for (size_t i = 0; i < printer->index.places.count; i++) {
+        const struct group_place *place = &printer->index.places.items[i];
         const struct qres_row_group group = {0, place->first_row,
                                              place->group.row_count};
         int result = printer->filter_count != 0
@@ -149,7 +151,7 @@ static int list_unpruned(struct qres_rows *rows, struct qres_row_group *groups,
         if (result != QRES_OK) {
             return fault_code(fault, result);
         }
-        if (may_match && listed == rows->file->printer.index.count) {
+        if (may_match && listed == rows->file->printer.index.places.count) {
             return fault_set(fault, QRES_E_DATA,
                              "corrupt INDEX chunk: it omits row groups");
         }

@@ -173,10 +173,10 @@ find_enclosing(const struct printer *printer,
                const struct qres_row_group *part) {
     size_t at = printer_find_place(printer, part->first_row);
 
-    return at < printer->index.count &&
+    return at < printer->index.places.count &&
                    at == printer_find_place(printer, part->first_row +
                                                          part->row_count - 1)
-               ? &printer->index.list[at]
+               ? &printer->index.places.items[at]
                : NULL;
 }
 
@@ -244,9 +244,9 @@ int qres_file_statistics(const struct qres_file *file, const char *name,
 
     files_enter(&locale);
     result = files_rows_open(file, &selection, false, &rows, &fault);
-    for (size_t i = 0; result == QRES_OK && i < file->printer.index.count;
-         i++) {
-        const struct group_place *place = &file->printer.index.list[i];
+    for (size_t i = 0;
+         result == QRES_OK && i < file->printer.index.places.count; i++) {
+        const struct group_place *place = &file->printer.index.places.items[i];
         const struct qres_row_group group = {0, place->first_row,
                                              place->group.row_count};
 

@@ -129,7 +129,8 @@ static void open_numbers(struct survey *survey) {
     }
     group_index_free(&groups->index);
     if (group_index_read(&groups->index, &groups->in, 0, &ignored) == QRES_OK &&
-        groups->index.count == survey->reader.printer.index.count) {
+        groups->index.places.count ==
+            survey->reader.printer.index.places.count) {
         survey->wanted = calloc((size_t)groups->column_count + 1, sizeof(bool));
     }
     if (survey->wanted != NULL) {
@@ -190,7 +191,7 @@ static bool read_numbers(struct survey *survey, size_t index,
         table_groups_schema(&survey->groups, index, &ignored) != QRES_OK) {
         return false;
     }
-    place = survey->groups.index.list[index];
+    place = survey->groups.index.places.items[index];
     shape = &survey->groups.table.group.column[0].shape;
     if ((shape->kind != QRES_SHAPE_TIME && shape->kind != QRES_SHAPE_EPOCH) ||
         shape->type != QRES_TYPE_I64 || !find_range(survey, index, &place) ||
@@ -249,7 +250,8 @@ static int read_text(struct survey *survey, size_t index,
 /* ---- the file ----------------------------------------------------------- */
 
 static int add_group(struct survey *survey, size_t index) {
-    const struct group_place *place = &survey->reader.printer.index.list[index];
+    const struct group_place *place =
+        &survey->reader.printer.index.places.items[index];
     struct day_file *file = survey->file;
     struct day_span span = {place->first_row + place->group.row_count,
                             INT64_MAX};
@@ -284,11 +286,12 @@ static void add_groups(struct survey *survey) {
     int result = QRES_OK;
 
     open_numbers(survey);
-    for (size_t i = 0; i < printer->index.count && result == QRES_OK; i++) {
+    for (size_t i = 0; i < printer->index.places.count && result == QRES_OK;
+         i++) {
         result = add_group(survey, i);
     }
     if (result == QRES_OK) { /* a truncated file fails here */
-        printer->next_place = printer->index.count;
+        printer->next_place = printer->index.places.count;
         (void)day_reader_group(&survey->reader, &has_more);
     }
     survey->file->spans.size = survey->wanted_size;

@@ -37,9 +37,10 @@ static void check_ledger(const uint8_t *data, size_t size) {
     memcpy(bytes, data, size);
     qres_store32(bytes + size, qres_crc32c(0, bytes, size));
     if (ledger_parse(&ledger, bytes, size + 4) == QRES_OK) {
-        FUZZ_REQUIRE(ledger.count != 0 && ledger.validity_s != 0);
-        for (size_t i = 0; i < ledger.count; i++) {
-            uint64_t number = node_number(ledger.entries[i].certificate.serial);
+        FUZZ_REQUIRE(ledger.entries.count != 0 && ledger.validity_s != 0);
+        for (size_t i = 0; i < ledger.entries.count; i++) {
+            uint64_t number =
+                node_number(ledger.entries.items[i].certificate.serial);
             uint64_t successor = ledger_successor(&ledger, number);
 
             FUZZ_REQUIRE(ledger_newest(&ledger, number) != NULL);

@@ -51,7 +51,7 @@ static bool matches(const char *pattern, const char *topic) {
 }
 
 static void check_filters(const char *topic, char *rest) {
-    struct mqtt_filters filters = {0};
+    struct string_array filters = {0};
     bool is_wanted = false;
     size_t copies = 0;
 
@@ -69,10 +69,10 @@ static void check_filters(const char *topic, char *rest) {
         }
     }
     for (size_t i = 0; i < filters.count; i++) {
-        copies += mqtt_pattern_match(filters.list[i], topic, NULL);
+        copies += mqtt_pattern_match(filters.items[i], topic, NULL);
     }
     FUZZ_REQUIRE(copies <= 1 && (copies == 1 || !is_wanted));
-    mqtt_filters_free(&filters);
+    string_array_free(&filters);
 }
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size) {

@@ -28,14 +28,16 @@ def build(target, folder):
     """Builds it unless an identical one is there; returns its path."""
     output = os.path.join(folder, "digest_run." + target.name)
     sources = find(*("core/%s/*.c" % room for room in ROOMS), "sim/*.c",
+                   "host/base/collections/typed_array.c",
                    "host/swarm/crypto/modelled_signer.c", "tests/sim/digest_run.c")
     sources = [path for path in sources  # without libsodium
                if not os.path.basename(path).startswith(("ghost", "proving"))]
-    folders = ("include", "sim", "host/swarm/crypto", "tests/sim/bare")
+    folders = ("include", "sim", "host/base/collections", "host/swarm/crypto",
+               "tests/sim/bare")
     command = [target.compiler, "-std=c11", *target.flags, "-DQRES_BARE",
                *("-I" + os.path.join(TOP, name) for name in folders),
                *sources, "-lm", "-o", output]
-    key = platforms.fingerprint(command, sources + find("sim/*.h"))
+    key = platforms.fingerprint(command, sources + find("sim/*.h", "host/base/collections/*.h"))
     stamp = output + ".stamp"
     if os.path.exists(stamp) and os.path.exists(output):
         with open(stamp) as file:

@@ -64,19 +64,19 @@ static void hours_are_put_together(void **state) {
             assert_int_equal(sensor_read(&whole, &hours, time, value), QRES_OK);
             assert_int_equal(sensor_read(&piece, &own, time, value), QRES_OK);
         }
-        if (piece.hour_count != 0) {
+        if (piece.hours.count != 0) {
             assert_int_equal(sensor_put(&joined, &hours, own.start_s,
-                                        &piece.hours[0], piece.decimals),
+                                        &piece.hours.items[0], piece.decimals),
                              QRES_OK);
         }
         sensor_free(&piece);
     }
-    assert_int_equal(joined.hour_count, whole.hour_count);
+    assert_int_equal(joined.hours.count, whole.hours.count);
     assert_int_equal(joined.decimals, whole.decimals);
     assert_int_equal(joined.last_s, whole.last_s);
-    for (size_t i = 0; i < whole.hour_count; i++) {
-        const struct sensor_hour *a = &whole.hours[i];
-        const struct sensor_hour *b = &joined.hours[i];
+    for (size_t i = 0; i < whole.hours.count; i++) {
+        const struct sensor_hour *a = &whole.hours.items[i];
+        const struct sensor_hour *b = &joined.hours.items[i];
 
         assert_int_equal(b->sum, a->sum);
         assert_int_equal(b->count, a->count);
@@ -86,8 +86,8 @@ static void hours_are_put_together(void **state) {
         assert_int_equal(b->same_s, a->same_s);
         assert_int_equal(b->changes, a->changes);
     }
-    assert_int_equal(sensor_put(&joined, &hours, START - HOUR, &whole.hours[0],
-                                whole.decimals),
+    assert_int_equal(sensor_put(&joined, &hours, START - HOUR,
+                                &whole.hours.items[0], whole.decimals),
                      QRES_E_RANGE);
     sensor_free(&whole);
     sensor_free(&joined);
@@ -101,7 +101,7 @@ static void times_are_within_the_clock(void **state) {
     assert_int_equal(sensor_read(&sensor, &hours, INT64_MAX, 1), QRES_E_RANGE);
     assert_int_equal(sensor_read(&sensor, &hours, START + 5 * HOUR, 7),
                      QRES_OK);
-    assert_int_equal(sensor.hour_count, 6);
+    assert_int_equal(sensor.hours.count, 6);
     assert_true(sensor_mean(&sensor, 4) == SENSOR_NONE);
     assert_true(sensor_mean(&sensor, 9) == SENSOR_NONE);
     /* What comes late counts in its hour. */
@@ -236,8 +236,8 @@ static void events_are_found(void **state) {
     const struct watch_event *event;
 
     watch_all(&watcher, sensors, row->change);
-    event = watcher.events;
-    assert_int_equal(watcher.event_count, row->kind >= 0);
+    event = watcher.events.items;
+    assert_int_equal(watcher.events.count, row->kind >= 0);
     if (row->kind >= 0) {
         assert_int_equal(event->sensor, 2);
         assert_int_equal(event->kind, row->kind);
@@ -282,12 +282,12 @@ static void nothing_is_no_event(void **state) {
 
     (void)state;
     assert_int_equal(watcher_judge(&watcher), QRES_OK);
-    assert_int_equal(watcher.event_count, 0);
+    assert_int_equal(watcher.events.count, 0);
     watcher_free(&watcher);
     watcher =
         (struct watcher){.sensors = &silent, .sensor_count = 1, .clock = hours};
     assert_int_equal(watcher_judge(&watcher), QRES_OK);
-    assert_int_equal(watcher.event_count, 0);
+    assert_int_equal(watcher.events.count, 0);
     assert_false(watcher_is_ready(&watcher, 0));
     watcher_free(&watcher);
 }

@@ -89,11 +89,11 @@ static void check_network(const struct network_row *row, unsigned seed) {
 
     simulate(&watcher, row, seed);
     assert_int_equal(watcher_judge(&watcher), QRES_OK);
-    if (watcher.event_count != row->faulty_count) {
-        fail_msg("seed %u: %zu events", seed, watcher.event_count);
+    if (watcher.events.count != row->faulty_count) {
+        fail_msg("seed %u: %zu events", seed, watcher.events.count);
     }
-    for (size_t i = 0; i < watcher.event_count; i++) {
-        const struct watch_event *event = &watcher.events[i];
+    for (size_t i = 0; i < watcher.events.count; i++) {
+        const struct watch_event *event = &watcher.events.items[i];
         int64_t late_h = event->from_s / HOUR_S - FAULT_HOUR;
 
         if (event->sensor != i || event->kind != WATCH_SUSPECT || late_h < 0 ||

@@ -35,10 +35,10 @@ static void numbers_names(void **state) {
     for (const char *at = row->given; *at != '\0'; at += strcspn(at, ",") + 1) {
         assert_true(unique_names_add(&list, at, strcspn(at, ",")));
     }
-    assert_int_equal(unique_names_number(list.names, list.count, row->rule), 0);
+    assert_int_equal(unique_names_number(list.items, list.count, row->rule), 0);
     for (size_t i = 0; i < list.count; i++) {
         assert_int_equal(
-            qres_buffer_put(&joined, list.names[i].data, list.names[i].size),
+            qres_buffer_put(&joined, list.items[i].data, list.items[i].size),
             0);
         assert_int_equal(qres_buffer_put(&joined, ",", 1), 0);
     }

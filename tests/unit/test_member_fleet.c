@@ -155,7 +155,7 @@ static void members_outlive_a_run(void **state) {
 
     fleet_view_begin(&next, NOW + 3600 * SECOND, &policy, 1);
     fleet_roll_read(&next, path);
-    assert_int_equal(next.count, 2);
+    assert_int_equal(next.members.count, 2);
     assert_true(fleet_view_find(&next, UINT64_MAX)->heard_us ==
                 NOW + 9 * SECOND);
     fleet_view_count(&next, NOW + 3600 * SECOND, 0, &counts);
@@ -163,17 +163,17 @@ static void members_outlive_a_run(void **state) {
     fleet_view_count(&next, NOW + 3600 * SECOND, 1, &counts);
     assert_int_equal(counts.silent, 1);
     fleet_view_tidy(&next, NOW + 29 * 86400 * SECOND);
-    assert_int_equal(next.count, 2);
+    assert_int_equal(next.members.count, 2);
     fleet_view_tidy(&next, NOW + 30 * 86400 * SECOND);
-    assert_int_equal(next.count, 1);
+    assert_int_equal(next.members.count, 1);
 
     assert_int_equal(truncate(path, 12), 0);
     fleet_view_free(&next);
     fleet_roll_read(&next, path);
-    assert_int_equal(next.count, 0);
+    assert_int_equal(next.members.count, 0);
     assert_int_equal(unlink(path), 0);
     fleet_roll_read(&next, path);
-    assert_int_equal(next.count, 0);
+    assert_int_equal(next.members.count, 0);
     fleet_view_free(&view);
 }
 

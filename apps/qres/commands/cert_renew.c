@@ -78,7 +78,7 @@ static enum exit_code select_all(const struct issuer *issuer,
     enum exit_code code = EXIT_CODE_DONE;
 
     for (size_t i = 0; i < issuer->issued.count; i++) {
-        uint64_t number = issuer->issued.serials[i];
+        uint64_t number = issuer->issued.items[i];
         struct fault fault = {0};
 
         if (!swarm_node_is_active(issuer, number)) {
@@ -132,8 +132,7 @@ static enum exit_code renew_nodes(struct issuer *issuer,
         code = select_node(issuer, options->operands[i], &selected);
     }
     for (size_t i = 0; code == EXIT_CODE_DONE && i < selected.count; i++) {
-        code =
-            renew_node(issuer, selected.serials[i], issuance, options->quiet);
+        code = renew_node(issuer, selected.items[i], issuance, options->quiet);
     }
     issued_nodes_free(&selected);
     return code != EXIT_CODE_DONE ? code : skipped;

@@ -72,7 +72,7 @@ static size_t count_gaps(const struct watcher *watcher,
 
     *is_longest = true;
     for (size_t i = watcher_first_event(watcher, event->sensor); i < end; i++) {
-        const struct watch_event *other = &watcher->events[i];
+        const struct watch_event *other = &watcher->events.items[i];
 
         if (other->kind == WATCH_MISSING && !other->is_common) {
             int64_t theirs = other->to_s - other->from_s;
@@ -136,22 +136,22 @@ static void print_events(const struct watch_tables *all) {
     int name_width = 0;
     int span_width = 0;
 
-    for (size_t i = 0; i < watcher->event_count; i++) {
+    for (size_t i = 0; i < watcher->events.count; i++) {
         char span[SPAN_SIZE];
-        int name = shown_width(name_of(watcher, &watcher->events[i]));
-        int width = write_span(all, &watcher->events[i], span);
+        int name = shown_width(name_of(watcher, &watcher->events.items[i]));
+        int width = write_span(all, &watcher->events.items[i], span);
 
-        if (is_told(watcher, &watcher->events[i], &others)) {
+        if (is_told(watcher, &watcher->events.items[i], &others)) {
             name_width = name > name_width ? name : name_width;
             span_width = width > span_width ? width : span_width;
         }
     }
     /* What all have in common stands above, not among those of the first. */
-    for (size_t i = 0; i < 2 * watcher->event_count; i++) {
+    for (size_t i = 0; i < 2 * watcher->events.count; i++) {
         const struct watch_event *event =
-            &watcher->events[i % watcher->event_count];
+            &watcher->events.items[i % watcher->events.count];
 
-        if (event->is_common == (i < watcher->event_count) &&
+        if (event->is_common == (i < watcher->events.count) &&
             is_told(watcher, event, &others)) {
             print_event(all, event, others, name_width, span_width);
         }
@@ -173,7 +173,7 @@ static enum standing standing_of(const struct watcher *watcher, size_t sensor) {
         return neighbours == 1 ? ONE_NEIGHBOUR : NO_NEIGHBOUR;
     }
     for (size_t i = watcher_first_event(watcher, sensor); i < end; i++) {
-        if (!watcher->events[i].is_common) {
+        if (!watcher->events.items[i].is_common) {
             return HAS_EVENTS;
         }
     }
@@ -301,7 +301,7 @@ void watch_print_json(const struct watch_tables *all) {
         json_open(&json, "events", '[');
         for (size_t k = watcher_first_event(watcher, i);
              k < watcher_first_event(watcher, i + 1); k++) {
-            put_event(all, &json, &watcher->events[k]);
+            put_event(all, &json, &watcher->events.items[k]);
         }
         json_close(&json, ']');
         json_close(&json, '}');

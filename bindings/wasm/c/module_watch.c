@@ -58,12 +58,12 @@ static int take_events(struct suspicions *found,
                        const struct watch_tables *all) {
     const struct watcher *watcher = &all->watcher;
 
-    found->list = calloc(watcher->event_count + 1, sizeof *found->list);
+    found->list = calloc(watcher->events.count + 1, sizeof *found->list);
     if (found->list == NULL) {
         return QRES_E_MEMORY;
     }
-    for (size_t i = 0; i < watcher->event_count; i++) {
-        const struct watch_event *event = &watcher->events[i];
+    for (size_t i = 0; i < watcher->events.count; i++) {
+        const struct watch_event *event = &watcher->events.items[i];
         struct suspicion *next = &found->list[found->count++];
 
         next->from_ms = (double)event->from_s * 1000;

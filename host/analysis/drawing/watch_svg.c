@@ -143,8 +143,8 @@ static void measure(const struct drawing *drawing, struct panel *panel) {
 static void draw_events(struct drawing *drawing, const struct panel *panel) {
     static const char *const tints[] = {"#dfe3e8", "#fbe3a6", "#f6c9c6"};
 
-    for (size_t i = 0; i < drawing->watcher->event_count; i++) {
-        const struct watch_event *event = &drawing->watcher->events[i];
+    for (size_t i = 0; i < drawing->watcher->events.count; i++) {
+        const struct watch_event *event = &drawing->watcher->events.items[i];
         double from = time_x(drawing, event->from_s);
 
         if (event->sensor == panel->sensor) {
@@ -162,8 +162,8 @@ static void draw_events(struct drawing *drawing, const struct panel *panel) {
 static void draw_sizes(struct drawing *drawing, const struct panel *panel) {
     const struct sensor *sensor = &drawing->watcher->sensors[panel->sensor];
 
-    for (size_t i = 0; i < drawing->watcher->event_count; i++) {
-        const struct watch_event *event = &drawing->watcher->events[i];
+    for (size_t i = 0; i < drawing->watcher->events.count; i++) {
+        const struct watch_event *event = &drawing->watcher->events.items[i];
         double x = time_x(drawing, event->from_s);
 
         if (event->sensor == panel->sensor && event->kind == WATCH_SUSPECT &&

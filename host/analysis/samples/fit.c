@@ -115,8 +115,8 @@ static void try_bit(struct fit *fit, unsigned index, uint32_t other,
 /* The pages of one trainer, for the slow or for the quick estimates. */
 static void try_pages(struct fit *fit, const struct qres_trainer *trainer,
                       const uint8_t *prior, unsigned quick) {
-    for (size_t i = 0; i < trainer->count; i++) {
-        const struct seen_bit *seen = &trainer->bits[i];
+    for (size_t i = 0; i < trainer->bits.count; i++) {
+        const struct seen_bit *seen = &trainer->bits.items[i];
         unsigned is_alone = seen->quick == QRES_RESIDUAL_NONE;
 
         if (seen->is_first) {
@@ -163,8 +163,8 @@ static unsigned improve(struct fit *fit,
     for (uint32_t i = 0; i < choice->count; i++) {
         const struct qres_trainer *trainer = choice->trainers[i];
 
-        if (trainer != NULL && trainer->count != 0) {
-            fit->weight = (uint32_t)(choice->even ? EVEN / trainer->count
+        if (trainer != NULL && trainer->bits.count != 0) {
+            fit->weight = (uint32_t)(choice->even ? EVEN / trainer->bits.count
                                                   : trainer->stride);
             try_pages(fit, trainer, prior, quick);
         }

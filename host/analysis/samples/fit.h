@@ -7,6 +7,7 @@
 #define QRES_HOST_FIT_H
 
 #include "trainer.h"
+#include "typed_array.h"
 
 /* A bit, and the estimates that its chance is the mean of. */
 struct seen_bit {
@@ -17,16 +18,14 @@ struct seen_bit {
 };
 
 struct qres_trainer {
-    struct seen_bit *bits; /* [count] */
-    size_t count;
-    size_t room;
+    ARRAY(struct seen_bit) bits;
     size_t bits_max;
     uint64_t residuals;
     uint64_t pages;
     uint64_t stride; /* one page of so many is kept */
     uint8_t is_first;
     uint8_t is_kept;
-    int16_t *signals; /* of a page of each column */
+    ARRAY(int16_t) signals; /* of a page of each column */
     uint64_t work[QRES_PAGE_WORK_SIZE(QRES_TRAINER_ROWS) / 8 + 1];
 };
 

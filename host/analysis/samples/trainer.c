@@ -20,8 +20,8 @@ int qres_trainer_open(struct qres_trainer **trainer, size_t bits_max) {
 
 void qres_trainer_close(struct qres_trainer *trainer) {
     if (trainer != NULL) {
-        free(trainer->bits);
-        free(trainer->signals);
+        ARRAY_FREE(&trainer->bits);
+        ARRAY_FREE(&trainer->signals);
         free(trainer);
     }
 }
@@ -31,13 +31,13 @@ static void thin(struct qres_trainer *trainer) {
     size_t kept = 0;
     unsigned page = 1;
 
-    for (size_t i = 0; i < trainer->count; i++) {
-        page ^= trainer->bits[i].is_first;
+    for (size_t i = 0; i < trainer->bits.count; i++) {
+        page ^= trainer->bits.items[i].is_first;
         if (page == 0) {
-            trainer->bits[kept++] = trainer->bits[i];
+            trainer->bits.items[kept++] = trainer->bits.items[i];
         }
     }
-    trainer->count = kept;
+    trainer->bits.count = kept;
     trainer->stride *= 2;
 }
 
@@ -45,21 +45,10 @@ static void thin(struct qres_trainer *trainer) {
 static int make_room(struct qres_trainer *trainer) {
     size_t most = (size_t)QRES_TRAINER_ROWS * 68;
 
-    if (trainer->count > trainer->bits_max) {
+    if (trainer->bits.count > trainer->bits_max) {
         thin(trainer);
     }
-    if (trainer->room - trainer->count < most) {
-        size_t room = 2 * trainer->room + most;
-        struct seen_bit *grown =
-            realloc(trainer->bits, room * sizeof *trainer->bits);
-
-        if (grown == NULL) {
-            return QRES_E_MEMORY;
-        }
-        trainer->bits = grown;
-        trainer->room = room;
-    }
-    return QRES_OK;
+    return ARRAY_RESERVE(&trainer->bits, most);
 }
 
 /* A bit of a page, on the way to the coder's own estimates. */
@@ -74,8 +63,8 @@ static void observe(void *context, struct qres_residual_coder *coder,
         struct seen_bit seen = {(uint16_t)slow, (uint16_t)quick, bit != 0,
                                 trainer->is_first};
 
-        QRES_ASSERT(trainer->count < trainer->room);
-        trainer->bits[trainer->count++] = seen;
+        QRES_ASSERT(trainer->bits.count < trainer->bits.capacity);
+        trainer->bits.items[trainer->bits.count++] = seen;
         trainer->is_first = 0;
     }
     qres_residual_update(coder, slow, quick, bit);
@@ -95,7 +84,7 @@ static int learn_pages(struct qres_trainer *trainer,
         }
         for (unsigned r = 0; r < columns[i].reference_count; r++) {
             input->links.references[r] =
-                trainer->signals +
+                trainer->signals.items +
                 (size_t)columns[i].references[r] * QRES_TRAINER_ROWS;
         }
         error = make_room(trainer);
@@ -113,7 +102,8 @@ static int signal_pages(struct qres_trainer *trainer,
     int error = QRES_OK;
 
     for (uint32_t i = 0; error == QRES_OK && i < count; i++) {
-        int16_t *signal = trainer->signals + (size_t)i * QRES_TRAINER_ROWS;
+        int16_t *signal =
+            trainer->signals.items + (size_t)i * QRES_TRAINER_ROWS;
 
         if (inputs[i].cells != NULL) {
             error = qres_page_signal(&inputs[i], trainer->work, signal);
@@ -129,12 +119,10 @@ int qres_trainer_learn(struct qres_trainer *trainer,
                        const int64_t *const *cells, uint32_t count,
                        size_t rows) {
     struct qres_page_input *inputs = calloc(count, sizeof *inputs);
-    int16_t *signals =
-        realloc(trainer->signals,
-                (size_t)count * QRES_TRAINER_ROWS * sizeof *trainer->signals);
-    int error = inputs != NULL && signals != NULL ? QRES_OK : QRES_E_MEMORY;
+    int error = inputs != NULL ? ARRAY_RESIZE(&trainer->signals,
+                                              (size_t)count * QRES_TRAINER_ROWS)
+                               : QRES_E_MEMORY;
 
-    trainer->signals = signals != NULL ? signals : trainer->signals;
     for (size_t row = 0; error == QRES_OK && row < rows;
          row += QRES_TRAINER_ROWS) {
         size_t left = rows - row;

@@ -58,12 +58,13 @@ static size_t find_readings(const struct watcher *watcher, size_t sensor,
     const struct sensor *own = &watcher->sensors[sensor];
     size_t count = 0;
 
-    for (size_t i = 0; i < own->hour_count; i++) {
+    for (size_t i = 0; i < own->hours.count; i++) {
         int64_t start = watch_time(watcher, i);
 
-        if (own->hours[i].count != 0) {
-            readings[count++] = (struct reading){start + own->hours[i].first_s,
-                                                 start + own->hours[i].last_s};
+        if (own->hours.items[i].count != 0) {
+            readings[count++] =
+                (struct reading){start + own->hours.items[i].first_s,
+                                 start + own->hours.items[i].last_s};
         }
     }
     return count;
@@ -94,7 +95,7 @@ static int tell_gaps(struct watcher *watcher, size_t sensor,
 
 /* What came before the first reading is no gap: the sensor was not there. */
 int watch_find_gaps(struct watcher *watcher, size_t sensor) {
-    size_t room = watcher->sensors[sensor].hour_count + 1;
+    size_t room = watcher->sensors[sensor].hours.count + 1;
     struct reading *readings = malloc(room * sizeof *readings);
     int64_t *gaps = malloc(room * sizeof *gaps);
     int result = readings != NULL && gaps != NULL ? QRES_OK : QRES_E_MEMORY;

@@ -27,8 +27,9 @@ struct qres_sensors {
 static int fill_info(struct qres_sensors *sensors) {
     const struct watcher *watcher = &sensors->tables.watcher;
 
-    sensors->events = calloc(watcher->event_count + 1, sizeof *sensors->events);
-    sensors->words = calloc(watcher->event_count + 1, sizeof *sensors->words);
+    sensors->events =
+        calloc(watcher->events.count + 1, sizeof *sensors->events);
+    sensors->words = calloc(watcher->events.count + 1, sizeof *sensors->words);
     sensors->columns =
         calloc(watcher->sensor_count + 1, sizeof *sensors->columns);
     if (sensors->events == NULL || sensors->words == NULL ||
@@ -38,8 +39,8 @@ static int fill_info(struct qres_sensors *sensors) {
     for (size_t i = 0; i < watcher->sensor_count; i++) {
         sensors->columns[i] = watcher->sensors[i].name;
     }
-    for (size_t i = 0; i < watcher->event_count; i++) {
-        const struct watch_event *event = &watcher->events[i];
+    for (size_t i = 0; i < watcher->events.count; i++) {
+        const struct watch_event *event = &watcher->events.items[i];
 
         watch_event_words(watcher, event, sensors->words[i]);
         sensors->events[i] = (struct qres_trouble_event){
@@ -56,7 +57,7 @@ static int fill_info(struct qres_sensors *sensors) {
     }
     watch_layout_describe(&sensors->tables, sensors->layout);
     sensors->info =
-        (struct qres_sensors_found){sensors->events, watcher->event_count,
+        (struct qres_sensors_found){sensors->events, watcher->events.count,
                                     sensors->columns, watcher->sensor_count};
     return QRES_OK;
 }

@@ -29,8 +29,8 @@ static size_t find_runs(const struct watcher *watcher,
                         struct run *runs) {
     size_t count = 0;
 
-    for (size_t i = 0; i < sensor->hour_count; i++) {
-        const struct sensor_hour *hour = &sensor->hours[i];
+    for (size_t i = 0; i < sensor->hours.count; i++) {
+        const struct sensor_hour *hour = &sensor->hours.items[i];
         int64_t start = watch_time(watcher, i);
 
         if (hour->count == 0) {
@@ -118,7 +118,7 @@ static int tell(struct watcher *watcher, size_t sensor, const struct run *run) {
 
 int watch_find_still(struct watcher *watcher, size_t sensor) {
     const struct sensor *own = &watcher->sensors[sensor];
-    struct run *runs = malloc((own->hour_count + 1) * sizeof *runs);
+    struct run *runs = malloc((own->hours.count + 1) * sizeof *runs);
     int64_t pause =
         3 * watcher->posts[sensor].interval_s + watcher->clock.hour_s;
     int64_t longest = 0;

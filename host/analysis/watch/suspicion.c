@@ -180,8 +180,8 @@ static struct watch_event *last_event(const struct watcher *watcher,
                                       size_t sensor) {
     struct watch_event *last = NULL;
 
-    for (size_t i = watcher->event_count; i-- != 0 && last == NULL;) {
-        struct watch_event *event = &watcher->events[i];
+    for (size_t i = watcher->events.count; i-- != 0 && last == NULL;) {
+        struct watch_event *event = &watcher->events.items[i];
 
         if (event->sensor == sensor && event->kind == WATCH_SUSPECT) {
             last = event;

@@ -40,7 +40,7 @@ static struct watch_event *find_beside(struct watcher *watcher, size_t sensor,
     size_t end = watcher_first_event(watcher, sensor + 1);
 
     for (size_t i = watcher_first_event(watcher, sensor); i < end; i++) {
-        struct watch_event *event = &watcher->events[i];
+        struct watch_event *event = &watcher->events.items[i];
         int64_t apart = event->from_s - from_s;
 
         if (event->kind == WATCH_SUSPECT &&
@@ -72,10 +72,10 @@ static void look(struct watcher *watcher, struct watch_event *event) {
 }
 
 void watch_find_swaps(struct watcher *watcher) {
-    for (size_t i = 0; i < watcher->event_count; i++) {
-        if (watcher->events[i].kind == WATCH_SUSPECT &&
-            watcher->events[i].swapped_with == WATCH_NOBODY) {
-            look(watcher, &watcher->events[i]);
+    for (size_t i = 0; i < watcher->events.count; i++) {
+        if (watcher->events.items[i].kind == WATCH_SUSPECT &&
+            watcher->events.items[i].swapped_with == WATCH_NOBODY) {
+            look(watcher, &watcher->events.items[i]);
         }
     }
 }

@@ -24,16 +24,16 @@ static bool is_whole(double steps) {
 
 /* Another decimal, unless the sums would not hold it. */
 static bool refine(struct sensor *sensor) {
-    for (size_t i = 0; i < sensor->hour_count; i++) {
-        const struct sensor_hour *hour = &sensor->hours[i];
+    for (size_t i = 0; i < sensor->hours.count; i++) {
+        const struct sensor_hour *hour = &sensor->hours.items[i];
 
         if (hour->count != 0 && qres_abs64(hour->sum) > SUM_MAX / 10) {
             return false;
         }
     }
-    for (size_t i = 0; i < sensor->hour_count; i++) {
-        sensor->hours[i].sum *= 10;
-        sensor->hours[i].last *= 10;
+    for (size_t i = 0; i < sensor->hours.count; i++) {
+        sensor->hours.items[i].sum *= 10;
+        sensor->hours.items[i].last *= 10;
     }
     sensor->decimals++;
     return true;
@@ -70,33 +70,12 @@ char *sensor_unit_of(const char *name) {
 
 /* ---- readings ----------------------------------------------------------- */
 
-static int make_room(struct sensor *sensor, size_t count) {
-    size_t room = sensor->hour_room != 0 ? sensor->hour_room : 256;
-    struct sensor_hour *hours;
-
-    while (room < count) {
-        room *= 2;
-    }
-    if (room != sensor->hour_room) {
-        hours = realloc(sensor->hours, room * sizeof *hours);
-        if (hours == NULL) {
-            return QRES_E_MEMORY;
-        }
-        sensor->hours = hours;
-        sensor->hour_room = room;
-    }
-    memset(sensor->hours + sensor->hour_count, 0,
-           (count - sensor->hour_count) * sizeof *sensor->hours);
-    sensor->hour_count = count;
-    return QRES_OK;
-}
-
 /* The last reading before this hour; false: there was none. */
 static bool find_before(const struct sensor *sensor, size_t hour,
                         int64_t *last) {
     while (hour-- != 0) {
-        if (sensor->hours[hour].count != 0) {
-            *last = sensor->hours[hour].last;
+        if (sensor->hours.items[hour].count != 0) {
+            *last = sensor->hours.items[hour].last;
             return true;
         }
     }
@@ -105,7 +84,7 @@ static bool find_before(const struct sensor *sensor, size_t hour,
 
 static void take(struct sensor *sensor, size_t index, uint32_t second,
                  int64_t steps) {
-    struct sensor_hour *hour = &sensor->hours[index];
+    struct sensor_hour *hour = &sensor->hours.items[index];
     int64_t before = hour->last;
     bool is_first = hour->count == 0;
     bool differs = is_first
@@ -141,19 +120,19 @@ int sensor_read(struct sensor *sensor, const struct sensor_clock *clock,
     }
     index = (size_t)(since / clock->hour_s);
     steps = in_steps(sensor, value);
-    if (index >= sensor->hour_count) {
-        result = make_room(sensor, index + 1);
+    if (index >= sensor->hours.count) {
+        result = ARRAY_PAD(&sensor->hours, index + 1);
     }
     if (result != QRES_OK) {
         return result;
     }
-    if (sensor->last_s <= time_s || sensor->hours[index].count == 0) {
+    if (sensor->last_s <= time_s || sensor->hours.items[index].count == 0) {
         take(sensor, index, (uint32_t)(since % clock->hour_s), steps);
         sensor->last_s = time_s > sensor->last_s ? time_s : sensor->last_s;
     }
-    if (qres_abs64(sensor->hours[index].sum) < SUM_MAX) {
-        sensor->hours[index].sum += steps;
-        sensor->hours[index].count++;
+    if (qres_abs64(sensor->hours.items[index].sum) < SUM_MAX) {
+        sensor->hours.items[index].sum += steps;
+        sensor->hours.items[index].count++;
     }
     return QRES_OK;
 }
@@ -207,20 +186,20 @@ int sensor_put(struct sensor *sensor, const struct sensor_clock *clock,
         return QRES_E_RANGE;
     }
     index = (size_t)(since / clock->hour_s);
-    if (index >= sensor->hour_count &&
-        make_room(sensor, index + 1) != QRES_OK) {
+    if (index >= sensor->hours.count &&
+        ARRAY_PAD(&sensor->hours, index + 1) != QRES_OK) {
         return QRES_E_MEMORY;
     }
     bring_to(sensor, &own, decimals);
-    if (sensor->hours[index].count != 0) {
-        join(&sensor->hours[index], &own);
+    if (sensor->hours.items[index].count != 0) {
+        join(&sensor->hours.items[index], &own);
     } else {
         if (!own.changes && find_before(sensor, index, &before) &&
             before != own.last) {
             own.changes = true;
             own.change_s = own.first_s;
         }
-        sensor->hours[index] = own;
+        sensor->hours.items[index] = own;
     }
     time_s = clock->start_s + (int64_t)index * clock->hour_s + own.last_s;
     sensor->last_s = time_s > sensor->last_s ? time_s : sensor->last_s;
@@ -228,10 +207,7 @@ int sensor_put(struct sensor *sensor, const struct sensor_clock *clock,
 }
 
 void sensor_free(struct sensor *sensor) {
-    free(sensor->hours);
-    sensor->hours = NULL;
-    sensor->hour_count = 0;
-    sensor->hour_room = 0;
+    ARRAY_FREE(&sensor->hours);
 }
 
 /* ---- what came of them -------------------------------------------------- */
@@ -241,11 +217,11 @@ int64_t sensor_mean(const struct sensor *sensor, size_t hour) {
     int64_t count;
     int64_t rest;
 
-    if (hour >= sensor->hour_count || sensor->hours[hour].count == 0) {
+    if (hour >= sensor->hours.count || sensor->hours.items[hour].count == 0) {
         return SENSOR_NONE;
     }
-    sum = sensor->hours[hour].sum;
-    count = sensor->hours[hour].count;
+    sum = sensor->hours.items[hour].sum;
+    count = sensor->hours.items[hour].count;
     rest = 16 * (sum % count);
     rest += rest < 0 ? -count / 2 : count / 2;
     return 16 * (sum / count) + rest / count;
@@ -260,7 +236,7 @@ static int by_size(const void *a, const void *b) {
 
 int64_t sensor_interval(const struct sensor *sensor,
                         const struct sensor_clock *clock) {
-    int64_t *gaps = malloc((sensor->hour_count + 1) * sizeof *gaps);
+    int64_t *gaps = malloc((sensor->hours.count + 1) * sizeof *gaps);
     size_t count = 0;
     int64_t before = -1;
     int64_t median = 0;
@@ -268,8 +244,8 @@ int64_t sensor_interval(const struct sensor *sensor,
     if (gaps == NULL) {
         return QRES_E_MEMORY;
     }
-    for (size_t i = 0; i < sensor->hour_count; i++) {
-        const struct sensor_hour *hour = &sensor->hours[i];
+    for (size_t i = 0; i < sensor->hours.count; i++) {
+        const struct sensor_hour *hour = &sensor->hours.items[i];
         int64_t start = (int64_t)i * clock->hour_s;
 
         if (hour->count != 0) {

@@ -13,6 +13,7 @@
 #include <stdint.h>
 
 #include "qres/base.h"
+#include "typed_array.h"
 
 #define SENSOR_HOURS_MAX ((size_t)1 << 20) /* 119 years */
 #define SENSOR_NONE      INT64_MIN         /* instead of a mean */
@@ -40,9 +41,7 @@ struct sensor {
     const char *unit;     /* NULL: unknown */
     const char *quantity; /* compared with those of the same; NULL: any */
     int64_t end_s;        /* until then it could be read */
-    struct sensor_hour *hours;
-    size_t hour_count;
-    size_t hour_room;
+    ARRAY(struct sensor_hour) hours;
     int64_t last_s; /* time of the latest reading, if there are hours */
     unsigned decimals;
 };

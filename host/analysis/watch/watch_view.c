@@ -27,16 +27,16 @@ static bool is_amount(const struct sensor *sensor, double *mean) {
     double off = 0;
     size_t count = 0;
 
-    for (size_t i = 0; i < sensor->hour_count && count < WEEKS; i++) {
-        if (sensor->hours[i].count != 0) {
+    for (size_t i = 0; i < sensor->hours.count && count < WEEKS; i++) {
+        if (sensor->hours.items[i].count != 0) {
             sum += (double)sensor_mean(sensor, i);
             count++;
         }
     }
     *mean = count != 0 ? sum / (double)count : 0;
     count = 0;
-    for (size_t i = 0; i < sensor->hour_count && count < WEEKS; i++) {
-        if (sensor->hours[i].count != 0) {
+    for (size_t i = 0; i < sensor->hours.count && count < WEEKS; i++) {
+        if (sensor->hours.items[i].count != 0) {
             off += fabs((double)sensor_mean(sensor, i) - *mean);
             count++;
         }
@@ -56,7 +56,7 @@ static void fit(struct sensor_view *view, const int64_t *sorted, size_t count) {
 }
 
 int view_choose(struct sensor_view *view, const struct sensor *sensor) {
-    int64_t *means = malloc((sensor->hour_count + 1) * sizeof *means);
+    int64_t *means = malloc((sensor->hours.count + 1) * sizeof *means);
     size_t count = 0;
     double mean;
 
@@ -64,8 +64,8 @@ int view_choose(struct sensor_view *view, const struct sensor *sensor) {
     if (means == NULL) {
         return QRES_E_MEMORY;
     }
-    for (size_t i = 0; i < sensor->hour_count; i++) {
-        if (sensor->hours[i].count != 0) {
+    for (size_t i = 0; i < sensor->hours.count; i++) {
+        if (sensor->hours.items[i].count != 0) {
             means[count++] = sensor_mean(sensor, i);
         }
     }

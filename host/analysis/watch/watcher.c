@@ -169,8 +169,8 @@ static int open_posts(struct watcher *watcher) {
     /* Once; to judge anew, free it first. */
     QRES_ASSERT(watcher->clock.hour_s > 0 && watcher->posts == NULL);
     for (size_t i = 0; i < watcher->sensor_count; i++) {
-        hours = watcher->sensors[i].hour_count > hours
-                    ? watcher->sensors[i].hour_count
+        hours = watcher->sensors[i].hours.count > hours
+                    ? watcher->sensors[i].hours.count
                     : hours;
     }
     watcher->hour_count = hours;
@@ -221,19 +221,7 @@ struct watch_event watch_event_of(size_t sensor, enum watch_kind kind,
 }
 
 int watch_add_event(struct watcher *watcher, const struct watch_event *event) {
-    if (watcher->event_count == watcher->event_room) {
-        size_t room = watcher->event_room != 0 ? 2 * watcher->event_room : 16;
-        struct watch_event *events =
-            realloc(watcher->events, room * sizeof *events);
-
-        if (events == NULL) {
-            return QRES_E_MEMORY;
-        }
-        watcher->events = events;
-        watcher->event_room = room;
-    }
-    watcher->events[watcher->event_count++] = *event;
-    return QRES_OK;
+    return ARRAY_PUSH(&watcher->events, *event);
 }
 
 static int by_time(const void *a, const void *b) {
@@ -247,12 +235,12 @@ static int by_time(const void *a, const void *b) {
 
 size_t watcher_first_event(const struct watcher *watcher, size_t sensor) {
     size_t low = 0;
-    size_t high = watcher->event_count;
+    size_t high = watcher->events.count;
 
     while (low < high) {
         size_t middle = low + (high - low) / 2;
 
-        if (watcher->events[middle].sensor < sensor) {
+        if (watcher->events.items[middle].sensor < sensor) {
             low = middle + 1;
         } else {
             high = middle;
@@ -269,17 +257,17 @@ static bool is_same_gap(const struct watch_event *a,
 
 /* A common gap is among the events of the first sensor. */
 static void mark_common_gaps(struct watcher *watcher) {
-    struct watch_event *events = watcher->events;
+    struct watch_event *events = watcher->events.items;
     size_t first_end = watcher_first_event(watcher, 1);
 
     for (size_t i = 0; i < first_end && watcher->sensor_count > 1; i++) {
         size_t count = 0;
 
-        for (size_t k = 0; k < watcher->event_count; k++) {
+        for (size_t k = 0; k < watcher->events.count; k++) {
             count += is_same_gap(&events[i], &events[k]);
         }
         for (size_t k = 0;
-             k < watcher->event_count && count == watcher->sensor_count; k++) {
+             k < watcher->events.count && count == watcher->sensor_count; k++) {
             events[k].is_common |= is_same_gap(&events[i], &events[k]);
         }
     }
@@ -297,7 +285,7 @@ int watcher_judge(struct watcher *watcher) {
     for (size_t i = 0; i < watcher->sensor_count && result == QRES_OK; i++) {
         result = watch_find_still(watcher, i);
     }
-    if (result == QRES_OK && watcher->event_count != 0) {
+    if (result == QRES_OK && watcher->events.count != 0) {
         judge_all(watcher); /* without those who stand still */
     }
     for (size_t i = 0; i < watcher->sensor_count && result == QRES_OK; i++) {
@@ -306,13 +294,13 @@ int watcher_judge(struct watcher *watcher) {
             result = watch_find_suspects(watcher, i);
         }
     }
-    if (result == QRES_OK && watcher->event_count != 0) {
-        qsort(watcher->events, watcher->event_count, sizeof *watcher->events,
-              by_time);
+    if (result == QRES_OK && watcher->events.count != 0) {
+        qsort(watcher->events.items, watcher->events.count,
+              sizeof *watcher->events.items, by_time);
         watch_find_swaps(watcher);
         mark_common_gaps(watcher);
-        for (size_t i = 0; i < watcher->event_count; i++) {
-            watch_describe(watcher, &watcher->events[i]);
+        for (size_t i = 0; i < watcher->events.count; i++) {
+            watch_describe(watcher, &watcher->events.items[i]);
         }
     }
     return result;
@@ -351,11 +339,8 @@ void watcher_free(struct watcher *watcher) {
         free(watcher->posts[i].means);
     }
     free(watcher->posts);
-    free(watcher->events);
+    ARRAY_FREE(&watcher->events);
     free(watcher->fit);
     watcher->fit = NULL;
     watcher->posts = NULL;
-    watcher->events = NULL;
-    watcher->event_count = 0;
-    watcher->event_room = 0;
 }

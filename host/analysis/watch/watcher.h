@@ -72,10 +72,8 @@ struct watcher {
     struct sensor_clock clock;
     size_t hour_count;
     struct watch_post *posts;
-    struct watch_event *events; /* by sensor, then by time */
-    size_t event_count;
-    size_t event_room;
-    struct watch_fit_row *fit; /* workspace of residuals.c */
+    ARRAY(struct watch_event) events; /* by sensor, then by time */
+    struct watch_fit_row *fit;        /* workspace of residuals.c */
 };
 
 /*

@@ -49,12 +49,14 @@ int array_pad(void *items, size_t *capacity, size_t *count, size_t min_count,
 }
 
 int string_array_add(struct string_array *strings, const char *text) {
-    char *copy = strdup(text);
+    size_t size = strlen(text) + 1;
+    char *copy = malloc(size);
 
     if (copy == NULL || ARRAY_PUSH(strings, copy) != QRES_OK) {
         free(copy);
         return QRES_E_MEMORY;
     }
+    memcpy(copy, text, size);
     return QRES_OK;
 }
 

@@ -58,6 +58,13 @@
                     ((array)->count++ - (index)) * ARRAY_ITEM_SIZE(array)),    \
             (array)->items[index] = (__VA_ARGS__), QRES_OK))
 
+/* Removes `removed` items from `index` on, and keeps the order of the rest. */
+#define ARRAY_REMOVE(array, index, removed)                                    \
+    ((array)->count -= (removed),                                              \
+     (void)memmove((array)->items + (index),                                   \
+                   (array)->items + (index) + (removed),                       \
+                   ((array)->count - (index)) * ARRAY_ITEM_SIZE(array)))
+
 /* Sets the count. Added items are not initialised. */
 #define ARRAY_RESIZE(array, new_count)                                         \
     ((size_t)(new_count) > (array)->capacity &&                                \

@@ -14,6 +14,7 @@
 #include <unistd.h>
 
 #include "native_only.h"
+#include "typed_array.h"
 
 int input_open(struct input *input, const char *path, struct fault *fault) {
     struct stat status;
@@ -167,25 +168,19 @@ void input_close(struct input *input) {
 
 int input_take_all(struct input *input, uint8_t **bytes, size_t *size,
                    struct fault *fault) {
-    size_t room = 0;
+    ARRAY(uint8_t) all = {0};
     size_t got = 1;
     int result = QRES_OK;
 
-    *bytes = NULL;
-    *size = 0;
     while (result == QRES_OK && got != 0) {
-        uint8_t *grown;
-
-        room = 2 * room + 65536;
-        grown = realloc(*bytes, room);
-        if (grown == NULL) {
-            result = fault_set(fault, QRES_E_MEMORY, "out of memory");
-            break;
-        }
-        *bytes = grown;
-        result = input_read(input, grown + *size, room - *size, &got, fault);
-        *size += result == QRES_OK ? got : 0;
+        result = ARRAY_RESERVE(&all, 65536) == QRES_OK
+                     ? input_read(input, all.items + all.count,
+                                  all.capacity - all.count, &got, fault)
+                     : fault_memory(fault);
+        all.count += result == QRES_OK ? got : 0;
     }
+    *bytes = all.items;
+    *size = all.count;
     return result;
 }
 

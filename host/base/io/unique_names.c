@@ -13,22 +13,17 @@
 
 bool unique_names_add(struct unique_names *list, const void *text,
                       size_t size) {
-    struct qres_buffer *names =
-        realloc(list->names, (list->count + 1) * sizeof *names);
-    uint8_t *decoded;
-    bool is_added;
-
-    if (names == NULL) {
-        return false;
-    }
-    list->names = names;
-    names[list->count] = (struct qres_buffer){0};
-    decoded = malloc(WINDOWS_1252_BOUND(size) + 1);
-    is_added =
+    uint8_t *decoded = malloc(WINDOWS_1252_BOUND(size) + 1);
+    struct qres_buffer name = {0};
+    bool is_added =
         decoded != NULL &&
-        qres_buffer_put(&names[list->count], decoded,
-                        windows_1252_to_utf8(text, size, decoded)) == QRES_OK;
-    list->count += is_added;
+        qres_buffer_put(&name, decoded,
+                        windows_1252_to_utf8(text, size, decoded)) == QRES_OK &&
+        ARRAY_PUSH(list, name) == QRES_OK;
+
+    if (!is_added) {
+        qres_buffer_free(&name);
+    }
     free(decoded);
     return is_added;
 }
@@ -103,14 +98,13 @@ int unique_names_number(struct qres_buffer *names, size_t count,
 }
 
 bool unique_names_finish(struct unique_names *list) {
-    return unique_names_number(list->names, list->count, UNIQUE_BY_INDEX) ==
+    return unique_names_number(list->items, list->count, UNIQUE_BY_INDEX) ==
            QRES_OK;
 }
 
 void unique_names_free(struct unique_names *list) {
     for (size_t i = 0; i < list->count; i++) {
-        qres_buffer_free(&list->names[i]);
+        qres_buffer_free(&list->items[i]);
     }
-    free(list->names);
-    *list = (struct unique_names){0};
+    ARRAY_FREE(list);
 }

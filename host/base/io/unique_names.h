@@ -32,10 +32,7 @@ int unique_names_number(struct qres_buffer *names, size_t count,
                         enum unique_rule rule);
 
 /* A list of UTF-8 names; zeroed is empty. */
-struct unique_names {
-    struct qres_buffer *names; /* [count] */
-    size_t count;
-};
+ARRAY_STRUCT(unique_names, struct qres_buffer);
 
 /*
  * Appends a name; one that is not UTF-8 is decoded as Windows-1252. Both

@@ -84,7 +84,8 @@ static int read_schema(struct append_job *job, uint64_t offset,
 
 /* A cut may leave a SCHEMA behind the last group. */
 static int look_for_lanes(struct append_job *job, struct fault *fault) {
-    const struct group_place *last = &job->index.list[job->index.count - 1];
+    const struct group_place *last =
+        &job->index.places.items[job->index.places.count - 1];
     struct file_chunk chunk;
     struct file_group group;
     int result;
@@ -111,10 +112,10 @@ static int look_for_lanes(struct append_job *job, struct fault *fault) {
 
 static int look_at_end(struct append_job *job, struct input *file,
                        const struct qres_prior *prior, struct fault *fault) {
-    uint64_t last =
-        job->index.count != 0
-            ? job->index.list[job->index.count - 1].group.schema_offset
-            : job->index.schema_offset;
+    uint64_t last = job->index.places.count != 0
+                        ? job->index.places.items[job->index.places.count - 1]
+                              .group.schema_offset
+                        : job->index.schema_offset;
     int result = file_reader_open(&job->reader, file, prior, fault);
 
     if (result == QRES_OK) {
@@ -125,12 +126,13 @@ static int look_at_end(struct append_job *job, struct input *file,
             source_format_read(&job->reader.schema, &job->tail.source, fault);
     }
     if (result == QRES_OK && job->tail.source.kind == SOURCE_CSV &&
-        job->index.count != 0) {
-        result = table_head_last(&job->head, &job->reader,
-                                 &job->index.list[job->index.count - 1], fault);
+        job->index.places.count != 0) {
+        result = table_head_last(
+            &job->head, &job->reader,
+            &job->index.places.items[job->index.places.count - 1], fault);
     }
     if (result == QRES_OK && job->format >= QRES_FORMAT_LANES &&
-        job->index.count != 0) {
+        job->index.places.count != 0) {
         result = look_for_lanes(job, fault);
     }
     if (result == QRES_OK) {

@@ -9,59 +9,31 @@
 #include <string.h>
 
 int decode_ahead_is_full(const struct decode_ahead *ahead) {
-    return ahead->count >= 2 * (size_t)ahead->crew.worker_count;
+    return ahead->pages.count >= 2 * (size_t)ahead->crew.worker_count;
 }
 
 void decode_ahead_clear(struct decode_ahead *ahead) {
-    ahead->count = 0;
+    ahead->pages.count = 0;
     ahead->next = 0;
-    ahead->cell_count = 0;
-}
-
-static int make_room(struct decode_ahead *ahead, size_t pages, size_t cells) {
-    if (pages > ahead->room) {
-        struct decoded_page *grown =
-            realloc(ahead->pages, pages * sizeof *ahead->pages);
-
-        if (grown == NULL) {
-            return 0;
-        }
-        ahead->pages = grown;
-        ahead->room = pages;
-    }
-    if (cells > ahead->cell_room) {
-        int64_t *grown = realloc(ahead->cells, cells * sizeof *ahead->cells);
-        int16_t *signals;
-
-        if (grown == NULL) {
-            return 0;
-        }
-        ahead->cells = grown;
-        signals = realloc(ahead->signals, cells * sizeof *ahead->signals);
-        if (signals == NULL) {
-            return 0;
-        }
-        ahead->signals = signals;
-        ahead->cell_room = cells;
-    }
-    return 1;
+    ahead->cells.count = 0;
 }
 
 int decode_ahead_add(struct decode_ahead *ahead,
                      const struct qres_schema *schema,
                      const struct qres_group_view *group, uint64_t offset) {
     size_t cells = (size_t)group->row_count * group->column_count;
-    size_t first = ahead->count;
+    size_t first = ahead->pages.count;
     struct qres_reader sizes;
 
-    if (!make_room(ahead, ahead->count + group->column_count,
-                   ahead->cell_count + cells)) {
+    if (ARRAY_RESERVE(&ahead->pages, group->column_count) != QRES_OK ||
+        ARRAY_RESERVE(&ahead->cells, cells) != QRES_OK ||
+        ARRAY_RESIZE(&ahead->signals, ahead->cells.count + cells) != QRES_OK) {
         return 0;
     }
     ahead->schema = schema;
     qres_reader_init(&sizes, group->sizes, group->sizes_size);
     for (uint32_t i = 0; i < group->column_count; i++) {
-        struct decoded_page *page = &ahead->pages[ahead->count];
+        struct decoded_page *page = &ahead->pages.items[ahead->pages.count];
 
         page->offset = offset;
         page->size = (size_t)qres_reader_varint(&sizes);
@@ -71,8 +43,8 @@ int decode_ahead_add(struct decode_ahead *ahead,
             schema->columns[i].type != QRES_TYPE_BYTES ? group->row_count : 0;
         page->result = QRES_OK;
         offset += page->size;
-        ahead->cell_count += page->rows;
-        ahead->count++;
+        ahead->cells.count += page->rows;
+        ahead->pages.count++;
     }
     return 1;
 }
@@ -80,7 +52,7 @@ int decode_ahead_add(struct decode_ahead *ahead,
 /* Task: one page. */
 static void decode_page(void *context, uint32_t index, uint32_t worker) {
     struct decode_ahead *ahead = context;
-    struct decoded_page *page = &ahead->pages[index];
+    struct decoded_page *page = &ahead->pages.items[index];
     const uint8_t *bytes = ahead->bytes + (page->offset - ahead->bytes_offset);
 
     const struct qres_column *column = &ahead->schema->columns[page->column];
@@ -98,7 +70,7 @@ static void decode_page(void *context, uint32_t index, uint32_t worker) {
     }
     for (unsigned i = 0; i < column->reference_count; i++) {
         const struct decoded_page *other =
-            &ahead->pages[page->group + column->references[i]];
+            &ahead->pages.items[page->group + column->references[i]];
 
         page->result = page->result != QRES_OK ? page->result : other->result;
         output.links.references[i] = other->signal;
@@ -117,11 +89,12 @@ void decode_ahead_run(struct decode_ahead *ahead, const uint8_t *bytes,
     uint32_t rows = 0;
     size_t size;
 
-    for (size_t i = 0; i < ahead->count; i++) {
-        ahead->pages[i].cells = ahead->cells + cells;
-        ahead->pages[i].signal = ahead->signals + cells;
-        cells += ahead->pages[i].rows;
-        rows = ahead->pages[i].rows > rows ? ahead->pages[i].rows : rows;
+    for (size_t i = 0; i < ahead->pages.count; i++) {
+        ahead->pages.items[i].cells = ahead->cells.items + cells;
+        ahead->pages.items[i].signal = ahead->signals.items + cells;
+        cells += ahead->pages.items[i].rows;
+        rows = ahead->pages.items[i].rows > rows ? ahead->pages.items[i].rows
+                                                 : rows;
     }
     size = (QRES_PAGE_WORK_SIZE(rows) + QRES_TRANSFORM_DECODE_SIZE(rows) + 63) &
            ~(size_t)63;
@@ -130,7 +103,7 @@ void decode_ahead_run(struct decode_ahead *ahead, const uint8_t *bytes,
         ahead->work = malloc(size * ahead->crew.worker_count);
         ahead->work_size = ahead->work != NULL ? size : 0;
     }
-    if (ahead->work == NULL || ahead->count < 2) {
+    if (ahead->work == NULL || ahead->pages.count < 2) {
         decode_ahead_clear(ahead);
         return;
     }
@@ -138,27 +111,27 @@ void decode_ahead_run(struct decode_ahead *ahead, const uint8_t *bytes,
     ahead->bytes_offset = offset;
     for (ahead->depth = 0; ahead->depth <= QRES_DEPTH_MAX; ahead->depth++) {
         ahead->crew.run(ahead->crew.host, decode_page, ahead,
-                        (uint32_t)ahead->count);
+                        (uint32_t)ahead->pages.count);
     }
 }
 
 const struct decoded_page *decode_ahead_find(struct decode_ahead *ahead,
                                              uint64_t offset) {
-    while (ahead->next < ahead->count &&
-           (ahead->pages[ahead->next].offset < offset ||
-            ahead->pages[ahead->next].rows == 0)) {
+    while (ahead->next < ahead->pages.count &&
+           (ahead->pages.items[ahead->next].offset < offset ||
+            ahead->pages.items[ahead->next].rows == 0)) {
         ahead->next++;
     }
-    return ahead->next < ahead->count &&
-                   ahead->pages[ahead->next].offset == offset
-               ? &ahead->pages[ahead->next]
+    return ahead->next < ahead->pages.count &&
+                   ahead->pages.items[ahead->next].offset == offset
+               ? &ahead->pages.items[ahead->next]
                : NULL;
 }
 
 void decode_ahead_close(struct decode_ahead *ahead) {
-    free(ahead->pages);
-    free(ahead->cells);
-    free(ahead->signals);
+    ARRAY_FREE(&ahead->pages);
+    ARRAY_FREE(&ahead->cells);
+    ARRAY_FREE(&ahead->signals);
     free(ahead->work);
     memset(ahead, 0, sizeof *ahead);
 }

@@ -9,6 +9,7 @@
 #define QRES_FILE_DECODE_AHEAD_H
 
 #include "qres/file.h"
+#include "typed_array.h"
 
 struct decoded_page {
     uint64_t offset; /* in the file */
@@ -26,16 +27,12 @@ struct decode_ahead {
     const struct qres_schema *schema;
     const uint8_t *bytes; /* of the file from bytes_offset on */
     uint64_t bytes_offset;
-    struct decoded_page *pages; /* [count] by offset */
-    size_t count;
-    size_t room;
-    size_t next; /* the page that will be asked for */
-    int64_t *cells;
-    int16_t *signals;
-    unsigned depth; /* of the columns whose turn it is */
-    size_t cell_count;
-    size_t cell_room;
-    uint8_t *work; /* [worker_count][work_size] */
+    ARRAY(struct decoded_page) pages; /* by offset */
+    size_t next;                      /* the page that will be asked for */
+    ARRAY(int64_t) cells;
+    ARRAY(int16_t) signals; /* at least as many as cells */
+    unsigned depth;         /* of the columns whose turn it is */
+    uint8_t *work;          /* [worker_count][work_size] */
     size_t work_size;
     uint64_t end; /* offset behind what was looked at */
 };

@@ -94,8 +94,8 @@ static int take_places(struct file_meanings *meanings,
     uint64_t schema_offset = 0;
     int result = QRES_OK;
 
-    for (size_t i = 0; result == QRES_OK && i < index->count; i++) {
-        const struct group_place *place = &index->list[i];
+    for (size_t i = 0; result == QRES_OK && i < index->places.count; i++) {
+        const struct group_place *place = &index->places.items[i];
 
         if (place->group.schema_offset != schema_offset) {
             schema_offset = place->group.schema_offset;

@@ -14,18 +14,7 @@
 
 static int add(struct group_index *index, const struct group_place *place,
                struct fault *fault) {
-    if (index->count == index->room) {
-        size_t room = 2 * index->room + 64;
-        struct group_place *grown = realloc(index->list, room * sizeof *grown);
-
-        if (grown == NULL) {
-            return fault_set(fault, QRES_E_MEMORY, "out of memory");
-        }
-        index->list = grown;
-        index->room = room;
-    }
-    index->list[index->count++] = *place;
-    return QRES_OK;
+    return fault_code(fault, ARRAY_PUSH(&index->places, *place));
 }
 
 /* ---- heads -------------------------------------------------------------- */
@@ -147,8 +136,8 @@ static int read_indexes(struct group_index *index, const struct input *in,
     while (result == QRES_OK && offset != 0) {
         result = read_index(index, in, &offset, watched, fault);
     }
-    if (result == QRES_OK && index->count != 0) {
-        qsort(index->list, index->count, sizeof *index->list, compare_places);
+    if (result == QRES_OK) {
+        ARRAY_SORT(&index->places, compare_places);
     }
     return result;
 }
@@ -160,8 +149,8 @@ static int fill_gaps(struct group_index *index, const struct input *in,
     int result = QRES_OK;
 
     full.end = QRES_MAGIC_SIZE;
-    for (size_t i = 0; result == QRES_OK && i < index->count; i++) {
-        const struct group_place *place = &index->list[i];
+    for (size_t i = 0; result == QRES_OK && i < index->places.count; i++) {
+        const struct group_place *place = &index->places.items[i];
 
         result = walk_heads(&full, in, place->group.offset, fault);
         if (result == QRES_OK && full.end != place->group.offset) {
@@ -178,15 +167,15 @@ static int fill_gaps(struct group_index *index, const struct input *in,
     if (result == QRES_OK && full.end != in->size) {
         result = QRES_E_DATA;
     }
-    free(index->list);
+    ARRAY_FREE(&index->places);
     *index = full;
     return result;
 }
 
 static void count_rows(struct group_index *index) {
-    for (size_t i = 0; i < index->count; i++) {
-        index->list[i].first_row = index->rows;
-        index->rows += index->list[i].group.row_count;
+    for (size_t i = 0; i < index->places.count; i++) {
+        index->places.items[i].first_row = index->rows;
+        index->rows += index->places.items[i].group.row_count;
     }
 }
 
@@ -224,7 +213,7 @@ static bool read_needed(struct group_index *index, const struct input *in,
 
     (void)chunk_find_end(in, &offset, fault);
     while (offset != 0 && behind > from) {
-        size_t first = index->count;
+        size_t first = index->places.count;
 
         if (!peek_index(in, offset, &previous, &first_row, fault) ||
             first_row > behind) {
@@ -235,10 +224,10 @@ static bool read_needed(struct group_index *index, const struct input *in,
 
             if (read_index(index, in, &offset, GROUP_INDEX_NO_COLUMN, fault) !=
                     QRES_OK ||
-                index->count == first) {
+                index->places.count == first) {
                 return false;
             }
-            last = &index->list[index->count - 1];
+            last = &index->places.items[index->places.count - 1];
             if (behind != UINT64_MAX && behind > from &&
                 last->first_row + last->group.row_count != behind) {
                 return false;
@@ -261,9 +250,7 @@ int group_index_read_rows(struct group_index *index, const struct input *in,
                    : fault->result;
     }
     index->is_complete = true;
-    if (index->count != 0) {
-        qsort(index->list, index->count, sizeof *index->list, compare_places);
-    }
+    ARRAY_SORT(&index->places, compare_places);
     return QRES_OK;
 }
 
@@ -299,6 +286,6 @@ int group_index_read(struct group_index *index, const struct input *in,
 }
 
 void group_index_free(struct group_index *index) {
-    free(index->list);
+    ARRAY_FREE(&index->places);
     memset(index, 0, sizeof *index);
 }

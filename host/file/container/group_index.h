@@ -10,6 +10,7 @@
 
 #include "qres/file.h"
 #include "output.h"
+#include "typed_array.h"
 
 #define GROUP_INDEX_NO_COLUMN UINT32_MAX
 
@@ -23,9 +24,7 @@ struct group_place {
 };
 
 struct group_index {
-    struct group_place *list;
-    size_t count;
-    size_t room;
+    ARRAY(struct group_place) places;
     uint64_t rows;
     uint64_t end;           /* behind the last whole chunk */
     uint64_t schema_offset; /* of the last SCHEMA; 0: none */

@@ -131,7 +131,7 @@ void group_spool_attach(struct group_spool *spool,
                         struct table_groups *groups) {
     groups->load = unspool_group;
     groups->context = spool;
-    groups->index.count = spool->starts.size / sizeof(size_t);
+    groups->index.places.count = spool->starts.size / sizeof(size_t);
     groups->table.group = (struct qres_table_group){
         .columns = groups->column_count, .column = spool->columns};
 }

@@ -373,7 +373,7 @@ int file_reader_columns(struct file_reader *reader,
                         struct fault *fault) {
     int result = QRES_OK;
 
-    if (reader->ahead.count != 0) {
+    if (reader->ahead.pages.count != 0) {
         return read_columns(reader, *group, NULL, samples, fault);
     }
     /* First what others refer to: it need not wait for its turn. */

@@ -68,9 +68,9 @@ int table_groups_open(struct table_groups *groups, const struct input *in,
 
 int table_groups_schema(struct table_groups *groups, size_t index,
                         struct fault *fault) {
-    uint64_t offset = groups->index.list[index].group.schema_offset;
+    uint64_t offset = groups->index.places.items[index].group.schema_offset;
 
-    QRES_ASSERT(index < groups->index.count);
+    QRES_ASSERT(index < groups->index.places.count);
     return groups->reader.has_schema && groups->reader.schema_offset == offset
                ? QRES_OK
                : take_schema(groups, offset, fault);
@@ -78,11 +78,11 @@ int table_groups_schema(struct table_groups *groups, size_t index,
 
 static int decode_group_at(struct table_groups *groups, size_t index,
                            const bool *wanted, struct fault *fault) {
-    uint64_t offset = groups->index.list[index].group.offset;
+    uint64_t offset = groups->index.places.items[index].group.offset;
     struct file_chunk chunk = {0};
     int result = table_groups_schema(groups, index, fault);
 
-    QRES_ASSERT(index < groups->index.count);
+    QRES_ASSERT(index < groups->index.places.count);
     if (result == QRES_OK) {
         file_reader_seek(&groups->reader, offset);
         result = file_reader_next(&groups->reader, &chunk, fault);

@@ -112,14 +112,10 @@ static int list_schema_names(const struct printer *printer,
 /* `given` has a name for each column, each followed by a zero byte. */
 static int put_unique(const struct qres_buffer *given, uint32_t count,
                       struct qres_buffer *out) {
-    struct unique_names list = {calloc((size_t)count + 1, sizeof *list.names),
-                                count};
+    struct unique_names list = {0};
     size_t at = 0;
-    int result = QRES_OK;
+    int result = ARRAY_PAD(&list, count);
 
-    if (list.names == NULL) {
-        return QRES_E_MEMORY;
-    }
     for (uint32_t i = 0; i < count && result == QRES_OK; i++) {
         const char *name =
             at < given->size ? (const char *)given->data + at : "";
@@ -130,13 +126,13 @@ static int put_unique(const struct qres_buffer *given, uint32_t count,
             (void)snprintf(unnamed, sizeof unnamed, "c%u", (unsigned)i);
             name = unnamed;
         }
-        result = qres_buffer_put(&list.names[i], name, strlen(name));
+        result = qres_buffer_put(&list.items[i], name, strlen(name));
     }
     if (result == QRES_OK) {
-        result = unique_names_number(list.names, count, UNIQUE_BY_OCCURRENCE);
+        result = unique_names_number(list.items, count, UNIQUE_BY_OCCURRENCE);
     }
     for (uint32_t i = 0; i < count && result == QRES_OK; i++) {
-        result = qres_buffer_put(out, list.names[i].data, list.names[i].size);
+        result = qres_buffer_put(out, list.items[i].data, list.items[i].size);
         if (result == QRES_OK) {
             result = qres_buffer_put(out, "", 1);
         }

@@ -291,11 +291,11 @@ int printer_adopt(struct printer *printer, const struct group_place *place,
 
 size_t printer_find_place(const struct printer *printer, uint64_t row) {
     size_t low = 0;
-    size_t high = printer->index.count;
+    size_t high = printer->index.places.count;
 
     while (low < high) {
         size_t middle = low + (high - low) / 2;
-        const struct group_place *place = &printer->index.list[middle];
+        const struct group_place *place = &printer->index.places.items[middle];
 
         if (place->first_row + place->group.row_count > row) {
             high = middle;
@@ -348,8 +348,9 @@ int printer_next(struct printer *printer, bool *more, struct fault *fault) {
     const struct group_index *index = &printer->index;
 
     QRES_ASSERT(printer->job->in->can_seek);
-    while (printer->next_place < index->count) {
-        const struct group_place *place = &index->list[printer->next_place++];
+    while (printer->next_place < index->places.count) {
+        const struct group_place *place =
+            &index->places.items[printer->next_place++];
 
         if (place->first_row < printer->end_row &&
             place->first_row + place->group.row_count > printer->first_row) {
@@ -371,7 +372,7 @@ static int print_by_places(struct printer *printer, struct fault *fault) {
     printer->next_place = 0;
     while (result == QRES_OK && more) {
         result = progress_tell(&printer->job->progress, printer->next_place,
-                               printer->index.count, fault);
+                               printer->index.places.count, fault);
         if (result == QRES_OK) {
             result = printer_next(printer, &more, fault);
         }

@@ -148,7 +148,7 @@ static int find_times(struct printer *printer, struct time_columns *times,
         *times = job->known->times;
         memcpy(printer->time_formats, job->known->time_formats,
                printer->column_count * sizeof *printer->time_formats);
-        has_rows = job->known->index.count != 0;
+        has_rows = job->known->index.places.count != 0;
         result = QRES_OK;
     } else if (selection_has_recorded_times(printer)) {
         take_recorded_times(printer, times);
@@ -162,7 +162,7 @@ static int find_times(struct printer *printer, struct time_columns *times,
         if (result == QRES_OK && has_types(job)) {
             result = find_formats(printer, &groups, times, fault);
         }
-        has_rows = groups.index.count != 0;
+        has_rows = groups.index.places.count != 0;
         table_groups_close(&groups);
     }
     return result == QRES_OK && times->key.count == 0 && has_rows &&
@@ -213,7 +213,7 @@ static int find_typed_times(struct printer *printer, struct fault *fault) {
     const struct print_job *job = printer->job;
     struct typed_times *typed = &printer->typed_times;
     bool is_span = NATIVE_ONLY(job->from != NULL || job->to != NULL);
-    bool has_rows = printer->index.count != 0;
+    bool has_rows = printer->index.places.count != 0;
     struct time_key noted;
     int result =
         time_note_read(&noted, job->in, printer->index.note_offset, fault);

@@ -308,10 +308,11 @@ static bool has_row_count(const struct input *in, uint64_t row_count) {
     struct group_index index;
     bool is_equal = group_index_read_rows(&index, in, UINT64_MAX - 1,
                                           UINT64_MAX, &ignored) == QRES_OK &&
-                    index.count != 0;
+                    index.places.count != 0;
 
     if (is_equal) {
-        const struct group_place *last = &index.list[index.count - 1];
+        const struct group_place *last =
+            &index.places.items[index.places.count - 1];
 
         is_equal = last->first_row + last->group.row_count == row_count;
     }

@@ -356,7 +356,8 @@ static int settle(struct time_columns *times, struct table_groups *groups,
     int result = QRES_OK;
 
     for (size_t i = times->next_group;
-         i < groups->index.count && times->is_open && result == QRES_OK; i++) {
+         i < groups->index.places.count && times->is_open && result == QRES_OK;
+         i++) {
         /* Damage is reported when the rows are read. */
         struct fault ignored = {0};
 
@@ -567,7 +568,7 @@ int time_columns_format(struct time_columns *own,
     int result = guess_from(own, groups, &key, 0, fault);
 
     while (result == QRES_OK && skips_nulls && !own->has_cells &&
-           own->next_group < groups->index.count) {
+           own->next_group < groups->index.places.count) {
         result = guess_from(own, groups, &key, own->next_group, fault);
     }
     if (result == QRES_OK) {

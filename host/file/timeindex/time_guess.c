@@ -70,8 +70,8 @@ int time_texts_look(struct time_texts *texts, struct fault *fault) {
     struct qres_table_decoder *decoder = NULL;
     int result = QRES_E_DATA;
 
-    for (size_t i = texts->group; i < groups->index.count && result != QRES_OK;
-         i++) {
+    for (size_t i = texts->group;
+         i < groups->index.places.count && result != QRES_OK; i++) {
         /* Whoever reads the rows will say what is wrong with them. */
         struct fault ignored = {0};
 

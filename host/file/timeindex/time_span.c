@@ -119,13 +119,15 @@ int time_span_find(struct time_span *span, const struct time_key *key,
         result = group_index_read(&groups->index, &groups->in, key->columns[0],
                                   fault);
     }
-    for (size_t i = 0; i < groups->index.count && result == QRES_OK; i++) {
+    for (size_t i = 0; i < groups->index.places.count && result == QRES_OK;
+         i++) {
         const struct qres_table_column *column =
             &groups->table.group.column[key->columns[0]];
         struct fault ignored = {0};
 
         if (table_groups_schema(groups, i, &ignored) != QRES_OK ||
-            !add_place(span, key, &column->shape, &groups->index.list[i])) {
+            !add_place(span, key, &column->shape,
+                       &groups->index.places.items[i])) {
             result = look_at_rows(span, &rows, groups, i);
         }
     }

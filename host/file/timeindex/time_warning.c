@@ -96,8 +96,8 @@ static void check_last_group(struct time_columns *times,
         wanted[times->key.columns[i]] = true;
     }
     if (wanted != NULL &&
-        table_groups_read(groups, groups->index.count - 1, wanted, fault) ==
-            QRES_OK &&
+        table_groups_read(groups, groups->index.places.count - 1, wanted,
+                          fault) == QRES_OK &&
         time_trial_run(&trial, &groups->table.dialect, &groups->table.group) ==
             QRES_OK &&
         date_evidence_swapped(&trial) != QRES_ORDER_NONE) {
@@ -125,7 +125,8 @@ static bool examine_table(struct table_groups *groups, const char *option,
         time_warning_invalid(name, times.key.format, span.invalid, option, out);
         return true;
     }
-    if (times.other.count == 0 && !times.is_given && groups->index.count > 1) {
+    if (times.other.count == 0 && !times.is_given &&
+        groups->index.places.count > 1) {
         check_last_group(&times, groups, &ignored);
     }
     time_warning_ambiguous(name, times.key.format, times.other.format, option,

@@ -136,8 +136,9 @@ static int read_last_schema(struct typed_table *last, const struct input *in,
     input_seek(&own, 0);
     result = file_reader_open(&reader, &own, NULL, fault);
     if (result == QRES_OK) {
-        file_reader_seek(&reader,
-                         index->list[index->count - 1].group.schema_offset);
+        file_reader_seek(
+            &reader,
+            index->places.items[index->places.count - 1].group.schema_offset);
         result = file_reader_next(&reader, &chunk, fault);
     }
     if (result == QRES_OK) {
@@ -153,9 +154,10 @@ int typed_table_finalize(struct typed_table *table, const struct input *in,
     struct typed_table last = {0};
     struct fault damage = {0}; /* reported when its rows are read */
 
-    if (index->count != 0 &&
-        !NATIVE_ONLY(index->list[index->count - 1].group.schema_offset ==
-                     table->first_offset) &&
+    if (index->places.count != 0 &&
+        !NATIVE_ONLY(
+            index->places.items[index->places.count - 1].group.schema_offset ==
+            table->first_offset) &&
         read_last_schema(&last, in, index, &damage) == QRES_OK &&
         last.schema.count == table->schema.count) {
         struct batch_schema first = table->schema;

@@ -37,14 +37,14 @@ static int sample_group(struct qres_meanings *meanings,
 static int sample_groups(struct qres_meanings *meanings,
                          struct table_groups *groups) {
     size_t count = groups->column_count == meanings->dialect->columns
-                       ? groups->index.count
+                       ? groups->index.places.count
                        : 0;
     uint64_t rows = 0;
     int result = QRES_OK;
 
     for (size_t i = 0; i < count && result == QRES_OK; i++) {
         if (i + 1 == count || (i < SAMPLE_GROUPS && rows < SAMPLE_ROWS)) {
-            rows += groups->index.list[count - 1 - i].group.row_count;
+            rows += groups->index.places.items[count - 1 - i].group.row_count;
             result = sample_group(meanings, groups, count - 1 - i);
         }
     }

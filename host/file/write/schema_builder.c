@@ -135,7 +135,8 @@ static int settle_times(struct schema_builder *builder) {
     if (result == QRES_OK) {
         result = find_column_formats(builder, true);
     }
-    for (size_t i = 0; result == QRES_OK && i < groups->index.count; i++) {
+    for (size_t i = 0; result == QRES_OK && i < groups->index.places.count;
+         i++) {
         result = table_groups_read(groups, i, NULL, &ignored);
         if (result == QRES_OK) {
             result = extend_spans(builder, &groups->table.group);
@@ -160,7 +161,7 @@ void schema_builder_begin(struct schema_builder *builder,
     groups->table.dialect = *dialect;
     groups->table.group = *first;
     groups->column_count = dialect->columns;
-    groups->index.count = 1;
+    groups->index.places.count = 1;
     groups->load = keep_first_group;
     if (result == QRES_OK) {
         result = qres_meanings_open(&builder->meanings, dialect);

@@ -47,8 +47,9 @@ static int identify(const struct day_file *file, struct queue_mark *mark,
 
     (void)day_reader_open(&reader, &file->in,
                           (struct print_job){.format = &csv_format});
-    if (next_line(&reader, &line) && index->count != 0) {
-        const struct group_place *last = &index->list[index->count - 1];
+    if (next_line(&reader, &line) && index->places.count != 0) {
+        const struct group_place *last =
+            &index->places.items[index->places.count - 1];
 
         mark->end = last->first_row + last->group.row_count;
         mark->fingerprint = 1 + (uint64_t)qres_crc32c(0, line.text, line.size);
@@ -133,7 +134,7 @@ static int add_cell(struct day_read *read, uint32_t column,
         return result;
     }
     return forward_rows_add_value(
-        &read->window->rows, forward_bytes(&read->names.names[column]), &value);
+        &read->window->rows, forward_bytes(&read->names.items[column]), &value);
 }
 
 static int add_line(struct day_read *read, struct qres_cell line) {
@@ -174,8 +175,8 @@ static void skip_damage(struct day_read *read,
                         const struct group_index *index) {
     struct forward_window *window = read->window;
 
-    for (size_t i = 0; i < index->count; i++) {
-        uint64_t first = index->list[i].first_row;
+    for (size_t i = 0; i < index->places.count; i++) {
+        uint64_t first = index->places.items[i].first_row;
 
         if (first > read->position && first < window->end) {
             window->end = first;

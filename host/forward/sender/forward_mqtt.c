@@ -24,7 +24,7 @@ struct broker_link {
     uv_loop_t loop;
     uv_timer_t timer;
     struct mqtt_client *client; /* or NULL */
-    struct mqtt_filters filters;
+    struct string_array filters;
     char client_id[24];
     char topic[FORWARD_TOPIC_SIZE];
     uint64_t timeout_ms;
@@ -112,7 +112,7 @@ static void close_link(void *state) {
         uv_close((uv_handle_t *)&link->timer, NULL);
         close_client(link);
         (void)uv_loop_close(&link->loop);
-        mqtt_filters_free(&link->filters);
+        string_array_free(&link->filters);
         free(link);
     }
 }
@@ -156,7 +156,7 @@ static int subscribe(struct broker_link *link, struct fault *fault) {
         return fault_set(fault, QRES_E_IO,
                          "the broker refused the subscription to %.100s; check "
                          "its access rules",
-                         link->filters.list[0]);
+                         link->filters.items[0]);
     }
     return fault_set(fault, QRES_E_IO, "cannot connect to the broker: %s",
                      stats->problem[0] != '\0' ? stats->problem : "timed out");

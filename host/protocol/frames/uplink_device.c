@@ -8,9 +8,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#define ENTRY_POINTER_SIZE  sizeof(struct uplink_entry *)
-#define DEVICE_POINTER_SIZE sizeof(struct uplink_device *)
-#define LIST_CAPACITY_MIN   4
+#define LIST_CAPACITY_MIN 4
 
 struct uplink_entry *uplink_entry_create(struct qres_cell bytes,
                                          int64_t arrival_ns) {
@@ -42,28 +40,13 @@ int uplink_entry_decode(struct uplink_entry *entry,
 
 /* ---- lists -------------------------------------------------------------- */
 
-static bool resize(struct uplink_list *list, size_t capacity) {
-    struct uplink_entry **items =
-        realloc(list->items, capacity * ENTRY_POINTER_SIZE);
-
-    if (items != NULL) {
-        list->items = items;
-        list->capacity = capacity;
-    }
-    return items != NULL;
-}
-
 int uplink_list_insert(struct uplink_list *list, size_t index,
                        struct uplink_entry *entry) {
     QRES_ASSERT(index <= list->count);
-    if (list->count == list->capacity &&
-        !resize(list, LIST_CAPACITY_MIN + list->count * 3 / 2)) {
+    if (ARRAY_INSERT(list, index, entry) != QRES_OK) {
         free(entry);
         return QRES_E_MEMORY;
     }
-    memmove(list->items + index + 1, list->items + index,
-            (list->count++ - index) * ENTRY_POINTER_SIZE);
-    list->items[index] = entry;
     return QRES_OK;
 }
 
@@ -73,11 +56,15 @@ int uplink_list_append(struct uplink_list *list, struct uplink_entry *entry) {
 
 static void close_up(struct uplink_list *list, size_t index, size_t count) {
     QRES_ASSERT(index + count <= list->count);
-    list->count -= count;
-    memmove(list->items + index, list->items + index + count,
-            (list->count - index) * ENTRY_POINTER_SIZE);
+    ARRAY_REMOVE(list, index, count);
     if (list->capacity > 4 * (list->count + LIST_CAPACITY_MIN)) {
-        (void)resize(list, list->count + LIST_CAPACITY_MIN);
+        size_t capacity = list->count + LIST_CAPACITY_MIN;
+        void *items = realloc(list->items, capacity * ARRAY_ITEM_SIZE(list));
+
+        if (items != NULL) {
+            list->items = items;
+            list->capacity = capacity;
+        }
     }
 }
 
@@ -113,28 +100,21 @@ const struct uplink_entry *uplink_list_twin(const struct uplink_list *list,
 struct uplink_device *uplink_device_create(struct uplink_receiver *receiver,
                                            size_t index,
                                            struct qres_cell name) {
-    struct uplink_device **devices = realloc(
-        receiver->devices, (receiver->device_count + 1) * DEVICE_POINTER_SIZE);
-    struct uplink_device *device;
+    struct uplink_device *device = calloc(1, sizeof *device);
 
     QRES_ASSERT(name.size >= 1 && name.size <= UPLINK_DEVICE_NAME_MAX);
-    if (devices == NULL) {
+    if (device == NULL ||
+        ARRAY_INSERT(&receiver->devices, index, device) != QRES_OK) {
+        free(device);
         return NULL;
     }
-    receiver->devices = devices;
-    device = calloc(1, sizeof *device);
-    if (device != NULL) {
-        memcpy(device->name, name.text, name.size);
-        device->stats.device = (struct qres_cell){device->name, name.size};
-        memmove(devices + index + 1, devices + index,
-                (receiver->device_count++ - index) * DEVICE_POINTER_SIZE);
-        devices[index] = device;
-    }
+    memcpy(device->name, name.text, name.size);
+    device->stats.device = (struct qres_cell){device->name, name.size};
     return device;
 }
 
 void uplink_device_delete(struct uplink_receiver *receiver, size_t index) {
-    struct uplink_device *device = receiver->devices[index];
+    struct uplink_device *device = receiver->devices.items[index];
 
     receiver->waiting_count -= device->lists[UPLINK_WAITING].count;
     for (size_t kind = 0; kind < UPLINK_LIST_COUNT; kind++) {
@@ -142,8 +122,7 @@ void uplink_device_delete(struct uplink_receiver *receiver, size_t index) {
         free(device->lists[kind].items);
     }
     free(device);
-    memmove(receiver->devices + index, receiver->devices + index + 1,
-            (--receiver->device_count - index) * DEVICE_POINTER_SIZE);
+    ARRAY_REMOVE(&receiver->devices, index, 1);
 }
 
 void uplink_device_discard(const struct uplink_receiver *receiver,

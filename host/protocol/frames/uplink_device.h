@@ -46,11 +46,7 @@ struct uplink_entry {
 };
 
 /* Owns its entries. Zeroed is empty. */
-struct uplink_list {
-    struct uplink_entry **items;
-    size_t count;
-    size_t capacity;
-};
+ARRAY_STRUCT(uplink_list, struct uplink_entry *);
 
 /* The values are part of the saved state. */
 enum uplink_list_kind {
@@ -79,8 +75,7 @@ struct uplink_receiver {
     struct uplink_receiver_config config;
     struct uplink_schema *schemas[UPLINK_CHECK_COUNT]; /* by check byte */
     size_t device_max;
-    struct uplink_device **devices; /* sorted by name */
-    size_t device_count;
+    ARRAY(struct uplink_device *) devices; /* sorted by name */
     size_t waiting_count;
     struct series_builder builder; /* scratch memory */
     struct uplink_rows rows;       /* scratch memory */

@@ -34,12 +34,12 @@ void uplink_receiver_destroy(struct uplink_receiver *receiver) {
     if (receiver == NULL) {
         return;
     }
-    while (receiver->device_count != 0) {
-        uplink_device_delete(receiver, receiver->device_count - 1);
+    while (receiver->devices.count != 0) {
+        uplink_device_delete(receiver, receiver->devices.count - 1);
     }
     free_schemas(receiver->schemas);
     series_builder_free(&receiver->builder);
-    free(receiver->devices);
+    ARRAY_FREE(&receiver->devices);
     free(receiver);
 }
 
@@ -60,9 +60,9 @@ static int wait_for_schema(struct uplink_receiver *receiver,
         waiting_count(device) <= UPLINK_WAITING_MAX) {
         return QRES_OK;
     }
-    for (size_t i = 0; i < receiver->device_count; i++) {
-        if (waiting_count(receiver->devices[i]) > waiting_count(device)) {
-            device = receiver->devices[i];
+    for (size_t i = 0; i < receiver->devices.count; i++) {
+        if (waiting_count(receiver->devices.items[i]) > waiting_count(device)) {
+            device = receiver->devices.items[i];
         }
     }
     receiver->waiting_count--;
@@ -133,11 +133,11 @@ static size_t find_device(const struct uplink_receiver *receiver,
                           struct qres_cell name) {
     size_t low = 0;
 
-    for (size_t high = receiver->device_count; low != high;) {
+    for (size_t high = receiver->devices.count; low != high;) {
         size_t middle = low + (high - low) / 2;
 
-        if (qres_cell_compare(receiver->devices[middle]->stats.device, name) <
-            0) {
+        if (qres_cell_compare(receiver->devices.items[middle]->stats.device,
+                              name) < 0) {
             low = middle + 1;
         } else {
             high = middle;
@@ -153,11 +153,11 @@ static bool make_room(struct uplink_receiver *receiver,
         receiver->schemas[frame->bytes.text[0]];
     struct uplink_device *idle = NULL;
 
-    if (receiver->device_count < receiver->device_max) {
+    if (receiver->devices.count < receiver->device_max) {
         return true;
     }
-    for (size_t i = 0; i < receiver->device_count; i++) {
-        struct uplink_device *device = receiver->devices[i];
+    for (size_t i = 0; i < receiver->devices.count; i++) {
+        struct uplink_device *device = receiver->devices.items[i];
 
         if (device->stats.boots == 0 &&
             (idle == NULL ||
@@ -194,10 +194,10 @@ int uplink_receiver_put(struct uplink_receiver *receiver,
                         "its time of arrival is before 1970 or after 2191");
         return QRES_OK;
     }
-    if (index != receiver->device_count &&
-        qres_cell_compare(receiver->devices[index]->stats.device,
+    if (index != receiver->devices.count &&
+        qres_cell_compare(receiver->devices.items[index]->stats.device,
                           frame->device) == 0) {
-        device = receiver->devices[index];
+        device = receiver->devices.items[index];
     } else if (make_room(receiver, frame)) {
         device = uplink_device_create(
             receiver, find_device(receiver, frame->device), frame->device);
@@ -222,9 +222,10 @@ int uplink_receiver_flush(struct uplink_receiver *receiver,
                           struct fault *fault) {
     int result = QRES_OK;
 
-    for (size_t i = 0; i < receiver->device_count; i++) {
-        if (receiver->devices[i]->has_new_rows) {
-            int code = uplink_store(receiver, receiver->devices[i], fault);
+    for (size_t i = 0; i < receiver->devices.count; i++) {
+        if (receiver->devices.items[i]->has_new_rows) {
+            int code =
+                uplink_store(receiver, receiver->devices.items[i], fault);
 
             result = result != QRES_OK ? result : code;
         }
@@ -233,12 +234,12 @@ int uplink_receiver_flush(struct uplink_receiver *receiver,
 }
 
 size_t uplink_receiver_device_count(const struct uplink_receiver *receiver) {
-    return receiver->device_count;
+    return receiver->devices.count;
 }
 
 struct uplink_device_stats
 uplink_receiver_stats(const struct uplink_receiver *receiver, size_t index) {
-    const struct uplink_device *device = receiver->devices[index];
+    const struct uplink_device *device = receiver->devices.items[index];
     const struct uplink_list *placed = &device->lists[UPLINK_PLACED];
     const struct uplink_list *waiting = &device->lists[UPLINK_WAITING];
     struct uplink_device_stats stats = device->stats;
@@ -357,8 +358,8 @@ int uplink_receiver_configure(struct uplink_receiver *receiver,
         receiver->schemas[check] = others[check];
         free(old);
     }
-    for (size_t i = 0; i < receiver->device_count; i++) {
-        struct uplink_device *device = receiver->devices[i];
+    for (size_t i = 0; i < receiver->devices.count; i++) {
+        struct uplink_device *device = receiver->devices.items[i];
         int retired = retire_frames(receiver, device, is_changed);
 
         if (release_frames(receiver, device, is_changed) != QRES_OK ||

@@ -134,9 +134,9 @@ int uplink_receiver_save(const struct uplink_receiver *receiver,
                        UPLINK_SCHEMA_MAX + 1);
         }
     }
-    (void)natural(&io, receiver->device_count, INT32_MAX);
-    for (size_t i = 0; i < receiver->device_count; i++) {
-        save_device(&io, *receiver->devices[i]);
+    (void)natural(&io, receiver->devices.count, INT32_MAX);
+    for (size_t i = 0; i < receiver->devices.count; i++) {
+        save_device(&io, *receiver->devices.items[i]);
     }
     return io.result;
 }
@@ -196,13 +196,13 @@ static void load_list(struct transfer *io, struct uplink_receiver *receiver,
 static void load_device(struct transfer *io, struct uplink_receiver *receiver) {
     struct qres_cell name =
         text(io, (struct qres_cell){0}, UPLINK_DEVICE_NAME_MAX);
-    size_t count = receiver->device_count;
+    size_t count = receiver->devices.count;
     struct uplink_device *device;
 
     if (io->result != QRES_OK ||
         (count != 0 &&
-         qres_cell_compare(receiver->devices[count - 1]->stats.device, name) >=
-             0)) {
+         qres_cell_compare(receiver->devices.items[count - 1]->stats.device,
+                           name) >= 0)) {
         fail(io, QRES_E_DATA);
         return;
     }
@@ -247,7 +247,7 @@ int uplink_receiver_load(struct uplink_receiver *receiver,
                          struct qres_cell state, struct fault *fault) {
     struct transfer io = {0};
 
-    QRES_ASSERT(receiver->device_count == 0);
+    QRES_ASSERT(receiver->devices.count == 0);
     qres_reader_init(&io.in, state.text, state.size);
     (void)integer(&io, 0, VERSION, VERSION);
     load_configuration(&io, receiver);

@@ -26,7 +26,7 @@ bool column_sets_admit_names(struct lines *lines, size_t added) {
     struct column_sets *sets = &lines->sets;
 
     update_day(sets, lines->clock.now_s);
-    if (lines->tick.count + added > TICK_COLUMNS_MOST ||
+    if (lines->tick.columns.count + added > TICK_COLUMNS_MOST ||
         (lines->put_series != NULL && sets->count >= WIDENED_MAX)) {
         return false;
     }

@@ -40,7 +40,7 @@ int lines_put_tick(struct lines *lines) {
         return QRES_OK;
     }
     result = tick_end(&lines->tick, &lines->head, &lines->row);
-    lines->columns = lines->tick.count;
+    lines->columns = lines->tick.columns.count;
     return result != QRES_OK
                ? result
                : lines->put(lines->context, false, lines_view(&lines->head),

@@ -74,7 +74,7 @@ int named_rows_put(struct lines *lines, const struct named_row *row) {
     if (lines_has_key(lines)) {
         return series_lines_put_row(lines, row);
     }
-    if (lines->tick.count == 0 && lines->stored.size != 0 &&
+    if (lines->tick.columns.count == 0 && lines->stored.size != 0 &&
         continue_stored(lines, row) != QRES_OK) {
         return QRES_E_MEMORY;
     }
@@ -151,7 +151,7 @@ int named_rows_take_pairs(struct lines *lines, struct qres_cell line,
     result = header_lines_finish(lines, time);
     row.dropped = find_time_pair(lines, &row, &key);
     lines->has_pairs = true;
-    lines->columns = lines->tick.count;
+    lines->columns = lines->tick.columns.count;
     lines->is_json = pairs_is_object(line);
     lines->has_time = row.dropped != SIZE_MAX;
     if (result == QRES_OK && row.dropped == 0) {

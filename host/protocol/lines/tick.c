@@ -9,36 +9,29 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "fault.h"
 #include "row_reader.h"
 
 static struct tick_column *find(const struct tick *tick,
                                 struct qres_cell name) {
     uint32_t number = name_table_find(&tick->names, name);
 
-    return number != NAME_NONE ? &tick->columns[number] : NULL;
+    return number != NAME_NONE ? &tick->columns.items[number] : NULL;
 }
 
 static int add(struct tick *tick, struct qres_cell name) {
-    struct tick_column *columns =
-        realloc(tick->columns, (tick->count + 1) * sizeof *columns);
-
-    if (columns == NULL) {
-        return QRES_E_MEMORY;
-    }
-    tick->columns = columns;
-    columns[tick->count] = (struct tick_column){.is_there = false};
-    if (name_table_add(&tick->names, name) == NAME_NONE) {
-        return QRES_E_MEMORY;
-    }
-    tick->count++;
-    return QRES_OK;
+    RETURN_IF_ERROR(ARRAY_RESERVE(&tick->columns, 1));
+    return name_table_add(&tick->names, name) == NAME_NONE
+               ? QRES_E_MEMORY
+               : ARRAY_PUSH(&tick->columns,
+                            (struct tick_column){.is_there = false});
 }
 
 bool tick_is_begun(const struct tick *tick) {
     bool is_begun = tick->time.size != 0;
 
-    for (size_t i = 0; i < tick->count && !is_begun; i++) {
-        is_begun = tick->columns[i].is_there;
+    for (size_t i = 0; i < tick->columns.count && !is_begun; i++) {
+        is_begun = tick->columns.items[i].is_there;
     }
     return is_begun;
 }
@@ -68,7 +61,7 @@ int tick_put(struct tick *tick, struct qres_cell name, struct qres_cell value) {
         if (add(tick, name) != QRES_OK) {
             return QRES_E_MEMORY;
         }
-        column = &tick->columns[tick->count - 1];
+        column = &tick->columns.items[tick->columns.count - 1];
     }
     column->cell.size = 0;
     column->is_there = true;
@@ -99,8 +92,8 @@ int tick_end(struct tick *tick, struct qres_buffer *head,
     if (result == QRES_OK) {
         result = qres_buffer_put(row, tick->time.data, tick->time.size);
     }
-    for (size_t i = 0; i < tick->count && result == QRES_OK; i++) {
-        struct tick_column *column = &tick->columns[i];
+    for (size_t i = 0; i < tick->columns.count && result == QRES_OK; i++) {
+        struct tick_column *column = &tick->columns.items[i];
         struct qres_cell name = name_table_at(&tick->names, (uint32_t)i);
 
         result = qres_buffer_put(head, ",", 1);
@@ -120,10 +113,10 @@ int tick_end(struct tick *tick, struct qres_buffer *head,
 }
 
 void tick_free(struct tick *tick) {
-    for (size_t i = 0; i < tick->count; i++) {
-        qres_buffer_free(&tick->columns[i].cell);
+    for (size_t i = 0; i < tick->columns.count; i++) {
+        qres_buffer_free(&tick->columns.items[i].cell);
     }
-    free(tick->columns);
+    ARRAY_FREE(&tick->columns);
     qres_buffer_free(&tick->time);
     name_table_free(&tick->names);
     *tick = (struct tick){0};

@@ -20,8 +20,7 @@ struct tick_column {
 /* Zeroed is a start. */
 struct tick {
     struct name_table names; /* as in CSV */
-    struct tick_column *columns;
-    size_t count;
+    ARRAY(struct tick_column) columns;
     struct qres_buffer time; /* of the row */
 };
 

@@ -58,7 +58,7 @@ struct mqtt_client_config {
     bool is_persistent; /* the broker queues messages between connections */
     /* At least 5. A sync is requested within three quarters of it. */
     uint16_t keep_alive_s;
-    const struct mqtt_filters *filters;
+    const struct string_array *filters;
     const char *const *obsolete; /* [obsolete_count] filters to unsubscribe */
     size_t obsolete_count;
     const struct mqtt_callbacks *callbacks;

@@ -51,7 +51,7 @@ static void subscribe(struct mqtt_client *client) {
     for (size_t i = 0; i < config->filters->count && result == 0; i++) {
         result = library->subscribe_v5(
             connection->handle, &client->subscriptions[i].id,
-            config->filters->list[i], 1, options, NULL);
+            config->filters->items[i], 1, options, NULL);
         connection->unanswered_subscriptions++;
     }
     for (size_t i = 0;
@@ -152,7 +152,7 @@ static void on_log(struct mosquitto *handle, void *context, int level,
 static void note_subscription(struct mqtt_client *client, size_t index,
                               int code) {
     struct mqtt_subscription *subscription = &client->subscriptions[index];
-    const char *filter = client->config.filters->list[index];
+    const char *filter = client->config.filters->items[index];
     bool is_new = subscription->result != code + 1;
 
     subscription->id = 0;
@@ -187,7 +187,7 @@ static void on_subscribe(struct mosquitto *handle, void *context, int id,
             mqtt_notice(client, "subscribed to %zu of %zu topic filter%s%.400s",
                         client->stats.subscriptions, filter_count,
                         filter_count == 1 ? ": " : "s",
-                        filter_count == 1 ? client->config.filters->list[0]
+                        filter_count == 1 ? client->config.filters->items[0]
                                           : "");
         }
     }

@@ -225,15 +225,13 @@ static int merge(const char *a, const char *b, char **out) {
     return QRES_OK;
 }
 
-int mqtt_filters_add(struct mqtt_filters *filters, const char *pattern) {
-    char **list = realloc(filters->list, (filters->count + 1) * sizeof *list);
+int mqtt_filters_add(struct string_array *filters, const char *pattern) {
     char *filter = NULL;
+    char **list;
     int result;
 
-    if (list == NULL) {
-        return QRES_E_MEMORY;
-    }
-    filters->list = list;
+    RETURN_IF_ERROR(ARRAY_RESERVE(filters, 1));
+    list = filters->items;
     result = merge(pattern, pattern, &filter); /* removes the names */
     for (size_t i = 0; filter != NULL && i < filters->count;) {
         char *wider;
@@ -256,12 +254,4 @@ int mqtt_filters_add(struct mqtt_filters *filters, const char *pattern) {
         list[filters->count++] = filter;
     }
     return result;
-}
-
-void mqtt_filters_free(struct mqtt_filters *filters) {
-    for (size_t i = 0; i < filters->count; i++) {
-        free(filters->list[i]);
-    }
-    free(filters->list);
-    *filters = (struct mqtt_filters){0};
 }

@@ -9,6 +9,7 @@
 
 #include "buffer.h"
 #include "fault.h"
+#include "typed_array.h"
 
 #define MQTT_PATTERN_SIZE_MAX   1024 /* bytes */
 #define MQTT_WILDCARD_COUNT_MAX 32
@@ -25,12 +26,6 @@ struct mqtt_match {
     size_t count;
 };
 
-/* Filters of which no two match the same topic. Zeroed is empty. */
-struct mqtt_filters {
-    char **list; /* [count] */
-    size_t count;
-};
-
 /* Whether it is non-empty UTF-8 without characters that brokers may refuse. */
 bool mqtt_text_is_valid(const char *text);
 
@@ -43,11 +38,11 @@ bool mqtt_pattern_match(const char *pattern, const char *topic,
                         struct mqtt_match *match);
 
 /*
- * Adds the filter of a valid pattern. A broker may send one copy of a message
+ * Adds the filter of a valid pattern to a list that is initially empty.
+ * A broker may send one copy of a message
  * for each matching subscription, so overlapping filters are replaced by the
  * narrowest one that covers them. Returns 0 or QRES_E_MEMORY.
  */
-int mqtt_filters_add(struct mqtt_filters *filters, const char *pattern);
-void mqtt_filters_free(struct mqtt_filters *filters);
+int mqtt_filters_add(struct string_array *filters, const char *pattern);
 
 #endif

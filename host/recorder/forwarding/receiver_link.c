@@ -135,5 +135,5 @@ void receiver_link_close(struct receiver_link *link) {
 
 void receiver_link_free(struct receiver_link *link) {
     mqtt_client_free(link->client);
-    mqtt_filters_free(&link->filters);
+    string_array_free(&link->filters);
 }

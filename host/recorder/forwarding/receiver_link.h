@@ -14,7 +14,7 @@
 struct receiver_link {
     struct forward_receiver *receiver;
     struct mqtt_client *client; /* or NULL */
-    struct mqtt_filters filters;
+    struct string_array filters;
     char client_id[24];
 };
 

@@ -11,13 +11,13 @@
 #include "event_words.h"
 
 static int note_hours(struct findings *findings, const struct sensor *sensor) {
-    while (findings->heard.size < sensor->hour_count) {
+    while (findings->heard.size < sensor->hours.count) {
         if (qres_buffer_put(&findings->heard, "", 1) != QRES_OK) {
             return QRES_E_MEMORY;
         }
     }
-    for (size_t i = 0; i < sensor->hour_count; i++) {
-        findings->heard.data[i] |= sensor->hours[i].count != 0;
+    for (size_t i = 0; i < sensor->hours.count; i++) {
+        findings->heard.data[i] |= sensor->hours.items[i].count != 0;
     }
     return QRES_OK;
 }
@@ -68,8 +68,8 @@ int findings_compare(struct findings *findings, struct sensor *sensors,
     for (size_t i = 0; i < count && result == QRES_OK; i++) {
         result = note_hours(findings, &sensors[i]);
     }
-    for (size_t i = 0; i < watcher.event_count && result == QRES_OK; i++) {
-        const struct watch_event *event = &watcher.events[i];
+    for (size_t i = 0; i < watcher.events.count && result == QRES_OK; i++) {
+        const struct watch_event *event = &watcher.events.items[i];
 
         if (event->to_s == WATCH_LASTS) {
             result =

@@ -53,8 +53,8 @@ static void write_faults(struct response *response,
                                         [WATCH_SUSPECT] = "suspect"};
     struct json *json = &response->json;
 
-    for (size_t i = 0; i < watcher->event_count; i++) {
-        const struct watch_event *event = &watcher->events[i];
+    for (size_t i = 0; i < watcher->events.count; i++) {
+        const struct watch_event *event = &watcher->events.items[i];
         char text[WATCH_WORDS_SIZE];
 
         if (event->sensor != sensor || event->to_s < response->request.from_s) {

@@ -46,7 +46,7 @@ void series_listing_visit(struct series_listing *listing,
     struct name_table labels = {0};
 
     for (size_t i = 0; i < columns->count && count != 0; i++) {
-        (void)add_new(&labels, columns->names[i].data, columns->names[i].size);
+        (void)add_new(&labels, columns->items[i].data, columns->items[i].size);
     }
     for (uint32_t i = 0; i < count; i++) {
         const struct gauge *gauge = series_monitor_gauge(monitor, i);

@@ -14,8 +14,8 @@
 
 static struct metric_label
 label_of(const char *name, const struct unique_names *list, size_t index) {
-    return (struct metric_label){name, (const char *)list->names[index].data,
-                                 list->names[index].size};
+    return (struct metric_label){name, (const char *)list->items[index].data,
+                                 list->items[index].size};
 }
 
 /* ---- the swarm ---------------------------------------------------------- */

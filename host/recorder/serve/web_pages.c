@@ -260,7 +260,7 @@ static void write_columns(const struct stream *stream,
 
     for (size_t i = 0; i < columns.count; i++) {
         if (gauge_has_model(&gauges->columns[i].gauge)) {
-            put_gauge(output, columns.names[i].data, columns.names[i].size,
+            put_gauge(output, columns.items[i].data, columns.items[i].size,
                       &gauges->columns[i].gauge);
         }
     }

@@ -250,8 +250,8 @@ static size_t write_column_metric(const struct source_set *set,
 
         for (size_t k = 0; k < columns.count; k++) {
             if (gauge_has_model(&gauges->columns[k].gauge)) {
-                put_column_metric(&output, columns.names[k].data,
-                                  columns.names[k].size,
+                put_column_metric(&output, columns.items[k].data,
+                                  columns.items[k].size,
                                   &gauges->columns[k].gauge);
             }
         }

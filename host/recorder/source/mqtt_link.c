@@ -27,7 +27,7 @@ struct mqtt_link {
     struct source_set *set;
     struct source **sources; /* [source_count] that have topics */
     size_t source_count;
-    struct mqtt_filters filters;
+    struct string_array filters;
     struct mqtt_session session;
     struct mqtt_client *client;
     uint64_t skipped[MQTT_SKIP_COUNT];
@@ -231,8 +231,8 @@ static bool open_client(struct mqtt_link *link) {
         .is_persistent = !set->config.is_test,
         .keep_alive_s = choose_keep_alive_s(set->settings),
         .filters = &link->filters,
-        .obsolete = (const char *const *)link->session.obsolete,
-        .obsolete_count = link->session.obsolete_count,
+        .obsolete = (const char *const *)link->session.obsolete.items,
+        .obsolete_count = link->session.obsolete.count,
         .callbacks = &callbacks,
         .context = link};
     struct fault fault = {0};
@@ -274,7 +274,7 @@ void mqtt_link_free(struct mqtt_link *link) {
     if (link != NULL) {
         mqtt_client_free(link->client);
         mqtt_session_free(&link->session);
-        mqtt_filters_free(&link->filters);
+        string_array_free(&link->filters);
         free(link->sources);
         free(link);
     }

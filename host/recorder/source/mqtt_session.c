@@ -80,34 +80,21 @@ static bool is_listed(char *const *list, size_t count, const char *filter) {
     return false;
 }
 
-static int add_obsolete(struct mqtt_session *session, const char *filter) {
-    size_t count = session->obsolete_count;
-    char **list = realloc(session->obsolete, (count + 1) * sizeof *list);
-
-    if (list == NULL) {
-        return QRES_E_MEMORY;
-    }
-    session->obsolete = list;
-    list[count] = strdup(filter);
-    session->obsolete_count += list[count] != NULL;
-    return list[count] != NULL ? QRES_OK : QRES_E_MEMORY;
-}
-
 /* A broker disconnects a client that names an invalid filter. */
 static bool is_filter(const char *line) {
-    struct mqtt_filters plain = {0};
+    struct string_array plain = {0};
     struct fault ignored = {0};
     bool is_valid = mqtt_pattern_check(line, &ignored) == QRES_OK &&
                     mqtt_filters_add(&plain, line) == QRES_OK &&
-                    strcmp(plain.list[0], line) == 0;
+                    strcmp(plain.items[0], line) == 0;
 
-    mqtt_filters_free(&plain);
+    string_array_free(&plain);
     return is_valid;
 }
 
 static int read_topics(struct mqtt_session *session, size_t *current_count,
                        struct fault *fault) {
-    const struct mqtt_filters *filters = session->filters;
+    const struct string_array *filters = session->filters;
     FILE *file = fopen(session->topics_path, "re");
     char line[MQTT_PATTERN_SIZE_MAX + 2];
 
@@ -118,10 +105,10 @@ static int read_topics(struct mqtt_session *session, size_t *current_count,
     }
     while (fgets(line, sizeof line, file) != NULL) {
         line[strcspn(line, "\n")] = '\0';
-        if (is_listed(filters->list, filters->count, line)) {
+        if (is_listed(filters->items, filters->count, line)) {
             ++*current_count;
         } else if (is_filter(line)) {
-            (void)fault_code(fault, add_obsolete(session, line));
+            (void)fault_code(fault, string_array_add(&session->obsolete, line));
         }
     }
     (void)fclose(file);
@@ -131,16 +118,17 @@ static int read_topics(struct mqtt_session *session, size_t *current_count,
 /* Recording continues without the list, as on a full disk. */
 static void write_topics(const struct mqtt_session *session,
                          size_t obsolete_count) {
-    const struct mqtt_filters *filters = session->filters;
+    const struct string_array *filters = session->filters;
     struct fault fault = {0};
     struct output output;
 
     if (output_open(&output, session->topics_path, true, &fault) == QRES_OK) {
         for (size_t i = 0; i < filters->count + obsolete_count; i++) {
-            (void)output_print(&output, &fault, "%s\n",
-                               i < filters->count
-                                   ? filters->list[i]
-                                   : session->obsolete[i - filters->count]);
+            (void)output_print(
+                &output, &fault, "%s\n",
+                i < filters->count
+                    ? filters->items[i]
+                    : session->obsolete.items[i - filters->count]);
         }
         (void)output_finish(&output, fault.result, &fault);
     }
@@ -151,9 +139,9 @@ static void write_topics(const struct mqtt_session *session,
 }
 
 void mqtt_session_forget_obsolete(const struct mqtt_session *session) {
-    for (size_t i = 0; i < session->obsolete_count; i++) {
+    for (size_t i = 0; i < session->obsolete.count; i++) {
         news("mqtt: unsubscribed from %s, which is no longer configured",
-             session->obsolete[i]);
+             session->obsolete.items[i]);
     }
     write_topics(session, 0);
 }
@@ -222,13 +210,13 @@ static int open_in(struct mqtt_session *session, char *directory,
     }
     if (read_topics(session, &current_count, fault) == QRES_OK &&
         current_count != session->filters->count) {
-        write_topics(session, session->obsolete_count);
+        write_topics(session, session->obsolete.count);
     }
     return fault->result;
 }
 
 int mqtt_session_open(struct mqtt_session *session, const char *state,
-                      const char *client_id, const struct mqtt_filters *filters,
+                      const char *client_id, const struct string_array *filters,
                       struct fault *fault) {
     char *directory = archive_join(state, "mqtt");
     int result;
@@ -241,10 +229,7 @@ int mqtt_session_open(struct mqtt_session *session, const char *state,
 }
 
 void mqtt_session_free(struct mqtt_session *session) {
-    for (size_t i = 0; i < session->obsolete_count; i++) {
-        free(session->obsolete[i]);
-    }
-    free(session->obsolete);
+    string_array_free(&session->obsolete);
     free(session->topics_path);
     if (session->has_lock) {
         (void)close(session->lock);

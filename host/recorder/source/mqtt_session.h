@@ -13,9 +13,8 @@
 
 struct mqtt_session {
     char client_id[MQTT_CLIENT_ID_MAX + 1];
-    const struct mqtt_filters *filters;
-    char **obsolete; /* [obsolete_count] filters of earlier configurations */
-    size_t obsolete_count;
+    const struct string_array *filters;
+    struct string_array obsolete; /* filters of earlier configurations */
     char *topics_path;
     int lock;
     bool has_lock;
@@ -26,7 +25,7 @@ struct mqtt_session {
  * another recorder uses it, QRES_E_DATA, QRES_E_IO or QRES_E_MEMORY.
  */
 int mqtt_session_open(struct mqtt_session *session, const char *state,
-                      const char *client_id, const struct mqtt_filters *filters,
+                      const char *client_id, const struct string_array *filters,
                       struct fault *fault);
 /* The same with a random client ID and no files. */
 int mqtt_session_open_temporary(struct mqtt_session *session,

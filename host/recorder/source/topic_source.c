@@ -422,7 +422,7 @@ static int open_topics(struct source *source) {
     return 0;
 }
 
-int topic_source_attach(struct source *source, struct mqtt_filters *filters,
+int topic_source_attach(struct source *source, struct string_array *filters,
                         struct mqtt_client *const *client) {
     struct topic_reader *reader = source->state;
     int result = QRES_OK;

@@ -22,7 +22,7 @@ enum topic_outcome {
  * Adds the filters of an open source. It updates `*client`, unless that is
  * NULL, after each flush. Returns 0 or QRES_E_MEMORY.
  */
-int topic_source_attach(struct source *source, struct mqtt_filters *filters,
+int topic_source_attach(struct source *source, struct string_array *filters,
                         struct mqtt_client *const *client);
 /* Stores a message under the first of the source's patterns that matches. */
 enum topic_outcome topic_source_put(struct source *source,

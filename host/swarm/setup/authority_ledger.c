@@ -25,8 +25,8 @@ struct ledger_entry *ledger_newest(const struct ledger *ledger,
                                    uint64_t number) {
     struct ledger_entry *newest = NULL;
 
-    for (size_t i = 0; i < ledger->count; i++) {
-        struct ledger_entry *entry = &ledger->entries[i];
+    for (size_t i = 0; i < ledger->entries.count; i++) {
+        struct ledger_entry *entry = &ledger->entries.items[i];
 
         if (node_number(entry->certificate.serial) == number &&
             (newest == NULL ||
@@ -38,10 +38,11 @@ struct ledger_entry *ledger_newest(const struct ledger *ledger,
 }
 
 uint64_t ledger_successor(const struct ledger *ledger, uint64_t number) {
-    for (size_t i = 0; i < ledger->count; i++) {
-        uint64_t other = node_number(ledger->entries[i].certificate.serial);
+    for (size_t i = 0; i < ledger->entries.count; i++) {
+        uint64_t other =
+            node_number(ledger->entries.items[i].certificate.serial);
 
-        if (ledger->entries[i].replaces == number && other > number) {
+        if (ledger->entries.items[i].replaces == number && other > number) {
             return other;
         }
     }
@@ -50,25 +51,18 @@ uint64_t ledger_successor(const struct ledger *ledger, uint64_t number) {
 
 int ledger_add(struct ledger *ledger,
                const struct qres_certificate *certificate, uint32_t replaces) {
-    struct ledger_entry *entries;
-
-    for (size_t i = 0; i < ledger->count; i++) {
-        if (ledger->entries[i].certificate.serial == certificate->serial) {
+    for (size_t i = 0; i < ledger->entries.count; i++) {
+        if (ledger->entries.items[i].certificate.serial ==
+            certificate->serial) {
             return QRES_OK;
         }
     }
-    entries = realloc(ledger->entries, (ledger->count + 1) * sizeof *entries);
-    if (entries == NULL) {
-        return QRES_E_MEMORY;
-    }
-    entries[ledger->count++] =
-        (struct ledger_entry){*certificate, replaces, false};
-    ledger->entries = entries;
-    return QRES_OK;
+    return ARRAY_PUSH(&ledger->entries,
+                      (struct ledger_entry){*certificate, replaces, false});
 }
 
 void ledger_free(struct ledger *ledger) {
-    free(ledger->entries);
+    ARRAY_FREE(&ledger->entries);
     *ledger = (struct ledger){0};
 }
 
@@ -77,12 +71,10 @@ static int parse_entries(struct ledger *ledger, const uint8_t *bytes,
     if (size == 0 || size % ENTRY_SIZE != 0) {
         return QRES_E_DATA;
     }
-    ledger->entries = calloc(size / ENTRY_SIZE, sizeof *ledger->entries);
-    if (ledger->entries == NULL) {
-        return QRES_E_MEMORY;
-    }
+    RETURN_IF_ERROR(ARRAY_RESERVE(&ledger->entries, size / ENTRY_SIZE));
     for (; size != 0; size -= ENTRY_SIZE, bytes += ENTRY_SIZE) {
-        struct ledger_entry *entry = &ledger->entries[ledger->count++];
+        struct ledger_entry *entry =
+            &ledger->entries.items[ledger->entries.count++];
         uint32_t flags = qres_load32(bytes + QRES_CERTIFICATE_SIZE + 4);
 
         if (qres_certificate_unpack(&entry->certificate, bytes) != QRES_OK ||
@@ -175,14 +167,14 @@ static size_t pack_ledger(const struct ledger *ledger, uint8_t *out) {
     size_t size;
 
     memset(common.secret, 0, sizeof common.secret);
-    common.certificate = ledger->entries[0].certificate;
+    common.certificate = ledger->entries.items[0].certificate;
     size = join_file_pack(&common, out + HEAD_SIZE);
     memcpy(out, magic, sizeof magic);
     qres_store16(out + 6, (uint16_t)size);
     qres_store64(out + 8, ledger->validity_s);
     size += HEAD_SIZE;
-    for (size_t i = 0; i < ledger->count; i++, size += ENTRY_SIZE) {
-        const struct ledger_entry *entry = &ledger->entries[i];
+    for (size_t i = 0; i < ledger->entries.count; i++, size += ENTRY_SIZE) {
+        const struct ledger_entry *entry = &ledger->entries.items[i];
 
         qres_certificate_pack(&entry->certificate, out + size);
         qres_store32(out + size + QRES_CERTIFICATE_SIZE, entry->replaces);
@@ -195,13 +187,13 @@ static size_t pack_ledger(const struct ledger *ledger, uint8_t *out) {
 int ledger_write(const struct ledger *ledger, const char *directory,
                  struct fault *fault) {
     size_t room =
-        HEAD_SIZE + JOIN_FILE_SIZE_MAX + ledger->count * ENTRY_SIZE + 4;
+        HEAD_SIZE + JOIN_FILE_SIZE_MAX + ledger->entries.count * ENTRY_SIZE + 4;
     uint8_t *bytes;
     struct output output;
     char path[PATH_SIZE];
     int result;
 
-    QRES_ASSERT(ledger->count != 0);
+    QRES_ASSERT(ledger->entries.count != 0);
     if (room > FILE_SIZE_MAX) {
         return fault_set(fault, QRES_E_LIMIT,
                          LEDGER_NAME " is full; create a new swarm");

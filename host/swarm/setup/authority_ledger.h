@@ -9,6 +9,7 @@
 
 #include "fault.h"
 #include "join_file.h"
+#include "typed_array.h"
 
 #define LEDGER_NAME           ".ledger"
 #define LEDGER_VALIDITY_MAX_S UINT64_C(3155760000) /* 100 years */
@@ -23,9 +24,8 @@ struct ledger_entry {
 struct ledger {
     struct join_file common; /* without a secret and a certificate */
     struct qres_swarm_policy policy;
-    uint64_t validity_s;          /* the default for new certificates */
-    struct ledger_entry *entries; /* [count] */
-    size_t count;
+    uint64_t validity_s; /* the default for new certificates */
+    ARRAY(struct ledger_entry) entries;
 };
 
 /*

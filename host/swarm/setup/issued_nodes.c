@@ -31,7 +31,7 @@ static size_t find_place(const struct issued_nodes *nodes, uint64_t serial) {
     while (low < high) {
         size_t middle = low + (high - low) / 2;
 
-        if (nodes->serials[middle] < serial) {
+        if (nodes->items[middle] < serial) {
             low = middle + 1;
         } else {
             high = middle;
@@ -43,27 +43,16 @@ static size_t find_place(const struct issued_nodes *nodes, uint64_t serial) {
 bool issued_nodes_has(const struct issued_nodes *nodes, uint64_t serial) {
     size_t place = find_place(nodes, serial);
 
-    return place < nodes->count && nodes->serials[place] == serial;
+    return place < nodes->count && nodes->items[place] == serial;
 }
 
 void issued_nodes_add(struct issued_nodes *nodes, uint64_t serial,
                       struct fault *fault) {
     size_t place = find_place(nodes, serial);
-    uint64_t *serials;
 
-    if (issued_nodes_has(nodes, serial)) {
-        return;
+    if (!issued_nodes_has(nodes, serial)) {
+        (void)fault_code(fault, ARRAY_INSERT(nodes, place, serial));
     }
-    serials = realloc(nodes->serials, (nodes->count + 1) * sizeof *serials);
-    if (serials == NULL) {
-        (void)fault_set(fault, QRES_E_MEMORY, "out of memory");
-        return;
-    }
-    memmove(serials + place + 1, serials + place,
-            (nodes->count - place) * sizeof *serials);
-    serials[place] = serial;
-    nodes->serials = serials;
-    nodes->count++;
 }
 
 /* In release 0.3, node N + fleet replaces node N, so that was issued too. */
@@ -153,8 +142,7 @@ int issued_nodes_write(const struct issued_nodes *nodes, const char *directory,
     }
     result = output_open(&output, path, true, fault);
     for (size_t i = 0; result == QRES_OK && i < nodes->count; i++) {
-        result =
-            output_print(&output, fault, "%" PRIu64 "\n", nodes->serials[i]);
+        result = output_print(&output, fault, "%" PRIu64 "\n", nodes->items[i]);
     }
     return output_finish(&output, result, fault);
 }
@@ -164,18 +152,17 @@ void issued_nodes_print(const struct issued_nodes *nodes, FILE *out) {
         size_t first = i;
 
         while (i + 1 < nodes->count &&
-               nodes->serials[i + 1] == nodes->serials[i] + 1) {
+               nodes->items[i + 1] == nodes->items[i] + 1) {
             i++;
         }
         (void)fprintf(out, "%s%" PRIu64, first == 0 ? "" : ", ",
-                      nodes->serials[first]);
+                      nodes->items[first]);
         if (i != first) {
-            (void)fprintf(out, " to %" PRIu64, nodes->serials[i]);
+            (void)fprintf(out, " to %" PRIu64, nodes->items[i]);
         }
     }
 }
 
 void issued_nodes_free(struct issued_nodes *nodes) {
-    free(nodes->serials);
-    *nodes = (struct issued_nodes){0};
+    ARRAY_FREE(nodes);
 }

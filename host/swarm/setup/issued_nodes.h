@@ -12,14 +12,12 @@
 
 #include "fault.h"
 #include "join_file.h"
+#include "typed_array.h"
 
 #define ISSUED_NODES_NAME ".issued"
 
-/* Zeroed is empty. */
-struct issued_nodes {
-    uint64_t *serials; /* [count], ascending */
-    size_t count;
-};
+/* Serial numbers, ascending. */
+ARRAY_STRUCT(issued_nodes, uint64_t);
 
 /*
  * Collects the numbers in the list, and those that follow from the join files

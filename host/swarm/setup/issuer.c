@@ -108,10 +108,11 @@ int issuer_write_join(struct issuer *issuer, uint32_t number) {
 }
 
 static int list_certified(struct issuer *issuer, struct fault *fault) {
-    for (size_t i = 0; i < issuer->ledger.count; i++) {
+    for (size_t i = 0; i < issuer->ledger.entries.count; i++) {
         issued_nodes_add(
             &issuer->issued,
-            node_number(issuer->ledger.entries[i].certificate.serial), fault);
+            node_number(issuer->ledger.entries.items[i].certificate.serial),
+            fault);
     }
     return fault->result;
 }
@@ -171,7 +172,7 @@ static bool import_join(void *context, const struct qres_swarm_policy *policy,
                QRES_KEY_SIZE) != 0) {
         return true;
     }
-    if (ledger->count == 0) {
+    if (ledger->entries.count == 0) {
         ledger->common = *join;
         sodium_memzero(ledger->common.secret, QRES_KEY_SIZE);
         ledger->policy = *policy;
@@ -239,13 +240,13 @@ static int read_records(struct issuer *issuer, struct fault *fault) {
                                      "swarms; restore the matching files");
     }
     join_file_each(issuer->folder, import_join, &import);
-    if (import.result == QRES_OK && ledger->count != 0) {
+    if (import.result == QRES_OK && ledger->entries.count != 0) {
         import.result = import_renewals(issuer);
     }
     if (import.result != QRES_OK) {
         return fault_set(fault, import.result, "out of memory");
     }
-    if (ledger->count == 0) {
+    if (ledger->entries.count == 0) {
         return fault_set(fault, QRES_E_FOUND,
                          "the directory has neither " LEDGER_NAME " nor a join "
                          "file that matches authority.key; copy any join file "

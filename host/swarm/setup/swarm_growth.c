@@ -31,7 +31,7 @@ uint32_t swarm_active_nodes(const struct issuer *issuer) {
     uint32_t count = 0;
 
     for (size_t i = 0; i < issuer->issued.count; i++) {
-        count += swarm_node_is_active(issuer, issuer->issued.serials[i]);
+        count += swarm_node_is_active(issuer, issuer->issued.items[i]);
     }
     return count;
 }
@@ -70,16 +70,17 @@ static uint64_t find_common_kind(const struct issuer *issuer) {
     uint64_t best = 0;
     size_t most = 0;
 
-    for (size_t i = 0; i < ledger->count; i++) {
-        const struct qres_certificate *own = &ledger->entries[i].certificate;
+    for (size_t i = 0; i < ledger->entries.count; i++) {
+        const struct qres_certificate *own =
+            &ledger->entries.items[i].certificate;
         size_t alike = 0;
 
         if (own->serial != node_number(own->serial) ||
-            ledger->entries[i].replaces != 0) {
+            ledger->entries.items[i].replaces != 0) {
             continue; /* its kind is counted with the original certificate */
         }
-        for (size_t k = i; k < ledger->count; k++) {
-            const struct ledger_entry *other = &ledger->entries[k];
+        for (size_t k = i; k < ledger->entries.count; k++) {
+            const struct ledger_entry *other = &ledger->entries.items[k];
 
             alike += other->replaces == 0 &&
                      other->certificate.serial < NODE_SERIAL_STRIDE &&
@@ -97,7 +98,7 @@ static uint64_t find_common_kind(const struct issuer *issuer) {
         return 0;
     }
     return best != 0 ? best
-                     : node_number(ledger->entries[0].certificate.serial);
+                     : node_number(ledger->entries.items[0].certificate.serial);
 }
 
 int swarm_plan_growth(const struct issuer *issuer, uint32_t count,
@@ -135,7 +136,7 @@ int swarm_plan_growth(const struct issuer *issuer, uint32_t count,
  * directory, so may those of replacements, and low numbers are unsafe.
  */
 static uint64_t next_number(const struct issuer *issuer) {
-    uint64_t next = issuer->issued.serials[issuer->issued.count - 1] + 1;
+    uint64_t next = issuer->issued.items[issuer->issued.count - 1] + 1;
     uint32_t nodes = swarm_policy_nodes(&issuer->policy);
 
     for (uint32_t i = 1; i <= nodes && next < SWARM_SAFE_NUMBER; i++) {
@@ -280,9 +281,10 @@ int swarm_renew(struct issuer *issuer, uint64_t number,
         return fault->result;
     }
     /* Earlier renewals are included: the node may have missed them. */
-    for (size_t i = 0; i < ledger->count; i++) {
-        if (node_number(ledger->entries[i].certificate.serial) == number) {
-            certificate_file_add(&file, &ledger->entries[i].certificate);
+    for (size_t i = 0; i < ledger->entries.count; i++) {
+        if (node_number(ledger->entries.items[i].certificate.serial) ==
+            number) {
+            certificate_file_add(&file, &ledger->entries.items[i].certificate);
         }
     }
     issuance->number = number;
