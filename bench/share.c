@@ -22,9 +22,10 @@ _Static_assert(QRES_PRIOR_PARTS *QRES_PRIOR_PART_SIZE == QRES_PRIOR_SIZE,
 static void count_bits(const struct qres_trainer *trainer,
                        uint32_t counts[QRES_PRIOR_SIZE + 1]) {
     memset(counts, 0, (QRES_PRIOR_SIZE + 1) * sizeof *counts);
-    for (size_t i = 0; i < trainer->count; i++) {
-        counts[trainer->bits[i].slow]++;
-        counts[trainer->bits[i].quick]++; /* the last one stands for none */
+    for (size_t i = 0; i < trainer->bits.count; i++) {
+        counts[trainer->bits.items[i].slow]++;
+        counts[trainer->bits.items[i]
+                   .quick]++; /* the last one stands for none */
     }
 }
 

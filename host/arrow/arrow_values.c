@@ -36,7 +36,7 @@ int arrow_value_put(struct batch_column *column, struct qres_cell value) {
 
 struct qres_cells
 arrow_dictionary_cells(const struct arrow_dictionary *dictionary) {
-    const void *ends = dictionary->values.ends.data;
+    const void *ends = dictionary->values.ends.items;
 
     return (struct qres_cells){dictionary->values.values.data, NULL, ends};
 }

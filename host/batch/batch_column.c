@@ -16,10 +16,10 @@ int batch_column_reset(struct batch_column *column, uint64_t kind) {
     column->kind = kind;
     column->width = batch_width(kind);
     column->values.size = 0;
-    column->ends.size = 0;
+    column->ends.count = 0;
     column->marks.size = 0;
     /* No buffer is NULL, even without rows. */
-    result = qres_buffer_put(&column->ends, &zero, sizeof zero);
+    result = ARRAY_PUSH(&column->ends, zero);
     if (result == QRES_OK) {
         result = qres_buffer_put(&column->values, &zero, sizeof zero);
     }
@@ -33,7 +33,7 @@ int batch_column_reset(struct batch_column *column, uint64_t kind) {
 
 void batch_column_free(struct batch_column *column) {
     qres_buffer_free(&column->values);
-    qres_buffer_free(&column->ends);
+    ARRAY_FREE(&column->ends);
     qres_buffer_free(&column->marks);
     qres_buffer_free(&column->bits);
 }
@@ -46,8 +46,7 @@ static int add_string(struct batch_column *column, struct qres_cell text) {
                      : QRES_OK;
     int64_t end = (int64_t)column->values.size;
 
-    return result == QRES_OK ? qres_buffer_put(&column->ends, &end, sizeof end)
-                             : result;
+    return result == QRES_OK ? ARRAY_PUSH(&column->ends, end) : result;
 }
 
 static int add_number(struct batch_column *column,
@@ -85,13 +84,13 @@ int batch_column_put(struct batch_column *column,
 
 int batch_column_repeat(struct batch_column *column, size_t count) {
     size_t rows = batch_column_rows(column);
-    int64_t *ends = (void *)column->ends.data;
+    int64_t *ends = column->ends.items;
     size_t start = (size_t)ends[rows - 1];
     size_t size = column->values.size - start;
     size_t total = (count + 1) * size;
 
     if (qres_buffer_put(&column->values, NULL, count * size) != QRES_OK ||
-        qres_buffer_put(&column->ends, NULL, count * sizeof *ends) != QRES_OK ||
+        ARRAY_EXTEND(&column->ends, count) != QRES_OK ||
         qres_buffer_put(&column->marks, NULL, count) != QRES_OK) {
         return QRES_E_MEMORY;
     }
@@ -100,7 +99,7 @@ int batch_column_repeat(struct batch_column *column, size_t count) {
 
         memcpy(text + done, text, done < total - done ? done : total - done);
     }
-    ends = (void *)column->ends.data;
+    ends = column->ends.items;
     for (size_t i = 0; i < count; i++) {
         ends[rows + 1 + i] = (int64_t)(start + (i + 2) * size);
     }
@@ -150,7 +149,7 @@ void batch_column_keep(struct batch_column *column, size_t first,
         memmove(values, values + first * column->width, count * column->width);
         column->values.size = count * column->width;
     } else {
-        int64_t *ends = (void *)column->ends.data;
+        int64_t *ends = column->ends.items;
         int64_t before = ends[first];
 
         memmove(values, values + before,
@@ -159,7 +158,7 @@ void batch_column_keep(struct batch_column *column, size_t first,
             ends[i] = ends[first + i] - before;
         }
         column->values.size = (size_t)ends[count];
-        column->ends.size = (count + 1) * sizeof *ends;
+        column->ends.count = count + 1;
     }
     memmove(column->marks.data, column->marks.data + first, count);
     column->marks.size = count;
@@ -172,8 +171,7 @@ int batch_column_lend(struct batch_column *column, size_t count,
 
     QRES_ASSERT(count <= column->marks.size);
     cells->values = column->values.data;
-    cells->offsets =
-        column->width == 0 ? (const int64_t *)(void *)column->ends.data : NULL;
+    cells->offsets = column->width == 0 ? column->ends.items : NULL;
     cells->present = NULL;
     if (memchr(marks, 0, count) == NULL) {
         return QRES_OK;

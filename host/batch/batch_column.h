@@ -14,7 +14,7 @@ struct batch_column {
     uint64_t kind; /* enum qres_kind */
     unsigned width;
     struct qres_buffer values;
-    struct qres_buffer ends;  /* of strings: int64_t [rows + 1] */
+    ARRAY(int64_t) ends;      /* of strings: [rows + 1] */
     struct qres_buffer marks; /* uint8_t [rows]; 0: null */
     struct qres_buffer bits;  /* `marks` as the bitmap that was lent last */
 };

@@ -257,7 +257,7 @@ static void mark_numbers(const struct qres_filter *filter,
 
 void filter_mark(const struct qres_filter *filter,
                  const struct batch_column *column, uint8_t *matches) {
-    const int64_t *ends = (const void *)column->ends.data;
+    const int64_t *ends = column->ends.items;
     const uint8_t *marks = column->marks.data;
     size_t rows = batch_column_rows(column);
 
@@ -283,7 +283,7 @@ void filter_mark(const struct qres_filter *filter,
 
 static void move_rows_down(struct batch_column *column, size_t to, size_t from,
                            size_t count) {
-    int64_t *ends = (void *)column->ends.data;
+    int64_t *ends = column->ends.items;
     uint8_t *values = column->values.data;
     size_t width = column->width;
     int64_t distance;

@@ -23,8 +23,7 @@ const char *batch_schema_keep(struct batch_schema *schema, const void *text,
                               size_t size) {
     char *copy = text != NULL ? malloc(size + 1) : NULL;
 
-    if (copy == NULL || qres_buffer_put(&schema->strings, (const void *)&copy,
-                                        sizeof copy) != QRES_OK) {
+    if (copy == NULL || ARRAY_PUSH(&schema->strings, copy) != QRES_OK) {
         free(copy);
         schema->lacks_memory = schema->lacks_memory || text != NULL;
         return NULL;
@@ -59,12 +58,7 @@ int batch_schema_categories(struct batch_schema *schema, uint32_t column,
 }
 
 void batch_schema_free(struct batch_schema *schema) {
-    char **strings = (char **)(void *)schema->strings.data;
-
-    for (size_t i = 0; i < schema->strings.size / sizeof *strings; i++) {
-        free(strings[i]);
-    }
-    qres_buffer_free(&schema->strings);
+    string_array_free(&schema->strings);
     batch_columns_free(&schema->categories);
     free(schema->fields);
     free(schema->types);

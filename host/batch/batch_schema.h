@@ -18,8 +18,8 @@ struct batch_schema {
     uint32_t count;
     const char *note;                /* of the program that wrote it; or NULL */
     struct batch_columns categories; /* allocated with the first list */
-    struct qres_buffer strings;      /* char *[] */
-    bool lacks_memory;               /* batch_schema_keep failed */
+    struct string_array strings;
+    bool lacks_memory; /* batch_schema_keep failed */
 };
 
 /* Allocates zeroed fields and types. Returns 0 or QRES_E_MEMORY. */

@@ -140,7 +140,7 @@ static int summarize_file(const struct dataset_schema *schema,
     if (result == QRES_OK) {
         result = files_directory(file->open, &rows->job.directory, fault);
     }
-    if (result == QRES_OK && rows->job.directory->groups.size != 0) {
+    if (result == QRES_OK && rows->job.directory->groups.count != 0) {
         file->summary_count = schema->count;
         file->summaries = calloc(schema->count + 1u, sizeof *file->summaries);
         result = file->summaries != NULL ? QRES_OK : QRES_E_MEMORY;

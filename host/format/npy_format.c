@@ -28,7 +28,7 @@ struct npy_column {
 struct npy_state {
     uint64_t row_count;
     struct batch_column reals;
-    struct qres_buffer cells; /* int64_t [rows of a batch] */
+    ARRAY(int64_t) cells; /* of a batch */
     struct npy_column columns[];
 };
 
@@ -292,7 +292,7 @@ static int load_npy_cells(struct npy_state *state,
                           const struct npy_column *column,
                           const struct qres_cells *cells, size_t count) {
     const struct batch_view view = {column->type, cells, count};
-    int64_t *out = (void *)state->cells.data;
+    int64_t *out = state->cells.items;
 
     if (column->kind == QRES_F64 && column->type.kind != QRES_F64) {
         int result = batch_column_reset(&state->reals, QRES_F64);
@@ -325,8 +325,7 @@ static int npy_write(struct format_writer *writer,
     for (uint32_t i = 0; i < writer->count; i++) {
         row_size += batch_width(state->columns[i].kind);
     }
-    state->cells.size = 0;
-    result = qres_buffer_put(&state->cells, NULL, count * sizeof(int64_t));
+    result = ARRAY_RESIZE(&state->cells, count);
     if (result == QRES_OK) {
         result = qres_buffer_put(&writer->text, NULL, count * row_size);
     }
@@ -338,9 +337,8 @@ static int npy_write(struct format_writer *writer,
         }
         result = load_npy_cells(state, column, &batch->cells[i], count);
         if (result == QRES_OK) {
-            qres_type_store(batch_page_type(column->kind),
-                            (const int64_t *)(void *)state->cells.data, count,
-                            writer->text.data + offset, row_size);
+            qres_type_store(batch_page_type(column->kind), state->cells.items,
+                            count, writer->text.data + offset, row_size);
         }
         offset += batch_width(column->kind);
     }
@@ -351,7 +349,7 @@ static void npy_close(struct format_writer *writer) {
     struct npy_state *state = writer->state;
 
     batch_column_free(&state->reals);
-    qres_buffer_free(&state->cells);
+    ARRAY_FREE(&state->cells);
     free(state);
 }
 

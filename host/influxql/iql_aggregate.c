@@ -25,7 +25,7 @@ struct extremes {
 
 /* The functions from median() to bottom(). Other selectors have one point. */
 struct point_list {
-    struct qres_buffer points;
+    struct iql_points points;
     uint64_t compacted_count;
 };
 
@@ -137,28 +137,22 @@ static bool is_preferred(enum iql_function_id id, const struct iql_point *a,
 
 /* ---- lists -------------------------------------------------------------- */
 
-static struct iql_point *points_of(const struct point_list *list) {
-    return (void *)list->points.data;
-}
-
-static size_t count_points(const struct point_list *list) {
-    return list->points.size / sizeof(struct iql_point);
-}
-
 static struct iql_point *add_point(struct iql_query *query,
                                    struct point_list *list) {
-    return iql_add_points(query, 1) ? iql_append_zeros(query, &list->points,
-                                                       sizeof(struct iql_point))
-                                    : NULL;
+    return iql_add_points(query, 1) &&
+                   iql_check(query,
+                             ARRAY_PUSH(&list->points, (struct iql_point){0}))
+               ? &list->points.items[list->points.count - 1]
+               : NULL;
 }
 
 /* Keeps the earliest point with each value. */
 static void remove_repeats(struct iql_query *query, struct point_list *list) {
-    struct iql_point *points = points_of(list);
+    struct iql_point *points = list->points.items;
     size_t kept = 1;
 
-    qsort(points, count_points(list), sizeof *points, lowest_first);
-    for (size_t i = 1; i < count_points(list); i++) {
+    qsort(points, list->points.count, sizeof *points, lowest_first);
+    for (size_t i = 1; i < list->points.count; i++) {
         if (value_compare(&points[i].value, &points[kept - 1].value) != 0) {
             points[kept++] = points[i];
         } else {
@@ -166,7 +160,7 @@ static void remove_repeats(struct iql_query *query, struct point_list *list) {
             query->point_count--;
         }
     }
-    list->points.size = kept * sizeof *points;
+    list->points.count = kept;
     list->compacted_count = kept;
 }
 
@@ -191,10 +185,10 @@ static bool has_same_tags(const struct iql_input *input,
 static void add_ranked(const struct iql_input *input, struct point_list *list,
                        const struct iql_point *point) {
     enum iql_function_id id = id_of(input->call);
-    size_t count = count_points(list);
+    size_t count = list->points.count;
     bool is_full = count == iql_parameter(input->call->aggregate).natural;
     size_t at = input->call->argument->next->next != NULL ? 0 : count;
-    struct iql_point *points = points_of(list);
+    struct iql_point *points = list->points.items;
     struct iql_point kept;
 
     if (is_full && !is_preferred(id, point, &points[count - 1])) {
@@ -208,7 +202,7 @@ static void add_ranked(const struct iql_input *input, struct point_list *list,
                    : add_point(input->plan->query, list) == NULL) {
         return;
     }
-    points = points_of(list);
+    points = list->points.items;
     kept = points[at];
     keep_point(input, &kept, point);
     for (; at != 0 && is_preferred(id, &kept, &points[at - 1]); at--) {
@@ -226,7 +220,7 @@ static void add_listed(const struct iql_input *input, struct point_list *list,
     }
     keep_point(input, added, point);
     if (id_of(input->call) == FN_DISTINCT &&
-        count_points(list) > 2 * list->compacted_count + COMPACTION_MIN) {
+        list->points.count > 2 * list->compacted_count + COMPACTION_MIN) {
         remove_repeats(input->plan->query, list);
     }
 }
@@ -258,12 +252,12 @@ static size_t finish_list(const struct iql_input *input,
                           struct point_list *list, struct iql_point *result) {
     const struct series_value parameter = iql_parameter(input->call->aggregate);
     enum iql_function_id id = id_of(input->call);
-    struct iql_point *points = points_of(list);
-    size_t count = count_points(list);
+    struct iql_point *points = list->points.items;
+    size_t count = list->points.count;
 
     if (id == FN_DISTINCT) {
         remove_repeats(input->plan->query, list);
-        count = count_points(list);
+        count = list->points.count;
     }
     if (input->call->counts_distinct) {
         result->value = value_of_integer((int64_t)count);
@@ -385,7 +379,7 @@ static struct series_value finish_total(const struct iql_call *call,
 }
 
 void iql_aggregate_finish(const struct iql_input *input, void *state,
-                          struct qres_buffer *points) {
+                          struct iql_points *points) {
     enum iql_function_id id = id_of(input->call);
     struct iql_point result = {0};
     const struct iql_point *results = &result;
@@ -410,23 +404,24 @@ void iql_aggregate_finish(const struct iql_input *input, void *state,
         }
     } else if (!has_list(input->call)) {
         result = *(struct iql_point *)state;
-    } else if (count_points(state) != 0 &&
-               (count = finish_list(input, state, &result)) != 0) {
-        results = points_of(state);
+    } else {
+        struct point_list *list = state;
+
+        count = list->points.count != 0 ? finish_list(input, list, &result) : 0;
+        results = count != 0 ? list->points.items : &result;
     }
     count = result.value.type != SERIES_NULL ? 1 : count;
-    (void)iql_check(input->plan->query,
-                    qres_buffer_put(points, results, count * sizeof result));
+    (void)iql_check(input->plan->query, ARRAY_APPEND(points, results, count));
 }
 
 void iql_aggregate_free(const struct iql_input *input, void *state) {
     if (has_list(input->call)) {
         struct point_list *list = state;
 
-        for (size_t i = 0; i < count_points(list); i++) {
-            iql_row_free(input->plan->query, points_of(list)[i].row);
+        for (size_t i = 0; i < list->points.count; i++) {
+            iql_row_free(input->plan->query, list->points.items[i].row);
         }
-        qres_buffer_free(&list->points);
+        ARRAY_FREE(&list->points);
     } else if (id_of(input->call) >= FN_MIN) {
         iql_row_free(input->plan->query, ((struct iql_point *)state)->row);
     }

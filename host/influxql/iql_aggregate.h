@@ -30,6 +30,8 @@ struct iql_point {
     struct iql_row *row; /* if the value is a string or its row is selected */
 };
 
+ARRAY_STRUCT(iql_points, struct iql_point);
+
 /* A call, and the row that it receives. */
 struct iql_input {
     const struct iql_plan *plan;
@@ -54,7 +56,7 @@ void iql_aggregate_merge(const struct iql_input *input, void *state,
  * state. Only those of selectors have a time.
  */
 void iql_aggregate_finish(const struct iql_input *input, void *state,
-                          struct qres_buffer *points);
+                          struct iql_points *points);
 void iql_aggregate_free(const struct iql_input *input, void *state);
 
 #endif

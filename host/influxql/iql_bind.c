@@ -116,8 +116,7 @@ static void bind_call(struct iql_plan *plan, struct iql_node *node) {
     node->kind = IQL_RESULT;
     node->type = call.type;
     node->slot = (uint32_t)iql_call_count(plan);
-    (void)iql_check(plan->query,
-                    qres_buffer_put(&plan->call_list, &call, sizeof call));
+    (void)iql_check(plan->query, ARRAY_PUSH(&plan->call_list, call));
 }
 
 static void set_binary_type(struct iql_plan *plan, struct iql_node *node) {

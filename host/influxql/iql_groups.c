@@ -127,8 +127,7 @@ static struct iql_group *find_group(struct iql_groups *groups,
                        : allocate_counted(plan->query,
                                           count * sizeof(struct iql_history));
     }
-    return iql_check(plan->query, qres_buffer_put(&groups->group_list, &entry,
-                                                  sizeof entry)) &&
+    return iql_check(plan->query, ARRAY_PUSH(&groups->group_list, entry)) &&
                    iql_add_name(plan->query, &groups->group_keys, key) !=
                        NAME_NONE
                ? entry.group
@@ -162,7 +161,7 @@ struct iql_key iql_groups_find(struct iql_groups *groups,
     struct iql_key entry = {0};
 
     if (number != NAME_NONE) {
-        return ((const struct iql_key *)(void *)groups->key_list.data)[number];
+        return groups->key_list.items[number];
     }
     entry.tags = read_tags(plan, key);
     if (entry.tags != NULL &&
@@ -170,8 +169,7 @@ struct iql_key iql_groups_find(struct iql_groups *groups,
                   plan->key_condition)) {
         entry.group = find_group(groups, project_key(plan, key, projected));
     }
-    if (iql_check(plan->query,
-                  qres_buffer_put(&groups->key_list, &entry, sizeof entry))) {
+    if (iql_check(plan->query, ARRAY_PUSH(&groups->key_list, entry))) {
         (void)iql_add_name(plan->query, &groups->keys, key);
     }
     return entry;
@@ -246,7 +244,8 @@ static void free_group(const struct iql_plan *plan, struct iql_group *group) {
                                            input.call->offset);
         }
         for (size_t k = 0; k < count_histories(input.call); k++) {
-            qres_buffer_free(&group->calls[i].histories[k].values);
+            ARRAY_FREE(&group->calls[i].histories[k].areas);
+            ARRAY_FREE(&group->calls[i].histories[k].window);
         }
     }
     iql_row_free(plan->query, group->previous);
@@ -259,7 +258,7 @@ void iql_groups_free(struct iql_groups *groups) {
         free_group(groups->plan, iql_group_at(groups, i));
     }
     name_table_free(&groups->keys);
-    qres_buffer_free(&groups->key_list);
+    ARRAY_FREE(&groups->key_list);
     name_table_free(&groups->group_keys);
-    qres_buffer_free(&groups->group_list);
+    ARRAY_FREE(&groups->group_list);
 }

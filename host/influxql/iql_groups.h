@@ -38,16 +38,14 @@ struct iql_key {
 struct iql_groups {
     const struct iql_plan *plan;
     struct name_table keys;
-    struct qres_buffer key_list; /* struct iql_key */
+    ARRAY(struct iql_key) key_list;
     struct name_table group_keys;
-    struct qres_buffer group_list; /* struct iql_key, the first of each group */
+    ARRAY(struct iql_key) group_list; /* the first key of each group */
 };
 
 static inline struct iql_group *iql_group_at(const struct iql_groups *groups,
                                              size_t index) {
-    return ((const struct iql_key *)(const void *)
-                groups->group_list.data)[index]
-        .group;
+    return groups->group_list.items[index].group;
 }
 
 static inline uint8_t *iql_bucket_at(const struct iql_plan *plan,

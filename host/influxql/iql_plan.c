@@ -17,7 +17,7 @@ static void release_plan(void *memory) {
     name_table_free(&plan->dimensions);
     name_table_free(&plan->fields);
     name_table_free(&plan->tags);
-    qres_buffer_free(&plan->call_list);
+    ARRAY_FREE(&plan->call_list);
 }
 
 enum series_type iql_field_type(const struct segment_summary *schema,

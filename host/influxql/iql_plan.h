@@ -55,7 +55,7 @@ struct iql_plan {
     struct name_table fields; /* number the slots */
     struct name_table tags;
     uint32_t selected_count; /* the later fields are only in the condition */
-    struct qres_buffer call_list; /* struct iql_call, by slot */
+    ARRAY(struct iql_call) call_list; /* by slot */
     bool has_aggregates;
     bool has_bare_names; /* outside the arguments of calls */
     bool is_selector; /* the only call is a selector, so a row has its time */
@@ -68,11 +68,11 @@ struct iql_plan {
 };
 
 static inline size_t iql_call_count(const struct iql_plan *plan) {
-    return plan->call_list.size / sizeof(struct iql_call);
+    return plan->call_list.count;
 }
 
 static inline struct iql_call *iql_calls(const struct iql_plan *plan) {
-    return (void *)plan->call_list.data;
+    return plan->call_list.items;
 }
 
 static inline bool iql_has_many_measurements(const struct iql_plan *plan) {

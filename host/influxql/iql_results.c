@@ -7,21 +7,13 @@
 #include "iql_stage.h"
 
 struct result_list {
-    struct qres_buffer points; /* struct iql_point */
+    struct iql_points points;
     size_t next;
 };
 
-static struct iql_point *points_of(const struct qres_buffer *points) {
-    return (void *)points->data;
-}
-
-static size_t count_points(const struct qres_buffer *points) {
-    return points->size / sizeof(struct iql_point);
-}
-
 /* Lists the points of the buckets that have any, in ascending order. */
 static void collect(const struct iql_stage *stage, size_t index,
-                    struct qres_buffer *points) {
+                    struct iql_points *points) {
     const struct iql_plan *plan = stage->plan;
     const struct iql_input input = {.plan = plan,
                                     .call = &iql_calls(plan)[index]};
@@ -37,22 +29,21 @@ static void collect(const struct iql_stage *stage, size_t index,
 
         iql_integral_finish(&input, history);
         /* InfluxDB gives the integral of floats the time 0. */
-        if (!has_buckets && history->values.size != 0) {
-            points_of(&history->values)->time_ns =
+        if (!has_buckets && history->areas.count != 0) {
+            history->areas.items->time_ns =
                 input.call->argument->type == SERIES_FLOAT ? 0 : start_ns;
         }
-        (void)iql_check(plan->query,
-                        qres_buffer_put(points, history->values.data,
-                                        history->values.size));
+        (void)iql_check(plan->query, ARRAY_APPEND(points, history->areas.items,
+                                                  history->areas.count));
         return;
     }
     for (size_t i = 0; i < stage->group->bucket_count; i++) {
         uint8_t *bucket = iql_bucket_at(plan, stage->group, i);
-        size_t at = count_points(points);
+        size_t at = points->count;
 
         iql_aggregate_finish(&input, bucket + input.call->offset, points);
-        for (; !keeps_time && at < count_points(points); at++) {
-            points_of(points)[at].time_ns =
+        for (; !keeps_time && at < points->count; at++) {
+            points->items[at].time_ns =
                 has_buckets ? iql_bucket_time(bucket) : start_ns;
         }
     }
@@ -92,13 +83,13 @@ static struct series_value interpolate(const struct iql_input *input,
 
 /* The value of an empty bucket before the point `next`. */
 static struct series_value fill_value(const struct iql_input *input,
-                                      const struct qres_buffer *points,
+                                      const struct iql_points *points,
                                       size_t next, int64_t time_ns) {
     const struct iql_plan *plan = input->plan;
     const struct iql_point *earlier =
-        next == 0 ? NULL : &points_of(points)[next - 1];
+        next == 0 ? NULL : &points->items[next - 1];
     const struct iql_point *later =
-        next == count_points(points) ? NULL : &points_of(points)[next];
+        next == points->count ? NULL : &points->items[next];
     const struct iql_point *previous = plan->is_descending ? later : earlier;
 
     switch (plan->fill) {
@@ -124,9 +115,9 @@ static struct series_value fill_value(const struct iql_input *input,
 
 /* Without a lower bound, the buckets begin with the first point. */
 static void fill(const struct iql_input *input, struct ns_range range,
-                 struct qres_buffer *points) {
+                 struct iql_points *points) {
     const struct iql_plan *plan = input->plan;
-    const struct iql_point *known = points_of(points);
+    const struct iql_point *known = points->items;
     struct ns_range bucket =
         iql_bucket(&plan->buckets,
                    range.first == INT64_MIN ? known->time_ns : range.first);
@@ -135,8 +126,8 @@ static void fill(const struct iql_input *input, struct ns_range range,
                          ? ((uint64_t)range.last - (uint64_t)bucket.first) /
                                (uint64_t)plan->buckets.interval_ns
                          : 0;
-    size_t count = count_points(points);
-    struct qres_buffer filled = {0};
+    size_t count = points->count;
+    struct iql_points filled = {0};
     size_t next = 0;
 
     (void)iql_add_points(plan->query, total > count ? total - count : 0);
@@ -149,14 +140,13 @@ static void fill(const struct iql_input *input, struct ns_range range,
         } else {
             point.value = fill_value(input, points, next, bucket.first);
         }
-        (void)iql_check(plan->query,
-                        qres_buffer_put(&filled, &point, sizeof point));
+        (void)iql_check(plan->query, ARRAY_PUSH(&filled, point));
         if (has_bucket && point.time_ns == bucket.first) {
             has_bucket = bucket.last < range.last;
             bucket = iql_bucket(&plan->buckets, ns_add(bucket.last, 1));
         }
     }
-    qres_buffer_free(points);
+    ARRAY_FREE(points);
     *points = filled;
 }
 
@@ -172,37 +162,36 @@ static void reverse(struct iql_point *points, size_t count) {
 }
 
 static void compute_list(const struct iql_stage *stage, size_t index,
-                         struct qres_buffer *points) {
+                         struct iql_points *points) {
     const struct iql_plan *plan = stage->plan;
     const struct iql_input input = {.plan = plan,
                                     .call = &iql_calls(plan)[index]};
     struct iql_progress *progress = &stage->group->calls[index];
     size_t kept = 0;
 
-    points->size = 0;
+    points->count = 0;
     collect(stage, index, points);
-    if (points->size != 0 && is_filled(plan, input.call)) {
+    if (points->count != 0 && is_filled(plan, input.call)) {
         fill(&input, iql_look_back(plan, stage->range, input.call->lookback),
              points);
     }
     if (plan->is_descending) {
-        reverse(points_of(points), count_points(points));
+        reverse(points->items, points->count);
     }
-    for (size_t i = 0; i < count_points(points); i++) {
-        struct iql_point *point = &points_of(points)[i];
+    for (size_t i = 0; i < points->count; i++) {
+        struct iql_point *point = &points->items[i];
 
         if (iql_transform(&input, progress->histories, point) &&
             iql_limit_has(plan->statement->rows, progress->result_count++)) {
-            points_of(points)[kept++] = *point;
+            points->items[kept++] = *point;
         }
     }
-    points->size = kept * sizeof(struct iql_point);
+    points->count = kept;
 }
 
 static const struct iql_point *peek(const struct result_list *list) {
-    return list->next < count_points(&list->points)
-               ? &points_of(&list->points)[list->next]
-               : NULL;
+    return list->next < list->points.count ? &list->points.items[list->next]
+                                           : NULL;
 }
 
 /* `nulls` stands for the fields and tags of a bucket that selected no row. */
@@ -271,6 +260,6 @@ void iql_stage_finish(struct iql_stage *stage) {
         }
     }
     for (size_t i = 0; i < count; i++) {
-        qres_buffer_free(&lists[i].points);
+        ARRAY_FREE(&lists[i].points);
     }
 }

@@ -21,11 +21,10 @@ static bool average(const struct iql_plan *plan, const struct iql_node *call,
 
     if (history->count < width &&
         (!iql_add_points(plan->query, 1) ||
-         iql_append_zeros(plan->query, &history->values, sizeof *oldest) ==
-             NULL)) {
+         !iql_check(plan->query, ARRAY_PUSH(&history->window, 0)))) {
         return false;
     }
-    oldest = (double *)(void *)history->values.data + history->count++ % width;
+    oldest = history->window.items + history->count++ % width;
     wide_sum_add_real(&history->sum, -*oldest);
     *oldest = value_to_real(&point->value);
     wide_sum_add_real(&history->sum, *oldest);
@@ -113,8 +112,7 @@ static void end_bucket(struct iql_query *query, struct iql_history *history) {
                                    NULL};
 
     if (iql_add_points(query, 1)) {
-        (void)iql_check(query,
-                        qres_buffer_put(&history->values, &area, sizeof area));
+        (void)iql_check(query, ARRAY_PUSH(&history->areas, area));
     }
     history->sum = (struct wide_sum){0};
 }

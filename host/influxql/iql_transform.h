@@ -12,9 +12,9 @@ struct iql_history {
     uint64_t count;
     struct iql_point previous;
     struct wide_sum sum;
-    struct ns_range bucket; /* of integral() */
-    struct qres_buffer
-        values; /* the window of moving_average(), or the integrals */
+    struct ns_range bucket;  /* of integral() */
+    struct iql_points areas; /* of integral() */
+    ARRAY(double) window;    /* of moving_average() */
 };
 
 /*
@@ -28,7 +28,7 @@ bool iql_transform(const struct iql_input *input, struct iql_history *histories,
 void iql_integral_add(const struct iql_input *input,
                       struct iql_history *history,
                       const struct iql_point *point);
-/* Completes history->values, which has a struct iql_point for each bucket. */
+/* Completes history->areas, which has a point for each bucket. */
 void iql_integral_finish(const struct iql_input *input,
                          struct iql_history *history);
 

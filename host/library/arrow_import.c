@@ -24,7 +24,7 @@ struct arrow_import {
     struct ArrowArrayStream *stream;
     struct ArrowSchema schema;
     struct arrow_plan plan;
-    struct qres_buffer held; /* struct ArrowArray: read and not yet written */
+    ARRAY(struct ArrowArray) held; /* read and not yet written */
     bool is_at_end;
     uint64_t row; /* of the stream: the first that is not yet converted */
     struct qres_cells *cells;
@@ -47,20 +47,16 @@ static int fail_arrow_stream(struct arrow_import *import, int code) {
                      text != NULL ? text : strerror(code));
 }
 
-static size_t count_held(const struct arrow_import *import) {
-    return import->held.size / sizeof(struct ArrowArray);
-}
-
 static struct ArrowArray *held_batch(const struct arrow_import *import,
                                      size_t index) {
-    return (struct ArrowArray *)(void *)import->held.data + index;
+    return import->held.items + index;
 }
 
 static void release_held(struct arrow_import *import) {
-    for (size_t i = 0; i < count_held(import); i++) {
+    for (size_t i = 0; i < import->held.count; i++) {
         held_batch(import, i)->release(held_batch(import, i));
     }
-    import->held.size = 0;
+    import->held.count = 0;
 }
 
 /* All rows of one column. */
@@ -114,7 +110,7 @@ static int hold_next_batch(struct arrow_import *import) {
         import->is_at_end = true;
         return QRES_OK;
     }
-    if (qres_buffer_put(&import->held, &batch, sizeof batch) != QRES_OK) {
+    if (ARRAY_PUSH(&import->held, batch) != QRES_OK) {
         batch.release(&batch);
         return fault_code(&import->fault, QRES_E_MEMORY);
     }
@@ -135,7 +131,7 @@ static bool is_same_dictionary(const struct ArrowArray *left,
 
 /* Merges the dictionaries of the last batch; adds their length to *values. */
 static int list_last_batch(struct arrow_import *import, uint64_t *values) {
-    const struct ArrowArray *last = held_batch(import, count_held(import) - 1);
+    const struct ArrowArray *last = held_batch(import, import->held.count - 1);
     int result = QRES_OK;
 
     for (size_t i = 0; i < import->plan.count && result == QRES_OK; i++) {
@@ -144,7 +140,7 @@ static int list_last_batch(struct arrow_import *import, uint64_t *values) {
             slice_batch(import, last, i).array->dictionary;
 
         if (source->has_dictionary &&
-            (count_held(import) == 1 ||
+            (import->held.count == 1 ||
              !is_same_dictionary(
                  own, slice_batch(import, last - 1, i).array->dictionary))) {
             *values += (uint64_t)own->length;
@@ -168,7 +164,7 @@ static int read_leading_batches(struct arrow_import *import,
         /* The structs of a batch count as some rows. */
         values +=
             import->plan.count *
-            ((uint64_t)held_batch(import, count_held(import) - 1)->length + 32);
+            ((uint64_t)held_batch(import, import->held.count - 1)->length + 32);
         result = list_last_batch(import, &values);
     }
     return result;
@@ -210,7 +206,7 @@ static int push_arrow_rows(struct arrow_import *import,
 static int push_held(struct arrow_import *import, uint64_t step) {
     int result = QRES_OK;
 
-    for (size_t i = 0; i < count_held(import); i++) {
+    for (size_t i = 0; i < import->held.count; i++) {
         const struct ArrowArray *batch = held_batch(import, i);
         uint64_t rest = (uint64_t)batch->length;
 
@@ -245,10 +241,10 @@ static int push_whole_stream(struct arrow_import *import) {
     while (result == QRES_OK && !import->is_at_end) {
         result = hold_next_batch(import);
     }
-    if (result != QRES_OK || count_held(import) <= 1) {
+    if (result != QRES_OK || import->held.count <= 1) {
         return result == QRES_OK ? push_held(import, UINT64_MAX) : result;
     }
-    for (size_t k = 0; k < count_held(import); k++) {
+    for (size_t k = 0; k < import->held.count; k++) {
         for (size_t i = 0; i < plan->count && result == QRES_OK; i++) {
             struct arrow_slice slice =
                 slice_batch(import, held_batch(import, k), i);
@@ -355,7 +351,7 @@ int qres_arrow_write(const char *path, struct ArrowArrayStream *stream,
     (void)files_fail(path, &import.fault, error);
     qres_appender_close(import.appender);
     release_held(&import);
-    qres_buffer_free(&import.held);
+    ARRAY_FREE(&import.held);
     free(import.cells);
     arrow_plan_free(&import.plan);
     if (import.schema.release != NULL) {

@@ -47,7 +47,7 @@ static int read_units(struct files_preamble *preamble,
          source->units_line != 0 && i < columns && result == QRES_OK; i++) {
         size_t at = preamble->units.size;
 
-        result = qres_buffer_put(&preamble->unit_at, &at, sizeof at);
+        result = ARRAY_PUSH(&preamble->unit_at, at);
         if (result == QRES_OK && units[i].size != 0) {
             result = table_encoding_put(source->encoding, units[i],
                                         &preamble->units);
@@ -144,11 +144,11 @@ static int publish(struct files_preamble *preamble) {
         struct qres_setting setting = {next, next + strlen(next) + 1};
 
         next = setting.value + strlen(setting.value) + 1;
-        result = qres_buffer_put(&preamble->settings, &setting, sizeof setting);
+        result = ARRAY_PUSH(&preamble->settings, setting);
     }
     if (result == QRES_OK) {
         preamble->known.text = (const char *)text.data;
-        preamble->known.settings = (const void *)preamble->settings.data;
+        preamble->known.settings = preamble->settings.items;
     }
     return result;
 }
@@ -188,9 +188,9 @@ int files_preamble_read(struct files_preamble *preamble,
 
 const char *files_preamble_unit(const struct files_preamble *preamble,
                                 uint32_t column) {
-    const size_t *at = (const void *)preamble->unit_at.data;
+    const size_t *at = preamble->unit_at.items;
 
-    return column < preamble->unit_at.size / sizeof *at
+    return column < preamble->unit_at.count
                ? (const char *)preamble->units.data + at[column]
                : "";
 }
@@ -198,9 +198,9 @@ const char *files_preamble_unit(const struct files_preamble *preamble,
 void files_preamble_free(struct files_preamble *preamble) {
     qres_buffer_free(&preamble->text);
     qres_buffer_free(&preamble->strings);
-    qres_buffer_free(&preamble->settings);
+    ARRAY_FREE(&preamble->settings);
     qres_buffer_free(&preamble->units);
-    qres_buffer_free(&preamble->unit_at);
+    ARRAY_FREE(&preamble->unit_at);
     memset(preamble, 0, sizeof *preamble);
 }
 

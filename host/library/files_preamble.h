@@ -14,10 +14,10 @@
 struct files_preamble {
     struct qres_preamble known;
     struct qres_buffer text;
-    struct qres_buffer strings;  /* keys and values, each with its zero */
-    struct qres_buffer settings; /* struct qres_setting */
-    struct qres_buffer units;    /* strings */
-    struct qres_buffer unit_at;  /* size_t [columns], offsets in `units` */
+    struct qres_buffer strings; /* keys and values, each with its zero */
+    ARRAY(struct qres_setting) settings;
+    struct qres_buffer units; /* strings */
+    ARRAY(size_t) unit_at;    /* [columns] offsets in `units` */
 };
 
 /* Fills a zeroed preamble; returns 0 or an error code. Free it in any case. */

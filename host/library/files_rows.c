@@ -67,7 +67,7 @@ static int put_text(struct batch_column *column, struct qres_cell cell,
     }
     end = (int64_t)out->size;
     if (result == QRES_OK) {
-        result = qres_buffer_put(&column->ends, &end, sizeof end);
+        result = ARRAY_PUSH(&column->ends, end);
     }
     return result == QRES_OK ? qres_buffer_put(&column->marks, &mark, 1)
                              : result;
@@ -192,7 +192,8 @@ static uint64_t memory_of(const struct qres_rows *rows) {
     for (uint32_t i = 0; i < rows->printer.chosen_count; i++) {
         const struct batch_column *column = &rows->columns.of[i];
 
-        sum += column->values.size + column->ends.size + column->marks.size;
+        sum += column->values.size + column->ends.count * sizeof(int64_t) +
+               column->marks.size;
     }
     return sum;
 }

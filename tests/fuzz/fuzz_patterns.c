@@ -30,10 +30,10 @@ static void check_page(const struct qres_buffer *page,
     struct qres_roll roll = {0};
     int result;
 
-    FUZZ_REQUIRE(qres_buffer_put(&roll.ends, "\0\0\0", 4) == QRES_OK);
+    FUZZ_REQUIRE(ARRAY_PUSH(&roll.ends, 0) == QRES_OK);
     result = qres_text_unpack(exact, page->size, count, &text, &roll.ends);
     FUZZ_REQUIRE(text.size <= QRES_TABLE_TEXT_MAX);
-    FUZZ_REQUIRE(result == QRES_OK ? roll.ends.size == 4 * (count + 1)
+    FUZZ_REQUIRE(result == QRES_OK ? roll.ends.count == count + 1
                                    : lines == NULL);
     for (size_t i = 0; lines != NULL && i < count; i++) {
         struct qres_cell line = qres_roll_text(&roll, &text, i);

@@ -137,7 +137,8 @@ static void expect_columns(const char *name, const struct batch_columns *all,
         assert_memory_equal(got.values.data, wanted.values.data,
                             got.values.size);
         assert_memory_equal(got.marks.data, wanted.marks.data, end - first);
-        assert_memory_equal(got.ends.data, wanted.ends.data, got.ends.size);
+        assert_memory_equal(got.ends.items, wanted.ends.items,
+                            got.ends.count * sizeof(int64_t));
         batch_column_free(&got);
         batch_column_free(&wanted);
     }

@@ -87,7 +87,7 @@ static void page_of_ends_takes_no_memory(void **state) {
     struct qres_cell *cells = calloc(TEXTS, sizeof *cells);
     struct qres_buffer page = {0};
     struct qres_buffer text = {0};
-    struct qres_buffer ends = {0};
+    struct u32_array ends = {0};
 
     (void)state;
     assert_non_null(cells);
@@ -98,14 +98,14 @@ static void page_of_ends_takes_no_memory(void **state) {
     assert_true(page.size < TEXTS / 50);
     assert_int_equal(
         qres_text_unpack(page.data, page.size, TEXTS, &text, &ends), QRES_OK);
-    assert_int_equal(ends.size, TEXTS * sizeof(uint32_t));
-    ends.size = 0;
+    assert_int_equal(ends.count, TEXTS);
+    ends.count = 0;
     assert_int_equal(qres_text_unpack(page.data, page.size, 10, &text, &ends),
                      QRES_E_DATA);
-    assert_true(ends.size <= 11 * sizeof(uint32_t));
+    assert_true(ends.count <= 11);
     qres_buffer_free(&page);
     qres_buffer_free(&text);
-    qres_buffer_free(&ends);
+    ARRAY_FREE(&ends);
     free(cells);
 }
 
@@ -114,7 +114,7 @@ static void text_without_its_end_is_refused(void **state) {
     struct qres_cell cells[8];
     struct qres_buffer page = {0};
     struct qres_buffer text = {0};
-    struct qres_buffer ends = {0};
+    struct u32_array ends = {0};
 
     (void)state;
     for (size_t i = 0; i < 8; i++) {
@@ -129,7 +129,7 @@ static void text_without_its_end_is_refused(void **state) {
                      QRES_E_DATA);
     qres_buffer_free(&page);
     qres_buffer_free(&text);
-    qres_buffer_free(&ends);
+    ARRAY_FREE(&ends);
 }
 
 /* Under UndefinedBehaviorSanitizer: no pointer is made from no memory. */

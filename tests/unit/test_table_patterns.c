@@ -56,7 +56,7 @@ static void pages_follow_the_specification(void **state) {
                            (uint8_t)(row->pattern.size + 2)};
         struct qres_buffer page = {0};
         struct qres_buffer text = {0};
-        struct qres_buffer ends = {0};
+        struct u32_array ends = {0};
 
         assert_int_equal(qres_buffer_put(&page, start, sizeof start), QRES_OK);
         assert_int_equal(qres_text_pack(&row->pattern, 1, &page), QRES_OK);
@@ -73,7 +73,7 @@ static void pages_follow_the_specification(void **state) {
         }
         qres_buffer_free(&page);
         qres_buffer_free(&text);
-        qres_buffer_free(&ends);
+        ARRAY_FREE(&ends);
     }
 }
 

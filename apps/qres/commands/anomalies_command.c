@@ -37,8 +37,8 @@ static void write_series(const struct anomaly_series *series,
     json_text(json, "name", series->name);
     json_count(json, "samples", series->samples);
     json_open(json, "events", '[');
-    for (size_t i = 0; i < series->finding_count; i++) {
-        const struct anomaly_finding *finding = &series->findings[i];
+    for (size_t i = 0; i < series->findings.count; i++) {
+        const struct anomaly_finding *finding = &series->findings.items[i];
         char time[QRES_MOMENT_TEXT_SIZE];
 
         json_open_compact(json, NULL, '{');
@@ -70,8 +70,8 @@ static void print_scan_json(const struct anomaly_scan *scan) {
 
 static void print_series(const struct anomaly_series *series) {
     print_visible("%s\n", series->name);
-    for (size_t i = 0; i < series->finding_count; i++) {
-        const struct anomaly_finding *finding = &series->findings[i];
+    for (size_t i = 0; i < series->findings.count; i++) {
+        const struct anomaly_finding *finding = &series->findings.items[i];
         char time[QRES_MOMENT_TEXT_SIZE];
 
         if (format_time(finding, time) != NULL) {
@@ -91,10 +91,10 @@ static void print_scan(const struct anomaly_scan *scan) {
     for (size_t i = 0; i < scan->series_count; i++) {
         const struct anomaly_series *series = &scan->series[i];
 
-        if (series->finding_count != 0) {
+        if (series->findings.count != 0) {
             print_series(series);
         }
-        findings += series->finding_count;
+        findings += series->findings.count;
         checked += series->samples > QRES_ANOMALY_WARM_UP;
         too_short +=
             series->name != NULL && series->samples <= QRES_ANOMALY_WARM_UP;

@@ -10,7 +10,7 @@
 static struct batch_column strings;
 static struct module_strings {
     const uint8_t *bytes;
-    const uint8_t *ends;  /* int64_t [count + 1] */
+    const int64_t *ends;  /* [count + 1] */
     const uint8_t *marks; /* [count]; 0: null */
     size_t count;
 } lent;
@@ -20,7 +20,7 @@ static const struct module_strings *lend_strings(int result) {
         (void)files_fail_early(NULL, &module_error);
         return NULL;
     }
-    lent = (struct module_strings){strings.values.data, strings.ends.data,
+    lent = (struct module_strings){strings.values.data, strings.ends.items,
                                    strings.marks.data,
                                    batch_column_rows(&strings)};
     return &lent;

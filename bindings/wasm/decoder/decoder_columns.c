@@ -61,9 +61,9 @@ EXPORT("error") const char *decoder_error(void) {
 
 /* ---- texts -------------------------------------------------------------- */
 
-/* What was read last, and where each of its cells ends, as uint32_t. */
+/* What was read last, and where each of its cells ends. */
 static struct qres_buffer bytes;
-static struct qres_buffer ends;
+static struct u32_array ends;
 
 EXPORT("bytes") const uint8_t *decoder_bytes(void) {
     return bytes.data;
@@ -71,12 +71,12 @@ EXPORT("bytes") const uint8_t *decoder_bytes(void) {
 EXPORT("bytes_size") size_t decoder_bytes_size(void) {
     return bytes.size;
 }
-EXPORT("ends") const uint8_t *decoder_ends(void) {
-    return ends.data;
+EXPORT("ends") const uint32_t *decoder_ends(void) {
+    return ends.items;
 }
 EXPORT("bytes_free") void decoder_bytes_free(void) {
     qres_buffer_free(&bytes);
-    qres_buffer_free(&ends);
+    ARRAY_FREE(&ends);
 }
 
 static int put_bytes(void *context, const uint8_t *text, size_t size) {
@@ -88,8 +88,7 @@ static int put_cell(struct qres_cell cell) {
     int result = put_bytes(NULL, cell.text, cell.size);
     uint32_t end = (uint32_t)bytes.size;
 
-    return result == QRES_OK ? qres_buffer_put(&ends, &end, sizeof end)
-                             : result;
+    return result == QRES_OK ? ARRAY_PUSH(&ends, end) : result;
 }
 
 /* ---- schemas ------------------------------------------------------------ */

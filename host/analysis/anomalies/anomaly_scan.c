@@ -133,9 +133,7 @@ static int add_finding(struct anomaly_scan *scan,
         finding.row += (--table)->order.row_count;
     }
     anomaly_reason(event, reading->value, finding.reason);
-    result = qres_buffer_put(&series->storage, &finding, sizeof finding);
-    series->findings = (const void *)series->storage.data;
-    series->finding_count = series->storage.size / sizeof finding;
+    result = ARRAY_PUSH(&series->findings, finding);
     return result;
 }
 
@@ -239,7 +237,7 @@ void anomaly_scan_close(struct anomaly_scan *scan) {
         return;
     }
     for (size_t i = 0; i < scan->series_count; i++) {
-        qres_buffer_free(&scan->series[i].storage);
+        ARRAY_FREE(&scan->series[i].findings);
     }
     free(scan->series);
     watch_tables_free(&scan->tables);

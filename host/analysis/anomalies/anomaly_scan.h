@@ -35,9 +35,7 @@ struct anomaly_finding {
 struct anomaly_series {
     const char *name; /* NULL: not selected */
     uint64_t samples;
-    const struct anomaly_finding *findings; /* [finding_count] */
-    size_t finding_count;
-    struct qres_buffer storage; /* of `findings` */
+    ARRAY(struct anomaly_finding) findings;
     struct qres_anomaly detector;
 };
 

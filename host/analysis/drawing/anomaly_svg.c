@@ -72,7 +72,7 @@ static void add_panels(struct plot *plot, bool has_findings) {
         struct plot_panel *panel = &plot->panels[plot->panel_count];
 
         if (series->samples == 0 ||
-            (series->finding_count != 0) != has_findings) {
+            (series->findings.count != 0) != has_findings) {
             continue;
         }
         panel->series = series;
@@ -167,8 +167,8 @@ static void draw_findings(struct plot *plot,
                           const struct svg_axis *axis) {
     double free_x = 0; /* labels must not overlap */
 
-    for (size_t i = 0; i < series->finding_count; i++) {
-        const struct anomaly_finding *finding = &series->findings[i];
+    for (size_t i = 0; i < series->findings.count; i++) {
+        const struct anomaly_finding *finding = &series->findings.items[i];
         double x =
             PLOT_LEFT + pixel_at(plot, finding->time_ns != NO_TIME
                                            ? (double)finding->time_ns / 1e9
@@ -236,7 +236,7 @@ static int draw_plot(struct plot *plot) {
     size_t columns = 0;
 
     for (size_t i = 0; i < plot->scan->series_count; i++) {
-        findings += plot->scan->series[i].finding_count;
+        findings += plot->scan->series[i].findings.count;
         columns += plot->scan->series[i].samples != 0;
     }
     svg_begin(&plot->svg, PLOT_LEFT + PLOT_PIXELS + 60,

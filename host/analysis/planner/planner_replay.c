@@ -24,8 +24,8 @@ struct recorded_frame {
 
 static const struct recorded_frame *
 frames_of(const struct planner_replay *replay, size_t *count) {
-    *count = replay->frames.size / sizeof(struct recorded_frame);
-    return (const void *)replay->frames.data;
+    *count = replay->frames.count;
+    return replay->frames.items;
 }
 
 static const int32_t *row_at(const struct planner_rows *rows, size_t index) {
@@ -81,7 +81,7 @@ static int record_row(struct recording *recording, size_t row) {
         recording->last_row = row;
         count_frame(recording, is_parity || replay->schema->group == 0);
         if (result == QRES_OK) {
-            result = qres_buffer_put(&replay->frames, &frame, sizeof frame);
+            result = ARRAY_PUSH(&replay->frames, frame);
         }
     }
     return result;
@@ -123,7 +123,7 @@ int planner_replay_record(struct planner_replay *replay,
 }
 
 void planner_replay_free(struct planner_replay *replay) {
-    qres_buffer_free(&replay->frames);
+    ARRAY_FREE(&replay->frames);
 }
 
 struct planner_cost planner_replay_cost(const struct planner_replay *replay,

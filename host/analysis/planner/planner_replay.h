@@ -14,7 +14,7 @@
 struct planner_replay {
     const struct uplink_schema *schema;
     const struct planner_rows *rows;
-    struct qres_buffer frames;
+    ARRAY(struct recorded_frame) frames;
     size_t frame_count; /* that are counted */
     size_t row_count;   /* that are counted */
     size_t sent_count;  /* of these; the sender dropped the others */

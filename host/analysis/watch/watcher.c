@@ -295,8 +295,7 @@ int watcher_judge(struct watcher *watcher) {
         }
     }
     if (result == QRES_OK && watcher->events.count != 0) {
-        qsort(watcher->events.items, watcher->events.count,
-              sizeof *watcher->events.items, by_time);
+        ARRAY_SORT(&watcher->events, by_time);
         watch_find_swaps(watcher);
         mark_common_gaps(watcher);
         for (size_t i = 0; i < watcher->events.count; i++) {

@@ -73,6 +73,21 @@
          ? QRES_E_MEMORY                                                       \
          : ((array)->count = (new_count), QRES_OK))
 
+/* Appends `extra` items that are not initialised. */
+#define ARRAY_EXTEND(array, extra)                                             \
+    (ARRAY_RESERVE(array, extra) != QRES_OK                                    \
+         ? QRES_E_MEMORY                                                       \
+         : ((array)->count += (extra), QRES_OK))
+
+/* Appends copies of `extra` items, which must not be in the array itself. */
+#define ARRAY_APPEND(array, source, extra)                                     \
+    ((extra) == 0 ? QRES_OK                                                    \
+     : ARRAY_RESERVE(array, extra) != QRES_OK                                  \
+         ? QRES_E_MEMORY                                                       \
+         : (memcpy((array)->items + (array)->count, (source),                  \
+                   (extra)*ARRAY_ITEM_SIZE(array)),                            \
+            (array)->count += (extra), QRES_OK))
+
 /* Appends zeroed items until there are at least `min_count`. */
 #define ARRAY_PAD(array, min_count)                                            \
     array_pad(&(array)->items, &(array)->capacity, &(array)->count,            \
@@ -88,6 +103,7 @@
     (free((array)->items), (void)memset((array), 0, sizeof *(array)))
 
 ARRAY_STRUCT(u32_array, uint32_t);
+ARRAY_STRUCT(u64_array, uint64_t);
 
 /* A list of allocated strings, which it owns. */
 ARRAY_STRUCT(string_array, char *);

@@ -19,8 +19,8 @@ void group_spool_close(struct group_spool *spool) {
     free(spool->wanted);
     free(spool->columns);
     qres_buffer_free(&spool->bytes);
-    qres_buffer_free(&spool->starts);
-    qres_buffer_free(&spool->cells);
+    ARRAY_FREE(&spool->starts);
+    ARRAY_FREE(&spool->cells);
     memset(spool, 0, sizeof *spool);
 }
 
@@ -54,7 +54,7 @@ static int spool_column(struct qres_buffer *out,
 int group_spool_add(struct group_spool *spool,
                     const struct qres_table_group *group) {
     struct qres_buffer *out = &spool->bytes;
-    int result = qres_buffer_put(&spool->starts, &out->size, sizeof out->size);
+    int result = ARRAY_PUSH(&spool->starts, out->size);
 
     if (result == QRES_OK) {
         result = qres_buffer_varint(out, group->rows);
@@ -104,19 +104,16 @@ static int unspool_group(struct table_groups *groups, size_t index) {
     int64_t *cells;
 
     qres_reader_init(&reader, spool->bytes.data, spool->bytes.size);
-    memcpy(&reader.position, spool->starts.data + index * sizeof(size_t),
-           sizeof(size_t));
+    reader.position = spool->starts.items[index];
     group->rows = (uint32_t)qres_reader_varint(&reader);
     group->odd = unspool_part(spool, &reader);
     for (uint32_t i = 0; i < group->columns; i++) {
         cell_count += spool->wanted[i] ? group->rows : 0;
     }
-    spool->cells.size = 0;
-    if (qres_buffer_put(&spool->cells, NULL, cell_count * sizeof *cells) !=
-        QRES_OK) {
+    if (ARRAY_RESIZE(&spool->cells, cell_count) != QRES_OK) {
         return QRES_E_MEMORY;
     }
-    cells = (void *)spool->cells.data;
+    cells = spool->cells.items;
     for (uint32_t i = 0; i < group->columns; i++) {
         if (spool->wanted[i]) {
             group->column[i].cells = cells;
@@ -131,7 +128,7 @@ void group_spool_attach(struct group_spool *spool,
                         struct table_groups *groups) {
     groups->load = unspool_group;
     groups->context = spool;
-    groups->index.places.count = spool->starts.size / sizeof(size_t);
+    groups->index.places.count = spool->starts.count;
     groups->table.group = (struct qres_table_group){
         .columns = groups->column_count, .column = spool->columns};
 }

@@ -14,8 +14,8 @@
 struct group_spool {
     bool *wanted; /* [columns]; set by the caller. NULL: not open */
     struct qres_buffer bytes;
-    struct qres_buffer starts; /* a size_t for each row group */
-    struct qres_buffer cells;  /* of the row group that was loaded last */
+    ARRAY(size_t) starts; /* of each row group */
+    ARRAY(int64_t) cells;
     struct qres_table_column *columns; /* the same; they own no memory */
 };
 

@@ -10,10 +10,6 @@
 
 #include "chunks.h"
 
-static size_t count_indexed(const struct page_directory *directory) {
-    return directory->groups.size / sizeof(struct indexed_group);
-}
-
 static int compare_indexed(const void *a, const void *b) {
     uint64_t left = ((const struct indexed_group *)a)->group.offset;
     uint64_t right = ((const struct indexed_group *)b)->group.offset;
@@ -25,8 +21,8 @@ static struct indexed_group *
 find_indexed(const struct page_directory *directory, uint64_t offset) {
     const struct indexed_group key = {.group.offset = offset};
 
-    return directory->groups.size != 0
-               ? bsearch(&key, directory->groups.data, count_indexed(directory),
+    return directory->groups.count != 0
+               ? bsearch(&key, directory->groups.items, directory->groups.count,
                          sizeof key, compare_indexed)
                : NULL;
 }
@@ -46,7 +42,7 @@ static int read_index_record(struct page_directory *directory,
         result = qres_index_next_column(reader, &record.columns[i]);
     }
     if (result == QRES_OK) {
-        result = qres_buffer_put(&directory->groups, &record, sizeof record);
+        result = ARRAY_PUSH(&directory->groups, record);
     }
     if (result != QRES_OK) {
         free(record.columns);
@@ -57,7 +53,7 @@ static int read_index_record(struct page_directory *directory,
 /* Moves `offset` to the previous INDEX, and appends its own end to `ends`. */
 static int read_index_chunk(struct page_directory *directory,
                             const struct input *in, uint64_t *offset,
-                            struct qres_buffer *ends, struct fault *fault) {
+                            struct u64_array *ends, struct fault *fault) {
     struct qres_index_reader reader;
     struct qres_chunk_view view;
     struct chunk_head head;
@@ -80,17 +76,19 @@ static int read_index_chunk(struct page_directory *directory,
     end = *offset + head.size;
     *offset =
         result == QRES_OK && reader.previous < *offset ? reader.previous : 0;
-    return result == QRES_OK ? qres_buffer_put(ends, &end, sizeof end) : result;
+    return result == QRES_OK ? ARRAY_PUSH(ends, end) : result;
 }
 
 /* ---- directory entries -------------------------------------------------- */
 
+ARRAY_STRUCT(extent_array, struct page_extent);
+
 /* Parses the checksums of one entry. A part's `offset` is its header's size. */
 static int parse_extents(struct qres_reader *in, uint32_t page_count,
-                         struct qres_buffer *extents) {
+                         struct extent_array *extents) {
     int result = QRES_OK;
 
-    extents->size = 0;
+    extents->count = 0;
     for (uint32_t i = 0; result == QRES_OK; i++) {
         struct page_extent extent = {.key = i};
         size_t start = in->position;
@@ -109,7 +107,7 @@ static int parse_extents(struct qres_reader *in, uint32_t page_count,
             return QRES_E_DATA;
         }
         extent.checksum = qres_load32(checksum);
-        result = qres_buffer_put(extents, &extent, sizeof extent);
+        result = ARRAY_PUSH(extents, extent);
     }
     return result;
 }
@@ -142,7 +140,7 @@ static bool place_extents(const struct indexed_group *group,
 
 static int parse_directory_chunk(struct page_directory *directory,
                                  const struct qres_chunk_view *view) {
-    struct qres_buffer extents = {0};
+    struct extent_array extents = {0};
     struct qres_reader in;
     uint64_t offset = 0;
     uint32_t page_count;
@@ -157,17 +155,17 @@ static int parse_directory_chunk(struct page_directory *directory,
 
         offset += qres_reader_varint(&in);
         result = parse_extents(&in, page_count, &extents);
-        count = extents.size / sizeof(struct page_extent);
+        count = extents.count;
         group = find_indexed(directory, offset);
         if (result == QRES_OK && group != NULL && group->extents == NULL &&
-            place_extents(group, page_count, (void *)extents.data, count)) {
-            group->extents = (void *)extents.data;
+            place_extents(group, page_count, extents.items, count)) {
+            group->extents = extents.items;
             group->page_count = page_count;
             group->extent_count = (uint32_t)count;
-            extents = (struct qres_buffer){0};
+            extents = (struct extent_array){0};
         }
     }
-    qres_buffer_free(&extents);
+    ARRAY_FREE(&extents);
     return result;
 }
 
@@ -219,25 +217,21 @@ static int read_directory_chunks(struct page_directory *directory,
 
 int page_directory_read(struct page_directory *directory,
                         const struct input *in, struct fault *fault) {
-    struct qres_buffer ends = {0};
+    struct u64_array ends = {0};
     int result = QRES_OK;
     uint64_t offset;
 
-    QRES_ASSERT(in->can_seek && directory->groups.size == 0);
+    QRES_ASSERT(in->can_seek && directory->groups.count == 0);
     (void)chunk_find_end(in, &offset, fault);
     while (offset != 0 && result == QRES_OK) {
         result = read_index_chunk(directory, in, &offset, &ends, fault);
     }
-    if (directory->groups.size != 0) {
-        qsort(directory->groups.data, count_indexed(directory),
-              sizeof(struct indexed_group), compare_indexed);
-    }
-    for (size_t at = 0; at < ends.size && result != QRES_E_MEMORY;
-         at += sizeof offset) {
-        memcpy(&offset, ends.data + at, sizeof offset);
+    ARRAY_SORT(&directory->groups, compare_indexed);
+    for (size_t at = 0; at < ends.count && result != QRES_E_MEMORY; at++) {
+        offset = ends.items[at];
         result = read_directory_chunks(directory, in, offset, fault);
     }
-    qres_buffer_free(&ends);
+    ARRAY_FREE(&ends);
     return result == QRES_E_MEMORY ? fault_code(fault, result) : fault->result;
 }
 
@@ -260,11 +254,11 @@ const struct page_extent *page_directory_part(const struct indexed_group *group,
 }
 
 void page_directory_free(struct page_directory *directory) {
-    struct indexed_group *groups = (void *)directory->groups.data;
+    struct indexed_group *groups = directory->groups.items;
 
-    for (size_t i = 0; i < count_indexed(directory); i++) {
+    for (size_t i = 0; i < directory->groups.count; i++) {
         free(groups[i].columns);
         free(groups[i].extents);
     }
-    qres_buffer_free(&directory->groups);
+    ARRAY_FREE(&directory->groups);
 }

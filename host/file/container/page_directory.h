@@ -53,7 +53,7 @@ struct indexed_group {
 
 /* All INDEX records and directory entries of a file. Zeroed: empty. */
 struct page_directory {
-    struct qres_buffer groups; /* struct indexed_group, by offset */
+    ARRAY(struct indexed_group) groups; /* by offset */
 };
 
 /*

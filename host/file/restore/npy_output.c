@@ -37,7 +37,7 @@ static int spool_columns(struct npy_output *output, const uint8_t *rows,
 
     output->column.size = 0;
     if (qres_buffer_put(&output->column, NULL, count * width) != QRES_OK ||
-        qres_buffer_put(&output->batch_rows, &count, sizeof count) != QRES_OK) {
+        ARRAY_PUSH(&output->batch_rows, count) != QRES_OK) {
         return fault_set(fault, QRES_E_MEMORY, "out of memory");
     }
     for (size_t at = 0; at < row_size && result == QRES_OK; at += width) {
@@ -79,8 +79,8 @@ int npy_output_write(struct npy_output *output, uint8_t *rows, size_t count,
 static int write_spooled_column(struct npy_output *output,
                                 const struct input *spool, uint32_t index,
                                 struct output *out, struct fault *fault) {
-    const size_t *batch_rows = (const void *)output->batch_rows.data;
-    size_t batch_count = output->batch_rows.size / sizeof *batch_rows;
+    const size_t *batch_rows = output->batch_rows.items;
+    size_t batch_count = output->batch_rows.count;
     uint64_t offset = 0;
     int result = QRES_OK;
 
@@ -127,6 +127,6 @@ void npy_output_close(struct npy_output *output) {
         output_close(&output->spool);
     }
     qres_array_free(&output->array);
-    qres_buffer_free(&output->batch_rows);
+    ARRAY_FREE(&output->batch_rows);
     qres_buffer_free(&output->column);
 }

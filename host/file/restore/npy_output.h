@@ -14,7 +14,7 @@ struct npy_output {
     struct qres_array array; /* set by the caller; freed with the output */
     /* Fortran order: each batch of rows so far, column by column. */
     struct output spool;
-    struct qres_buffer batch_rows; /* size_t for each batch */
+    ARRAY(size_t) batch_rows; /* of each batch */
     struct qres_buffer column;
     uint64_t row_count;
     bool has_spool;

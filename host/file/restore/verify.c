@@ -446,7 +446,7 @@ void check_close(struct check *check) {
         free(check->groups[i].columns);
     }
     free(check->cells);
-    if (NATIVE_ONLY(check->directory.groups.size != 0)) {
+    if (NATIVE_ONLY(check->directory.groups.count != 0)) {
         page_directory_free(&check->directory);
     }
 }

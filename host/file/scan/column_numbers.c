@@ -327,7 +327,7 @@ static uint32_t find_irregular(const struct qres_table_column *column,
                                const struct qres_roll *escapes, uint32_t row,
                                uint32_t end) {
     int64_t missing = qres_type_missing((enum qres_type)column->shape.type);
-    const uint32_t *escaped = (const void *)escapes->rows.data;
+    const uint32_t *escaped = escapes->rows.items;
 
     if (escapes->next < escapes->count && escaped[escapes->next] < end) {
         end = escaped[escapes->next];

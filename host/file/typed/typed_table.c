@@ -239,7 +239,7 @@ static int read_dictionary(struct typed_table *table, struct qres_cell page,
     struct qres_reader in;
 
     table->words.size = 0;
-    table->ends.size = 0;
+    table->ends.count = 0;
     if (page.size == 0) {
         return QRES_OK;
     }
@@ -265,7 +265,7 @@ static int read_dictionary(struct typed_table *table, struct qres_cell page,
 static bool find_string(const struct typed_table *table,
                         struct typed_strings *strings, int64_t cell,
                         struct qres_cell *text) {
-    const uint32_t *ends = (const void *)table->ends.data;
+    const uint32_t *ends = table->ends.items;
     size_t from;
 
     if (strings->has_shape) {
@@ -457,7 +457,7 @@ void typed_table_close(struct typed_table *table) {
     free(table->parts);
     qres_buffer_free(&table->cells);
     qres_buffer_free(&table->words);
-    qres_buffer_free(&table->ends);
+    ARRAY_FREE(&table->ends);
     batch_column_free(&table->stored);
     memset(table, 0, sizeof *table);
 }

@@ -31,7 +31,7 @@ struct typed_table {
     uint32_t rows;
     struct qres_buffer cells;   /* int64_t [rows] of the column in work */
     struct qres_buffer words;   /* its dictionary */
-    struct qres_buffer ends;    /* uint32_t [words] */
+    struct u32_array ends;      /* [words] */
     struct batch_column stored; /* its values, if they must be widened */
 };
 

@@ -24,8 +24,8 @@
 static uint32_t add_name(struct forward_cursor *cursor, struct qres_cell name) {
     static const struct forward_queue empty;
 
-    cursor->queues.size = cursor->names.count * sizeof empty;
-    return qres_buffer_put(&cursor->queues, &empty, sizeof empty) == QRES_OK
+    cursor->queues.count = cursor->names.count;
+    return ARRAY_PUSH(&cursor->queues, empty) == QRES_OK
                ? name_table_add(&cursor->names, name)
                : NAME_NONE;
 }
@@ -95,7 +95,7 @@ uint64_t forward_cursor_backlog(const struct forward_cursor *cursor) {
 
 void forward_cursor_free(struct forward_cursor *cursor) {
     name_table_free(&cursor->names);
-    qres_buffer_free(&cursor->queues);
+    ARRAY_FREE(&cursor->queues);
     *cursor = (struct forward_cursor){0};
 }
 

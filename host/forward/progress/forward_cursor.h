@@ -31,14 +31,14 @@ struct forward_queue {
 /* Zeroed is empty. */
 struct forward_cursor {
     struct name_table names;
-    struct qres_buffer queues; /* struct forward_queue, numbered like them */
-    uint64_t file_size;        /* 0: the file must be replaced */
+    ARRAY(struct forward_queue) queues; /* numbered like them */
+    uint64_t file_size;                 /* 0: the file must be replaced */
     size_t line_count;
 };
 
 static inline struct forward_queue *
 forward_cursor_at(const struct forward_cursor *cursor, uint32_t number) {
-    return (struct forward_queue *)(void *)cursor->queues.data + number;
+    return cursor->queues.items + number;
 }
 
 /* The number of the queue STREAM/FILE, or NAME_NONE. */

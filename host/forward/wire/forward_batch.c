@@ -282,11 +282,11 @@ struct decoder {
     struct forward_rows *target;
     struct layout layout;
     struct qres_buffer text;
-    struct qres_buffer ends; /* uint32_t: of the keys, names and strings */
+    struct u32_array ends; /* of the keys, names and strings */
 };
 
 static struct qres_cell text_at(const struct decoder *decoder, size_t index) {
-    const uint32_t *ends = (const void *)decoder->ends.data;
+    const uint32_t *ends = decoder->ends.items;
     uint32_t start = index == 0 ? 0 : ends[index - 1];
 
     return ends[index] == start ? forward_text("")
@@ -417,6 +417,6 @@ int forward_batch_decode(struct qres_cell bytes, struct forward_rows *rows) {
     }
     free_layout(&decoder.layout);
     qres_buffer_free(&decoder.text);
-    qres_buffer_free(&decoder.ends);
+    ARRAY_FREE(&decoder.ends);
     return result;
 }

@@ -18,30 +18,22 @@ static int split(struct column_order *order, struct qres_cell row) {
     struct qres_cell cell;
     int result = QRES_OK;
 
-    order->cells.size = 0;
+    order->cells.count = 0;
     while (result == QRES_OK && qres_row_next_cell(&row, ',', &cell)) {
-        result = qres_buffer_put(&order->cells, &cell, sizeof cell);
+        result = ARRAY_PUSH(&order->cells, cell);
     }
     return result;
 }
 
-static const struct qres_cell *cells_of(const struct column_order *order) {
-    return (const void *)order->cells.data;
-}
-
-static size_t count_cells(const struct column_order *order) {
-    return order->cells.size / sizeof(struct qres_cell);
-}
-
 /* The position of the timestamp; 0 also if there is none. */
 static size_t find_time(struct lines *lines, struct qres_cell row) {
-    const struct qres_cell *names = cells_of(&lines->order);
+    const struct qres_cell *names = lines->order.cells.items;
     struct qres_cell cell;
     size_t found = 0;
     unsigned best = 0;
 
     for (size_t i = !lines->leads_with_time;
-         i < count_cells(&lines->order) &&
+         i < lines->order.cells.count &&
          qres_row_next_cell(&row, lines->separator, &cell);
          i++) {
         unsigned rank = lines_rank_time(lines, names[i], i == 0);
@@ -59,17 +51,17 @@ static size_t find_time(struct lines *lines, struct qres_cell row) {
 
 static int add_column(struct column_order *order, size_t position,
                       struct qres_cell name) {
-    if (csv_output_plain(&order->head, order->positions.size != 0 ? "," : "") !=
-            QRES_OK ||
+    if (csv_output_plain(&order->head,
+                         order->positions.count != 0 ? "," : "") != QRES_OK ||
         qres_buffer_put(&order->head, name.text, name.size) != QRES_OK) {
         return QRES_E_MEMORY;
     }
-    return qres_buffer_put(&order->positions, &position, sizeof position);
+    return ARRAY_PUSH(&order->positions, position);
 }
 
 static struct qres_cell stored_name(const struct lines *lines, size_t position,
                                     size_t time) {
-    const struct qres_cell *names = cells_of(&lines->order);
+    const struct qres_cell *names = lines->order.cells.items;
 
     return position != time && !lines->is_part &&
                    lines_is_time_column(names[position]) &&
@@ -80,10 +72,10 @@ static struct qres_cell stored_name(const struct lines *lines, size_t position,
 
 static int arrange_by_input(struct lines *lines, size_t time) {
     struct column_order *order = &lines->order;
-    int result = add_column(order, time, lines_trim(cells_of(order)[time]));
+    int result = add_column(order, time, lines_trim(order->cells.items[time]));
 
     for (size_t i = !lines->leads_with_time;
-         i < count_cells(order) && result == QRES_OK; i++) {
+         i < order->cells.count && result == QRES_OK; i++) {
         if (i != time) {
             result = add_column(order, i, stored_name(lines, i, time));
         }
@@ -94,7 +86,7 @@ static int arrange_by_input(struct lines *lines, size_t time) {
 /* Numbers the names like the positions; false if one occurs twice. */
 static bool index_names(const struct lines *lines, size_t time,
                         struct name_table *names) {
-    for (size_t i = 0; i < count_cells(&lines->order); i++) {
+    for (size_t i = 0; i < lines->order.cells.count; i++) {
         struct qres_cell name = i == 0 && !lines->leads_with_time
                                     ? lines_cell("\n")
                                     : stored_name(lines, i, time);
@@ -117,10 +109,10 @@ static bool arrange_as_stored(struct lines *lines, size_t time) {
     struct name_table seen = {0};
     struct qres_cell name;
     size_t missing =
-        count_cells(order) - 1 - (time != 0 && !lines->leads_with_time);
+        order->cells.count - 1 - (time != 0 && !lines->leads_with_time);
     bool fits =
         qres_row_next_cell(&stored, ',', &name) &&
-        (lines->is_part || qres_cell_same(name, cells_of(order)[time]) ||
+        (lines->is_part || qres_cell_same(name, order->cells.items[time]) ||
          (time != 0 && lines_is_time_column(name))) &&
         index_names(lines, time, &names) &&
         add_column(order, time, name) == QRES_OK;
@@ -143,7 +135,7 @@ static bool arrange_as_stored(struct lines *lines, size_t time) {
 
 static void reset(struct column_order *order) {
     order->head.size = 0;
-    order->positions.size = 0;
+    order->positions.count = 0;
 }
 
 int column_order_plan(struct lines *lines, struct qres_cell row) {
@@ -182,8 +174,8 @@ int column_order_update(struct lines *lines, struct qres_cell row) {
 
 int column_order_apply(struct column_order *order, struct qres_cell *row,
                        const char *time) {
-    const size_t *positions = (const void *)order->positions.data;
-    size_t count = order->positions.size / sizeof *positions;
+    const size_t *positions = order->positions.items;
+    size_t count = order->positions.count;
     int result;
 
     if (order->is_unchanged) {
@@ -192,8 +184,8 @@ int column_order_apply(struct column_order *order, struct qres_cell *row,
     result = split(order, *row);
     order->row.size = 0;
     for (size_t i = 0; i < count && result == QRES_OK; i++) {
-        struct qres_cell cell = positions[i] < count_cells(order)
-                                    ? cells_of(order)[positions[i]]
+        struct qres_cell cell = positions[i] < order->cells.count
+                                    ? order->cells.items[positions[i]]
                                     : lines_cell("");
 
         if (i == 0) {
@@ -211,7 +203,7 @@ int column_order_apply(struct column_order *order, struct qres_cell *row,
 
 void column_order_free(struct column_order *order) {
     qres_buffer_free(&order->head);
-    qres_buffer_free(&order->positions);
-    qres_buffer_free(&order->cells);
+    ARRAY_FREE(&order->positions);
+    ARRAY_FREE(&order->cells);
     qres_buffer_free(&order->row);
 }

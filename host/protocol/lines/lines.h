@@ -81,13 +81,13 @@ struct odd_lines {
 /* How the rows of a delimited table are stored; see column_order.c. */
 struct column_order {
     struct qres_buffer head;
-    struct qres_buffer positions; /* size_t for each of its columns */
+    ARRAY(size_t) positions; /* of each of its columns */
     bool is_unchanged;
     bool is_admitted; /* as a table; see column_sets.c */
     bool has_time;
     bool awaits_time; /* a column has a timestamp name, but no timestamp yet */
     char time_format[QRES_MOMENT_FORMAT_SIZE];
-    struct qres_buffer cells; /* struct qres_cell, of the current row */
+    struct cell_array cells; /* of the current row */
     struct qres_buffer row;
 };
 

@@ -95,11 +95,11 @@ static int build_row(struct message_parser *parser,
                     : message_time_find(parser, message->now_ns, &row->time_ns);
     row->has_own_time = timestamp != NULL;
     add_fields(parser, timestamp, false);
-    if (parser->builder.fields.size == 0) {
+    if (parser->builder.fields.count == 0) {
         add_fields(parser, timestamp, true);
     }
     /* A doorbell sends only its identity and the time; a row needs a field. */
-    if (parser->builder.fields.size == 0 && timestamp != NULL) {
+    if (parser->builder.fields.count == 0 && timestamp != NULL) {
         series_builder_field(
             &parser->builder, (struct qres_cell){(const uint8_t *)"seen", 4},
             (struct series_value){.type = SERIES_BOOLEAN, .integer = 1});

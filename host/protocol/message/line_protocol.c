@@ -310,7 +310,7 @@ static bool scan_tag(struct scan *scan) {
         return true;
     }
     series_builder_tag(builder, name, value);
-    return builder->tags.size == scan->tag_count * sizeof(struct series_tag) ||
+    return builder->tags.count == scan->tag_count ||
            builder->fault.result != QRES_OK ||
            fail(scan, "duplicate tag", name, "send each tag once");
 }

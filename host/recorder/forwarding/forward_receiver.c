@@ -112,7 +112,7 @@ static struct receiver_site *find_site(struct forward_receiver *receiver,
     uint32_t number = name_table_find(names, forward_text(name));
 
     if (number == NAME_NONE && names->count < RECEIVER_SITES_MAX &&
-        qres_buffer_put(&receiver->sites, &empty, sizeof empty) == QRES_OK) {
+        ARRAY_PUSH(&receiver->sites, empty) == QRES_OK) {
         number = name_table_add(names, forward_text(name));
     }
     return number == NAME_NONE ? NULL : forward_receiver_site(receiver, number);
@@ -307,5 +307,5 @@ void forward_receiver_close(struct forward_receiver *receiver) {
 void forward_receiver_free(struct forward_receiver *receiver) {
     forward_receipts_free(&receiver->receipts);
     name_table_free(&receiver->site_names);
-    qres_buffer_free(&receiver->sites);
+    ARRAY_FREE(&receiver->sites);
 }

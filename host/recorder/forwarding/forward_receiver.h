@@ -34,9 +34,9 @@ struct forward_receiver {
     struct forward_receipts receipts;
     bool has_receipts;
     struct name_table site_names;
-    struct qres_buffer sites; /* struct receiver_site, numbered like them */
-    uint64_t duplicate_count; /* batches */
-    uint64_t refused_count;   /* requests */
+    ARRAY(struct receiver_site) sites; /* numbered like them */
+    uint64_t duplicate_count;          /* batches */
+    uint64_t refused_count;            /* requests */
     int64_t logged_s;
     struct pending_reply *pending; /* that wait for the disk */
     uv_check_t check;
@@ -45,7 +45,7 @@ struct forward_receiver {
 static inline struct receiver_site *
 forward_receiver_site(const struct forward_receiver *receiver,
                       uint32_t number) {
-    return (struct receiver_site *)(void *)receiver->sites.data + number;
+    return receiver->sites.items + number;
 }
 
 void forward_receiver_open(struct forward_receiver *receiver,

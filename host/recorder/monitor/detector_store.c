@@ -47,27 +47,16 @@ struct detector_save {
     uint8_t records[CHUNK_RECORDS][RECORD_SIZE];
 };
 
-static struct stored_detector **
-detectors_of(const struct detector_store *store) {
-    return (void *)store->detectors.data;
-}
-
-static size_t count_detectors(const struct detector_store *store) {
-    return store->detectors.size / sizeof(struct stored_detector *);
-}
-
 static struct stored_detector *
 add_detector(struct detector_store *store, const struct stored_detector *from) {
     struct stored_detector *detector = malloc(sizeof *detector);
 
-    if (detector == NULL ||
-        qres_buffer_put(&store->detectors, NULL,
-                        sizeof(struct stored_detector *)) != QRES_OK) {
+    if (detector == NULL || ARRAY_EXTEND(&store->detectors, 1) != QRES_OK) {
         free(detector);
         return NULL;
     }
     *detector = *from;
-    detectors_of(store)[count_detectors(store) - 1] = detector;
+    store->detectors.items[store->detectors.count - 1] = detector;
     return detector;
 }
 
@@ -77,15 +66,15 @@ static struct stored_detector *find_or_add(struct detector_store *store,
     struct qres_cell id = {NULL, DETECTOR_ID_SIZE};
     uint32_t number;
 
-    while (store->ids.count < count_detectors(store)) {
-        id.text = detectors_of(store)[store->ids.count]->id;
+    while (store->ids.count < store->detectors.count) {
+        id.text = store->detectors.items[store->ids.count]->id;
         if (name_table_add(&store->ids, id) == NAME_NONE) {
             return NULL;
         }
     }
     id.text = from->id;
     number = name_table_find(&store->ids, id);
-    return number != NAME_NONE ? detectors_of(store)[number]
+    return number != NAME_NONE ? store->detectors.items[number]
                                : add_detector(store, from);
 }
 
@@ -130,17 +119,17 @@ static void load_detectors(struct detector_store *store) {
     if (!is_intact) {
         news("%s: damaged or unreadable; restored detectors: %zu; the others "
              "learn again, and no action is needed",
-             path, count_detectors(store));
+             path, store->detectors.count);
     }
 }
 
 /* Frees the detectors that have been idle for too long, or are too many. */
 static void sweep_detectors(struct detector_store *store, uint32_t elapsed_s) {
-    struct stored_detector **all = detectors_of(store);
+    struct stored_detector **all = store->detectors.items;
     size_t released = 0;
     size_t kept = 0;
 
-    for (size_t i = 0; i < count_detectors(store); i++) {
+    for (size_t i = 0; i < store->detectors.count; i++) {
         bool is_released = all[i]->claims == 0 && !all[i]->is_restored;
 
         all[i]->idle_s = all[i]->claims != 0 ? 0 : all[i]->idle_s + elapsed_s;
@@ -151,9 +140,9 @@ static void sweep_detectors(struct detector_store *store, uint32_t elapsed_s) {
             all[kept++] = all[i];
         }
     }
-    if (kept != count_detectors(store)) {
+    if (kept != store->detectors.count) {
         name_table_free(&store->ids);
-        store->detectors.size = kept * sizeof(struct stored_detector *);
+        store->detectors.count = kept;
     }
 }
 
@@ -170,7 +159,7 @@ struct stored_detector *detector_store_claim(struct detector_store *store,
     store->is_loaded = true;
     /* Header rows that keep changing release detectors faster than ticks. */
     if (store->save == NULL &&
-        ++store->claim_count > count_detectors(store) / 2) {
+        ++store->claim_count > store->detectors.count / 2) {
         store->claim_count = 0;
         sweep_detectors(store, 0);
     }
@@ -220,9 +209,9 @@ static void fill_chunk(const struct detector_store *store) {
 
     save->record_count = 0;
     while (save->record_count < CHUNK_RECORDS &&
-           save->next < count_detectors(store)) {
+           save->next < store->detectors.count) {
         const struct stored_detector *detector =
-            detectors_of(store)[save->next++];
+            store->detectors.items[save->next++];
         uint8_t *record = save->records[save->record_count++];
 
         memcpy(record, detector->id, DETECTOR_ID_SIZE);
@@ -232,7 +221,7 @@ static void fill_chunk(const struct detector_store *store) {
                      qres_crc32c(0, record, RECORD_CHECKSUM_AT));
         qres_anomaly_pack(&detector->state, record + RECORD_STATE_AT);
     }
-    save->is_last = save->next == count_detectors(store);
+    save->is_last = save->next == store->detectors.count;
 }
 
 /* Leaves `file` open only if another chunk is expected. */
@@ -295,7 +284,7 @@ static void on_chunk_written(uv_work_t *work, int status) {
 void detector_store_tick(struct detector_store *store, uv_loop_t *loop) {
     /* The interval doubles at first. A second per detector limits the wear. */
     size_t interval_s =
-        SAVE_MIN_S + count_detectors(store) +
+        SAVE_MIN_S + store->detectors.count +
         (store->saved_s < SAVE_MAX_S ? store->saved_s : SAVE_MAX_S);
 
     if (!store->is_loaded || store->save != NULL) {
@@ -321,9 +310,9 @@ void detector_store_close(struct detector_store *store) {
         } while (store->save->file != NULL);
         end_save(store);
     }
-    for (size_t i = 0; i < count_detectors(store); i++) {
-        free(detectors_of(store)[i]);
+    for (size_t i = 0; i < store->detectors.count; i++) {
+        free(store->detectors.items[i]);
     }
-    qres_buffer_free(&store->detectors);
+    ARRAY_FREE(&store->detectors);
     name_table_free(&store->ids);
 }

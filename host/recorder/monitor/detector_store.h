@@ -40,9 +40,9 @@ struct detector_store {
     const char *stream;
     bool has_changed; /* set by the caller */
     bool is_loaded;
-    struct qres_buffer detectors; /* struct stored_detector * */
-    struct name_table ids;        /* numbered like the detectors */
-    size_t claim_count;           /* since they last caused a sweep */
+    ARRAY(struct stored_detector *) detectors;
+    struct name_table ids; /* numbered like the detectors */
+    size_t claim_count;    /* since they last caused a sweep */
     uint32_t age_s;
     uint32_t saved_s;
     struct detector_save *save; /* in progress, or NULL */

@@ -32,7 +32,7 @@ static int add_event(struct findings *findings, const struct watcher *watcher,
                                  ? "deviates from its neighbours"
                                  : words);
     if (finding.details == NULL ||
-        qres_buffer_put(&findings->list, &finding, sizeof finding) != QRES_OK) {
+        ARRAY_PUSH(&findings->list, finding) != QRES_OK) {
         free(finding.details);
         return QRES_E_MEMORY;
     }
@@ -94,10 +94,7 @@ static int compare_findings(const void *left, const void *right) {
 }
 
 void findings_sort(struct findings *findings) {
-    if (findings_count(findings) != 0) {
-        qsort(findings->list.data, findings_count(findings),
-              sizeof(struct finding), compare_findings);
-    }
+    ARRAY_SORT(&findings->list, compare_findings);
 }
 
 bool findings_is_certain(const struct findings *findings,
@@ -118,6 +115,6 @@ void findings_free(struct findings *findings) {
     for (size_t i = 0; i < findings_count(findings); i++) {
         free(findings_at(findings, i)->details);
     }
-    qres_buffer_free(&findings->list);
+    ARRAY_FREE(&findings->list);
     qres_buffer_free(&findings->heard);
 }

@@ -27,19 +27,19 @@ struct sensor_focus {
 /* Zeroed, with the clock filled in, is empty. */
 struct findings {
     struct sensor_clock clock;
-    struct qres_buffer list;  /* struct finding */
+    ARRAY(struct finding) list;
     struct qres_buffer heard; /* uint8_t per hour: some sensor has a reading */
     /* If not NULL, no findings are collected. */
     struct sensor_focus *focus;
 };
 
 static inline size_t findings_count(const struct findings *findings) {
-    return findings->list.size / sizeof(struct finding);
+    return findings->list.count;
 }
 
 static inline const struct finding *findings_at(const struct findings *findings,
                                                 size_t index) {
-    return (const struct finding *)(const void *)findings->list.data + index;
+    return findings->list.items + index;
 }
 
 /* The size of the next of the fewest equal groups that cover `left` sensors. */

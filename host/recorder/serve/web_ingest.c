@@ -32,7 +32,7 @@ struct influx_write {
     struct web *web;
     struct http_exchange *exchange;
     uv_timer_t timer; /* starts the next slice, or ends the wait for the disk */
-    struct qres_buffer marks; /* struct mark; those not reached yet */
+    ARRAY(struct mark) marks; /* those not reached yet */
     struct qres_buffer held;  /* the body after its first slice */
     struct qres_cell rest;    /* of the body */
     int64_t now_ns;
@@ -60,7 +60,7 @@ static void discard(void *context) {
     *at = write->next;
     ingest->held_size -= write->held.size;
     qres_buffer_free(&write->held);
-    qres_buffer_free(&write->marks);
+    ARRAY_FREE(&write->marks);
     uv_close((uv_handle_t *)&write->timer, on_closed);
 }
 
@@ -212,10 +212,10 @@ static void on_slice(uv_timer_t *timer);
 
 /* Answers the request, or schedules its next slice, if the last is durable. */
 static void advance(struct influx_write *write) {
-    struct mark *marks = (void *)write->marks.data;
+    struct mark *marks = write->marks.items;
     size_t count = 0;
 
-    for (size_t i = 0; i < write->marks.size / sizeof *marks; i++) {
+    for (size_t i = 0; i < write->marks.count; i++) {
         struct stream *stream = marks[i].stream;
 
         if (stream->stats.durable[STREAM_ROWS] >= marks[i].row_count) {
@@ -228,7 +228,7 @@ static void advance(struct influx_write *write) {
         stream_flush(stream); /* it may have been busy the last time */
         marks[count++] = marks[i];
     }
-    write->marks.size = count * sizeof *marks;
+    write->marks.count = count;
     if (count != 0) {
         return;
     }
@@ -255,8 +255,7 @@ static void on_slice(uv_timer_t *timer) {
         struct mark mark = {stream, stream->stats.read[STREAM_ROWS]};
 
         if (touched.data[i] != 0) {
-            (void)fault_code(
-                &fault, qres_buffer_put(&write->marks, &mark, sizeof mark));
+            (void)fault_code(&fault, ARRAY_PUSH(&write->marks, mark));
         }
     }
     qres_buffer_free(&touched);
@@ -276,7 +275,7 @@ void web_ingest_advance(struct web *web) {
     for (struct influx_write *write = web->ingest.writes; write != NULL;
          write = next) {
         next = write->next;
-        if (write->marks.size != 0) {
+        if (write->marks.count != 0) {
             advance(write);
         }
     }

@@ -26,8 +26,8 @@ struct target {
 
 struct measurement_input {
     struct series_builder builder;
-    struct qres_buffer targets; /* struct target, numbered like the sources */
-    struct name_table unsaved;  /* streams that the list may lack */
+    ARRAY(struct target) targets; /* numbered like the sources */
+    struct name_table unsaved;    /* streams that the list may lack */
     uint64_t row_count;
     bool has_logged_failure;
 };
@@ -124,11 +124,11 @@ void measurement_input_tick(struct source *source) {
 /* ---- backpressure ------------------------------------------------------- */
 
 static size_t count_targets(const struct measurement_input *input) {
-    return input == NULL ? 0 : input->targets.size / sizeof(struct target);
+    return input == NULL ? 0 : input->targets.count;
 }
 
 static struct target *target_at(const struct source *source, size_t number) {
-    return (struct target *)(void *)source->measurements->targets.data + number;
+    return source->measurements->targets.items + number;
 }
 
 static void update_waiting(struct source *source, size_t number) {
@@ -177,8 +177,7 @@ static int add_target(struct source *source, size_t number) {
     const char *name = source->set->sources[number].stream.config.name;
 
     while (count_targets(input) <= number) {
-        if (qres_buffer_put(&input->targets, &unused, sizeof unused) !=
-            QRES_OK) {
+        if (ARRAY_PUSH(&input->targets, unused) != QRES_OK) {
             return QRES_E_MEMORY;
         }
     }
@@ -269,7 +268,7 @@ void measurement_input_free(struct source *source) {
     if (input != NULL) {
         measurement_input_tick(source);
         series_builder_free(&input->builder);
-        qres_buffer_free(&input->targets);
+        ARRAY_FREE(&input->targets);
         name_table_free(&input->unsaved);
         free(input);
         source->measurements = NULL;

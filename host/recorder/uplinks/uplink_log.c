@@ -46,8 +46,7 @@ static void log_changes(struct uplink_log *log,
     struct logged_device before = {0};
 
     if (number != NAME_NONE) {
-        memcpy(&before, log->devices.data + number * sizeof before,
-               sizeof before);
+        before = log->devices.items[number];
     } else if (admit(log)) {
         news("%s: new device %.*s", log->stream, size, name);
     }
@@ -72,7 +71,7 @@ static void remember(struct uplink_log *log,
         const struct logged_device device = {
             stats.boots, is_logged && stats.waiting_frames != 0};
 
-        if (qres_buffer_put(&log->devices, &device, sizeof device) != QRES_OK ||
+        if (ARRAY_PUSH(&log->devices, device) != QRES_OK ||
             name_table_add(&log->names, stats.device) == NAME_NONE) {
             return;
         }
@@ -123,5 +122,5 @@ void uplink_log_end(struct uplink_log *log,
 
 void uplink_log_free(struct uplink_log *log) {
     name_table_free(&log->names);
-    qres_buffer_free(&log->devices);
+    ARRAY_FREE(&log->devices);
 }

@@ -15,7 +15,7 @@ struct uplink_log {
     const char *stream;
     bool is_stale; /* the caller sets it when the receiver has changed */
     struct name_table names;
-    struct qres_buffer devices; /* struct logged_device, numbered like names */
+    ARRAY(struct logged_device) devices; /* numbered like names */
     int64_t minute_start_s;
     unsigned line_count; /* of this minute */
     uint64_t omitted_count;

@@ -13,8 +13,8 @@
 
 void series_builder_reset(struct series_builder *builder) {
     builder->text.size = 0;
-    builder->tags.size = 0;
-    builder->fields.size = 0;
+    builder->tags.count = 0;
+    builder->fields.count = 0;
     builder->key.size = 0;
     if (builder->field_names.index.slots != NULL) {
         name_table_free(&builder->field_names);
@@ -61,8 +61,8 @@ static bool check_name(struct series_builder *builder, const char *kind,
 /* Keeps the tags sorted by name. */
 void series_builder_tag(struct series_builder *builder, struct qres_cell name,
                         struct qres_cell value) {
-    struct series_tag *tags = (void *)builder->tags.data;
-    size_t count = builder->tags.size / sizeof *tags;
+    struct series_tag *tags = builder->tags.items;
+    size_t count = builder->tags.count;
     size_t at = count;
 
     if (value.size == 0 || !check_name(builder, "tag", name)) {
@@ -83,12 +83,12 @@ void series_builder_tag(struct series_builder *builder, struct qres_cell name,
                             SERIES_TAG_COUNT_MAX);
             return;
         }
-        if (qres_buffer_put(&builder->tags, NULL, sizeof *tags) != QRES_OK) {
+        if (ARRAY_INSERT(&builder->tags, at, (struct series_tag){0}) !=
+            QRES_OK) {
             (void)fault_code(&builder->fault, QRES_E_MEMORY);
             return;
         }
-        tags = (void *)builder->tags.data;
-        memmove(tags + at + 1, tags + at, (count - at) * sizeof *tags);
+        tags = builder->tags.items;
         tags[at].name = copy_text(builder, name);
     }
     tags[at].value = copy_text(builder, value);
@@ -107,8 +107,8 @@ void series_builder_key(struct series_builder *builder, struct qres_cell key) {
 /* The index of the field with this name, or else the number of fields. */
 static size_t find_field(struct series_builder *builder,
                          struct qres_cell name) {
-    const struct series_field *fields = (void *)builder->fields.data;
-    size_t count = builder->fields.size / sizeof *fields;
+    const struct series_field *fields = builder->fields.items;
+    size_t count = builder->fields.count;
     struct name_table *names = &builder->field_names;
     uint32_t number;
 
@@ -133,8 +133,8 @@ static size_t find_field(struct series_builder *builder,
 
 void series_builder_field(struct series_builder *builder, struct qres_cell name,
                           struct series_value value) {
-    struct series_field *fields = (void *)builder->fields.data;
-    size_t count = builder->fields.size / sizeof *fields;
+    struct series_field *fields = builder->fields.items;
+    size_t count = builder->fields.count;
     struct series_field field = {.value = value};
     size_t at;
 
@@ -156,8 +156,7 @@ void series_builder_field(struct series_builder *builder, struct qres_cell name,
         (void)fault_set(&builder->fault, QRES_E_LIMIT,
                         "a row has more than %d fields",
                         SERIES_FIELD_COUNT_MAX);
-    } else if (qres_buffer_put(&builder->fields, &field, sizeof field) !=
-               QRES_OK) {
+    } else if (ARRAY_PUSH(&builder->fields, field) != QRES_OK) {
         (void)fault_code(&builder->fault, QRES_E_MEMORY);
     }
 }
@@ -176,8 +175,8 @@ static uint8_t *put_escaped(uint8_t *out, struct qres_cell text, uint8_t end) {
 }
 
 static int join_tags(struct series_builder *builder) {
-    const struct series_tag *tags = (void *)builder->tags.data;
-    size_t count = builder->tags.size / sizeof *tags;
+    const struct series_tag *tags = builder->tags.items;
+    size_t count = builder->tags.count;
     struct qres_buffer *key = &builder->key;
 
     key->size = 0;
@@ -202,7 +201,7 @@ static int join_tags(struct series_builder *builder) {
 
 int series_builder_finish(struct series_builder *builder,
                           struct series_row *row, struct fault *fault) {
-    if (builder->fields.size == 0) {
+    if (builder->fields.count == 0) {
         (void)fault_set(&builder->fault, QRES_E_DATA, "a row has no field");
     }
     if (builder->fault.result != QRES_OK || join_tags(builder) != QRES_OK) {
@@ -210,15 +209,15 @@ int series_builder_finish(struct series_builder *builder,
                          builder->fault.reason);
     }
     row->key = (struct qres_cell){builder->key.data, builder->key.size};
-    row->fields = (void *)builder->fields.data;
-    row->field_count = builder->fields.size / sizeof *row->fields;
+    row->fields = builder->fields.items;
+    row->field_count = builder->fields.count;
     return QRES_OK;
 }
 
 void series_builder_free(struct series_builder *builder) {
     free(builder->text.data);
-    qres_buffer_free(&builder->tags);
-    qres_buffer_free(&builder->fields);
+    ARRAY_FREE(&builder->tags);
+    ARRAY_FREE(&builder->fields);
     qres_buffer_free(&builder->key);
     name_table_free(&builder->field_names);
     *builder = (struct series_builder){0};

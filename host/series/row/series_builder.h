@@ -12,9 +12,9 @@
 
 /* Zeroed is empty. */
 struct series_builder {
-    struct qres_buffer text;   /* names, tag values and strings */
-    struct qres_buffer tags;   /* struct series_tag */
-    struct qres_buffer fields; /* struct series_field */
+    struct qres_buffer text; /* names, tag values and strings */
+    ARRAY(struct series_tag) tags;
+    ARRAY(struct series_field) fields;
     struct qres_buffer key;
     struct name_table field_names; /* numbers the fields of a wide row */
     struct fault fault;

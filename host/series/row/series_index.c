@@ -44,12 +44,10 @@ int series_index_add(struct series_index *index, struct series_budget *budget,
     uint32_t added;
     uint32_t *found;
 
-    index->numbers.size = 0;
-    if (qres_buffer_put(&index->numbers, NULL,
-                        row->field_count * sizeof *found) != QRES_OK) {
+    if (ARRAY_RESIZE(&index->numbers, row->field_count) != QRES_OK) {
         return fault_code(fault, QRES_E_MEMORY);
     }
-    *numbers = found = (void *)index->numbers.data;
+    *numbers = found = index->numbers.items;
     added = find_series(index, row, found);
     if (budget != NULL && added > budget->max - budget->count) {
         return fault_set(fault, QRES_E_LIMIT,
@@ -113,5 +111,5 @@ void series_index_free(struct series_index *index) {
     name_table_free(&index->fields);
     name_table_free(&index->pairs);
     qres_buffer_free(&index->is_used);
-    qres_buffer_free(&index->numbers);
+    ARRAY_FREE(&index->numbers);
 }

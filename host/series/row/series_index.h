@@ -21,7 +21,7 @@ struct series_index {
     struct name_table fields;
     struct name_table pairs;    /* the numbers of a key and a field */
     struct qres_buffer is_used; /* uint8_t per series, since the last sweep */
-    struct qres_buffer numbers; /* uint32_t per field of the last row */
+    struct u32_array numbers;   /* of the fields of the last row */
 };
 
 static inline uint32_t series_index_count(const struct series_index *index) {

@@ -202,17 +202,16 @@ static int index_names(struct qres_dialect *dialect) {
         from >= dialect->head.size) {
         return QRES_OK;
     }
-    result = qres_buffer_put(&dialect->names, NULL,
-                             dialect->columns * sizeof *spans);
+    dialect->names.count = 0;
+    result = ARRAY_PAD(&dialect->names, dialect->columns);
     if (result != QRES_OK) {
         return result;
     }
-    spans = (void *)dialect->names.data;
-    memset(spans, 0, dialect->names.size);
+    spans = dialect->names.items;
     if (!qres_row_cut(&row, &cut, dialect->head.data + from,
                       dialect->head.size - from, spans, dialect->columns) ||
         row.irregular) {
-        dialect->names.size = 0;
+        dialect->names.count = 0;
         return QRES_OK;
     }
     for (uint32_t i = 0; i < dialect->columns; i++) {
@@ -513,7 +512,7 @@ int qres_dialect_pack(const struct qres_dialect *dialect,
 static int unpack_fields(struct qres_dialect *dialect,
                          struct qres_reader *reader) {
     uint8_t flags = qres_reader_u8(reader);
-    struct qres_buffer ends = {0};
+    struct u32_array ends = {0};
     int result = QRES_OK;
 
     dialect->crlf = (flags & 1u) != 0;
@@ -533,7 +532,7 @@ static int unpack_fields(struct qres_dialect *dialect,
         result = qres_text_unpack(reader->data + reader->position,
                                   reader->size - reader->position, 1,
                                   &dialect->head, &ends);
-        qres_buffer_free(&ends);
+        ARRAY_FREE(&ends);
     }
     if (result == QRES_OK &&
         (flags >> 3 != 0 || (dialect->separator == 0 && dialect->columns > 1) ||
@@ -569,10 +568,10 @@ const uint8_t *qres_dialect_name(const struct qres_dialect *dialect,
     struct qres_span span;
 
     *size = 0;
-    if (dialect->names.size / sizeof span <= column) {
+    if (dialect->names.count <= column) {
         return (const uint8_t *)"";
     }
-    memcpy(&span, dialect->names.data + column * sizeof span, sizeof span);
+    span = dialect->names.items[column];
     *size = span.size;
     return dialect->head.data + span.from;
 }
@@ -589,6 +588,6 @@ uint32_t qres_dialect_header(const struct qres_dialect *dialect) {
 
 void qres_dialect_free(struct qres_dialect *dialect) {
     qres_buffer_free(&dialect->head);
-    qres_buffer_free(&dialect->names);
+    ARRAY_FREE(&dialect->names);
     memset(dialect, 0, sizeof *dialect);
 }

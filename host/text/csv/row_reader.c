@@ -212,7 +212,7 @@ static void begin_group(struct qres_row_reader *rows_in) {
     rows_in->rows_before += rows_in->rows;
     rows_in->rows = 0;
     rows_in->open = false;
-    rows_in->spans.size = 0;
+    rows_in->spans.count = 0;
     rows_in->odd.size = 0;
 }
 
@@ -297,21 +297,19 @@ static bool row_fits(const struct qres_dialect *dialect,
 /* Usual rows as far as there is text; none of them is the last of it. */
 static int take_run(struct qres_row_reader *rows_in,
                     const struct qres_dialect *dialect, uint32_t rows) {
-    size_t before = rows_in->spans.size;
-    size_t row_size = dialect->columns * sizeof(struct qres_span);
+    size_t before = rows_in->spans.count;
     size_t size =
         rows_in->text.size < rows_in->most ? rows_in->text.size : rows_in->most;
     int result;
 
     rows = rows < RUN_ROWS ? rows : RUN_ROWS;
-    result = qres_buffer_put(&rows_in->spans, NULL, rows * row_size);
+    result = ARRAY_RESERVE(&rows_in->spans, (size_t)rows * dialect->columns);
     if (result != QRES_OK) {
         return result;
     }
-    rows = qres_row_run_cut(
-        dialect, rows_in->text.data, size, &rows_in->used,
-        (struct qres_span *)(void *)(rows_in->spans.data + before), rows);
-    rows_in->spans.size = before + rows * row_size;
+    rows = qres_row_run_cut(dialect, rows_in->text.data, size, &rows_in->used,
+                            rows_in->spans.items + before, rows);
+    rows_in->spans.count += (size_t)rows * dialect->columns;
     rows_in->rows += rows;
     result = qres_buffer_put(&rows_in->odd, NULL, rows);
     if (result == QRES_OK && rows != 0) {
@@ -346,13 +344,11 @@ int qres_row_reader_group(struct qres_row_reader *rows_in,
                 continue;
             }
         }
-        result = qres_buffer_put(&rows_in->spans, NULL,
-                                 dialect->columns * sizeof *spans);
+        result = ARRAY_EXTEND(&rows_in->spans, dialect->columns);
         if (result != QRES_OK) {
             break;
         }
-        spans = (struct qres_span *)(void *)rows_in->spans.data +
-                (size_t)rows_in->rows * dialect->columns;
+        spans = rows_in->spans.items + (size_t)rows_in->rows * dialect->columns;
         result = cut_next(rows_in, dialect, &row, spans);
         if (result != QRES_OK ||
             rows_in->used + rows_in->lead + row.size > rows_in->most) {
@@ -373,6 +369,6 @@ int qres_row_reader_group(struct qres_row_reader *rows_in,
 
 void qres_row_reader_free(struct qres_row_reader *rows_in) {
     qres_buffer_free(&rows_in->text);
-    qres_buffer_free(&rows_in->spans);
+    ARRAY_FREE(&rows_in->spans);
     qres_buffer_free(&rows_in->odd);
 }

@@ -8,12 +8,6 @@
 
 #include "table.h"
 
-/* A piece of a text. */
-struct qres_span {
-    uint32_t from;
-    uint32_t size;
-};
-
 enum qres_ending { QRES_ENDING_NONE, QRES_ENDING_LF, QRES_ENDING_CRLF };
 
 struct qres_row {
@@ -79,11 +73,11 @@ struct qres_row_reader {
     bool is_inside; /* the next bytes are the rest of a line that is too long */
     uint64_t rows_before; /* in earlier groups */
     struct qres_unsplit_rows unsplit;
-    uint32_t failures;        /* of quotes, so far */
-    uint32_t rows;            /* in the group */
-    bool open;                /* its last row has no line ending */
-    struct qres_buffer spans; /* struct qres_span [rows][columns or 1] */
-    struct qres_buffer odd;   /* uint8_t [rows]: the row's first span is all */
+    uint32_t failures;       /* of quotes, so far */
+    uint32_t rows;           /* in the group */
+    bool open;               /* its last row has no line ending */
+    struct span_array spans; /* [rows][columns or 1] */
+    struct qres_buffer odd;  /* uint8_t [rows]: the row's first span is all */
 };
 
 /*

@@ -278,14 +278,14 @@ int qres_text_pack(const struct qres_cell *cells, size_t count,
 
 /* ---- unpacking ------------------------------------------------------- */
 
-static int end_text(const struct qres_buffer *text, struct qres_buffer *ends) {
+static int end_text(const struct qres_buffer *text, struct u32_array *ends) {
     uint32_t end = (uint32_t)text->size;
 
-    return qres_buffer_put(ends, &end, sizeof end);
+    return ARRAY_PUSH(ends, end);
 }
 
 static int unpack_raw(struct qres_reader *reader, size_t count,
-                      struct qres_buffer *text, struct qres_buffer *ends) {
+                      struct qres_buffer *text, struct u32_array *ends) {
     int result = QRES_OK;
 
     for (size_t i = 0; i < count && result == QRES_OK; i++) {
@@ -340,7 +340,7 @@ static int get_stuffed(struct qres_reader *reader, uint8_t form,
 
 /* Appends the stuffed text to `text` and removes the stuffing in place. */
 static int unpack_model(struct qres_reader *reader, uint8_t form, size_t count,
-                        struct qres_buffer *text, struct qres_buffer *ends) {
+                        struct qres_buffer *text, struct u32_array *ends) {
     size_t at = text->size;
     size_t start = at;
     int result = get_stuffed(reader, form, text);
@@ -370,7 +370,7 @@ static int unpack_model(struct qres_reader *reader, uint8_t form, size_t count,
 
 /* NOLINTNEXTLINE(misc-no-recursion): pattern pages do not nest */
 static int unpack_patterns(struct qres_reader *reader, size_t count,
-                           struct qres_buffer *text, struct qres_buffer *ends) {
+                           struct qres_buffer *text, struct u32_array *ends) {
     struct qres_patterns patterns = {0};
     size_t pattern_count = qres_reader_size(reader, count);
     size_t size = qres_reader_size(reader, reader->size);
@@ -387,13 +387,13 @@ static int unpack_patterns(struct qres_reader *reader, size_t count,
         result = qres_pattern_expand(reader, &patterns, count, text, ends);
     }
     qres_buffer_free(&patterns.text);
-    qres_buffer_free(&patterns.ends);
+    ARRAY_FREE(&patterns.ends);
     return result;
 }
 
 /* NOLINTNEXTLINE(misc-no-recursion): pattern pages do not nest */
 int qres_text_unpack(const uint8_t *page, size_t size, size_t count,
-                     struct qres_buffer *text, struct qres_buffer *ends) {
+                     struct qres_buffer *text, struct u32_array *ends) {
     struct qres_reader reader;
     uint8_t mode;
 
@@ -480,7 +480,7 @@ static int stuff_patterns(struct qres_reader *reader,
                           struct qres_buffer *stuffed) {
     struct qres_reader header = *reader;
     struct qres_buffer text = {0};
-    struct qres_buffer ends = {0};
+    struct u32_array ends = {0};
     size_t count;
     int result;
 
@@ -492,14 +492,14 @@ static int stuff_patterns(struct qres_reader *reader,
         result = qres_buffer_put(stuffed, NULL, text.size + count);
     }
     for (size_t i = 0, at = 0; i < count && result == QRES_OK; i++) {
-        for (; at < ((const uint32_t *)(void *)ends.data)[i]; at++) {
+        for (; at < ends.items[i]; at++) {
             stuffed->data[at + i] = text.data[at];
             result = text.data[at] <= TEXT_SHIFT ? QRES_E_SPACE : result;
         }
         stuffed->data[at + i] = TEXT_END;
     }
     qres_buffer_free(&text);
-    qres_buffer_free(&ends);
+    ARRAY_FREE(&ends);
     return result;
 }
 

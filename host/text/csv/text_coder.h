@@ -17,7 +17,7 @@ int qres_text_pack(const struct qres_cell *cells, size_t count,
  * exceed QRES_TABLE_TEXT_MAX.
  */
 int qres_text_unpack(const uint8_t *page, size_t size, size_t count,
-                     struct qres_buffer *text, struct qres_buffer *ends);
+                     struct qres_buffer *text, struct u32_array *ends);
 
 struct qres_remix {
     size_t budget;      /* bytes of text that may still be mixed */
@@ -38,8 +38,8 @@ int qres_text_remix(struct qres_buffer *part, size_t from,
 
 /* Rows that stand apart, and the texts they have. */
 struct qres_escapes {
-    struct qres_buffer rows;  /* uint32_t, rising */
-    struct qres_buffer cells; /* struct qres_cell */
+    struct u32_array rows; /* rising */
+    struct cell_array cells;
 };
 
 int qres_escapes_add(struct qres_escapes *escapes, uint32_t row,
@@ -55,8 +55,8 @@ void qres_escapes_free(struct qres_escapes *escapes);
 
 /* A list of texts by row, as the decoder walks it. */
 struct qres_roll {
-    struct qres_buffer rows; /* uint32_t; empty: every row has a text */
-    struct qres_buffer ends; /* uint32_t */
+    struct u32_array rows; /* empty: every row has a text */
+    struct u32_array ends;
     size_t count;
     size_t next;
 };

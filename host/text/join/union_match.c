@@ -218,7 +218,7 @@ static int match_first_names(struct qres_union_candidate *candidate) {
     if (!has_digit) {
         candidate->part->head_size = dialect->header_from;
         dialect->head.size = dialect->header_from;
-        dialect->names.size = 0;
+        dialect->names.count = 0;
         dialect->header = false;
         return match_order(candidate);
     }

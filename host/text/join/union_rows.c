@@ -169,8 +169,8 @@ bool qres_union_rows_next(struct qres_union_rows *rows,
     if (*result != QRES_OK || rows_in->rows == 0) {
         return false;
     }
-    row->spans = (struct qres_span *)(void *)rows_in->spans.data +
-                 (size_t)rows->next * rows->dialect->columns;
+    row->spans =
+        rows_in->spans.items + (size_t)rows->next * rows->dialect->columns;
     row->cells = rows->dialect->columns;
     row->offset = rows->offset + row->spans[0].from;
     row->kind = QRES_UNION_ROW;

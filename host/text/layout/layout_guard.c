@@ -11,8 +11,7 @@
 
 static struct qres_span *spans_of(const struct qres_row_reader *group,
                                   uint32_t columns, uint32_t row) {
-    return (struct qres_span *)(void *)group->spans.data +
-           (size_t)row * columns;
+    return group->spans.items + (size_t)row * columns;
 }
 
 static struct qres_span extent_of(const struct qres_row_reader *group,

@@ -36,12 +36,11 @@ int qres_text_series_put(const int64_t *values, size_t count,
     return result;
 }
 
-int qres_text_series_get(struct qres_reader *reader,
-                         struct qres_buffer *values) {
+int qres_text_series_get(struct qres_reader *reader, struct u64_array *values) {
     size_t count = qres_reader_size(reader, QRES_TABLE_ROWS_MAX);
     size_t size = qres_reader_size(reader, reader->size);
     const uint8_t *page = qres_reader_bytes(reader, size);
-    size_t from = values->size;
+    size_t from = values->count;
     void *work;
     int result;
 
@@ -49,12 +48,10 @@ int qres_text_series_get(struct qres_reader *reader,
         return reader->error != QRES_OK ? reader->error : QRES_E_DATA;
     }
     work = malloc(QRES_SEQUENCE_WORK_SIZE(count));
-    result = work != NULL
-                 ? qres_buffer_put(values, NULL, count * sizeof(int64_t))
-                 : QRES_E_MEMORY;
+    result = work != NULL ? ARRAY_EXTEND(values, count) : QRES_E_MEMORY;
     if (result == QRES_OK) {
         result = qres_sequence_decode(page, size, work,
-                                      (void *)(values->data + from), count);
+                                      (void *)(values->items + from), count);
     }
     free(work);
     /* An unknown method, or one that requires references or a prior. */
@@ -68,18 +65,18 @@ struct series_cursor {
 };
 
 struct expansion {
-    struct qres_buffer values;  /* uint64_t */
-    struct qres_buffer cursors; /* struct series_cursor */
+    struct u64_array values;
+    ARRAY(struct series_cursor) cursors;
     size_t unread;
     struct qres_buffer *text;
 };
 
 static bool take_value(struct expansion *page, uint64_t source,
                        uint64_t *value) {
-    struct series_cursor *cursors = (void *)page->cursors.data;
-    const uint64_t *values = (const void *)page->values.data;
+    struct series_cursor *cursors = page->cursors.items;
+    const uint64_t *values = page->values.items;
 
-    if (source >= page->cursors.size / sizeof *cursors ||
+    if (source >= page->cursors.count ||
         cursors[source].next == cursors[source].end) {
         return false;
     }
@@ -129,14 +126,13 @@ static int expand_field(struct expansion *page, struct qres_reader *pattern,
 
 static int expand_string(struct expansion *page,
                          const struct qres_patterns *patterns) {
-    const uint32_t *ends = (const void *)patterns->ends.data;
+    const uint32_t *ends = patterns->ends.items;
     struct qres_reader pattern;
     uint64_t index;
     uint64_t rest = 0;
     int result = QRES_OK;
 
-    if (!take_value(page, 0, &index) ||
-        index >= patterns->ends.size / sizeof *ends) {
+    if (!take_value(page, 0, &index) || index >= patterns->ends.count) {
         return QRES_E_DATA;
     }
     qres_reader_init(&pattern, patterns->text.data, ends[index]);
@@ -158,7 +154,7 @@ static int expand_string(struct expansion *page,
 
 int qres_pattern_expand(struct qres_reader *reader,
                         const struct qres_patterns *patterns, size_t count,
-                        struct qres_buffer *text, struct qres_buffer *ends) {
+                        struct qres_buffer *text, struct u32_array *ends) {
     struct expansion page = {.text = text};
     int result = QRES_OK;
 
@@ -166,12 +162,11 @@ int qres_pattern_expand(struct qres_reader *reader,
         struct series_cursor cursor = {page.unread, 0};
 
         result = qres_text_series_get(reader, &page.values);
-        cursor.end = page.unread = page.values.size / sizeof(uint64_t);
+        cursor.end = page.unread = page.values.count;
         if (result == QRES_OK) {
-            result =
-                page.unread > QRES_PATTERN_VALUES_MAX
-                    ? QRES_E_LIMIT
-                    : qres_buffer_put(&page.cursors, &cursor, sizeof cursor);
+            result = page.unread > QRES_PATTERN_VALUES_MAX
+                         ? QRES_E_LIMIT
+                         : ARRAY_PUSH(&page.cursors, cursor);
         }
     }
     for (size_t i = 0; i < count && result == QRES_OK; i++) {
@@ -179,10 +174,10 @@ int qres_pattern_expand(struct qres_reader *reader,
         if (result == QRES_OK) {
             uint32_t end = (uint32_t)text->size;
 
-            result = qres_buffer_put(ends, &end, sizeof end);
+            result = ARRAY_PUSH(ends, end);
         }
     }
-    qres_buffer_free(&page.values);
-    qres_buffer_free(&page.cursors);
+    ARRAY_FREE(&page.values);
+    ARRAY_FREE(&page.cursors);
     return result == QRES_OK && page.unread != 0 ? QRES_E_DATA : result;
 }

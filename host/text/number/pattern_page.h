@@ -24,19 +24,18 @@ enum qres_field_style {
 /* The decoded text page of the patterns. */
 struct qres_patterns {
     struct qres_buffer text;
-    struct qres_buffer ends; /* uint32_t */
+    struct u32_array ends;
 };
 
 /* Appends a series of 1 to QRES_TABLE_ROWS_MAX values. */
 int qres_text_series_put(const int64_t *values, size_t count,
                          struct qres_buffer *out);
 /* Reads a series and appends it to `values`, an array of int64_t. */
-int qres_text_series_get(struct qres_reader *reader,
-                         struct qres_buffer *values);
+int qres_text_series_get(struct qres_reader *reader, struct u64_array *values);
 
 /* Like qres_text_unpack; `reader` is at the first series of the page. */
 int qres_pattern_expand(struct qres_reader *reader,
                         const struct qres_patterns *patterns, size_t count,
-                        struct qres_buffer *text, struct qres_buffer *ends);
+                        struct qres_buffer *text, struct u32_array *ends);
 
 #endif

@@ -32,6 +32,14 @@
 #define QRES_TABLE_HEAD_MAX     (1u << 16) /* a preamble before format 1.2 */
 #define QRES_TABLE_PREAMBLE_MAX (1u << 19) /* bytes before the first row */
 
+/* A piece of a text. */
+struct qres_span {
+    uint32_t from;
+    uint32_t size;
+};
+
+ARRAY_STRUCT(span_array, struct qres_span);
+
 /* ---- dialect: what the whole table shares ------------------------------ */
 
 /* Why the detected header row or first row may be wrong. */
@@ -59,7 +67,7 @@ struct qres_dialect {
     uint8_t json_depth;   /* keys of a column's path; 0: no JSON; not stored */
     uint32_t header_from; /* where in head that line begins */
     struct qres_buffer head;
-    struct qres_buffer names; /* where in head the names are */
+    struct span_array names; /* where in head the names are */
     bool is_located;     /* the preamble ends at a run of data; not stored */
     uint8_t doubt;       /* enum qres_head_doubt; not stored */
     uint32_t doubt_line; /* from 1 */
@@ -292,8 +300,9 @@ struct qres_table_group {
     const struct qres_span *spans; /* encoder: [rows][columns] in the text */
     bool is_open;                  /* encoder: the last row has no ending */
     struct qres_text_forms forms;  /* encoder: of the text pages */
-    struct qres_buffer held[2];    /* encoder: text and spans of a group that
-                                      was taken away */
+    /* encoder: the memory of a group that was taken away */
+    struct qres_buffer held_text;
+    struct span_array held_spans;
 };
 
 /* Zeroed columns, as yet without memory for cells; QRES_E_MEMORY. */

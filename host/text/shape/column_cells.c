@@ -11,7 +11,7 @@
 static int open_page(struct qres_column_cells *cells, const uint8_t *page,
                      size_t size, size_t count, struct qres_buffer *text) {
     uint32_t start = (uint32_t)text->size;
-    int result = qres_buffer_put(&cells->texts.ends, &start, sizeof start);
+    int result = ARRAY_PUSH(&cells->texts.ends, start);
 
     cells->texts.count = count;
     return result != QRES_OK

@@ -13,11 +13,9 @@
 
 int qres_escapes_add(struct qres_escapes *escapes, uint32_t row,
                      struct qres_cell cell) {
-    int result = qres_buffer_put(&escapes->rows, &row, sizeof row);
+    int result = ARRAY_PUSH(&escapes->rows, row);
 
-    return result != QRES_OK
-               ? result
-               : qres_buffer_put(&escapes->cells, &cell, sizeof cell);
+    return result != QRES_OK ? result : ARRAY_PUSH(&escapes->cells, cell);
 }
 
 static int pack_distances(const int64_t *distances, size_t count,
@@ -47,8 +45,8 @@ static int pack_distances(const int64_t *distances, size_t count,
 
 int qres_escapes_pack(const struct qres_escapes *escapes,
                       struct qres_text_forms *forms, struct qres_buffer *out) {
-    const uint32_t *rows = (const void *)escapes->rows.data;
-    size_t count = escapes->rows.size / sizeof *rows;
+    const uint32_t *rows = escapes->rows.items;
+    size_t count = escapes->rows.count;
     int64_t *distances;
     int result;
 
@@ -66,8 +64,7 @@ int qres_escapes_pack(const struct qres_escapes *escapes,
     free(distances);
     return result != QRES_OK
                ? result
-               : qres_strings_pack((const void *)escapes->cells.data, count,
-                                   forms, out);
+               : qres_strings_pack(escapes->cells.items, count, forms, out);
 }
 
 int qres_escapes_pack_odd(const struct qres_escapes *lines, bool is_open,
@@ -77,27 +74,20 @@ int qres_escapes_pack_odd(const struct qres_escapes *lines, bool is_open,
     int result = QRES_OK;
 
     odd->size = 0;
-    if (is_open || lines->rows.size != 0) {
+    if (is_open || lines->rows.count != 0) {
         result = qres_buffer_put(odd, &flags, 1);
     }
     return result == QRES_OK ? qres_escapes_pack(lines, forms, odd) : result;
 }
 
 void qres_escapes_free(struct qres_escapes *escapes) {
-    qres_buffer_free(&escapes->rows);
-    qres_buffer_free(&escapes->cells);
-}
-
-static uint32_t number_at(const struct qres_buffer *buffer, size_t index) {
-    uint32_t value;
-
-    memcpy(&value, buffer->data + index * sizeof value, sizeof value);
-    return value;
+    ARRAY_FREE(&escapes->rows);
+    ARRAY_FREE(&escapes->cells);
 }
 
 static int read_escape_rows(struct qres_roll *roll, struct qres_reader *reader,
                             uint32_t rows) {
-    struct qres_buffer series = {0};
+    struct u64_array series = {0};
     size_t count = qres_reader_size(reader, QRES_ESCAPES_SERIES + rows);
     uint32_t row = 0;
     int result = QRES_OK;
@@ -108,23 +98,21 @@ static int read_escape_rows(struct qres_roll *roll, struct qres_reader *reader,
     roll->count = count % QRES_ESCAPES_SERIES;
     if (count >= QRES_ESCAPES_SERIES) {
         result = qres_text_series_get(reader, &series);
-        if (result == QRES_OK &&
-            series.size != roll->count * sizeof(uint64_t)) {
+        if (result == QRES_OK && series.count != roll->count) {
             result = QRES_E_DATA;
         }
     }
     for (size_t i = 0; i < roll->count && result == QRES_OK; i++, row++) {
-        uint64_t distance = series.size != 0
-                                ? ((const uint64_t *)(void *)series.data)[i]
-                                : qres_reader_size(reader, rows);
+        uint64_t distance = series.count != 0 ? series.items[i]
+                                              : qres_reader_size(reader, rows);
 
         result = distance >= rows - row ? QRES_E_DATA : reader->error;
         row += (uint32_t)distance;
         if (result == QRES_OK) {
-            result = qres_buffer_put(&roll->rows, &row, sizeof row);
+            result = ARRAY_PUSH(&roll->rows, row);
         }
     }
-    qres_buffer_free(&series);
+    ARRAY_FREE(&series);
     return result;
 }
 
@@ -138,7 +126,7 @@ int qres_roll_escapes(struct qres_roll *roll, const struct qres_buffer *packed,
         return QRES_OK;
     }
     qres_reader_init(&reader, packed->data, packed->size);
-    result = qres_buffer_put(&roll->ends, &start, sizeof start);
+    result = ARRAY_PUSH(&roll->ends, start);
     if (result == QRES_OK) {
         result = read_escape_rows(roll, &reader, rows);
     }
@@ -152,10 +140,10 @@ int qres_roll_escapes(struct qres_roll *roll, const struct qres_buffer *packed,
 
 struct qres_cell qres_roll_text(const struct qres_roll *roll,
                                 const struct qres_buffer *text, size_t index) {
-    uint32_t from = number_at(&roll->ends, index);
+    uint32_t from = roll->ends.items[index];
     struct qres_cell cell;
 
-    cell.size = number_at(&roll->ends, index + 1) - from;
+    cell.size = roll->ends.items[index + 1] - from;
     /* Where all texts are empty there is no memory to point into. */
     cell.text = cell.size != 0 ? text->data + from : (const uint8_t *)"";
     return cell;
@@ -163,8 +151,7 @@ struct qres_cell qres_roll_text(const struct qres_roll *roll,
 
 bool qres_roll_take(struct qres_roll *roll, uint32_t row,
                     const struct qres_buffer *text, struct qres_cell *cell) {
-    if (roll->next == roll->count ||
-        number_at(&roll->rows, roll->next) != row) {
+    if (roll->next == roll->count || roll->rows.items[roll->next] != row) {
         return false;
     }
     *cell = qres_roll_text(roll, text, roll->next++);
@@ -172,8 +159,8 @@ bool qres_roll_take(struct qres_roll *roll, uint32_t row,
 }
 
 void qres_roll_free(struct qres_roll *roll) {
-    qres_buffer_free(&roll->rows);
-    qres_buffer_free(&roll->ends);
+    ARRAY_FREE(&roll->rows);
+    ARRAY_FREE(&roll->ends);
     roll->count = 0;
     roll->next = 0;
 }

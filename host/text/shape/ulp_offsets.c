@@ -53,13 +53,13 @@ int qres_ulp_offsets_put(struct qres_ulp_offsets *ulp_offsets, uint64_t bits,
     item.bits = bits;
     item.nudge = nudge;
     ulp_offsets->any = ulp_offsets->any || nudge != 0;
-    return qres_buffer_put(&ulp_offsets->list, &item, sizeof item);
+    return ARRAY_PUSH(&ulp_offsets->list, item);
 }
 
 int qres_ulp_offsets_pack(struct qres_ulp_offsets *ulp_offsets,
                           struct qres_buffer *out) {
-    const struct nudge *items = (const void *)ulp_offsets->list.data;
-    size_t count = ulp_offsets->list.size / sizeof *items;
+    const struct nudge *items = ulp_offsets->list.items;
+    size_t count = ulp_offsets->list.count;
     /* A nudge takes at most 18 bits of at most 12 binary digits each. */
     size_t room = count * 27 + 16;
     struct qres_range_encoder encoder;
@@ -102,6 +102,6 @@ int qres_ulp_offsets_open(struct qres_ulp_offsets *ulp_offsets,
 
 void qres_ulp_offsets_free(struct qres_ulp_offsets *ulp_offsets) {
     free(ulp_offsets->model);
-    qres_buffer_free(&ulp_offsets->list);
+    ARRAY_FREE(&ulp_offsets->list);
     memset(ulp_offsets, 0, sizeof *ulp_offsets);
 }

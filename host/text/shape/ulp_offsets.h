@@ -15,8 +15,8 @@ struct qres_nudge_model;
 struct qres_ulp_offsets {
     struct qres_nudge_model *model; /* NULL: all are 0 */
     struct qres_range_decoder decoder;
-    struct qres_buffer list; /* encoder: struct nudge */
-    bool any;                /* encoder: one is not 0 */
+    ARRAY(struct nudge) list; /* of the encoder */
+    bool any;                 /* encoder: one is not 0 */
 };
 
 int qres_ulp_offsets_put(struct qres_ulp_offsets *ulp_offsets, uint64_t bits,

@@ -45,7 +45,7 @@ int qres_json_layout_offer(struct qres_json_layout *layout,
     layout->is_nested = rewrite->nested;
     layout->expands_values = qres_json_mark(rewrite, MARK_INDENT).size != 0;
     layout->line.size = 0;
-    layout->leaves.size = 0;
+    layout->leaves.count = 0;
     result = qres_buffer_put(&layout->line, line.text, line.size);
     qres_json_walk(rewrite, line, &leaves);
     while (result == QRES_OK && json_leaves_next(&leaves)) {
@@ -57,10 +57,10 @@ int qres_json_layout_offer(struct qres_json_layout *layout,
         while (at < cells.size && cells.text[at] != '\t') {
             at++;
         }
-        result = qres_buffer_put(&layout->leaves, &leaf, sizeof leaf);
+        result = ARRAY_PUSH(&layout->leaves, leaf);
     }
     layout->last_tabs = skip_tabs(cells, &at);
-    layout->leaves.size = result == QRES_OK ? layout->leaves.size : 0;
+    layout->leaves.count = result == QRES_OK ? layout->leaves.count : 0;
     return result;
 }
 
@@ -78,8 +78,8 @@ static bool copy_plain_value(struct qres_cell value, uint8_t *out) {
 /* Writes the cells up to the last value; returns their end, or NULL. */
 static uint8_t *match_leaves(const struct qres_json_layout *layout,
                              struct json_scanner *scanner, uint8_t *out) {
-    const struct layout_leaf *leaves = (const void *)layout->leaves.data;
-    size_t count = layout->leaves.size / sizeof *leaves;
+    const struct layout_leaf *leaves = layout->leaves.items;
+    size_t count = layout->leaves.count;
     struct qres_cell line = scanner->input;
     size_t from = 0;
 
@@ -120,7 +120,7 @@ int qres_json_layout_cut(const struct qres_json_layout *layout,
     size_t start = out->size;
     uint8_t *end;
 
-    if (layout->leaves.size == 0 || line.size == 0) {
+    if (layout->leaves.count == 0 || line.size == 0) {
         return QRES_E_RANGE;
     }
     if (qres_buffer_put(out, NULL, line.size + QRES_TABLE_COLUMNS_MAX) !=
@@ -139,6 +139,6 @@ int qres_json_layout_cut(const struct qres_json_layout *layout,
 
 void qres_json_layout_free(struct qres_json_layout *layout) {
     qres_buffer_free(&layout->line);
-    qres_buffer_free(&layout->leaves);
+    ARRAY_FREE(&layout->leaves);
     layout->misses = 0;
 }

@@ -17,8 +17,9 @@ struct qres_rewrite;
 /* Zeroed, it matches no line. */
 struct qres_json_layout {
     struct qres_buffer line;
-    struct qres_buffer leaves; /* where its values are, and their columns */
-    uint32_t last_tabs;        /* after the last value's cell */
+    ARRAY(struct layout_leaf)
+    leaves;             /* where its values are, and their columns */
+    uint32_t last_tabs; /* after the last value's cell */
     uint32_t misses;
     bool is_nested;      /* so an object is not a value */
     bool expands_values; /* so an array is not restored from a plain copy */

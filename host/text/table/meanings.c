@@ -82,7 +82,7 @@ static int note_page(struct qres_meaning_counts *counts, const uint8_t *page,
     struct qres_buffer text = {0};
     struct qres_roll roll = {0};
     uint32_t start = 0;
-    int result = qres_buffer_put(&roll.ends, &start, sizeof start);
+    int result = ARRAY_PUSH(&roll.ends, start);
 
     roll.count = count;
     if (result == QRES_OK) {

@@ -38,9 +38,9 @@ static uint32_t count_gaps(const struct qres_rewrite *rewrite) {
 
 const struct qres_gap *qres_rewrite_gap(const struct qres_rewrite *rewrite,
                                         uint32_t index) {
-    const struct qres_gap *gaps = (const void *)rewrite->gaps.data;
+    const struct qres_gap *gaps = rewrite->gaps.items;
 
-    QRES_ASSERT(index < rewrite->gaps.size / sizeof *gaps);
+    QRES_ASSERT(index < rewrite->gaps.count);
     return &gaps[index];
 }
 
@@ -49,15 +49,14 @@ int qres_rewrite_add(struct qres_rewrite *rewrite, struct qres_cell text) {
         {(uint32_t)rewrite->texts.size, (uint32_t)text.size}, 0, QRES_GAP_TEXT};
     int result = qres_buffer_put(&rewrite->texts, text.text, text.size);
 
-    return result == QRES_OK ? qres_buffer_put(&rewrite->gaps, &gap, sizeof gap)
-                             : result;
+    return result == QRES_OK ? ARRAY_PUSH(&rewrite->gaps, gap) : result;
 }
 
 int qres_rewrite_edge(struct qres_rewrite *rewrite, uint8_t side,
                       uint32_t edge) {
     struct qres_gap gap = {{0, 0}, edge, side};
 
-    return qres_buffer_put(&rewrite->gaps, &gap, sizeof gap);
+    return ARRAY_PUSH(&rewrite->gaps, gap);
 }
 
 static int pack_gap(const struct qres_rewrite *rewrite,
@@ -83,7 +82,7 @@ int qres_rewrite_pack(const struct qres_rewrite *rewrite,
         (uint8_t)(kind | rewrite->swaps << 4 | rewrite->wide << 5 |
                   rewrite->has_bom << 6 | (rewrite->layer != 0) << 7);
     uint8_t orders = (uint8_t)rewrite->order_count;
-    const uint32_t *columns = (const void *)rewrite->orders.data;
+    const uint32_t *columns = rewrite->orders.items;
     size_t places = (size_t)rewrite->order_count * rewrite->keys;
     int result = qres_buffer_put(out, (uint8_t[]){head, rewrite->layer},
                                  1u + (head >> 7));
@@ -158,7 +157,7 @@ static int unpack_order(struct qres_rewrite *rewrite,
             return reader->error != QRES_OK ? reader->error : QRES_E_DATA;
         }
         seen[column] = true;
-        result = qres_buffer_put(&rewrite->orders, &column, sizeof column);
+        result = ARRAY_PUSH(&rewrite->orders, column);
     }
     return result;
 }
@@ -242,8 +241,8 @@ int qres_rewrite_unpack(struct qres_rewrite *rewrite, const uint8_t *data,
 
 void qres_rewrite_free(struct qres_rewrite *rewrite) {
     qres_buffer_free(&rewrite->texts);
-    qres_buffer_free(&rewrite->orders);
-    qres_buffer_free(&rewrite->gaps);
+    ARRAY_FREE(&rewrite->orders);
+    ARRAY_FREE(&rewrite->gaps);
     qres_buffer_free(&rewrite->envelope);
     qres_buffer_free(&rewrite->layout.edits);
     memset(rewrite, 0, sizeof *rewrite);

@@ -67,12 +67,12 @@ struct qres_rewrite {
     bool is_array; /* JSON: the objects are elements of an array */
     uint8_t layer; /* enum text_layer, which the caller applies */
     uint32_t columns;
-    uint32_t keys;             /* columns, but for one that says their order */
-    uint32_t order_count;      /* more than that of the columns */
-    struct qres_buffer orders; /* uint32_t [order_count][keys] columns */
+    uint32_t keys;           /* columns, but for one that says their order */
+    uint32_t order_count;    /* more than that of the columns */
+    struct u32_array orders; /* [order_count][keys] columns */
     struct qres_layout_record layout;
     struct qres_buffer texts;
-    struct qres_buffer gaps;     /* struct qres_gap [marks or 1, and keys] */
+    ARRAY(struct qres_gap) gaps; /* [marks or 1, and keys] */
     struct qres_buffer envelope; /* the text before and after the elements */
     uint32_t opening_size;       /* of the part before them */
     /* Of the JSON text that is being read; not stored. */

@@ -35,14 +35,14 @@ int qres_json_envelope_pack(const struct qres_rewrite *rewrite,
 
 int qres_json_envelope_unpack(struct qres_rewrite *rewrite,
                               struct qres_cell page) {
-    struct qres_buffer ends = {0};
+    struct u32_array ends = {0};
     int result =
         qres_text_unpack(page.text, page.size, 2, &rewrite->envelope, &ends);
 
     if (result == QRES_OK) {
-        memcpy(&rewrite->opening_size, ends.data, sizeof rewrite->opening_size);
+        rewrite->opening_size = ends.items[0];
     }
-    qres_buffer_free(&ends);
+    ARRAY_FREE(&ends);
     return result;
 }
 

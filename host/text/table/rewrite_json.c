@@ -18,7 +18,7 @@
 
 static struct qres_cell text_of(const struct qres_rewrite *rewrite,
                                 uint32_t index) {
-    const struct qres_gap *gaps = (const void *)rewrite->gaps.data;
+    const struct qres_gap *gaps = rewrite->gaps.items;
     const struct qres_gap *gap = &gaps[index];
     struct qres_cell text = {(const uint8_t *)"", gap->text.size};
 
@@ -85,7 +85,7 @@ bool qres_json_is_at(const struct json_leaves *leaves, struct qres_cell path) {
 /* The column that comes at a place in some order; 0 is that of the columns. */
 static uint32_t column_at(const struct qres_rewrite *rewrite, uint32_t order,
                           uint32_t place) {
-    const uint32_t *orders = (const void *)rewrite->orders.data;
+    const uint32_t *orders = rewrite->orders.items;
 
     return order == 0 ? place
                       : orders[(size_t)(order - 1) * rewrite->keys + place];

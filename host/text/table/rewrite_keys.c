@@ -249,7 +249,7 @@ static int add_order(struct qres_rewrite *rewrite,
     for (uint32_t i = 0; result == QRES_OK && i < order->count; i++) {
         uint32_t column = find_key(columns, span_at(order, i), i);
 
-        result = qres_buffer_put(&rewrite->orders, &column, sizeof column);
+        result = ARRAY_PUSH(&rewrite->orders, column);
     }
     rewrite->order_count++;
     return result;

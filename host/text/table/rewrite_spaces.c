@@ -318,8 +318,8 @@ struct sample {
     uint32_t count;
     bool wide;
     uint32_t columns;
-    uint32_t agree;            /* lines that have so many */
-    struct qres_buffer pieces; /* struct piece [agree][columns + 1] */
+    uint32_t agree;             /* lines that have so many */
+    ARRAY(struct piece) pieces; /* [agree][columns + 1] */
 };
 
 /* Lines from all over the text, from a byte on. */
@@ -366,7 +366,6 @@ static void count_columns(struct sample *sample, bool wide) {
 }
 
 static int take_pieces(struct sample *sample) {
-    size_t size = ((size_t)sample->columns + 1) * sizeof(struct piece);
     uint32_t kept = 0;
     int result = QRES_OK;
 
@@ -378,9 +377,9 @@ static int take_pieces(struct sample *sample) {
         if (count_cells(line, sample->wide) != sample->columns) {
             continue;
         }
-        result = qres_buffer_put(&sample->pieces, NULL, size);
+        result = ARRAY_EXTEND(&sample->pieces, (size_t)sample->columns + 1);
         for (uint32_t j = 0; result == QRES_OK && j <= sample->columns; j++) {
-            struct piece *pieces = (void *)sample->pieces.data;
+            struct piece *pieces = sample->pieces.items;
 
             (void)next_piece(line, sample->wide, &at, &piece);
             pieces[(size_t)kept * (sample->columns + 1) + j] = piece;
@@ -392,7 +391,7 @@ static int take_pieces(struct sample *sample) {
 
 static const struct piece *piece_at(const struct sample *sample, uint32_t row,
                                     uint32_t column) {
-    const struct piece *pieces = (const void *)sample->pieces.data;
+    const struct piece *pieces = sample->pieces.items;
 
     return &pieces[(size_t)row * (sample->columns + 1) + column];
 }
@@ -587,6 +586,6 @@ int qres_spaces_detect(struct qres_rewrite *rewrite,
             result = choose_gap(&sample, i, is_set, rewrite);
         }
     }
-    qres_buffer_free(&sample.pieces);
+    ARRAY_FREE(&sample.pieces);
     return result;
 }

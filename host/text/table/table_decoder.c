@@ -18,7 +18,7 @@ struct qres_table_decoder {
     struct qres_buffer out;
     struct qres_buffer text; /* all texts of the group */
     struct qres_roll odd;
-    struct qres_buffer spans;        /* [dialect->columns] of an odd row */
+    struct span_array spans;         /* [dialect->columns] of an odd row */
     struct qres_buffer object;       /* of an odd row that is JSON */
     struct qres_column_cells *cells; /* [dialect->columns] */
     const uint8_t *mask;             /* [rows] to write; NULL: all */
@@ -162,7 +162,7 @@ static const struct qres_span *cut_odd(struct qres_table_decoder *decoder,
                                        struct qres_cell line, bool has_lead) {
     uint32_t columns = decoder->dialect->columns;
     struct qres_cut cut = {decoder->dialect->separator, false, true};
-    struct qres_span *spans = (void *)decoder->spans.data;
+    struct qres_span *spans = decoder->spans.items;
     struct qres_row row;
 
     return columns != 0 && line.size != 0 &&
@@ -191,7 +191,7 @@ static int tell_odd(struct qres_table_decoder *decoder, uint32_t row,
         decoder->piece_row = row;
     }
     if (spans == NULL) {
-        struct qres_span *members = (void *)decoder->spans.data;
+        struct qres_span *members = decoder->spans.items;
 
         result = qres_json_row_cut(decoder->dialect, line, &decoder->object,
                                    members);
@@ -436,8 +436,7 @@ int qres_table_decoder_open(struct qres_table_decoder **decoder,
                      : qres_buffer_put(&made->out, head.text, head.size);
     }
     if (result == QRES_OK) {
-        result = qres_buffer_put(&made->spans, NULL,
-                                 dialect->columns * sizeof(struct qres_span));
+        result = ARRAY_EXTEND(&made->spans, dialect->columns);
     }
     if (result != QRES_OK) {
         qres_table_decoder_close(made);
@@ -459,7 +458,7 @@ void qres_table_decoder_close(struct qres_table_decoder *decoder) {
         close_cells(decoder);
     }
     free(decoder->cells);
-    qres_buffer_free(&decoder->spans);
+    ARRAY_FREE(&decoder->spans);
     qres_buffer_free(&decoder->object);
     qres_buffer_free(&decoder->out);
     qres_buffer_free(&decoder->text);

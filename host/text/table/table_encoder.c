@@ -25,7 +25,7 @@ struct qres_table_encoder {
     uint32_t look_ahead; /* see zone_groups.h */
     struct qres_table_group group;
     struct qres_cell_run *runs; /* [group.columns] */
-    struct qres_buffer cells;   /* struct qres_cell [rows] of one column */
+    struct cell_array cells;    /* [rows] of one column */
     unsigned format;            /* whose readers know the shapes */
     bool shaped;                /* the columns have shapes */
 };
@@ -36,7 +36,7 @@ struct qres_table_encoder {
 static struct qres_cell cell_at(const struct qres_table_encoder *encoder,
                                 uint32_t row, uint32_t column) {
     const struct qres_row_reader *rows_in = &encoder->rows_in;
-    const struct qres_span *spans = (const void *)rows_in->spans.data;
+    const struct qres_span *spans = rows_in->spans.items;
     const struct qres_span *span =
         &spans[(size_t)row * encoder->dialect.columns + column];
     struct qres_cell cell = {NULL, 0};
@@ -53,12 +53,11 @@ static int gather_column(struct qres_table_encoder *encoder, uint32_t column) {
     struct qres_cell *cells;
     int result;
 
-    encoder->cells.size = 0;
-    result = qres_buffer_put(&encoder->cells, NULL, rows * sizeof *cells);
+    result = ARRAY_RESIZE(&encoder->cells, rows);
     if (result != QRES_OK) {
         return result;
     }
-    cells = (void *)encoder->cells.data;
+    cells = encoder->cells.items;
     for (uint32_t row = 0; row < rows; row++) {
         cells[row] = cell_at(encoder, row, column);
     }
@@ -99,7 +98,7 @@ static int fill_number(struct qres_table_column *column, uint32_t row,
 static void read_cells(const struct qres_table_encoder *encoder, uint32_t index,
                        uint32_t from, uint32_t count) {
     const struct qres_row_reader *rows_in = &encoder->rows_in;
-    const struct qres_span *spans = (const void *)rows_in->spans.data;
+    const struct qres_span *spans = rows_in->spans.items;
     uint32_t columns = encoder->group.columns;
     struct qres_cell_column column = {rows_in->text.data,
                                       spans + (size_t)from * columns + index,
@@ -135,8 +134,8 @@ static int fill_numbers(const struct qres_table_encoder *encoder,
 
     column->text.size = 0;
     column->missing_count = 0;
-    escapes->rows.size = 0;
-    escapes->cells.size = 0;
+    escapes->rows.count = 0;
+    escapes->cells.count = 0;
     for (uint32_t row = 0; row < rows_in->rows && result == QRES_OK; row++) {
         int nudge = 0;
 
@@ -174,7 +173,7 @@ static bool same_shape(const struct qres_shape *a, const struct qres_shape *b) {
 /* Few enough escapes to keep a shape: 1 in 32 of what is there. */
 static bool shape_holds(const struct qres_table_column *column, uint32_t rows,
                         const struct qres_escapes *escapes) {
-    size_t escaped = escapes->rows.size / sizeof(uint32_t);
+    size_t escaped = escapes->rows.count;
     size_t present = rows - column->missing_count + escaped;
 
     return escaped * 32 <= present;
@@ -184,10 +183,10 @@ static bool shape_holds(const struct qres_table_column *column, uint32_t rows,
 static int fill_column(struct qres_table_encoder *encoder, uint32_t index,
                        struct qres_escapes *escapes) {
     struct qres_table_column *column = &encoder->group.column[index];
-    struct qres_cell *cells = (void *)encoder->cells.data;
+    struct qres_cell *cells = encoder->cells.items;
 
-    escapes->rows.size = 0;
-    escapes->cells.size = 0;
+    escapes->rows.count = 0;
+    escapes->cells.count = 0;
     return column->shape.kind >= QRES_SHAPE_WORDS
                ? qres_text_column_fill(column, cells, encoder->group.rows,
                                        &encoder->group.forms)
@@ -200,7 +199,7 @@ static int detect_column(struct qres_table_encoder *encoder, uint32_t index,
 
     if (result == QRES_OK) {
         result = qres_shape_detect_for(&encoder->group.column[index].shape,
-                                       (const void *)encoder->cells.data,
+                                       encoder->cells.items,
                                        encoder->group.rows, encoder->format);
     }
     if (result == QRES_OK &&
@@ -271,7 +270,7 @@ static int make_room(struct qres_table_encoder *encoder) {
 
 static int pack_odd(struct qres_table_encoder *encoder) {
     const struct qres_row_reader *rows_in = &encoder->rows_in;
-    const struct qres_span *spans = (const void *)rows_in->spans.data;
+    const struct qres_span *spans = rows_in->spans.items;
     struct qres_escapes escapes = {0};
     int result = QRES_OK;
 
@@ -332,7 +331,7 @@ int qres_table_encoder_next(struct qres_table_encoder *encoder,
     encoder->group.rows = encoder->rows_in.rows;
     encoder->group.text = encoder->rows_in.text.data;
     encoder->group.text_size = encoder->rows_in.used;
-    encoder->group.spans = (const void *)encoder->rows_in.spans.data;
+    encoder->group.spans = encoder->rows_in.spans.items;
     encoder->group.is_open = encoder->rows_in.open;
     if (encoder->group.rows == 0) {
         return QRES_OK;
@@ -500,18 +499,18 @@ qres_table_encoder_dialect(const struct qres_table_encoder *encoder) {
 
 /* The text of the last group goes, what was read behind it stays. */
 static int trade_text(struct qres_row_reader *rows_in,
-                      struct qres_buffer held[2]) {
-    struct qres_buffer spans = held[1];
-    struct qres_buffer text = held[0];
+                      struct qres_table_group *spare) {
+    struct span_array spans = spare->held_spans;
+    struct qres_buffer text = spare->held_text;
     size_t rest = rows_in->text.size - rows_in->used;
     int result;
 
     text.size = 0;
     result = qres_buffer_put(&text, rows_in->text.data + rows_in->used, rest);
-    held[0] = text;
+    spare->held_text = text;
     if (result == QRES_OK) {
-        held[0] = rows_in->text;
-        held[1] = rows_in->spans;
+        spare->held_text = rows_in->text;
+        spare->held_spans = rows_in->spans;
         rows_in->text = text;
         rows_in->spans = spans;
         rows_in->used = 0;
@@ -528,14 +527,16 @@ int qres_table_encoder_trade(struct qres_table_encoder *encoder,
         qres_table_group_open(spare, last.columns) != QRES_OK) {
         return QRES_E_MEMORY;
     }
-    if (trade_text(&encoder->rows_in, spare->held) != QRES_OK) {
+    if (trade_text(&encoder->rows_in, spare) != QRES_OK) {
         return QRES_E_MEMORY;
     }
     for (uint32_t i = 0; i < last.columns; i++) {
         spare->column[i].shape = last.column[i].shape;
     }
-    memcpy(last.held, spare->held, sizeof last.held);
-    memset(spare->held, 0, sizeof spare->held);
+    last.held_text = spare->held_text;
+    last.held_spans = spare->held_spans;
+    spare->held_text = (struct qres_buffer){0};
+    spare->held_spans = (struct span_array){0};
     encoder->group = *spare;
     *spare = last;
     return QRES_OK;
@@ -547,7 +548,7 @@ void qres_table_encoder_close(struct qres_table_encoder *encoder) {
     }
     qres_table_group_free(&encoder->group);
     free(encoder->runs);
-    qres_buffer_free(&encoder->cells);
+    ARRAY_FREE(&encoder->cells);
     qres_row_reader_free(&encoder->rows_in);
     qres_dialect_free(&encoder->dialect);
     free(encoder);

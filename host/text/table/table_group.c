@@ -25,7 +25,7 @@ void qres_table_group_free(struct qres_table_group *group) {
     }
     free(group->column);
     qres_buffer_free(&group->odd);
-    qres_buffer_free(&group->held[0]);
-    qres_buffer_free(&group->held[1]);
+    qres_buffer_free(&group->held_text);
+    ARRAY_FREE(&group->held_spans);
     memset(group, 0, sizeof *group);
 }

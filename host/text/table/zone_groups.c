@@ -48,9 +48,7 @@ static struct qres_cell zone_of(struct qres_cell cell) {
 static struct qres_cell stamp_at(const struct qres_row_reader *reader,
                                  size_t row, uint32_t columns,
                                  uint32_t column) {
-    const struct qres_span *span =
-        (const struct qres_span *)(const void *)reader->spans.data +
-        row * columns + column;
+    const struct qres_span *span = reader->spans.items + row * columns + column;
 
     return reader->odd.data[row] != 0
                ? (struct qres_cell){reader->text.data, 0}
