@@ -129,12 +129,6 @@ int archive_pack(const char *path, struct archive_gain *gain,
 /* Codes the rows that wait beside files which nobody records to. */
 void archive_code_left(const char *state, const char *stream);
 
-/*
- * The day that lies so many behind another, or before it; false if the text
- * does not begin with one, as "2026-12-20T10:00" does.
- */
-bool archive_day(const char *text, int days, char out[ARCHIVE_DAY_SIZE]);
-
 /* "2026-12-20" as 20261220. */
 uint32_t archive_day_number(const char *day);
 

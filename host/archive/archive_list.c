@@ -8,7 +8,6 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
-#include <time.h>
 #include <unistd.h>
 
 #include "archive.h"
@@ -64,36 +63,6 @@ int archive_make_folder(char *path, struct fault *fault) {
 }
 
 /* ---- days ---------------------------------------------------------------- */
-
-/* Two or four digits; -1 if they are none. */
-static int read_digits(const char *text, unsigned count) {
-    int number = 0;
-
-    for (unsigned i = 0; i < count; i++) {
-        if (text[i] < '0' || text[i] > '9') {
-            return -1;
-        }
-        number = 10 * number + (text[i] - '0');
-    }
-    return number;
-}
-
-bool archive_day(const char *text, int days, char out[ARCHIVE_DAY_SIZE]) {
-    struct tm date = {.tm_hour = 12, .tm_isdst = -1};
-    int year = read_digits(text, 4);
-    int month = year < 0 || text[4] != '-' ? -1 : read_digits(text + 5, 2);
-    int day = month < 0 || text[7] != '-' ? -1 : read_digits(text + 8, 2);
-
-    if (day < 0) {
-        return false;
-    }
-    date.tm_year = year - 1900;
-    date.tm_mon = month - 1;
-    date.tm_mday = day + days;
-    return mktime(&date) != (time_t)-1 &&
-           wall_clock_format_date(&date, WALL_CLOCK_DAY, out,
-                                  ARCHIVE_DAY_SIZE) == DAY_LENGTH;
-}
 
 void archive_day_of(int64_t time_s, char out[ARCHIVE_DAY_SIZE]) {
     if (wall_clock_format(time_s, WALL_CLOCK_DAY, out, ARCHIVE_DAY_SIZE) !=

@@ -96,6 +96,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size) {
     struct dice dice = {data, size};
     struct qres_buffer records = {0};
     struct qres_buffer text = {0};
+    struct shared_log_selection all = {0};
     struct fault fault = {0};
     char tail[320];
     size_t total = 0;
@@ -110,7 +111,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size) {
     fd = open(path, O_WRONLY | O_CREAT, 0666);
     FUZZ_REQUIRE(write(fd, file, size) == (ssize_t)size);
     FUZZ_REQUIRE(ftruncate(fd, (off_t)size) == 0 && close(fd) == 0);
-    result = shared_log_read(state, add_size, &total, &fault);
+    result = shared_log_select(state, &all, add_size, &total, &fault);
     FUZZ_REQUIRE(result == QRES_OK || result == QRES_E_VERSION);
     FUZZ_REQUIRE(total <= size);
     (void)snprintf(tail, sizeof tail, "%s/archive/s/f", state);

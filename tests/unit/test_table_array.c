@@ -169,23 +169,11 @@ static void writes(void **state) {
     qres_buffer_free(&pack);
 }
 
-static void names_types(void **state) {
-    (void)state;
-    assert_int_equal(qres_array_type("i16"), QRES_TYPE_I16);
-    assert_int_equal(qres_array_type("f32le"), QRES_TYPE_F32);
-    assert_int_equal(qres_array_type("f64"), QRES_TYPE_F64);
-    assert_int_equal(qres_array_type("f32be"), QRES_TYPE_COUNT);
-    assert_int_equal(qres_array_type("i1"), QRES_TYPE_COUNT);
-    assert_int_equal(qres_array_type(""), QRES_TYPE_COUNT);
-    assert_string_equal(qres_array_type_name(QRES_TYPE_U32), "u32");
-}
-
 int main(void) {
     static struct rows tests;
 
     ROWS_TABLE(&tests, reads, headers);
     ROWS_TEST(&tests, refuses_cuts);
     ROWS_TEST(&tests, writes);
-    ROWS_TEST(&tests, names_types);
     return rows_run("table_array", &tests);
 }

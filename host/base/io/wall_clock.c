@@ -89,8 +89,8 @@ uint64_t wall_clock_wait_ms(uint64_t due_us) {
     return wait_us >= SECOND_US ? 1000 : (wait_us + 999) / 1000;
 }
 
-size_t wall_clock_format_date(const struct tm *date, enum wall_clock_form form,
-                              char *out, size_t size) {
+static size_t format_date(const struct tm *date, enum wall_clock_form form,
+                          char *out, size_t size) {
     size_t length = strftime(out, size,
                              form == WALL_CLOCK_DAY      ? "%Y-%m-%d"
                              : form == WALL_CLOCK_MINUTE ? "%Y-%m-%d %H:%M UTC"
@@ -110,7 +110,7 @@ size_t wall_clock_format(int64_t time_s, enum wall_clock_form form, char *out,
     if (seconds != time_s || gmtime_r(&seconds, &date) == NULL) {
         return 0;
     }
-    return wall_clock_format_date(&date, form, out, size);
+    return format_date(&date, form, out, size);
 }
 
 void wall_clock_format_us(uint64_t time_us, int decimals, char out[40]) {

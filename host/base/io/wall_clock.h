@@ -46,9 +46,6 @@ enum wall_clock_form {
  */
 size_t wall_clock_format(int64_t time_s, enum wall_clock_form form, char *out,
                          size_t size);
-/* The same for a broken-down time. */
-size_t wall_clock_format_date(const struct tm *date, enum wall_clock_form form,
-                              char *out, size_t size);
 /* ISO 8601 in UTC, with 1 to 6 decimals of the second, truncated. */
 void wall_clock_format_us(uint64_t time_us, int decimals, char out[40]);
 

@@ -377,10 +377,3 @@ int shared_log_select(const char *state, struct shared_log_selection *selection,
                ? read_log(&reading, selection->file, fault)
                : shared_log_list(state, read_log, &reading, fault);
 }
-
-int shared_log_read(const char *state, shared_log_visit *visit, void *context,
-                    struct fault *fault) {
-    struct shared_log_selection all = {0};
-
-    return shared_log_select(state, &all, visit, context, fault);
-}

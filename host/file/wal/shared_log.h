@@ -30,16 +30,6 @@ typedef int shared_log_visit(void *context,
                              const struct shared_log_record *record,
                              struct fault *fault);
 
-/*
- * Passes on the records of all logs of a state directory, those of each log
- * oldest first, also while recorders write. Every record that was durable at
- * the call is either passed on or checkpointed before the call returns, and may
- * be both. A directory without logs has no records. Damaged records are
- * skipped; shared_log_select() reports them.
- */
-int shared_log_read(const char *state, shared_log_visit *visit, void *context,
-                    struct fault *fault);
-
 /* Zeroed, it selects every record. */
 struct shared_log_selection {
     uint8_t kind;        /* or 0 */
@@ -49,8 +39,12 @@ struct shared_log_selection {
 };
 
 /*
- * The same for some of the records. It needs memory only for those, and does
- * not verify the payloads of the others.
+ * Passes on the selected records of all logs of a state directory, those of
+ * each log oldest first, also while recorders write. Every such record that was
+ * durable at the call is either passed on or checkpointed before the call
+ * returns, and may be both. A directory without logs has no records. Damaged
+ * records are skipped and reported in `selection->damage`. It needs memory only
+ * for the selected records, and does not verify the payloads of the others.
  */
 int shared_log_select(const char *state, struct shared_log_selection *selection,
                       shared_log_visit *visit, void *context,

@@ -14,34 +14,11 @@
 
 static const uint8_t magic[MAGIC_SIZE] = {0x93, 'N', 'U', 'M', 'P', 'Y'};
 
-struct type_name {
-    const char *name;
-    const char *npy;
-};
-
-static const struct type_name names[QRES_TYPE_COUNT] = {
-    [QRES_TYPE_I8] = {"i8", "|i1"},   [QRES_TYPE_I16] = {"i16", "<i2"},
-    [QRES_TYPE_I32] = {"i32", "<i4"}, [QRES_TYPE_I64] = {"i64", "<i8"},
-    [QRES_TYPE_U8] = {"u8", "|u1"},   [QRES_TYPE_U16] = {"u16", "<u2"},
-    [QRES_TYPE_U32] = {"u32", "<u4"}, [QRES_TYPE_U64] = {"u64", "<u8"},
-    [QRES_TYPE_F32] = {"f32", "<f4"}, [QRES_TYPE_F64] = {"f64", "<f8"},
-    [QRES_TYPE_BYTES] = {"bytes", ""}};
-
-enum qres_type qres_array_type(const char *name) {
-    for (unsigned i = 0; i < QRES_TYPE_BYTES; i++) {
-        size_t size = strlen(names[i].name);
-
-        if (strncmp(name, names[i].name, size) == 0 &&
-            (name[size] == '\0' || strcmp(name + size, "le") == 0)) {
-            return (enum qres_type)i;
-        }
-    }
-    return QRES_TYPE_COUNT;
-}
-
-const char *qres_array_type_name(enum qres_type type) {
-    return type < QRES_TYPE_COUNT ? names[type].name : "?";
-}
+static const char *const npy_names[QRES_TYPE_COUNT] = {
+    [QRES_TYPE_I8] = "|i1",  [QRES_TYPE_I16] = "<i2", [QRES_TYPE_I32] = "<i4",
+    [QRES_TYPE_I64] = "<i8", [QRES_TYPE_U8] = "|u1",  [QRES_TYPE_U16] = "<u2",
+    [QRES_TYPE_U32] = "<u4", [QRES_TYPE_U64] = "<u8", [QRES_TYPE_F32] = "<f4",
+    [QRES_TYPE_F64] = "<f8", [QRES_TYPE_BYTES] = ""};
 
 size_t qres_array_row_size(const struct qres_array *array) {
     return qres_type_width(array->type) * array->channels;
@@ -215,10 +192,10 @@ static int read_dictionary(struct qres_array *array,
     for (unsigned i = 0; i < QRES_TYPE_BYTES; i++) {
         /* One byte has no order: |i1 and <i1 are the same. */
         if ((descr[0] == '<' || descr[0] == '>' ||
-             descr[0] == names[i].npy[0]) &&
-            strcmp(descr + 1, names[i].npy + 1) == 0) {
+             descr[0] == npy_names[i][0]) &&
+            strcmp(descr + 1, npy_names[i] + 1) == 0) {
             array->type = (enum qres_type)i;
-            array->is_big_endian = descr[0] == '>' && names[i].npy[0] != '|';
+            array->is_big_endian = descr[0] == '>' && npy_names[i][0] != '|';
             return QRES_OK;
         }
     }
@@ -292,8 +269,8 @@ int qres_array_write_npy(const struct qres_array *array,
     size = snprintf(text, sizeof text,
                     "{'descr': '%c%s', 'fortran_order': %s, 'shape': "
                     "(%llu,%s), }",
-                    array->is_big_endian ? '>' : names[array->type].npy[0],
-                    names[array->type].npy + 1,
+                    array->is_big_endian ? '>' : npy_names[array->type][0],
+                    npy_names[array->type] + 1,
                     array->is_fortran ? "True" : "False",
                     (unsigned long long)array->rows, channels);
     /* Spaces up to the newline that ends the header on a multiple of 64. */

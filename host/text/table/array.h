@@ -28,13 +28,6 @@ struct qres_array {
 };
 
 /*
- * The type that a name like "i16" or "f32le" says, or QRES_TYPE_COUNT.
- * Names: i8 u8 i16 u16 i32 u32 i64 u64 f32 f64, "le" after it or not.
- */
-enum qres_type qres_array_type(const char *name);
-const char *qres_array_type_name(enum qres_type type);
-
-/*
  * Reads the header of a NumPy file (versions 1 to 3) from its first bytes.
  *
  *   array    out              to be freed with qres_array_free

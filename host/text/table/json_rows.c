@@ -24,7 +24,8 @@ int qres_json_line_unescape(struct qres_cell line, struct qres_buffer *out) {
     return result;
 }
 
-size_t qres_json_minify(uint8_t *value, size_t size) {
+/* Removes the white space between the tokens of a value; returns its size. */
+static size_t minify(uint8_t *value, size_t size) {
     struct json_scanner scanner = {.input = {value, size}};
     struct json_token token;
 
@@ -40,7 +41,7 @@ size_t qres_json_to_cell(uint8_t *value, size_t size) {
     if (value[0] != '"') {
         return memchr(value, '\n', size) != NULL ||
                        memchr(value, '\t', size) != NULL
-                   ? qres_json_minify(value, size)
+                   ? minify(value, size)
                    : size;
     }
     /* \" becomes "", so that a CSV parser sees where the string ends. */

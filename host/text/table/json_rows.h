@@ -15,8 +15,6 @@
 /* Appends the text of an array's verbatim line with its escapes decoded. */
 QRES_MUST_CHECK int qres_json_line_unescape(struct qres_cell line,
                                             struct qres_buffer *out);
-/* Removes the white space between the tokens of a value; returns its size. */
-size_t qres_json_minify(uint8_t *value, size_t size);
 /* Turns a value into its cell in place, as rows have it; returns its size. */
 size_t qres_json_to_cell(uint8_t *value, size_t size);
 /* The number of leading bytes that are white space or commas. */
