@@ -13,8 +13,8 @@
 #define assert_int_equal(a, b) FUZZ_REQUIRE((a) == (b))
 
 #define MADE_MASKS 5
+#include "complaint_writer.h"
 #include "made_masks.h"
-#include "mask_complaint.h"
 
 enum { COUNT = 5, ALL = 31, DIMENSION = 2 };
 

@@ -5,8 +5,8 @@
  */
 #include "rows.h"
 
+#include "complaint_writer.h"
 #include "made_masks.h"
-#include "mask_complaint.h"
 #include "mask_norm.h"
 
 static struct made_masks masks;

@@ -5,35 +5,6 @@
  */
 #include "mask_complaint.h"
 
-#include <string.h>
-
-size_t mask_complaint_write(uint8_t *out, const struct mask_accuser *accuser,
-                            const uint8_t *excerpt) {
-    const struct mask_deal deal = {accuser->round, excerpt[1],
-                                   accuser->position};
-    const struct qres_part parts[] = {{accuser->nonce->bytes, SCALAR_SIZE},
-                                      {&deal.dealer, 1}};
-    size_t size = MASK_BODY + MASK_EXCERPT_SIZE(accuser->round->count);
-    uint8_t wide[WIDE_SIZE];
-    struct scalar nonce;
-    struct point seal;
-    struct point common;
-
-    mask_message_begin(out, accuser->round, MASK_COMPLAINT, accuser->position);
-    memcpy(out + MASK_BODY, excerpt, size - MASK_BODY);
-    memcpy(seal.bytes, excerpt + MASK_KEYS_SEAL, POINT_SIZE);
-    (void)point_multiply(&common, accuser->sealing, &seal);
-    mask_hash(MASK_HASH_NONCE, parts, 2, wide, sizeof wide);
-    nonce = scalar_wide(wide);
-    memcpy(out + size, common.bytes, POINT_SIZE);
-    mask_equality_prove(out + size + POINT_SIZE, &deal, &seal, &common,
-                        accuser->sealing, &nonce);
-    ristretto_wipe(wide, sizeof wide);
-    ristretto_wipe(&nonce, sizeof nonce);
-    return mask_message_sign(out, size + POINT_SIZE + MASK_EQUALITY_SIZE,
-                             accuser->round, accuser->signer);
-}
-
 /* Whether the dealer has sealed something else than it said. */
 static int is_right(const uint8_t *bytes, const struct mask_round *round,
                     const struct qres_signer *signer) {

@@ -9,22 +9,6 @@
 
 #include "mask_step.h"
 
-/* Who complains. */
-struct mask_accuser {
-    const struct mask_round *round;
-    const struct qres_signer *signer;
-    const struct scalar *sealing; /* its long-term secret */
-    const struct scalar *nonce;   /* a secret of this round */
-    uint8_t position;
-};
-
-/*
- * Writes COMPLAINT about an excerpt as release 0.3 does, and returns its size.
- * Only for tests: the message can disclose the shares of other dealers.
- */
-size_t mask_complaint_write(uint8_t *out, const struct mask_accuser *accuser,
-                            const uint8_t *excerpt);
-
 /*
  * Judges COMPLAINT that mask_message_check() let pass. Returns who is to blame,
  * and for what in `fault`.

@@ -119,24 +119,6 @@ static struct scalar challenge(const struct mask_deal *deal,
     return scalar_wide(wide);
 }
 
-void mask_equality_prove(uint8_t proof[MASK_EQUALITY_SIZE],
-                         const struct mask_deal *deal, const struct point *seal,
-                         const struct point *common,
-                         const struct scalar *secret,
-                         const struct scalar *nonce) {
-    struct point first[2];
-    struct scalar c;
-    struct scalar z;
-
-    (void)point_multiply(&first[0], nonce, &base);
-    (void)point_multiply(&first[1], nonce, seal);
-    c = challenge(deal, seal, common, first);
-    z = scalar_multiply(&c, secret);
-    z = scalar_add(&z, nonce);
-    memcpy(proof, c.bytes, SCALAR_SIZE);
-    memcpy(proof + SCALAR_SIZE, z.bytes, SCALAR_SIZE);
-}
-
 /* z * point - c * other */
 static struct point combine(const struct scalar *z, const struct point *point,
                             const struct scalar *c, const struct point *other) {

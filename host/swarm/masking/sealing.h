@@ -53,13 +53,6 @@ QRES_MUST_CHECK int mask_row_open(struct mask_shares *shares,
  */
 #define MASK_EQUALITY_SIZE 64
 
-/* `nonce` is secret, and used for this point alone. */
-void mask_equality_prove(uint8_t proof[MASK_EQUALITY_SIZE],
-                         const struct mask_deal *deal, const struct point *seal,
-                         const struct point *common,
-                         const struct scalar *secret,
-                         const struct scalar *nonce);
-
 /* Returns 0, or QRES_E_CHECKSUM. */
 QRES_MUST_CHECK int mask_equality_check(const uint8_t proof[MASK_EQUALITY_SIZE],
                                         const struct mask_deal *deal,
