@@ -24,6 +24,15 @@ static const uint8_t torsion[32] = {
 static struct known_keys *known;
 static struct node_keys own;
 static struct qres_signer port;
+static unsigned sodium_calls;
+
+/* Replaces the shared library's wrapper, to count the calls of known_keys.c. */
+int crypto_sign_verify_detached(const unsigned char *sig,
+                                const unsigned char *m, unsigned long long mlen,
+                                const unsigned char *pk) {
+    sodium_calls++;
+    return crypto_sign_ed25519_verify_detached(sig, m, mlen, pk);
+}
 
 static struct node_keys make_writer(unsigned number) {
     uint8_t secret[QRES_KEY_SIZE] = {(uint8_t)number, (uint8_t)(number >> 8)};
@@ -43,7 +52,7 @@ static void agree(const uint8_t *key, const uint8_t *message, size_t size,
 /* All but the first two of a writer, whatever its key and its words are. */
 static void good_ones_are_confirmed(void **state) {
     const unsigned writers = WRITERS / THINNED;
-    uint64_t before = known_keys_count(known);
+    unsigned before = sodium_calls;
 
     (void)state;
     for (unsigned i = 0; i < writers; i++) {
@@ -59,8 +68,8 @@ static void good_ones_are_confirmed(void **state) {
                                     word, signature));
         }
     }
-    assert_int_equal(known_keys_count(known) - before,
-                     CURVE_IS_THERE * writers * (WORDS - 2));
+    assert_int_equal(sodium_calls - before,
+                     writers * (CURVE_IS_THERE ? 2 : WORDS));
 }
 
 /* A bit of key, signature or message is another one. */

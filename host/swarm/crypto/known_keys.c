@@ -23,7 +23,6 @@ struct known_keys {
     uint8_t good[KNOWN]; /* signatures of each; 2: it has a table */
     struct curve_table tables[KNOWN];
     uint32_t next; /* the place of the next one: the oldest gives way */
-    uint64_t count;
 };
 
 #if CURVE_IS_THERE
@@ -108,7 +107,6 @@ static int verify(void *context, const uint8_t key[QRES_KEY_SIZE],
     struct known_keys *known = context;
 
     if (is_confirmed(known, key, message, size, signature)) {
-        known->count++;
         return 1;
     }
     if (crypto_sign_verify_detached(signature, message, size, key) != 0) {
@@ -149,8 +147,4 @@ void known_keys_close(struct known_keys *known) {
 
 struct qres_signer known_keys_signer(struct known_keys *known) {
     return (struct qres_signer){verify, sign, known};
-}
-
-uint64_t known_keys_count(const struct known_keys *known) {
-    return known->count;
 }

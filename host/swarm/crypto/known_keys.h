@@ -21,7 +21,4 @@ void known_keys_close(struct known_keys *known);
 /* Signs and verifies as node_keys_signer() does. */
 struct qres_signer known_keys_signer(struct known_keys *known);
 
-/* How many signatures were confirmed without libsodium. */
-uint64_t known_keys_count(const struct known_keys *known);
-
 #endif
