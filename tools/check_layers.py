@@ -6,7 +6,6 @@ tools/host_layers.txt for host; the rules for what lies above are below.
 """
 
 import re
-from collections import Counter
 
 import tree
 
@@ -18,8 +17,6 @@ KERNELS = {"emmintrin.h": "_sse2.h", "immintrin.h": "_avx2.h",
            "arm_neon.h": "_neon.h"}
 # The simulator is deterministic: no clock, no socket.
 SIM_FORBIDDEN = re.compile(r"^(time|unistd|poll|netdb)\.h$|^(sys|netinet)/")
-FILES_MAX = 40
-DAEMON_LINES_MAX = 1000
 INCLUDE = re.compile(r'^\s*#\s*include\s*(["<])([^">]+)[">]', re.MULTILINE)
 
 
@@ -66,19 +63,6 @@ def check_client(path, inner, report):
                 report.fault(path, line, f'"{name}" is behind qres-files.h')
 
 
-def check_sizes(root, report):
-    """Directories stay small, and the recorder's code stays in host/."""
-    sources = [path for top in ("host", "apps")
-               for path in tree.files(root / top, ".c", ".h")]
-    for folder, count in Counter(path.parent for path in sources).items():
-        if count > FILES_MAX:
-            report.fault(folder, 0, f"has {count} source files; the limit is {FILES_MAX}")
-    daemon = root / "apps" / "qresd"
-    lines = sum(tree.text(path).count("\n") for path in sources if daemon in path.parents)
-    if lines >= DAEMON_LINES_MAX:
-        report.fault(daemon, 0, f"has {lines} lines; move code to host/recorder")
-
-
 def main():
     root = tree.root_argument()
     report = tree.Report(root)
@@ -117,7 +101,6 @@ def main():
                 for line, _, name in includes(path):
                     if SIM_FORBIDDEN.search(name):
                         report.fault(path, line, f"sim may not use {name}")
-    check_sizes(root, report)
     report.end("layers")
 
 

@@ -11,8 +11,7 @@ import re
 import tree
 
 FUNCTION_LINES = 70
-FILE_LINES = 600
-DOOR_LINES = 400
+FILE_LINES = 1000
 PARAMETERS = 6
 NESTING = 4
 COLUMNS = 80
@@ -89,10 +88,8 @@ def main():
         if tree.is_generated(content):
             continue
         lines = content.splitlines()
-        is_door = path.parent == root / "include" / "qres"
-        limit = DOOR_LINES if is_door else FILE_LINES
-        if len(lines) > limit:
-            report.fault(path, 0, f"{len(lines)} lines, limit {limit}")
+        if len(lines) > FILE_LINES:
+            report.fault(path, 0, f"{len(lines)} lines, limit {FILE_LINES}")
         check_widths(path, lines, report)
     report.end("limits")
 

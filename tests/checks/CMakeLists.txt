@@ -51,6 +51,9 @@ set_tests_properties(check.python check.planted PROPERTIES
 qres_test(check.counting GROUP lint LABELS check
   COMMAND ${Python3_EXECUTABLE}
           ${CMAKE_CURRENT_SOURCE_DIR}/test_counting.py)
+qres_test(check.size_report GROUP lint LABELS check
+  COMMAND ${Python3_EXECUTABLE}
+          ${CMAKE_CURRENT_SOURCE_DIR}/test_size_report.py)
 
 # The tables of core are what their generators write.
 file(GLOB generators RELATIVE ${tools} CONFIGURE_DEPENDS ${tools}/make_*.py)

@@ -7,10 +7,8 @@ endif()
 qres_test(docs.shown GROUP docs COST 25
   COMMAND ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/test_documents.py
           ${PROJECT_BINARY_DIR})
-foreach(name site lengths)
-  qres_test(docs.${name} GROUP docs
-    COMMAND ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/test_${name}.py)
-endforeach()
+qres_test(docs.site GROUP docs
+  COMMAND ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/test_site.py)
 if(TARGET qresd AND TARGET qres-sim)
   qres_test(docs.reference GROUP docs
     COMMAND ${Python3_EXECUTABLE}

@@ -47,6 +47,13 @@ def undocumented_functions(site):
                 yield f"{header.name}: {function}"
 
 
+def unlisted_pages():
+    listed = re.findall(r"(\S+\.md)$", (ROOT / "mkdocs.yml").read_text(), re.MULTILINE)
+    pages = {str(page.relative_to(ROOT / "docs"))
+             for page in (ROOT / "docs").rglob("*.md")}
+    return sorted(pages - set(listed))
+
+
 def main():
     if not shutil.which("mkdocs"):
         print("mkdocs is not installed")
@@ -56,6 +63,7 @@ def main():
         subprocess.run(["mkdocs", "build", "--strict", "--site-dir", site], cwd=ROOT,
                        check=True, stderr=subprocess.STDOUT)
         rows = {"links and anchors resolve": list(broken_links(site)),
+                "every page is in mkdocs.yml": unlisted_pages(),
                 "code blocks, tables and links render": list(unrendered_markdown(site)),
                 "every C function has an entry": list(undocumented_functions(site))}
     print(f"1..{len(rows)}")
