@@ -3,6 +3,8 @@ import { svelte } from "@sveltejs/vite-plugin-svelte";
 import { fileURLToPath } from "node:url";
 import { defineConfig } from "vite";
 
+import { wasmModules } from "./wasm_modules.ts";
+
 /* What the module's wrapper loads in Node alone. */
 const external = ["node:fs/promises"];
 
@@ -11,7 +13,7 @@ const module = fileURLToPath(new URL("module", import.meta.url));
 
 export default defineConfig({
   base: "./",
-  plugins: [svelte()],
+  plugins: [wasmModules(fileURLToPath(new URL(".", import.meta.url))), svelte()],
   resolve: {
     alias: [
       { find: /^qres$/, replacement: `${module}/qres.js` },

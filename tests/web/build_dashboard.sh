@@ -3,7 +3,7 @@
 #
 # Usage: build_dashboard.sh FOLDER, after install_packages.sh. The sources are
 # copied to FOLDER/web, so that the tree stays as it is. web/dist must be what
-# comes out.
+# comes out. Its WebAssembly modules are also inputs of the build.
 set -eu
 folder=$1
 count=0
@@ -24,7 +24,7 @@ row() {
 failed=no
 for path in web/*; do
     case $path in
-    web/dist | web/node_modules | web/package*.json) continue ;;
+    web/node_modules | web/package*.json) continue ;;
     esac
     rm -rf "${folder:?}/$path"
     cp -R "$path" "$folder/$path"

@@ -136,6 +136,6 @@ test("the page has the digest of a native build", () =>
   open("weather", async (page) => {
     const program = join(process.env.QRES_BUILD, "bindings/wasm/wasm_digest");
     const digest = execFileSync(program, { encoding: "utf8" }).slice(0, 8);
-    // If not: web/module is older than core; web/README.md says how it is made.
+    // If not: the module in web/dist is older than core; web/README.md says how to update it.
     await shows(page.locator("footer"), `digest ${digest}, identical on every node`);
   }));
