@@ -25,7 +25,6 @@
 #include "settings_show.h"
 #include "state_folder.h"
 #include "wall_clock.h"
-#include "cli_help.h"
 #include "qresd_options.h"
 
 enum { QRESD_EXIT_USAGE = 2, QRESD_EXIT_IO = 3 };
@@ -154,7 +153,7 @@ static int run_once(const struct qresd_options *options) {
     int code = 0;
 
     if (options->help) {
-        cli_print_help(&qresd_program);
+        (void)qresd_print_help(NULL);
         return 0;
     }
     if (options->version) {
@@ -215,10 +214,7 @@ static int run_forwarder(char **arguments) {
 }
 
 static int print_help_topic(const char *topic) {
-    struct cli_line line = {.program = &qresd_program};
-
-    if (!cli_print_topic(&line, topic)) {
-        qresd_usage_error(line.message);
+    if (!qresd_print_help(topic)) {
         return QRESD_EXIT_USAGE;
     }
     return fflush(stdout) == 0 && !ferror(stdout) ? 0 : QRESD_EXIT_IO;

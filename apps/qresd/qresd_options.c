@@ -1,5 +1,5 @@
 /*
- * qresd_options.c: the option table of the recorder.
+ * qresd_options.c: the command line of the recorder.
  *
  * Program: qresd.
  */
@@ -7,256 +7,22 @@
 
 #include <stdlib.h>
 
-#include "cli_parse.h"
+#include "cli_help.h"
 #include "life_cycle.h"
 #include "predictive_input.h"
 #include "presets.h"
 #include "setting_keys.h"
 #include "settings_address.h"
+#include "settings_show.h"
 #include "source_table.h"
 
 #define FIELD_OF(name) offsetof(struct qresd_options, name)
-/* The option is a key of the configuration file. */
-#define SETTING FIELD_OF(settings), 0, 0, OPTION_CUSTOM
+#define HELP_SIZE      512 /* of an option's help with its default */
 
 _Static_assert(CLI_MESSAGE_SIZE == REASON_SIZE, "messages are passed on");
 
-/* A prefix of several settings means the first one, so add new ones last. */
-static const struct cli_option qresd_option_table[] = {
-    {"stdin", "STREAM", NULL, "record lines from standard input until it ends",
-     SETTING},
-    {"follow", "STREAM=FILE", NULL,
-     "record lines appended to a file, FIFO or serial port", SETTING},
-    {"udp", "STREAM=PORT", NULL,
-     "record UDP datagrams, each with one or more lines; PORT listens on "
-     "127.0.0.1, ADDRESS:PORT on that address",
-     SETTING},
-    {"post", "STREAM", NULL, "record rows posted over HTTP; requires --http",
-     SETTING},
-    {"by-name", "STREAM", NULL,
-     "each line of STREAM starts with a column name, as in \"north 21.5\"; "
-     "values that arrive together form one row",
-     SETTING},
-    {"state", "DIR", NULL,
-     "state directory (default: $QRES_STATE, otherwise /var/lib/qres for root "
-     "and "
-     "~/.local/state/qres for other users)",
-     SETTING},
-    {"keep-days", "N", NULL,
-     "delete data older than N days (default: keep all)", SETTING},
-    {"keep-hours-days", "N", NULL,
-     "keep hourly rollups for N days, even after their rows are deleted "
-     "(default: as long as the rows)",
-     SETTING},
-    {"keep-size", "BYTES", NULL,
-     "delete the oldest data until the rest fits in BYTES; accepts the "
-     "suffixes K, M and G (default: no limit)",
-     SETTING},
-    {"watch-days", "N", NULL,
-     "detect faulty sensors by comparing columns over N days (default: 56; 0 "
-     "disables it)",
-     SETTING},
-    {"exec", "PROGRAM", NULL,
-     "run PROGRAM with the arguments KIND STREAM TEXT for each event; KIND is "
-     "one of anomaly, "
-     "storm, calm, still, moves, silent, back, unwritten, written, new-file, "
-     "suspect, frozen, missing, healthy, replaced, joined, banned, healed, "
-     "expiring, expired, renewed, revoked, "
-     "converged, forward-failed, forward-resumed, forward-rejected, "
-     "forward-dropped, duplicate-site",
-     SETTING},
-    {"join", "FILE", NULL,
-     "join a swarm with a join file from `qres swarm init`; may be given "
-     "twice, for a swarm and a neighbourhood",
-     SETTING},
-    {"listen", "PORT", NULL,
-     "listen for swarm peers on PORT or ADDRESS:PORT (default: 7300); a second "
-     "node "
-     "uses the next port",
-     SETTING},
-    {"speaks", "STREAM", NULL,
-     "train the swarm node on the first numeric column of STREAM, or on "
-     "STREAM:COLUMN or STREAM:FIELD{TAG=VALUE} (default: the first stream)",
-     SETTING},
-    {"http", "PORT", NULL,
-     "serve the HTTP API and dashboard; PORT listens on 127.0.0.1, and "
-     "ADDRESS:PORT requires --token-file unless ADDRESS is a loopback address",
-     SETTING},
-    {"token-file", "FILE", NULL,
-     "require the token in FILE in every HTTP request", SETTING},
-    {"read-token-file", "FILE", NULL,
-     "also accept the token in FILE, but only for reading and querying; "
-     "requires --token-file",
-     SETTING},
-    {"dashboard", "DIR", NULL,
-     "serve the dashboard from DIR (default: the installed one)", SETTING},
-    {"first-estimate", "FILE", NULL,
-     "in a vector swarm, exchange an approximate global model with joining "
-     "nodes, using the gene FILE from `qres gene train-bottleneck`",
-     SETTING},
-    {"record-events", "FILE", NULL,
-     "write the node's event log to FILE for `qres-sim replay`; it excludes "
-     "the secret key",
-     SETTING},
-    {"events-size", "BYTES", NULL, "size limit of the event log (default: 64M)",
-     SETTING},
-    {"privacy", "EPSILON", NULL,
-     "differential privacy budget for everything that the node publishes "
-     "(default: no noise is added); see `qres privacy --help`",
-     SETTING},
-    {"privacy-delta", "P", NULL,
-     "probability of exceeding the budget (default: 1e-6)", SETTING},
-    {"privacy-releases", "N", NULL,
-     "number of model updates that share the budget (default: 4)", SETTING},
-    {"privacy-bound", "NORM", NULL,
-     "clip each model update to this norm before adding noise (default: 0.25)",
-     SETTING},
-    {"privacy-days", "N", NULL,
-     "days for which a noised update is republished before the next one "
-     "(default: 91)",
-     SETTING},
-    {"masked", "yes|no", "yes no",
-     "share the model only through secure aggregation (default: no)", SETTING},
-    {"proofs-always", "yes|no", "yes no",
-     "with --masked, take part only if every model includes a norm proof, and "
-     "reject rosters created with --audit (default: no)",
-     SETTING},
-    {"preset", "NAME", "minimal production high-security",
-     "defaults for privacy and HTTP: minimal, production or high-security; "
-     "--show prints the resulting configuration",
-     SETTING},
-    {"token-always", "yes|no", "yes no",
-     "require --token-file even if --http listens on a loopback address "
-     "(default: no)",
-     SETTING},
-    {"http-read-only", "yes|no", "yes no",
-     "reject HTTP requests that post rows, or start or stop the node (default: "
-     "no)",
-     SETTING},
-    {"key", "STREAM=FIELDS", NULL,
-     "fields that identify a device, such as model,id; they become tags",
-     SETTING},
-    {"time", "STREAM=FIELD", NULL,
-     "field that contains the timestamp (default: detect it)", SETTING},
-    {"time-zone", "STREAM=ZONE", NULL,
-     "time zone of timestamps that lack one: Europe/Berlin, +02:00 or local "
-     "(default: UTC)",
-     SETTING},
-    {"date-order", "STREAM=ORDER", NULL,
-     "order of day, month and year in dates such as 06/11/25: dmy, mdy or ymd "
-     "(default: detect it)",
-     SETTING},
-    {"influx", "yes|no", "yes no",
-     "accept InfluxDB line protocol at /write and /api/v2/write, and "
-     "InfluxQL at /query; requires "
-     "--http (default: no)",
-     SETTING},
-    {"max-streams", "N", NULL,
-     "limit on the streams that line protocol creates (default: 1000)",
-     SETTING},
-    {"max-series", "N", NULL,
-     "limit on active series, each one field of one device (default: 100000)",
-     SETTING},
-    {"anomaly-sensitivity", "S", NULL,
-     "sensitivity of `anomaly` events, from 0.01 to 10, or off (default: 1)",
-     SETTING},
-    {"mqtt", "URL", NULL,
-     "connect to the MQTT broker at mqtt://HOST[:PORT], or with TLS at "
-     "mqtts://HOST[:PORT]",
-     SETTING},
-    {"topic", "STREAM=PATTERN", NULL,
-     "record the MQTT messages that match PATTERN, as in tele/+device/SENSOR; "
-     "+NAME becomes a tag and +field the field name; may be repeated",
-     SETTING},
-    {"mqtt-client-id", "ID", NULL,
-     "name of the session at the broker (default: generated once and kept in "
-     "the state directory)",
-     SETTING},
-    {"mqtt-credentials-file", "FILE", NULL,
-     "log in to the broker with the line USER:PASSWORD in FILE", SETTING},
-    {"mqtt-ca-file", "FILE", NULL,
-     "trust the PEM certificates in FILE (default: those of the system)",
-     SETTING},
-    {"mqtt-cert-file", "FILE", NULL,
-     "present the PEM client certificate in FILE to the broker", SETTING},
-    {"mqtt-key-file", "FILE", NULL,
-     "unencrypted PEM key of the client certificate", SETTING},
-    {"mqtt-events", "TOPIC", NULL, "publish each event as JSON to TOPIC",
-     SETTING},
-    {"mqtt-naming", "NAME", "qres telegraf",
-     "telegraf joins nested field names with _ and always adds the tag topic "
-     "(default: qres)",
-     SETTING},
-    {"sync", "INTERVAL", NULL,
-     "sync rows to the disk this often, such as 200ms, 30s or 5m, unless a "
-     "client waits for them (default: 1s)",
-     SETTING},
-    {"max-body", "SIZE", NULL,
-     "limit on an HTTP request body after decompression (default: 16M)",
-     SETTING},
-    {"max-rate", "N", NULL,
-     "limit on HTTP requests per second (default: 10000)", SETTING},
-    {"max-query-seconds", "N", NULL,
-     "time limit of an InfluxQL request (default: 30)", SETTING},
-    {"max-query-points", "N", NULL,
-     "limit on the buckets and values that an InfluxQL statement computes or "
-     "holds in memory (default: 2000000)",
-     SETTING},
-    {"http-hosts", "NAMES", NULL,
-     "further host names by which HTTP clients reach the recorder, separated "
-     "by commas",
-     SETTING},
-    {"uplinks", "STREAM", NULL,
-     "the source of STREAM carries uplink frames, as events of a LoRaWAN "
-     "network server or in envelopes",
-     SETTING},
-    {"schema", "TEXT", NULL,
-     "schema of the frames of the preceding --uplinks, exactly as in the "
-     "firmware; may be repeated",
-     SETTING},
-    {"uplink-port", "STREAM=PORT", NULL,
-     "accept only the uplinks on this LoRaWAN port (default: any)", SETTING},
-    {"max-devices", "STREAM=N", NULL,
-     "limit on the devices that send uplinks to STREAM (default: 1000)",
-     SETTING},
-    {"link", "STREAM=PATH", NULL,
-     "the --udp source of STREAM receives predictive streams; PATH is the link "
-     "file from `qres stream`, or a directory of *.link files",
-     SETTING},
-    {"predictor", "STREAM:COLUMN=FILE", NULL,
-     "detect anomalies in COLUMN, or in FIELD{TAG=VALUE}, with the gene or "
-     "shared library FILE; may be repeated",
-     SETTING},
-    {"forward", "URL", NULL,
-     "send all rows to InfluxDB, VictoriaMetrics or qresd at "
-     "http[s]://HOST[:PORT][/PATH], or to qresd through the broker at "
-     "mqtt[s]://HOST[:PORT][/TOPIC]; may be repeated, each time followed by "
-     "its own settings",
-     SETTING},
-    {"forward-interval", "INTERVAL", NULL,
-     "send new rows this often (default: 10s for HTTP, 1m for MQTT)", SETTING},
-    {"forward-credentials-file", "FILE", NULL,
-     "log in with the line USER:PASSWORD, or the HTTP token, in FILE", SETTING},
-    {"forward-ca-file", "FILE", NULL,
-     "trust the PEM certificates in FILE (default: those of the system)",
-     SETTING},
-    {"forward-cert-file", "FILE", NULL,
-     "present the PEM client certificate in FILE", SETTING},
-    {"forward-key-file", "FILE", NULL,
-     "unencrypted PEM key of that certificate", SETTING},
-    {"forward-secret-file", "FILE", NULL,
-     "authenticate batches over MQTT with the secret in FILE", SETTING},
-    {"site", "NAME", NULL,
-     "value of the tag site in forwarded rows (default: the host name with a "
-     "random suffix, kept in the state directory)",
-     SETTING},
-    {"receive", "TOPIC", NULL,
-     "store the rows that other recorders forward to TOPIC; requires --mqtt",
-     SETTING},
-    {"receive-secret-file", "PATH", NULL,
-     "file with the secret of all senders, or directory with a file for each "
-     "site",
-     SETTING},
+/* They follow the settings, which are in setting_keys.c. */
+static const struct cli_option own_options[] = {
     {"config", "FILE", NULL,
      "read options from FILE as KEY = VALUE lines, with one [stream NAME] "
      "section per stream",
@@ -300,10 +66,6 @@ static bool store_source(struct settings *settings,
     return is_valid;
 }
 
-static bool names_stream_and_value(const struct cli_option *option) {
-    return strncmp(option->argument, "STREAM=", strlen("STREAM=")) == 0;
-}
-
 static bool store_schema(struct qresd_options *options, const char *text,
                          char message[CLI_MESSAGE_SIZE]) {
     return options->uplink_stream != NULL
@@ -315,34 +77,35 @@ static bool store_schema(struct qresd_options *options, const char *text,
 static bool store_setting(void *target, const struct cli_option *option,
                           const char *value, char message[CLI_MESSAGE_SIZE]) {
     struct qresd_options *options = target;
-    const char *key = option->name;
-    const struct source_type *type =
-        settings_source_type(options->settings, key);
+    const char *name = option->name;
+    const struct setting_key *key = setting_key_find(name);
 
-    if (option->field == FIELD_OF(config)) {
+    if (key == NULL) {
         options->config = value;
         return settings_read(options->settings, value, message);
     }
-    if (strcmp(key, "schema") == 0) {
+    if (!key->is_of_stream) {
+        return settings_put(options->settings, NULL, name, value, message);
+    }
+    if (key->put == uplink_settings_put_schema) {
         return store_schema(options, value, message);
     }
-    if (strcmp(key, "uplinks") == 0) {
+    if (key->put == uplink_settings_put_enabled) {
         options->uplink_stream = value;
-        return settings_put(options->settings, value, key, "yes", message);
     }
-    if (names_stream_and_value(option)) {
-        return store_source(options->settings, option, value, message);
-    }
-    if (type != NULL || strcmp(key, "by-name") == 0) {
-        return settings_put(options->settings, value, key, "yes", message);
-    }
-    return settings_put(options->settings, NULL, key, value, message);
+    return strcmp(key->argument, "STREAM") == 0
+               ? settings_put(options->settings, value, name, "yes", message)
+               : store_source(options->settings, option, value, message);
 }
 
-const struct cli_program qresd_program = {
+static const struct cli_option_group own_group = {
+    own_options, sizeof own_options / sizeof own_options[0]};
+static const struct cli_option_group *const groups[] = {&own_group};
+
+static const struct cli_program program_without_settings = {
     .name = "qresd",
-    .options = qresd_option_table,
-    .option_count = sizeof qresd_option_table / sizeof qresd_option_table[0],
+    .groups = groups,
+    .group_count = 1,
     .store = store_setting,
     .accepts_prefixes = true,
     .help_head = "Usage: qresd SOURCE... [OPTION...]\n"
@@ -468,6 +231,50 @@ const struct cli_program qresd_program = {
         ".BR qres\\-sim (1)\n",
 };
 
+/* The result points to `options`, which receives one for each setting. */
+static struct cli_program
+make_program(struct cli_option options[SETTING_KEYS]) {
+    struct cli_program program = program_without_settings;
+
+    program.options = options;
+    for (const struct setting_key *key = setting_keys; key->name != NULL;
+         key++) {
+        options[program.option_count++] = (struct cli_option){
+            .name = key->name,
+            .argument = key->argument,
+            .choices = key->is_of_stream ? NULL : key->choices,
+            .help = key->help,
+            .field = FIELD_OF(settings),
+            .kind = OPTION_CUSTOM};
+    }
+    return program;
+}
+
+bool qresd_print_help(const char *topic) {
+    static char texts[SETTING_KEYS][HELP_SIZE];
+    struct cli_option options[SETTING_KEYS];
+    const struct cli_program program = make_program(options);
+    struct cli_line line = {.program = &program};
+
+    for (size_t i = 0; i < program.option_count; i++) {
+        const struct setting_key *key = &setting_keys[i];
+        const char *value = key->initial != NULL ? key->initial : key->unset;
+
+        if (value != NULL) {
+            (void)snprintf(texts[i], HELP_SIZE, "%s (default: %s)", key->help,
+                           value);
+            options[i].help = texts[i];
+        }
+    }
+    if (topic != NULL && strcmp(topic, "settings") == 0) {
+        settings_describe(stdout);
+    } else if (!cli_print_topic(&line, topic)) {
+        qresd_usage_error(line.message);
+        return false;
+    }
+    return true;
+}
+
 void qresd_usage_error(const char *reason) {
     bool is_question = reason[strlen(reason) - 1] == '?';
 
@@ -509,7 +316,8 @@ static bool complete_settings(const struct qresd_options *options,
                     !settings_accept_measurements(settings);
 
     if (!assign_early_schemas(options, reason) ||
-        !presets_apply(settings, reason)) {
+        !presets_apply(settings, reason) ||
+        !setting_keys_put_defaults(settings, reason)) {
         return false;
     }
     if (options->show && is_empty) {
@@ -526,7 +334,9 @@ static bool complete_settings(const struct qresd_options *options,
 
 bool qresd_options_parse(struct qresd_options *options, int count,
                          char **words) {
-    struct cli_line line = {.program = &qresd_program,
+    struct cli_option table[SETTING_KEYS];
+    const struct cli_program program = make_program(table);
+    struct cli_line line = {.program = &program,
                             .words = (void *)(words + 1),
                             .word_count = count > 0 ? (size_t)count - 1 : 0};
     bool is_valid;

@@ -6,7 +6,6 @@
 #ifndef QRESD_OPTIONS_H
 #define QRESD_OPTIONS_H
 
-#include "cli_table.h"
 #include "settings.h"
 
 struct qresd_options {
@@ -21,14 +20,18 @@ struct qresd_options {
     bool version;
 };
 
-extern const struct cli_program qresd_program;
-
 /*
  * Reads the arguments of main and the configuration files that they name, then
  * validates the settings. Returns false after logging a usage error.
  */
 bool qresd_options_parse(struct qresd_options *options, int count,
                          char **words);
+
+/*
+ * Implements `qresd help [man|bash|settings]`; `topic` may be NULL. Returns
+ * false after logging a usage error.
+ */
+bool qresd_print_help(const char *topic);
 
 /* Logs the reason with a pointer to --help. */
 void qresd_usage_error(const char *reason);

@@ -5,7 +5,9 @@ Usage: test_configuration.py BUILD [CASE...]. Prints TAP. Recorders run in tempo
 directories and listen on loopback only.
 """
 
+import csv
 import json
+import re
 import shutil
 import signal
 import subprocess
@@ -150,6 +152,74 @@ def stream_under_a_truncated_name(work):
     for name, value in (old, "1.5"), (LONG_NAME, "2.5"):
         rows = run(work, "qres", "query", "--state", "s", name).stdout.splitlines()
         assert [row.split(",")[1] for row in rows] == ["v", value], rows
+
+
+# ---- the table of settings ----------------------------------------------------------
+
+# Satisfies what the keys require of each other. The stream is named a.
+ENABLED = {
+    "udp": "7", "join": "j", "privacy": "2", "masked": "yes", "record-events": "e",
+    "http": "7", "token-file": "t", "mqtt": "mqtts://localhost", "mqtt-cert-file": "c",
+    "mqtt-key-file": "k", "receive": "r", "receive-secret-file": "s",
+    "forward": "mqtts://localhost/f", "forward-secret-file": "s",
+    "forward-cert-file": "c", "forward-key-file": "k"}
+UPLINKS = {"uplinks": "yes", "schema": "60s temp"}
+# By key, or else by type.
+SAMPLES = ENABLED | UPLINKS | {
+    "speaks": "a:x", "predictor": "a:x=g", "time-zone": "+02:00", "date-order": "dmy",
+    "anomaly-sensitivity": "2", "integer": "17", "number": "0.125", "size": "4096",
+    "interval": "7s", "address": "9", "path": "a ;b", "boolean": "yes", "`yes`": "yes"}
+# In the order in which release 0.4 resolves an abbreviation.
+RELEASED = """stdin follow udp post by-name state keep-days keep-hours-days keep-size
+watch-days exec join listen speaks http token-file read-token-file dashboard
+first-estimate record-events events-size privacy privacy-delta privacy-releases
+privacy-bound privacy-days masked proofs-always preset token-always http-read-only key
+time time-zone date-order influx max-streams max-series anomaly-sensitivity mqtt topic
+mqtt-client-id mqtt-credentials-file mqtt-ca-file mqtt-cert-file mqtt-key-file
+mqtt-events mqtt-naming sync max-body max-rate max-query-seconds max-query-points
+http-hosts uplinks schema uplink-port max-devices link predictor forward
+forward-interval forward-credentials-file forward-ca-file forward-cert-file
+forward-key-file forward-secret-file site receive receive-secret-file"""
+
+
+def setting_rows(work: Path) -> dict[str, dict[str, str]]:
+    lines = run(work, "qresd", "help", "settings").stdout.splitlines()
+    return {row["name"]: row
+            for row in csv.DictReader(lines, delimiter="\t", quoting=csv.QUOTE_NONE)}
+
+
+def shown_values(done: subprocess.CompletedProcess[str]) -> list[tuple[str, str]]:
+    assert done.returncode == 0, done
+    return re.findall(r'^(\S+) = "?(.*?)"?(?: +; .*)?$', done.stdout, re.MULTILINE)
+
+
+def every_setting_is_shown_and_read_back(work: Path) -> None:
+    rows = setting_rows(work)
+    for name, row in rows.items():
+        value = (row["choices"].split()[0] if row["choices"]
+                 else SAMPLES.get(name, SAMPLES.get(row["type"], "word")))
+        given = ENABLED | (UPLINKS if row["topic"] == "Uplink" else {}) | {name: value}
+        if name in ("stdin", "follow", "post", "topic"):
+            del given["udp"]
+        words = [f"--{key}=a" if (rows[key]["argument"], text) == ("STREAM", "yes")
+                 else f"--{key}=a={text}" if rows[key]["argument"].startswith("STREAM=")
+                 else f"--{key}={text}" for key, text in given.items()]
+        done = run(work, "qresd", "--show", *words)
+        assert (row["alias"] or name, value) in shown_values(done), (name, done)
+        assert shown_values(show(work, done.stdout)) == shown_values(done), name
+
+
+def help_has_the_defaults_and_the_released_order(work: Path) -> None:
+    usage = run(work, "qresd", "--help").stdout
+    options = re.findall(r"^  --(\S+)", usage, re.MULTILINE)
+    assert options[:len(RELEASED.split())] == RELEASED.split(), "add new rows last"
+    shown = dict(shown_values(show(work, "join = j\nprivacy = 2\n")))
+    for row in setting_rows(work).values():
+        default = row["initial"] or row["unset"]
+        text = f"{row['help']} (default: {default})" if default else row["help"]
+        assert text and text in " ".join(usage.split()), row
+        if row["name"].startswith("privacy-"):  # privacy_budget.c has the defaults
+            assert float(shown[row["alias"]]) == float(default), row
 
 
 # ---- the hook -----------------------------------------------------------------------
@@ -310,6 +380,8 @@ def install_within_the_limit(work):
 
 
 CASES = (names_and_lines_of_any_length, syntax, errors_name_their_line,
+         every_setting_is_shown_and_read_back,
+         help_has_the_defaults_and_the_released_order,
          stream_under_a_truncated_name, hook_errors_are_logged,
          hook_outlives_the_recorder, hook_arguments, status_with_a_long_path,
          status_without_sockets)

@@ -6,7 +6,6 @@
  */
 #include "presets.h"
 
-#include <stdio.h>
 #include <string.h>
 
 static const char *const names[] = {"minimal", "production", "high-security"};
@@ -33,17 +32,6 @@ static unsigned find(const char *name) {
         i++;
     }
     return i;
-}
-
-bool presets_know(const char *name, char reason[REASON_SIZE]) {
-    if (find(name) == PRESETS) {
-        (void)snprintf(reason, REASON_SIZE,
-                       "invalid preset value \"%.80s\": expected minimal, "
-                       "production or high-security",
-                       name);
-        return false;
-    }
-    return true;
 }
 
 bool presets_apply(struct settings *settings, char reason[REASON_SIZE]) {

@@ -8,8 +8,8 @@
 
 #include "settings.h"
 
-/* False: there is none of that name, and `reason` says which there are. */
-bool presets_know(const char *name, char reason[REASON_SIZE]);
+#define PRESET_NAMES "minimal production high-security"
+
 /*
  * Puts what settings->preset has and nobody has said. Call it when all else was
  * taken: without a swarm there is nobody to keep a secret from.

@@ -1,5 +1,5 @@
 /*
- * setting_keys.c: the table of keys, and the parsers of their values.
+ * setting_keys.c: the table of settings, and the parsers of their values.
  *
  * Module: recorder/config.
  */
@@ -11,12 +11,14 @@
 
 #include "anomaly_value.h"
 #include "byte_size.h"
+#include "cli_table.h"
 #include "input_settings.h"
 #include "predictor_settings.h"
 #include "presets.h"
 #include "settings_address.h"
 #include "settings_forward.h"
 #include "settings_mqtt.h"
+#include "uplink_receiver.h"
 
 #define DAYS_MOST   100000
 #define SYNC_MAX_MS 3600000
@@ -55,9 +57,30 @@ bool setting_put_text(char **text, const char *key, const char *value,
     return true;
 }
 
+static bool check_choices(const struct setting_key *key, const char *value,
+                          char reason[REASON_SIZE]) {
+    char remedy[REASON_SIZE / 2] = "expected";
+
+    for (const char *at = key->choices; *at != '\0'; at = cli_choice_next(at)) {
+        size_t size = strlen(remedy);
+
+        if (strlen(value) == (size_t)cli_choice_size(at) &&
+            strncmp(at, value, strlen(value)) == 0) {
+            return true;
+        }
+        (void)snprintf(remedy + size, sizeof remedy - size, "%s %.*s",
+                       at == key->choices             ? ""
+                       : *cli_choice_next(at) != '\0' ? ","
+                                                      : " or",
+                       cli_choice_size(at), at);
+    }
+    return refuse_value(reason, key->name, value, remedy);
+}
+
 static bool put_text(const struct setting_key *key, void *target,
                      const char *value, char reason[REASON_SIZE]) {
-    return (key->check == NULL || key->check(value, reason)) &&
+    return (key->choices == NULL || check_choices(key, value, reason)) &&
+           (key->check == NULL || key->check(value, reason)) &&
            setting_put_text(member_of(key, target), key->name, value, reason);
 }
 
@@ -195,11 +218,10 @@ static bool put_join(const struct setting_key *key, void *target,
            ++settings->join_count != 0;
 }
 
-/* The offset is an enum terms_key. */
 static bool put_term(const struct setting_key *key, void *target,
                      const char *value, char reason[REASON_SIZE]) {
     return terms_put(&((struct settings *)target)->privacy,
-                     (enum terms_key)key->offset, value, reason);
+                     (enum terms_key)key->offset, key->name, value, reason);
 }
 
 static bool put_by_name(const struct setting_key *key, void *target,
@@ -218,85 +240,408 @@ static bool put_by_name(const struct setting_key *key, void *target,
 
 /* ---- the table ---------------------------------------------------------- */
 
-#define VALUE(parser, member)                                                  \
-    .put = (parser), .offset = offsetof(struct settings, member)
-#define TEXT(member) VALUE(put_text, member), .is_text = true
-#define STREAM_VALUE(parser, member)                                           \
-    .put = (parser), .offset = offsetof(struct stream_setting, member),        \
-    .is_of_stream = true
-#define OF_TARGET(option)                                                      \
-    .put = settings_forward_put, .offset = (option), .can_repeat = true
-#define STREAM_TEXT(member) STREAM_VALUE(put_text, member), .is_text = true
+static const char *get_join(const void *target, size_t index) {
+    const struct settings *settings = target;
 
+    return index < settings->join_count ? settings->joins[index] : NULL;
+}
+
+static const char *get_predictor(const void *target, size_t index) {
+    const struct settings *settings = target;
+
+    return index < settings->predictor_count ? settings->predictors[index].text
+                                             : NULL;
+}
+
+static const char *get_schema(const void *target, size_t index) {
+    const struct uplink_settings *uplinks =
+        &((const struct stream_setting *)target)->uplinks;
+
+    return index < uplinks->schema_count ? uplinks->schemas[index] : NULL;
+}
+
+static bool has_swarm(const void *target) {
+    return ((const struct settings *)target)->join_count != 0;
+}
+
+static bool has_broker(const void *target) {
+    return ((const struct settings *)target)->mqtt.url != NULL;
+}
+
+static bool has_event_log(const void *target) {
+    return ((const struct settings *)target)->record_events != NULL;
+}
+
+static bool is_masked(const void *target) {
+    return ((const struct settings *)target)->masked;
+}
+
+static bool has_http_limits(const void *target) {
+    const struct settings *settings = target;
+
+    return settings->http != NULL || settings->max_body != 0 ||
+           settings->max_rate != 0;
+}
+
+static bool has_uplinks(const void *target) {
+    return ((const struct stream_setting *)target)->uplinks.is_enabled;
+}
+
+const struct setting_topic setting_topics[TOPIC_COUNT] = {
+    [TOPIC_STREAM] = {.title = "Stream"},
+    [TOPIC_UPLINK] = {.title = "Uplink"},
+    [TOPIC_GENERAL] = {.title = "General"},
+    [TOPIC_MQTT] = {.title = "MQTT", .applies = has_broker},
+    [TOPIC_FORWARD] = {.title = "Forwarding"},
+    [TOPIC_SWARM] = {.title = "Swarm"},
+    [TOPIC_PRIVACY] = {"Privacy", "privacy", has_swarm},
+    [TOPIC_HTTP] = {.title = "HTTP", .section = "security"}};
+
+/* A member of struct settings or of struct stream_setting. */
+#define OF(member) .offset = offsetof(struct settings, member)
+#define OF_STREAM(member)                                                      \
+    .offset = offsetof(struct stream_setting, member), .is_of_stream = true
+
+/* The type in the reference, the parser and the storage of a value. */
+#define TEXT(name) .type = (name), .put = put_text, .kind = SETTING_TEXT
+#define BOOLEAN_BY(parser)                                                     \
+    .type = "boolean", .put = (parser), .kind = SETTING_BOOLEAN
+#define BOOLEAN BOOLEAN_BY(put_choice), .choices = "yes no", .initial = "no"
+#define INTEGER(parser)                                                        \
+    .type = "integer", .put = (parser), .kind = SETTING_NUMBER
+#define SIZE(parser) .type = "size", .put = (parser), .kind = SETTING_SIZE
+#define SOURCE(name) .type = (name), .is_of_stream = true
+#define TERM(name, term)                                                       \
+    .type = (name), .put = put_term, .kind = SETTING_TERM, .offset = (term)
+#define TARGET(name, option)                                                   \
+    .type = (name), .put = settings_forward_put, .kind = SETTING_TARGET,       \
+    .offset = (option), .can_repeat = true
+
+#define QUOTE(word)    #word
+#define DIGITS(number) QUOTE(number)
+#define NO_PARTS       "Not available for parts."
+
+/* A prefix of several options means the first one, so add new rows last. */
 const struct setting_key setting_keys[] = {
-    {"state", TEXT(state)},
-    {"keep-days", VALUE(put_days, keep_days)},
-    {"keep-size", VALUE(put_size, keep_size)},
-    {"watch-days", VALUE(put_days_or_zero, watch_days)},
-    {"max-streams", VALUE(put_count, max_streams)},
-    {"max-series", VALUE(put_count, max_series)},
-    {"sync", TEXT(sync), .check = check_sync},
-    {"exec", TEXT(exec)},
-    {"join", .put = put_join, .can_repeat = true},
-    {"listen", TEXT(listen), .check = check_listen},
-    {"speaks", TEXT(speaks)},
-    {"http", TEXT(http), .check = check_http},
-    {"token-file", TEXT(token_file)},
-    {"record-events", TEXT(record_events)},
-    {"events-size", VALUE(put_size, events_size)},
-    {"privacy", .put = put_term, .offset = TERMS_EPSILON},
-    {"privacy-delta", .put = put_term, .offset = TERMS_DELTA},
-    {"privacy-releases", .put = put_term, .offset = TERMS_RELEASES},
-    {"privacy-bound", .put = put_term, .offset = TERMS_BOUND},
-    {"privacy-days", .put = put_term, .offset = TERMS_DAYS},
-    {"masked", VALUE(put_choice, masked)},
-    {"proofs-always", VALUE(put_choice, proofs_always)},
-    {"preset", TEXT(preset), .check = presets_know},
-    {"token-always", VALUE(put_choice, token_always)},
-    {"http-read-only", VALUE(put_choice, http_read_only)},
-    {"influx", VALUE(put_choice, influx)},
-    {"dashboard", TEXT(dashboard)},
-    {"first-estimate", TEXT(first_estimate)},
-    {"mqtt", TEXT(mqtt.url), .check = settings_mqtt_check_url},
-    {"mqtt-client-id", TEXT(mqtt.client_id), .check = settings_mqtt_check_id},
-    {"mqtt-credentials-file", TEXT(mqtt.credentials_file)},
-    {"mqtt-ca-file", TEXT(mqtt.ca_file)},
-    {"mqtt-cert-file", TEXT(mqtt.cert_file)},
-    {"mqtt-key-file", TEXT(mqtt.key_file)},
-    {"mqtt-events", TEXT(mqtt.events), .check = settings_mqtt_check_events},
-    {"mqtt-naming", TEXT(mqtt.naming), .check = settings_mqtt_check_naming},
-    {"max-body", VALUE(put_body_size, max_body)},
-    {"max-rate", VALUE(put_count, max_rate)},
-    {"keep-hours-days", VALUE(put_days, keep_hours_days)},
-    {"read-token-file", TEXT(read_token_file)},
-    {"max-query-seconds", VALUE(put_count, max_query_seconds)},
-    {"max-query-points", VALUE(put_count, max_query_points)},
-    {"http-hosts", TEXT(http_hosts), .check = check_hosts},
-    {"predictor", .put = predictor_settings_put, .can_repeat = true},
-    {"anomaly-sensitivity", TEXT(anomaly_sensitivity),
-     .check = check_sensitivity},
-    {"site", TEXT(forward.site), .check = settings_forward_check_site},
-    {"forward", OF_TARGET(FORWARD_URL)},
-    {"forward-interval", OF_TARGET(FORWARD_INTERVAL)},
-    {"forward-credentials-file", OF_TARGET(FORWARD_CREDENTIALS_FILE)},
-    {"forward-ca-file", OF_TARGET(FORWARD_CA_FILE)},
-    {"forward-cert-file", OF_TARGET(FORWARD_CERT_FILE)},
-    {"forward-key-file", OF_TARGET(FORWARD_KEY_FILE)},
-    {"forward-secret-file", OF_TARGET(FORWARD_SECRET_FILE)},
-    {"receive", TEXT(forward.receive), .check = settings_forward_check_topic},
-    {"receive-secret-file", TEXT(forward.receive_secret_file)},
-    {"by-name", STREAM_VALUE(put_by_name, by_name)},
-    {"key", STREAM_TEXT(key), .check = input_settings_check_key},
-    {"time", STREAM_TEXT(time), .check = input_settings_check_time},
-    {"time-zone", STREAM_TEXT(time_zone), .check = input_settings_check_zone},
-    {"date-order", STREAM_TEXT(date_order),
-     .check = input_settings_check_dates},
-    {"uplinks", .put = uplink_settings_put_enabled, .is_of_stream = true},
-    {"schema", .put = uplink_settings_put_schema, .is_of_stream = true,
-     .can_repeat = true},
-    {"uplink-port", .put = uplink_settings_put_port, .is_of_stream = true},
-    {"max-devices", STREAM_VALUE(put_count, uplinks.max_devices)},
-    {"link", STREAM_TEXT(link)},
+    {"stdin", "STREAM", TOPIC_STREAM, 1, SOURCE("`yes`"),
+     .help = "record lines from standard input until it ends",
+     .details = "Only one stream can."},
+    {"follow", "STREAM=FILE", TOPIC_STREAM, 2, SOURCE("path"),
+     .help = "record the existing and appended lines of a file, or the lines "
+             "from a FIFO or serial port"},
+    {"udp", "STREAM=PORT", TOPIC_STREAM, 3, SOURCE("address"),
+     .help = "record UDP datagrams, each with one or more lines; PORT listens "
+             "on 127.0.0.1, ADDRESS:PORT on that address"},
+    {"post", "STREAM", TOPIC_STREAM, 4, SOURCE("`yes`"),
+     .help = "record rows posted over HTTP; requires --http"},
+    {"by-name", "STREAM", TOPIC_STREAM, BOOLEAN_BY(put_by_name),
+     OF_STREAM(by_name),
+     .help = "each line of the stream starts with a column name, as in "
+             "\"north 21.5\"; values that arrive together form one row",
+     .details = NO_PARTS},
+    {"state", "DIR", TOPIC_GENERAL, 2, TEXT("path"), OF(state),
+     .help = "state directory",
+     .unset = "$QRES_STATE, otherwise /var/lib/qres for root and "
+              "~/.local/state/qres for other users"},
+    {"keep-days", "N", TOPIC_GENERAL, 3, INTEGER(put_days), OF(keep_days),
+     .help = "delete data older than N days", .unset = "keep all",
+     .details = "At least 1."},
+    {"keep-hours-days", "N", TOPIC_GENERAL, 4, INTEGER(put_days),
+     OF(keep_hours_days),
+     .help = "keep hourly rollups for N days, even after --keep-days or "
+             "--keep-size has deleted their rows",
+     .unset = "as long as the rows",
+     .details = "See [Rollups](../concepts/data-model.md#rollups)."},
+    {"keep-size", "BYTES", TOPIC_GENERAL, 5, SIZE(put_size), OF(keep_size),
+     .help = "delete the oldest days until the archive fits in BYTES; accepts "
+             "the suffixes K, M and G",
+     .unset = "no limit",
+     .details = "Rows that arrived today are never deleted."},
+    {"watch-days", "N", TOPIC_GENERAL, 6, INTEGER(put_days_or_zero),
+     OF(watch_days), .initial = DIGITS(WATCH_DAYS_DEFAULT),
+     .help = "detect faulty sensors by comparing columns over N days; 0 "
+             "disables it",
+     .details = "Detection needs at least " DIGITS(SETTINGS_WATCH_LEAST) "."},
+    {"exec", "PROGRAM", TOPIC_GENERAL, TEXT("command"), OF(exec),
+     .is_command = true,
+     .help = "run PROGRAM with the arguments KIND STREAM TEXT for each event; "
+             "KIND is one of anomaly, storm, calm, still, moves, silent, "
+             "back, unwritten, written, new-file, suspect, frozen, missing, "
+             "healthy, replaced, joined, banned, healed, expiring, expired, "
+             "renewed, revoked, converged, forward-failed, forward-resumed, "
+             "forward-rejected, forward-dropped, duplicate-site",
+     .details = "The [event](metrics-and-events.md) is appended to the "
+                "command's own arguments. Quotes group words; no shell is "
+                "used."},
+    {"join", "FILE", TOPIC_SWARM, 1, .type = "path", .put = put_join,
+     .get = get_join, .can_repeat = true,
+     .help = "join a swarm with a join file from `qres swarm init`; may be "
+             "given twice, for a swarm and a neighbourhood"},
+    {"listen", "PORT", TOPIC_SWARM, 2, TEXT("address"), OF(listen),
+     .check = check_listen, .initial = LISTEN_PORT, .applies = has_swarm,
+     .help = "listen for swarm peers on UDP PORT or ADDRESS:PORT; the node of "
+             "a second join file uses the next port"},
+    {"speaks", "STREAM", TOPIC_SWARM, 3, TEXT("stream or column"), OF(speaks),
+     .help = "train the swarm node on the first numeric column of STREAM, or "
+             "on STREAM:COLUMN or STREAM:FIELD{TAG=VALUE}",
+     .unset = "the first stream",
+     .details = "The tags of a series are sorted by name, as in "
+                "`climate:temp{device=a}`; the stream can then be a "
+                "measurement."},
+    {"http", "PORT", TOPIC_HTTP, 1, TEXT("address"), OF(http),
+     .check = check_http,
+     .help = "serve the HTTP API and dashboard; PORT listens on 127.0.0.1, "
+             "and ADDRESS:PORT requires --token-file unless ADDRESS is a "
+             "loopback address",
+     .details = "See [HTTP API](http-api.md)."},
+    {"token-file", "FILE", TOPIC_HTTP, 2, TEXT("path"), OF(token_file),
+     .help = "require the token in FILE in every HTTP request",
+     .details = "It has 16 or more printable ASCII characters without spaces. "
+                "Only its owner may have access to the file."},
+    {"read-token-file", "FILE", TOPIC_HTTP, 3, TEXT("path"),
+     OF(read_token_file),
+     .help = "also accept the token in FILE, but only for GET requests and "
+             "queries; requires --token-file",
+     .details = "The same rules apply to both files."},
+    {"dashboard", "DIR", TOPIC_HTTP, 6, TEXT("path"), OF(dashboard),
+     .help = "serve the dashboard from DIR", .unset = "the installed one",
+     .details = "Clients can read every file in it."},
+    {"first-estimate", "FILE", TOPIC_SWARM, TEXT("path"), OF(first_estimate),
+     .help = "in a vector swarm, exchange an approximate global model with "
+             "joining nodes, using the gene FILE from `qres gene "
+             "train-bottleneck`",
+     .details = "Requires `join`."},
+    {"record-events", "FILE", TOPIC_SWARM, TEXT("path"), OF(record_events),
+     .help = "write the node's event log to FILE for `qres-sim replay`; it "
+             "excludes the secret key",
+     .details = "Requires `join`."},
+    {"events-size", "BYTES", TOPIC_SWARM, SIZE(put_size), OF(events_size),
+     .initial = DIGITS(EVENTS_SIZE_MIB) "M", .applies = has_event_log,
+     .help = "size limit of the event log"},
+    {"privacy", "EPSILON", TOPIC_PRIVACY, 1,
+     TERM("number or `off`", TERMS_EPSILON), .alias = "epsilon",
+     .help = "differential privacy budget for all model updates of the node; "
+             "see `qres privacy --help`",
+     .unset = "off, so no noise is added",
+     .details = "The budget is epsilon, above 0 and at most 1000. Requires "
+                "`join`, and does not protect readings sent to a "
+                "neighbourhood."},
+    {"privacy-delta", "P", TOPIC_PRIVACY, TERM("number", TERMS_DELTA),
+     .alias = "delta", .help = "probability of exceeding the budget",
+     .unset = "1e-6",
+     .details = "The delta of the (epsilon, delta) guarantee; above 0 and at "
+                "most 0.5."},
+    {"privacy-releases", "N", TOPIC_PRIVACY, 2, TERM("integer", TERMS_RELEASES),
+     .alias = "releases", .unset = "4",
+     .help = "number of noised model updates that share the budget",
+     .details = "From 1 to 1000000."},
+    {"privacy-bound", "NORM", TOPIC_PRIVACY, TERM("number", TERMS_BOUND),
+     .alias = "bound", .unset = "0.25",
+     .help = "clip each model update to this norm before adding noise",
+     .details = "Above 0 and at most 16."},
+    {"privacy-days", "N", TOPIC_PRIVACY, 3, TERM("number", TERMS_DAYS),
+     .alias = "days", .unset = "91",
+     .help = "days for which a noised update is republished before the next "
+             "one",
+     .details = "Above 0 and at most 100000."},
+    {"masked", "yes|no", TOPIC_PRIVACY, BOOLEAN, OF(masked),
+     .help = "share the model only through secure aggregation",
+     .details = "Requires `join`, and `masked.roster` next to the join file."},
+    {"proofs-always", "yes|no", TOPIC_PRIVACY, BOOLEAN, OF(proofs_always),
+     .applies = is_masked,
+     .help = "take part only if every model includes a norm proof, and reject "
+             "rosters created with --audit; requires --masked",
+     .details = "Such a roster audits only a sample of the updates."},
+    {"preset", "NAME", TOPIC_GENERAL, 1, TEXT("name"), OF(preset),
+     .choices = PRESET_NAMES,
+     .help = "defaults for privacy and HTTP: minimal, production or "
+             "high-security; --show prints the resulting configuration",
+     .details = "See [Presets](#presets)."},
+    {"token-always", "yes|no", TOPIC_HTTP, 7, BOOLEAN, OF(token_always),
+     .help = "require --token-file even if --http listens on a loopback "
+             "address"},
+    {"http-read-only", "yes|no", TOPIC_HTTP, 8, BOOLEAN, OF(http_read_only),
+     .help = "reject HTTP requests that post rows, or start or stop the node",
+     .details = "These are all POST requests other than queries. Cannot be "
+                "combined with `post`."},
+    {"key", "STREAM=FIELDS", TOPIC_STREAM,
+     TEXT("field names, separated by commas"), OF_STREAM(key),
+     .check = input_settings_check_key,
+     .help = "fields that identify a device, such as model,id; they become "
+             "tags",
+     .details = "See [Tags](device-messages.md#tags). " NO_PARTS},
+    {"time", "STREAM=FIELD", TOPIC_STREAM, TEXT("field name"), OF_STREAM(time),
+     .check = input_settings_check_time, .unset = "detect it",
+     .help = "field that contains the timestamp, such as params.ts",
+     .details = "See [Timestamps](device-messages.md#timestamps). " NO_PARTS},
+    {"time-zone", "STREAM=ZONE", TOPIC_STREAM,
+     TEXT("`UTC`, `local`, offset or IANA name"), OF_STREAM(time_zone),
+     .check = input_settings_check_zone, .unset = "UTC",
+     .help = "time zone of timestamps that lack one: Europe/Berlin, +02:00 or "
+             "local",
+     .details = "See [Time zones](device-messages.md#time-zones). " NO_PARTS},
+    {"date-order", "STREAM=ORDER", TOPIC_STREAM, TEXT("`dmy`, `mdy` or `ymd`"),
+     OF_STREAM(date_order), .check = input_settings_check_dates,
+     .help = "order of day, month and year in dates such as 06/11/25: dmy, "
+             "mdy or ymd",
+     .unset = "detect it",
+     .details = "See [Dates](text-tables.md#dates-in-the-recorder). " NO_PARTS},
+    {"influx", "yes|no", TOPIC_HTTP, 9, BOOLEAN, OF(influx),
+     .help = "accept InfluxDB line protocol at /write and /api/v2/write, and "
+             "InfluxQL at /query; requires --http, but no other source",
+     .details = "See [Line protocol](../guides/line-protocol.md) and "
+                "[InfluxQL](influxql.md)."},
+    {"max-streams", "N", TOPIC_GENERAL, 7, INTEGER(put_count), OF(max_streams),
+     .initial = DIGITS(MAX_STREAMS_DEFAULT),
+     .help = "limit on the streams that line protocol creates in one run",
+     .details = "Each [measurement](../guides/line-protocol.md) is a stream."},
+    {"max-series", "N", TOPIC_GENERAL, 8, INTEGER(put_count), OF(max_series),
+     .initial = DIGITS(MAX_SERIES_DEFAULT),
+     .help = "limit on the active series of all streams, each one field of "
+             "one set of tags",
+     .details = "Rows that would exceed it are rejected."},
+    {"anomaly-sensitivity", "S", TOPIC_GENERAL, 10, TEXT("number or `off`"),
+     OF(anomaly_sensitivity), .check = check_sensitivity, .initial = "1",
+     .help = "sensitivity of `anomaly` events, from 0.01 to 10, or off",
+     .details = "`off` disables [them](../guides/find-anomalies.md) and saves "
+                "1 KB of memory per series."},
+    {"mqtt", "URL", TOPIC_MQTT, TEXT("URL"), OF(mqtt.url),
+     .check = settings_mqtt_check_url,
+     .help = "connect to the MQTT broker at mqtt://HOST[:PORT], or with TLS "
+             "at mqtts://HOST[:PORT]",
+     .details = "The default port is 1883, or 8883 with TLS. Requires "
+                "`topic`, `mqtt-events` or `receive`."},
+    {"topic", "STREAM=PATTERN", TOPIC_STREAM, 5, SOURCE("pattern"),
+     .help = "record the MQTT messages that match PATTERN, as in "
+             "tele/+device/SENSOR; +NAME becomes a tag and +field the field "
+             "name; may be repeated",
+     .details = "See [Topic patterns](../guides/mqtt.md#topic-patterns). "
+                "Requires `mqtt`. " NO_PARTS},
+    {"mqtt-client-id", "ID", TOPIC_MQTT, TEXT("text"), OF(mqtt.client_id),
+     .check = settings_mqtt_check_id,
+     .help = "name of the session at the broker",
+     .unset = "generated once and kept in the state directory",
+     .details = "The default is in `STATE/mqtt/client-id`."},
+    {"mqtt-credentials-file", "FILE", TOPIC_MQTT, TEXT("path"),
+     OF(mqtt.credentials_file),
+     .help = "log in to the broker with the line USER:PASSWORD in FILE",
+     .details = "The two can also be on separate lines."},
+    {"mqtt-ca-file", "FILE", TOPIC_MQTT, TEXT("path"), OF(mqtt.ca_file),
+     .help = "trust the PEM certificates in FILE",
+     .unset = "those of the system"},
+    {"mqtt-cert-file", "FILE", TOPIC_MQTT, TEXT("path"), OF(mqtt.cert_file),
+     .help = "present the PEM client certificate in FILE to the broker"},
+    {"mqtt-key-file", "FILE", TOPIC_MQTT, TEXT("path"), OF(mqtt.key_file),
+     .help = "unencrypted PEM key of the client certificate"},
+    {"mqtt-events", "TOPIC", TOPIC_MQTT, TEXT("topic"), OF(mqtt.events),
+     .check = settings_mqtt_check_events,
+     .help = "publish each event as JSON to TOPIC"},
+    {"mqtt-naming", "NAME", TOPIC_MQTT, TEXT("`qres` or `telegraf`"),
+     OF(mqtt.naming), .choices = "qres telegraf",
+     .initial = MQTT_NAMING_DEFAULT,
+     .help = "with telegraf, join nested field names with `_` instead of `.`, "
+             "and add the tag `topic` to every row"},
+    {"sync", "INTERVAL", TOPIC_GENERAL, 9, TEXT("interval"), OF(sync),
+     .check = check_sync, .initial = SYNC_DEFAULT,
+     .help = "longest time that a row waits to be synced to disk, such as "
+             "200ms, 30s or 5m; rows that a client waits for are synced at "
+             "once"},
+    {"max-body", "SIZE", TOPIC_HTTP, SIZE(put_body_size), OF(max_body),
+     .initial = DIGITS(MAX_BODY_DEFAULT_MIB) "M", .applies = has_http_limits,
+     .help = "limit on an HTTP request body after decompression, up to 1G"},
+    {"max-rate", "N", TOPIC_HTTP, INTEGER(put_count), OF(max_rate),
+     .initial = DIGITS(MAX_RATE_DEFAULT), .applies = has_http_limits,
+     .help = "limit on HTTP requests per second"},
+    {"max-query-seconds", "N", TOPIC_HTTP, 4, INTEGER(put_count),
+     OF(max_query_seconds), .initial = DIGITS(MAX_QUERY_SECONDS_DEFAULT),
+     .is_quiet = true, .help = "time limit of an InfluxQL request",
+     .details = "See [InfluxQL](influxql.md)."},
+    {"max-query-points", "N", TOPIC_HTTP, 5, INTEGER(put_count),
+     OF(max_query_points), .initial = DIGITS(MAX_QUERY_POINTS_DEFAULT),
+     .is_quiet = true,
+     .help = "limit on the buckets and values that an InfluxQL statement "
+             "computes or holds in memory",
+     .details = "See [Limits](influxql.md#limits)."},
+    {"http-hosts", "NAMES", TOPIC_HTTP, 10, TEXT("names"), OF(http_hosts),
+     .check = check_hosts,
+     .help = "further host names by which HTTP clients reach the recorder, "
+             "separated by commas",
+     .details = "Clients may send them as `Host`. Examples are the names of a "
+                "proxy, a container or a DNS alias."},
+    {"uplinks", "STREAM", TOPIC_UPLINK, BOOLEAN_BY(uplink_settings_put_enabled),
+     OF_STREAM(uplinks.is_enabled),
+     .help = "the source of the stream carries uplink frames instead of rows, "
+             "as events of a LoRaWAN network server or in envelopes",
+     .details = "Cannot be combined with parts, `by-name`, `key`, `time` or "
+                "`time-zone`."},
+    {"schema", "TEXT", TOPIC_UPLINK, .type = "text", .is_of_stream = true,
+     .put = uplink_settings_put_schema, .get = get_schema, .can_repeat = true,
+     .help = "schema of the frames, exactly as in the firmware; may be "
+             "repeated; on the command line, it belongs to the preceding "
+             "`--uplinks`"},
+    {"uplink-port", "STREAM=PORT", TOPIC_UPLINK,
+     INTEGER(uplink_settings_put_port), OF_STREAM(uplinks.port),
+     .help = "accept only the uplinks on this LoRaWAN port", .unset = "any",
+     .details = "Ports range from 1 to 223. Other events are ignored."},
+    {"max-devices", "STREAM=N", TOPIC_UPLINK, INTEGER(put_count),
+     OF_STREAM(uplinks.max_devices), .initial = DIGITS(UPLINK_DEVICE_COUNT),
+     .applies = has_uplinks,
+     .help = "limit on the devices that send uplinks to the stream",
+     .details = "Frames of further devices are rejected."},
+    {"link", "STREAM=PATH", TOPIC_STREAM, TEXT("path"), OF_STREAM(link),
+     .help = "the --udp source of the stream receives predictive streams; "
+             "PATH is the link file from `qres stream`, or a directory of "
+             "`*.link` files",
+     .details = "See [Predictive "
+                "streams](../guides/record-predictive-streams.md)."},
+    {"predictor", "STREAM:COLUMN=FILE", TOPIC_SWARM, 4, .type = "text",
+     .put = predictor_settings_put, .get = get_predictor, .can_repeat = true,
+     .help = "detect anomalies in COLUMN, or in FIELD{TAG=VALUE}, with the "
+             "gene or shared library FILE; may be repeated",
+     .details = "FILE predicts the column, with or without a swarm. The "
+                "column is written as for `speaks`. Up to " DIGITS(
+                    PREDICTORS_MAX) " columns."},
+    {"forward", "URL", TOPIC_FORWARD, TARGET("URL", FORWARD_URL),
+     .help = "send all rows to InfluxDB, VictoriaMetrics or qresd at "
+             "http[s]://HOST[:PORT][/PATH], or to qresd through the broker at "
+             "mqtt[s]://HOST[:PORT][/TOPIC]; may be repeated, each time "
+             "followed by its own settings",
+     .details = "The default path is `/write`, and the default topic `qres`."},
+    {"forward-interval", "INTERVAL", TOPIC_FORWARD,
+     TARGET("interval", FORWARD_INTERVAL), .help = "send new rows this often",
+     .unset =
+         HTTP_INTERVAL_DEFAULT " for HTTP, " MQTT_INTERVAL_DEFAULT " for MQTT"},
+    {"forward-credentials-file", "FILE", TOPIC_FORWARD,
+     TARGET("path", FORWARD_CREDENTIALS_FILE),
+     .help = "log in with the line USER:PASSWORD, or the HTTP token, in FILE"},
+    {"forward-ca-file", "FILE", TOPIC_FORWARD, TARGET("path", FORWARD_CA_FILE),
+     .help = "trust the PEM certificates in FILE",
+     .unset = "those of the system"},
+    {"forward-cert-file", "FILE", TOPIC_FORWARD,
+     TARGET("path", FORWARD_CERT_FILE),
+     .help = "present the PEM client certificate in FILE"},
+    {"forward-key-file", "FILE", TOPIC_FORWARD,
+     TARGET("path", FORWARD_KEY_FILE),
+     .help = "unencrypted PEM key of the client certificate"},
+    {"forward-secret-file", "FILE", TOPIC_FORWARD,
+     TARGET("path", FORWARD_SECRET_FILE),
+     .help = "authenticate batches over MQTT with the secret in FILE",
+     .details = "Required for MQTT. The file has 16 to 1,024 bytes, and only "
+                "its owner may have access to it."},
+    {"site", "NAME", TOPIC_FORWARD, 1, TEXT("name"), OF(forward.site),
+     .check = settings_forward_check_site,
+     .help = "value of the tag `site` in forwarded rows",
+     .unset = "the host name with a random suffix, kept in the state directory",
+     .details = "Up to 63 letters, digits, `-`, `_` or `.`. The default is in "
+                "`STATE/forward/site`."},
+    {"receive", "TOPIC", TOPIC_FORWARD, TEXT("topic"), OF(forward.receive),
+     .check = settings_forward_check_topic,
+     .help = "store the rows that other recorders forward to TOPIC; requires "
+             "--mqtt and --receive-secret-file, but no other source"},
+    {"receive-secret-file", "PATH", TOPIC_FORWARD, TEXT("path"),
+     OF(forward.receive_secret_file),
+     .help = "file with the secret of all senders, or directory with a file "
+             "named after each site"},
     {.name = NULL}};
 
 _Static_assert(sizeof setting_keys / sizeof setting_keys[0] <= SETTING_KEYS,
@@ -312,10 +657,40 @@ const struct setting_key *setting_key_find(const char *name) {
     return NULL;
 }
 
+bool setting_key_applies(const struct setting_key *key,
+                         const struct settings *settings, const void *target) {
+    const struct setting_topic *topic = &setting_topics[key->topic];
+
+    return (topic->applies == NULL || topic->applies(settings)) &&
+           (key->applies == NULL || key->applies(target));
+}
+
+bool setting_keys_put_defaults(struct settings *settings,
+                               char reason[REASON_SIZE]) {
+    for (size_t k = 0; setting_keys[k].name != NULL; k++) {
+        const struct setting_key *key = &setting_keys[k];
+        size_t count = key->is_of_stream ? settings->count : 1;
+
+        for (size_t i = 0; key->initial != NULL && i < count; i++) {
+            struct stream_setting *stream = &settings->streams[i];
+            void *target = key->is_of_stream ? (void *)stream : settings;
+            bool is_seen = key->is_of_stream
+                               ? (stream->seen[k / 8] >> k % 8 & 1) != 0
+                               : settings->is_seen[k];
+
+            if (!is_seen && setting_key_applies(key, settings, target) &&
+                !key->put(key, target, key->initial, reason)) {
+                return false;
+            }
+        }
+    }
+    return true;
+}
+
 void setting_keys_free(void *target, bool is_stream) {
     for (const struct setting_key *key = setting_keys; key->name != NULL;
          key++) {
-        if (key->is_text && key->is_of_stream == is_stream) {
+        if (key->kind == SETTING_TEXT && key->is_of_stream == is_stream) {
             free(*(char **)member_of(key, target));
         }
     }

@@ -1,34 +1,89 @@
 /*
- * setting_keys.h: the keys of the configuration, other than sources.
+ * setting_keys.h: the table of settings, with one row for each key.
  *
- * Module: recorder/config.
+ * Module: recorder/config. The options, the help, the configuration file,
+ * --show and docs/reference/configuration.md all follow from the rows.
  */
 #ifndef QRESD_SETTING_KEYS_H
 #define QRESD_SETTING_KEYS_H
 
 #include "settings.h"
 
-struct setting_key {
-    const char *name;
-    /*
-     * Stores a value in `target`, a struct stream_setting if the key is that of
-     * a stream and otherwise a struct settings. False: `reason` has the error.
-     */
-    bool (*put)(const struct setting_key *key, void *target, const char *value,
-                char reason[REASON_SIZE]);
-    size_t offset; /* of its member in the target */
-    bool is_text;  /* that member is an allocated string */
-    bool is_of_stream;
-    bool can_repeat;
-    /* Validates a text before it is stored; or NULL. */
-    bool (*check)(const char *value, char reason[REASON_SIZE]);
+/* In the order of --show. */
+enum setting_topic_id {
+    TOPIC_STREAM,
+    TOPIC_UPLINK,
+    TOPIC_GENERAL,
+    TOPIC_MQTT,
+    TOPIC_FORWARD,
+    TOPIC_SWARM,
+    TOPIC_PRIVACY,
+    TOPIC_HTTP,
+    TOPIC_COUNT
 };
 
+struct setting_topic {
+    const char *title;
+    const char *section; /* that --show prints above its keys; or NULL */
+    /* As for a key, but for all of them; `target` is a struct settings. */
+    bool (*applies)(const void *target);
+};
+
+/* How a value is stored. */
+enum setting_kind {
+    SETTING_OTHER,   /* as `put` and `get` define it */
+    SETTING_TEXT,    /* an allocated char * */
+    SETTING_BOOLEAN, /* bool */
+    SETTING_NUMBER,  /* unsigned */
+    SETTING_SIZE,    /* uint64_t */
+    SETTING_TERM,    /* `offset` is an enum terms_key */
+    SETTING_TARGET   /* `offset` is an enum forward_option */
+};
+
+/* `target` is a struct stream_setting if `is_of_stream`, or struct settings. */
+struct setting_key {
+    const char *name;
+    /* Of the option. For a stream key, STREAM=VALUE, or STREAM for yes. */
+    const char *argument;
+    enum setting_topic_id topic;
+    unsigned rank; /* its place in the topic; 0: after those, in table order */
+
+    const char *help;    /* a phrase, for the help and the reference */
+    const char *details; /* further Markdown for the reference; or NULL */
+    const char *type;    /* for the reference */
+    const char *initial; /* the default value, which `put` stores; or NULL */
+    const char *unset;   /* or else a phrase for the default; or NULL */
+    const char *choices; /* the accepted words, separated by spaces; or NULL */
+    const char *alias;   /* its name in the section of its topic; or NULL */
+
+    /* Stores a value. False: `reason` has the error. NULL for a source. */
+    bool (*put)(const struct setting_key *key, void *target, const char *value,
+                char reason[REASON_SIZE]);
+    /* For SETTING_OTHER: value number `index`, or NULL after the last. */
+    const char *(*get)(const void *target, size_t index);
+    /* Validates a text before it is stored; or NULL. */
+    bool (*check)(const char *value, char reason[REASON_SIZE]);
+    /* False: the key gets neither `initial` nor a line in --show. Or NULL. */
+    bool (*applies)(const void *target);
+    size_t offset; /* of its member in the target */
+    enum setting_kind kind;
+    bool is_of_stream;
+    bool can_repeat;
+    bool is_command; /* its quotes group words, so they are kept */
+    bool is_quiet;   /* --show omits its default */
+};
+
+extern const struct setting_topic setting_topics[TOPIC_COUNT];
 /* Ends with a NULL name. */
 extern const struct setting_key setting_keys[];
 
 /* NULL if there is no such key. */
 const struct setting_key *setting_key_find(const char *name);
+bool setting_key_applies(const struct setting_key *key,
+                         const struct settings *settings, const void *target);
+/* Stores the defaults of the keys that were not set. Call it after presets. */
+bool setting_keys_put_defaults(struct settings *settings,
+                               char reason[REASON_SIZE]);
 /* Frees the strings of a struct stream_setting, or else a struct settings. */
 void setting_keys_free(void *target, bool is_stream);
 

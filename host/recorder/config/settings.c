@@ -15,8 +15,6 @@
 #include "setting_keys.h"
 #include "settings_forward.h"
 
-#define WATCH_DAYS 56 /* four weeks to know neighbours by, four to judge */
-
 /* ---- keys ---------------------------------------------------------------- */
 
 const struct source_type *settings_source_type(const struct settings *settings,
@@ -46,8 +44,7 @@ static bool has_parts(const struct stream_setting *stream) {
     return stream->type != NULL && stream->type->is_joined;
 }
 
-static const struct setting_key *find_key(const struct settings *settings,
-                                          const char *word,
+static const struct setting_key *find_key(const char *word,
                                           char reason[REASON_SIZE]) {
     const struct setting_key *key = setting_key_find(word);
     struct near_word meant = {.typed = word, .size = strlen(word)};
@@ -57,11 +54,6 @@ static const struct setting_key *find_key(const struct settings *settings,
     }
     for (key = setting_keys; key->name != NULL; key++) {
         near_word_try(&meant, key->name);
-    }
-    for (size_t i = 0; settings->source_types[i] != NULL; i++) {
-        if (!settings->source_types[i]->is_joined) {
-            near_word_try(&meant, settings->source_types[i]->key);
-        }
     }
     (void)snprintf(reason, REASON_SIZE, "unknown key \"%.40s\"%s", word,
                    meant.hint);
@@ -230,8 +222,14 @@ static bool put_stream_key(struct settings *settings, const char *name,
                            const struct setting_key *key, const char *value,
                            char reason[REASON_SIZE]) {
     struct stream_setting *stream = find_stream(settings, name, reason);
+    size_t number = (size_t)(key - setting_keys);
 
-    return stream != NULL && key->put(key, stream, value, reason);
+    QRES_ASSERT(key->put != NULL); /* or else its source type is missing */
+    if (stream == NULL) {
+        return false;
+    }
+    stream->seen[number / 8] |= (uint8_t)(1U << number % 8);
+    return key->put(key, stream, value, reason);
 }
 
 const char *settings_idle(const struct settings *settings) {
@@ -316,7 +314,7 @@ bool settings_put(struct settings *settings, const char *stream,
                   char reason[REASON_SIZE]) {
     const struct source_type *type = settings_source_type(settings, key);
     const struct setting_key *found =
-        type != NULL ? NULL : find_key(settings, key, reason);
+        type != NULL ? NULL : find_key(key, reason);
     size_t number;
 
     if (type == NULL && found == NULL) {
@@ -362,7 +360,7 @@ bool settings_watch_in_vain(const struct settings *settings) {
 
 size_t settings_max_body(const struct settings *settings) {
     return settings->max_body != 0 ? (size_t)settings->max_body
-                                   : MAX_BODY_DEFAULT;
+                                   : (size_t)MAX_BODY_DEFAULT_MIB << 20;
 }
 
 unsigned settings_max_rate(const struct settings *settings) {
@@ -372,7 +370,7 @@ unsigned settings_max_rate(const struct settings *settings) {
 unsigned settings_watch_days(const struct settings *settings) {
     return settings_origin(settings, "watch-days") != NULL
                ? settings->watch_days
-               : WATCH_DAYS;
+               : WATCH_DAYS_DEFAULT;
 }
 
 void settings_free(struct settings *settings) {

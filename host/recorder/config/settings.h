@@ -22,22 +22,25 @@
 #define STREAMS_MOST 1000 /* in the configuration */
 #define JOINS_MOST   2    /* a swarm, and a neighbourhood */
 
+#define SETTING_KEYS        192 /* at least the size of setting_keys */
 #define PREDICTORS_MAX      64
 #define FORWARD_TARGETS_MAX 8
 
 #define SYNC_DEFAULT        "1s"
 #define MAX_STREAMS_DEFAULT 1000 /* that measurements create */
 #define MAX_SERIES_DEFAULT  100000
+#define WATCH_DAYS_DEFAULT  56 /* four weeks to learn, four to judge */
 
-#define MAX_BODY_DEFAULT ((size_t)16 << 20) /* bytes */
-#define MAX_RATE_DEFAULT 10000              /* requests per second */
+#define MAX_BODY_DEFAULT_MIB 16
+#define MAX_RATE_DEFAULT     10000 /* requests per second */
 
 #define MAX_QUERY_SECONDS_DEFAULT 30
 #define MAX_QUERY_POINTS_DEFAULT  2000000
 
 /* Of members, unless said. */
-#define LISTEN_PORT "7300"
-#define EVENTS_SIZE ((uint64_t)64 << 20) /* bytes */
+#define LISTEN_PORT     "7300"
+#define EVENTS_SIZE_MIB 64
+#define EVENTS_SIZE     ((uint64_t)EVENTS_SIZE_MIB << 20) /* bytes */
 
 #define SETTINGS_WARNINGS_MAX 16
 /* Release 0.3 truncated the NAME of [stream NAME] to this size. */
@@ -54,7 +57,8 @@ struct stream_setting {
     char *date_order; /* "dmy", "mdy" or "ymd"; or NULL */
     char *link;       /* of predictive streams: a file or directory; or NULL */
     struct uplink_settings uplinks;
-    bool was_truncated; /* its name, by release 0.3 */
+    uint8_t seen[SETTING_KEYS / 8]; /* a bit for each key that was set */
+    bool was_truncated;             /* its name, by release 0.3 */
     /* "home/north" is named home.north, and is part north of table home. */
     const char *part; /* in `name`; or NULL */
     size_t table;     /* its index, where there is a part */
@@ -94,9 +98,7 @@ struct forward_settings {
     char *receive_secret_file; /* or a directory with a file for each site */
 };
 
-#define SETTING_KEYS 96 /* at least the size of setting_keys */
-
-/* Zeroed but for `source_types`, it has the defaults. */
+/* Starts zeroed but for `source_types`; see setting_keys_put_defaults(). */
 struct settings {
     const struct source_type *const *source_types; /* ends with NULL */
     struct stream_setting streams[STREAMS_MOST];
@@ -123,7 +125,7 @@ struct settings {
                                      as it is */
     bool masked;                  /* it tells its model in masked sums only */
     bool proofs_always;  /* in none of members that need not prove theirs */
-    char *preset;        /* a name that presets_know; or NULL */
+    char *preset;        /* one of PRESET_NAMES; or NULL */
     bool token_always;   /* HTTP wants a token from this machine, too */
     bool http_read_only; /* and changes nothing */
     bool influx;         /* HTTP accepts InfluxDB writes */

@@ -12,7 +12,7 @@
 #include <string.h>
 
 #include "quoted_words.h"
-#include "settings.h"
+#include "setting_keys.h"
 
 #define LINE_SIZE_MAX  (1 << 20)
 #define NAME_SHOWN_MAX 400 /* bytes of the file's name in a message */
@@ -76,18 +76,17 @@ static char *find_mark(char *text, const char *marks) {
     return text + at;
 }
 
-static bool is_one_of(const char *word, const char *const *words) {
-    while (*words != NULL && strcmp(*words, word) != 0) {
-        words++;
-    }
-    return *words != NULL;
-}
-
 /* ---- sections ----------------------------------------------------------- */
 
 /* Headings: the keys below them are those that stand above all streams. */
 static bool is_topic(const char *section) {
-    return strcmp(section, "privacy") == 0 || strcmp(section, "security") == 0;
+    for (size_t i = 0; i < TOPIC_COUNT; i++) {
+        if (setting_topics[i].section != NULL &&
+            strcmp(setting_topics[i].section, section) == 0) {
+            return true;
+        }
+    }
+    return false;
 }
 
 /* Release 0.3 accepted an empty section if it or the next was indented. */
@@ -138,19 +137,15 @@ static bool take_section(struct settings_reader *reader, char *text,
 /* ---- keys --------------------------------------------------------------- */
 
 /* Below [privacy], `epsilon` is `privacy` and `days` is `privacy-days`. */
-static const char *find_name(const char *section, const char *name,
-                             char own[32]) {
-    static const char *const parts[] = {"delta", "releases", "bound", "days",
-                                        NULL};
-
-    if (section == NULL || strcmp(section, "privacy") != 0) {
-        return name;
+static const char *find_name(const char *section, const char *name) {
+    for (const struct setting_key *key = setting_keys;
+         section != NULL && key->name != NULL; key++) {
+        if (key->alias != NULL && strcmp(key->alias, name) == 0 &&
+            strcmp(setting_topics[key->topic].section, section) == 0) {
+            return key->name;
+        }
     }
-    if (is_one_of(name, parts)) {
-        (void)snprintf(own, 32, "privacy-%.8s", name);
-        return own;
-    }
-    return strcmp(name, "epsilon") == 0 ? "privacy" : name;
+    return name;
 }
 
 static bool put_key(struct settings_reader *reader, const char *name,
@@ -158,7 +153,6 @@ static bool put_key(struct settings_reader *reader, const char *name,
     static const char mark[] = "stream ";
     const char *section = reader->section;
     const char *stream = NULL;
-    char own[32];
 
     if (section != NULL && !is_topic(section)) {
         if (strncmp(section, mark, sizeof mark - 1) != 0) {
@@ -176,7 +170,7 @@ static bool put_key(struct settings_reader *reader, const char *name,
     reader->repeated = strcmp(name, "join") == 0 ? "join" : NULL;
     reader->settings->origin =
         (struct setting_origin){.file = reader->name, .line = reader->line};
-    return settings_put(reader->settings, stream, find_name(section, name, own),
+    return settings_put(reader->settings, stream, find_name(section, name),
                         value, reader->reason);
 }
 
@@ -211,26 +205,22 @@ static char *unquote(char *value) {
     return value + 1;
 }
 
+static bool is_free_text(const struct setting_key *key) {
+    return key->check == NULL && key->choices == NULL &&
+           (key->kind == SETTING_TEXT || key->kind == SETTING_OTHER ||
+            strcmp(key->type, "path") == 0);
+}
+
 static bool take_value(struct settings_reader *reader, const char *name,
                        char *value) {
-    static const char *const texts[] = {"state",
-                                        "exec",
-                                        "join",
-                                        "speaks",
-                                        "token-file",
-                                        "dashboard",
-                                        "record-events",
-                                        "first-estimate",
-                                        "predictor",
-                                        "read-token-file",
-                                        NULL};
+    const struct setting_key *key = setting_key_find(name);
     const struct source_type *type =
         settings_source_type(reader->settings, name);
     bool is_flag = type != NULL && !type->has_place;
     /* An argument that is not checked can be any text, such as a path. */
-    bool is_text = is_one_of(name, texts) ||
-                   (type != NULL && !is_flag && type->check == NULL);
-    bool is_command = strcmp(name, "exec") == 0;
+    bool is_text = type != NULL ? !is_flag && type->check == NULL
+                                : key != NULL && is_free_text(key);
+    bool is_command = key != NULL && key->is_command;
     const char *comment = cut_comment(value, is_command);
 
     value = trim(value);

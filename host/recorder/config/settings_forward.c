@@ -10,9 +10,6 @@
 #include "forward_rows.h"
 #include "mqtt_topic.h"
 
-#define HTTP_INTERVAL_DEFAULT "10s"
-#define MQTT_INTERVAL_DEFAULT "1m" /* larger batches compress better */
-
 static bool refuse(char reason[REASON_SIZE], const char *subject,
                    const char *problem) {
     (void)snprintf(reason, REASON_SIZE, "%s: %s", subject, problem);

@@ -8,6 +8,9 @@
 
 #include "setting_keys.h"
 
+#define HTTP_INTERVAL_DEFAULT "10s"
+#define MQTT_INTERVAL_DEFAULT "1m" /* larger batches compress better */
+
 /* Stores a key whose offset is an enum forward_option. */
 bool settings_forward_put(const struct setting_key *key, void *target,
                           const char *value, char reason[REASON_SIZE]);

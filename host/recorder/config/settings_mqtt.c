@@ -35,12 +35,6 @@ bool settings_mqtt_check_events(const char *value, char reason[REASON_SIZE]) {
                           fault.reason);
 }
 
-bool settings_mqtt_check_naming(const char *value, char reason[REASON_SIZE]) {
-    return strcmp(value, "qres") == 0 || strcmp(value, "telegraf") == 0 ||
-           setting_refuse(reason, "invalid mqtt-naming value", value,
-                          "expected qres or telegraf");
-}
-
 struct mqtt_broker settings_mqtt_broker(const struct settings *settings) {
     const struct mqtt_settings *mqtt = &settings->mqtt;
     struct mqtt_broker broker = {.credentials_file = mqtt->credentials_file,
@@ -55,7 +49,8 @@ struct mqtt_broker settings_mqtt_broker(const struct settings *settings) {
 }
 
 const char *settings_mqtt_naming(const struct settings *settings) {
-    return settings->mqtt.naming != NULL ? settings->mqtt.naming : "qres";
+    return settings->mqtt.naming != NULL ? settings->mqtt.naming
+                                         : MQTT_NAMING_DEFAULT;
 }
 
 /* ---- combinations ------------------------------------------------------- */

@@ -9,13 +9,13 @@
 #include "mqtt_broker.h"
 #include "settings.h"
 
-#define MQTT_CLIENT_ID_MAX 64 /* bytes */
+#define MQTT_CLIENT_ID_MAX  64 /* bytes */
+#define MQTT_NAMING_DEFAULT "qres"
 
 /* The values of single keys. False: `reason` has the error. */
 bool settings_mqtt_check_url(const char *value, char reason[REASON_SIZE]);
 bool settings_mqtt_check_id(const char *value, char reason[REASON_SIZE]);
 bool settings_mqtt_check_events(const char *value, char reason[REASON_SIZE]);
-bool settings_mqtt_check_naming(const char *value, char reason[REASON_SIZE]);
 
 /* Whether the keys fit together. */
 bool settings_mqtt_check(const struct settings *settings,

@@ -11,5 +11,7 @@
 /* Lines that `--config` takes. Files of secrets are named, not read. */
 void settings_show(const struct settings *settings, const char *state,
                    FILE *out);
+/* The table of settings as tab-separated values, for the reference. */
+void settings_describe(FILE *out);
 
 #endif

@@ -11,11 +11,6 @@
 
 #define DAY_S 86400
 
-static const char *const names[] = {[TERMS_EPSILON] = "privacy",
-                                    [TERMS_DELTA] = "privacy-delta",
-                                    [TERMS_RELEASES] = "privacy-releases",
-                                    [TERMS_BOUND] = "privacy-bound",
-                                    [TERMS_DAYS] = "privacy-days"};
 static const double most[] = {[TERMS_EPSILON] = 1000,
                               [TERMS_DELTA] = 0.5,
                               [TERMS_RELEASES] = 1000000,
@@ -23,7 +18,7 @@ static const double most[] = {[TERMS_EPSILON] = 1000,
                               [TERMS_DAYS] = 100000};
 
 bool terms_put(struct privacy_terms *terms, enum terms_key key,
-               const char *value, char reason[REASON_SIZE]) {
+               const char *name, const char *value, char reason[REASON_SIZE]) {
     char *end;
     double number = strtod(value, &end);
 
@@ -36,7 +31,7 @@ bool terms_put(struct privacy_terms *terms, enum terms_key key,
         (void)snprintf(reason, REASON_SIZE,
                        "invalid %s value \"%.80s\": expected %s above 0 and at "
                        "most %.7g%s",
-                       names[key], value,
+                       name, value,
                        key == TERMS_RELEASES ? "an integer" : "a number",
                        most[key], key == TERMS_EPSILON ? ", or off" : "");
         return false;
@@ -59,6 +54,15 @@ bool terms_put(struct privacy_terms *terms, enum terms_key key,
         break;
     }
     return true;
+}
+
+double terms_get(struct privacy_terms terms, enum terms_key key) {
+    privacy_terms_complete(&terms);
+    return key == TERMS_EPSILON    ? terms.epsilon
+           : key == TERMS_DELTA    ? terms.delta
+           : key == TERMS_RELEASES ? terms.releases
+           : key == TERMS_BOUND    ? terms.bound
+                                   : (double)terms.standing_s / DAY_S;
 }
 
 bool terms_are_idle(const struct privacy_terms *terms) {

@@ -20,7 +20,9 @@ enum terms_key {
 
 /* False: `reason` says what is wanted. */
 bool terms_put(struct privacy_terms *terms, enum terms_key key,
-               const char *value, char reason[REASON_SIZE]);
+               const char *name, const char *value, char reason[REASON_SIZE]);
+/* The value of a term, or its default. */
+double terms_get(struct privacy_terms terms, enum terms_key key);
 /* Whether they say how to be private, but not that the node is to be. */
 bool terms_are_idle(const struct privacy_terms *terms);
 
