@@ -167,7 +167,8 @@ UPLINKS = {"uplinks": "yes", "schema": "60s temp"}
 # By key, or else by type.
 SAMPLES = ENABLED | UPLINKS | {
     "speaks": "a:x", "predictor": "a:x=g", "time-zone": "+02:00", "date-order": "dmy",
-    "anomaly-sensitivity": "2", "integer": "17", "number": "0.125", "size": "4096",
+    "keep-size": str(2**63 - 1), "anomaly-sensitivity": "2",
+    "integer": "17", "number": "0.125", "size": "4096",
     "interval": "7s", "address": "9", "path": "a ;b", "boolean": "yes", "`yes`": "yes"}
 # In the order in which release 0.4 resolves an abbreviation.
 RELEASED = """stdin follow udp post by-name state keep-days keep-hours-days keep-size
