@@ -294,8 +294,8 @@ static bool assign_early_schemas(const struct qresd_options *options,
             owner_count++;
         }
     }
-    for (size_t i = 0; i < options->early.schema_count; i++) {
-        const char *text = options->early.schemas[i];
+    for (size_t i = 0; i < options->early.schemas.count; i++) {
+        const char *text = options->early.schemas.items[i];
 
         if (owner_count != 1) {
             return setting_refuse(reason, "no stream for the schema", text,

@@ -66,7 +66,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size) {
         }
     }
     qres_layout_guard_close(&guard);
-    qres_buffer_free(&record.edits);
+    ARRAY_FREE(&record.edits);
     qres_dialect_free(&stored);
     qres_dialect_free(&dialect);
     return 0;

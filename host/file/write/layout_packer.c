@@ -231,7 +231,7 @@ static int pack_scanned(struct layout_packer *packer) {
         result = pack_converted(packer, &job, columns);
     }
     qres_layout_guard_close(&packer->guard);
-    qres_buffer_free(&rewrite.layout.edits);
+    ARRAY_FREE(&rewrite.layout.edits);
     qres_dialect_free(&dialect);
     packer->may_restart = false;
     return result == QRES_OK && !differs ? pack_guarded(packer) : result;

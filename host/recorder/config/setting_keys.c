@@ -257,7 +257,8 @@ static const char *get_schema(const void *target, size_t index) {
     const struct uplink_settings *uplinks =
         &((const struct stream_setting *)target)->uplinks;
 
-    return index < uplinks->schema_count ? uplinks->schemas[index] : NULL;
+    return index < uplinks->schemas.count ? uplinks->schemas.items[index]
+                                          : NULL;
 }
 
 static bool has_swarm(const void *target) {

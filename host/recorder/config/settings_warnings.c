@@ -66,7 +66,7 @@ void settings_warn(const struct settings *settings, const char *state) {
     for (size_t i = 0; i < settings->count; i++) {
         const struct uplink_settings *uplinks = &settings->streams[i].uplinks;
 
-        if (uplinks->is_enabled && uplinks->schema_count == 0) {
+        if (uplinks->is_enabled && uplinks->schemas.count == 0) {
             news("%s: warning: no schema is set, so frames will wait; add the "
                  "schema text of the firmware with --schema",
                  settings->streams[i].name);

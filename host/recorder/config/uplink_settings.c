@@ -16,22 +16,13 @@
 bool uplink_settings_add_schema(struct uplink_settings *uplinks,
                                 const char *text, char reason[REASON_SIZE]) {
     struct fault fault = {0};
-    char **schemas;
 
     if (uplink_schema_check_all(&text, 1, &fault) != QRES_OK) {
         return setting_refuse(reason, "invalid schema value", text,
                               fault.reason);
     }
-    schemas = (char **)realloc((void *)uplinks->schemas,
-                               (uplinks->schema_count + 1) * sizeof *schemas);
-    if (schemas == NULL) {
-        return setting_refuse(reason, "cannot add schema", text,
-                              "out of memory");
-    }
-    uplinks->schemas = schemas;
-    schemas += uplinks->schema_count++;
-    *schemas = NULL;
-    return setting_put_text(schemas, "schema", text, reason);
+    return string_array_add(&uplinks->schemas, text) == QRES_OK ||
+           setting_refuse(reason, "cannot add schema", text, "out of memory");
 }
 
 unsigned uplink_settings_max_devices(const struct uplink_settings *uplinks) {
@@ -40,10 +31,7 @@ unsigned uplink_settings_max_devices(const struct uplink_settings *uplinks) {
 }
 
 void uplink_settings_free(struct uplink_settings *uplinks) {
-    for (size_t i = 0; i < uplinks->schema_count; i++) {
-        free(uplinks->schemas[i]);
-    }
-    free((void *)uplinks->schemas);
+    string_array_free(&uplinks->schemas);
     *uplinks = (struct uplink_settings){0};
 }
 
@@ -89,7 +77,7 @@ bool uplink_settings_put_port(const struct setting_key *key, void *target,
 static bool check_disabled(const struct stream_setting *stream,
                            char reason[REASON_SIZE]) {
     const struct uplink_settings *uplinks = &stream->uplinks;
-    const char *given = uplinks->schema_count != 0  ? "schema"
+    const char *given = uplinks->schemas.count != 0 ? "schema"
                         : uplinks->port != 0        ? "uplink-port"
                         : uplinks->max_devices != 0 ? "max-devices"
                                                     : NULL;
@@ -126,9 +114,9 @@ static bool check_enabled(const struct stream_setting *stream,
     struct fault fault = {0};
 
     if (problem == NULL &&
-        uplink_schema_check_all((const char *const *)stream->uplinks.schemas,
-                                stream->uplinks.schema_count,
-                                &fault) != QRES_OK) {
+        uplink_schema_check_all(
+            (const char *const *)stream->uplinks.schemas.items,
+            stream->uplinks.schemas.count, &fault) != QRES_OK) {
         problem = fault.reason;
     }
     if (problem != NULL) {

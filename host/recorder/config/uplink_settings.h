@@ -10,14 +10,14 @@
 #include <stddef.h>
 
 #include "terms.h"
+#include "typed_array.h"
 
 struct setting_key;
 struct settings;
 
 struct uplink_settings {
     bool is_enabled;
-    char **schemas; /* [schema_count] */
-    size_t schema_count;
+    struct string_array schemas;
     unsigned port;        /* 0: any */
     unsigned max_devices; /* 0: the default */
 };

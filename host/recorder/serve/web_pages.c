@@ -391,8 +391,8 @@ static void write_uplink_settings(const struct uplink_settings *uplinks,
                                   struct json *json) {
     json_bool(json, "uplinks", uplinks->is_enabled);
     json_open(json, "schema", '[');
-    for (size_t i = 0; i < uplinks->schema_count; i++) {
-        json_text(json, NULL, uplinks->schemas[i]);
+    for (size_t i = 0; i < uplinks->schemas.count; i++) {
+        json_text(json, NULL, uplinks->schemas.items[i]);
     }
     json_close(json, ']');
     json_count_or_null(json, "uplink-port", uplinks->port != 0, uplinks->port);

@@ -347,9 +347,9 @@ static int queue_configuration(struct uplink_input *input) {
     struct qres_buffer texts = {0};
     int result = QRES_OK;
 
-    for (size_t i = 0; i < settings->schema_count && result == QRES_OK; i++) {
-        result = qres_buffer_put(&texts, settings->schemas[i],
-                                 strlen(settings->schemas[i]) + 1);
+    for (size_t i = 0; i < settings->schemas.count && result == QRES_OK; i++) {
+        result = qres_buffer_put(&texts, settings->schemas.items[i],
+                                 strlen(settings->schemas.items[i]) + 1);
     }
     record.data = (struct qres_cell){texts.data, texts.size};
     if (result == QRES_OK && queue_record(input, &record)) {

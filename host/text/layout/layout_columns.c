@@ -24,9 +24,8 @@ int qres_split_line(struct qres_split_line *line, struct qres_cell text,
     const struct qres_span *spans;
     int result = QRES_OK;
 
-    if (line->spans.size == 0) {
-        result = qres_buffer_put(&line->spans, NULL,
-                                 QRES_LAYOUT_CELLS_MAX * sizeof *spans);
+    if (line->spans.count == 0) {
+        result = ARRAY_RESIZE(&line->spans, QRES_LAYOUT_CELLS_MAX);
     }
     memset(&line->row, 0, sizeof line->row);
     line->text = text;
@@ -35,11 +34,11 @@ int qres_split_line(struct qres_split_line *line, struct qres_cell text,
         return result;
     }
     (void)qres_row_cut(&line->row, &cut, text.text, text.size,
-                       (void *)line->spans.data, QRES_LAYOUT_CELLS_MAX);
+                       line->spans.items, QRES_LAYOUT_CELLS_MAX);
     line->row.irregular |= line->row.cells > QRES_LAYOUT_CELLS_MAX;
     line->row.cells = line->row.irregular ? 0 : line->row.cells;
     line->filled = line->row.cells;
-    spans = (const void *)line->spans.data;
+    spans = line->spans.items;
     while (line->filled != 0 && spans[line->filled - 1].size == 0) {
         line->filled--;
     }
@@ -48,7 +47,7 @@ int qres_split_line(struct qres_split_line *line, struct qres_cell text,
 
 struct qres_cell qres_split_cell(const struct qres_split_line *line,
                                  uint32_t index) {
-    const struct qres_span *spans = (const void *)line->spans.data;
+    const struct qres_span *spans = line->spans.items;
 
     return index < line->row.cells
                ? qres_cell_bare(line->text.text, spans[index])
@@ -164,8 +163,8 @@ int qres_layout_columns_open(struct qres_layout_columns *columns,
                             qres_split_cell(&units, i));
     }
     columns->first_count = columns->count;
-    qres_buffer_free(&names.spans);
-    qres_buffer_free(&units.spans);
+    ARRAY_FREE(&names.spans);
+    ARRAY_FREE(&units.spans);
     return result;
 }
 
@@ -270,7 +269,7 @@ int qres_layout_columns_sample(struct qres_layout_columns *columns,
         settle_column(column, &tallies[i]);
         columns->has_values |= qres_form_is_value(column->form);
     }
-    qres_buffer_free(&line.spans);
+    ARRAY_FREE(&line.spans);
     free(tallies);
     return result;
 }
@@ -306,7 +305,7 @@ static int qualify_name(struct qres_buffer *out, struct qres_cell name,
 
 static int take_column(struct qres_layout_columns *columns,
                        struct qres_cell name, struct qres_cell unit,
-                       struct qres_buffer *order) {
+                       struct u32_array *order) {
     struct qres_buffer qualified = {0};
     uint32_t index = find_free(columns, name);
     int result = QRES_OK;
@@ -330,16 +329,16 @@ static int take_column(struct qres_layout_columns *columns,
         return result;
     }
     qres_layout_column(columns, index)->is_taken = true;
-    return qres_buffer_put(order, &index, sizeof index);
+    return ARRAY_PUSH(order, index);
 }
 
 int qres_layout_columns_match(struct qres_layout_columns *columns,
                               const struct qres_split_line *names,
                               const struct qres_split_line *units,
-                              struct qres_buffer *order) {
+                              struct u32_array *order) {
     int result = QRES_OK;
 
-    order->size = 0;
+    order->count = 0;
     for (uint32_t i = 0; i < columns->count; i++) {
         qres_layout_column(columns, i)->is_taken = false;
     }
@@ -359,7 +358,7 @@ int qres_layout_columns_match(struct qres_layout_columns *columns,
 struct head_writer {
     const struct qres_layout_columns *columns;
     struct qres_buffer text;
-    struct qres_buffer edits;
+    struct u32_array edits;
     size_t copied; /* bytes of the original preamble */
 };
 
@@ -392,7 +391,7 @@ static int put_cell(struct head_writer *writer, struct qres_cell text) {
 static int add_edit(struct head_writer *writer, size_t size) {
     uint32_t edit = (uint32_t)size;
 
-    return qres_buffer_put(&writer->edits, &edit, sizeof edit);
+    return ARRAY_PUSH(&writer->edits, edit);
 }
 
 static int copy_head(struct head_writer *writer, size_t end) {
@@ -411,7 +410,7 @@ static int extend_line(struct head_writer *writer,
                        const struct qres_split_line *line, bool is_units,
                        const char *last) {
     const struct qres_layout_columns *columns = writer->columns;
-    const struct qres_span *spans = (const void *)line->spans.data;
+    const struct qres_span *spans = line->spans.items;
     uint32_t kept = line->row.cells < columns->first_count
                         ? line->row.cells
                         : columns->first_count;
@@ -448,8 +447,8 @@ static int write_head(struct head_writer *writer, bool has_layout) {
     if (result == QRES_OK && units.row.cells != 0) {
         result = extend_line(writer, &units, true, has_layout ? "" : NULL);
     }
-    qres_buffer_free(&names.spans);
-    qres_buffer_free(&units.spans);
+    ARRAY_FREE(&names.spans);
+    ARRAY_FREE(&units.spans);
     return result == QRES_OK ? copy_head(writer, dialect->head.size) : result;
 }
 
@@ -478,7 +477,7 @@ int qres_layout_columns_dialect(const struct qres_layout_columns *columns,
         *record = (struct qres_layout_record){first->separator, columns->count,
                                               writer.edits};
     } else {
-        qres_buffer_free(&writer.edits);
+        ARRAY_FREE(&writer.edits);
     }
     qres_buffer_free(&writer.text);
     return result;

@@ -16,7 +16,7 @@ struct qres_split_line {
     struct qres_cell text; /* with its ending */
     struct qres_row row;
     uint32_t filled; /* cells up to the last one that is not empty */
-    struct qres_buffer spans;
+    struct span_array spans;
 };
 
 QRES_MUST_CHECK int qres_split_line(struct qres_split_line *line,
@@ -71,7 +71,7 @@ uint32_t qres_layout_columns_find(const struct qres_layout_columns *columns,
  */
 QRES_MUST_CHECK int qres_layout_columns_match(
     struct qres_layout_columns *columns, const struct qres_split_line *names,
-    const struct qres_split_line *units, struct qres_buffer *order);
+    const struct qres_split_line *units, struct u32_array *order);
 /*
  * The dialect of the table that has all the columns and, if `record` is not
  * NULL, the layout column. The caller frees both, also after an error.

@@ -89,21 +89,19 @@ static int keep_before(struct qres_layout_converter *converter,
 
 static int prepare_order(struct qres_layout_converter *converter) {
     const struct qres_layout_tracker *tracker = &converter->tracker;
-    const uint32_t *order = (const void *)tracker->order.data;
+    const uint32_t *order = tracker->order.items;
     uint32_t *places;
     int result;
 
     converter->runs_header = tracker->headers + 1;
     converter->runs.size = 0;
-    converter->places.size = 0;
-    result = qres_buffer_put(&converter->places, NULL,
-                             tracker->columns.count * sizeof *places);
+    result = ARRAY_RESIZE(&converter->places, tracker->columns.count);
     if (result != QRES_OK) {
         return result;
     }
-    places = (void *)converter->places.data;
-    memset(places, 0xff, converter->places.size);
-    for (uint32_t i = 0; i < tracker->order.size / sizeof *order; i++) {
+    places = converter->places.items;
+    memset(places, 0xff, converter->places.count * sizeof *places);
+    for (uint32_t i = 0; i < tracker->order.count; i++) {
         places[order[i]] = i;
     }
     return qres_layout_put_order(&converter->runs, &tracker->order);
@@ -111,8 +109,8 @@ static int prepare_order(struct qres_layout_converter *converter) {
 
 static int put_cells(struct qres_layout_converter *converter) {
     const struct qres_split_line *line = &converter->tracker.line;
-    const struct qres_span *spans = (const void *)line->spans.data;
-    const uint32_t *places = (const void *)converter->places.data;
+    const struct qres_span *spans = line->spans.items;
+    const uint32_t *places = converter->places.items;
     uint32_t count = converter->tracker.columns.count;
     struct qres_buffer *out = &converter->out;
     size_t at = out->size;
@@ -178,12 +176,12 @@ static int put_row(struct qres_layout_converter *converter,
 /* An appended header is kept only if the restored text needs it. */
 static bool is_dropped(struct qres_layout_converter *converter,
                        enum qres_tracked_kind kind) {
-    const struct qres_buffer *order = &converter->tracker.order;
+    const struct u32_array *order = &converter->tracker.order;
 
-    converter->may_drop =
-        converter->may_drop && kind == QRES_TRACKED_HEAD &&
-        order->size == converter->initial.size &&
-        memcmp(order->data, converter->initial.data, order->size) == 0;
+    converter->may_drop = converter->may_drop && kind == QRES_TRACKED_HEAD &&
+                          order->count == converter->initial.count &&
+                          memcmp(order->items, converter->initial.items,
+                                 order->count * sizeof *order->items) == 0;
     return converter->may_drop;
 }
 
@@ -211,7 +209,7 @@ static int take_line(void *context, enum qres_tracked_kind kind,
 /* ---- the stream ------------------------------------------------------ */
 
 static int begin(struct qres_layout_converter *converter,
-                 struct qres_cell sample, const struct qres_buffer *order) {
+                 struct qres_cell sample, const struct u32_array *order) {
     struct qres_layout_tracker *tracker = &converter->tracker;
     int result = qres_layout_columns_sample(&tracker->columns, sample);
 
@@ -296,7 +294,7 @@ int qres_layout_converter_resume(struct qres_layout_converter *converter,
     }
     return result == QRES_OK
                ? begin(converter, last,
-                       layout.order.size != 0 ? &converter->initial : NULL)
+                       layout.order.count != 0 ? &converter->initial : NULL)
                : result;
 }
 
@@ -341,10 +339,10 @@ int qres_layout_converter_read(void *context, uint8_t *out, size_t size,
 void qres_layout_converter_close(struct qres_layout_converter *converter) {
     qres_row_reader_free(&converter->rows);
     qres_layout_tracker_free(&converter->tracker);
-    qres_buffer_free(&converter->initial);
+    ARRAY_FREE(&converter->initial);
     qres_buffer_free(&converter->before);
     qres_buffer_free(&converter->runs);
-    qres_buffer_free(&converter->places);
+    ARRAY_FREE(&converter->places);
     qres_buffer_free(&converter->out);
     memset(converter, 0, sizeof *converter);
 }

@@ -18,12 +18,12 @@ struct qres_layout_converter {
     uint64_t unmatched; /* lines below a header row with an unknown column */
     bool is_truncated;  /* one way: the last line was dropped as incomplete */
 
-    bool may_drop;              /* a header that changes nothing */
-    struct qres_buffer initial; /* the order that it would have */
-    struct qres_buffer before;  /* lines that precede the next row */
-    struct qres_buffer runs;    /* the tracker's order, as stored */
-    uint32_t runs_header;       /* tracker.headers + 1 when it was made */
-    struct qres_buffer places;  /* uint32_t: the position of each column */
+    bool may_drop;             /* a header that changes nothing */
+    struct u32_array initial;  /* the order that it would have */
+    struct qres_buffer before; /* lines that precede the next row */
+    struct qres_buffer runs;   /* the tracker's order, as stored */
+    uint32_t runs_header;      /* tracker.headers + 1 when it was made */
+    struct u32_array places;   /* the position of each column */
     struct qres_buffer out;
     size_t used;       /* bytes of `out` that were returned */
     bool is_last_line; /* of the current group */

@@ -28,9 +28,9 @@ int qres_layout_put_number(struct qres_buffer *out, uint32_t number) {
 }
 
 int qres_layout_put_order(struct qres_buffer *out,
-                          const struct qres_buffer *order) {
-    const uint32_t *columns = (const void *)order->data;
-    size_t count = order->size / sizeof *columns;
+                          const struct u32_array *order) {
+    const uint32_t *columns = order->items;
+    size_t count = order->count;
     int result = QRES_OK;
 
     for (size_t i = 0; result == QRES_OK && i < count;) {
@@ -67,8 +67,8 @@ int qres_layout_put_escaped(struct qres_buffer *out, struct qres_cell text,
 
 int qres_layout_record_pack(const struct qres_layout_record *record,
                             struct qres_buffer *out) {
-    const uint32_t *edits = (const void *)record->edits.data;
-    size_t count = record->edits.size / sizeof *edits;
+    const uint32_t *edits = record->edits.items;
+    size_t count = record->edits.count;
     int result = qres_buffer_put(out, &record->separator, 1);
 
     if (result == QRES_OK) {
@@ -97,7 +97,7 @@ int qres_layout_record_unpack(struct qres_layout_record *record,
     for (size_t i = 0; result == QRES_OK && i < count; i++) {
         uint32_t size = (uint32_t)qres_reader_size(reader, QRES_TABLE_TEXT_MAX);
 
-        result = qres_buffer_put(&record->edits, &size, sizeof size);
+        result = ARRAY_PUSH(&record->edits, size);
     }
     if (result != QRES_OK || reader->error != QRES_OK) {
         return result != QRES_OK ? result : reader->error;
@@ -128,18 +128,17 @@ int qres_layout_parse(struct qres_row_layout *layout, struct qres_cell cell,
     size_t at = 0;
     int result = take_number(cell, &at, &layout->cells) ? QRES_OK : QRES_E_DATA;
 
-    layout->order.size = 0;
+    layout->order.count = 0;
     while (result == QRES_OK && at < cell.size && cell.text[at] != ':') {
         uint32_t column;
         uint32_t run;
 
         if (!take_number(cell, &at, &column) || !take_number(cell, &at, &run) ||
-            column + run > columns ||
-            layout->order.size / sizeof column + run > columns) {
+            column + run > columns || layout->order.count + run > columns) {
             return QRES_E_DATA;
         }
         for (; result == QRES_OK && run != 0; run--, column++) {
-            result = qres_buffer_put(&layout->order, &column, sizeof column);
+            result = ARRAY_PUSH(&layout->order, column);
         }
     }
     at += at < cell.size;
@@ -170,12 +169,12 @@ static int put_unescaped(struct qres_buffer *out, struct qres_cell text) {
 static int restore_cells(struct qres_layout_restorer *restorer,
                          const struct qres_layout_record *record,
                          const uint8_t *text, struct qres_buffer *out) {
-    const struct qres_span *spans = (const void *)restorer->spans.data;
+    const struct qres_span *spans = restorer->spans.items;
     struct qres_row_layout *layout = &restorer->layout;
     struct qres_cell cell = {text + spans[record->columns].from,
                              spans[record->columns].size};
     int result = qres_layout_parse(layout, cell, record->columns);
-    const uint32_t *order = (const void *)layout->order.data;
+    const uint32_t *order = layout->order.items;
 
     if (result == QRES_OK) {
         result = put_unescaped(out, layout->before);
@@ -184,7 +183,7 @@ static int restore_cells(struct qres_layout_restorer *restorer,
         if (i != 0) {
             result = qres_buffer_put(out, &record->separator, 1);
         }
-        if (result == QRES_OK && i < layout->order.size / sizeof *order) {
+        if (result == QRES_OK && i < layout->order.count) {
             result = qres_buffer_put(out, text + spans[order[i]].from,
                                      spans[order[i]].size);
         }
@@ -219,11 +218,11 @@ static int restore_head(struct qres_layout_restorer *restorer,
                         const struct qres_layout_record *record,
                         const struct qres_buffer *stored, size_t *at,
                         struct qres_buffer *out) {
-    const uint32_t *edits = (const void *)record->edits.data;
+    const uint32_t *edits = record->edits.items;
     int result = QRES_OK;
 
     while (result == QRES_OK && *at < stored->size &&
-           restorer->edit < record->edits.size / sizeof *edits) {
+           restorer->edit < record->edits.count) {
         size_t size = edits[restorer->edit] - restorer->done;
 
         size = size < stored->size - *at ? size : stored->size - *at;
@@ -250,13 +249,12 @@ int qres_layout_restore(struct qres_layout_restorer *restorer,
     size_t at = 0;
     int result = restore_head(restorer, record, stored, &at, out);
 
-    if (result == QRES_OK && restorer->spans.size == 0) {
-        result = qres_buffer_put(&restorer->spans, NULL,
-                                 room * sizeof(struct qres_span));
+    if (result == QRES_OK && restorer->spans.count == 0) {
+        result = ARRAY_RESIZE(&restorer->spans, room);
     }
     while (result == QRES_OK && at < stored->size &&
            qres_row_cut(&row, &cut, stored->data + at, stored->size - at,
-                        (void *)restorer->spans.data, room)) {
+                        restorer->spans.items, room)) {
         result = restore_row(restorer, record, stored->data + at, &row, out);
         at += row.size;
     }
@@ -268,6 +266,6 @@ int qres_layout_restore(struct qres_layout_restorer *restorer,
 }
 
 void qres_layout_restorer_free(struct qres_layout_restorer *restorer) {
-    qres_buffer_free(&restorer->spans);
-    qres_buffer_free(&restorer->layout.order);
+    ARRAY_FREE(&restorer->spans);
+    ARRAY_FREE(&restorer->layout.order);
 }

@@ -20,9 +20,9 @@
 
 /* Parsed layout cell. */
 struct qres_row_layout {
-    uint32_t cells;           /* in the original row */
-    struct qres_buffer order; /* uint32_t: the column of each cell */
-    struct qres_cell before;  /* escaped text that precedes the row */
+    uint32_t cells;          /* in the original row */
+    struct u32_array order;  /* the column of each cell */
+    struct qres_cell before; /* escaped text that precedes the row */
 };
 
 /* Appends a number as letters. */
@@ -30,7 +30,7 @@ QRES_MUST_CHECK int qres_layout_put_number(struct qres_buffer *out,
                                            uint32_t number);
 /* Appends a list of columns, uint32_t each, as runs. */
 QRES_MUST_CHECK int qres_layout_put_order(struct qres_buffer *out,
-                                          const struct qres_buffer *order);
+                                          const struct u32_array *order);
 /* Appends text so that it contains no delimiter, quote or line ending. */
 QRES_MUST_CHECK int qres_layout_put_escaped(struct qres_buffer *out,
                                             struct qres_cell text,
@@ -44,7 +44,7 @@ struct qres_layout_record {
     uint8_t separator;
     uint32_t columns; /* without the layout column */
     /* uint32_t: bytes of the stored preamble to copy and to skip, in turn */
-    struct qres_buffer edits;
+    struct u32_array edits;
 };
 
 QRES_MUST_CHECK int
@@ -57,7 +57,7 @@ QRES_MUST_CHECK int qres_layout_record_unpack(struct qres_layout_record *record,
 struct qres_layout_restorer {
     size_t edit;   /* index of the current edit of the preamble */
     uint32_t done; /* bytes of it */
-    struct qres_buffer spans;
+    struct span_array spans;
     struct qres_row_layout layout;
 };
 

@@ -192,8 +192,7 @@ bool qres_layout_is_truncated(const struct qres_layout_tracker *tracker,
     const struct qres_row *row = &tracker->line.row;
 
     return kind == QRES_TRACKED_MALFORMED && row->ending == QRES_ENDING_NONE &&
-           row->cells != 0 &&
-           row->cells < tracker->order.size / sizeof(uint32_t);
+           row->cells != 0 && row->cells < tracker->order.count;
 }
 
 void qres_layout_guard_close(struct qres_layout_guard *guard) {

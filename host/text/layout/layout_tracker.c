@@ -14,12 +14,12 @@
 #define JUDGED_CELLS  64 /* of a line that may be a header row */
 
 static uint32_t order_count(const struct qres_layout_tracker *tracker) {
-    return (uint32_t)(tracker->order.size / sizeof(uint32_t));
+    return (uint32_t)tracker->order.count;
 }
 
 static struct qres_layout_column *
 column_at(const struct qres_layout_tracker *tracker, uint32_t position) {
-    const uint32_t *order = (const void *)tracker->order.data;
+    const uint32_t *order = tracker->order.items;
 
     return qres_layout_column(&tracker->columns, order[position]);
 }
@@ -85,7 +85,7 @@ bool qres_layout_is_filler(const struct qres_dialect *dialect,
 /* A comment, or a line of the first preamble with any values after its key. */
 static bool is_preamble(const struct qres_layout_tracker *tracker) {
     const struct qres_split_line *line = &tracker->line;
-    const struct qres_span *spans = (const void *)line->spans.data;
+    const struct qres_span *spans = line->spans.items;
     const struct qres_dialect *dialect = tracker->columns.dialect;
     struct qres_cell key = {line->text.text, 0};
 
@@ -125,7 +125,7 @@ bool qres_layout_tracker_is_data(const struct qres_layout_tracker *tracker,
         return qres_form_is_value(
             qres_cell_form_of(qres_cell_bare(key.text, span)));
     }
-    first.spans.data = (void *)&span;
+    first.spans.items = &span;
     return qres_layout_columns_find(columns, qres_split_name(&first, 0)) ==
            QRES_NO_COLUMN;
 }
@@ -374,7 +374,7 @@ static bool is_confirmed(const struct qres_layout_tracker *tracker) {
 
 /* Switches to the split header row; `line` is its first row, or empty. */
 static int adopt_names(struct qres_layout_tracker *tracker) {
-    struct qres_buffer order = {0};
+    struct u32_array order = {0};
     struct qres_cell units = {tracker->units.data, tracker->columns.has_units
                                                        ? tracker->units.size
                                                        : 0};
@@ -388,10 +388,10 @@ static int adopt_names(struct qres_layout_tracker *tracker) {
     tracker->headers++;
     tracker->is_unmatched = result == QRES_E_RANGE;
     if (result != QRES_OK) {
-        qres_buffer_free(&order);
+        ARRAY_FREE(&order);
         return tracker->is_unmatched ? QRES_OK : result;
     }
-    qres_buffer_free(&tracker->order);
+    ARRAY_FREE(&tracker->order);
     tracker->order = order;
     for (uint32_t i = 0; i < order_count(tracker); i++) {
         struct qres_layout_column *column = column_at(tracker, i);
@@ -496,7 +496,7 @@ static int follow_joined_names(struct qres_layout_tracker *tracker) {
 /* ---- the stream ------------------------------------------------------ */
 
 int qres_layout_tracker_begin(struct qres_layout_tracker *tracker,
-                              const struct qres_buffer *order) {
+                              const struct u32_array *order) {
     int result =
         qres_buffer_put(&tracker->last_sizes, NULL, QRES_TABLE_COLUMNS_MAX);
 
@@ -504,12 +504,12 @@ int qres_layout_tracker_begin(struct qres_layout_tracker *tracker,
         memset(tracker->last_sizes.data, 0, QRES_TABLE_COLUMNS_MAX);
     }
     if (result == QRES_OK && order != NULL) {
-        result = qres_buffer_put(&tracker->order, order->data, order->size);
+        result = ARRAY_APPEND(&tracker->order, order->items, order->count);
     }
     for (uint32_t i = 0;
          result == QRES_OK && order == NULL && i < tracker->columns.first_count;
          i++) {
-        result = qres_buffer_put(&tracker->order, &i, sizeof i);
+        result = ARRAY_PUSH(&tracker->order, i);
     }
     choose_key(tracker);
     return result;
@@ -568,7 +568,7 @@ int qres_layout_tracker_end(struct qres_layout_tracker *tracker) {
 
 bool qres_layout_tracker_is_in_order(
     const struct qres_layout_tracker *tracker) {
-    const uint32_t *order = (const void *)tracker->order.data;
+    const uint32_t *order = tracker->order.items;
 
     for (uint32_t i = 0; i < order_count(tracker); i++) {
         if (order[i] != i) {
@@ -580,10 +580,10 @@ bool qres_layout_tracker_is_in_order(
 
 void qres_layout_tracker_free(struct qres_layout_tracker *tracker) {
     qres_layout_columns_free(&tracker->columns);
-    qres_buffer_free(&tracker->line.spans);
-    qres_buffer_free(&tracker->split_names.spans);
-    qres_buffer_free(&tracker->split_units.spans);
-    qres_buffer_free(&tracker->order);
+    ARRAY_FREE(&tracker->line.spans);
+    ARRAY_FREE(&tracker->split_names.spans);
+    ARRAY_FREE(&tracker->split_units.spans);
+    ARRAY_FREE(&tracker->order);
     qres_buffer_free(&tracker->held);
     qres_buffer_free(&tracker->names);
     qres_buffer_free(&tracker->units);

@@ -29,10 +29,10 @@ struct qres_layout_tracker {
     void *context;
 
     struct qres_split_line line;
-    struct qres_buffer order; /* uint32_t: the column of each cell */
-    uint32_t headers;         /* repeated header rows so far */
-    uint32_t key;             /* position of a cell that has a value in rows */
-    bool is_unmatched;        /* `order` is incomplete */
+    struct u32_array order; /* the column of each cell */
+    uint32_t headers;       /* repeated header rows so far */
+    uint32_t key;           /* position of a cell that has a value in rows */
+    bool is_unmatched;      /* `order` is incomplete */
 
     struct qres_buffer held;  /* per line: uint32_t size, text */
     struct qres_buffer names; /* the best header row among them; or empty */
@@ -48,7 +48,7 @@ struct qres_layout_tracker {
 /* Starts with this order of columns; NULL: that of the first header row. */
 QRES_MUST_CHECK int
 qres_layout_tracker_begin(struct qres_layout_tracker *tracker,
-                          const struct qres_buffer *order);
+                          const struct u32_array *order);
 /* The next line with its ending. Only the last line of a text may lack it. */
 QRES_MUST_CHECK int qres_layout_tracker_put(struct qres_layout_tracker *tracker,
                                             struct qres_cell text,

@@ -244,7 +244,7 @@ void qres_rewrite_free(struct qres_rewrite *rewrite) {
     ARRAY_FREE(&rewrite->orders);
     ARRAY_FREE(&rewrite->gaps);
     qres_buffer_free(&rewrite->envelope);
-    qres_buffer_free(&rewrite->layout.edits);
+    ARRAY_FREE(&rewrite->layout.edits);
     memset(rewrite, 0, sizeof *rewrite);
 }
 
