@@ -10,6 +10,7 @@
 
 #include "invariants.h"
 #include "measurements.h"
+#include "typed_array.h"
 
 static int is_kind(const uint8_t *bytes, size_t size, enum wire_type type) {
     return size > WIRE_HEAD && bytes[WIRE_HEAD] == type; /* they come alone */
@@ -56,13 +57,6 @@ struct spread {
     uint32_t count;
 };
 
-static int compare(const void *a, const void *b) {
-    const uint64_t *left = a;
-    const uint64_t *right = b;
-
-    return (*left > *right) - (*left < *right);
-}
-
 /* Of a field of those honest newcomers that have it. */
 static void measure(const struct sim_run *run, size_t field, uint64_t *values,
                     struct spread *spread) {
@@ -80,7 +74,7 @@ static void measure(const struct sim_run *run, size_t field, uint64_t *values,
     memset(spread, 0, sizeof *spread);
     spread->count = count;
     if (count != 0) {
-        qsort(values, count, sizeof *values, compare);
+        qsort(values, count, sizeof *values, compare_u64s);
         spread->half = values[(count - 1) / 2];
         spread->most = values[((uint64_t)count * 99 + 99) / 100 - 1];
     }

@@ -9,6 +9,8 @@
 #include <math.h>
 #include <stdlib.h>
 
+#include "typed_array.h"
+
 static double distance2(const double *a, const double *b, size_t count) {
     double sum = 0;
 
@@ -16,13 +18,6 @@ static double distance2(const double *a, const double *b, size_t count) {
         sum += (a[i] - b[i]) * (a[i] - b[i]);
     }
     return sum;
-}
-
-static int compare(const void *a, const void *b) {
-    const double *left = a;
-    const double *right = b;
-
-    return (*left > *right) - (*left < *right);
 }
 
 /* Index of the word with the least sum of distances to its nearest ones. */
@@ -39,7 +34,7 @@ static unsigned choose_by_krum(const struct drift_words *words) {
             distances[k] =
                 distance2(words->values[i], words->values[k], words->dimension);
         }
-        qsort(distances, words->count, sizeof *distances, compare);
+        qsort(distances, words->count, sizeof *distances, compare_doubles);
         for (unsigned k = 1; k <= near; k++) { /* the first one is itself */
             sum += distances[k];
         }

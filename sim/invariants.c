@@ -12,6 +12,7 @@
 
 #include "burden.h"
 #include "seasons.h"
+#include "typed_array.h"
 
 void watch_find(struct sim_run *run, int broken, const char *format, ...) {
     struct sim_verdict *verdict = &run->verdict;
@@ -105,13 +106,6 @@ static void count_votes(const struct sim_run *run, struct sim_row *row) {
     free(votes);
 }
 
-static int compare_costs(const void *a, const void *b) {
-    const uint32_t *left = a;
-    const uint32_t *right = b;
-
-    return (*left > *right) - (*left < *right);
-}
-
 static uint32_t median_cost(const struct sim_run *run) {
     uint32_t nodes = run->scenario->world.nodes;
     uint32_t *costs = calloc(nodes + 1, sizeof *costs);
@@ -127,7 +121,7 @@ static uint32_t median_cost(const struct sim_run *run) {
         }
     }
     if (count != 0) {
-        qsort(costs, count, sizeof *costs, compare_costs);
+        qsort(costs, count, sizeof *costs, compare_u32s);
         median = costs[count / 2];
     }
     free(costs);

@@ -11,6 +11,7 @@
 #include "files.h"
 #include "invariants.h"
 #include "measurements.h"
+#include "typed_array.h"
 
 #define DAY_US UINT64_C(86400000000)
 
@@ -224,13 +225,6 @@ static void judge_truth(struct sim_run *run) {
                     (unsigned)(run->verdict.total.banned_us /
                                run->scenario->swarm.period_us));
     }
-}
-
-static int compare_doubles(const void *a, const void *b) {
-    const double *left = a;
-    const double *right = b;
-
-    return (*left > *right) - (*left < *right);
 }
 
 /*

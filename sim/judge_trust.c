@@ -7,6 +7,7 @@
 
 #include "invariants.h"
 #include "measurements.h"
+#include "typed_array.h"
 
 #define WORDS_ENOUGH 4 /* of a liar, until it should be found out */
 
@@ -55,13 +56,6 @@ void trust_look(struct sim_run *run) {
         trust.lost_max = trust.liars_lost;
     }
     run->trust = trust;
-}
-
-static int compare(const void *a, const void *b) {
-    const uint32_t *left = a;
-    const uint32_t *right = b;
-
-    return (*left > *right) - (*left < *right);
 }
 
 static double to_percent(uint64_t share) {
@@ -128,8 +122,8 @@ static void judge_costs(struct sim_run *run) {
     if (count != 0) {
         uint32_t middle = count / 2;
 
-        qsort(own, count, sizeof *own, compare);
-        qsort(merged, count, sizeof *merged, compare);
+        qsort(own, count, sizeof *own, compare_u32s);
+        qsort(merged, count, sizeof *merged, compare_u32s);
         watch_find(
             run, own[middle] > 1000,
             "median prediction error of %u honest nodes with their own "

@@ -53,7 +53,8 @@ static int open_day(struct scanned_day *day, struct day_file file,
         return fault_set(fault, QRES_E_FOUND, "%s: no such file", file.path);
     }
     query_columns_next_source(&day->columns);
-    query_columns_name_time(&day->columns, query_text("time"), query_text(""));
+    query_columns_name_time(&day->columns, qres_cell_of("time"),
+                            qres_cell_of(""));
     if (day_rows_add_columns(day_rows_file(&day->rows, 0), &day->columns) !=
         QRES_OK) {
         return QRES_E_MEMORY;
@@ -176,7 +177,7 @@ int day_scan(const char *path, const struct time_zone *zone,
     struct scanned_day day;
     bool is_wanted = false;
     int result =
-        request->sink->select_key(request->sink, query_text(""), &is_wanted);
+        request->sink->select_key(request->sink, qres_cell_of(""), &is_wanted);
 
     if (result != QRES_OK || !is_wanted) {
         return result;

@@ -47,9 +47,7 @@ static int jsonl_begin(struct format_writer *writer) {
         result =
             qres_buffer_put(&state->keys, i == 0 ? "{" : ", ", i == 0 ? 1 : 2);
         if (result == QRES_OK) {
-            result = put_json_string(
-                &state->keys,
-                (struct qres_cell){(const uint8_t *)name, strlen(name)});
+            result = put_json_string(&state->keys, qres_cell_of(name));
         }
         if (result == QRES_OK) {
             result = qres_buffer_put(&state->keys, ": ", 2);

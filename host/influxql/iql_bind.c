@@ -155,14 +155,14 @@ static struct qres_cell literal_of(struct iql_query *query,
 
     if (text == NULL || pattern.size < 3 || pattern.text[0] != '^' ||
         pattern.text[pattern.size - 1] != '$') {
-        return query_text("");
+        return qres_cell_of("");
     }
     for (size_t i = 1; i + 1 < pattern.size; i++) {
         if (pattern.text[i] == '\\' &&
             strchr("-./:", pattern.text[i + 1]) != NULL) {
             i++;
         } else if (strchr("\\^$.|?*+()[]{}", pattern.text[i]) != NULL) {
-            return query_text("");
+            return qres_cell_of("");
         }
         text[size++] = pattern.text[i];
     }
@@ -196,13 +196,13 @@ static unsigned bind_expression(struct iql_plan *plan, struct iql_node *node,
 
     if (node->kind == IQL_NAME) {
         if (node->cast == 0 &&
-            qres_cell_compare(node->name, query_text("time")) == 0 &&
+            qres_cell_compare(node->name, qres_cell_of("time")) == 0 &&
             name_table_find(&plan->schema.fields, node->name) == NAME_NONE) {
             iql_fail(plan->query, "unsupported use of time in an expression; "
                                   "it can only be compared with a constant");
         }
         if (is_condition && node->cast == 0 &&
-            qres_cell_compare(node->name, query_text("_name")) == 0) {
+            qres_cell_compare(node->name, qres_cell_of("_name")) == 0) {
             iql_fail(
                 plan->query,
                 "unsupported condition on _name; select measurements in FROM");

@@ -78,7 +78,7 @@ static void put_part(struct column_list *list, struct qres_cell part) {
 static struct qres_cell keep_name(struct column_list *list) {
     return iql_add_points(list->query, list->text.size / IQL_POINT_SIZE)
                ? iql_copy(list->query, iql_buffer_text(&list->text))
-               : query_text("");
+               : qres_cell_of("");
 }
 
 /* NOLINTBEGIN(misc-no-recursion): bounded by IQL_HEIGHT_MAX */
@@ -209,7 +209,7 @@ static void name_columns(struct column_list *list) {
 
             (void)snprintf(suffix, sizeof suffix, "%u", number);
             list->text.size = size;
-            put_part(list, query_text(suffix));
+            put_part(list, qres_cell_of(suffix));
         }
         node->alias = keep_name(list);
         (void)iql_add_name(list->query, &used, node->alias);
@@ -226,12 +226,12 @@ void iql_plan_columns(struct iql_plan *plan) {
     iql_add_names(list.query, &list.names, &plan->schema.fields);
     iql_add_names(list.query, &list.names, &plan->schema.tags);
     iql_sort_names(list.query, &list.names);
-    plan->time_name = query_text("time");
+    plan->time_name = qres_cell_of("time");
     for (struct iql_node *node = plan->statement->fields, *next; node != NULL;
          node = next) {
         next = node->next;
         if (node->kind != IQL_NAME || node->cast != 0 ||
-            qres_cell_compare(node->name, query_text("time")) != 0) {
+            qres_cell_compare(node->name, qres_cell_of("time")) != 0) {
             has_field = true;
             add_field(&list, node);
         } else if (node->alias.size != 0) {

@@ -110,7 +110,7 @@ bool iql_resolve_call(struct iql_query *query, struct iql_node *call) {
             continue;
         }
         call->function = function;
-        call->name = query_text(function->name);
+        call->name = qres_cell_of(function->name);
         if (call->left == NULL ||
             !is_valid_parameter(function->parameter, call->left->next)) {
             iql_fail(query, "invalid arguments for %s(): expected %s",

@@ -18,7 +18,7 @@ struct qres_cell iql_tag_value(struct series_key_reader *reader,
             return tag.value;
         }
     }
-    return query_text("");
+    return qres_cell_of("");
 }
 
 uint32_t *iql_order_series(const struct iql_plan *plan,

@@ -24,7 +24,7 @@ int64_t influxql_unit(struct qres_cell name) {
                  {"w", 7 * DAY_NS}};
 
     for (size_t i = 0; i < sizeof units / sizeof units[0]; i++) {
-        if (qres_cell_compare(name, query_text(units[i].name)) == 0) {
+        if (qres_cell_compare(name, qres_cell_of(units[i].name)) == 0) {
             return units[i].ns;
         }
     }
@@ -43,10 +43,6 @@ static bool has_pair(const struct iql_lexer *lexer, const char pair[2]) {
            peek(lexer, 1) == (uint8_t)pair[1];
 }
 
-static bool is_digit(uint8_t byte) {
-    return byte >= '0' && byte <= '9';
-}
-
 static bool is_letter(uint8_t byte) {
     return ((byte | 0x20) >= 'a' && (byte | 0x20) <= 'z') || byte == '_' ||
            byte >= 0x80;
@@ -59,7 +55,7 @@ static struct qres_cell text_since(const struct iql_lexer *lexer,
 
 void iql_unexpected(struct iql_lexer *lexer, const char *expected) {
     struct qres_cell found = lexer->start == lexer->end
-                                 ? query_text("EOF")
+                                 ? qres_cell_of("EOF")
                                  : text_since(lexer, lexer->start);
     unsigned line = 1;
     unsigned column = 1;
@@ -114,7 +110,7 @@ static struct qres_cell scan_delimited(struct iql_lexer *lexer,
         if (peek(lexer, 0) == 0 || peek(lexer, 0) == '\n') {
             iql_unexpected(lexer, delimiter == '/' ? "a closing slash"
                                                    : "a closing quote");
-            return query_text("");
+            return qres_cell_of("");
         }
         lexer->end += peek(lexer, 0) == '\\' && peek(lexer, 1) != 0 ? 2 : 1;
     }
@@ -148,7 +144,7 @@ static void scan_quoted(struct iql_lexer *lexer) {
 static bool scan_digits(struct iql_lexer *lexer, uint64_t *number) {
     bool fits = true;
 
-    for (*number = 0; is_digit(peek(lexer, 0)); lexer->end++) {
+    for (*number = 0; is_ascii_digit(peek(lexer, 0)); lexer->end++) {
         unsigned digit = peek(lexer, 0) - (unsigned)'0';
 
         fits = fits && *number <= (UINT64_MAX - digit) / 10;
@@ -162,7 +158,7 @@ static void scan_duration(struct iql_lexer *lexer) {
     int64_t total = 0;
 
     lexer->token = IQL_TOKEN_DURATION;
-    for (lexer->end = lexer->start; is_digit(peek(lexer, 0));) {
+    for (lexer->end = lexer->start; is_ascii_digit(peek(lexer, 0));) {
         uint64_t count;
         size_t start;
         int64_t unit;
@@ -215,8 +211,9 @@ static void scan_word_or_symbol(struct iql_lexer *lexer) {
     for (size_t i = 0; i < sizeof pairs / sizeof pairs[0]; i++) {
         size += has_pair(lexer, pairs[i]);
     }
-    while ((is_letter(first) || first == '$') &&
-           (is_letter(peek(lexer, size)) || is_digit(peek(lexer, size)))) {
+    while (
+        (is_letter(first) || first == '$') &&
+        (is_letter(peek(lexer, size)) || is_ascii_digit(peek(lexer, size)))) {
         size++;
     }
     lexer->end += size;
@@ -232,7 +229,8 @@ void iql_next(struct iql_lexer *lexer) {
     first = peek(lexer, 0);
     if (first == '"' || first == '\'') {
         scan_quoted(lexer);
-    } else if (is_digit(first) || (first == '.' && is_digit(peek(lexer, 1)))) {
+    } else if (is_ascii_digit(first) ||
+               (first == '.' && is_ascii_digit(peek(lexer, 1)))) {
         scan_number(lexer);
     } else if (lexer->end != lexer->source.size) {
         scan_word_or_symbol(lexer);
@@ -275,7 +273,7 @@ struct qres_cell iql_identifier(struct iql_lexer *lexer) {
     }
     if (!is_identifier) {
         iql_unexpected(lexer, "an identifier");
-        return query_text("");
+        return qres_cell_of("");
     }
     name = iql_copy(lexer->query, lexer->text);
     iql_next(lexer);
@@ -287,7 +285,7 @@ struct qres_cell iql_pattern(struct iql_lexer *lexer) {
 
     if (!iql_is_at(lexer, "/")) {
         iql_unexpected(lexer, "a regular expression");
-        return query_text("");
+        return qres_cell_of("");
     }
     pattern = iql_copy(lexer->query, scan_delimited(lexer, '/'));
     iql_next(lexer);

@@ -210,7 +210,7 @@ static bool begin_cell(struct output_line *line, struct qres_cell name) {
         put(output, ": ");
     } else {
         put(output, line->has_cells ? "," : "");
-        put_string(output, line->is_header ? name : query_text(""));
+        put_string(output, line->is_header ? name : qres_cell_of(""));
     }
     line->has_cells = true;
     return !line->is_header;
@@ -224,7 +224,8 @@ static void put_line(struct output_line line, int64_t time_ns,
     if (table->plan != NULL && begin_cell(&line, table->plan->time_name)) {
         put_time(output, time_ns);
     }
-    if (table->is_one_of_many && begin_cell(&line, query_text("measurement"))) {
+    if (table->is_one_of_many &&
+        begin_cell(&line, qres_cell_of("measurement"))) {
         put_string(output, table->name);
     }
     for (uint32_t i = 0; i < count_tags(output); i++) {
@@ -325,10 +326,10 @@ void iql_output_end_statement(struct iql_output *output) {
     put(output, output->has_series ? "]}]" : "");
     if (!iql_is_ok(query)) {
         put(output, ",\"error\":");
-        put_string(output, query_text(query->control.fault.reason));
+        put_string(output, qres_cell_of(query->control.fault.reason));
     } else if (query->omits_expired) {
         put(output, ",\"messages\":[{\"level\":\"warning\",\"text\":");
-        put_string(output, query_text(expired_warning));
+        put_string(output, qres_cell_of(expired_warning));
         put(output, "}]");
     }
     put(output, "}");

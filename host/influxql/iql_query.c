@@ -68,7 +68,7 @@ void iql_release(struct iql_query *query, const struct iql_block *mark) {
 struct qres_cell iql_copy(struct iql_query *query, struct qres_cell text) {
     uint8_t *copy = iql_allocate(query, text.size + 1, NULL);
 
-    return copy == NULL ? query_text("")
+    return copy == NULL ? qres_cell_of("")
                         : (struct qres_cell){memcpy(copy, text.text, text.size),
                                              text.size};
 }

@@ -78,7 +78,7 @@ bool iql_is_word(struct qres_cell text, const char *word);
 
 static inline struct qres_cell
 iql_buffer_text(const struct qres_buffer *buffer) {
-    return buffer->size == 0 ? query_text("")
+    return buffer->size == 0 ? qres_cell_of("")
                              : (struct qres_cell){buffer->data, buffer->size};
 }
 

@@ -31,7 +31,7 @@ struct listing {
 static void begin_table(struct listing *listing, struct qres_cell name,
                         const char *const *columns) {
     for (size_t i = 0; columns[i] != NULL; i++) {
-        listing->columns[i].alias = query_text(columns[i]);
+        listing->columns[i].alias = qres_cell_of(columns[i]);
         listing->columns[i].next =
             columns[i + 1] == NULL ? NULL : &listing->columns[i + 1];
     }
@@ -56,9 +56,9 @@ static void write_rows(struct listing *listing, struct qres_cell name,
          i++) {
         const char *row = (const char *)name_table_at(&listing->rows, i).text;
         const struct series_value cells[] = {
-            value_of_text(query_text(row)),
+            value_of_text(qres_cell_of(row)),
             value_of_text(
-                query_text(second == NULL ? "" : row + strlen(row) + 1))};
+                qres_cell_of(second == NULL ? "" : row + strlen(row) + 1))};
 
         if (iql_limit_has(listing->statement->rows, i)) {
             write_row(listing, cells);
@@ -116,9 +116,9 @@ static void add_key(struct listing *listing, struct qres_cell key) {
     }
     for (reader.rest = key; series_key_next(&reader, &tag);) {
         if (kind == IQL_SHOW_SERIES) {
-            put_text(listing, query_text(","), "");
+            put_text(listing, qres_cell_of(","), "");
             put_text(listing, tag.name, ",= ");
-            put_text(listing, query_text("="), "");
+            put_text(listing, qres_cell_of("="), "");
             put_text(listing, tag.value, ",= ");
         } else if (kind == IQL_SHOW_TAG_KEYS) {
             (void)iql_add_name(listing->query, &listing->rows, tag.name);
@@ -167,7 +167,7 @@ static void add_measurement(struct listing *listing,
 
     if (kind == IQL_SHOW_MEASUREMENTS && plan->key_condition == NULL &&
         iql_catalog_has_files(listing->query, listing->measurement)) {
-        add_key(listing, query_text(""));
+        add_key(listing, qres_cell_of(""));
         return;
     }
     snapshot =
@@ -181,7 +181,7 @@ static void add_measurement(struct listing *listing,
             enum series_type type = iql_field_type(&snapshot->schema, name);
 
             if (type != SERIES_NULL) {
-                add_pair(listing, name, query_text(iql_type_name(type)));
+                add_pair(listing, name, qres_cell_of(iql_type_name(type)));
             }
         }
     } else if (kind == IQL_SHOW_TAG_KEYS && plan->key_condition == NULL) {
@@ -213,20 +213,21 @@ static void show_schema(struct listing *listing, const struct iql_plan *plan) {
         }
     }
     if (kind == IQL_SHOW_MEASUREMENTS) {
-        write_rows(listing, query_text("measurements"), "name", NULL);
+        write_rows(listing, qres_cell_of("measurements"), "name", NULL);
     } else if (kind == IQL_SHOW_SERIES) {
-        write_rows(listing, query_text(""), "key", NULL);
+        write_rows(listing, qres_cell_of(""), "key", NULL);
     }
 }
 
 /* Clients expect a default policy. It does not reflect keep-days. */
 static void show_policy(struct listing *listing) {
-    const struct series_value row[] = {
-        value_of_text(query_text("autogen")), value_of_text(query_text("0s")),
-        value_of_text(query_text("168h0m0s")), value_of_integer(1),
-        value_of_boolean(true)};
+    const struct series_value row[] = {value_of_text(qres_cell_of("autogen")),
+                                       value_of_text(qres_cell_of("0s")),
+                                       value_of_text(qres_cell_of("168h0m0s")),
+                                       value_of_integer(1),
+                                       value_of_boolean(true)};
 
-    begin_table(listing, query_text(""),
+    begin_table(listing, qres_cell_of(""),
                 (const char *[]){"name", "duration", "shardGroupDuration",
                                  "replicaN", "default", NULL});
     write_row(listing, row);
@@ -244,10 +245,10 @@ void iql_show(struct iql_query *query, struct iql_statement *statement,
 
     if (statement->kind == IQL_SHOW_DATABASES) {
         (void)iql_add_name(query, &listing.rows,
-                           query_text(database != NULL && *database != '\0'
-                                          ? database
-                                          : DATABASE_DEFAULT));
-        write_rows(&listing, query_text("databases"), "name", NULL);
+                           qres_cell_of(database != NULL && *database != '\0'
+                                            ? database
+                                            : DATABASE_DEFAULT));
+        write_rows(&listing, qres_cell_of("databases"), "name", NULL);
     } else if (statement->kind == IQL_SHOW_RETENTION_POLICIES) {
         show_policy(&listing);
     } else if ((plan = iql_plan(query, statement)) != NULL) {

@@ -56,7 +56,7 @@ struct series_value iql_fill_constant(const struct iql_plan *plan,
     return plan->fill != FILL_NUMBER ? NULL_VALUE
            : type == SERIES_BOOLEAN  ? value_of_boolean(false)
            : type == SERIES_STRING
-               ? value_of_text(query_text(""))
+               ? value_of_text(qres_cell_of(""))
                : iql_convert(plan->statement->fill_value, type);
 }
 

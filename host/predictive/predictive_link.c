@@ -18,10 +18,6 @@
 
 static const char exact_text[] = "exact";
 
-static struct qres_cell cell_of(const char *text) {
-    return (struct qres_cell){(const uint8_t *)text, strlen(text)};
-}
-
 /* ---- the link ----------------------------------------------------------- */
 
 static int name_column(struct predictive_link *link, uint32_t index,
@@ -33,7 +29,7 @@ static int name_column(struct predictive_link *link, uint32_t index,
 
     if (name.size == 0) {
         (void)snprintf(number, sizeof number, "c%u", (unsigned)index);
-        name = cell_of(number);
+        name = qres_cell_of(number);
     }
     if (name.size > NAME_SIZE_MAX || memchr(name.text, 0, name.size) != NULL) {
         return fault_set(fault, QRES_E_LIMIT,
@@ -59,7 +55,7 @@ static int find_time(struct predictive_link *link, const char *time,
         const struct qres_buffer *name = &link->names[2 * (size_t)i];
 
         if (qres_cell_compare((struct qres_cell){name->data, name->size},
-                              cell_of(time)) != 0) {
+                              qres_cell_of(time)) != 0) {
             continue;
         }
         if (link->wire.packets.columns[i].type == QRES_TYPE_F32 ||
@@ -195,7 +191,8 @@ predictive_link_fields(const struct predictive_link *link,
             struct series_value value = read_value(column, samples);
             struct series_value status = {
                 .type = value.type == SERIES_NULL ? SERIES_NULL : SERIES_STRING,
-                .text = cell_of(exact >> i & 1 ? exact_text : link->within[i])};
+                .text = qres_cell_of(exact >> i & 1 ? exact_text
+                                                    : link->within[i])};
 
             fields[count++] =
                 (struct series_field){{names[0].data, names[0].size}, value};
@@ -226,7 +223,7 @@ bool predictive_link_time(const struct predictive_link *link,
     } else if (value.type == SERIES_INTEGER || value.type == SERIES_UNSIGNED) {
         (void)snprintf(text, sizeof text, "%lld", (long long)value.integer);
     }
-    return row_time_read("", cell_of(text), NULL, 0, time_ns);
+    return row_time_read("", qres_cell_of(text), NULL, 0, time_ns);
 }
 
 uint64_t predictive_row_approximate(const struct series_row *row) {
@@ -236,7 +233,7 @@ uint64_t predictive_row_approximate(const struct series_row *row) {
         const struct series_value *status = &row->fields[i + 1].value;
 
         if (status->type == SERIES_STRING &&
-            qres_cell_compare(status->text, cell_of(exact_text)) != 0) {
+            qres_cell_compare(status->text, qres_cell_of(exact_text)) != 0) {
             bits |= UINT64_C(1) << i;
         }
     }

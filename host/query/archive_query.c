@@ -37,7 +37,7 @@ static int begin_cells(struct archive_query *query,
     const struct query_cell cell = {
         .column = query->measurement_column,
         .value = {.type = SERIES_STRING,
-                  .text = query_text(part->measurement)}};
+                  .text = qres_cell_of(part->measurement)}};
 
     query->cells.size = 0;
     return part->measurement[0] != '\0'

@@ -42,7 +42,7 @@ int day_rows_add_columns(struct day_file *file, struct query_columns *columns) {
 
     for (uint32_t i = 0; i < file->column_count && result == QRES_OK; i++) {
         struct day_column *column = &file->columns[i];
-        struct qres_cell heading = query_text("");
+        struct qres_cell heading = qres_cell_of("");
         struct qres_cell name;
 
         (void)qres_row_next_cell(&header, ',', &heading);

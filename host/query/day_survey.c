@@ -72,7 +72,7 @@ static int read_header(struct day_file *file, struct day_reader *reader) {
     for (uint32_t i = 0; i < printer->column_count && result == QRES_OK; i++) {
         char room[COLUMN_NAME_SIZE];
         struct qres_cell name =
-            query_text(column_name(&printer->reader.schema, i, room));
+            qres_cell_of(column_name(&printer->reader.schema, i, room));
 
         result = qres_buffer_put(&file->header, ",", i != 0);
         if (result == QRES_OK) {

@@ -75,7 +75,7 @@ struct qres_cell query_cell_trim(struct qres_cell text) {
 }
 
 static bool is_word(struct qres_cell text, const char *word) {
-    return qres_cell_compare(text, query_text(word)) == 0;
+    return qres_cell_compare(text, qres_cell_of(word)) == 0;
 }
 
 /* Tools such as nvidia-smi write [N/A] and [Not Supported]. */
@@ -132,7 +132,7 @@ int query_cell_value(const struct query_cell *cell, struct qres_buffer *room,
     /* One word among the readings of a day can make their column text. */
     if (kind == STORED_LITERAL || json_is_number(text.text, text.size)) {
         *value = device_message_value(
-            kind == STORED_LITERAL ? query_text(literal) : text);
+            kind == STORED_LITERAL ? qres_cell_of(literal) : text);
         if (value->type != SERIES_STRING) {
             return QRES_OK;
         }

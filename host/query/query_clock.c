@@ -30,10 +30,6 @@ void query_clock_start(struct query_clock *clock, const struct time_zone *zone,
 
 /* ---- within the hour of the last timestamp ------------------------------ */
 
-static bool is_digit(uint8_t byte) {
-    return (uint8_t)(byte - '0') <= 9;
-}
-
 /* Reads MM:SS.fff, and returns where the zone begins; 0 if it is not there. */
 static size_t read_minutes(struct qres_cell cell, int64_t *time_ns) {
     const uint8_t *text;
@@ -44,16 +40,16 @@ static size_t read_minutes(struct qres_cell cell, int64_t *time_ns) {
         return 0;
     }
     text = cell.text + MINUTE_AT;
-    if (text[0] < '0' || text[0] > '5' || !is_digit(text[1]) ||
+    if (text[0] < '0' || text[0] > '5' || !is_ascii_digit(text[1]) ||
         text[2] != ':' || text[3] < '0' || text[3] > '5' ||
-        !is_digit(text[4])) {
+        !is_ascii_digit(text[4])) {
         return 0;
     }
     *time_ns = unit * (600 * (text[0] - '0') + 60 * (text[1] - '0') +
                        10 * (text[3] - '0') + (text[4] - '0'));
     if (at + 1 < cell.size && cell.text[at] == '.' &&
-        is_digit(cell.text[at + 1])) {
-        for (at++; at < cell.size && is_digit(cell.text[at]); at++) {
+        is_ascii_digit(cell.text[at + 1])) {
+        for (at++; at < cell.size && is_ascii_digit(cell.text[at]); at++) {
             unit /= 10;
             *time_ns += unit * (cell.text[at] - '0');
         }

@@ -97,7 +97,7 @@ void query_columns_name_time(struct query_columns *columns,
         columns->lacks_memory |= qres_buffer_put(&column->heading, heading.text,
                                                  heading.size) != QRES_OK;
     } else if (column->name != number) {
-        column->name = number_name(columns, query_text("time"));
+        column->name = number_name(columns, qres_cell_of("time"));
         column->heading.size = 0;
     }
 }
@@ -119,7 +119,7 @@ static int put_valid(struct qres_buffer *out, struct qres_cell name,
 
     if (name.size == 0) {
         (void)snprintf(unnamed, sizeof unnamed, "c%u", (unsigned)index);
-        name = query_text(unnamed);
+        name = qres_cell_of(unnamed);
     }
     for (size_t at = 0; at < name.size && result == QRES_OK;) {
         size_t size = utf8_sequence_size(name.text + at, name.size - at);
@@ -253,7 +253,8 @@ static int select_list(struct query_columns *columns, const char *list,
 int query_columns_finish(struct query_columns *columns, const char *list,
                          const char *option, struct fault *fault) {
     if (columns->of[0].name == NAME_NONE) {
-        query_columns_name_time(columns, query_text("time"), query_text(""));
+        query_columns_name_time(columns, qres_cell_of("time"),
+                                qres_cell_of(""));
     }
     columns->output = calloc(columns->count, sizeof *columns->output);
     columns->titled = calloc(columns->count, sizeof *columns->titled);

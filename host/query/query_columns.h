@@ -91,8 +91,4 @@ static inline bool query_columns_is_value(const struct query_columns *columns,
            (columns->of[column].roles & QUERY_TAG) == 0;
 }
 
-static inline struct qres_cell query_text(const char *text) {
-    return (struct qres_cell){(const uint8_t *)text, strlen(text)};
-}
-
 #endif

@@ -25,7 +25,7 @@ int query_conditions_parse(struct archive_query *query) {
                              request->prefix, text);
         }
         query->conditions[i].tag = (struct series_tag){
-            {(const uint8_t *)text, size}, query_text(text + size + 1)};
+            {(const uint8_t *)text, size}, qres_cell_of(text + size + 1)};
     }
     return QRES_OK;
 }
@@ -74,7 +74,7 @@ int query_conditions_resolve(struct archive_query *query) {
             is_hours &&
             name_table_find(&query->parts[0].tags, name) != NAME_NONE;
         column = query_columns_find(
-            columns, condition->is_in_name ? query_text("column") : name);
+            columns, condition->is_in_name ? qres_cell_of("column") : name);
         if (column == QUERY_NO_COLUMN ||
             (!is_hours && columns->of[column].roles == QUERY_FIELD)) {
             return refuse_tag(query, name, column != QUERY_NO_COLUMN);
@@ -90,8 +90,8 @@ bool query_conditions_allow(const struct archive_query *query,
     for (size_t i = 0; i < query->request.where_count; i++) {
         const struct series_tag *tag = &query->conditions[i].tag;
 
-        if (qres_cell_compare(tag->name, query_text("measurement")) == 0 &&
-            qres_cell_compare(tag->value, query_text(measurement)) != 0) {
+        if (qres_cell_compare(tag->name, qres_cell_of("measurement")) == 0 &&
+            qres_cell_compare(tag->value, qres_cell_of(measurement)) != 0) {
             return false;
         }
     }
@@ -105,7 +105,7 @@ static struct qres_cell key_of(struct qres_cell name) {
                                : NULL;
 
     return brace == NULL
-               ? query_text("")
+               ? qres_cell_of("")
                : (struct qres_cell){
                      brace + 1, name.size - (size_t)(brace - name.text) - 2};
 }
@@ -114,7 +114,7 @@ static int match_one(struct archive_query *query,
                      const struct query_condition *condition, bool *is_match) {
     const struct query_cell *cell = (const void *)query->cells.data;
     size_t left = query->cells.size / sizeof *cell;
-    struct qres_cell text = query_text("");
+    struct qres_cell text = qres_cell_of("");
     char printed[BATCH_TEXT_SIZE];
     int result = QRES_OK;
 

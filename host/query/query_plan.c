@@ -250,8 +250,8 @@ static int add_columns(struct archive_query *query) {
 
     if (result == QRES_OK && query->part_count > 1) {
         query->measurement_column =
-            query_columns_add(columns, query_text("measurement"),
-                              query_text(""), QUERY_TAG, 1u << SERIES_STRING);
+            query_columns_add(columns, qres_cell_of("measurement"),
+                              qres_cell_of(""), QUERY_TAG, 1u << SERIES_STRING);
     }
     for (size_t i = 0; i < query->part_count && result == QRES_OK; i++) {
         struct query_part *part = &query->parts[i];

@@ -69,7 +69,8 @@ static int name_hour_fields(struct query_part *part) {
     for (size_t i = 0; i < sizeof names / sizeof names[0]; i++) {
         uint8_t types = i == 0 ? 1u << SERIES_STRING : 1u << SERIES_INTEGER;
 
-        if (name_table_add(&part->fields, query_text(names[i])) == NAME_NONE ||
+        if (name_table_add(&part->fields, qres_cell_of(names[i])) ==
+                NAME_NONE ||
             qres_buffer_put(&part->types, &types, 1) != QRES_OK) {
             return QRES_E_MEMORY;
         }
@@ -141,13 +142,13 @@ int query_series_add_tags(struct archive_query *query,
     if (part->tag_columns == NULL) {
         return QRES_E_MEMORY;
     }
-    query_columns_name_time(&query->columns, query_text("time"),
-                            query_text(""));
+    query_columns_name_time(&query->columns, qres_cell_of("time"),
+                            qres_cell_of(""));
     for (uint32_t i = 0; i < part->tags.count && query->summarised[0] == '\0';
          i++) {
         part->tag_columns[i] =
             query_columns_add(&query->columns, name_table_at(&part->tags, i),
-                              query_text(""), QUERY_TAG, 1u << SERIES_STRING);
+                              qres_cell_of(""), QUERY_TAG, 1u << SERIES_STRING);
     }
     return QRES_OK;
 }
@@ -160,9 +161,9 @@ int query_series_add_fields(struct archive_query *query,
         return QRES_E_MEMORY;
     }
     for (uint32_t i = 0; i < part->fields.count; i++) {
-        part->field_columns[i] =
-            query_columns_add(&query->columns, name_table_at(&part->fields, i),
-                              query_text(""), QUERY_FIELD, part->types.data[i]);
+        part->field_columns[i] = query_columns_add(
+            &query->columns, name_table_at(&part->fields, i), qres_cell_of(""),
+            QUERY_FIELD, part->types.data[i]);
     }
     return QRES_OK;
 }

@@ -13,10 +13,6 @@
 #define ROWS_DEFAULT 256
 #define LINK_ROWS    16384 /* from which references are found */
 
-static int no_memory(struct fault *fault) {
-    return fault_set(fault, QRES_E_MEMORY, "out of memory");
-}
-
 static int make_room(struct packet_link *own, uint32_t columns,
                      size_t alphabets, struct fault *fault) {
     own->columns = calloc(columns, sizeof *own->columns);
@@ -24,14 +20,14 @@ static int make_room(struct packet_link *own, uint32_t columns,
     own->alphabets = malloc((alphabets + 1) * sizeof *own->alphabets);
     return own->columns != NULL && own->starts != NULL && own->alphabets != NULL
                ? QRES_OK
-               : no_memory(fault);
+               : fault_memory(fault);
 }
 
 /* What encoder or decoder work in. */
 static int make_state(struct packet_link *own, struct fault *fault) {
     own->state_size = qres_link_memory(&own->link);
     own->state = malloc(own->state_size);
-    return own->state != NULL ? QRES_OK : no_memory(fault);
+    return own->state != NULL ? QRES_OK : fault_memory(fault);
 }
 
 /* What an encoder looks for series in. */
@@ -45,7 +41,7 @@ static int make_seek(struct packet_link *own, struct fault *fault) {
         own->seek_size = QRES_SEEK_SIZE(columns, own->link.rows);
         own->seek = malloc(own->seek_size);
     }
-    return columns == 0 || own->seek != NULL ? QRES_OK : no_memory(fault);
+    return columns == 0 || own->seek != NULL ? QRES_OK : fault_memory(fault);
 }
 
 void packet_link_free(struct packet_link *own) {
@@ -93,7 +89,7 @@ static int detect_fronts(struct packet_link *own, const struct sample_set *set,
     free(cells);
     free(alphabet);
     free(work);
-    return is_ready ? QRES_OK : no_memory(fault);
+    return is_ready ? QRES_OK : fault_memory(fault);
 }
 
 /* Which columns hear of which others, from the first rows. */
@@ -108,7 +104,7 @@ static int link_columns(struct packet_link *own, const struct sample_set *set,
     int result = cells != NULL && signals != NULL && page_work != NULL &&
                          link_work != NULL
                      ? QRES_OK
-                     : no_memory(fault);
+                     : fault_memory(fault);
 
     for (uint32_t first = 0; result == QRES_OK && first < set->series_count;
          first += QRES_LINK_COLUMNS) {
@@ -162,7 +158,7 @@ static int learn_starts(struct packet_link *own, const struct sample_set *set,
         malloc(QRES_LEARN_SIZE(set->series_count) +
                QRES_LEARN_SERIES_SIZE(set->series_count, own->link.rows));
     if (space.work == NULL) {
-        return no_memory(fault);
+        return fault_memory(fault);
     }
     result = qres_link_learn(&own->link, set->samples, rows, &space);
     free(space.work);
@@ -215,7 +211,7 @@ int packet_link_learn(struct packet_link *own, const struct sample_set *set,
     own->odds = malloc((size_t)columns * 2 * QRES_ODDS_MAX);
     result = make_room(own, columns, QRES_ALPHABETS_MAX, fault);
     if (result == QRES_OK && own->odds == NULL) {
-        result = no_memory(fault);
+        result = fault_memory(fault);
     }
     if (result != QRES_OK) {
         return result;
@@ -349,7 +345,7 @@ int packet_link_take(struct packet_link *own, const char *path,
     if (result == QRES_OK) {
         own->chunk = malloc(own->chunk_size);
         if (own->chunk == NULL) {
-            return no_memory(fault);
+            return fault_memory(fault);
         }
         memcpy(own->chunk, file + QRES_MAGIC_SIZE, own->chunk_size);
         result = make_seek(own, fault);

@@ -20,10 +20,6 @@
 #define HEARTBEAT_MAX     (1 << 20)
 #define LEARN_DEFAULT     256
 
-static int no_memory(struct fault *fault) {
-    return fault_set(fault, QRES_E_MEMORY, "out of memory");
-}
-
 static int outcome(struct fault *fault, int result) {
     return result == QRES_OK
                ? QRES_OK
@@ -154,7 +150,7 @@ static int learn_again(struct packet_link *own, const struct sample_set *set,
     own->link.ears = NULL;
     space.work = malloc(QRES_LEARN_SIZE(set->series_count));
     if (space.work == NULL) {
-        return no_memory(fault);
+        return fault_memory(fault);
     }
     result =
         qres_link_learn(&own->link, set->samples,
@@ -169,7 +165,7 @@ static int pack(struct telemetry_link *own, struct fault *fault) {
 
     own->payload = malloc(room);
     if (own->payload == NULL) {
-        return no_memory(fault);
+        return fault_memory(fault);
     }
     result = qres_stream_link_pack(&own->stream, own->payload, room,
                                    &own->payload_size);
@@ -222,7 +218,7 @@ int telemetry_link_learn(struct telemetry_link *own,
     }
     learned.bounds = calloc(set->series_count + 1, sizeof *learned.bounds);
     if (learned.bounds == NULL) {
-        (void)no_memory(fault);
+        (void)fault_memory(fault);
         result = QRES_E_MEMORY;
     }
     if (result == QRES_OK && learned.bounds != NULL) {
@@ -276,7 +272,7 @@ static int make_room(struct telemetry_link *own, const uint8_t *payload,
     if (packets->columns == NULL || packets->starts == NULL ||
         packets->alphabets == NULL || own->bounds == NULL ||
         own->payload == NULL) {
-        return no_memory(fault);
+        return fault_memory(fault);
     }
     *space = (struct qres_link_space){
         &packets->schema,
@@ -387,7 +383,7 @@ int telemetry_ends_open(struct telemetry_ends *ends,
     ends->statuses = malloc(columns);
     if (ends->sender_memory == NULL || ends->receiver_memory == NULL ||
         ends->row == NULL || ends->statuses == NULL) {
-        return no_memory(fault);
+        return fault_memory(fault);
     }
     result = qres_stream_sender_init(&ends->sender, &link->stream, &config,
                                      ends->sender_memory, sender_size);

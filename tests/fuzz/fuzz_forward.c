@@ -22,10 +22,10 @@ static int check_line(void *context, const struct series_row *row,
     struct qres_cell name;
 
     if (row->time_ns > 1 - INT64_MAX && row->time_ns < INT64_MAX &&
-        forward_line_put(forward_text("m"), row, &line, &refusal) == QRES_OK) {
+        forward_line_put(qres_cell_of("m"), row, &line, &refusal) == QRES_OK) {
         line.size--;
-        FUZZ_REQUIRE(line_protocol_parse(context, forward_bytes(&line), &name,
-                                         &parsed, fault) == QRES_OK);
+        FUZZ_REQUIRE(line_protocol_parse(context, qres_buffer_view(&line),
+                                         &name, &parsed, fault) == QRES_OK);
         FUZZ_REQUIRE(parsed.time_ns == row->time_ns &&
                      qres_cell_compare(parsed.key, row->key) == 0);
     }
@@ -42,13 +42,13 @@ static void check_batch(const struct forward_request *request) {
     struct fault fault = {0};
 
     if (forward_batch_decode(request->rows, &rows) == QRES_OK &&
-        forward_rows_record(&rows, request->site, forward_text("note"), &record,
+        forward_rows_record(&rows, request->site, qres_cell_of("note"), &record,
                             &fault) == QRES_OK) {
-        FUZZ_REQUIRE(series_record_read(forward_bytes(&record.payload), 0,
+        FUZZ_REQUIRE(series_record_read(qres_buffer_view(&record.payload), 0,
                                         check_line, &parser,
                                         &fault) == QRES_OK);
         FUZZ_REQUIRE(forward_batch_encode(&rows, &bytes) == QRES_OK);
-        FUZZ_REQUIRE(forward_batch_decode(forward_bytes(&bytes), &again) ==
+        FUZZ_REQUIRE(forward_batch_decode(qres_buffer_view(&bytes), &again) ==
                      QRES_OK);
         FUZZ_REQUIRE(row_set_count(&again.set) == row_set_count(&rows.set));
     }
@@ -86,13 +86,13 @@ static void check_text(struct qres_cell bytes) {
                  url.place[0] != '\0');
     (void)snprintf(line, sizeof line, "%u%s\n",
                    (unsigned)qres_crc32c(0, text, strlen(text)), text);
-    check_cursor(forward_text(line));
+    check_cursor(qres_cell_of(line));
 }
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size) {
     static const struct forward_key key;
     const struct qres_cell bytes =
-        size != 0 ? (struct qres_cell){data, size} : forward_text("");
+        size != 0 ? (struct qres_cell){data, size} : qres_cell_of("");
     struct forward_answer answer = {.position = 0};
     struct forward_receipts receipts = {0};
     struct forward_request request;

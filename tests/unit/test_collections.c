@@ -146,7 +146,7 @@ static void numbers_names_by_first_appearance(void **state) {
         numbers[key] = numbers[key] != 0 ? numbers[key] : ++count;
         assert_int_equal(name_table_add(&table, name), numbers[key] - 1);
         assert_true(
-            qres_cell_equals(name_table_at(&table, numbers[key] - 1), name));
+            qres_cell_same(name_table_at(&table, numbers[key] - 1), name));
     }
     assert_int_equal(table.count, count);
     name_table_free(&table);

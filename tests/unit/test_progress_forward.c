@@ -29,7 +29,7 @@ static void golden_receipts_confirm_the_golden_request(void **state) {
 
     (void)state;
     assert_false(forward_file_read(GOLDEN "/forward/request", &bytes, &fault));
-    assert_true(forward_request_read(&request, forward_bytes(&bytes)));
+    assert_true(forward_request_read(&request, qres_buffer_view(&bytes)));
     assert_false(forward_receipts_load(&receipts, GOLDEN, &fault));
     receipt = forward_receipt_of(&request, 0);
     assert_int_equal(forward_receipts_position(&receipts, &receipt), 4);

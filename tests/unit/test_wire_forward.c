@@ -43,7 +43,7 @@ static struct series_value draw_value(unsigned kind, double level,
         value.natural = random >> 63;
     } else {
         value.type = SERIES_STRING;
-        value.text = forward_text(words[random % 3]);
+        value.text = qres_cell_of(words[random % 3]);
     }
     return value;
 }
@@ -66,14 +66,14 @@ static void draw_rows(struct forward_rows *rows, uint64_t seed) {
         char key[32];
 
         (void)snprintf(key, sizeof key, "id=%u", (unsigned)(i / run));
-        row.key = forward_text(i < run ? "" : key);
+        row.key = qres_cell_of(i < run ? "" : key);
         slope += (double)(random_u64(&seed) % 201) / 997 - 0.1;
         level += slope;
         for (unsigned k = 0; k < 8; k++) {
             if (i == 0 || k == 0 ||
                 (sparse >> k & random_u64(&seed) & 1) == 0) {
                 fields[row.field_count++] = (struct series_field){
-                    forward_text(names[k]), draw_value(k, level, &seed)};
+                    qres_cell_of(names[k]), draw_value(k, level, &seed)};
             }
         }
         assert_int_equal(forward_rows_add(rows, &row), QRES_OK);
@@ -90,16 +90,16 @@ static void random_batches_are_restored_exactly(void **state) {
 
         draw_rows(&rows[0], seed);
         assert_int_equal(forward_batch_encode(&rows[0], &bytes), QRES_OK);
-        (void)fault_code(&fault,
-                         forward_batch_decode(forward_bytes(&bytes), &rows[1]));
+        (void)fault_code(
+            &fault, forward_batch_decode(qres_buffer_view(&bytes), &rows[1]));
         for (unsigned i = 0; i < 2; i++) {
-            (void)forward_rows_record(&rows[i], "s", forward_text("note"),
+            (void)forward_rows_record(&rows[i], "s", qres_cell_of("note"),
                                       &records[i], &fault);
             forward_rows_free(&rows[i]);
         }
         if (fault.result != QRES_OK ||
-            qres_cell_compare(forward_bytes(&records[0].payload),
-                              forward_bytes(&records[1].payload)) != 0) {
+            qres_cell_compare(qres_buffer_view(&records[0].payload),
+                              qres_buffer_view(&records[1].payload)) != 0) {
             fail_msg("seed %u: %s", (unsigned)seed, fault.reason);
         }
         qres_buffer_free(&records[0].payload);
@@ -137,16 +137,16 @@ static void golden_request_has_its_rows(void **state) {
     struct series_row row;
 
     (void)state;
-    assert_true(forward_request_read(&request, forward_bytes(&bytes)));
+    assert_true(forward_request_read(&request, qres_buffer_view(&bytes)));
     assert_int_equal(forward_batch_decode(request.rows, &rows), QRES_OK);
     for (size_t i = 0; i < row_set_count(&rows.set); i++) {
         assert_false(forward_rows_tagged(&rows, i, request.site, &builder, &row,
                                          &fault));
         assert_false(forward_line_put(request.measurement, &row, &out, &fault));
     }
-    expect_golden(forward_bytes(&out), GOLDEN "rows.lp");
+    expect_golden(qres_buffer_view(&out), GOLDEN "rows.lp");
     assert_int_equal(forward_request_write(&request, &http_key, &out), QRES_OK);
-    expect_golden(forward_bytes(&out), GOLDEN "request");
+    expect_golden(qres_buffer_view(&out), GOLDEN "request");
     series_builder_free(&builder);
     forward_rows_free(&rows);
     qres_buffer_free(&bytes);
@@ -174,12 +174,12 @@ static void every_byte_is_authenticated(void **state) {
     }
     for (size_t i = 0; i < request.size; i++) {
         request.data[i] ^= 1;
-        assert_false(
-            forward_request_is_authentic(forward_bytes(&request), &http_key));
+        assert_false(forward_request_is_authentic(qres_buffer_view(&request),
+                                                  &http_key));
         request.data[i] ^= 1;
     }
     assert_true(
-        forward_request_is_authentic(forward_bytes(&request), &http_key));
+        forward_request_is_authentic(qres_buffer_view(&request), &http_key));
     qres_buffer_free(&request);
 }
 
@@ -203,16 +203,16 @@ static const struct line_case {
 static void check_line(void **state) {
     const struct line_case *test = *state;
     const struct series_field field = {
-        forward_text("v"), {.type = SERIES_FLOAT, .real = test->value}};
+        qres_cell_of("v"), {.type = SERIES_FLOAT, .real = test->value}};
     const struct series_row row = {.time_ns = -1,
-                                   .key = forward_text(test->key),
+                                   .key = qres_cell_of(test->key),
                                    .fields = &field,
                                    .field_count = 1};
     struct qres_buffer out = {0};
     struct fault fault = {0};
 
     assert_int_equal(
-        forward_line_put(forward_text(test->measurement), &row, &out, &fault),
+        forward_line_put(qres_cell_of(test->measurement), &row, &out, &fault),
         test->line[0] != '\0' ? QRES_OK : QRES_E_DATA);
     assert_int_equal(qres_buffer_put(&out, "", 1), QRES_OK);
     assert_string_equal(out.data, test->line);
@@ -268,7 +268,7 @@ static void check_status(void **state) {
     const struct status_case *test = *state;
     struct forward_answer answer = {.position = 0};
 
-    forward_answer_of_http(&answer, test->status, forward_text(test->name),
+    forward_answer_of_http(&answer, test->status, qres_cell_of(test->name),
                            false);
     assert_int_equal(answer.outcome, test->outcome);
     assert_int_equal(answer.rejected_count, test->rejected_count);

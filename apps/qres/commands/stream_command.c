@@ -131,8 +131,7 @@ static enum exit_code receive_stream(const char *path,
 }
 
 static bool is_device_valid(const char *name) {
-    return uplink_device_is_valid(
-        (struct qres_cell){(const uint8_t *)name, strlen(name)});
+    return uplink_device_is_valid(qres_cell_of(name));
 }
 
 enum exit_code run_stream(const struct options *options) {

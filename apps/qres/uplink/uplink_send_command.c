@@ -87,8 +87,7 @@ static enum exit_code open_output(const struct options *options,
             options->udp != NULL ? UPLINK_FORMAT_DATAGRAM : UPLINK_FORMAT_LINE};
     struct fault fault = {0};
 
-    output->device =
-        (struct qres_cell){(const uint8_t *)device, strlen(device)};
+    output->device = qres_cell_of(device);
     if (!uplink_device_is_valid(output->device)) {
         return say_usage("uplink",
                          "invalid --device value '%s': expected 1 to 64 "

@@ -98,13 +98,6 @@ static int plot_reading(void *context, const struct watch_reading *reading) {
     return QRES_OK;
 }
 
-static int compare_reals(const void *left, const void *right) {
-    double a = *(const double *)left;
-    double b = *(const double *)right;
-
-    return (a > b) - (a < b);
-}
-
 /* A few extreme values are drawn at the edge, so that they flatten nothing. */
 static void fit_axis(struct svg_axis *axis, const struct plot_panel *panel) {
     double values[2 * PLOT_PIXELS] = {0};
@@ -120,7 +113,7 @@ static void fit_axis(struct svg_axis *axis, const struct plot_panel *panel) {
             values[count++] = fmin(fmax(panel->high[i], -1e300), 1e300);
         }
     }
-    qsort(values, count, sizeof *values, compare_reals);
+    qsort(values, count, sizeof *values, compare_doubles);
     last = count != 0 ? count - 1 : 0;
     low = values[count / 100];
     high = values[last - count / 100];

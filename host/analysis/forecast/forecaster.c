@@ -9,6 +9,8 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "typed_array.h"
+
 #define TEST_HOURS   672 /* the last four weeks */
 #define TRAINING_MIN 72  /* hours before the first test of own weights */
 #define TEST_BLOCKS  2   /* own weights are fitted again for each */
@@ -73,13 +75,6 @@ void forecaster_free(struct forecaster *forecaster) {
 
 /* ---- tests on past hours ------------------------------------------------ */
 
-static int compare_errors(const void *left, const void *right) {
-    double a = *(const double *)left;
-    double b = *(const double *)right;
-
-    return (a > b) - (a < b);
-}
-
 /* The error of rank 0.9 (count + 1), as in conformal prediction. */
 static double find_quantile(double *errors, size_t count) {
     size_t rank = (9 * (count + 1) + 9) / 10;
@@ -87,7 +82,7 @@ static double find_quantile(double *errors, size_t count) {
     if (count == 0) {
         return 0;
     }
-    qsort(errors, count, sizeof *errors, compare_errors);
+    qsort(errors, count, sizeof *errors, compare_doubles);
     return errors[(rank < count ? rank : count) - 1];
 }
 

@@ -49,8 +49,7 @@ static void join_cells(struct label_reader *reader,
 
 static int find_label(struct name_table *texts, const char *text,
                       uint32_t *label) {
-    *label = name_table_add(
-        texts, (struct qres_cell){(const uint8_t *)text, strlen(text)});
+    *label = name_table_add(texts, qres_cell_of(text));
     return *label == NAME_NONE        ? QRES_E_MEMORY
            : *label >= QRES_WORDS_MAX ? QRES_E_RANGE
                                       : QRES_OK;

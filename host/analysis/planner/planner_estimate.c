@@ -181,15 +181,8 @@ static void estimate_weights(const struct planner_rows *rows, size_t column,
     }
 }
 
-static int compare_numbers(const void *a, const void *b) {
-    double x = *(const double *)a;
-    double y = *(const double *)b;
-
-    return (x > y) - (x < y);
-}
-
 static double sort_for_median(double *numbers, size_t count) {
-    qsort(numbers, count, sizeof *numbers, compare_numbers);
+    qsort(numbers, count, sizeof *numbers, compare_doubles);
     return numbers[count / 2];
 }
 

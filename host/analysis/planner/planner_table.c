@@ -197,13 +197,6 @@ static double interval_ns(const struct planner_table *table, size_t row) {
                       : -(double)((uint64_t)from - (uint64_t)to);
 }
 
-static int compare_intervals(const void *a, const void *b) {
-    double x = *(const double *)a;
-    double y = *(const double *)b;
-
-    return (x > y) - (x < y);
-}
-
 /* The median interval, unless jitter or coarse timestamps have biased it. */
 static void find_period(struct planner_table *table) {
     double intervals[INTERVAL_COUNT];
@@ -220,7 +213,7 @@ static void find_period(struct planner_table *table) {
     if (count == 0) {
         return;
     }
-    qsort(intervals, count, sizeof *intervals, compare_intervals);
+    qsort(intervals, count, sizeof *intervals, compare_doubles);
     period = intervals[(count - 1) / 2];
     count = 0;
     for (size_t row = 1; row < table->row_count; row++) {

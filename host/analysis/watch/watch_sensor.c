@@ -227,13 +227,6 @@ int64_t sensor_mean(const struct sensor *sensor, size_t hour) {
     return 16 * (sum / count) + rest / count;
 }
 
-static int by_size(const void *a, const void *b) {
-    int64_t x = *(const int64_t *)a;
-    int64_t y = *(const int64_t *)b;
-
-    return (x > y) - (x < y);
-}
-
 int64_t sensor_interval(const struct sensor *sensor,
                         const struct sensor_clock *clock) {
     int64_t *gaps = malloc((sensor->hours.count + 1) * sizeof *gaps);
@@ -256,7 +249,7 @@ int64_t sensor_interval(const struct sensor *sensor,
         }
     }
     if (count != 0) {
-        qsort(gaps, count, sizeof *gaps, by_size);
+        qsort(gaps, count, sizeof *gaps, compare_i64s);
         median = gaps[count / 2];
     }
     free(gaps);

@@ -90,13 +90,6 @@ static int put_time(void *context, int64_t time_ns,
                : QRES_E_MEMORY;
 }
 
-static int by_size(const void *a, const void *b) {
-    int64_t x = *(const int64_t *)a;
-    int64_t y = *(const int64_t *)b;
-
-    return (x > y) - (x < y);
-}
-
 /*
  * A logger whose clock was not set writes 1970: a time is none if it is further
  * from the middle of 98 of 100 others than these are from each other, and a
@@ -114,7 +107,7 @@ static void drop_strays(struct row_order *order) {
             sorted[count++] = order->stamps[i].time_s;
         }
     }
-    qsort(sorted, count, sizeof *sorted, by_size);
+    qsort(sorted, count, sizeof *sorted, compare_i64s);
     if (count >= 100) {
         int64_t low = sorted[count / 50];
         int64_t high = sorted[count - 1 - count / 50];
@@ -193,7 +186,7 @@ static int find_interval(struct watch_table *table) {
         *last = time_s;
     }
     free(before);
-    qsort(gaps, count, sizeof *gaps, by_size);
+    qsort(gaps, count, sizeof *gaps, compare_i64s);
     table->interval_s = count != 0 ? gaps[count / 2] : HOUR_S;
     return QRES_OK;
 }
@@ -284,7 +277,7 @@ static int by_first_time(const void *left, const void *right) {
     const struct watch_table *a = left;
     const struct watch_table *b = right;
 
-    return by_size(&a->first_s, &b->first_s);
+    return compare_i64s(&a->first_s, &b->first_s);
 }
 
 /* Whether the tables have a column in common, and none with another unit. */

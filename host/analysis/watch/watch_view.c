@@ -14,13 +14,6 @@
 #define WEEKS   672 /* hours that tell what a sensor measures */
 #define LOG_ONE 65536.0
 
-static int by_size(const void *a, const void *b) {
-    int64_t x = *(const int64_t *)a;
-    int64_t y = *(const int64_t *)b;
-
-    return (x > y) - (x < y);
-}
-
 /* Whether the mean distance from the mean is above 0.4 of the mean. */
 static bool is_amount(const struct sensor *sensor, double *mean) {
     double sum = 0;
@@ -70,7 +63,7 @@ int view_choose(struct sensor_view *view, const struct sensor *sensor) {
         }
     }
     if (count != 0) {
-        qsort(means, count, sizeof *means, by_size);
+        qsort(means, count, sizeof *means, compare_i64s);
         fit(view, means, count);
         /* A liar may be below zero now and then. */
         if (means[count / 200] >= 0 && is_amount(sensor, &mean)) {

@@ -10,13 +10,6 @@
 
 #include "qres/bits.h"
 
-int qres_cell_compare(struct qres_cell a, struct qres_cell b) {
-    size_t common = a.size < b.size ? a.size : b.size;
-    int order = common == 0 ? 0 : memcmp(a.text, b.text, common);
-
-    return order != 0 ? order : (a.size > b.size) - (a.size < b.size);
-}
-
 int qres_buffer_put(struct qres_buffer *buffer, const void *bytes,
                     size_t size) {
     QRES_ASSERT(buffer->size <= buffer->capacity);
@@ -39,6 +32,13 @@ int qres_buffer_varint(struct qres_buffer *buffer, uint64_t value) {
     qres_writer_init(&writer, bytes, sizeof bytes);
     qres_writer_varint(&writer, value);
     return qres_buffer_put(buffer, bytes, writer.position);
+}
+
+int qres_buffer_put_sized(struct qres_buffer *buffer, const void *bytes,
+                          size_t size) {
+    int result = qres_buffer_varint(buffer, size);
+
+    return result == QRES_OK ? qres_buffer_put(buffer, bytes, size) : result;
 }
 
 void qres_buffer_free(struct qres_buffer *buffer) {

@@ -1,27 +1,13 @@
 /*
- * buffer.h: a growable byte buffer, and a view of bytes.
+ * buffer.h: a growable byte buffer.
  *
  * Module: base/collections.
  */
 #ifndef QRES_BUFFER_H
 #define QRES_BUFFER_H
 
-#include <stdbool.h>
-
+#include "byte_view.h"
 #include "typed_array.h"
-
-struct qres_cell {
-    const uint8_t *text;
-    size_t size;
-};
-
-static inline bool qres_cell_equals(struct qres_cell a, struct qres_cell b) {
-    return a.size == b.size &&
-           (a.size == 0 || memcmp(a.text, b.text, a.size) == 0);
-}
-
-/* Orders byte strings as memcmp does, the shorter first. */
-int qres_cell_compare(struct qres_cell a, struct qres_cell b);
 
 ARRAY_STRUCT(cell_array, struct qres_cell);
 
@@ -37,7 +23,16 @@ QRES_MUST_CHECK int qres_buffer_put(struct qres_buffer *buffer,
                                     const void *bytes, size_t size);
 QRES_MUST_CHECK int qres_buffer_varint(struct qres_buffer *buffer,
                                        uint64_t value);
+/* Appends the size as a varint, and then the bytes. */
+QRES_MUST_CHECK int qres_buffer_put_sized(struct qres_buffer *buffer,
+                                          const void *bytes, size_t size);
 /* Frees the memory and zeroes the struct; a zeroed one is empty. */
 void qres_buffer_free(struct qres_buffer *buffer);
+
+/* Valid until the buffer changes. */
+static inline struct qres_cell
+qres_buffer_view(const struct qres_buffer *buffer) {
+    return (struct qres_cell){buffer->data, buffer->size};
+}
 
 #endif

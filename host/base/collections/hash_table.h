@@ -61,8 +61,7 @@ static inline uint32_t *hash_table_probe(const struct hash_table *table,
     for (uint32_t at = hash_bytes(seed, key);; at++) {
         uint32_t *slot = &table->slots[at & (table->slot_count - 1)];
 
-        if (*slot == 0 ||
-            qres_cell_equals(keys.at(keys.owner, *slot - 1), key)) {
+        if (*slot == 0 || qres_cell_same(keys.at(keys.owner, *slot - 1), key)) {
             return slot;
         }
     }

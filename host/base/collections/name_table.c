@@ -34,7 +34,7 @@ uint32_t name_table_find(const struct name_table *table,
 uint32_t name_table_guess(const struct name_table *table, struct qres_cell name,
                           uint32_t guess) {
     return guess < table->count &&
-                   qres_cell_equals(stored_name_at(table, guess), name)
+                   qres_cell_same(stored_name_at(table, guess), name)
                ? guess
                : name_table_find(table, name);
 }

@@ -74,3 +74,14 @@ void string_array_free(struct string_array *strings) {
     }
     ARRAY_FREE(strings);
 }
+
+#define DEFINE_COMPARE(name, type)                                             \
+    int name(const void *a, const void *b) {                                   \
+        return (*(const type *)a > *(const type *)b) -                         \
+               (*(const type *)a < *(const type *)b);                          \
+    }
+
+DEFINE_COMPARE(compare_doubles, double)
+DEFINE_COMPARE(compare_i64s, int64_t)
+DEFINE_COMPARE(compare_u32s, uint32_t)
+DEFINE_COMPARE(compare_u64s, uint64_t)

@@ -115,6 +115,12 @@ QRES_MUST_CHECK int string_array_add(struct string_array *strings,
 void string_array_sort(struct string_array *strings);
 void string_array_free(struct string_array *strings);
 
+/* Ascending orders for qsort() and ARRAY_SORT(). There must be no NaN. */
+int compare_doubles(const void *a, const void *b);
+int compare_i64s(const void *a, const void *b);
+int compare_u32s(const void *a, const void *b);
+int compare_u64s(const void *a, const void *b);
+
 /*
  * For the macros. `items` is the address of the pointer to the items. The
  * capacity doubles until `extra` items fit after the first `count`.

@@ -11,10 +11,6 @@
 
 /* ---- tokens -------------------------------------------------------------- */
 
-static uint8_t peek_byte(struct qres_cell input, size_t at) {
-    return at < input.size ? input.text[at] : 0;
-}
-
 static bool is_json_space(uint8_t byte) {
     return byte <= ' ' &&
            (byte == ' ' || byte == '\t' || byte == '\r' || byte == '\n');
@@ -32,8 +28,9 @@ static enum json_token_kind classify_byte(uint8_t byte) {
 
 /* The offset of the closing quote, or of the end of the input. */
 static size_t find_closing_quote(struct qres_cell input, size_t at) {
-    for (uint8_t byte; (byte = peek_byte(input, at)) != '"' && byte != 0;) {
-        at += byte == '\\' && peek_byte(input, at + 1) != 0 ? 2 : 1;
+    for (uint8_t byte;
+         (byte = qres_cell_byte(input, at)) != '"' && byte != 0;) {
+        at += byte == '\\' && qres_cell_byte(input, at + 1) != 0 ? 2 : 1;
     }
     return at;
 }
@@ -41,7 +38,7 @@ static size_t find_closing_quote(struct qres_cell input, size_t at) {
 /* A colon continues a literal: some devices print times without quotes. */
 static size_t find_literal_end(struct qres_cell input, size_t at) {
     for (;; at++) {
-        uint8_t byte = peek_byte(input, at);
+        uint8_t byte = qres_cell_byte(input, at);
 
         if ((uint8_t)(byte - '-') > ':' - '-' &&
             (classify_byte(byte) != JSON_TOKEN_LITERAL ||
@@ -60,16 +57,16 @@ static inline struct json_token scan_token(struct json_scanner *scanner) {
     if (input.size == 0) {
         return token;
     }
-    while (is_json_space(peek_byte(input, from))) {
+    while (is_json_space(qres_cell_byte(input, from))) {
         from++;
     }
-    token.kind = classify_byte(peek_byte(input, from));
+    token.kind = classify_byte(qres_cell_byte(input, from));
     end = from + (token.kind != JSON_TOKEN_END);
     if (token.kind == JSON_TOKEN_LITERAL) {
         end = find_literal_end(input, end);
     } else if (token.kind == JSON_TOKEN_STRING) {
         end = find_closing_quote(input, end);
-        if (peek_byte(input, end) == '"') {
+        if (qres_cell_byte(input, end) == '"') {
             end++;
         } else {
             token.kind = JSON_TOKEN_END;

@@ -44,8 +44,7 @@ static struct qres_cell trim_name(struct qres_cell name) {
 }
 
 bool typed_append_is_named(struct qres_cell name, const char *other) {
-    struct qres_cell wanted =
-        trim_name((struct qres_cell){(const uint8_t *)other, strlen(other)});
+    struct qres_cell wanted = trim_name(qres_cell_of(other));
 
     name = trim_name(name);
     return name.size == wanted.size &&

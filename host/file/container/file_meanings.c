@@ -11,10 +11,6 @@
 #include "group_index.h"
 #include "meaning_counts.h"
 
-static int no_memory(struct fault *fault) {
-    return fault_set(fault, QRES_E_MEMORY, "out of memory");
-}
-
 static int take_schema(struct file_meanings *meanings,
                        const struct file_reader *reader, struct fault *fault) {
     struct fault ignored = {0};
@@ -31,7 +27,7 @@ static int take_schema(struct file_meanings *meanings,
                 result == QRES_OK ? meanings->table.dialect.columns : 0;
         }
     }
-    return result == QRES_E_MEMORY ? no_memory(fault) : QRES_OK;
+    return result == QRES_E_MEMORY ? fault_memory(fault) : QRES_OK;
 }
 
 /* Without its prior a file still has shapes and texts. */
@@ -66,7 +62,7 @@ int file_meanings_take(struct file_meanings *meanings,
     if (result == QRES_OK) {
         result = qres_meanings_take(&meanings->known, &meanings->table.group);
     }
-    return result == QRES_E_MEMORY ? no_memory(fault) : QRES_OK;
+    return result == QRES_E_MEMORY ? fault_memory(fault) : QRES_OK;
 }
 
 void file_meanings_decide(struct file_meanings *meanings) {
@@ -85,7 +81,7 @@ static int take_at(struct file_meanings *meanings, struct file_reader *reader,
     if (file_reader_next(reader, &chunk, &ignored) == QRES_OK) {
         return file_meanings_take(meanings, reader, &chunk, fault);
     }
-    return ignored.result == QRES_E_MEMORY ? no_memory(fault) : QRES_OK;
+    return ignored.result == QRES_E_MEMORY ? fault_memory(fault) : QRES_OK;
 }
 
 static int take_places(struct file_meanings *meanings,
@@ -123,7 +119,7 @@ int file_meanings_read(struct file_meanings *meanings, struct input *in,
             QRES_OK) {
         result = take_places(meanings, &reader, &index, fault);
     } else if (ignored.result == QRES_E_MEMORY) {
-        result = no_memory(fault);
+        result = fault_memory(fault);
     }
     file_meanings_decide(meanings);
     group_index_free(&index);

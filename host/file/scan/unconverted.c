@@ -28,7 +28,7 @@ static struct qres_cell name_of(const struct printer *printer, uint32_t index,
     const char *name =
         column_name(&printer->reader.schema, printer->chosen[index], room);
 
-    return (struct qres_cell){(const uint8_t *)name, strlen(name)};
+    return qres_cell_of(name);
 }
 
 bool unconverted_is_notable(const struct printer *printer, uint32_t index,

@@ -15,13 +15,6 @@
 #define LONG_GAP_NS  (20 * (uint64_t)TIME_DAY_NS)
 #define CST_OFFSET_S (-6 * 3600)
 
-static int compare_times(const void *a, const void *b) {
-    int64_t left = *(const int64_t *)a;
-    int64_t right = *(const int64_t *)b;
-
-    return (left > right) - (left < right);
-}
-
 static void add_gap(struct time_trial *trial, int64_t from, int64_t to) {
     uint64_t gap = from < to ? (uint64_t)to - (uint64_t)from : 0;
 
@@ -33,7 +26,7 @@ static void sort_times(struct time_trial *trial, int64_t *times) {
     uint64_t step = 0;
 
     if (trial->falls != 0) {
-        qsort(times, (size_t)trial->known, sizeof *times, compare_times);
+        qsort(times, (size_t)trial->known, sizeof *times, compare_i64s);
     }
     trial->distinct = 1;
     for (size_t i = 1; i < trial->known; i++) {

@@ -51,13 +51,6 @@ static int take_base64_line(struct qres_cell *lines, struct qres_buffer *bytes,
 
 /* ---- writing ------------------------------------------------------------ */
 
-static int put_counted(struct qres_buffer *out, const void *bytes,
-                       size_t size) {
-    int result = qres_buffer_varint(out, size);
-
-    return result == QRES_OK ? qres_buffer_put(out, bytes, size) : result;
-}
-
 int wal_batches_put_schema(const struct batch_schema *schema, bool has_extras,
                            struct qres_buffer *out) {
     const struct typed_storage exact = {0};
@@ -71,10 +64,11 @@ int wal_batches_put_schema(const struct batch_schema *schema, bool has_extras,
         record.size = 0;
         result = typed_field_pack(schema, i, &exact, &record);
         if (result == QRES_OK) {
-            result = put_counted(&bytes, name, typed_short_name(name));
+            result =
+                qres_buffer_put_sized(&bytes, name, typed_short_name(name));
         }
         if (result == QRES_OK) {
-            result = put_counted(&bytes, record.data, record.size);
+            result = qres_buffer_put_sized(&bytes, record.data, record.size);
         }
     }
     if (result == QRES_OK && has_extras) {

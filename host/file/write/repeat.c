@@ -23,10 +23,6 @@ static struct qres_cell take_line(struct qres_cell *text) {
     return line;
 }
 
-static bool is_same(struct qres_cell a, struct qres_cell b) {
-    return a.size == b.size && memcmp(a.text, b.text, a.size) == 0;
-}
-
 struct qres_cell repeat_last(const struct qres_buffer *text) {
     struct qres_cell rest = {text->data, text->size};
     struct qres_cell none = {NULL, 0};
@@ -41,7 +37,7 @@ struct qres_cell repeat_last(const struct qres_buffer *text) {
             last = line;
         }
     }
-    return before.text != NULL && is_same(before, last) ? none : last;
+    return before.text != NULL && qres_cell_same(before, last) ? none : last;
 }
 
 static bool tells_time(const struct qres_table_group *group) {
@@ -72,7 +68,7 @@ uint32_t repeat_find(const struct qres_table_group *group,
         return 0;
     }
     for (uint32_t i = 1; rest.size != 0; i++) {
-        found = is_same(take_line(&rest), row) ? i : found;
+        found = qres_cell_same(take_line(&rest), row) ? i : found;
     }
     return found < group->rows ? found : group->rows;
 }

@@ -151,9 +151,8 @@ static bool is_spared(const struct typed_packer *packer, uint32_t column,
                                           : (double)value.integer);
         }
     }
-    return bound_survey_is_exact(
-        &survey, (struct qres_cell){(const uint8_t *)name, strlen(name)},
-        column, packer->schema->count);
+    return bound_survey_is_exact(&survey, qres_cell_of(name), column,
+                                 packer->schema->count);
 }
 
 /* The first row group decides the quantum; `cells` is scratch for it. */

@@ -35,7 +35,7 @@ uint32_t forward_cursor_find(const struct forward_cursor *cursor,
     char name[FORWARD_QUEUE_SIZE];
 
     (void)snprintf(name, sizeof name, "%s/%s", stream, file);
-    return name_table_find(&cursor->names, forward_text(name));
+    return name_table_find(&cursor->names, qres_cell_of(name));
 }
 
 uint32_t forward_cursor_add(struct forward_cursor *cursor, const char *stream,
@@ -43,7 +43,7 @@ uint32_t forward_cursor_add(struct forward_cursor *cursor, const char *stream,
     char name[FORWARD_QUEUE_SIZE];
 
     (void)snprintf(name, sizeof name, "%s/%s", stream, file);
-    return add_name(cursor, forward_text(name));
+    return add_name(cursor, qres_cell_of(name));
 }
 
 const char *forward_cursor_name(const struct forward_cursor *cursor,
@@ -136,7 +136,7 @@ static int add_line(struct forward_cursor *cursor, struct qres_cell text) {
     if (name == NULL) {
         return QRES_OK;
     }
-    number = add_name(cursor, forward_text(name));
+    number = add_name(cursor, qres_cell_of(name));
     if (number == NAME_NONE) {
         return QRES_E_MEMORY;
     }
@@ -171,7 +171,7 @@ int forward_cursor_load(struct forward_cursor *cursor, const char *state,
     forward_path(state, url, "cursor", path);
     result = forward_file_read(path, &text, fault);
     if (result == QRES_OK) {
-        result = forward_cursor_parse(cursor, forward_bytes(&text));
+        result = forward_cursor_parse(cursor, qres_buffer_view(&text));
     }
     qres_buffer_free(&text);
     return result == QRES_E_VERSION
@@ -229,7 +229,7 @@ int forward_cursor_save(struct forward_cursor *cursor, const char *state,
     if (result == QRES_OK && text.size != 0) {
         forward_path(state, url, "cursor", path);
         result = forward_file_write(path, cursor->file_size,
-                                    forward_bytes(&text), fault);
+                                    qres_buffer_view(&text), fault);
     }
     for (uint32_t i = 0; i < cursor->names.count && result == QRES_OK; i++) {
         forward_cursor_at(cursor, i)->saved =

@@ -112,9 +112,9 @@ static int create_site(const char *path, struct fault *fault) {
     (void)gethostname(host, sizeof host - 1);
     host[strcspn(host, ".")] = '\0';
     (void)snprintf(line, sizeof line, "%.48s-%08x\n",
-                   forward_site_is_valid(forward_text(host)) ? host : "site",
+                   forward_site_is_valid(qres_cell_of(host)) ? host : "site",
                    (unsigned)(random & UINT32_MAX));
-    return forward_file_write(path, 0, forward_text(line), fault);
+    return forward_file_write(path, 0, qres_cell_of(line), fault);
 }
 
 int forward_default_site(const char *state, char site[FORWARD_SITE_SIZE],
@@ -134,7 +134,7 @@ int forward_default_site(const char *state, char site[FORWARD_SITE_SIZE],
     }
     (void)close(lock);
     text.size -= text.size != 0 && text.data[text.size - 1] == '\n';
-    if (forward_site_is_valid(forward_bytes(&text))) {
+    if (forward_site_is_valid(qres_buffer_view(&text))) {
         (void)snprintf(site, FORWARD_SITE_SIZE, "%.*s", (int)text.size,
                        (const char *)text.data);
     } else {

@@ -185,11 +185,12 @@ int forward_receipts_save(struct forward_receipts *receipts, const char *state,
     forward_path(state, NULL, "receipts", path);
     result = add_file(receipts, path, fault);
     if (result == QRES_OK) {
-        result = qres_buffer_put(&file, magic, sizeof magic) == QRES_OK &&
-                         qres_buffer_put(&file, receipts->list.data,
-                                         receipts->list.size) == QRES_OK
-                     ? forward_file_write(path, 0, forward_bytes(&file), fault)
-                     : fault_code(fault, QRES_E_MEMORY);
+        result =
+            qres_buffer_put(&file, magic, sizeof magic) == QRES_OK &&
+                    qres_buffer_put(&file, receipts->list.data,
+                                    receipts->list.size) == QRES_OK
+                ? forward_file_write(path, 0, qres_buffer_view(&file), fault)
+                : fault_code(fault, QRES_E_MEMORY);
     }
     qres_buffer_free(&file);
     (void)close(lock);

@@ -100,10 +100,10 @@ struct day_read {
 };
 
 static int name_columns(struct day_read *read) {
-    struct qres_cell header = forward_bytes(&read->file.header);
+    struct qres_cell header = qres_buffer_view(&read->file.header);
 
     for (uint32_t i = 0; i < read->file.column_count; i++) {
-        struct qres_cell name = forward_text("");
+        struct qres_cell name = qres_cell_of("");
         char number[16];
 
         (void)qres_row_next_cell(&header, ',', &name);
@@ -114,7 +114,7 @@ static int name_columns(struct day_read *read) {
         name = query_cell_trim(name);
         if (name.size == 0) {
             (void)snprintf(number, sizeof number, "%u", (unsigned)i);
-            name = forward_text(number);
+            name = qres_cell_of(number);
         }
         if (!unique_names_add(&read->names, name.text, name.size)) {
             return QRES_E_MEMORY;
@@ -133,13 +133,14 @@ static int add_cell(struct day_read *read, uint32_t column,
     if (result != QRES_OK || value.type == SERIES_NULL) {
         return result;
     }
-    return forward_rows_add_value(
-        &read->window->rows, forward_bytes(&read->names.items[column]), &value);
+    return forward_rows_add_value(&read->window->rows,
+                                  qres_buffer_view(&read->names.items[column]),
+                                  &value);
 }
 
 static int add_line(struct day_read *read, struct qres_cell line) {
     struct series_row head = {.revision = read->position++,
-                              .key = forward_text("")};
+                              .key = qres_cell_of("")};
     struct qres_cell cell = head.key;
     int result;
 

@@ -79,7 +79,7 @@ bool forward_delivery_greet(struct forward_delivery *delivery) {
     delivery->is_to_recorder = true;
     delivery->receiver_site[0] = '\0';
     if (delivery->transport->write != NULL) {
-        enum forward_outcome outcome = write_lines(delivery, forward_text(""));
+        enum forward_outcome outcome = write_lines(delivery, qres_cell_of(""));
 
         if (outcome != OUTCOME_ACCEPTED && outcome != OUTCOME_REJECTED) {
             return false;
@@ -262,7 +262,7 @@ static enum forward_outcome send_range(struct batch *batch,
             return OUTCOME_FAILED;
         }
     }
-    return write_lines(batch->delivery, forward_bytes(&batch->bytes));
+    return write_lines(batch->delivery, qres_buffer_view(&batch->bytes));
 }
 
 /* A database does not tell which lines it rejected, so they are bisected. */
@@ -339,7 +339,7 @@ static enum forward_outcome send_to_recorder(struct batch *batch) {
                                      .first = mark->position,
                                      .end = batch->end,
                                      .measurement = batch->source->measurement,
-                                     .rows = forward_bytes(&batch->bytes)});
+                                     .rows = qres_buffer_view(&batch->bytes)});
     if (outcome == OUTCOME_ACCEPTED &&
         delivery->answer.position != batch->end) {
         skip_to(batch, delivery->answer.position);

@@ -150,7 +150,7 @@ static void format_basic(struct http_link *link) {
     (void)snprintf(pair, sizeof pair, "%s:%s", link->login.user,
                    link->login.password);
     memcpy(link->authorization, start, sizeof start);
-    base64_encode(forward_text(pair), (uint8_t *)digits);
+    base64_encode(qres_cell_of(pair), (uint8_t *)digits);
     for (size = BASE64_ENCODED_SIZE(strlen(pair)); size % 4 != 0; size++) {
         digits[size] = '=';
     }
@@ -279,7 +279,7 @@ static void exchange(void *state, struct forward_request *request,
     if (forward_request_write(request, &key, &message) != QRES_OK) {
         forward_answer_set(answer, OUTCOME_FAILED, "out of memory");
     } else if (post(link, "Content-Type: " FORWARD_HTTP_TYPE, "",
-                    forward_bytes(&message), answer)) {
+                    qres_buffer_view(&message), answer)) {
         if (forward_reply_read(
                 &reply, &key, request->mac,
                 (struct qres_cell){link->body, link->body_size})) {
@@ -319,7 +319,7 @@ static bool compress_lines(struct qres_cell lines, struct qres_buffer *out) {
 static void probe(struct http_link *link, const char *type,
                   struct forward_answer *answer) {
     link->accepts_probe = false;
-    if (post(link, type, "", forward_text(""), answer)) {
+    if (post(link, type, "", qres_cell_of(""), answer)) {
         read_status(link, answer);
         link->accepts_probe = answer->outcome == OUTCOME_ACCEPTED;
         if (link->status == 400 || link->status == 422) {
@@ -338,7 +338,7 @@ static void write_lines(void *state, struct qres_cell lines,
     } else if (!compress_lines(lines, &packed)) {
         forward_answer_set(answer, OUTCOME_FAILED, "out of memory");
     } else if (post(state, type, "Content-Encoding: gzip",
-                    forward_bytes(&packed), answer)) {
+                    qres_buffer_view(&packed), answer)) {
         read_status(state, answer);
     }
     qres_buffer_free(&packed);

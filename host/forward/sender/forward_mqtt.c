@@ -220,7 +220,7 @@ static void exchange(void *state, struct forward_request *request,
         fault_code(&fault, forward_request_write(request, &link->key,
                                                  &message)) == QRES_OK) {
         memcpy(link->mac, request->mac, sizeof link->mac);
-        publish(link, forward_bytes(&message), answer);
+        publish(link, qres_buffer_view(&message), answer);
     } else {
         forward_answer_set(answer, OUTCOME_FAILED, "%s", fault.reason);
         close_client(link);

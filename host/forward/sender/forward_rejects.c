@@ -84,7 +84,7 @@ int forward_rejects_save(const struct forward_rejects *rejects,
     }
     forward_path(config->state, config->target->options[FORWARD_URL],
                  FORWARD_REJECTED_FILE, path);
-    if (append(path, forward_bytes(&rejects->text), fault) != QRES_OK) {
+    if (append(path, qres_buffer_view(&rejects->text), fault) != QRES_OK) {
         return fault->result;
     }
     report->rejected += rejects->count;

@@ -226,7 +226,7 @@ static int write_texts(const struct encoder *encoder, struct qres_buffer *out) {
     }
     result = qres_text_pack(texts, count, &page);
     if (result == QRES_OK) {
-        result = forward_put_text(out, forward_bytes(&page));
+        result = forward_put_text(out, qres_buffer_view(&page));
     }
     qres_buffer_free(&page);
     free(texts);
@@ -289,7 +289,7 @@ static struct qres_cell text_at(const struct decoder *decoder, size_t index) {
     const uint32_t *ends = decoder->ends.items;
     uint32_t start = index == 0 ? 0 : ends[index - 1];
 
-    return ends[index] == start ? forward_text("")
+    return ends[index] == start ? qres_cell_of("")
                                 : (struct qres_cell){decoder->text.data + start,
                                                      ends[index] - start};
 }

@@ -152,7 +152,7 @@ int forward_request_write(struct forward_request *request,
     qres_writer_init(&head, bytes, sizeof bytes);
     qres_writer_bytes(&head, magic, sizeof magic);
     qres_writer_u8(&head, request->epoch != 0 ? KIND_BATCH : KIND_HELLO);
-    put_text(&head, forward_text(request->site));
+    put_text(&head, qres_cell_of(request->site));
     put_u64(&head, request->session);
     qres_writer_varint(&head, request->number);
     if (request->epoch != 0) {
@@ -168,7 +168,7 @@ int forward_request_write(struct forward_request *request,
             QRES_OK) {
         return QRES_E_MEMORY;
     }
-    authenticate(forward_bytes(out), key, NULL, request->mac);
+    authenticate(qres_buffer_view(out), key, NULL, request->mac);
     return qres_buffer_put(out, request->mac, sizeof request->mac);
 }
 
@@ -221,7 +221,7 @@ size_t forward_reply_write(const struct forward_reply *reply,
     qres_writer_u8(&body, KIND_REPLY);
     qres_writer_u8(&body, (uint8_t)reply->status);
     qres_writer_varint(&body, reply->position);
-    put_text(&body, forward_text(reply->text));
+    put_text(&body, qres_cell_of(reply->text));
     QRES_ASSERT(body.error == QRES_OK);
     authenticate((struct qres_cell){out, body.position}, key, mac,
                  out + body.position);

@@ -28,11 +28,11 @@ static struct qres_cell find_site_tag(struct qres_cell key,
 
     reader->rest = key;
     while (series_key_next(reader, &tag)) {
-        if (qres_cell_compare(tag.name, forward_text(SITE_TAG)) == 0) {
+        if (qres_cell_compare(tag.name, qres_cell_of(SITE_TAG)) == 0) {
             return tag.value;
         }
     }
-    return forward_text("");
+    return qres_cell_of("");
 }
 
 unsigned forward_site_count(struct qres_cell key, const char *site) {
@@ -86,7 +86,7 @@ static void add_site_tag(struct series_builder *builder, struct qres_cell key,
         memcpy(path + size, previous.text, previous.size);
         size += previous.size;
     }
-    series_builder_tag(builder, forward_text(SITE_TAG),
+    series_builder_tag(builder, qres_cell_of(SITE_TAG),
                        (struct qres_cell){path, size});
 }
 
@@ -101,7 +101,7 @@ int forward_rows_tagged(const struct forward_rows *rows, size_t index,
     row->has_own_time = series_row_can_merge(row);
     series_builder_reset(builder);
     series_builder_key(builder, row->key);
-    add_site_tag(builder, row->key, forward_text(site));
+    add_site_tag(builder, row->key, qres_cell_of(site));
     for (uint32_t i = 0; i < stored->value_count; i++) {
         const struct set_value *value =
             &row_set_values(set)[stored->first_value + i];

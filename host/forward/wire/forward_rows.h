@@ -26,14 +26,6 @@ struct forward_record {
     struct series_record_writer writer;
 };
 
-static inline struct qres_cell forward_text(const char *text) {
-    return (struct qres_cell){(const uint8_t *)text, strlen(text)};
-}
-
-static inline struct qres_cell forward_bytes(const struct qres_buffer *buffer) {
-    return (struct qres_cell){buffer->data, buffer->size};
-}
-
 bool forward_site_is_valid(struct qres_cell site);
 /* How many levels of the key's `site` tag are `site`. */
 unsigned forward_site_count(struct qres_cell key, const char *site);

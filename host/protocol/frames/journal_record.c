@@ -17,10 +17,6 @@
 static const uint8_t file_header[FILE_HEADER_SIZE] = {
     'Q', 'R', 'E', 'S', 'U', 'P', 'J', JOURNAL_VERSION};
 
-static struct qres_cell drop_bytes(struct qres_cell cell, size_t size) {
-    return (struct qres_cell){cell.text + size, cell.size - size};
-}
-
 /* Appends all pieces or none. */
 static int put_pieces(struct qres_buffer *out, const struct qres_cell *pieces,
                       size_t count) {
@@ -84,7 +80,7 @@ static bool parse_frame(const uint8_t *integers, struct qres_cell rest,
         return false;
     }
     *frame = (struct uplink_frame){{rest.text, name_size},
-                                   drop_bytes(rest, name_size),
+                                   qres_cell_after(rest, name_size),
                                    (int64_t)qres_load64(integers)};
     return memchr(rest.text, '\0', name_size) == NULL;
 }
@@ -95,7 +91,7 @@ static bool parse_rejection(struct qres_cell body,
 
     if (end != NULL) {
         record->reason = (const char *)body.text;
-        record->data = drop_bytes(body, (size_t)(end - body.text) + 1);
+        record->data = qres_cell_after(body, (size_t)(end - body.text) + 1);
     }
     return end != NULL;
 }
@@ -140,10 +136,10 @@ bool journal_record_next(struct qres_cell *rest,
                               qres_load32(rest->text + 1)};
     size = size_of_integers(record->kind);
     if (body.size > rest->size - RECORD_HEADER_SIZE || body.size < size ||
-        !parse_body(body.text, drop_bytes(body, size), record)) {
+        !parse_body(body.text, qres_cell_after(body, size), record)) {
         return false;
     }
-    *rest = drop_bytes(*rest, RECORD_HEADER_SIZE + body.size);
+    *rest = qres_cell_after(*rest, RECORD_HEADER_SIZE + body.size);
     return true;
 }
 
@@ -182,7 +178,7 @@ static bool contains_block(struct qres_cell rest) {
     struct qres_cell payload;
 
     while (rest.size != 0 && !find_payload(rest, &payload)) {
-        rest = drop_bytes(rest, 1);
+        rest = qres_cell_after(rest, 1);
     }
     return rest.size != 0;
 }
@@ -225,12 +221,12 @@ int journal_parse(struct qres_cell journal, struct journal_contents *out,
                          "version %d; upgrade, or move the file away",
                          journal.text[FILE_HEADER_SIZE - 1], JOURNAL_VERSION);
     }
-    rest = drop_bytes(journal, FILE_HEADER_SIZE);
+    rest = qres_cell_after(journal, FILE_HEADER_SIZE);
     while (find_payload(rest, &payload) && count_records(payload, out)) {
         if (put_pieces(&out->records, &payload, 1) != QRES_OK) {
             return fault_code(fault, QRES_E_MEMORY);
         }
-        rest = drop_bytes(rest, BLOCK_HEADER_SIZE + payload.size);
+        rest = qres_cell_after(rest, BLOCK_HEADER_SIZE + payload.size);
         out->accepted_size = journal.size - rest.size;
     }
     out->is_damaged = out->accepted_size == 0 || contains_block(rest);

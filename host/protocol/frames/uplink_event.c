@@ -40,9 +40,7 @@ static bool is_present(struct json_token token) {
 }
 
 static bool is_exactly(struct json_token token, const char *text) {
-    return is_present(token) &&
-           qres_cell_same(token.span, (struct qres_cell){(const uint8_t *)text,
-                                                         strlen(text)});
+    return is_present(token) && qres_cell_same(token.span, qres_cell_of(text));
 }
 
 /* The text of a literal, or that between the quotes of a string. */

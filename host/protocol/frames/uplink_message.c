@@ -16,17 +16,13 @@ static bool is_blank(uint8_t byte) {
     return byte == ' ' || byte == '\t' || byte == '\r' || byte == '\n';
 }
 
-static struct qres_cell skip_bytes(struct qres_cell text, size_t count) {
-    return (struct qres_cell){text.text + count, text.size - count};
-}
-
 /* Also removes a byte order mark, a C string's end and a serial break. */
 static struct qres_cell trim(struct qres_cell text) {
     if (text.size >= 3 && memcmp(text.text, "\xef\xbb\xbf", 3) == 0) {
-        text = skip_bytes(text, 3);
+        text = qres_cell_after(text, 3);
     }
     while (text.size != 0 && (is_blank(text.text[0]) || text.text[0] == 0)) {
-        text = skip_bytes(text, 1);
+        text = qres_cell_after(text, 1);
     }
     while (text.size != 0 && (is_blank(text.text[text.size - 1]) ||
                               text.text[text.size - 1] == 0)) {
@@ -52,7 +48,7 @@ static struct qres_cell take_last_word(struct qres_cell *text) {
     while (start != 0 && !is_blank(text->text[start - 1])) {
         start--;
     }
-    word = skip_bytes(*text, start);
+    word = qres_cell_after(*text, start);
     *text = trim((struct qres_cell){text->text, start});
     return word;
 }
@@ -124,7 +120,7 @@ static int parse_line(struct qres_cell line, struct uplink_message *message,
     if (device.size == 0 || rest.size != 0 || !decode_hex(hex, sealed)) {
         if (json_at < line.size) {
             return uplink_field_refuse(
-                fault, "JSON", skip_bytes(line, json_at),
+                fault, "JSON", qres_cell_after(line, json_at),
                 "one complete event per line or message");
         }
         return uplink_field_refuse(fault, "line", line,
@@ -164,7 +160,7 @@ int uplink_message_parse(struct qres_cell text,
     }
     json_at = find_json(text);
     if (json_at < text.size && text.text[text.size - 1] == '}') {
-        return uplink_event_parse(skip_bytes(text, json_at), options->port,
+        return uplink_event_parse(qres_cell_after(text, json_at), options->port,
                                   message, fault);
     }
     return parse_line(text, message, fault);
@@ -189,7 +185,7 @@ int uplink_message_parse_datagram(struct qres_cell datagram,
         return uplink_message_parse(datagram, options, message, fault);
     }
     begin_message(message, options);
-    sealed = skip_bytes(datagram, device.size + 1);
+    sealed = qres_cell_after(datagram, device.size + 1);
     if (sealed.size <= UPLINK_CRC_SIZE || sealed.size > SEALED_MAX) {
         return fault_set(fault, QRES_E_DATA,
                          "envelope of device '%.*s' has %zu bytes after the "

@@ -18,10 +18,6 @@
 #define PRIOR_COUNT   7
 #define QUOTED_MAX    40 /* bytes of an entry in a message */
 
-static bool is_digit(char c) {
-    return c >= '0' && c <= '9';
-}
-
 static bool is_letter(char c) {
     return (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') || c == '_';
 }
@@ -42,7 +38,7 @@ static bool read_integer(const char **at, int64_t least, int64_t most,
     bool is_negative = least < 0 && skip(at, '-');
     const char *start = *at;
 
-    for (*value = 0; is_digit(**at) && *value <= INT32_MAX; (*at)++) {
+    for (*value = 0; is_ascii_digit(**at) && *value <= INT32_MAX; (*at)++) {
         *value = *value * 10 + (**at - '0');
     }
     *value = is_negative ? -*value : *value;
@@ -83,7 +79,7 @@ static int64_t read_period_ns(const char **at) {
         return 0;
     }
     if (skip(at, '.')) {
-        for (int64_t place = 100000; place != 0 && is_digit(**at);
+        for (int64_t place = 100000; place != 0 && is_ascii_digit(**at);
              place /= 10) {
             millionths += place * (*(*at)++ - '0');
         }
@@ -121,8 +117,8 @@ static bool read_name(const char **at, char name[UPLINK_NAME_MAX + 1]) {
     size_t size = 0;
 
     while (size < UPLINK_NAME_MAX &&
-           (is_letter(**at) ||
-            (size != 0 && (is_digit(**at) || **at == '.' || **at == '-')))) {
+           (is_letter(**at) || (size != 0 && (is_ascii_digit(**at) ||
+                                              **at == '.' || **at == '-')))) {
         name[size++] = *(*at)++;
     }
     return size != 0 && strchr(" /*=", **at) != NULL;

@@ -38,9 +38,10 @@ static bool split_graphite(const struct lines *lines, struct qres_cell line,
            qres_row_next_cell(&line, QRES_BLANKS, &named->time) &&
            line.text == NULL && qres_line_numbers(named->name, ',') == 0 &&
            device_message_value(named->values).type != SERIES_STRING &&
-           row_time_detect(&lines->clock,
-                           lines_cell(contains(named->name, '.') ? "time" : ""),
-                           named->time, named->time_format) &&
+           row_time_detect(
+               &lines->clock,
+               qres_cell_of(contains(named->name, '.') ? "time" : ""),
+               named->time, named->time_format) &&
            strcmp(named->time_format, "%s") == 0;
 }
 
@@ -153,11 +154,11 @@ static bool split_line(const struct lines *lines, struct qres_cell line,
 
 int by_name_end_row(struct lines *lines) {
     struct gathered_row *gathered = &lines->gathered;
-    struct named_row row = {.names = lines_view(&lines->pairs.names),
-                            .values = lines_view(&lines->pairs.values),
-                            .time = lines_view(&gathered->time),
+    struct named_row row = {.names = qres_buffer_view(&lines->pairs.names),
+                            .values = qres_buffer_view(&lines->pairs.values),
+                            .time = qres_buffer_view(&gathered->time),
                             .dropped = SIZE_MAX,
-                            .text = lines_view(&gathered->text),
+                            .text = qres_buffer_view(&gathered->text),
                             .arrival = gathered->arrival};
     int result =
         gathered->names.count != 0 ? named_rows_put(lines, &row) : QRES_OK;
@@ -171,7 +172,8 @@ int by_name_end_row(struct lines *lines) {
 /* Writes the column name of the line's value `number` to lines->row. */
 static int name_value(struct lines *lines, size_t number) {
     lines->row.size = 0;
-    return tick_number_name(&lines->row, lines_view(&lines->named), number);
+    return tick_number_name(&lines->row, qres_buffer_view(&lines->named),
+                            number);
 }
 
 static bool fits_row(struct lines *lines, const struct named_line *named,
@@ -181,14 +183,14 @@ static bool fits_row(struct lines *lines, const struct named_line *named,
 
     if (lines->has_time != (named->time.size != 0) ||
         (lines->has_time &&
-         !qres_cell_same(named->time, lines_view(&gathered->time))) ||
+         !qres_cell_same(named->time, qres_buffer_view(&gathered->time))) ||
         gathered->names.count + count > TICK_COLUMNS_MOST ||
         gathered->text.size + line_size > ROW_TEXT_MAX) {
         return false;
     }
     for (size_t number = 1; number <= count; number++) {
         if (name_value(lines, number) != QRES_OK ||
-            name_table_find(&gathered->names, lines_view(&lines->row)) !=
+            name_table_find(&gathered->names, qres_buffer_view(&lines->row)) !=
                 NAME_NONE) {
             return false;
         }
@@ -200,7 +202,7 @@ static int begin_row(struct lines *lines, const struct named_line *named,
                      const char *now) {
     struct gathered_row *gathered = &lines->gathered;
     struct qres_cell time =
-        named->time.size != 0 ? named->time : lines_cell(now);
+        named->time.size != 0 ? named->time : qres_cell_of(now);
 
     lines->has_time = named->time.size != 0;
     if (lines->has_time) {
@@ -220,7 +222,7 @@ static int add_value(struct lines *lines, struct qres_cell cell) {
     struct pairs *pairs = &lines->pairs;
     const char *comma = lines->gathered.names.count != 0 ? "," : "";
 
-    if (name_table_add(&lines->gathered.names, lines_view(&lines->row)) ==
+    if (name_table_add(&lines->gathered.names, qres_buffer_view(&lines->row)) ==
             NAME_NONE ||
         csv_output_plain(&pairs->names, comma) != QRES_OK ||
         qres_buffer_put(&pairs->names, lines->row.data, lines->row.size) !=

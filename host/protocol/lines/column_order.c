@@ -66,7 +66,7 @@ static struct qres_cell stored_name(const struct lines *lines, size_t position,
     return position != time && !lines->is_part &&
                    lines_is_time_column(names[position]) &&
                    lines_is_time_column(names[time])
-               ? lines_cell(SECOND_TIME_NAME)
+               ? qres_cell_of(SECOND_TIME_NAME)
                : names[position];
 }
 
@@ -88,7 +88,7 @@ static bool index_names(const struct lines *lines, size_t time,
                         struct name_table *names) {
     for (size_t i = 0; i < lines->order.cells.count; i++) {
         struct qres_cell name = i == 0 && !lines->leads_with_time
-                                    ? lines_cell("\n")
+                                    ? qres_cell_of("\n")
                                     : stored_name(lines, i, time);
 
         if (name_table_add(names, name) != i) {
@@ -104,7 +104,7 @@ static bool index_names(const struct lines *lines, size_t time,
  */
 static bool arrange_as_stored(struct lines *lines, size_t time) {
     struct column_order *order = &lines->order;
-    struct qres_cell stored = lines_view(&lines->stored);
+    struct qres_cell stored = qres_buffer_view(&lines->stored);
     struct name_table names = {0};
     struct name_table seen = {0};
     struct qres_cell name;
@@ -140,7 +140,7 @@ static void reset(struct column_order *order) {
 
 int column_order_plan(struct lines *lines, struct qres_cell row) {
     struct column_order *order = &lines->order;
-    int result = split(order, lines_view(&lines->head));
+    int result = split(order, qres_buffer_view(&lines->head));
     size_t time;
 
     order->awaits_time = false;
@@ -155,8 +155,9 @@ int column_order_plan(struct lines *lines, struct qres_cell row) {
         reset(order);
         result = arrange_by_input(lines, time);
     }
-    order->is_unchanged = time == 0 && qres_cell_same(lines_view(&order->head),
-                                                      lines_view(&lines->head));
+    order->is_unchanged =
+        time == 0 && qres_cell_same(qres_buffer_view(&order->head),
+                                    qres_buffer_view(&lines->head));
     return result;
 }
 
@@ -166,7 +167,7 @@ int column_order_update(struct lines *lines, struct qres_cell row) {
     if (!lines->order.awaits_time) {
         return QRES_OK;
     }
-    result = split(&lines->order, lines_view(&lines->head));
+    result = split(&lines->order, qres_buffer_view(&lines->head));
     return result == QRES_OK && find_time(lines, row) != 0
                ? column_order_plan(lines, row)
                : result;
@@ -186,18 +187,18 @@ int column_order_apply(struct column_order *order, struct qres_cell *row,
     for (size_t i = 0; i < count && result == QRES_OK; i++) {
         struct qres_cell cell = positions[i] < order->cells.count
                                     ? order->cells.items[positions[i]]
-                                    : lines_cell("");
+                                    : qres_cell_of("");
 
         if (i == 0) {
             cell = lines_trim(cell);
-            cell = cell.size != 0 ? cell : lines_cell(time);
+            cell = cell.size != 0 ? cell : qres_cell_of(time);
         }
         result = csv_output_plain(&order->row, i != 0 ? "," : "");
         if (result == QRES_OK) {
             result = qres_buffer_put(&order->row, cell.text, cell.size);
         }
     }
-    *row = lines_view(&order->row);
+    *row = qres_buffer_view(&order->row);
     return result;
 }
 

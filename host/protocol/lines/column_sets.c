@@ -45,7 +45,7 @@ static bool has_field_names(struct qres_cell header) {
         is_valid = i < SERIES_FIELD_COUNT_MAX && !qres_cell_is_blank(name) &&
                    name.size <= SERIES_NAME_MAX &&
                    name_table_add(&names, i != 0 && lines_is_time_column(name)
-                                              ? lines_cell(SECOND_TIME_NAME)
+                                              ? qres_cell_of(SECOND_TIME_NAME)
                                               : name) == i;
     }
     is_valid &= names.count > 1;
@@ -55,14 +55,14 @@ static bool has_field_names(struct qres_cell header) {
 
 bool column_sets_admit_header(struct lines *lines) {
     struct column_sets *sets = &lines->sets;
-    struct qres_cell header = lines_view(&lines->order.head);
+    struct qres_cell header = qres_buffer_view(&lines->order.head);
 
     if (lines->put_series == NULL || lines->order.is_admitted) {
         return true;
     }
     update_day(sets, lines->clock.now_s);
     if (name_table_find(&sets->headers, header) != NAME_NONE ||
-        qres_cell_same(header, lines_view(&lines->stored))) {
+        qres_cell_same(header, qres_buffer_view(&lines->stored))) {
         lines->order.is_admitted = true;
     } else if (sets->count < HEADERS_MAX) {
         /* Without memory, the header is merely counted again. */

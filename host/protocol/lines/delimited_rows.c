@@ -25,8 +25,8 @@ bool delimited_fits(struct qres_cell line, uint8_t separator, size_t columns) {
 
 static bool fits_table(const struct lines *lines, struct qres_cell line) {
     /* A stream of release 0.3 may have kept "1|2" as one value. */
-    if (lines->columns == 1 &&
-        !delimited_fits(lines_view(&lines->sample), lines->separator, 1)) {
+    if (lines->columns == 1 && !delimited_fits(qres_buffer_view(&lines->sample),
+                                               lines->separator, 1)) {
         return qres_row_count_cells(line, lines->separator) == 1;
     }
     return lines->columns != 0 &&
@@ -117,16 +117,16 @@ static int write_cells(struct lines *lines, struct qres_cell line,
 /* The time of arrival is not passed on as if it were the row's own. */
 static int put_keyed_row(struct lines *lines, struct qres_cell row,
                          struct qres_cell line, const char *time) {
-    struct named_row named = {.names = lines_view(&lines->order.head),
+    struct named_row named = {.names = qres_buffer_view(&lines->order.head),
                               .values = row,
                               .text = line,
                               .arrival = time};
     struct qres_cell name;
 
     (void)qres_row_next_cell(&row, ',', &named.time);
-    if (!lines->has_time || qres_cell_same(named.time, lines_cell(time))) {
-        named.names = lines_view(&lines->head);
-        named.values = lines_view(&lines->row);
+    if (!lines->has_time || qres_cell_same(named.time, qres_cell_of(time))) {
+        named.names = qres_buffer_view(&lines->head);
+        named.values = qres_buffer_view(&lines->row);
         (void)qres_row_next_cell(&named.names, ',', &name);
         (void)qres_row_next_cell(&named.values, ',', &name);
     }
@@ -136,7 +136,7 @@ static int put_keyed_row(struct lines *lines, struct qres_cell row,
 /* A first cell that is not a valid timestamp remains a field. */
 static int put_untagged_row(struct lines *lines, struct qres_cell row,
                             struct qres_cell line, const char *time) {
-    struct named_row named = {.names = lines_view(&lines->order.head),
+    struct named_row named = {.names = qres_buffer_view(&lines->order.head),
                               .values = row,
                               .text = line,
                               .arrival = time};
@@ -154,7 +154,7 @@ int delimited_put_row(struct lines *lines, struct qres_cell line,
     struct qres_cell row;
     int result = write_cells(lines, line, time);
 
-    row = lines_view(&lines->row);
+    row = qres_buffer_view(&lines->row);
     if (result == QRES_OK) {
         result = column_order_update(lines, line);
     }
@@ -174,7 +174,7 @@ int delimited_put_row(struct lines *lines, struct qres_cell line,
     }
     return column_sets_admit_header(lines)
                ? lines->put(lines->context, false,
-                            lines_view(&lines->order.head), row)
+                            qres_buffer_view(&lines->order.head), row)
                : put_untagged_row(lines, row, line, time);
 }
 
@@ -182,7 +182,8 @@ int delimited_put_row(struct lines *lines, struct qres_cell line,
 static int find_names(const struct lines *lines, struct table_start *start) {
     size_t count = lines->above.count;
     struct qres_cell last = header_lines_last(lines, 0);
-    struct qres_cell named = qres_line_unmarked(lines_view(&lines->named));
+    struct qres_cell named =
+        qres_line_unmarked(qres_buffer_view(&lines->named));
     bool is_adjacent = header_lines_fit(lines, start->row, start->separator);
     bool continues = fits_table(lines, start->row);
     struct qres_line_header header;
@@ -210,7 +211,7 @@ static bool repeats_names(const struct lines *lines,
     return lines->named.size != 0 && lines->separator == start->separator &&
            fits_table(lines, start->row) &&
            qres_cell_same(header_lines_get(lines, start->names, 0),
-                          qres_line_unmarked(lines_view(&lines->named)));
+                          qres_line_unmarked(qres_buffer_view(&lines->named)));
 }
 
 /* sar ends with "Average:" where its rows have the time of day. */
@@ -218,7 +219,7 @@ static bool is_summary(const struct lines *lines, struct qres_cell line) {
     struct qres_cell first;
 
     return lines->columns != 0 && lines->named.size != 0 &&
-           header_lines_clock_size(lines_view(&lines->last_row)) != 0 &&
+           header_lines_clock_size(qres_buffer_view(&lines->last_row)) != 0 &&
            qres_row_next_cell(&line, QRES_BLANKS, &first) && first.size != 0 &&
            first.text[first.size - 1] == ':';
 }
@@ -287,7 +288,7 @@ static int hold_line(struct lines *lines, struct qres_cell line,
 static int put_held_row(struct lines *lines) {
     struct header_lines *above = &lines->above;
     size_t index = --above->count;
-    struct qres_cell line = lines_view(&above->line[index].text);
+    struct qres_cell line = qres_buffer_view(&above->line[index].text);
     uint64_t next_at = lines->line_at;
     int result;
 
@@ -376,13 +377,14 @@ static struct qres_cell restore_tabs(const struct lines *lines,
 /* What the current table and the header lines add to the kind of a line. */
 static int refine_kind(const struct lines *lines, struct qres_cell line,
                        uint8_t separator, enum qres_line_kind *kind) {
-    struct qres_cell sample = lines_view(&lines->sample);
+    struct qres_cell sample = qres_buffer_view(&lines->sample);
     bool fits = fits_table(lines, line);
     struct qres_line_header header;
     int result = QRES_OK;
 
     if (lines->named.size != 0 &&
-        qres_cell_same(line, qres_line_unmarked(lines_view(&lines->named)))) {
+        qres_cell_same(line,
+                       qres_line_unmarked(qres_buffer_view(&lines->named)))) {
         *kind = QRES_LINE_WORDS;
     } else if (*kind == QRES_LINE_WORDS) {
         if (fits && !lines->order.has_time && lines->above.count == 0 &&
@@ -411,7 +413,8 @@ static bool is_clock_header(const struct lines *lines, struct qres_cell line) {
     }
     return !fits_table(lines, line) ||
            (lines->named.size != 0 &&
-            qres_line_numbers(lines_view(&lines->last_row), QRES_BLANKS) > 1);
+            qres_line_numbers(qres_buffer_view(&lines->last_row), QRES_BLANKS) >
+                1);
 }
 
 int delimited_take(struct lines *lines, struct qres_cell line,

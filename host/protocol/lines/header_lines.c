@@ -13,7 +13,7 @@
 struct qres_cell header_lines_get(const struct lines *lines, size_t index,
                                   uint8_t separator) {
     struct qres_cell line =
-        qres_line_unmarked(lines_view(&lines->above.line[index].text));
+        qres_line_unmarked(qres_buffer_view(&lines->above.line[index].text));
 
     return separator == QRES_BLANKS && line.size > 2 &&
                    memcmp(line.text, "# ", 2) == 0
@@ -69,7 +69,7 @@ static void drop_label(struct lines *lines, struct qres_cell row) {
         qres_line_numbers(rest, QRES_BLANKS) == 0 &&
         qres_line_numbers(row, QRES_BLANKS) == cells &&
         (!lines->is_established || lines->columns != cells ||
-         qres_cell_same(rest, lines_view(&lines->named)))) {
+         qres_cell_same(rest, qres_buffer_view(&lines->named)))) {
         memmove(text->data, rest.text, rest.size);
         text->size = rest.size;
     }
@@ -92,8 +92,8 @@ size_t header_lines_clock_size(struct qres_cell line) {
         return 0;
     }
     return qres_row_next_cell(&rest, QRES_BLANKS, &half) &&
-                   (qres_cell_same(half, lines_cell("AM")) ||
-                    qres_cell_same(half, lines_cell("PM")))
+                   (qres_cell_same(half, qres_cell_of("AM")) ||
+                    qres_cell_same(half, qres_cell_of("PM")))
                ? (size_t)(half.text + half.size - line.text)
                : clock.size;
 }
@@ -153,12 +153,14 @@ static int keep_lines(struct lines *lines, size_t end, const char *time) {
     int result = QRES_OK;
 
     while (result == QRES_OK && above->kept < end) {
-        struct qres_cell line = lines_view(&above->line[above->kept++].text);
+        struct qres_cell line =
+            qres_buffer_view(&above->line[above->kept++].text);
 
         /* Some programs print their names again on each screen. */
         if (lines->named.size == 0 ||
-            !qres_cell_same(qres_line_unmarked(line),
-                            qres_line_unmarked(lines_view(&lines->named)))) {
+            !qres_cell_same(
+                qres_line_unmarked(line),
+                qres_line_unmarked(qres_buffer_view(&lines->named)))) {
             result = lines_keep_text(lines, line, time);
         }
     }

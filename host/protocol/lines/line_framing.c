@@ -225,7 +225,7 @@ static int parse_line(struct lines *lines, uint8_t *text, size_t size,
             line.size = (size_t)(text + at - gap - line.data);
             csv_output_replace_nul(&line, 0);
             lines->is_fragment = true;
-            result = lines_parse(lines, lines_view(&line), time);
+            result = lines_parse(lines, qres_buffer_view(&line), time);
             lines->line_at += line.size + gap;
             line = (struct qres_buffer){text + at, size - at, size - at};
         }
@@ -236,7 +236,7 @@ static int parse_line(struct lines *lines, uint8_t *text, size_t size,
         lines->is_fragment = true;
     }
     csv_output_replace_nul(&line, 0);
-    return result == QRES_OK ? lines_parse(lines, lines_view(&line), time)
+    return result == QRES_OK ? lines_parse(lines, qres_buffer_view(&line), time)
                              : result;
 }
 

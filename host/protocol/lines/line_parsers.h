@@ -13,17 +13,9 @@
 
 #define SECOND_TIME_NAME "time.2" /* of a column that is not the timestamp */
 
-static inline struct qres_cell lines_cell(const char *text) {
-    return (struct qres_cell){(const uint8_t *)text, strlen(text)};
-}
-
 static inline bool lines_has_key(const struct lines *lines) {
     return lines->put_series != NULL && lines->options != NULL &&
            lines->options->key != NULL;
-}
-
-static inline struct qres_cell lines_view(const struct qres_buffer *buffer) {
-    return (struct qres_cell){buffer->data, buffer->size};
 }
 
 /* ---- lines.c ------------------------------------------------------------- */

@@ -19,7 +19,7 @@ static const char *time_setting(const struct lines *lines) {
 }
 
 bool lines_is_time_column(struct qres_cell name) {
-    return qres_cell_same(bare_name(name), lines_cell("time"));
+    return qres_cell_same(bare_name(name), qres_cell_of("time"));
 }
 
 unsigned lines_rank_time(const struct lines *lines, struct qres_cell name,
@@ -27,7 +27,7 @@ unsigned lines_rank_time(const struct lines *lines, struct qres_cell name,
     const char *setting = time_setting(lines);
 
     if (setting != NULL) {
-        return qres_cell_same(bare_name(name), lines_cell(setting));
+        return qres_cell_same(bare_name(name), qres_cell_of(setting));
     }
     return row_time_names_row(name) ? 2 : is_placed;
 }
@@ -65,7 +65,7 @@ static void follow_dates(struct lines *lines, struct qres_cell cell,
                          const struct qres_short_date *date) {
     const struct date_context context = {
         .setting = lines->options != NULL ? lines->options->date_order : 0,
-        .header = lines_view(&lines->head),
+        .header = qres_buffer_view(&lines->head),
         .ahead = lines->ahead,
         .now_s = lines->clock.now_s,
         .recorded_s = lines->clock.recorded_s};

@@ -30,7 +30,7 @@ int lines_keep_text(struct lines *lines, struct qres_cell line,
                : lines->put(
                      lines->context, true,
                      (struct qres_cell){(const uint8_t *)head, sizeof head - 1},
-                     lines_view(&lines->row));
+                     qres_buffer_view(&lines->row));
 }
 
 int lines_put_tick(struct lines *lines) {
@@ -41,10 +41,10 @@ int lines_put_tick(struct lines *lines) {
     }
     result = tick_end(&lines->tick, &lines->head, &lines->row);
     lines->columns = lines->tick.columns.count;
-    return result != QRES_OK
-               ? result
-               : lines->put(lines->context, false, lines_view(&lines->head),
-                            lines_view(&lines->row));
+    return result != QRES_OK ? result
+                             : lines->put(lines->context, false,
+                                          qres_buffer_view(&lines->head),
+                                          qres_buffer_view(&lines->row));
 }
 
 int lines_end_row(struct lines *lines) {
@@ -82,8 +82,8 @@ struct qres_cell lines_trim(struct qres_cell text) {
 /* Pairs after other words may as well be a message between a table's rows. */
 static bool read_pairs(struct lines *lines, struct qres_cell line) {
     struct pairs_options options = {
-        .stored = lines_view(&lines->stored),
-        .numeric = lines_view(&lines->stored_numeric),
+        .stored = qres_buffer_view(&lines->stored),
+        .numeric = qres_buffer_view(&lines->stored_numeric),
         .keeps_arrays = lines->is_part,
         .allows_words = memchr(line.text, '=', line.size) != NULL &&
                         !lines->is_established &&

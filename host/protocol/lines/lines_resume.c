@@ -33,13 +33,14 @@ static struct qres_cell find_names(const struct lines *lines) {
     size_t last = above->kept - 1;
 
     if (lines->named.size != 0 || above->kept == 0) {
-        return lines_view(&lines->named);
+        return qres_buffer_view(&lines->named);
     }
     /* The first names may still wait for their first row. */
-    while (last != 0 && is_units_row(lines_view(&above->line[last].text))) {
+    while (last != 0 &&
+           is_units_row(qres_buffer_view(&above->line[last].text))) {
         last--;
     }
-    return lines_view(&above->line[last].text);
+    return qres_buffer_view(&above->line[last].text);
 }
 
 int lines_save_names(const struct lines *lines, struct qres_buffer *out) {
@@ -78,7 +79,7 @@ static struct qres_cell read_state(struct qres_cell *names,
     size_t size;
 
     if (mark == NULL) {
-        return lines_cell("");
+        return qres_cell_of("");
     }
     size = names->size - (size_t)(mark + 1 - names->text);
     memcpy(state, mark + 1, size < STATE_SIZE ? size : STATE_SIZE - 1);
@@ -86,7 +87,7 @@ static struct qres_cell read_state(struct qres_cell *names,
         numbers[i] = strtoul(at, &at, 10);
         if (*at++ != ' ') {
             memset(numbers, 0, SAVED_COUNT * sizeof *numbers);
-            return lines_cell("");
+            return qres_cell_of("");
         }
     }
     names->size = (size_t)(mark - names->text);

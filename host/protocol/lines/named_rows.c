@@ -17,7 +17,7 @@ bool named_row_column(const struct named_row *row, size_t index,
         return false;
     }
     if (!row->is_part && lines_is_time_column(*name)) {
-        *name = lines_cell(SECOND_TIME_NAME);
+        *name = qres_cell_of(SECOND_TIME_NAME);
     }
     return true;
 }
@@ -37,10 +37,10 @@ static size_t count_new_names(const struct tick *known,
 
 /* The first row continues the last file if that has all of its columns. */
 static int continue_stored(struct lines *lines, const struct named_row *row) {
-    int result = tick_know(&lines->tick, lines_view(&lines->stored));
+    int result = tick_know(&lines->tick, qres_buffer_view(&lines->stored));
 
     if (result != QRES_OK || count_new_names(&lines->tick, row) != 0 ||
-        (!row->is_part && tick_knows(&lines->tick, lines_cell("time")))) {
+        (!row->is_part && tick_knows(&lines->tick, qres_cell_of("time")))) {
         tick_free(&lines->tick);
     }
     return result;
@@ -60,8 +60,8 @@ static int put_table_row(struct lines *lines, const struct named_row *row) {
         if (named_row_column(row, i, &name)) {
             lines->has_quoted_strings |=
                 lines->is_json &&
-                pairs_is_quoted_string(name, value,
-                                       lines_view(&lines->stored_numeric));
+                pairs_is_quoted_string(
+                    name, value, qres_buffer_view(&lines->stored_numeric));
             result = tick_put(&lines->tick, name, value);
         }
     }
@@ -107,9 +107,10 @@ static size_t find_time_pair(struct lines *lines, struct named_row *row,
                        qres_row_next_cell(&values, ',', &value);
          i++) {
         bool is_placed =
-            i == 0 ? values.text != NULL
-                   : lines->time_key.size != 0 &&
-                         qres_cell_same(name, lines_view(&lines->time_key));
+            i == 0
+                ? values.text != NULL
+                : lines->time_key.size != 0 &&
+                      qres_cell_same(name, qres_buffer_view(&lines->time_key));
         unsigned rank = lines_rank_time(lines, name, is_placed);
 
         if (rank <= best || (i == 0 && values.text == NULL)) {
@@ -128,7 +129,7 @@ static size_t find_time_pair(struct lines *lines, struct named_row *row,
 
 /* Release 0.3 stored a timestamp that was not the first value as a column. */
 static bool keeps_time_column(const struct lines *lines, struct qres_cell key) {
-    struct qres_cell stored = lines_view(&lines->stored);
+    struct qres_cell stored = qres_buffer_view(&lines->stored);
     struct qres_cell first;
 
     return stored.size != 0 && qres_row_next_cell(&stored, ',', &first) &&
@@ -138,9 +139,9 @@ static bool keeps_time_column(const struct lines *lines, struct qres_cell key) {
 
 int named_rows_take_pairs(struct lines *lines, struct qres_cell line,
                           const char *time) {
-    struct named_row row = {.names = lines_view(&lines->pairs.names),
-                            .values = lines_view(&lines->pairs.values),
-                            .time = lines_cell(time),
+    struct named_row row = {.names = qres_buffer_view(&lines->pairs.names),
+                            .values = qres_buffer_view(&lines->pairs.values),
+                            .time = qres_cell_of(time),
                             .is_part = lines->is_part,
                             .text = line,
                             .arrival = time};

@@ -67,7 +67,7 @@ bool odd_lines_is_doubtful(const struct lines *lines, struct qres_cell line,
 }
 
 static struct qres_cell text_of(const struct odd_line *odd) {
-    return qres_line_unmarked(lines_view(&odd->text));
+    return qres_line_unmarked(qres_buffer_view(&odd->text));
 }
 
 static bool has_shape_of(const struct odd_line *odd, struct qres_cell line) {
@@ -90,7 +90,8 @@ static int keep_text(struct lines *lines, struct odd_line *odd) {
 
     odd->is_kept = true;
     return is_kept ? QRES_OK
-                   : lines_keep_text(lines, lines_view(&odd->text), odd->time);
+                   : lines_keep_text(lines, qres_buffer_view(&odd->text),
+                                     odd->time);
 }
 
 /* Empties the list: lines of the shape of `first`, if any, become a table. */
@@ -106,7 +107,7 @@ static int release(struct lines *lines, const struct odd_line *first) {
 
         lines->line_at = odd->offset;
         if (odd == first) {
-            result = table_start_unnamed(lines, lines_view(&odd->text),
+            result = table_start_unnamed(lines, qres_buffer_view(&odd->text),
                                          odd->separator);
         }
         if (result == QRES_OK) {

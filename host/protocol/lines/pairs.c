@@ -33,10 +33,6 @@ struct scan {
     uint8_t filter[FILTER_BITS / 8]; /* a bit for the hash of each name */
 };
 
-static struct qres_cell cell_of(const struct qres_buffer *buffer) {
-    return (struct qres_cell){buffer->data, buffer->size};
-}
-
 /* ---- a pair ------------------------------------------------------------- */
 
 bool pairs_has_name(struct qres_cell names, struct qres_cell wanted) {
@@ -155,7 +151,7 @@ static bool put_path(struct scan *scan, const struct json_leaves *leaves,
         is_put = (i == 0 || csv_output_plain(&scan->text, ".") == QRES_OK) &&
                  decode_string(scan, leaves->path[i].key, as_released);
     }
-    return is_put && put_name(scan, cell_of(&scan->text));
+    return is_put && put_name(scan, qres_buffer_view(&scan->text));
 }
 
 static bool put_key(struct scan *scan, const struct json_leaves *leaves,
@@ -188,7 +184,7 @@ static bool put_string(struct scan *scan, struct qres_cell name,
     if (!decode_string(scan, string, false)) {
         return false;
     }
-    string = cell_of(&scan->text);
+    string = qres_buffer_view(&scan->text);
     scan->has_sentence |=
         string.size != 0 && memchr(string.text, ' ', string.size) != NULL;
     return put_value(scan, string,
@@ -295,7 +291,7 @@ static bool put_nested(struct scan *scan, struct json_token value) {
                    open_container(&open[depth], value, scan->path.size)) {
             depth++;
         } else if (before >= NAMES_SIZE_MAX ||
-                   !put_name(scan, cell_of(&scan->path)) ||
+                   !put_name(scan, qres_buffer_view(&scan->path)) ||
                    !put_leaf(scan, before, value)) {
             return false;
         }
@@ -387,7 +383,8 @@ static bool put_pair(struct scan *scan, struct qres_cell word) {
     return qres_buffer_put(&scan->text, name.text, name.size) == QRES_OK &&
            csv_output_plain(&scan->text, "_") == QRES_OK &&
            qres_buffer_put(&scan->text, unit.text, unit.size) == QRES_OK &&
-           put_name(scan, cell_of(&scan->text)) && put_literal(scan, value);
+           put_name(scan, qres_buffer_view(&scan->text)) &&
+           put_literal(scan, value);
 }
 
 /* Takes a timestamp, which may be in brackets, off the front of the line. */
@@ -433,7 +430,7 @@ static bool put_label(struct scan *scan, const char *name,
                       struct qres_cell value) {
     bool has_reading = scan->has_reading;
     bool is_put =
-        value.size == 0 || (put_name(scan, lines_cell(name)) &&
+        value.size == 0 || (put_name(scan, qres_cell_of(name)) &&
                             put_value(scan, value, csv_output_string));
 
     scan->has_reading = has_reading;

@@ -13,7 +13,7 @@
 static int64_t arrival_ns(const struct lines *lines, const char *time) {
     struct qres_moment moment;
 
-    return qres_moment_read_iso(lines_cell(time), &moment)
+    return qres_moment_read_iso(qres_cell_of(time), &moment)
                ? qres_moment_utc(&moment)
                : lines->clock.now_s * SERIES_SECOND_NS;
 }
@@ -184,7 +184,7 @@ bool series_lines_split_topic(struct qres_cell line, struct topic_line *parts) {
     }
     (void)qres_row_next_cell(&rest, QRES_BLANKS, &parts->time);
     if (row_time_parse(parts->time, format)) {
-        parts->topic = rest.text != NULL ? rest : lines_cell("");
+        parts->topic = rest.text != NULL ? rest : qres_cell_of("");
     } else {
         parts->time.size = 0;
     }
@@ -206,8 +206,8 @@ static int build_topic_key(struct series_builder *builder,
     int result;
 
     series_builder_reset(builder);
-    series_builder_tag(builder, lines_cell("topic"), topic);
-    series_builder_field(builder, lines_cell("value"),
+    series_builder_tag(builder, qres_cell_of("topic"), topic);
+    series_builder_field(builder, qres_cell_of("value"),
                          (struct series_value){.type = SERIES_NULL});
     result = series_builder_finish(builder, &row, fault);
     *key = row.key;

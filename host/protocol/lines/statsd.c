@@ -44,7 +44,7 @@ static const char *find_type(struct qres_cell code) {
         {"s", "set"},     {"d", "distribution"}, {"h", "histogram"}};
 
     for (size_t i = 0; i < sizeof types / sizeof *types; i++) {
-        if (qres_cell_same(code, lines_cell(types[i][0]))) {
+        if (qres_cell_same(code, qres_cell_of(types[i][0]))) {
             return types[i][1];
         }
     }
@@ -88,7 +88,8 @@ static void add_tags(struct series_builder *builder, struct qres_cell tags,
 
         if (name.size != 0) {
             series_builder_tag(builder, name,
-                               value.text != NULL ? value : lines_cell("true"));
+                               value.text != NULL ? value
+                                                  : qres_cell_of("true"));
         }
     }
 }
@@ -115,7 +116,7 @@ static int add_extension(struct series_builder *builder,
         }
         (void)snprintf(name, sizeof name, "%.*s.sample_rate",
                        (int)metric->name.size, metric->name.text);
-        series_builder_field(builder, lines_cell(name), value);
+        series_builder_field(builder, qres_cell_of(name), value);
     } else if (text.text[0] == 'T') {
         if (value.type != SERIES_FLOAT || value.real < 0 ||
             value.real > LATEST_S) {
@@ -153,7 +154,8 @@ static int build_row(struct series_builder *builder,
             return QRES_E_DATA;
         }
     }
-    series_builder_tag(builder, lines_cell("metric_type"), lines_cell(type));
+    series_builder_tag(builder, qres_cell_of("metric_type"),
+                       qres_cell_of(type));
     return series_builder_finish(builder, row, fault);
 }
 

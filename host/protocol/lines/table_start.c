@@ -55,7 +55,7 @@ static int put_given_names(struct lines *lines, struct qres_cell names,
         if (i + extra >= lines->columns) {
             (void)snprintf(number, sizeof number, "c%zu",
                            i + !lines->leads_with_time);
-            name = lines_cell(number);
+            name = qres_cell_of(number);
         }
         if (i != 0 || !lines->leads_with_time) {
             result = csv_output_plain(&lines->head, ",");
@@ -98,7 +98,7 @@ static int finish_start(struct lines *lines, const struct table_start *start) {
     }
     if (result == QRES_OK && start->names != lines->above.count) {
         struct qres_cell names =
-            lines_view(&lines->above.line[start->names].text);
+            qres_buffer_view(&lines->above.line[start->names].text);
 
         lines->named.size = 0;
         lines->named_columns = lines->columns;
@@ -125,7 +125,8 @@ static bool has_same_names(struct qres_cell a, struct qres_cell b) {
 
 static bool has_stored_names(const struct lines *lines) {
     return lines->stored.size != 0 && lines->head.size != 0 &&
-           has_same_names(lines_view(&lines->head), lines_view(&lines->stored));
+           has_same_names(qres_buffer_view(&lines->head),
+                          qres_buffer_view(&lines->stored));
 }
 
 /* Keeps the names that belong to the part, without its prefix. */
@@ -174,7 +175,7 @@ static int shown_size(struct qres_cell names) {
 /* `head` has the names that the input gives. */
 static void notify_once(struct lines *lines, enum names_notice notice,
                         struct qres_cell head) {
-    struct qres_cell stored = lines_view(&lines->stored);
+    struct qres_cell stored = qres_buffer_view(&lines->stored);
     char message[2 * NAMES_SHOWN_MAX + 160];
 
     if (lines->notify == NULL || (lines->notified >> notice & 1u) != 0) {
@@ -203,7 +204,8 @@ static int read_as_released(struct lines *lines, struct table_start *start) {
     start->separator = reading.separator;
     start->names = count;
     if (count != 0) {
-        struct qres_cell last = lines_view(&lines->above.line[count - 1].text);
+        struct qres_cell last =
+            qres_buffer_view(&lines->above.line[count - 1].text);
 
         if (qres_line_numbers(last, reading.separator) == 0 &&
             qres_row_count_cells(last, reading.separator) ==
@@ -233,8 +235,9 @@ static int prefer_stored(struct lines *lines, struct table_start *start,
     result = read_as_released(lines, &released);
     if (result == QRES_OK && has_stored_names(lines)) {
         *start = released;
-        if (!has_same_names(lines_view(&head), lines_view(&lines->head))) {
-            notify_once(lines, NAMES_KEPT, lines_view(&head));
+        if (!has_same_names(qres_buffer_view(&head),
+                            qres_buffer_view(&lines->head))) {
+            notify_once(lines, NAMES_KEPT, qres_buffer_view(&head));
         }
     } else if (result == QRES_OK) {
         result = apply_reading(lines, reading);
@@ -272,17 +275,17 @@ static void continue_names(const struct lines *lines,
          (columns > lines->named_columns &&
           (reading->separator != QRES_BLANKS ||
            odd_lines_is_tabular(reading->row, QRES_BLANKS))))) {
-        reading->names =
-            drop_comment_mark(qres_line_unmarked(lines_view(&lines->named)));
+        reading->names = drop_comment_mark(
+            qres_line_unmarked(qres_buffer_view(&lines->named)));
         reading->extra = columns - lines->named_columns;
     }
 }
 
 static void notify_change(struct lines *lines) {
-    struct qres_cell head = lines_view(&lines->order.head);
+    struct qres_cell head = qres_buffer_view(&lines->order.head);
 
     if (lines->stored.size != 0 && !lines_has_key(lines) &&
-        !has_same_names(head, lines_view(&lines->stored))) {
+        !has_same_names(head, qres_buffer_view(&lines->stored))) {
         notify_once(lines, NAMES_CHANGED, head);
     }
 }
@@ -300,7 +303,8 @@ int table_start_begin(struct lines *lines, struct table_start *start) {
     }
     result = apply_reading(lines, reading);
     if (result == QRES_OK && lines->stored.size != 0 && !lines_has_key(lines) &&
-        !qres_cell_same(lines_view(&lines->head), lines_view(&lines->stored))) {
+        !qres_cell_same(qres_buffer_view(&lines->head),
+                        qres_buffer_view(&lines->stored))) {
         result = prefer_stored(lines, start, reading);
     }
     lines->columns = result == QRES_OK ? lines->columns : 0;

@@ -65,10 +65,6 @@ static bool fail(struct scan *scan, const char *problem, struct qres_cell text,
     return false;
 }
 
-static bool is_digit(uint8_t byte) {
-    return byte >= '0' && byte <= '9';
-}
-
 static bool is_blank(uint8_t byte) {
     return byte == ' ' || byte == '\t' || byte == '\r';
 }
@@ -133,7 +129,7 @@ static bool read_short_float(struct qres_cell text, double *value) {
         return false;
     }
     for (size_t i = sign; i < text.size; i++) {
-        if (is_digit(text.text[i])) {
+        if (is_ascii_digit(text.text[i])) {
             mantissa = mantissa * 10 + (text.text[i] - '0');
         } else if (text.text[i] == '.' && point == text.size) {
             point = i;

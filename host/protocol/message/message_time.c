@@ -234,9 +234,7 @@ static unsigned score_member(const struct message_parser *parser,
                                         name.size - member->parent_size},
                      unit);
     if (setting != NULL) {
-        return message_member_is(
-            parser, member,
-            (struct qres_cell){(const uint8_t *)setting, strlen(setting)});
+        return message_member_is(parser, member, qres_cell_of(setting));
     }
     if (member->is_time && !member->is_tag) {
         return 2 * RANK_STRONG;

@@ -235,8 +235,7 @@ static int open_local(struct time_zone **zone, struct fault *fault) {
         return result;
     }
     if (variable != NULL && name[0] != '\0' && strcmp(name, "UTC") != 0 &&
-        !zone_rule_parse(
-            &rule, (struct qres_cell){(const uint8_t *)name, strlen(name)})) {
+        !zone_rule_parse(&rule, qres_cell_of(name))) {
         return fault_set(
             fault, QRES_E_FOUND,
             "unknown time zone '%.60s' in the variable TZ; correct "

@@ -78,7 +78,7 @@ bool settings_forward_put(const struct setting_key *key, void *target,
 }
 
 bool settings_forward_check_site(const char *value, char reason[REASON_SIZE]) {
-    return forward_site_is_valid(forward_text(value)) ||
+    return forward_site_is_valid(qres_cell_of(value)) ||
            setting_refuse(reason, "invalid site value", value,
                           "expected 1 to 63 letters, digits, '-', '_' or '.', "
                           "not starting with '.'");

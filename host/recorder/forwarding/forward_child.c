@@ -54,7 +54,7 @@ int forward_child_run(char **arguments) {
     struct fault fault = {0};
     struct forward_url url;
 
-    if (!forward_site_is_valid(forward_text(config.site)) ||
+    if (!forward_site_is_valid(qres_cell_of(config.site)) ||
         forward_url_parse(&url, arguments[2 + FORWARD_URL], &fault) !=
             QRES_OK) {
         return 1;

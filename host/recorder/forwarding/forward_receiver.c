@@ -37,7 +37,7 @@ static void send_reply(const struct pending_reply *pending,
     uint8_t bytes[FORWARD_REPLY_SIZE_MAX];
     size_t size;
 
-    forward_copy_text(forward_text(text), reply.text);
+    forward_copy_text(qres_cell_of(text), reply.text);
     size = forward_reply_write(&reply, &route->key, pending->mac, bytes);
     if (route->send != NULL) {
         route->send(route->context, pending->site,
@@ -109,11 +109,11 @@ static struct receiver_site *find_site(struct forward_receiver *receiver,
                                        const char *name) {
     static const struct receiver_site empty;
     struct name_table *names = &receiver->site_names;
-    uint32_t number = name_table_find(names, forward_text(name));
+    uint32_t number = name_table_find(names, qres_cell_of(name));
 
     if (number == NAME_NONE && names->count < RECEIVER_SITES_MAX &&
         ARRAY_PUSH(&receiver->sites, empty) == QRES_OK) {
-        number = name_table_add(names, forward_text(name));
+        number = name_table_add(names, qres_cell_of(name));
     }
     return number == NAME_NONE ? NULL : forward_receiver_site(receiver, number);
 }
@@ -180,7 +180,7 @@ static int store_rows(struct forward_receiver *receiver,
         result = reserve_receipt(receiver, *request);
     }
     if (result == QRES_OK) {
-        result = stream_put_record(stream, forward_bytes(&record.payload),
+        result = stream_put_record(stream, qres_buffer_view(&record.payload),
                                    &record.writer, row_set_count(&rows.set));
     }
     if (result == QRES_OK) {

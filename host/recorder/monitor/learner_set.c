@@ -16,10 +16,6 @@
 #define SAVE_INTERVAL_MS  900000
 #define SAVE_RETRY_MS     10000
 
-static struct qres_cell text_cell(const char *text) {
-    return (struct qres_cell){(const uint8_t *)text, strlen(text)};
-}
-
 static bool has_name(const struct learner *learner, struct qres_cell name) {
     return strlen(learner->column) == name.size &&
            memcmp(learner->column, name.text, name.size) == 0;
@@ -100,7 +96,7 @@ bool learner_set_open(struct learner_set *set) {
 
         (void)settings_target_stream(set->settings, own->target, stream);
         if (!open_predictor(&file, own->path) ||
-            add_learner(set, stream, text_cell(strchr(own->target, ':') + 1),
+            add_learner(set, stream, qres_cell_of(strchr(own->target, ':') + 1),
                         &file) == NULL) {
             return false;
         }
@@ -162,7 +158,7 @@ void learner_set_attach(struct learner_set *set,
     if (set->trained != NULL) {
         learner_move(set->trained, &set->node);
     } else if (column != NULL) {
-        choose_trained(set, text_cell(column));
+        choose_trained(set, qres_cell_of(column));
     }
 }
 

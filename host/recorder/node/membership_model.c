@@ -216,13 +216,6 @@ static bool read_built_in(struct node_host *host, enum swarm_view view,
     return true;
 }
 
-static int compare_serials(const void *left, const void *right) {
-    const uint64_t *a = left;
-    const uint64_t *b = right;
-
-    return (*a > *b) - (*a < *b);
-}
-
 bool model_host_read(struct node_host *host, enum swarm_view view,
                      struct swarm_model *model) {
     if (!(qres_policy_length(&host->policy) != 0
@@ -235,7 +228,7 @@ bool model_host_read(struct node_host *host, enum swarm_view view,
         model->contributors[i] = node_number(model->contributors[i]);
     }
     qsort(model->contributors, model->members, sizeof model->contributors[0],
-          compare_serials);
+          compare_u64s);
     return true;
 }
 

@@ -165,8 +165,7 @@ int influxql_print(char **words) {
         .text = {(const uint8_t *)words[1], strlen(words[1])},
         .database = words[2],
         .now_ns = (int64_t)wall_clock_us() * 1000,
-        .epoch_ns = influxql_unit(
-            (struct qres_cell){(const uint8_t *)words[3], strlen(words[3])}),
+        .epoch_ns = influxql_unit(qres_cell_of(words[3])),
         .timeout_s = (unsigned)strtoul(words[4], NULL, 10),
         .point_max = strtoul(words[5], NULL, 10),
         .is_read_only = strcmp(words[6], "read") == 0,

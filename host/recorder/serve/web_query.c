@@ -60,8 +60,7 @@ static void start_query(struct web *web, const struct http_request *request,
     } else if (strlen(text) > INFLUXQL_TEXT_MAX) {
         refuse_length(exchange);
     } else if (epoch[0] != '\0' && strcmp(epoch, "rfc3339") != 0 &&
-               influxql_unit((struct qres_cell){(const uint8_t *)epoch,
-                                                strlen(epoch)}) == 0) {
+               influxql_unit(qres_cell_of(epoch)) == 0) {
         http_refuse(exchange, 400, "invalid",
                     "invalid epoch parameter: expected ns, u, ms, s, m or h");
     } else {

@@ -32,10 +32,6 @@ struct measurement_input {
     bool has_logged_failure;
 };
 
-static struct qres_cell cell_of(const char *text) {
-    return (struct qres_cell){(const uint8_t *)text, strlen(text)};
-}
-
 /* ---- the list of measurements ------------------------------------------- */
 
 static int read_list(const char *path, struct name_table *names,
@@ -49,7 +45,7 @@ static int read_list(const char *path, struct name_table *names,
     while (fgets(line, sizeof line, file) != NULL) {
         line[strcspn(line, "\n")] = '\0';
         if (stream_name_is_stored(line) &&
-            name_table_add(names, cell_of(line)) == NAME_NONE) {
+            name_table_add(names, qres_cell_of(line)) == NAME_NONE) {
             (void)fault_code(fault, QRES_E_MEMORY);
         }
     }
@@ -182,7 +178,7 @@ static int add_target(struct source *source, size_t number) {
         }
     }
     if (!target_at(source, number)->is_fed &&
-        name_table_add(&input->unsaved, cell_of(name)) == NAME_NONE) {
+        name_table_add(&input->unsaved, qres_cell_of(name)) == NAME_NONE) {
         return QRES_E_MEMORY;
     }
     target_at(source, number)->is_fed = true;
@@ -222,7 +218,7 @@ static int put_with_tag(struct source *source, struct qres_cell measurement,
 
     series_builder_reset(builder);
     series_builder_key(builder, row->key);
-    series_builder_tag(builder, cell_of("measurement"), measurement);
+    series_builder_tag(builder, qres_cell_of("measurement"), measurement);
     for (size_t i = 0; i < row->field_count; i++) {
         series_builder_field(builder, row->fields[i].name,
                              row->fields[i].value);

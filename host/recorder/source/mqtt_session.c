@@ -154,8 +154,7 @@ static char *session_path(const struct mqtt_session *session,
     char escaped[STREAM_NAME_SIZE] = "";
     char name[STREAM_NAME_SIZE + 8];
 
-    (void)stream_name_escape(
-        (struct qres_cell){(const uint8_t *)id, strlen(id)}, escaped);
+    (void)stream_name_escape(qres_cell_of(id), escaped);
     (void)snprintf(name, sizeof name, "%s.%s", escaped, extension);
     return archive_join(directory, name);
 }

@@ -71,10 +71,6 @@ static int put_name(struct qres_buffer *out, const char *part,
                : result;
 }
 
-static struct qres_cell cell_of(const struct qres_buffer *buffer) {
-    return (struct qres_cell){buffer->data, buffer->size};
-}
-
 static bool has_name(struct qres_cell names, struct qres_cell wanted) {
     struct qres_cell name;
 
@@ -99,7 +95,7 @@ static int add_name(struct part *part, struct qres_cell name) {
         names->size = before;
         result = qres_buffer_put(names, ",", 1);
         if (result == QRES_OK) {
-            result = tick_number_name(names, cell_of(&own), number);
+            result = tick_number_name(names, qres_buffer_view(&own), number);
         }
         is_free = result == QRES_OK &&
                   !has_name((struct qres_cell){names->data, before},
@@ -134,7 +130,7 @@ static int rename_columns(struct part *part, struct qres_cell head) {
     }
     for (struct part *each = state_of(table)->first;
          each != NULL && result == QRES_OK; each = each->next) {
-        result = tick_know(&table->lines.tick, cell_of(&each->names));
+        result = tick_know(&table->lines.tick, qres_buffer_view(&each->names));
     }
     return result;
 }
@@ -264,7 +260,7 @@ static int put_cells(struct part *part, struct tick *tick) {
     struct qres_cell rest = {row->text, row->size};
     /* Beside the strings of a JSON part, a quoted number would be text. */
     bool drops_quotes = !row->is_json && part->table->lines.has_quoted_strings;
-    struct qres_cell names = cell_of(&part->names);
+    struct qres_cell names = qres_buffer_view(&part->names);
     struct qres_cell name;
     struct qres_cell cell;
     int result = QRES_OK;

@@ -22,10 +22,6 @@ static size_t measurement_count_max(const struct settings *settings) {
                                       : MAX_STREAMS_DEFAULT;
 }
 
-static struct qres_cell cell_of(const char *text) {
-    return (struct qres_cell){(const uint8_t *)text, strlen(text)};
-}
-
 /* The source counts even after an error, so that it is closed and freed. */
 static int add_source(struct source_set *set,
                       const struct stream_setting *setting) {
@@ -33,7 +29,7 @@ static int add_source(struct source_set *set,
     struct stream_config config = set->config;
     int result;
 
-    if (name_table_add(&set->names, cell_of(setting->name)) == NAME_NONE) {
+    if (name_table_add(&set->names, qres_cell_of(setting->name)) == NAME_NONE) {
         return QRES_E_MEMORY;
     }
     config.name = setting->name;
@@ -73,7 +69,7 @@ int source_set_init(struct source_set *set) {
 }
 
 struct source *source_set_find(const struct source_set *set, const char *name) {
-    uint32_t number = name_table_find(&set->names, cell_of(name));
+    uint32_t number = name_table_find(&set->names, qres_cell_of(name));
 
     return number == NAME_NONE ? NULL : &set->sources[number];
 }

@@ -53,21 +53,13 @@ struct delivery {
     bool is_lost;
 };
 
-static struct qres_cell cell_of(const char *text) {
-    return (struct qres_cell){(const uint8_t *)text, strlen(text)};
-}
-
-static struct qres_cell view_of(const struct qres_buffer *buffer) {
-    return (struct qres_cell){buffer->data, buffer->size};
-}
-
 /* ---- rejected messages -------------------------------------------------- */
 
 static int put_text_line(const struct delivery *delivery,
                          struct qres_cell *rest) {
     struct topic_reader *reader = delivery->reader;
-    struct qres_cell topic = cell_of(delivery->message->topic);
-    struct stream_row row = {.header = cell_of("time,line"),
+    struct qres_cell topic = qres_cell_of(delivery->message->topic);
+    struct stream_row row = {.header = qres_cell_of("time,line"),
                              .time_s = wall_clock_s()};
     char now[40];
 
@@ -79,10 +71,11 @@ static int put_text_line(const struct delivery *delivery,
         utf8_escape(&reader->text, rest, TEXT_PAYLOAD_SIZE_MAX) != QRES_OK ||
         csv_output_plain(&reader->cells, now) != QRES_OK ||
         csv_output_plain(&reader->cells, ",") != QRES_OK ||
-        csv_output_string(&reader->cells, view_of(&reader->text)) != QRES_OK) {
+        csv_output_string(&reader->cells, qres_buffer_view(&reader->text)) !=
+            QRES_OK) {
         return QRES_E_MEMORY;
     }
-    row.cells = view_of(&reader->cells);
+    row.cells = qres_buffer_view(&reader->cells);
     return stream_put_row(&delivery->source->stream, STREAM_TEXT, &row);
 }
 
@@ -149,7 +142,8 @@ static int read_topic(struct delivery *delivery, const struct mqtt_match *match,
 
         if (name.size == 0) {
             needs_topic = true;
-        } else if (qres_cell_compare(name, cell_of(MQTT_FIELD_WILDCARD)) != 0) {
+        } else if (qres_cell_compare(name, qres_cell_of(MQTT_FIELD_WILDCARD)) !=
+                   0) {
             series_builder_tag(builder, name, value);
             has_tags = true;
         } else if (append_level(&reader->field, value, separator_of(reader)) !=
@@ -161,11 +155,12 @@ static int read_topic(struct delivery *delivery, const struct mqtt_match *match,
         reader->has_several &&
         (!has_tags || (!delivery->has_names && reader->field.size == 0));
     if (needs_topic) {
-        series_builder_tag(builder, cell_of("topic"),
-                           cell_of(delivery->message->topic));
+        series_builder_tag(builder, qres_cell_of("topic"),
+                           qres_cell_of(delivery->message->topic));
     }
     /* Only the key is used, but a row must have a field. */
-    series_builder_field(builder, cell_of("value"), (struct series_value){0});
+    series_builder_field(builder, qres_cell_of("value"),
+                         (struct series_value){0});
     (void)series_builder_finish(builder, &row, fault);
     delivery->key = row.key;
     return fault->result;
@@ -192,7 +187,8 @@ static int prefix_fields(const struct delivery *delivery,
                 QRES_OK) {
             return fault_code(fault, QRES_E_MEMORY);
         }
-        series_builder_field(&reader->renamed, view_of(name), field->value);
+        series_builder_field(&reader->renamed, qres_buffer_view(name),
+                             field->value);
         name->size = prefix_size;
     }
     return series_builder_finish(&reader->renamed, row, fault);
@@ -227,7 +223,7 @@ static void put_device_message(struct delivery *delivery) {
     struct fault fault = {0};
 
     if (!delivery->has_names) {
-        message.name = view_of(&reader->field);
+        message.name = qres_buffer_view(&reader->field);
     }
     if (device_message_parse(&reader->parser, &message, on_row, delivery,
                              &fault) != QRES_OK) {

@@ -18,10 +18,6 @@
 /* Of one line of STREAM.text, before escaping multiplies it by up to 4. */
 #define TEXT_SIZE_MAX 8192
 
-static struct qres_cell view_of(const struct qres_buffer *buffer) {
-    return (struct qres_cell){buffer->data, buffer->size};
-}
-
 /* ---- output ------------------------------------------------------------- */
 
 static bool is_stored(const struct uplink_executor *executor) {
@@ -60,10 +56,11 @@ static int put_text_line(struct uplink_executor *executor,
     if (utf8_escape(&executor->escaped, rest, TEXT_SIZE_MAX) != QRES_OK ||
         csv_output_plain(cells, now) != QRES_OK ||
         csv_output_plain(cells, ",") != QRES_OK ||
-        csv_output_string(cells, view_of(&executor->escaped)) != QRES_OK) {
+        csv_output_string(cells, qres_buffer_view(&executor->escaped)) !=
+            QRES_OK) {
         return QRES_E_MEMORY;
     }
-    row.cells = view_of(cells);
+    row.cells = qres_buffer_view(cells);
     return stream_put_row(executor->stream, STREAM_TEXT, &row);
 }
 
@@ -91,7 +88,7 @@ static void on_discard(void *context, const struct uplink_frame *frame,
     executor->line.size = 0;
     if (uplink_message_write(frame, UPLINK_FORMAT_TIMED_LINE,
                              &executor->line) != QRES_OK ||
-        reject(executor, view_of(&executor->line), text) != QRES_OK) {
+        reject(executor, qres_buffer_view(&executor->line), text) != QRES_OK) {
         news("%s: out of memory: a discarded frame was not kept as text",
              executor->stream->config.name);
     }
@@ -156,7 +153,7 @@ int uplink_executor_save(const struct uplink_executor *executor,
                                     .message_count = executor->message_count};
     int result = uplink_receiver_save(executor->receiver, &state);
 
-    record.data = view_of(&state);
+    record.data = qres_buffer_view(&state);
     if (result == QRES_OK) {
         result = journal_record_write(&record, out);
     }

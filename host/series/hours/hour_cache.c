@@ -178,13 +178,6 @@ void hour_cache_prune(const char *state, const char *stream,
 
 /* ---- bodies ------------------------------------------------------------- */
 
-static int put_sized(struct qres_buffer *out, const uint8_t *bytes,
-                     size_t size) {
-    int result = qres_buffer_varint(out, size);
-
-    return result == QRES_OK ? qres_buffer_put(out, bytes, size) : result;
-}
-
 static struct qres_cell read_sized(struct qres_reader *in, size_t size_max) {
     size_t size = qres_reader_size(in, size_max);
 
@@ -219,8 +212,8 @@ static int end_day(struct reading *own, int result) {
         if (result == QRES_OK && all[i].track.size != 0 &&
             (qres_buffer_put(&body, all[i].names.data, all[i].names.size) !=
                  QRES_OK ||
-             put_sized(&body, all[i].track.data, all[i].track.size) !=
-                 QRES_OK)) {
+             qres_buffer_put_sized(&body, all[i].track.data,
+                                   all[i].track.size) != QRES_OK)) {
             result = QRES_E_MEMORY;
         }
         qres_buffer_free(&all[i].names);
@@ -257,10 +250,11 @@ static int add_hour(void *context, const struct series_hour *hour,
         return fault_code(fault, result);
     }
     series = (struct day_series *)(void *)own->series.data + hour->number;
-    if (series->names.size == 0 && (put_sized(&series->names, hour->field.text,
-                                              hour->field.size) != QRES_OK ||
-                                    put_sized(&series->names, hour->key.text,
-                                              hour->key.size) != QRES_OK)) {
+    if (series->names.size == 0 &&
+        (qres_buffer_put_sized(&series->names, hour->field.text,
+                               hour->field.size) != QRES_OK ||
+         qres_buffer_put_sized(&series->names, hour->key.text,
+                               hour->key.size) != QRES_OK)) {
         return fault_code(fault, QRES_E_MEMORY);
     }
     own->sample_count += hour->summary.hour.count;

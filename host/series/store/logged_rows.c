@@ -19,10 +19,6 @@ struct record_head {
     size_t size;
 };
 
-static struct qres_cell cell_of(const char *text) {
-    return (struct qres_cell){(const uint8_t *)text, strlen(text)};
-}
-
 static struct qres_buffer *list_of(const struct logged_records *records,
                                    uint32_t stream) {
     return (struct qres_buffer *)(void *)records->lists.data + stream;
@@ -35,7 +31,7 @@ static int copy_record(void *context, const struct shared_log_record *record,
     struct logged_records *records = context;
     uint32_t stream;
 
-    stream = name_table_add(&records->streams, cell_of(record->name));
+    stream = name_table_add(&records->streams, qres_cell_of(record->name));
     if (stream == NAME_NONE ||
         (stream == records->lists.size / sizeof empty &&
          qres_buffer_put(&records->lists, &empty, sizeof empty) != QRES_OK) ||
@@ -137,7 +133,7 @@ static int add_row(void *context, const struct series_row *row,
 int logged_rows_decode(struct logged_rows *rows,
                        const struct logged_records *records, const char *stream,
                        const struct segment_list *stored, struct fault *fault) {
-    uint32_t number = name_table_find(&records->streams, cell_of(stream));
+    uint32_t number = name_table_find(&records->streams, qres_cell_of(stream));
     struct decoding decoding = {.rows = rows, .stored = stored};
     const struct qres_buffer *list;
     int result = QRES_OK;

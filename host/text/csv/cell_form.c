@@ -44,10 +44,6 @@ static const char name_words[] =
     "surname tag target team text time timestamp title topic type unit user "
     "value variable vendor version weather year zone ";
 
-static bool is_digit(uint8_t byte) {
-    return (uint8_t)(byte - '0') <= 9;
-}
-
 /* Other scripts count as letters. */
 static bool is_letter(uint8_t byte) {
     return (uint8_t)((byte | 0x20u) - 'a') < 26 || byte == '_' || byte >= 0x80;
@@ -107,7 +103,7 @@ static bool is_of_value(struct qres_cell cell, size_t at) {
     uint8_t letter = text[at] | 0x20u;
     size_t next = at + 1;
 
-    if (at == 0 || (!is_digit(text[at - 1]) && text[at - 1] != '.')) {
+    if (at == 0 || (!is_ascii_digit(text[at - 1]) && text[at - 1] != '.')) {
         return false;
     }
     if (next == cell.size) {
@@ -117,7 +113,7 @@ static bool is_of_value(struct qres_cell cell, size_t at) {
         next++;
     }
     return (letter == 'e' || letter == 't') && next < cell.size &&
-           is_digit(text[next]);
+           is_ascii_digit(text[next]);
 }
 
 enum qres_cell_form qres_cell_form_of(struct qres_cell cell) {
@@ -132,12 +128,12 @@ enum qres_cell_form qres_cell_form_of(struct qres_cell cell) {
     for (size_t i = 0; i < cell.size; i++) {
         uint8_t byte = cell.text[i];
 
-        if (is_digit(byte)) {
+        if (is_ascii_digit(byte)) {
             digits = true;
         } else if (is_letter(byte)) {
             letters = letters || !is_of_value(cell, i);
         } else if ((byte == ':' || byte == '/' || byte == '-') && i != 0 &&
-                   is_digit(cell.text[i - 1])) {
+                   is_ascii_digit(cell.text[i - 1])) {
             joined = true;
         }
     }
@@ -161,13 +157,13 @@ static uint8_t next_piece(struct qres_cell cell, size_t *at) {
         }
         return 'a';
     }
-    if (!is_digit(first)) {
+    if (!is_ascii_digit(first)) {
         return first;
     }
     while (*at < cell.size &&
-           (is_digit(cell.text[*at]) ||
+           (is_ascii_digit(cell.text[*at]) ||
             ((cell.text[*at] == '.' || cell.text[*at] == ',') &&
-             *at + 1 < cell.size && is_digit(cell.text[*at + 1])))) {
+             *at + 1 < cell.size && is_ascii_digit(cell.text[*at + 1])))) {
         (*at)++;
     }
     return '9';
@@ -183,10 +179,6 @@ bool qres_cell_alike(struct qres_cell a, struct qres_cell b) {
         }
     }
     return a_at == a.size && b_at == b.size;
-}
-
-bool qres_cell_same(struct qres_cell a, struct qres_cell b) {
-    return a.size == b.size && memcmp(a.text, b.text, a.size) == 0;
 }
 
 bool qres_cell_is_blank(struct qres_cell cell) {
@@ -281,7 +273,7 @@ static bool is_pattern(struct qres_cell cell) {
 static bool is_type_code(struct qres_cell cell) {
     size_t digits = 0;
 
-    while (digits < cell.size && is_digit(cell.text[digits])) {
+    while (digits < cell.size && is_ascii_digit(cell.text[digits])) {
         digits++;
     }
     return digits != 0 && digits + 1 == cell.size &&
@@ -370,7 +362,7 @@ static size_t skip_integer(struct qres_cell cell, size_t at, bool is_signed) {
 
     at += is_signed && at < cell.size &&
           (cell.text[at] == '+' || cell.text[at] == '-');
-    for (from = at; at < cell.size && is_digit(cell.text[at]);) {
+    for (from = at; at < cell.size && is_ascii_digit(cell.text[at]);) {
         at++;
     }
     return at != from ? at : 0;

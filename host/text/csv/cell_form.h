@@ -22,7 +22,6 @@ struct qres_cell qres_cell_bare(const uint8_t *text, struct qres_span span);
 enum qres_cell_form qres_cell_form_of(struct qres_cell cell);
 /* Same letters, digits and marks in the same order: node-001 and node-17. */
 bool qres_cell_alike(struct qres_cell a, struct qres_cell b);
-bool qres_cell_same(struct qres_cell a, struct qres_cell b);
 /* Spaces, tabs and line endings only. */
 bool qres_cell_is_blank(struct qres_cell cell);
 /* A unit, a type or a way to sum up, as they stand below names. */

@@ -13,10 +13,6 @@
 
 #define UNIT_SEPARATOR 0x1f /* between the cells that header.c gets */
 
-static bool is_ascii_digit(uint8_t byte) {
-    return (uint8_t)(byte - '0') <= 9;
-}
-
 static bool is_one_of(uint8_t byte, const char *bytes) {
     return byte != '\0' && strchr(bytes, byte) != NULL;
 }

@@ -11,10 +11,6 @@
 #include "dialect_line.h"
 #include "header.h"
 
-static bool is_decimal_digit(uint8_t byte) {
-    return (uint8_t)(byte - '0') <= 9;
-}
-
 /* "1 Jun 2025 10:00", unlike the name "Time, GMT+01:00". */
 static bool is_worded_time(struct qres_cell cell) {
     size_t digits = 0;
@@ -27,18 +23,18 @@ static bool is_worded_time(struct qres_cell cell) {
         if (digits == 0 && letters != 0 && (byte == ':' || byte == '=')) {
             return false; /* a setting, as in "Start: 2025-06-01 10:00" */
         }
-        digits += is_decimal_digit(byte);
+        digits += is_ascii_digit(byte);
         letters += byte >= 'A';
         has_clock |= byte == ':' && i != 0 && i + 1 < cell.size &&
-                     is_decimal_digit(cell.text[i - 1]) &&
-                     is_decimal_digit(cell.text[i + 1]);
+                     is_ascii_digit(cell.text[i - 1]) &&
+                     is_ascii_digit(cell.text[i + 1]);
     }
     if (has_clock) {
         return digits >= 5 && letters <= 12;
     }
     return letters == 3 && digits >= 4 && cell.size == digits + 5 &&
-           is_decimal_digit(cell.text[0]) &&
-           is_decimal_digit(cell.text[cell.size - 1]); /* 01-Jun-25 */
+           is_ascii_digit(cell.text[0]) &&
+           is_ascii_digit(cell.text[cell.size - 1]); /* 01-Jun-25 */
 }
 
 enum qres_cell_role qres_cell_role_of(struct qres_cell cell) {
@@ -116,7 +112,7 @@ static size_t marker_size(struct qres_cell line) {
     if ((strchr("/-", first) != NULL && size == 1) ||
         (strchr(";'-", first) != NULL && next != ' ') ||
         (first == ';' && memchr(line.text + size, ';', line.size - size)) ||
-        (size == 1 && (is_decimal_digit(next) || next == ',' || next == ';' ||
+        (size == 1 && (is_ascii_digit(next) || next == ',' || next == ';' ||
                        next == '\t'))) {
         return 0;
     }

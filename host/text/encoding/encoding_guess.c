@@ -24,15 +24,6 @@ static bool is_letter(uint8_t byte) {
     return is_lower(byte | 0x20);
 }
 
-static bool is_digit(uint8_t byte) {
-    return byte >= '0' && byte <= '9';
-}
-
-/* 0 outside the field; an index before the start wraps around. */
-static uint8_t byte_at(struct qres_cell field, size_t at) {
-    return at < field.size ? field.text[at] : 0;
-}
-
 /* ---- Windows-1252 ------------------------------------------------------- */
 
 static bool is_accented(uint8_t byte) {
@@ -66,7 +57,7 @@ static bool is_western_run(struct qres_cell run, uint8_t before, uint8_t next) {
     if (is_letter(before) || is_letter(next)) {
         return run.size - common <= 2;
     }
-    if (is_digit(before) && is_digit(next) && letters != 0) {
+    if (is_ascii_digit(before) && is_ascii_digit(next) && letters != 0) {
         return false;
     }
     return run.size == 1 || run.size - common <= (letters == 0 ? 2u : 0u);
@@ -76,12 +67,13 @@ static bool is_western(struct qres_cell field) {
     for (size_t at = 0; at < field.size; at++) {
         size_t from = at;
 
-        while (byte_at(field, at) >= 0x80) {
+        while (qres_cell_byte(field, at) >= 0x80) {
             at++;
         }
         if (at != from &&
             !is_western_run((struct qres_cell){field.text + from, at - from},
-                            byte_at(field, from - 1), byte_at(field, at))) {
+                            qres_cell_byte(field, from - 1),
+                            qres_cell_byte(field, at))) {
             return false;
         }
     }
@@ -110,7 +102,7 @@ static enum reading read_katakana(struct qres_cell run) {
 
     for (size_t i = 0; i < run.size; i++) {
         uint8_t byte = run.text[i];
-        uint8_t before = byte_at(run, i - 1);
+        uint8_t before = qres_cell_byte(run, i - 1);
         bool is_ha_row = before >= 0xca && before <= 0xce;
         bool takes_mark =
             is_ha_row || before == 0xb3 || (before >= 0xb6 && before <= 0xc4);
@@ -131,7 +123,7 @@ static enum reading read_katakana(struct qres_cell run) {
 /* The character of two bytes at `at`; `in_word`: it follows an ASCII letter. */
 static enum reading read_pair(struct qres_cell field, size_t at, bool in_word) {
     uint8_t first = field.text[at];
-    uint8_t second = byte_at(field, at + 1);
+    uint8_t second = qres_cell_byte(field, at + 1);
 
     /* A second byte 7f or ff may come from a layer; see text_layer.h. */
     if (second < 0x40 || second == 0xfd || second == 0xfe || first > 0xfc ||
@@ -143,7 +135,8 @@ static enum reading read_pair(struct qres_cell field, size_t at, bool in_word) {
         return READING_RARE;
     }
     /* In Windows-1252 these are words such as l’eau and Škoda. */
-    return is_letter(second) && (in_word || is_lower(byte_at(field, at + 2)))
+    return is_letter(second) &&
+                   (in_word || is_lower(qres_cell_byte(field, at + 2)))
                ? READING_NEUTRAL
                : READING_JAPANESE;
 }
@@ -158,7 +151,7 @@ static enum reading read_shift_jis(struct qres_cell field) {
         size_t size = 1;
 
         if (is_katakana(byte)) {
-            while (is_katakana(byte_at(field, at + size))) {
+            while (is_katakana(qres_cell_byte(field, at + size))) {
                 size++;
             }
             reading = read_katakana((struct qres_cell){field.text + at, size});
@@ -269,7 +262,7 @@ static bool is_utf16(struct qres_cell text, bool is_big) {
         /* A logger that lost power leaves zeros after its last line. */
         controls += low < ' ' && !is_in(low, "\t\r\n") && (low != 0 || !lines);
         ascii += low < 0x80;
-        digits += is_digit(low) || is_in(low, ",;");
+        digits += is_ascii_digit(low) || is_in(low, ",;");
         lines += low == '\n' || low == '\r';
     }
     if (has_bom) {

@@ -97,8 +97,7 @@ int text_encoding_choose(struct text_encoding *encoding, const char *name,
     if (!NATIVE_ONLY(name != NULL)) {
         return QRES_OK;
     }
-    if (text_encoding_parse(encoding, (struct qres_cell){(const uint8_t *)name,
-                                                         strlen(name)})) {
+    if (text_encoding_parse(encoding, qres_cell_of(name))) {
         if (encoding->kind != ENCODING_OTHER) {
             return QRES_OK;
         }

@@ -36,10 +36,6 @@ struct recoder {
     struct qres_buffer ready;
 };
 
-static struct qres_cell cell_of(const struct qres_buffer *buffer) {
-    return (struct qres_cell){buffer->data, buffer->size};
-}
-
 /* ---- conversion --------------------------------------------------------- */
 
 /* The first text beyond ASCII decides for the whole input. */
@@ -115,7 +111,7 @@ static int convert(struct recoder *recoder, struct qres_cell *text,
     recoder->utf8.size = 0;
     recoder->converted.size = 0;
     result = text_to_utf8(&recoder->decoder, *text, &recoder->utf8);
-    *text = cell_of(&recoder->utf8);
+    *text = qres_buffer_view(&recoder->utf8);
     if (recoder->how.goal == RECODING_CONVERT &&
         recoder->how.to.kind != ENCODING_UTF8 &&
         (decoder->invalid != 0 || decoder->encoding.is_doubtful)) {
@@ -128,7 +124,7 @@ static int convert(struct recoder *recoder, struct qres_cell *text,
     }
     if (result == QRES_OK && text_encoding_is_legacy(&recoder->how.to)) {
         result = encode_lines(recoder, *text, fault);
-        *text = cell_of(&recoder->converted);
+        *text = qres_buffer_view(&recoder->converted);
     }
     return result;
 }
@@ -163,11 +159,12 @@ static int refill(struct recoder *recoder, struct fault *fault) {
     recoder->ready.size = 0;
     recoder->used = 0;
     if (result == QRES_OK) {
-        result = text_layer_apply(&recoder->unpacking, cell_of(&recoder->raw),
+        result = text_layer_apply(&recoder->unpacking,
+                                  qres_buffer_view(&recoder->raw),
                                   recoder->is_ended, text);
     }
     recoder->raw.size = 0;
-    complete = cell_of(text);
+    complete = qres_buffer_view(text);
     if (result == QRES_OK && NATIVE_ONLY(recoder->how.goal != RECODING_EXACT)) {
         if (!recoder->is_ended && text->size < FIELD_MAX) {
             complete.size = text_complete_size(complete);

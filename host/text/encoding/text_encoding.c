@@ -13,10 +13,6 @@
 #include "utf8.h"
 #include "windows_1252.h"
 
-static struct qres_cell after(struct qres_cell text, size_t size) {
-    return (struct qres_cell){text.text + size, text.size - size};
-}
-
 /* ---- scanning ----------------------------------------------------------- */
 
 size_t text_ascii_size(struct qres_cell text) {
@@ -46,7 +42,7 @@ static size_t valid_size(struct qres_cell text) {
             break;
         }
         at += size;
-        at += text_ascii_size(after(text, at));
+        at += text_ascii_size(qres_cell_after(text, at));
     }
     return at;
 }
@@ -113,7 +109,7 @@ static int put_invalid(struct text_converter *converter, struct qres_cell *text,
            (text->text[bytes.size] & 0xc0) == 0x80) {
         bytes.size++;
     }
-    *text = after(*text, bytes.size);
+    *text = qres_cell_after(*text, bytes.size);
     converter->invalid++;
     if (converter->keeps_invalid) {
         return qres_buffer_put(out, bytes.text, bytes.size);
@@ -133,7 +129,7 @@ static int put_valid(struct text_converter *converter, struct qres_cell *text,
         return system_iconv_run(converter->tables[0], text, out);
     }
     valid.size = is_legacy ? text_ascii_size(valid) : valid_size(valid);
-    *text = after(*text, valid.size);
+    *text = qres_cell_after(*text, valid.size);
     return qres_buffer_put(out, valid.text, valid.size);
 }
 
@@ -191,12 +187,12 @@ int text_to_utf8(struct text_converter *converter, struct qres_cell text,
         size_t size = is_legacy ? text_ascii_size(text) : valid_size(text);
 
         result = qres_buffer_put(out, text.text, size);
-        text = after(text, size);
+        text = qres_cell_after(text, size);
         if (result == QRES_OK && text.size != 0) {
             size = text_field_size(text);
             result =
                 put_field(converter, (struct qres_cell){text.text, size}, out);
-            text = after(text, size);
+            text = qres_cell_after(text, size);
         }
     }
     return result;
@@ -237,7 +233,7 @@ static int encode_windows_1252(struct qres_cell *text,
             }
             result = qres_buffer_put(out, &byte, 1);
         }
-        *text = after(*text, size);
+        *text = qres_cell_after(*text, size);
     }
     return result;
 }

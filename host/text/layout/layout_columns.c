@@ -427,8 +427,7 @@ static int extend_line(struct head_writer *writer,
             writer, text_of(columns, is_units ? column->unit : column->name));
     }
     if (result == QRES_OK && last != NULL) {
-        result = put_cell(
-            writer, (struct qres_cell){(const uint8_t *)last, strlen(last)});
+        result = put_cell(writer, qres_cell_of(last));
     }
     return result == QRES_OK ? add_edit(writer, writer->text.size - start)
                              : result;

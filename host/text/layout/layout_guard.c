@@ -98,10 +98,6 @@ int qres_layout_guard_open(struct qres_layout_guard *guard,
     return qres_layout_columns_open(&guard->tracker.columns, dialect, 0);
 }
 
-static bool is_digit(uint8_t byte) {
-    return (uint8_t)(byte - '0') <= 9;
-}
-
 /* The first row from `row` on that is not plainly a data row. */
 static uint32_t skip_data(const struct qres_layout_guard *guard, uint32_t row) {
     const struct qres_layout_tracker *tracker = &guard->tracker;
@@ -121,8 +117,9 @@ static uint32_t skip_data(const struct qres_layout_guard *guard, uint32_t row) {
             key.size > 1 && (key.text[0] == '"' || key.text[0] == '-');
 
         /* A name such as 10m_wind has letters where a timestamp has none. */
-        if (!(has_values && key.size > first && is_digit(key.text[first]) &&
-              is_digit(key.text[key.size > 18 ? 18 : key.size - 1]) &&
+        if (!(has_values && key.size > first &&
+              is_ascii_digit(key.text[first]) &&
+              is_ascii_digit(key.text[key.size > 18 ? 18 : key.size - 1]) &&
               (key.size < 4 || key.text[3] < 'A')) &&
             tracker->columns.dialect->header &&
             !qres_layout_tracker_is_data(tracker, key)) {

@@ -24,10 +24,6 @@ void qres_dress_mark_text(uint8_t mark, char text[QRES_MARK_SIZE]) {
     }
 }
 
-static bool is_digit(uint8_t byte) {
-    return (uint8_t)(byte - '0') <= 9;
-}
-
 /* A text that grows; `size` goes on counting behind the end of the room. */
 struct line {
     uint8_t *out;
@@ -54,7 +50,7 @@ static void put_marks(struct line *line, const struct qres_dress *dress,
     size_t whole = 0;
 
     qres_dress_mark_text(dress->mark, mark);
-    while (whole < size && is_digit(bare[whole])) {
+    while (whole < size && is_ascii_digit(bare[whole])) {
         whole++;
     }
     for (size_t i = 0; i < whole; i++) {
@@ -140,7 +136,7 @@ static size_t copy_bare(const struct qres_dress *dress, struct qres_cell cell,
         bare[size++] = cell.text[at++];
     }
     while (dress->pad == QRES_PAD_ZEROS && cell.size - at > 1 &&
-           cell.text[at] == '0' && is_digit(cell.text[at + 1])) {
+           cell.text[at] == '0' && is_ascii_digit(cell.text[at + 1])) {
         at++;
     }
     while (at < cell.size) {

@@ -74,10 +74,6 @@ uint8_t qres_number_text_find_unit(const char *name) {
     return 0;
 }
 
-static bool is_digit(uint8_t byte) {
-    return (uint8_t)(byte - '0') <= 9;
-}
-
 static bool is_space(uint8_t byte) {
     /* CR: of a line that ends in CRLF among others in LF. */
     return byte == ' ' || byte == '\t' || byte == '\r';
@@ -107,7 +103,7 @@ struct qres_cell qres_number_text_bare(struct qres_cell cell) {
 
 /* A unit ends in a digit after its letters only: m3. */
 static bool may_have_unit(struct qres_cell cell) {
-    return !is_digit(cell.text[cell.size - 1]) ||
+    return !is_ascii_digit(cell.text[cell.size - 1]) ||
            (cell.size >= 2 && (cell.text[cell.size - 2] | 0x20) == 'm');
 }
 
@@ -122,8 +118,8 @@ static uint8_t take_unit(struct qres_cell *cell, bool *tight) {
 
         if (size > longest && size < cell->size &&
             memcmp(cell->text + rest, units[i], size) == 0 &&
-            (is_digit(cell->text[rest - 1]) || is_space(cell->text[rest - 1]) ||
-             cell->text[rest - 1] == '.')) {
+            (is_ascii_digit(cell->text[rest - 1]) ||
+             is_space(cell->text[rest - 1]) || cell->text[rest - 1] == '.')) {
             longest = size;
             found = i;
         }
@@ -131,12 +127,12 @@ static uint8_t take_unit(struct qres_cell *cell, bool *tight) {
     if (found != 0) {
         cell->size -= longest;
         *tight = longest == 1 && units[found][0] != '%' &&
-                 is_digit(cell->text[cell->size - 1]);
+                 is_ascii_digit(cell->text[cell->size - 1]);
         *cell = trim(*cell);
         return found;
     }
-    for (uint8_t i = UNIT_COUNT - 4; i < UNIT_COUNT && !is_digit(cell->text[0]);
-         i++) {
+    for (uint8_t i = UNIT_COUNT - 4;
+         i < UNIT_COUNT && !is_ascii_digit(cell->text[0]); i++) {
         size_t size = strlen(units[i]);
 
         if (size < cell->size && memcmp(cell->text, units[i], size) == 0) {
@@ -159,7 +155,7 @@ struct pen {
 static uint8_t digits(struct pen *pen, bool *lead) {
     const uint8_t *from = pen->at;
 
-    while (pen->at < pen->end && is_digit(*pen->at)) {
+    while (pen->at < pen->end && is_ascii_digit(*pen->at)) {
         *pen->out++ = (char)*pen->at++;
     }
     *lead = pen->at - from > 1 && *from == '0';
@@ -192,8 +188,9 @@ static bool is_group(const struct pen *pen, const uint8_t *mark, size_t size) {
     size_t left = (size_t)(pen->end - pen->at);
 
     return left >= size + 3 && memcmp(pen->at, mark, size) == 0 &&
-           is_digit(digit[0]) && is_digit(digit[1]) && is_digit(digit[2]) &&
-           (left == size + 3 || !is_digit(digit[3]));
+           is_ascii_digit(digit[0]) && is_ascii_digit(digit[1]) &&
+           is_ascii_digit(digit[2]) &&
+           (left == size + 3 || !is_ascii_digit(digit[3]));
 }
 
 /* The digits before the mark, without thousands' marks and zeros in front. */
@@ -342,7 +339,8 @@ static void take_frame(struct pen *pen, struct qres_number_text *figure) {
 
     take_sign(pen, figure);
     rest = (struct qres_cell){pen->at, (size_t)(pen->end - pen->at)};
-    if (rest.size != 0 && (!is_digit(rest.text[0]) || may_have_unit(rest))) {
+    if (rest.size != 0 &&
+        (!is_ascii_digit(rest.text[0]) || may_have_unit(rest))) {
         figure->unit = take_unit(&rest, &figure->tight);
         pen->at = rest.text;
         pen->end = rest.text + rest.size;
@@ -369,7 +367,7 @@ bool qres_number_text_read(struct qres_number_text *figure,
     if (ascii != cell.size) {
         cell = number_symbols_to_utf8(to_narrow(cell, narrow), converted);
     }
-    if (!is_digit(cell.text[cell.size - 1]) &&
+    if (!is_ascii_digit(cell.text[cell.size - 1]) &&
         take_infinity(cell, figure, out)) {
         return true;
     }

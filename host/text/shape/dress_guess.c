@@ -8,14 +8,6 @@
 #include "dress.h"
 #include "shape_detect.h"
 
-static bool is_digit(uint8_t byte) {
-    return (uint8_t)(byte - '0') <= 9;
-}
-
-static uint8_t byte_at(struct qres_cell cell, size_t at) {
-    return at < cell.size ? cell.text[at] : 0;
-}
-
 static void cut(struct qres_cell *cell, size_t before, size_t after) {
     cell->text += before;
     cell->size -= before + after;
@@ -41,10 +33,10 @@ static size_t find_mark(struct qres_cell cell) {
     size_t at = 0;
     size_t run = 0;
 
-    while (at < cell.size && !is_digit(cell.text[at])) {
+    while (at < cell.size && !is_ascii_digit(cell.text[at])) {
         at++;
     }
-    while (is_digit(byte_at(cell, at + run))) {
+    while (is_ascii_digit(qres_cell_byte(cell, at + run))) {
         run++;
     }
     if (run == 0 || run > 3 || (run == 1 && cell.text[at] == '0')) {
@@ -59,10 +51,10 @@ static size_t find_mark(struct qres_cell cell) {
         size = strlen(text);
         if (cell.size - at >= size + 3 &&
             memcmp(cell.text + at, text, size) == 0 &&
-            is_digit(cell.text[at + size]) &&
-            is_digit(cell.text[at + size + 1]) &&
-            is_digit(cell.text[at + size + 2]) &&
-            !is_digit(byte_at(cell, at + size + 3))) {
+            is_ascii_digit(cell.text[at + size]) &&
+            is_ascii_digit(cell.text[at + size + 1]) &&
+            is_ascii_digit(cell.text[at + size + 2]) &&
+            !is_ascii_digit(qres_cell_byte(cell, at + size + 3))) {
             return i;
         }
     }
@@ -101,8 +93,8 @@ static void look(struct qres_dress_looks *looks, struct qres_cell cell) {
     looks->before += cell.text[0] == ' ';
     looks->behind += cell.text[size - 1] == ' ';
     negative = cell.text[0] == '-';
-    padded = byte_at(cell, negative) == '0' &&
-             is_digit(byte_at(cell, negative + 1u));
+    padded = qres_cell_byte(cell, negative) == '0' &&
+             is_ascii_digit(qres_cell_byte(cell, negative + 1u));
     looks->zeros += padded;
     looks->negative += padded && negative;
     looks->sizes[size] +=
@@ -115,7 +107,7 @@ static bool has_number(struct qres_cell cell) {
     size_t letters = 0;
 
     for (size_t i = 0; cell.text != NULL && i < cell.size; i++) {
-        digits += is_digit(cell.text[i]);
+        digits += is_ascii_digit(cell.text[i]);
         letters += (uint8_t)((cell.text[i] | 0x20) - 'a') < 26;
     }
     return digits != 0 && letters <= 4;
@@ -144,15 +136,15 @@ static bool find_affixes(struct qres_shape *frame, struct qres_cell probe,
         (void)cut_quotes(&cell);
     }
     whole = cell;
-    while (byte_at(cell, cell.size - 1) == ' ') {
+    while (qres_cell_byte(cell, cell.size - 1) == ' ') {
         cell.size--;
     }
     to = cell.size;
-    while (from < to && !is_digit(cell.text[from]) &&
+    while (from < to && !is_ascii_digit(cell.text[from]) &&
            strchr("+-.", cell.text[from]) == NULL && cell.text[from] != ' ') {
         from++;
     }
-    while (to > from && !is_digit(cell.text[to - 1]) &&
+    while (to > from && !is_ascii_digit(cell.text[to - 1]) &&
            cell.text[to - 1] != '.') {
         to--;
     }
@@ -242,8 +234,8 @@ size_t qres_print_guess(struct qres_cell probe,
         uint8_t byte = probe.text[i];
 
         exponent = (byte | 0x20) == 'e';
-        digits += is_digit(byte) && (digits != 0 || byte != '0');
-        decimals += is_digit(byte) && marked;
+        digits += is_ascii_digit(byte) && (digits != 0 || byte != '0');
+        decimals += is_ascii_digit(byte) && marked;
         marked = marked || byte == '.' || byte == ',';
         frame.comma = frame.comma || byte == ',';
     }

@@ -160,7 +160,7 @@ static bool read_epoch(const struct qres_meaning *meaning,
     mark = strchr(text, '.');
     shape.scale = (uint8_t)(9 - meaning->digits);
     shape.least = (uint8_t)(mark != NULL ? strlen(mark) - 1 : 0);
-    cell = (struct qres_cell){(const uint8_t *)text, strlen(text)};
+    cell = qres_cell_of(text);
     if (qres_shape_read(&shape, cell, &bits, &nudge) != QRES_OK) {
         return false;
     }

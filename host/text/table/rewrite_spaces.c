@@ -488,10 +488,6 @@ static bool look_at_lines(struct sample *sample, struct qres_cell text,
     return sample->agree >= 3 && sample->agree * 2 > sample->count;
 }
 
-static bool is_digit(uint8_t byte) {
-    return (uint8_t)(byte - '0') <= 9;
-}
-
 /* Spaces between two cells where the separator sees one. */
 static bool has_gap_inside(struct qres_cell line, uint8_t separator) {
     struct piece piece = {0};
@@ -510,9 +506,9 @@ static bool has_gap_inside(struct qres_cell line, uint8_t separator) {
 
 static bool has_decimal_commas(struct qres_cell line) {
     for (size_t i = 0; i < line.size; i++) {
-        if (line.text[i] == ',' &&
-            (i == 0 || i + 1 == line.size || !is_digit(line.text[i - 1]) ||
-             !is_digit(line.text[i + 1]))) {
+        if (line.text[i] == ',' && (i == 0 || i + 1 == line.size ||
+                                    !is_ascii_digit(line.text[i - 1]) ||
+                                    !is_ascii_digit(line.text[i + 1]))) {
             return false;
         }
     }

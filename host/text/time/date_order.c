@@ -34,14 +34,6 @@ uint8_t qres_date_order_of_name(const char *name) {
     return QRES_ORDER_NONE;
 }
 
-static uint8_t byte_at(struct qres_cell text, size_t at) {
-    return at < text.size ? text.text[at] : 0;
-}
-
-static bool is_digit(uint8_t byte) {
-    return (uint8_t)(byte - '0') <= 9;
-}
-
 static bool is_letter(uint8_t byte) {
     return (uint8_t)((byte | 0x20) - 'a') < 26;
 }
@@ -59,28 +51,31 @@ static size_t read_date(struct qres_cell text, size_t at,
 
     for (unsigned i = 0; i < 3; i++) {
         date->fields[i] = 0;
-        for (digits = 0; digits < 4 && is_digit(byte_at(text, at)); digits++) {
+        for (digits = 0; digits < 4 && is_ascii_digit(qres_cell_byte(text, at));
+             digits++) {
             date->fields[i] =
                 (uint16_t)(date->fields[i] * 10 + text.text[at++] - '0');
         }
         if (i == 0) {
-            date->mark = byte_at(text, at);
+            date->mark = qres_cell_byte(text, at);
         }
         if (i < 2 && (digits == 0 || digits > 2 || !is_mark(date->mark) ||
-                      byte_at(text, at++) != date->mark)) {
+                      qres_cell_byte(text, at++) != date->mark)) {
             return 0;
         }
     }
     date->has_century = digits == 4;
-    return (digits == 2 || digits == 4) && !is_digit(byte_at(text, at)) ? at
-                                                                        : 0;
+    return (digits == 2 || digits == 4) &&
+                   !is_ascii_digit(qres_cell_byte(text, at))
+               ? at
+               : 0;
 }
 
 bool qres_date_scan(struct qres_cell cell, struct qres_short_date *date) {
     size_t at = 0;
 
-    while (byte_at(cell, at) == ' ' || byte_at(cell, at) == '"' ||
-           byte_at(cell, at) == '\'') {
+    while (qres_cell_byte(cell, at) == ' ' || qres_cell_byte(cell, at) == '"' ||
+           qres_cell_byte(cell, at) == '\'') {
         at++;
     }
     return read_date(cell, at, date) != 0;
@@ -90,13 +85,14 @@ bool qres_date_find(struct qres_cell *text, struct qres_short_date *date) {
     uint8_t before = 0;
 
     for (size_t at = 0; at < text->size; before = text->text[at++]) {
-        size_t end =
-            is_digit(text->text[at]) && !is_digit(before) && !is_mark(before)
-                ? read_date(*text, at, date)
-                : 0;
+        size_t end = is_ascii_digit(text->text[at]) &&
+                             !is_ascii_digit(before) && !is_mark(before)
+                         ? read_date(*text, at, date)
+                         : 0;
 
         /* An IP address has a further field. */
-        if (end != 0 && (date->mark != '.' || byte_at(*text, end) != '.')) {
+        if (end != 0 &&
+            (date->mark != '.' || qres_cell_byte(*text, end) != '.')) {
             text->text += end;
             text->size -= end;
             return true;
@@ -196,16 +192,17 @@ static uint8_t read_hint(struct qres_cell text, size_t at) {
     for (unsigned i = 0; i < 3; i++) {
         size_t from = at;
 
-        letters[i] = (char)(byte_at(text, at) | 0x20);
-        while (is_letter(byte_at(text, at)) && at - from < 4 &&
+        letters[i] = (char)(qres_cell_byte(text, at) | 0x20);
+        while (is_letter(qres_cell_byte(text, at)) && at - from < 4 &&
                (text.text[at] | 0x20) == letters[i]) {
             at++;
         }
         if (at == from || (i < 2 && at - from > 2) ||
-            is_letter(byte_at(text, at))) {
+            is_letter(qres_cell_byte(text, at))) {
             return QRES_ORDER_NONE;
         }
-        if (i < 2 && (is_mark(byte_at(text, at)) || byte_at(text, at) == '_')) {
+        if (i < 2 && (is_mark(qres_cell_byte(text, at)) ||
+                      qres_cell_byte(text, at) == '_')) {
             at++;
         }
     }

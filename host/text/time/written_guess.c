@@ -34,18 +34,10 @@ static void put_text(struct walk *walk, const char *text) {
     }
 }
 
-static uint8_t byte_at(struct qres_cell cell, size_t at) {
-    return at < cell.size ? cell.text[at] : 0;
-}
-
-static bool is_digit(uint8_t byte) {
-    return (uint8_t)(byte - '0') <= 9;
-}
-
 static size_t letters_of(struct qres_cell cell) {
     size_t size = 0;
 
-    while ((uint8_t)((byte_at(cell, size) | 0x20u) - 'a') < 26) {
+    while ((uint8_t)((qres_cell_byte(cell, size) | 0x20u) - 'a') < 26) {
         size++;
     }
     return size;
@@ -60,8 +52,8 @@ static void skip(struct walk *walk, size_t size) {
 /* Jun, June, JUN or jun. */
 static void spell_name(struct walk *walk, char letter) {
     size_t size = letters_of(walk->cell);
-    bool first = (byte_at(walk->cell, 0) & 0x20u) != 0;
-    bool second = (byte_at(walk->cell, 1) & 0x20u) != 0;
+    bool first = (qres_cell_byte(walk->cell, 0) & 0x20u) != 0;
+    bool second = (qres_cell_byte(walk->cell, 1) & 0x20u) != 0;
 
     put(walk, '%');
     if (letter != 'p' && !first && !second) {
@@ -75,7 +67,7 @@ static void spell_name(struct walk *walk, char letter) {
 
 static void spell_number(struct walk *walk, char letter) {
     size_t most = letter == 'Y' ? 4 : letter == 'j' ? 3 : 2;
-    bool is_padded = byte_at(walk->cell, 0) == ' ';
+    bool is_padded = qres_cell_byte(walk->cell, 0) == ' ';
     size_t size = 0;
 
     put(walk, '%');
@@ -84,7 +76,7 @@ static void spell_number(struct walk *walk, char letter) {
         skip(walk, 1);
     }
     while (size < (strchr("DE", letter) != NULL ? 6 : most) &&
-           is_digit(byte_at(walk->cell, size))) {
+           is_ascii_digit(qres_cell_byte(walk->cell, size))) {
         size++;
     }
     if (size == 1 && most == 2 && letter != 'D' && !is_padded) {
@@ -96,13 +88,14 @@ static void spell_number(struct walk *walk, char letter) {
 
 /* Decimals of the second, which the formats of moment.h do not show. */
 static void spell_fraction(struct walk *walk) {
-    uint8_t mark = byte_at(walk->cell, 0);
+    uint8_t mark = qres_cell_byte(walk->cell, 0);
     uint8_t size = 0;
 
-    if ((mark != '.' && mark != ',') || !is_digit(byte_at(walk->cell, 1))) {
+    if ((mark != '.' && mark != ',') ||
+        !is_ascii_digit(qres_cell_byte(walk->cell, 1))) {
         return;
     }
-    while (size < 9 && is_digit(byte_at(walk->cell, size + 1u))) {
+    while (size < 9 && is_ascii_digit(qres_cell_byte(walk->cell, size + 1u))) {
         size++;
     }
     put(walk, (char)mark);
@@ -119,14 +112,15 @@ static void spell_fraction(struct walk *walk) {
 static void spell_mark(struct walk *walk) {
     size_t spaces = 0;
 
-    while (byte_at(walk->cell, spaces) == ' ') {
+    while (qres_cell_byte(walk->cell, spaces) == ' ') {
         spaces++;
     }
     if (walk->format[0] != ' ') {
         put(walk, walk->format[0]);
         skip(walk, 1);
-    } else if (spaces > 1 && is_digit(byte_at(walk->cell, spaces)) &&
-               !is_digit(byte_at(walk->cell, spaces + 1))) {
+    } else if (spaces > 1 &&
+               is_ascii_digit(qres_cell_byte(walk->cell, spaces)) &&
+               !is_ascii_digit(qres_cell_byte(walk->cell, spaces + 1))) {
         spaces--;
     }
     for (size_t i = 0; walk->format[0] == ' ' && i < spaces; i++) {
@@ -171,7 +165,8 @@ static bool find_shape(struct qres_shape *shape, const char *format,
     shape->kind = QRES_SHAPE_TIME;
     shape->type = QRES_TYPE_I64;
     shape->unit = 1;
-    while (byte_at(walk.cell, 0) == '"' || byte_at(walk.cell, 0) == ' ') {
+    while (qres_cell_byte(walk.cell, 0) == '"' ||
+           qres_cell_byte(walk.cell, 0) == ' ') {
         skip(&walk, 1);
     }
     if (cell.size - walk.cell.size > QRES_SHAPE_AFFIX_MAX) {
