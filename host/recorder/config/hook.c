@@ -10,10 +10,12 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "hook_process.h"
+#include "child_process.h"
 #include "quoted_words.h"
 #include "visible.h"
 #include "wall_clock.h"
+
+#define LINE_SIZE 4096 /* a longer line is logged in pieces */
 
 void news(const char *format, ...) {
     char now[40];
@@ -30,23 +32,74 @@ void news(const char *format, ...) {
     va_end(arguments);
 }
 
-static void run(struct hook *hook, const char *kind, const char *stream,
-                const char *text) {
-    size_t count;
-    char **words = quoted_split(hook->exec, 3, &count);
-    char *event[] = {strdup(kind), strdup(stream), strdup(text)};
+static size_t on_errors(void *context, void *output, size_t size) {
+    const struct hook_run *run = context;
+    const char *line = output;
+    size_t left = size;
 
-    if (words == NULL || event[0] == NULL || event[1] == NULL ||
-        event[2] == NULL) {
+    for (const char *end; (end = memchr(line, '\n', left)) != NULL;) {
+        news("%s: %.*s", run->words[0], (int)(end - line), line);
+        left -= (size_t)(end + 1 - line);
+        line = end + 1;
+    }
+    if (left == LINE_SIZE) {
+        news("%s: %.*s", run->words[0], LINE_SIZE, line);
+        left = 0;
+    }
+    return size - left;
+}
+
+static void on_end(void *context, const struct child_result *result) {
+    struct hook_run *run = context;
+
+    if (result->size != 0) {
+        news("%s: %s", run->words[0], (const char *)result->output);
+    }
+    if (result->has_failed) {
+        news("%s: the exec program %s", run->words[0], result->failure);
+    }
+    free(run->words);
+    run->hook->running--;
+}
+
+/*
+ * Its standard error goes through a pipe into the log, so a program that hangs
+ * does not hold the recorder's own standard error open. It outlives a recorder
+ * that is killed, because it may be delivering an alert.
+ */
+static void start_program(struct hook *hook, const char *kind,
+                          const char *stream, const char *text) {
+    const char *event[] = {kind, stream, text};
+    struct hook_run *run = hook->runs;
+    struct child_config config = {.loop = hook->loop,
+                                  .channel = CHILD_STDERR,
+                                  .output_max = LINE_SIZE,
+                                  .on_output = on_errors,
+                                  .on_end = on_end};
+    size_t count;
+    int error;
+
+    while (run->child != NULL) { /* the caller has checked that one is unused */
+        run++;
+    }
+    run->hook = hook;
+    run->words = (void *)quoted_split(hook->exec, 3, &count);
+    if (run->words == NULL) {
         news("%s: not run: out of memory", hook->exec);
     } else if (count != 0) {
-        memcpy(words + count, event, sizeof event);
-        hook_process_start(hook, words);
+        memcpy(run->words + count, event, sizeof event);
+        config.program = run->words[0];
+        config.arguments = run->words + 1;
+        config.context = run;
+        error = child_start(&run->child, &config);
+        if (error == 0) {
+            hook->running++;
+            return;
+        }
+        news("%s: cannot run the exec program: %s", run->words[0],
+             uv_strerror(error));
     }
-    for (unsigned i = 0; i < 3; i++) {
-        free(event[i]);
-    }
-    free(words);
+    free(run->words);
 }
 
 void hook_add_listener(struct hook *hook, hook_event_callback *on_event,
@@ -82,7 +135,7 @@ void hook_pass(struct hook *hook, const char *kind, const char *stream,
              "running; make the exec program finish sooner",
              hook->exec, kind, stream, HOOK_RUNNING_MAX);
     } else if (hook->exec != NULL) {
-        run(hook, kind, stream, text);
+        start_program(hook, kind, stream, text);
     }
 }
 
@@ -101,7 +154,9 @@ void hook_tell(struct hook *hook, const char *kind, const char *stream,
 static void is_late(uv_timer_t *timer) {
     struct hook *hook = timer->data;
 
-    hook_process_detach_all(hook);
+    for (size_t i = 0; i < HOOK_RUNNING_MAX; i++) {
+        child_detach(hook->runs[i].child);
+    }
     uv_close((uv_handle_t *)timer, NULL);
 }
 

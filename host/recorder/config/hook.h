@@ -30,12 +30,19 @@ struct hook_quota {
     unsigned count;
 };
 
+/* One run of the `exec` program. */
+struct hook_run {
+    struct child *child; /* NULL: unused */
+    struct hook *hook;
+    const char **words;
+};
+
 struct hook {
     uv_loop_t *loop;
     const char *exec; /* a program and its first words; NULL: none */
     unsigned running;
-    struct hook_process *processes; /* a list of those */
-    uv_timer_t timer;               /* of hook_end() */
+    struct hook_run runs[HOOK_RUNNING_MAX];
+    uv_timer_t timer; /* of hook_end() */
     struct hook_listener listeners[HOOK_LISTENER_MAX];
     /* Called by hook_tell_written(); or NULL. */
     void (*has_written)(void *context);

@@ -32,6 +32,14 @@ int own_program(char path[OWN_PROGRAM_SIZE]) {
     return result;
 }
 
+int own_program_start(struct child **handle, struct child_config config) {
+    char path[OWN_PROGRAM_SIZE];
+    int error = own_program(path);
+
+    config.program = path;
+    return error != 0 ? error : child_start(handle, &config);
+}
+
 void own_program_restart(char **words) {
     char path[OWN_PROGRAM_SIZE];
     size_t size = sizeof path;

@@ -6,6 +6,8 @@
 #ifndef QRESD_OWN_PROGRAM_H
 #define QRESD_OWN_PROGRAM_H
 
+#include "child_process.h"
+
 #define OWN_PROGRAM_SIZE 4096
 
 /*
@@ -13,6 +15,9 @@
  * put another one in its place. Returns 0, or an error of libuv.
  */
 int own_program(char path[OWN_PROGRAM_SIZE]);
+
+/* child_start() with this program as `config.program`. */
+int own_program_start(struct child **handle, struct child_config config);
 
 /*
  * Begins anew in this process, with the program that is in its place now.

@@ -9,7 +9,6 @@
 #include <signal.h>
 #include <stdlib.h>
 #include <string.h>
-#include <unistd.h>
 
 #include "fit_child.h"
 #include "fleet_weights.h"
@@ -26,14 +25,10 @@ struct forecast_sharing {
     char stream[STREAM_NAME_SIZE]; /* empty: the recorder has none */
     const char *column;            /* "": the default */
 
-    uv_process_t process;
-    uv_pipe_t pipe;
-    unsigned handles; /* that are open */
-    struct fit_result fit;
-    size_t fit_size; /* bytes received */
-    uint64_t period; /* of the last fit, plus 1 */
-    int64_t retry_s; /* of a fit that failed; 0: it did not */
-    int logged;      /* the result of the last fit that was logged, minus 1 */
+    struct child *child; /* NULL: no fit is running */
+    uint64_t period;     /* of the last fit, plus 1 */
+    int64_t retry_s;     /* of a fit that failed; 0: it did not */
+    int logged; /* the result of the last fit that was logged, minus 1 */
     bool is_stopped;
 
     uv_work_t work;
@@ -46,18 +41,17 @@ struct forecast_sharing {
 
 /* ---- fitting and submitting --------------------------------------------- */
 
-/* A result is logged when it differs from the one before. */
+/* Logs a result that differs from the one before. `fit` is NULL on error. */
 static void report_fit(struct forecast_sharing *sharing,
+                       const struct fit_result *fit,
                        const struct fault *fault) {
-    const struct fit_result *fit = &sharing->fit;
-
     sharing->retry_s =
         fault->result == QRES_OK ? 0 : wall_clock_s() + FIT_RETRY_S;
     if (sharing->logged == fault->result - 1) {
         return;
     }
     sharing->logged = fault->result - 1;
-    if (fault->result == QRES_OK) {
+    if (fit != NULL) {
         news("%s: sharing forecast weights for column %s, fitted to %zu hours",
              sharing->stream, fit->column, fit->known);
     } else {
@@ -68,95 +62,45 @@ static void report_fit(struct forecast_sharing *sharing,
     }
 }
 
-static void on_closed(uv_handle_t *handle) {
-    struct forecast_sharing *sharing = handle->data;
+static void on_fitted(void *context, const struct child_result *result) {
+    struct forecast_sharing *sharing = context;
+    const struct fit_result *fit = result->output;
     struct fault fault = {0};
 
-    if (--sharing->handles != 0 || sharing->is_stopped ||
-        sharing->config.membership == NULL) {
+    if (sharing->is_stopped || sharing->config.membership == NULL) {
         return;
     }
-    if (sharing->fit_size != sizeof sharing->fit) {
+    if (result->size != sizeof *fit) {
         (void)fault_set(&fault, QRES_E_END,
                         "the fitting process failed; will retry in an hour");
-    } else if (sharing->fit.fault.result != QRES_OK) {
-        fault = sharing->fit.fault;
+    } else if (fit->fault.result != QRES_OK) {
+        fault = fit->fault;
     } else {
-        (void)membership_submit(sharing->config.membership, sharing->fit.vector,
+        (void)membership_submit(sharing->config.membership, fit->vector,
                                 FORECAST_VECTOR_LENGTH, NAN, &fault);
     }
-    report_fit(sharing, &fault);
+    report_fit(sharing, fault.result == QRES_OK ? fit : NULL, &fault);
 }
 
-static void on_child_exit(uv_process_t *process, int64_t code, int number) {
-    (void)code;
-    (void)number;
-    uv_close((uv_handle_t *)process, on_closed);
-}
-
-static void on_allocate(uv_handle_t *handle, size_t size, uv_buf_t *buffer) {
-    struct forecast_sharing *sharing = handle->data;
-
-    (void)size;
-    *buffer = uv_buf_init((char *)&sharing->fit + sharing->fit_size,
-                          (unsigned)(sizeof sharing->fit - sharing->fit_size));
-}
-
-static void on_read(uv_stream_t *pipe, ssize_t size, const uv_buf_t *buffer) {
-    struct forecast_sharing *sharing = pipe->data;
-
-    (void)buffer;
-    sharing->fit_size += size > 0 ? (size_t)size : 0;
-    if (size < 0 || sharing->fit_size == sizeof sharing->fit) {
-        uv_close((uv_handle_t *)pipe, on_closed);
-    }
-}
-
-/* Every failure ends in on_closed() or report_fit(). */
 static void start_fit(struct forecast_sharing *sharing) {
-    static char option[] = FIT_OPTION;
-    char program[OWN_PROGRAM_SIZE];
-    char *words[] = {program,
-                     option,
-                     strdup(sharing->config.state),
-                     strdup(sharing->stream),
-                     strdup(sharing->column),
-                     NULL};
-    uv_stdio_container_t files[3] = {
-        {.flags = UV_IGNORE},
-        {.flags = UV_CREATE_PIPE | UV_WRITABLE_PIPE,
-         .data.stream = (uv_stream_t *)&sharing->pipe},
-        {.flags = UV_INHERIT_FD, .data.fd = STDERR_FILENO}};
-    const uv_process_options_t options = {.file = program,
-                                          .args = words,
-                                          .exit_cb = on_child_exit,
-                                          .stdio_count = 3,
-                                          .stdio = files};
+    const char *arguments[] = {FIT_OPTION, sharing->config.state,
+                               sharing->stream, sharing->column, NULL};
+    const struct child_config config = {.loop = sharing->config.loop,
+                                        .arguments = arguments,
+                                        .ends_with_parent = true,
+                                        .output_max = sizeof(struct fit_result),
+                                        .on_end = on_fitted,
+                                        .context = sharing};
     struct fault fault = {0};
+    int error = own_program_start(&sharing->child, config);
 
-    if (words[2] == NULL || words[3] == NULL || words[4] == NULL ||
-        own_program(program) != 0 ||
-        uv_pipe_init(sharing->config.loop, &sharing->pipe, 0) != 0) {
-        (void)fault_set(&fault, QRES_E_MEMORY,
-                        "cannot start the fitting process; will retry in an "
-                        "hour");
-        report_fit(sharing, &fault);
-    } else {
-        sharing->pipe.data = sharing;
-        sharing->process.data = sharing;
-        sharing->handles = 2;
-        sharing->fit_size = 0;
-        if (uv_spawn(sharing->config.loop, &sharing->process, &options) != 0) {
-            uv_close((uv_handle_t *)&sharing->process, on_closed);
-            uv_close((uv_handle_t *)&sharing->pipe, on_closed);
-        } else if (uv_read_start((uv_stream_t *)&sharing->pipe, on_allocate,
-                                 on_read) != 0) {
-            uv_close((uv_handle_t *)&sharing->pipe, on_closed);
-        }
+    if (error != 0) {
+        (void)fault_set(&fault, QRES_E_IO,
+                        "cannot start the fitting process: %s; will retry in "
+                        "an hour",
+                        uv_strerror(error));
+        report_fit(sharing, NULL, &fault);
     }
-    free(words[2]);
-    free(words[3]);
-    free(words[4]);
 }
 
 /*
@@ -176,7 +120,7 @@ static void fit_if_due(struct forecast_sharing *sharing,
                   (sharing->retry_s != 0 ? wall_clock_s() >= sharing->retry_s
                                          : info->submissions == 0);
 
-    if (is_due && sharing->handles == 0 && sharing->stream[0] != '\0' &&
+    if (is_due && sharing->child == NULL && sharing->stream[0] != '\0' &&
         !sharing->config.is_behind) {
         sharing->period = period;
         start_fit(sharing);
@@ -294,10 +238,7 @@ void forecast_sharing_stop(struct forecast_sharing *sharing) {
         return;
     }
     sharing->is_stopped = true;
-    if (sharing->handles != 0 &&
-        !uv_is_closing((uv_handle_t *)&sharing->process)) {
-        (void)uv_process_kill(&sharing->process, SIGKILL);
-    }
+    child_kill(sharing->child, SIGKILL);
 }
 
 void forecast_sharing_free(struct forecast_sharing *sharing) {

@@ -8,7 +8,6 @@
 #include <errno.h>
 #include <inttypes.h>
 #include <poll.h>
-#include <signal.h>
 #include <stdlib.h>
 #include <unistd.h>
 
@@ -57,7 +56,7 @@ static void tell_rejected(struct forwarder *forwarder) {
     char path[FORWARD_PATH_SIZE];
 
     if (count == 0 ||
-        (forwarder->told_rejected != 0 && forwarder->handle_count != 0 &&
+        (forwarder->told_rejected != 0 && forwarder->child != NULL &&
          now_ms(forwarder) - forwarder->told_rejected_ms < LOG_INTERVAL_MS)) {
         return;
     }
@@ -102,102 +101,56 @@ static void take_report(struct forwarder *forwarder,
 
 /* ---- one process -------------------------------------------------------- */
 
-static void on_closed(uv_handle_t *handle) {
-    struct forwarder *forwarder = handle->data;
-
-    if (--forwarder->handle_count == 0) {
-        forwarder->restart_ms = now_ms(forwarder) + forwarder->restart_delay_ms;
-        if (forwarder->restart_delay_ms < RESTART_MAX_MS) {
-            forwarder->restart_delay_ms *= 2;
-        }
+static void schedule_restart(struct forwarder *forwarder) {
+    forwarder->restart_ms = now_ms(forwarder) + forwarder->restart_delay_ms;
+    if (forwarder->restart_delay_ms < RESTART_MAX_MS) {
+        forwarder->restart_delay_ms *= 2;
     }
 }
 
-static void on_process_exit(uv_process_t *process, int64_t code, int number) {
-    struct forwarder *forwarder = process->data;
+static void on_end(void *context, const struct child_result *result) {
+    struct forwarder *forwarder = context;
 
-    if ((code != 0 || number != 0) && forwarder->set->command != FORWARD_STOP) {
+    if (result->has_failed && forwarder->set->command != FORWARD_STOP) {
         set_problem(
             forwarder,
             "the forwarding process exited unexpectedly; check the system "
             "log for an out-of-memory kill, or else report this bug");
     }
-    uv_close((uv_handle_t *)process, on_closed);
+    schedule_restart(forwarder);
 }
 
-static void on_allocate(uv_handle_t *handle, size_t size, uv_buf_t *buffer) {
-    struct forwarder *forwarder = handle->data;
-
-    (void)size;
-    *buffer = uv_buf_init(
-        (char *)&forwarder->incoming + forwarder->incoming_size,
-        (unsigned)(sizeof forwarder->incoming - forwarder->incoming_size));
-}
-
-static void on_read(uv_stream_t *socket, ssize_t size, const uv_buf_t *buffer) {
-    struct forwarder *forwarder = socket->data;
-
-    (void)buffer;
-    if (size < 0) {
-        uv_close((uv_handle_t *)socket, on_closed);
-        return;
+static size_t on_output(void *context, void *output, size_t size) {
+    if (size < sizeof(struct forward_report)) {
+        return 0;
     }
-    forwarder->incoming_size += (size_t)size;
-    if (forwarder->incoming_size == sizeof forwarder->incoming) {
-        forwarder->incoming_size = 0;
-        take_report(forwarder, &forwarder->incoming);
-    }
+    take_report(context, output);
+    return size;
 }
 
-static int spawn(struct forwarder *forwarder, char **words) {
-    uv_loop_t *loop = forwarder->set->hook->loop;
-    uv_stdio_container_t files[] = {
-        {.flags = UV_CREATE_PIPE | UV_READABLE_PIPE | UV_WRITABLE_PIPE,
-         .data.stream = (uv_stream_t *)&forwarder->socket},
-        {.flags = UV_IGNORE},
-        {.flags = UV_INHERIT_FD, .data.fd = STDERR_FILENO}};
-    const uv_process_options_t options = {.file = words[0],
-                                          .args = words,
-                                          .exit_cb = on_process_exit,
-                                          .stdio_count = 3,
-                                          .stdio = files};
+/*
+ * If the recorder is killed, the process sees the end of its input and stops.
+ * Killing it too could lose the record of a batch that has been delivered.
+ */
+static void start(struct forwarder *forwarder) {
+    const char *arguments[FORWARD_CHILD_ARGUMENT_COUNT + 2] = {
+        FORWARD_CHILD_OPTION, forwarder->set->state, forwarder->set->site};
+    const struct child_config config = {.loop = forwarder->set->hook->loop,
+                                        .arguments = arguments,
+                                        .channel = CHILD_SOCKET,
+                                        .output_max = sizeof forwarder->last,
+                                        .on_output = on_output,
+                                        .on_end = on_end,
+                                        .context = forwarder};
     int result;
 
-    (void)uv_pipe_init(loop, &forwarder->socket, 0);
-    forwarder->socket.data = forwarder->process.data = forwarder;
-    forwarder->handle_count = 2;
-    forwarder->last = (struct forward_report){0};
-    forwarder->incoming_size = 0;
-    result = uv_spawn(loop, &forwarder->process, &options);
-    if (result == 0) {
-        result = uv_read_start((uv_stream_t *)&forwarder->socket, on_allocate,
-                               on_read);
-    } else {
-        uv_close((uv_handle_t *)&forwarder->process, on_closed);
-    }
-    if (result != 0) {
-        uv_close((uv_handle_t *)&forwarder->socket, on_closed);
-    }
-    return result;
-}
-
-static void start(struct forwarder *forwarder) {
-    char program[OWN_PROGRAM_SIZE];
-    char option[] = FORWARD_CHILD_OPTION;
-    char none[] = "";
-    char *state = strdup(forwarder->set->state);
-    char *words[FORWARD_CHILD_ARGUMENT_COUNT + 3] = {program, option, state,
-                                                     forwarder->set->site};
-    int result = state == NULL ? UV_ENOMEM : own_program(program);
-
     for (unsigned i = 0; i < FORWARD_OPTION_COUNT; i++) {
-        char *value = forwarder->target->options[i];
+        const char *value = forwarder->target->options[i];
 
-        words[4 + i] = value != NULL ? value : none;
+        arguments[3 + i] = value != NULL ? value : "";
     }
-    if (result == 0) {
-        result = spawn(forwarder, words);
-    }
+    forwarder->last = (struct forward_report){0};
+    result = own_program_start(&forwarder->child, config);
     if (result != 0) {
         char problem[FORWARD_PROBLEM_SIZE];
 
@@ -205,27 +158,19 @@ static void start(struct forwarder *forwarder) {
                        "cannot start the forwarding process: %s",
                        uv_strerror(result));
         set_problem(forwarder, problem);
+        schedule_restart(forwarder);
     }
-    free(state);
-}
-
-/* -1 if it is closed. */
-static int find_socket(const struct forwarder *forwarder) {
-    int socket;
-
-    return forwarder->handle_count != 0 &&
-                   uv_fileno((const uv_handle_t *)&forwarder->socket,
-                             &socket) == 0
-               ? socket
-               : -1;
 }
 
 static void pass_command(const struct forwarder *forwarder,
                          enum forward_command command) {
-    int socket = find_socket(forwarder);
+    int socket = child_descriptor(forwarder->child);
 
     if (socket >= 0 && (command == FORWARD_STOP || write(socket, "", 1) != 1)) {
         (void)shutdown(socket, SHUT_WR);
+    }
+    if (command == FORWARD_STOP && forwarder->child != NULL) {
+        child_set_timeout(forwarder->child, STOP_TIMEOUT_MS);
     }
 }
 
@@ -274,7 +219,7 @@ bool forwarders_open(struct forwarders *set, const struct settings *settings) {
         start(&set->list[i]);
     }
     for (size_t i = 0; i < set->count; i++) {
-        struct pollfd report = {.fd = find_socket(&set->list[i]),
+        struct pollfd report = {.fd = child_descriptor(set->list[i].child),
                                 .events = POLLIN};
 
         while (report.fd >= 0 && poll(&report, 1, SEAL_TIMEOUT_MS) < 0 &&
@@ -290,7 +235,6 @@ bool forwarders_tick(struct forwarders *set, enum forward_command command) {
 
     if (is_new) {
         set->command = command;
-        set->commanded_ms = uv_now(set->hook->loop);
     }
     for (size_t i = 0; i < set->count; i++) {
         struct forwarder *forwarder = &set->list[i];
@@ -299,16 +243,11 @@ bool forwarders_tick(struct forwarders *set, enum forward_command command) {
         if (is_new) {
             pass_command(forwarder, command);
         } else if (set->command == FORWARD_CONTINUE &&
-                   forwarder->handle_count == 0 &&
+                   forwarder->child == NULL &&
                    now_ms(forwarder) >= forwarder->restart_ms) {
             start(forwarder);
-        } else if (set->command == FORWARD_STOP &&
-                   forwarder->handle_count != 0 &&
-                   !uv_is_closing((uv_handle_t *)&forwarder->process) &&
-                   now_ms(forwarder) - set->commanded_ms >= STOP_TIMEOUT_MS) {
-            (void)uv_process_kill(&forwarder->process, SIGKILL);
         }
-        is_idle &= forwarder->handle_count == 0;
+        is_idle &= forwarder->child == NULL;
     }
     return is_idle;
 }

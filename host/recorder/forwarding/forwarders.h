@@ -6,6 +6,7 @@
 #ifndef QRESD_FORWARDERS_H
 #define QRESD_FORWARDERS_H
 
+#include "child_process.h"
 #include "forward_cursor.h"
 #include "forward_sender.h"
 #include "hook.h"
@@ -18,15 +19,11 @@ struct forwarder {
     const char *url;
     struct forward_report total; /* since the recorder started */
 
-    uv_process_t process;
-    uv_pipe_t socket;
-    unsigned handle_count; /* that are open */
+    struct child *child; /* NULL: no process is running */
     uint64_t restart_ms;
     uint64_t restart_delay_ms;
     struct forward_report last; /* of the current process */
-    struct forward_report incoming;
-    size_t incoming_size;
-    uint64_t logged_ms; /* of the last problem */
+    uint64_t logged_ms;         /* of the last problem */
     uint64_t told_rejected;
     uint64_t told_rejected_ms;
 
@@ -45,7 +42,6 @@ struct forwarders {
     struct forwarder *list;       /* [count] */
     size_t count;
     enum forward_command command;
-    uint64_t commanded_ms;
 };
 
 /* Whether the targets' files can be used, before a start or a reload. */

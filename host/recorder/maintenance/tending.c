@@ -9,7 +9,6 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <unistd.h>
 
 #include "archive.h"
 #include "archive_paths.h"
@@ -23,8 +22,6 @@
 #include "stream.h"
 #include "verdicts.h"
 #include "wall_clock.h"
-
-extern char **environ;
 
 #define FIRST_MS  3000
 #define HOUR_MS   3600000
@@ -79,124 +76,41 @@ static void take_line(struct tending *tending, char *line, FILE *lasting) {
 }
 
 /* Lines up to the byte 0 that ends them. */
-static void take_text(struct tending *tending, FILE *lasting) {
+static void take_text(struct tending *tending, char *text, FILE *lasting) {
     char *place = NULL;
 
-    for (char *line = strtok_r((char *)tending->text.data, "\n", &place);
-         line != NULL; line = strtok_r(NULL, "\n", &place)) {
+    for (char *line = strtok_r(text, "\n", &place); line != NULL;
+         line = strtok_r(NULL, "\n", &place)) {
         take_line(tending, line, lasting);
     }
 }
 
 /* What columns told is said before the days are coded, which takes longer. */
-static void take_review(struct tending *tending) {
-    struct qres_buffer *text = &tending->text;
-    uint8_t *end =
-        text->size == 0 ? NULL : memchr(text->data, REVIEWED, text->size);
+static size_t take_review(void *context, void *output, size_t output_size) {
+    struct tending *tending = context;
+    const char *end = memchr(output, REVIEWED, output_size);
     char *list = NULL;
     size_t size = 0;
     FILE *lasting = end == NULL ? NULL : open_memstream(&list, &size);
 
     if (lasting == NULL) {
-        return;
+        return 0;
     }
-    take_text(tending, lasting);
-    text->size -= (size_t)(end + 1 - text->data);
-    memmove(text->data, end + 1, text->size);
+    take_text(tending, output, lasting);
     if (fclose(lasting) == 0) {
         free(tending->lasting);
         tending->lasting = list;
     } else {
         free(list);
     }
+    return (size_t)(end + 1 - (char *)output);
 }
 
-static void is_closed(uv_handle_t *handle) {
-    struct tending *tending = handle->data;
+static void on_end(void *context, const struct child_result *result) {
+    struct tending *tending = context;
 
-    if (--tending->handles == 0) {
-        tending->has_run = tending->has_new_rollups = true;
-        if (qres_buffer_put(&tending->text, "", 1) == QRES_OK) {
-            take_text(tending, NULL);
-        }
-        qres_buffer_free(&tending->text);
-    }
-}
-
-static void has_ended(uv_process_t *process, int64_t code, int number) {
-    (void)code;
-    (void)number;
-    uv_close((uv_handle_t *)process, is_closed);
-}
-
-static void lend(uv_handle_t *handle, size_t size, uv_buf_t *buffer) {
-    static char piece[4096];
-
-    (void)handle;
-    (void)size;
-    *buffer = uv_buf_init(piece, sizeof piece);
-}
-
-static void is_read(uv_stream_t *pipe, ssize_t size, const uv_buf_t *buffer) {
-    struct tending *tending = pipe->data;
-
-    if (size < 0 || tending->text.size > TEXT_MOST ||
-        (size > 0 && qres_buffer_put(&tending->text, buffer->base,
-                                     (size_t)size) != QRES_OK)) {
-        uv_close((uv_handle_t *)pipe, is_closed);
-    } else {
-        take_review(tending);
-    }
-}
-
-/* A copy of a list that NULL ends, with one more item; NULL without memory. */
-static char **extend_list(char *const *list, char *item) {
-    size_t count = 0;
-    char **copy;
-
-    while (list[count] != NULL) {
-        count++;
-    }
-    copy = calloc(count + 2, sizeof *copy);
-    if (copy != NULL) {
-        memcpy(copy, list, count * sizeof *copy);
-        copy[count] = item;
-    }
-    return copy;
-}
-
-static int start(struct tending *tending, char **words, char **variables) {
-    uv_loop_t *loop = tending->hook->loop;
-    char program[OWN_PROGRAM_SIZE];
-    uv_stdio_container_t files[3] = {
-        {.flags = UV_IGNORE},
-        {.flags = UV_CREATE_PIPE | UV_WRITABLE_PIPE,
-         .data.stream = (uv_stream_t *)&tending->pipe},
-        {.flags = UV_INHERIT_FD, .data.fd = STDERR_FILENO}};
-    uv_process_options_t options = {.file = program,
-                                    .args = words,
-                                    .env = variables,
-                                    .exit_cb = has_ended,
-                                    .stdio_count = 3,
-                                    .stdio = files};
-    int result = own_program(program);
-
-    if (result == 0) {
-        result = uv_pipe_init(loop, &tending->pipe, 0);
-    }
-    if (result != 0) {
-        return result;
-    }
-    tending->pipe.data = tending;
-    tending->process.data = tending;
-    tending->handles = 2;
-    result = uv_spawn(loop, &tending->process, &options);
-    if (result == 0) {
-        return uv_read_start((uv_stream_t *)&tending->pipe, lend, is_read);
-    }
-    uv_close((uv_handle_t *)&tending->process, is_closed);
-    uv_close((uv_handle_t *)&tending->pipe, is_closed);
-    return result;
+    tending->has_run = tending->has_new_rollups = true;
+    take_text(tending, result->output, NULL);
 }
 
 void tending_warn(const struct settings *settings) {
@@ -208,29 +122,29 @@ void tending_warn(const struct settings *settings) {
 }
 
 void tending_tick(struct tending *tending) {
-    static char option[] = "--tend";
-    static char variable[] = VERDICT_ALERTS_VARIABLE "=1";
+    const struct child_config config = {
+        .loop = tending->hook->loop,
+        .subcommand = "--tend",
+        .arguments = (const char *const *)tending->words + 1,
+        .variable = VERDICT_ALERTS_VARIABLE "=1",
+        .ends_with_parent = true,
+        .output_max = TEXT_MOST,
+        .on_output = take_review,
+        .on_end = on_end,
+        .context = tending};
     uint64_t now = uv_now(tending->hook->loop);
-    char **variables;
-    char **words;
     int result;
 
     if (tending->next_ms == 0) {
         tending->next_ms = now + FIRST_MS;
     }
-    if (now < tending->next_ms || tending->handles != 0) {
+    if (now < tending->next_ms || tending->child != NULL) {
         return;
     }
     tending->next_ms = now + HOUR_MS / wall_clock_speed();
-    words = extend_list(tending->words, option);
-    variables = extend_list(environ, variable);
-    result = words != NULL && variables != NULL
-                 ? start(tending, words, variables)
-                 : UV_ENOMEM;
-    free(variables);
-    free(words);
+    result = own_program_start(&tending->child, config);
     if (result != 0) {
-        tending->has_run = true;
+        tending->has_run = tending->has_new_rollups = true;
         news("cannot start the hourly maintenance (compaction and sensor "
              "check): %s; will retry in an hour",
              uv_strerror(result));
@@ -243,15 +157,11 @@ void tending_stop(struct tending *tending) {
              "which this run did not complete; if all runs are short, schedule "
              "`qresd --tend` with the same settings");
     }
-    if (tending->handles != 0 &&
-        !uv_is_closing((uv_handle_t *)&tending->process)) {
-        (void)uv_process_kill(&tending->process, SIGTERM);
-    }
+    child_kill(tending->child, SIGTERM);
 }
 
 void tending_free(struct tending *tending) {
     free(tending->lasting);
-    qres_buffer_free(&tending->text);
 }
 
 /* ---- the other process -------------------------------------------------- */

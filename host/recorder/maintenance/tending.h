@@ -7,6 +7,7 @@
 #ifndef QRESD_TENDING_H
 #define QRESD_TENDING_H
 
+#include "child_process.h"
 #include "hook.h"
 #include "retention.h"
 #include "settings.h"
@@ -14,13 +15,10 @@
 
 struct tending {
     struct hook *hook;
-    char **words; /* of the command line, ended by NULL */
-    uv_process_t process;
-    uv_pipe_t pipe;
-    unsigned handles;        /* that are open */
-    struct qres_buffer text; /* what it says */
-    char *lasting;           /* "suspect oven: temp_c reads ...", a line each */
-    uint64_t next_ms;        /* time of the loop */
+    char **words;        /* of the command line, ended by NULL */
+    struct child *child; /* NULL: it is not running */
+    char *lasting;       /* "suspect oven: temp_c reads ...", a line each */
+    uint64_t next_ms;    /* time of the loop */
     struct retention_guard guard;
     unsigned trim_ticks;
     int64_t clock_s;        /* the wall clock at the last tick */

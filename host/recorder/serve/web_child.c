@@ -22,39 +22,15 @@ struct reader {
     struct web *web;
     struct http_exchange *exchange; /* NULL: nobody any more */
     const char *type;
-    uv_process_t process;
-    uv_pipe_t pipe;
-    unsigned handles;
-    char refusal[REFUSAL_SIZE];
-    size_t refusal_size; /* with its first byte */
+    struct child *child;
     bool is_begun;
-    bool is_read; /* to the end */
-    bool is_over; /* the process */
-    bool is_whole;
     unsigned timeout_s;
-    struct reader *next; /* in the queue */
-    size_t word_count;
-    char piece[PIECE_SIZE];
-    char words[]; /* each ends with a NUL byte */
+    struct reader *next;                       /* in the queue */
+    const char *arguments[WORD_COUNT_MAX + 1]; /* point into `words` */
+    char words[];                              /* each ends with a NUL byte */
 };
 
 static void start_waiting(struct web *web);
-
-static void release(struct reader *reader) {
-    reader->web->readers--;
-    free(reader);
-}
-
-static void is_closed(uv_handle_t *handle) {
-    struct reader *reader = handle->data;
-
-    if (--reader->handles == 0) {
-        struct web *web = reader->web;
-
-        release(reader);
-        start_waiting(web);
-    }
-}
 
 static unsigned status_of(const char *code) {
     if (strcmp(code, "time") == 0 || strcmp(code, "query") == 0 ||
@@ -67,28 +43,19 @@ static unsigned status_of(const char *code) {
                                             : 500;
 }
 
-/* All is known when both the process and its output have ended. */
-static void end_answer(struct reader *reader) {
-    struct http_exchange *exchange = reader->exchange;
-
-    if (exchange == NULL || !reader->is_over || !reader->is_read) {
-        return;
-    }
-    reader->exchange = NULL;
-    if (reader->is_begun) {
-        http_end(exchange, reader->is_whole);
-        return;
-    }
-    /* It never began, or refused: "nCODE MESSAGE". */
+/* The process printed nothing, or a refusal: "nCODE MESSAGE". */
+static void refuse(struct http_exchange *exchange, char *output, size_t size) {
     http_wait(exchange, &(struct http_worker){0});
-    if (reader->refusal_size < 2) {
+    if (size < 2) {
         http_refuse(exchange, 500, "damaged",
                     "the query process exited unexpectedly; retry, and report "
                     "this bug if it happens again");
     } else {
-        char *code = reader->refusal + 1;
-        char *message = code + strcspn(code, " ");
+        char *code = output + 1;
+        char *message;
 
+        output[size < REFUSAL_SIZE ? size : REFUSAL_SIZE - 1] = '\0';
+        message = code + strcspn(code, " ");
         if (*message != '\0') {
             *message++ = '\0';
         }
@@ -96,129 +63,74 @@ static void end_answer(struct reader *reader) {
     }
 }
 
-static void has_ended(uv_process_t *process, int64_t code, int number) {
-    struct reader *reader = process->data;
+static void on_end(void *context, const struct child_result *result) {
+    struct reader *reader = context;
+    struct web *web = reader->web;
 
-    reader->is_over = true;
-    reader->is_whole = code == 0 && number == 0;
-    uv_close((uv_handle_t *)process, is_closed);
-    end_answer(reader);
-}
-
-static void lend(uv_handle_t *handle, size_t size, uv_buf_t *buffer) {
-    struct reader *reader = handle->data;
-
-    (void)size;
-    *buffer = uv_buf_init(reader->piece, sizeof reader->piece);
-}
-
-static void take_refusal(struct reader *reader, const char *bytes,
-                         size_t size) {
-    size_t room = REFUSAL_SIZE - 1 - reader->refusal_size;
-
-    size = size < room ? size : room;
-    memcpy(reader->refusal + reader->refusal_size, bytes, size);
-    reader->refusal_size += size;
-}
-
-static void is_read(uv_stream_t *pipe, ssize_t got, const uv_buf_t *buffer) {
-    struct reader *reader = pipe->data;
-    const char *bytes = buffer->base;
-    size_t size = got > 0 ? (size_t)got : 0;
-
-    if (got < 0) {
-        reader->is_read = true;
-        uv_close((uv_handle_t *)pipe, is_closed);
-        end_answer(reader);
-        return;
+    if (reader->exchange != NULL && reader->is_begun) {
+        http_end(reader->exchange, !result->has_failed);
+    } else if (reader->exchange != NULL) {
+        refuse(reader->exchange, result->output, result->size);
     }
-    if (size == 0 || reader->exchange == NULL) {
-        return;
+    free(reader);
+    web->readers--;
+    start_waiting(web);
+}
+
+static size_t on_output(void *context, void *output, size_t size) {
+    struct reader *reader = context;
+    const char *bytes = output;
+    size_t start = reader->is_begun ? 0 : 1;
+
+    if (reader->exchange == NULL) {
+        return size;
     }
     if (!reader->is_begun) {
-        if (reader->refusal_size != 0 || bytes[0] != 'y') {
-            take_refusal(reader, bytes, size);
-            return;
+        if (bytes[0] != 'y') { /* a refusal stays in the buffer */
+            return 0;
         }
         reader->is_begun = true;
         http_begin(reader->exchange, reader->type);
-        bytes++;
-        size--;
     }
     /* The next piece is read when this one is on its way. */
-    (void)uv_read_stop(pipe);
-    http_send(reader->exchange, bytes, size);
+    child_pause(reader->child);
+    http_send(reader->exchange, bytes + start, size - start);
+    return size;
 }
 
 static void go_on(void *context) {
-    struct reader *reader = context;
+    const struct reader *reader = context;
 
-    if (!reader->is_read) {
-        (void)uv_read_start((uv_stream_t *)&reader->pipe, lend, is_read);
-    }
+    child_resume(reader->child);
 }
 
 static void stop(void *context) {
     struct reader *reader = context;
 
     reader->exchange = NULL;
-    if (!reader->is_over) {
-        (void)uv_process_kill(&reader->process, SIGKILL);
-    }
-    if (!reader->is_read) {
-        reader->is_read = true;
-        uv_close((uv_handle_t *)&reader->pipe, is_closed);
-    }
-}
-
-static int start(struct reader *reader, char **words) {
-    uv_loop_t *loop = reader->web->config.loop;
-    uv_stdio_container_t files[3] = {
-        {.flags = UV_IGNORE},
-        {.flags = UV_CREATE_PIPE | UV_WRITABLE_PIPE,
-         .data.stream = (uv_stream_t *)&reader->pipe},
-        {.flags = UV_INHERIT_FD, .data.fd = 2}};
-    const uv_process_options_t options = {.file = words[0],
-                                          .args = words,
-                                          .exit_cb = has_ended,
-                                          .stdio_count = 3,
-                                          .stdio = files};
-    int result = uv_pipe_init(loop, &reader->pipe, 0);
-
-    if (result != 0) {
-        release(reader);
-        return result;
-    }
-    reader->pipe.data = reader;
-    reader->process.data = reader;
-    reader->handles = 2;
-    result = uv_spawn(loop, &reader->process, &options);
-    if (result != 0) {
-        reader->exchange = NULL;
-        uv_close((uv_handle_t *)&reader->process, is_closed);
-        uv_close((uv_handle_t *)&reader->pipe, is_closed);
-    }
-    return result;
+    child_kill(reader->child, SIGKILL);
+    child_resume(reader->child);
 }
 
 static void launch(struct reader *reader) {
     struct http_exchange *exchange = reader->exchange;
-    char program[OWN_PROGRAM_SIZE] = "";
-    char *command[WORD_COUNT_MAX + 2] = {program};
-    char *word = reader->words;
+    const struct child_config config = {.loop = reader->web->config.loop,
+                                        .arguments = reader->arguments,
+                                        .priority = UV_PRIORITY_BELOW_NORMAL,
+                                        .ends_with_parent = true,
+                                        .output_max = PIECE_SIZE,
+                                        .on_output = on_output,
+                                        .on_end = on_end,
+                                        .context = reader};
 
-    for (size_t i = 1; i <= reader->word_count; i++, word += strlen(word) + 1) {
-        command[i] = word;
-    }
-    (void)own_program(program); /* without it, start() fails */
-    reader->web->readers++;
-    if (start(reader, command) != 0) {
+    if (own_program_start(&reader->child, config) != 0) {
+        free(reader);
         http_wait(exchange, &(struct http_worker){0});
         http_refuse(exchange, 503, "busy",
                     "cannot start the query process; retry later");
         return;
     }
-    (void)uv_os_setpriority(reader->process.pid, UV_PRIORITY_BELOW_NORMAL);
+    reader->web->readers++;
     http_wait(exchange,
               &(struct http_worker){.go_on = go_on,
                                     .stop = stop,
@@ -227,7 +139,6 @@ static void launch(struct reader *reader) {
     if (reader->timeout_s != 0) {
         http_extend_timeout(exchange, reader->timeout_s + GRACE_S);
     }
-    go_on(reader);
 }
 
 /* ---- the queue ---------------------------------------------------------- */
@@ -262,10 +173,10 @@ static struct reader *make_reader(const char *const *words) {
     }
     QRES_ASSERT(count <= WORD_COUNT_MAX);
     reader = calloc(1, sizeof *reader + size);
-    for (size = 0; reader != NULL && *words != NULL; words++) {
-        memcpy(reader->words + size, *words, strlen(*words) + 1);
-        size += strlen(*words) + 1;
-        reader->word_count++;
+    for (size_t i = 0, at = 0; reader != NULL && i < count; i++) {
+        size = strlen(words[i]) + 1;
+        reader->arguments[i] = memcpy(reader->words + at, words[i], size);
+        at += size;
     }
     return reader;
 }
