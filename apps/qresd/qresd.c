@@ -12,6 +12,7 @@
 #include <sys/resource.h>
 #include <unistd.h>
 
+#include "child_process.h"
 #include "coding.h"
 #include "estimates_child.h"
 #include "fit_child.h"
@@ -225,6 +226,7 @@ int main(int argc, char **argv) {
     struct qresd_options options = {.settings = &recorder.settings};
     int code = QRESD_EXIT_USAGE;
 
+    child_bind_to_parent();
     if (argc == 3 && strcmp(argv[1], CHECKPOINT_OPTION) == 0) {
         (void)wall_clock_set(getenv(WALL_CLOCK_NAME));
         return checkpoint_here(argv[2]);

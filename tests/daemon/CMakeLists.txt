@@ -91,7 +91,7 @@ if(sodium)
 endif()
 
 if(http_server)
-  recorder_tests(main query series_storage web)
+  recorder_tests(main query series_storage web orphans)
   recorder_tests(extended compaction_transforms webhooks)
   recorder_tests(peers influx http_clients)
   long_recorder_test(influx influx test_influx.py 1000

@@ -28,7 +28,7 @@ export class Qresd {
 
   /**
    * Returns when the log is closed, which is when the child processes have ended too.
-   * Maintenance outlives a killed recorder, and writes to its state directory.
+   * A checkpoint outlives a killed recorder, and writes to its state directory.
    */
   async kill(signal = "SIGKILL") {
     this.#process.kill(signal);
