@@ -171,8 +171,7 @@ static bool check_sync(const char *value, char reason[REASON_SIZE]) {
 }
 
 uint64_t settings_sync_ms(const struct settings *settings) {
-    return setting_interval_ms(settings->sync != NULL ? settings->sync
-                                                      : SYNC_DEFAULT);
+    return setting_interval_ms(settings->sync);
 }
 
 static bool check_sensitivity(const char *value, char reason[REASON_SIZE]) {
@@ -182,9 +181,7 @@ static bool check_sensitivity(const char *value, char reason[REASON_SIZE]) {
 }
 
 uint32_t settings_anomaly_sensitivity(const struct settings *settings) {
-    return settings->anomaly_sensitivity != NULL
-               ? anomaly_sensitivity_parse(settings->anomaly_sensitivity)
-               : QRES_ANOMALY_ONE;
+    return anomaly_sensitivity_parse(settings->anomaly_sensitivity);
 }
 
 static bool check_hosts(const char *value, char reason[REASON_SIZE]) {
@@ -280,8 +277,9 @@ static bool is_masked(const void *target) {
 static bool has_http_limits(const void *target) {
     const struct settings *settings = target;
 
-    return settings->http != NULL || settings->max_body != 0 ||
-           settings->max_rate != 0;
+    return settings->http != NULL ||
+           settings_origin(settings, "max-body") != NULL ||
+           settings_origin(settings, "max-rate") != NULL;
 }
 
 static bool has_uplinks(const void *target) {
@@ -292,7 +290,7 @@ const struct setting_topic setting_topics[TOPIC_COUNT] = {
     [TOPIC_STREAM] = {.title = "Stream"},
     [TOPIC_UPLINK] = {.title = "Uplink"},
     [TOPIC_GENERAL] = {.title = "General"},
-    [TOPIC_MQTT] = {.title = "MQTT", .applies = has_broker},
+    [TOPIC_MQTT] = {.title = "MQTT", .is_shown = has_broker},
     [TOPIC_FORWARD] = {.title = "Forwarding"},
     [TOPIC_SWARM] = {.title = "Swarm"},
     [TOPIC_PRIVACY] = {"Privacy", "privacy", has_swarm},
@@ -359,7 +357,7 @@ const struct setting_key setting_keys[] = {
      .unset = "no limit",
      .details = "Rows that arrived today are never deleted."},
     {"watch-days", "N", TOPIC_GENERAL, 6, INTEGER(put_days_or_zero),
-     OF(watch_days), .initial = DIGITS(WATCH_DAYS_DEFAULT),
+     OF(watch_days), .initial = "56", /* four weeks to learn, four to judge */
      .help = "detect faulty sensors by comparing columns over N days; 0 "
              "disables it",
      .details = "Detection needs at least " DIGITS(SETTINGS_WATCH_LEAST) "."},
@@ -379,7 +377,7 @@ const struct setting_key setting_keys[] = {
      .help = "join a swarm with a join file from `qres swarm init`; may be "
              "given twice, for a swarm and a neighbourhood"},
     {"listen", "PORT", TOPIC_SWARM, 2, TEXT("address"), OF(listen),
-     .check = check_listen, .initial = LISTEN_PORT, .applies = has_swarm,
+     .check = check_listen, .initial = "7300", .applies = has_swarm,
      .help = "listen for swarm peers on UDP PORT or ADDRESS:PORT; the node of "
              "a second join file uses the next port"},
     {"speaks", "STREAM", TOPIC_SWARM, 3, TEXT("stream or column"), OF(speaks),
@@ -417,7 +415,7 @@ const struct setting_key setting_keys[] = {
              "excludes the secret key",
      .details = "Requires `join`."},
     {"events-size", "BYTES", TOPIC_SWARM, SIZE(put_size), OF(events_size),
-     .initial = DIGITS(EVENTS_SIZE_MIB) "M", .applies = has_event_log,
+     .initial = "64M", .is_shown = has_event_log,
      .help = "size limit of the event log"},
     {"privacy", "EPSILON", TOPIC_PRIVACY, 1,
      TERM("number or `off`", TERMS_EPSILON), .alias = "epsilon",
@@ -449,7 +447,7 @@ const struct setting_key setting_keys[] = {
      .help = "share the model only through secure aggregation",
      .details = "Requires `join`, and `masked.roster` next to the join file."},
     {"proofs-always", "yes|no", TOPIC_PRIVACY, BOOLEAN, OF(proofs_always),
-     .applies = is_masked,
+     .is_shown = is_masked,
      .help = "take part only if every model includes a norm proof, and reject "
              "rosters created with --audit; requires --masked",
      .details = "Such a roster audits only a sample of the updates."},
@@ -493,11 +491,11 @@ const struct setting_key setting_keys[] = {
      .details = "See [Line protocol](../guides/line-protocol.md) and "
                 "[InfluxQL](influxql.md)."},
     {"max-streams", "N", TOPIC_GENERAL, 7, INTEGER(put_count), OF(max_streams),
-     .initial = DIGITS(MAX_STREAMS_DEFAULT),
+     .initial = "1000",
      .help = "limit on the streams that line protocol creates in one run",
      .details = "Each [measurement](../guides/line-protocol.md) is a stream."},
     {"max-series", "N", TOPIC_GENERAL, 8, INTEGER(put_count), OF(max_series),
-     .initial = DIGITS(MAX_SERIES_DEFAULT),
+     .initial = "100000",
      .help = "limit on the active series of all streams, each one field of "
              "one set of tags",
      .details = "Rows that would exceed it are rejected."},
@@ -538,28 +536,26 @@ const struct setting_key setting_keys[] = {
      .check = settings_mqtt_check_events,
      .help = "publish each event as JSON to TOPIC"},
     {"mqtt-naming", "NAME", TOPIC_MQTT, TEXT("`qres` or `telegraf`"),
-     OF(mqtt.naming), .choices = "qres telegraf",
-     .initial = MQTT_NAMING_DEFAULT,
+     OF(mqtt.naming), .choices = "qres telegraf", .initial = "qres",
      .help = "with telegraf, join nested field names with `_` instead of `.`, "
              "and add the tag `topic` to every row"},
     {"sync", "INTERVAL", TOPIC_GENERAL, 9, TEXT("interval"), OF(sync),
-     .check = check_sync, .initial = SYNC_DEFAULT,
+     .check = check_sync, .initial = "1s",
      .help = "longest time that a row waits to be synced to disk, such as "
              "200ms, 30s or 5m; rows that a client waits for are synced at "
              "once"},
     {"max-body", "SIZE", TOPIC_HTTP, SIZE(put_body_size), OF(max_body),
-     .initial = DIGITS(MAX_BODY_DEFAULT_MIB) "M", .applies = has_http_limits,
+     .initial = "16M", .is_shown = has_http_limits,
      .help = "limit on an HTTP request body after decompression, up to 1G"},
     {"max-rate", "N", TOPIC_HTTP, INTEGER(put_count), OF(max_rate),
-     .initial = DIGITS(MAX_RATE_DEFAULT), .applies = has_http_limits,
+     .initial = "10000", .is_shown = has_http_limits,
      .help = "limit on HTTP requests per second"},
     {"max-query-seconds", "N", TOPIC_HTTP, 4, INTEGER(put_count),
-     OF(max_query_seconds), .initial = DIGITS(MAX_QUERY_SECONDS_DEFAULT),
-     .is_quiet = true, .help = "time limit of an InfluxQL request",
+     OF(max_query_seconds), .initial = "30", .is_quiet = true,
+     .help = "time limit of an InfluxQL request",
      .details = "See [InfluxQL](influxql.md)."},
     {"max-query-points", "N", TOPIC_HTTP, 5, INTEGER(put_count),
-     OF(max_query_points), .initial = DIGITS(MAX_QUERY_POINTS_DEFAULT),
-     .is_quiet = true,
+     OF(max_query_points), .initial = "2000000", .is_quiet = true,
      .help = "limit on the buckets and values that an InfluxQL statement "
              "computes or holds in memory",
      .details = "See [Limits](influxql.md#limits)."},
@@ -658,12 +654,13 @@ const struct setting_key *setting_key_find(const char *name) {
     return NULL;
 }
 
-bool setting_key_applies(const struct setting_key *key,
-                         const struct settings *settings, const void *target) {
+bool setting_key_is_shown(const struct setting_key *key,
+                          const struct settings *settings, const void *target) {
     const struct setting_topic *topic = &setting_topics[key->topic];
 
-    return (topic->applies == NULL || topic->applies(settings)) &&
-           (key->applies == NULL || key->applies(target));
+    return (topic->is_shown == NULL || topic->is_shown(settings)) &&
+           (key->applies == NULL || key->applies(target)) &&
+           (key->is_shown == NULL || key->is_shown(target));
 }
 
 bool setting_keys_put_defaults(struct settings *settings,
@@ -679,7 +676,7 @@ bool setting_keys_put_defaults(struct settings *settings,
                                ? (stream->seen[k / 8] >> k % 8 & 1) != 0
                                : settings->is_seen[k];
 
-            if (!is_seen && setting_key_applies(key, settings, target) &&
+            if (!is_seen && (key->applies == NULL || key->applies(target)) &&
                 !key->put(key, target, key->initial, reason)) {
                 return false;
             }

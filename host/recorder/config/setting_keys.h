@@ -26,7 +26,7 @@ struct setting_topic {
     const char *title;
     const char *section; /* that --show prints above its keys; or NULL */
     /* As for a key, but for all of them; `target` is a struct settings. */
-    bool (*applies)(const void *target);
+    bool (*is_shown)(const void *target);
 };
 
 /* How a value is stored. */
@@ -65,6 +65,8 @@ struct setting_key {
     bool (*check)(const char *value, char reason[REASON_SIZE]);
     /* False: the key gets neither `initial` nor a line in --show. Or NULL. */
     bool (*applies)(const void *target);
+    /* False: the key gets `initial`, but no line in --show. Or NULL. */
+    bool (*is_shown)(const void *target);
     size_t offset; /* of its member in the target */
     enum setting_kind kind;
     bool is_of_stream;
@@ -79,8 +81,8 @@ extern const struct setting_key setting_keys[];
 
 /* NULL if there is no such key. */
 const struct setting_key *setting_key_find(const char *name);
-bool setting_key_applies(const struct setting_key *key,
-                         const struct settings *settings, const void *target);
+bool setting_key_is_shown(const struct setting_key *key,
+                          const struct settings *settings, const void *target);
 /* Stores the defaults of the keys that were not set. Call it after presets. */
 bool setting_keys_put_defaults(struct settings *settings,
                                char reason[REASON_SIZE]);

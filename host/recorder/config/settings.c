@@ -353,24 +353,8 @@ const struct setting_origin *settings_origin(const struct settings *settings,
 }
 
 bool settings_watch_in_vain(const struct settings *settings) {
-    unsigned days = settings_watch_days(settings);
-
-    return days != 0 && days < SETTINGS_WATCH_LEAST;
-}
-
-size_t settings_max_body(const struct settings *settings) {
-    return settings->max_body != 0 ? (size_t)settings->max_body
-                                   : (size_t)MAX_BODY_DEFAULT_MIB << 20;
-}
-
-unsigned settings_max_rate(const struct settings *settings) {
-    return settings->max_rate != 0 ? settings->max_rate : MAX_RATE_DEFAULT;
-}
-
-unsigned settings_watch_days(const struct settings *settings) {
-    return settings_origin(settings, "watch-days") != NULL
-               ? settings->watch_days
-               : WATCH_DAYS_DEFAULT;
+    return settings->watch_days != 0 &&
+           settings->watch_days < SETTINGS_WATCH_LEAST;
 }
 
 void settings_free(struct settings *settings) {

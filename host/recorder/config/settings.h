@@ -26,22 +26,6 @@
 #define PREDICTORS_MAX      64
 #define FORWARD_TARGETS_MAX 8
 
-#define SYNC_DEFAULT        "1s"
-#define MAX_STREAMS_DEFAULT 1000 /* that measurements create */
-#define MAX_SERIES_DEFAULT  100000
-#define WATCH_DAYS_DEFAULT  56 /* four weeks to learn, four to judge */
-
-#define MAX_BODY_DEFAULT_MIB 16
-#define MAX_RATE_DEFAULT     10000 /* requests per second */
-
-#define MAX_QUERY_SECONDS_DEFAULT 30
-#define MAX_QUERY_POINTS_DEFAULT  2000000
-
-/* Of members, unless said. */
-#define LISTEN_PORT     "7300"
-#define EVENTS_SIZE_MIB 64
-#define EVENTS_SIZE     ((uint64_t)EVENTS_SIZE_MIB << 20) /* bytes */
-
 #define SETTINGS_WARNINGS_MAX 16
 /* Release 0.3 truncated the NAME of [stream NAME] to this size. */
 #define SETTINGS_OLD_NAME_MAX 42
@@ -70,7 +54,7 @@ struct predictor_setting {
     const char *path; /* in `text` */
 };
 
-/* Each is NULL unless it was set. */
+/* All but `naming` are NULL unless they were set. */
 struct mqtt_settings {
     char *url;
     char *client_id;
@@ -113,14 +97,14 @@ struct settings {
     char *http;   /* where requests are answered; NULL: nowhere */
     char *token_file;      /* what each of them must bring; or NULL */
     char *read_token_file; /* a token that changes nothing; or NULL */
-    char *sync;            /* an interval; NULL: SYNC_DEFAULT */
+    char *sync;            /* an interval */
     char *http_hosts;      /* comma-separated; or NULL */
-    uint64_t max_body;     /* see settings_max_body */
-    unsigned max_rate;     /* see settings_max_rate */
-    char *dashboard;       /* folder of its pages; NULL: as installed */
-    char *first_estimate;  /* file of a bottleneck gene; or NULL */
-    char *record_events;   /* file for what happens to the node; or NULL */
-    uint64_t events_size;  /* that it may take; 0: EVENTS_SIZE */
+    uint64_t max_body;
+    unsigned max_rate;
+    char *dashboard;      /* folder of its pages; NULL: as installed */
+    char *first_estimate; /* file of a bottleneck gene; or NULL */
+    char *record_events;  /* file for what happens to the node; or NULL */
+    uint64_t events_size; /* that it may take */
     struct privacy_terms privacy; /* epsilon 0: what the node says is its model
                                      as it is */
     bool masked;                  /* it tells its model in masked sums only */
@@ -135,13 +119,13 @@ struct settings {
     size_t predictor_count;
     uint64_t keep_size;
     unsigned keep_days;
-    unsigned keep_hours_days;     /* 0: rollups are deleted with their rows */
-    unsigned max_query_seconds;   /* 0: MAX_QUERY_SECONDS_DEFAULT */
-    unsigned max_query_points;    /* 0: MAX_QUERY_POINTS_DEFAULT */
-    unsigned watch_days;          /* see settings_watch_days */
-    unsigned max_streams;         /* 0: MAX_STREAMS_DEFAULT */
-    char *anomaly_sensitivity;    /* or NULL */
-    unsigned max_series;          /* 0: MAX_SERIES_DEFAULT */
+    unsigned keep_hours_days; /* 0: rollups are deleted with their rows */
+    unsigned max_query_seconds;
+    unsigned max_query_points;
+    unsigned watch_days; /* 0: columns are not compared */
+    unsigned max_streams;
+    char *anomaly_sensitivity;
+    unsigned max_series;
     bool is_seen[SETTING_KEYS];   /* keys outside streams */
     struct setting_origin origin; /* of keys that are put from now on */
     struct setting_origin origins[SETTING_KEYS];
@@ -170,11 +154,6 @@ bool settings_take(struct settings *settings, FILE *file, const char *name,
 const char *settings_idle(const struct settings *settings);
 /* The longest time for which rows wait for the disk. */
 uint64_t settings_sync_ms(const struct settings *settings);
-/* Over how many days columns are compared; 0: never. */
-unsigned settings_watch_days(const struct settings *settings);
-/* The limits of the HTTP server, or their defaults. */
-size_t settings_max_body(const struct settings *settings);
-unsigned settings_max_rate(const struct settings *settings);
 /* Too few to tell who lies: verdicts take ten, and a few to judge. */
 #define SETTINGS_WATCH_LEAST 14
 bool settings_watch_in_vain(const struct settings *settings);
@@ -206,29 +185,7 @@ settings_accept_measurements(const struct settings *settings) {
     return settings->influx || settings->forward.receive != NULL;
 }
 
-static inline unsigned settings_max_streams(const struct settings *settings) {
-    return settings->max_streams != 0 ? settings->max_streams
-                                      : MAX_STREAMS_DEFAULT;
-}
-
 /* Q8; 0: off. */
 uint32_t settings_anomaly_sensitivity(const struct settings *settings);
-
-static inline unsigned settings_max_series(const struct settings *settings) {
-    return settings->max_series != 0 ? settings->max_series
-                                     : MAX_SERIES_DEFAULT;
-}
-
-static inline unsigned
-settings_max_query_seconds(const struct settings *settings) {
-    return settings->max_query_seconds != 0 ? settings->max_query_seconds
-                                            : MAX_QUERY_SECONDS_DEFAULT;
-}
-
-static inline unsigned
-settings_max_query_points(const struct settings *settings) {
-    return settings->max_query_points != 0 ? settings->max_query_points
-                                           : MAX_QUERY_POINTS_DEFAULT;
-}
 
 #endif

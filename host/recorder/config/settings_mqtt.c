@@ -48,11 +48,6 @@ struct mqtt_broker settings_mqtt_broker(const struct settings *settings) {
     return broker;
 }
 
-const char *settings_mqtt_naming(const struct settings *settings) {
-    return settings->mqtt.naming != NULL ? settings->mqtt.naming
-                                         : MQTT_NAMING_DEFAULT;
-}
-
 /* ---- combinations ------------------------------------------------------- */
 
 static bool refuse_combination(char reason[REASON_SIZE], const char *subject,

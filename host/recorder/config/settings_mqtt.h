@@ -9,8 +9,7 @@
 #include "mqtt_broker.h"
 #include "settings.h"
 
-#define MQTT_CLIENT_ID_MAX  64 /* bytes */
-#define MQTT_NAMING_DEFAULT "qres"
+#define MQTT_CLIENT_ID_MAX 64 /* bytes */
 
 /* The values of single keys. False: `reason` has the error. */
 bool settings_mqtt_check_url(const char *value, char reason[REASON_SIZE]);
@@ -26,6 +25,5 @@ bool settings_mqtt_check_files(const struct settings *settings,
 
 /* The broker of checked settings that have one. It points into them. */
 struct mqtt_broker settings_mqtt_broker(const struct settings *settings);
-const char *settings_mqtt_naming(const struct settings *settings);
 
 #endif

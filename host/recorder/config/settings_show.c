@@ -138,7 +138,7 @@ static void show_key(const struct shown *shown, const struct setting_key *key,
         settings_origin(shown->settings, key->name);
     char text[NUMBER_SIZE];
 
-    if (!setting_key_applies(key, shown->settings, target) ||
+    if (!setting_key_is_shown(key, shown->settings, target) ||
         (key->is_quiet && origin == NULL)) {
         return;
     }
@@ -205,7 +205,7 @@ void settings_show(const struct settings *settings, const char *state,
             &setting_topics[shown.keys[k]->topic];
 
         if (topic != last && topic->section != NULL &&
-            (topic->applies == NULL || topic->applies(settings))) {
+            (topic->is_shown == NULL || topic->is_shown(settings))) {
             (void)fprintf(out, "\n[%s]\n", topic->section);
         }
         last = topic;

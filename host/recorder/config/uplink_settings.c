@@ -25,11 +25,6 @@ bool uplink_settings_add_schema(struct uplink_settings *uplinks,
            setting_refuse(reason, "cannot add schema", text, "out of memory");
 }
 
-unsigned uplink_settings_max_devices(const struct uplink_settings *uplinks) {
-    return uplinks->max_devices != 0 ? uplinks->max_devices
-                                     : UPLINK_DEVICE_COUNT;
-}
-
 void uplink_settings_free(struct uplink_settings *uplinks) {
     string_array_free(&uplinks->schemas);
     *uplinks = (struct uplink_settings){0};

@@ -19,12 +19,11 @@ struct uplink_settings {
     bool is_enabled;
     struct string_array schemas;
     unsigned port;        /* 0: any */
-    unsigned max_devices; /* 0: the default */
+    unsigned max_devices; /* 0 unless enabled */
 };
 
 bool uplink_settings_add_schema(struct uplink_settings *uplinks,
                                 const char *text, char reason[REASON_SIZE]);
-unsigned uplink_settings_max_devices(const struct uplink_settings *uplinks);
 void uplink_settings_free(struct uplink_settings *uplinks);
 
 /* Parsers for the table of keys; `target` is a struct stream_setting. */

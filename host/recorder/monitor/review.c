@@ -36,7 +36,7 @@ static void check_stream(struct check *check, const char *stream,
     const struct settings *settings = check->settings;
     const struct sensor_clock *clock = &check->tables.findings.clock;
     /* The period can also have series that the recorder has forgotten. */
-    uint64_t series_max = 2 * (uint64_t)settings_max_series(settings);
+    uint64_t series_max = 2 * (uint64_t)settings->max_series;
     struct series_review series = {
         .state = check->state,
         .stream = stream,
@@ -95,7 +95,7 @@ static void visit_series_streams(struct check *check, const char *state,
 
 int review(const struct settings *settings, const char *state) {
     int64_t now_s = wall_clock_s();
-    int64_t first_day = now_s / DAY_S - (int64_t)settings_watch_days(settings);
+    int64_t first_day = now_s / DAY_S - (int64_t)settings->watch_days;
     struct check check = {
         .settings = settings,
         .state = state,
@@ -105,7 +105,7 @@ int review(const struct settings *settings, const char *state) {
                    .findings.clock = {first_day * DAY_S, HOUR_SECONDS}}};
     int result;
 
-    if (settings_watch_days(settings) == 0) {
+    if (settings->watch_days == 0) {
         visit_series_streams(NULL, state, first_day);
         return QRES_OK;
     }

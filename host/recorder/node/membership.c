@@ -56,9 +56,7 @@ bool membership_open(struct membership **membership,
         struct net_address place;
 
         node->lock = -1;
-        is_right = find_place(settings->listen != NULL ? settings->listen
-                                                       : LISTEN_PORT,
-                              i, &place) &&
+        is_right = find_place(settings->listen, i, &place) &&
                    node_host_open(node, settings->joins[i], &place, settings,
                                   state, hook);
     }

@@ -443,8 +443,7 @@ static bool open_log(struct node_host *host, const struct settings *settings) {
     const char *column;
     bool has_sensor = settings_has_speaker(settings, &column);
     bool is_second = host->neighbours != NULL && settings->join_count > 1;
-    uint64_t size =
-        settings->events_size != 0 ? settings->events_size : EVENTS_SIZE;
+    uint64_t size = settings->events_size;
     struct fault fault = {0};
     char path[4096];
 

@@ -147,8 +147,6 @@ void forward_status_write_settings(const struct status *status,
         json_close(json, '}');
     }
     json_close(json, ']');
-    json_text(json, "receive", forward->receive);
-    json_text(json, "receive-secret-file", forward->receive_secret_file);
 }
 
 /* ---- metrics ------------------------------------------------------------ */

@@ -88,8 +88,7 @@ void uplink_status_write(const struct source *source, struct json *json) {
     json_open(json, "uplinks", '{');
     json_count(json, "messages_ignored",
                uplink_input_tally(source->uplinks)->ignored);
-    json_count(json, "max_devices",
-               uplink_settings_max_devices(source->uplink_settings));
+    json_count(json, "max_devices", source->uplink_settings->max_devices);
     json_open(json, "devices", '[');
     for (size_t i = 0; i < uplink_receiver_device_count(receiver); i++) {
         struct uplink_device_stats stats = uplink_receiver_stats(receiver, i);

@@ -294,8 +294,8 @@ static bool begin(struct web *web) {
     char reason[REASON_SIZE] = "out of memory";
     struct http_config config = {.loop = web->config.loop,
                                  .aliases = settings->http_hosts,
-                                 .body_max = settings_max_body(settings),
-                                 .rate_max = settings_max_rate(settings),
+                                 .body_max = (size_t)settings->max_body,
+                                 .rate_max = settings->max_rate,
                                  .ask = is_asked,
                                  .is_ingest = is_influx_path,
                                  .context = web};

@@ -10,7 +10,7 @@
 
 #include "forward_status.h"
 #include "monitor_sink.h"
-#include "settings_mqtt.h"
+#include "setting_keys.h"
 #include "series_listing.h"
 #include "web_parts.h"
 
@@ -333,28 +333,40 @@ void web_write_wisdom(struct web *web, struct json *json) {
 
 /* ---- settings ----------------------------------------------------------- */
 
-static void write_membership(const struct settings *settings,
-                             struct json *json) {
-    json_open(json, "join", '[');
-    for (size_t i = 0; i < settings->join_count; i++) {
-        json_text(json, NULL, settings->joins[i]);
+/* A key whose value is its member. Another kind has its own JSON form. */
+static void write_key(const struct setting_key *key, const void *target,
+                      struct json *json) {
+    const void *member = (const char *)target + key->offset;
+
+    if (key->get != NULL) {
+        json_open(json, key->name, '[');
+        for (size_t i = 0; key->get(target, i) != NULL; i++) {
+            json_text(json, NULL, key->get(target, i));
+        }
+        json_close(json, ']');
+    } else if (key->kind == SETTING_TEXT) {
+        json_text(json, key->name, *(char *const *)member);
+    } else if (key->kind == SETTING_BOOLEAN) {
+        json_bool(json, key->name, *(const bool *)member);
+    } else if (key->kind == SETTING_SIZE) {
+        json_count(json, key->name, *(const uint64_t *)member);
+    } else if (key->kind == SETTING_NUMBER) {
+        unsigned number = *(const unsigned *)member;
+
+        json_count_or_null(json, key->name, number != 0 || !key->is_of_stream,
+                           number);
     }
-    json_close(json, ']');
-    json_text(json, "listen",
-              settings->listen != NULL    ? settings->listen
-              : settings->join_count != 0 ? LISTEN_PORT
-                                          : NULL);
-    json_text(json, "speaks", settings->speaks);
-    json_open(json, "predictor", '[');
-    for (size_t i = 0; i < settings->predictor_count; i++) {
-        json_text(json, NULL, settings->predictors[i].text);
+}
+
+/* The running recorder knows the effective `state` and `site`. */
+static void write_keys(const void *target, bool is_stream, struct json *json) {
+    for (const struct setting_key *key = setting_keys; key->name != NULL;
+         key++) {
+        if (key->is_of_stream == is_stream && strcmp(key->name, "state") != 0 &&
+            strcmp(key->name, "site") != 0) {
+            write_key(key, target, json);
+        }
     }
-    json_close(json, ']');
-    json_text(json, "first-estimate", settings->first_estimate);
-    json_text(json, "record-events", settings->record_events);
-    json_count(json, "events-size",
-               settings->events_size != 0 ? settings->events_size
-                                          : EVENTS_SIZE);
 }
 
 static void write_privacy(const struct settings *settings, struct json *json) {
@@ -374,70 +386,15 @@ static void write_privacy(const struct settings *settings, struct json *json) {
     json_close(json, '}');
 }
 
-static void write_mqtt(const struct settings *settings, struct json *json) {
-    const struct mqtt_settings *mqtt = &settings->mqtt;
-
-    json_text(json, "mqtt", mqtt->url);
-    json_text(json, "mqtt-client-id", mqtt->client_id);
-    json_text(json, "mqtt-credentials-file", mqtt->credentials_file);
-    json_text(json, "mqtt-ca-file", mqtt->ca_file);
-    json_text(json, "mqtt-cert-file", mqtt->cert_file);
-    json_text(json, "mqtt-key-file", mqtt->key_file);
-    json_text(json, "mqtt-events", mqtt->events);
-    json_text(json, "mqtt-naming", settings_mqtt_naming(settings));
-}
-
-static void write_uplink_settings(const struct uplink_settings *uplinks,
-                                  struct json *json) {
-    json_bool(json, "uplinks", uplinks->is_enabled);
-    json_open(json, "schema", '[');
-    for (size_t i = 0; i < uplinks->schemas.count; i++) {
-        json_text(json, NULL, uplinks->schemas.items[i]);
-    }
-    json_close(json, ']');
-    json_count_or_null(json, "uplink-port", uplinks->port != 0, uplinks->port);
-    json_count_or_null(json, "max-devices", uplinks->is_enabled,
-                       uplink_settings_max_devices(uplinks));
-}
-
 /* As they hold, defaults too. Files of secrets are named, not read. */
 void web_write_settings(struct web *web, struct json *json) {
     const struct settings *settings = web->config.settings;
 
     json_open(json, "settings", '{');
     json_text(json, "state", web->config.status->state);
-    json_text(json, "exec", settings->exec);
-    json_text(json, "http", settings->http);
-    json_text(json, "token-file", settings->token_file);
-    json_text(json, "dashboard", settings->dashboard);
-    write_membership(settings, json);
+    write_keys(settings, false, json);
     write_privacy(settings, json);
-    write_mqtt(settings, json);
     forward_status_write_settings(web->config.status, json);
-    json_text(json, "preset", settings->preset);
-    json_bool(json, "masked", settings->masked);
-    json_bool(json, "proofs-always", settings->proofs_always);
-    json_bool(json, "token-always", settings->token_always);
-    json_bool(json, "http-read-only", settings->http_read_only);
-    json_text(json, "http-hosts", settings->http_hosts);
-    json_count(json, "max-body", settings_max_body(settings));
-    json_count(json, "max-rate", settings_max_rate(settings));
-    json_count(json, "keep-days", settings->keep_days);
-    json_count(json, "keep-hours-days", settings->keep_hours_days);
-    json_text(json, "read-token-file", settings->read_token_file);
-    json_count(json, "max-query-seconds", settings_max_query_seconds(settings));
-    json_count(json, "max-query-points", settings_max_query_points(settings));
-    json_count(json, "keep-size", settings->keep_size);
-    json_count(json, "watch-days", settings_watch_days(settings));
-    json_bool(json, "influx", settings->influx);
-    json_count(json, "max-streams", settings_max_streams(settings));
-    json_text(json, "anomaly-sensitivity",
-              settings->anomaly_sensitivity != NULL
-                  ? settings->anomaly_sensitivity
-                  : "1");
-    json_count(json, "max-series", settings_max_series(settings));
-    json_text(json, "sync",
-              settings->sync != NULL ? settings->sync : SYNC_DEFAULT);
     json_open(json, "streams", '[');
     for (size_t i = 0; i < settings->count; i++) {
         const struct stream_setting *stream = &settings->streams[i];
@@ -446,13 +403,7 @@ void web_write_settings(struct web *web, struct json *json) {
         json_text(json, "name", stream->name);
         json_text(json, "place", stream->place);
         json_text(json, "source", stream->type->key);
-        json_bool(json, "by-name", stream->by_name);
-        json_text(json, "key", stream->key);
-        json_text(json, "time", stream->time);
-        json_text(json, "time-zone", stream->time_zone);
-        json_text(json, "date-order", stream->date_order);
-        write_uplink_settings(&stream->uplinks, json);
-        json_text(json, "link", stream->link);
+        write_keys(stream, true, json);
         json_close(json, '}');
     }
     json_close(json, ']');

@@ -49,10 +49,8 @@ static void start_query(struct web *web, const struct http_request *request,
 
     (void)snprintf(database, sizeof database, "%s",
                    web_influx_parameter(request, "db"));
-    (void)snprintf(seconds, sizeof seconds, "%u",
-                   settings_max_query_seconds(settings));
-    (void)snprintf(points, sizeof points, "%u",
-                   settings_max_query_points(settings));
+    (void)snprintf(seconds, sizeof seconds, "%u", settings->max_query_seconds);
+    (void)snprintf(points, sizeof points, "%u", settings->max_query_points);
     if (text[0] == '\0') {
         http_refuse(exchange, 400, "invalid",
                     "missing required parameter \"q\"; send it in the URL or "
@@ -64,8 +62,8 @@ static void start_query(struct web *web, const struct http_request *request,
         http_refuse(exchange, 400, "invalid",
                     "invalid epoch parameter: expected ns, u, ms, s, m or h");
     } else {
-        web_run_child(web, words, HTTP_JSON,
-                      settings_max_query_seconds(settings), exchange);
+        web_run_child(web, words, HTTP_JSON, settings->max_query_seconds,
+                      exchange);
     }
 }
 

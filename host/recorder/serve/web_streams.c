@@ -283,6 +283,5 @@ void web_write_stream_metrics(const struct source_set *set, FILE *out) {
                      "Streams that line protocol has created in this run.",
                      (double)(set->count - settings->count));
     metric_write_one(out, "qres_measurement_streams_limit", "gauge",
-                     "The setting max-streams.",
-                     settings_max_streams(settings));
+                     "The setting max-streams.", settings->max_streams);
 }

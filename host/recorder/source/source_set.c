@@ -17,11 +17,6 @@
 
 static const struct source_type measurement_source = {.key = "influx"};
 
-static size_t measurement_count_max(const struct settings *settings) {
-    return settings->max_streams != 0 ? settings->max_streams
-                                      : MAX_STREAMS_DEFAULT;
-}
-
 /* The source counts even after an error, so that it is closed and freed. */
 static int add_source(struct source_set *set,
                       const struct stream_setting *setting) {
@@ -45,12 +40,11 @@ int source_set_init(struct source_set *set) {
     const struct settings *settings = set->settings;
     int result = QRES_OK;
 
-    set->budget.max =
-        settings->max_series != 0 ? settings->max_series : MAX_SERIES_DEFAULT;
+    set->budget.max = settings->max_series;
     set->swept_s = wall_clock_s();
     /* Pages of sources that are never used take no memory. */
-    set->sources = calloc(settings->count + measurement_count_max(settings),
-                          sizeof *set->sources);
+    set->sources =
+        calloc(settings->count + settings->max_streams, sizeof *set->sources);
     if (set->sources == NULL) {
         return QRES_E_MEMORY;
     }
@@ -103,11 +97,11 @@ static int add_measurement(struct source_set *set, const char *name,
     struct stream_setting setting = {.type = &measurement_source};
     int result;
 
-    if (count - set->settings->count >= measurement_count_max(set->settings)) {
+    if (count - set->settings->count >= set->settings->max_streams) {
         return fault_set(fault, QRES_E_LIMIT,
-                         "reached the limit of %zu streams; use tags instead "
+                         "reached the limit of %u streams; use tags instead "
                          "of many measurements, or raise max-streams",
-                         measurement_count_max(set->settings));
+                         set->settings->max_streams);
     }
     if (has_day_files(set->config.state, name)) {
         return refuse_foreign(name, fault);

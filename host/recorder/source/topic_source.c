@@ -412,7 +412,7 @@ static int open_topics(struct source *source) {
         }
     }
     reader->is_telegraf =
-        strcmp(settings_mqtt_naming(source->set->settings), "telegraf") == 0;
+        strcmp(source->set->settings->mqtt.naming, "telegraf") == 0;
     reader->parser.options = source->options;
     reader->parser.options.separator = separator_of(reader);
     return 0;
