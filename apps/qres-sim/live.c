@@ -4,6 +4,7 @@
  * Program: qres-sim.
  */
 #include "outcome.h"
+#include "wall_clock.h"
 
 #define BAR_WIDTH  16
 #define LINE_WIDTH 79 /* a longer one would break, and stay for ever */
@@ -13,7 +14,7 @@ void live_show(const struct sim_run *run, double begun) {
         run->row_count != 0 ? &run->rows[run->row_count - 1] : NULL;
     double part = (double)sim_world_now(run->world) /
                   (double)run->scenario->world.time_us;
-    double seconds = real_seconds() - begun;
+    double seconds = monotonic_s() - begun;
     int filled = (int)(part * BAR_WIDTH);
     char agree[40] = "";
     char line[256];

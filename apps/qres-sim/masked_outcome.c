@@ -11,6 +11,7 @@
 #include "ghost.h"
 #endif
 #include "outcome.h"
+#include "wall_clock.h"
 
 #ifdef QRES_HAVE_SODIUM
 static void show_round(const struct sim_scenario *scenario, uint32_t number,
@@ -24,7 +25,7 @@ static void show_round(const struct sim_scenario *scenario, uint32_t number,
 enum exit_code outcome_mask(struct outcome *outcome,
                             const struct sim_scenario *scenario,
                             const struct sim_options *options) {
-    double begun = real_seconds();
+    double begun = monotonic_s();
     int result = QRES_E_MEMORY;
 #ifdef QRES_HAVE_SODIUM
     bool shows = !options->quiet && isatty(STDERR_FILENO) == 1;
@@ -52,7 +53,7 @@ enum exit_code outcome_mask(struct outcome *outcome,
 #else
     (void)options; /* the scenario was refused before */
 #endif
-    outcome->seconds = real_seconds() - begun;
+    outcome->seconds = monotonic_s() - begun;
     return result == QRES_OK
                ? EXIT_CODE_DONE
                : say(EXIT_CODE_FAULT, "%s: out of memory", scenario->name);

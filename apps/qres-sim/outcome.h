@@ -92,7 +92,6 @@ enum exit_code report_close(FILE *file, const char *path);
 
 /* ---- while it runs ------------------------------------------------------- */
 
-double real_seconds(void);
 /* A bar and a line of figures on a terminal, now and then. */
 void live_show(const struct sim_run *run, double begun);
 void live_clear(void);

@@ -6,7 +6,6 @@
 #include <errno.h>
 #include <stdlib.h>
 #include <string.h>
-#include <time.h>
 #include <unistd.h>
 
 #include "crew_threads.h"
@@ -15,15 +14,9 @@
 #include "outcome.h"
 #include "reputation_file.h"
 #include "shelf.h"
+#include "wall_clock.h"
 
 #define FILE_MAX 65536
-
-double real_seconds(void) {
-    struct timespec now;
-
-    (void)clock_gettime(CLOCK_MONOTONIC, &now);
-    return (double)now.tv_sec + (double)now.tv_nsec / 1e9;
-}
 
 /* ---- which runs ---------------------------------------------------------- */
 
@@ -279,7 +272,7 @@ void session_close(struct session *session) {
 
 static int move_on(struct sim_run *run, const struct sim_crew *crew,
                    const struct sim_options *options) {
-    double begun = real_seconds();
+    double begun = monotonic_s();
     double shown = begun;
     bool shows = !options->quiet && isatty(STDERR_FILENO) == 1;
     int result;
@@ -289,8 +282,8 @@ static int move_on(struct sim_run *run, const struct sim_crew *crew,
     }
     do {
         result = sim_run_step(run, SIM_NEVER);
-        if (shows && real_seconds() - shown > 0.1) {
-            shown = real_seconds();
+        if (shows && monotonic_s() - shown > 0.1) {
+            shown = monotonic_s();
             live_show(run, begun);
         }
     } while (result > 0 && !(options->check && run->verdict.violations != 0));
@@ -345,7 +338,7 @@ enum exit_code outcome_make(struct outcome *outcome,
                             const struct sim_verdict *reference) {
     struct sim_crew crew;
     struct sim_run run;
-    double begun = real_seconds();
+    double begun = monotonic_s();
     enum exit_code code = EXIT_CODE_DONE;
     int result;
 
@@ -375,7 +368,7 @@ enum exit_code outcome_make(struct outcome *outcome,
                 code = write_reputation(&run, options->reputation);
             }
             take(outcome, &run);
-            outcome->seconds = real_seconds() - begun;
+            outcome->seconds = monotonic_s() - begun;
             sim_run_close(&run);
         }
         crew_close(&crew);

@@ -10,6 +10,7 @@
 #include "outcome.h"
 #include "qres/fix.h"
 #include "shelf.h"
+#include "wall_clock.h"
 
 #define DRAWS_MAX 9 /* 5 faults, and what follows from them */
 #define DRAW_SIZE 48
@@ -159,7 +160,7 @@ static enum exit_code run_draw(struct session *session, struct draw *draw,
 
 enum exit_code run_soak(const struct sim_options *options) {
     struct session *session = malloc(sizeof *session);
-    double end = real_seconds() + 60.0 * options->minutes;
+    double end = monotonic_s() + 60.0 * options->minutes;
     enum exit_code code = EXIT_CODE_DONE;
     unsigned runs = 0;
     struct qres_rng rng;
@@ -170,7 +171,7 @@ enum exit_code run_soak(const struct sim_options *options) {
     }
     qres_rng_init(
         &rng, options->seed != NULL ? strtoul(options->seed, NULL, 10) : 1, 0);
-    while (code == EXIT_CODE_DONE && real_seconds() < end) {
+    while (code == EXIT_CODE_DONE && monotonic_s() < end) {
         make_draw(&draw, options, &rng);
         code = run_draw(session, &draw, &rng);
         runs++;

@@ -9,6 +9,7 @@
 
 #include "outcome.h"
 #include "screen.h"
+#include "wall_clock.h"
 
 #define FRAME_MS  50
 #define PANEL     40 /* columns at the right */
@@ -341,7 +342,7 @@ static int obey(struct view *view, int key) {
 
 int view_run(struct sim_run *run, const struct sim_crew *crew) {
     struct view view = {.run = run, .crew = crew};
-    double before = real_seconds();
+    double before = monotonic_s();
     int result = QRES_OK;
     int key = 0;
 
@@ -357,7 +358,7 @@ int view_run(struct sim_run *run, const struct sim_crew *crew) {
         draw(&view);
         key = screen_key(FRAME_MS);
         result = obey(&view, key);
-        now = real_seconds();
+        now = monotonic_s();
         if (!view.is_paused && !view.is_over && result == QRES_OK) {
             double passed = now - before < 0.2 ? now - before : 0.2;
 

@@ -7,21 +7,14 @@
 
 #include <stdio.h>
 #include <string.h>
-#include <time.h>
 #include <unistd.h>
 
 #include "visible.h"
+#include "wall_clock.h"
 
 #define WAIT_MS   1000
 #define REDRAW_MS 100
 #define BAR_WIDTH 30
-
-static uint64_t now_ms(void) {
-    struct timespec now;
-
-    (void)clock_gettime(CLOCK_MONOTONIC, &now);
-    return (uint64_t)now.tv_sec * 1000 + (uint64_t)now.tv_nsec / 1000000;
-}
 
 void progress_bar_begin(struct progress_bar *progress, const char *name,
                         uint64_t total, bool wanted) {
@@ -29,7 +22,7 @@ void progress_bar_begin(struct progress_bar *progress, const char *name,
     progress->name = name;
     progress->total = total;
     progress->wanted = wanted && isatty(STDERR_FILENO) == 1;
-    progress->started_ms = progress->wanted ? now_ms() : 0;
+    progress->started_ms = progress->wanted ? monotonic_ms() : 0;
 }
 
 static void print_visible(struct progress_bar *progress, uint64_t done) {
@@ -40,7 +33,7 @@ static void print_visible(struct progress_bar *progress, uint64_t done) {
     if (!progress->wanted) {
         return;
     }
-    now = now_ms();
+    now = monotonic_ms();
     if (now - progress->started_ms < WAIT_MS ||
         now - progress->shown_ms < REDRAW_MS) {
         return;

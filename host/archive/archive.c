@@ -252,7 +252,7 @@ static char *path_of(const struct archive *archive, const char *day,
         (void)snprintf(dot, sizeof dot, ".%u", number);
     }
     (void)snprintf(name, sizeof name, "%s%s.qres%s", day, dot, end);
-    return archive_join(archive->folder, name);
+    return path_join(archive->folder, name);
 }
 
 /*

@@ -12,7 +12,7 @@
 #include "fault.h"
 #include "table.h"
 
-struct directory;
+struct dir_list;
 struct row_tail;
 struct shared_log_writer;
 
@@ -137,8 +137,8 @@ void archive_day_of(int64_t time_s, char out[ARCHIVE_DAY_SIZE]);
 
 /* ---- reading, also while others write ----------------------------------- */
 
-/* Opens STATE/archive, with an entry for each stream, as directory_open(). */
-bool archive_list_streams(struct directory *streams, const char *state);
+/* Opens STATE/archive, with an entry for each stream, as dir_list_open(). */
+bool archive_list_streams(struct dir_list *streams, const char *state);
 
 struct archive_list {
     char **paths; /* [count], by day */

@@ -12,7 +12,7 @@
 
 #include "archive.h"
 #include "archive_paths.h"
-#include "directory.h"
+#include "dir_list.h"
 #include "row_reader.h"
 #include "files_door.h"
 #include "folder.h"
@@ -22,22 +22,12 @@
 
 #define DAY_LENGTH (ARCHIVE_DAY_SIZE - 1)
 
-char *archive_join(const char *folder, const char *name) {
-    size_t size = strlen(folder) + strlen(name) + 2;
-    char *path = malloc(size);
-
-    if (path != NULL) {
-        (void)snprintf(path, size, "%s/%s", folder, name);
-    }
-    return path;
-}
-
 char *archive_path(const char *state, const char *stream, const char *name) {
     const char *parts[] = {"archive", stream, name};
     char *path = strdup(state);
 
     for (unsigned i = 0; i < 3 && path != NULL && parts[i] != NULL; i++) {
-        char *longer = archive_join(path, parts[i]);
+        char *longer = path_join(path, parts[i]);
 
         free(path);
         path = longer;
@@ -45,9 +35,9 @@ char *archive_path(const char *state, const char *stream, const char *name) {
     return path;
 }
 
-bool archive_list_streams(struct directory *streams, const char *state) {
+bool archive_list_streams(struct dir_list *streams, const char *state) {
     char *root = archive_path(state, NULL, NULL);
-    bool is_open = directory_open(streams, root);
+    bool is_open = dir_list_open(streams, root);
     int error = errno;
 
     free(root);
@@ -97,7 +87,7 @@ static int compare_paths(const void *a, const void *b) {
 
 static int add_path(struct string_array *paths, const char *folder,
                     const char *name) {
-    char *path = archive_join(folder, name);
+    char *path = path_join(folder, name);
 
     if (path == NULL || ARRAY_PUSH(paths, path) != QRES_OK) {
         free(path);
@@ -144,16 +134,16 @@ int archive_list(struct archive_list *list, const char *state,
                  const char *last_day, struct fault *fault) {
     char *folder = archive_path(state, stream, NULL);
     struct string_array paths = {0};
-    struct directory files;
+    struct dir_list files;
     const char *entry;
     int result = QRES_OK;
 
-    if (!directory_open(&files, folder)) {
+    if (!dir_list_open(&files, folder)) {
         result = errno == ENOENT
                      ? fault_set(fault, QRES_E_FOUND, "no such stream")
                      : fault_system(fault, "cannot read the directory");
     }
-    while (result == QRES_OK && (entry = directory_next(&files)) != NULL) {
+    while (result == QRES_OK && (entry = dir_list_next(&files)) != NULL) {
         char name[64];
 
         if (take_name(entry, name) &&
@@ -162,7 +152,7 @@ int archive_list(struct archive_list *list, const char *state,
             result = fault_code(fault, add_path(&paths, folder, name));
         }
     }
-    directory_close(&files);
+    dir_list_close(&files);
     free(folder);
     if (result != QRES_OK) {
         string_array_free(&paths);

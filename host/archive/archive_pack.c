@@ -14,7 +14,7 @@
 #include "append_job.h"
 #include "archive.h"
 #include "archive_paths.h"
-#include "directory.h"
+#include "dir_list.h"
 #include "fold.h"
 #include "folder.h"
 #include "group_index.h"
@@ -57,16 +57,16 @@ static int look(const char *path, bool *is_worth, struct fault *fault) {
 static void clean(const char *path) {
     const char *name = strrchr(path, '/') + 1;
     char *folder = strndup(path, (size_t)(name - path));
-    struct directory files;
+    struct dir_list files;
     const char *entry;
 
-    (void)directory_open(&files, folder);
-    while ((entry = directory_next(&files)) != NULL) {
+    (void)dir_list_open(&files, folder);
+    while ((entry = dir_list_next(&files)) != NULL) {
         if (entry[0] == '.' && strncmp(entry + 1, name, strlen(name)) == 0) {
-            directory_remove(&files, entry);
+            dir_list_remove(&files, entry);
         }
     }
-    directory_close(&files);
+    dir_list_close(&files);
     free(folder);
 }
 

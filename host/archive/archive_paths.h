@@ -6,10 +6,9 @@
 #ifndef QRES_ARCHIVE_PATHS_H
 #define QRES_ARCHIVE_PATHS_H
 
+#include "dir_list.h"
 #include "fault.h"
 
-/* FOLDER/NAME, allocated; NULL without memory. */
-char *archive_join(const char *folder, const char *name);
 /* STATE/archive, STATE/archive/STREAM or STATE/archive/STREAM/NAME. */
 char *archive_path(const char *state, const char *stream, const char *name);
 /* Creates a directory and its parents, durably. `path` is restored. */

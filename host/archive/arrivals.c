@@ -13,14 +13,14 @@
 #include <unistd.h>
 
 #include "archive_paths.h"
-#include "directory.h"
+#include "dir_list.h"
 #include "folder.h"
 
 #define DAY_LENGTH (ARCHIVE_DAY_SIZE - 1)
 
 char *arrivals_path(const char *state, const char *stream) {
-    char *root = archive_join(state, "arrivals");
-    char *path = root == NULL ? NULL : archive_join(root, stream);
+    char *root = path_join(state, "arrivals");
+    char *path = root == NULL ? NULL : path_join(root, stream);
 
     free(root);
     return path;
@@ -31,7 +31,7 @@ static char *entry_path(const char *directory, const char *day,
     char name[2 * ARCHIVE_DAY_SIZE];
 
     (void)snprintf(name, sizeof name, "%.10s_%.10s", day, arrived);
-    return archive_join(directory, name);
+    return path_join(directory, name);
 }
 
 int arrivals_add(char *directory, const char *day, const char *arrived,
@@ -78,16 +78,16 @@ void arrivals_remove(const char *directory, const struct late_day *arrival) {
 
 int arrivals_read(struct arrivals *arrivals, const char *directory,
                   struct fault *fault) {
-    struct directory entries;
+    struct dir_list entries;
     const char *name;
     int result = QRES_OK;
 
     *arrivals = (struct arrivals){0};
-    if (!directory_open(&entries, directory) && errno != ENOENT) {
+    if (!dir_list_open(&entries, directory) && errno != ENOENT) {
         return fault_system(fault,
                             "cannot list the arrival dates of late rows");
     }
-    while (result == QRES_OK && (name = directory_next(&entries)) != NULL) {
+    while (result == QRES_OK && (name = dir_list_next(&entries)) != NULL) {
         struct late_day arrival = {"", ""};
 
         if (strlen(name) == 2 * DAY_LENGTH + 1 && name[DAY_LENGTH] == '_') {
@@ -96,7 +96,7 @@ int arrivals_read(struct arrivals *arrivals, const char *directory,
             result = ARRAY_PUSH(arrivals, arrival);
         }
     }
-    directory_close(&entries);
+    dir_list_close(&entries);
     if (result != QRES_OK) {
         ARRAY_FREE(arrivals);
     }

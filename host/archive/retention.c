@@ -13,7 +13,7 @@
 
 #include "archive_paths.h"
 #include "arrivals.h"
-#include "directory.h"
+#include "dir_list.h"
 #include "rollup_list.h"
 #include "row_tail.h"
 #include "segment_list.h"
@@ -294,12 +294,12 @@ static int compare_files(const void *a, const void *b) {
 
 /* The files of all streams, the oldest first. */
 static int list_files(struct pass *pass, struct fault *fault) {
-    struct directory streams;
+    struct dir_list streams;
     const char *stream;
     int result = QRES_OK;
 
     (void)archive_list_streams(&streams, pass->state);
-    while (result == QRES_OK && (stream = directory_next(&streams)) != NULL) {
+    while (result == QRES_OK && (stream = dir_list_next(&streams)) != NULL) {
         struct fault ignored = {0};
 
         if (stream[0] == '.') {
@@ -315,7 +315,7 @@ static int list_files(struct pass *pass, struct fault *fault) {
         }
         rollup_list_free(&pass->rollups);
     }
-    directory_close(&streams);
+    dir_list_close(&streams);
     if (pass->count != 0) {
         qsort(pass->files, pass->count, sizeof *pass->files, compare_files);
     }

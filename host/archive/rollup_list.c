@@ -19,7 +19,7 @@
 #include "archive.h"
 #include "archive_paths.h"
 #include "chunks.h"
-#include "directory.h"
+#include "dir_list.h"
 #include "folder.h"
 #include "qres/hash.h"
 
@@ -164,8 +164,8 @@ static bool parse_name(const char *name, struct rollup_file *file) {
 }
 
 char *rollup_directory(const char *state, const char *stream) {
-    char *root = archive_join(state, "rollups");
-    char *directory = root == NULL ? NULL : archive_join(root, stream);
+    char *root = path_join(state, "rollups");
+    char *directory = root == NULL ? NULL : path_join(root, stream);
 
     free(root);
     return directory;
@@ -175,7 +175,7 @@ char *rollup_path(const char *directory, const struct rollup_file *file) {
     char name[NAME_SIZE];
 
     format_name(file, name);
-    return archive_join(directory, name);
+    return path_join(directory, name);
 }
 
 /* ---- the list ----------------------------------------------------------- */
@@ -199,25 +199,25 @@ static int compare_sources(const void *left, const void *right) {
 int rollup_list_read(struct rollup_list *list, const char *state,
                      const char *stream, struct fault *fault) {
     ARRAY(struct rollup_file) found = {0};
-    struct directory entries;
+    struct dir_list entries;
     const char *name;
     int result = QRES_OK;
 
     *list = (struct rollup_list){.directory = rollup_directory(state, stream)};
-    if (!directory_open(&entries, list->directory) && errno != ENOENT &&
+    if (!dir_list_open(&entries, list->directory) && errno != ENOENT &&
         errno != ENOTDIR) {
         return fault_system(fault, "cannot list the rollups");
     }
-    while (result == QRES_OK && (name = directory_next(&entries)) != NULL) {
+    while (result == QRES_OK && (name = dir_list_next(&entries)) != NULL) {
         struct rollup_file file;
         struct stat facts;
 
-        if (parse_name(name, &file) && directory_stat(&entries, name, &facts)) {
+        if (parse_name(name, &file) && dir_list_stat(&entries, name, &facts)) {
             file.size = (uint64_t)facts.st_size;
             result = ARRAY_PUSH(&found, file);
         }
     }
-    directory_close(&entries);
+    dir_list_close(&entries);
     ARRAY_SORT(&found, compare_sources);
     list->files = found.items;
     list->count = found.count;

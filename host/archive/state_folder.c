@@ -22,5 +22,5 @@ char *state_folder(const char *given) {
     }
     return geteuid() == 0 || home == NULL
                ? strdup("/var/lib/qres")
-               : archive_join(home, ".local/state/qres");
+               : path_join(home, ".local/state/qres");
 }

@@ -10,7 +10,7 @@
 #include <unistd.h>
 
 #include "archive.h"
-#include "directory.h"
+#include "dir_list.h"
 #include "folder.h"
 #include "query_time.h"
 #include "rollup_list.h"
@@ -107,16 +107,16 @@ static void visit_sources(struct rollup_pass *pass) {
 
 /* Deletes the temporary files of an interrupted update. */
 static void remove_leftovers(const char *directory) {
-    struct directory entries;
+    struct dir_list entries;
     const char *name;
 
-    (void)directory_open(&entries, directory);
-    while ((name = directory_next(&entries)) != NULL) {
+    (void)dir_list_open(&entries, directory);
+    while ((name = dir_list_next(&entries)) != NULL) {
         if (name[0] == '.' && strstr(name, ".rollup") != NULL) {
-            directory_remove(&entries, name);
+            dir_list_remove(&entries, name);
         }
     }
-    directory_close(&entries);
+    dir_list_close(&entries);
 }
 
 int rollup_recover(const char *state, const char *stream, struct fault *fault) {

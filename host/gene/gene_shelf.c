@@ -10,6 +10,7 @@
 #include <unistd.h>
 
 #include "input.h"
+#include "wall_clock.h"
 
 #define IMAGE_ROOM (4u << 20)
 #define NOT_FOUND                                                              \
@@ -84,7 +85,7 @@ int gene_shelf_open(struct gene_shelf *shelf, const char *store,
     if (result == QRES_OK) {
         shelf->is_open = true;
         result = qres_store_open(&shelf->store, &shelf->port, &config,
-                                 store_folder_now_us());
+                                 monotonic_us());
     }
     if (result == QRES_E_VERSION) {
         return refuse_version(shelf, fault);
@@ -102,8 +103,8 @@ int gene_shelf_commit(struct gene_shelf *shelf, struct fault *fault) {
 
     QRES_ASSERT(shelf->is_open);
     while (result == QRES_OK && outcome == QRES_SAVE_EARLY) {
-        result = qres_gene_storage_commit(&shelf->genes, store_folder_now_us(),
-                                          &outcome);
+        result =
+            qres_gene_storage_commit(&shelf->genes, monotonic_us(), &outcome);
     }
     return result == QRES_OK ? QRES_OK : set(fault, result);
 }

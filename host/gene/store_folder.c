@@ -10,7 +10,6 @@
 #include <stdio.h>
 #include <string.h>
 #include <sys/stat.h>
-#include <time.h>
 #include <unistd.h>
 
 #include "folder.h"
@@ -206,11 +205,4 @@ void store_folder_close(struct store_folder *folder) {
         (void)close(folder->folder);
     }
     *folder = (struct store_folder)STORE_FOLDER_CLOSED;
-}
-
-uint64_t store_folder_now_us(void) {
-    struct timespec now;
-
-    (void)clock_gettime(CLOCK_MONOTONIC, &now);
-    return (uint64_t)now.tv_sec * 1000000u + (uint64_t)now.tv_nsec / 1000u;
 }

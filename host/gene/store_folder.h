@@ -39,7 +39,4 @@ QRES_MUST_CHECK int store_folder_open(struct store_folder *folder,
                                       struct qres_storage *storage);
 void store_folder_close(struct store_folder *folder);
 
-/* Microseconds of a clock that does not go back. */
-uint64_t store_folder_now_us(void);
-
 #endif

@@ -10,7 +10,7 @@
 #include <stdlib.h>
 
 #include "archive_paths.h"
-#include "directory.h"
+#include "dir_list.h"
 #include "stream_name.h"
 
 struct iql_catalog {
@@ -21,7 +21,7 @@ struct iql_catalog {
 
 void iql_catalog_find(struct iql_query *query, const struct iql_node *pattern,
                       struct name_table *names) {
-    struct directory streams;
+    struct dir_list streams;
     const char *stream;
 
     if (pattern != NULL && pattern->kind == IQL_NAME) {
@@ -32,7 +32,7 @@ void iql_catalog_find(struct iql_query *query, const struct iql_node *pattern,
         errno != ENOENT) {
         (void)fault_system(&query->control.fault, "cannot list the streams");
     }
-    while ((stream = directory_next(&streams)) != NULL) {
+    while ((stream = dir_list_next(&streams)) != NULL) {
         char text[STREAM_NAME_SIZE];
         const struct qres_cell name = {(const uint8_t *)text,
                                        stream_name_unescape(stream, text)};
@@ -42,7 +42,7 @@ void iql_catalog_find(struct iql_query *query, const struct iql_node *pattern,
             (void)iql_add_name(query, names, name);
         }
     }
-    directory_close(&streams);
+    dir_list_close(&streams);
 }
 
 bool iql_catalog_has_files(const struct iql_query *query,

@@ -10,7 +10,7 @@
 #include <string.h>
 #include <sys/stat.h>
 
-#include "directory.h"
+#include "dir_list.h"
 
 #define LINK_EXTENSION ".link"
 #define PATH_SIZE      4096
@@ -69,13 +69,13 @@ static void load_file(struct predictive_catalog *catalog, const char *path) {
 }
 
 static void load_directory(struct predictive_catalog *catalog) {
-    struct directory links;
+    struct dir_list links;
     const char *name;
 
-    if (!directory_open(&links, catalog->path)) {
+    if (!dir_list_open(&links, catalog->path)) {
         (void)fault_system(&catalog->problem, "list the link directory");
     }
-    while ((name = directory_next_ending(&links, LINK_EXTENSION)) != NULL) {
+    while ((name = dir_list_next_ending(&links, LINK_EXTENSION)) != NULL) {
         char path[PATH_SIZE];
 
         if (name[0] != '.') {
@@ -83,7 +83,7 @@ static void load_directory(struct predictive_catalog *catalog) {
             load_file(catalog, path);
         }
     }
-    directory_close(&links);
+    dir_list_close(&links);
 }
 
 int predictive_catalog_load(struct predictive_catalog *catalog) {

@@ -74,10 +74,6 @@ struct qres_cell query_cell_trim(struct qres_cell text) {
     return text;
 }
 
-static bool is_word(struct qres_cell text, const char *word) {
-    return qres_cell_compare(text, qres_cell_of(word)) == 0;
-}
-
 /* Tools such as nvidia-smi write [N/A] and [Not Supported]. */
 static bool is_bracketed_null(const struct qres_meaning *meaning,
                               struct qres_cell text) {
@@ -88,7 +84,7 @@ static bool is_bracketed_null(const struct qres_meaning *meaning,
         return false;
     }
     inner = (struct qres_cell){text.text + 1, text.size - 2};
-    return is_word(inner, "Not Supported") ||
+    return qres_cell_is(inner, "Not Supported") ||
            qres_meaning_is_null(meaning, inner);
 }
 
@@ -110,7 +106,8 @@ enum stored_kind query_cell_classify(const struct query_cell *cell,
         return STORED_LITERAL;
     }
     bare = qres_number_text_bare(text);
-    if (!is_string && (is_word(bare, "true") || is_word(bare, "false"))) {
+    if (!is_string &&
+        (qres_cell_is(bare, "true") || qres_cell_is(bare, "false"))) {
         memcpy(literal, bare.text, bare.size);
         literal[bare.size] = '\0';
         return STORED_LITERAL;

@@ -12,6 +12,7 @@
 #include "qres_uplink.h"
 #include "telemetry.h"
 #include "udp_peer.h"
+#include "wall_clock.h"
 
 #define LINGER_MS   1000   /* after the last row or frame */
 #define BEAT_MS     100    /* between heartbeats then */
@@ -36,7 +37,7 @@ static void send_frame(struct udp_peer *peer, const char *device,
 /* Frames out, then what is asked for until `pace_ms` have passed. */
 static bool exchange(struct telemetry_ends *ends, struct udp_peer *peer,
                      const char *device, uint32_t pace_ms) {
-    int64_t until = udp_now_ms() + pace_ms;
+    int64_t until = (int64_t)monotonic_ms() + pace_ms;
     uint8_t frame[UDP_DATAGRAM];
     bool was_asked = false;
     size_t size;

@@ -10,10 +10,10 @@
 #include <poll.h>
 #include <string.h>
 #include <sys/socket.h>
-#include <time.h>
 #include <unistd.h>
 
 #include "net_address.h"
+#include "wall_clock.h"
 
 #define START_MS 2000 /* for a receiver that begins a little later */
 #define TAKEN_MS 200  /* without refusal: somebody seems to listen */
@@ -90,13 +90,6 @@ int udp_bind(const char *place, struct fault *fault) {
 
 /* ---- sender ------------------------------------------------------------- */
 
-int64_t udp_now_ms(void) {
-    struct timespec now;
-
-    (void)clock_gettime(CLOCK_MONOTONIC, &now);
-    return (int64_t)now.tv_sec * 1000 + now.tv_nsec / 1000000;
-}
-
 int udp_peer_open(struct udp_peer *peer, const char *place,
                   struct fault *fault) {
     struct net_endpoints found;
@@ -117,7 +110,7 @@ int udp_peer_open(struct udp_peer *peer, const char *place,
             (void)close(fd);
         }
     }
-    peer->start_ms = udp_now_ms();
+    peer->start_ms = (int64_t)monotonic_ms();
     return peer->count != 0
                ? QRES_OK
                : fault_set(fault, QRES_E_IO, "cannot connect to --udp %s: %s",
@@ -130,7 +123,7 @@ static bool is_refusal(int error) {
 }
 
 static void note_refusal(struct udp_peer *peer) {
-    peer->refused_ms = udp_now_ms();
+    peer->refused_ms = (int64_t)monotonic_ms();
     peer->taken_ms = 0;
     peer->is_refused = true;
 }
@@ -140,7 +133,7 @@ static void note_refusal(struct udp_peer *peer) {
  * a frame is tried once for each address, and once again.
  */
 void udp_peer_send(struct udp_peer *peer, const uint8_t *frame, size_t size) {
-    int64_t now = udp_now_ms();
+    int64_t now = (int64_t)monotonic_ms();
 
     if (peer->taken_ms == 0) {
         peer->taken_ms = now;
@@ -165,7 +158,7 @@ size_t udp_peer_hear(struct udp_peer *peer, int64_t until_ms, uint8_t *frame) {
     unsigned refusals = 0;
 
     while (true) {
-        int64_t rest = until_ms - udp_now_ms();
+        int64_t rest = until_ms - (int64_t)monotonic_ms();
         struct pollfd one = {.fd = peer->sockets[peer->at], .events = POLLIN};
         ssize_t got;
 

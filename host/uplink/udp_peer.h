@@ -38,7 +38,7 @@ int udp_peer_open(struct udp_peer *peer, const char *place,
                   struct fault *fault);
 void udp_peer_send(struct udp_peer *peer, const uint8_t *frame, size_t size);
 /*
- * Waits until `until_ms` of udp_now_ms() for a datagram: its size in `frame`
+ * Waits until `until_ms` of monotonic_ms() for a datagram: its size in `frame`
  * [UDP_DATAGRAM], or 0 when the time is over.
  */
 size_t udp_peer_hear(struct udp_peer *peer, int64_t until_ms, uint8_t *frame);
@@ -46,7 +46,6 @@ size_t udp_peer_hear(struct udp_peer *peer, int64_t until_ms, uint8_t *frame);
 bool udp_peer_is_hopeless(const struct udp_peer *peer);
 void udp_peer_close(struct udp_peer *peer);
 
-int64_t udp_now_ms(void);
 /* The socket of a receiver, or -1. */
 int udp_bind(const char *place, struct fault *fault);
 

@@ -16,7 +16,7 @@
 
 #include "archive_paths.h"
 #include "buffer.h"
-#include "directory.h"
+#include "dir_list.h"
 #include "json_look.h"
 #include "node_words.h"
 #include "options.h"
@@ -200,22 +200,22 @@ static void ask_one(struct survey *survey, const char *path,
 
 static void ask_all(struct survey *survey, const char *folder) {
     struct qres_buffer text = {0};
-    struct directory sockets;
+    struct dir_list sockets;
     const char *name;
 
-    if (!directory_open(&sockets, folder) && errno != ENOENT) {
+    if (!dir_list_open(&sockets, folder) && errno != ENOENT) {
         say("%s: cannot look for recorders: %s", folder, strerror(errno));
         survey->is_explained = true;
     }
-    while ((name = directory_next(&sockets)) != NULL) {
-        char *path = name[0] == '.' ? NULL : archive_join(folder, name);
+    while ((name = dir_list_next(&sockets)) != NULL) {
+        char *path = name[0] == '.' ? NULL : path_join(folder, name);
 
         if (path != NULL) {
             ask_one(survey, path, &text);
         }
         free(path);
     }
-    directory_close(&sockets);
+    dir_list_close(&sockets);
     qres_buffer_free(&text);
 }
 
@@ -255,7 +255,7 @@ enum exit_code run_node(const struct options *options) {
     }
     survey.action = action;
     state = state_folder(options->state);
-    folder = state == NULL ? NULL : archive_join(state, "run");
+    folder = state == NULL ? NULL : path_join(state, "run");
     if (folder != NULL) {
         ask_all(&survey, folder);
     }

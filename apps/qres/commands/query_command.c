@@ -11,7 +11,7 @@
 #include "archive_paths.h"
 #include "archive_query.h"
 #include "choices.h"
-#include "directory.h"
+#include "dir_list.h"
 #include "influxql.h"
 #include "interrupt.h"
 #include "options.h"
@@ -67,11 +67,11 @@ static void say_counts(const struct archive_query *query,
 
 static enum exit_code list_streams(const char *state) {
     enum exit_code code = EXIT_CODE_NO;
-    struct directory streams;
+    struct dir_list streams;
     const char *stream;
 
     (void)archive_list_streams(&streams, state);
-    while ((stream = directory_next(&streams)) != NULL) {
+    while ((stream = dir_list_next(&streams)) != NULL) {
         char name[STREAM_NAME_SIZE];
 
         if (stream_name_is_stored(stream)) {
@@ -80,7 +80,7 @@ static enum exit_code list_streams(const char *state) {
             code = EXIT_CODE_DONE;
         }
     }
-    directory_close(&streams);
+    dir_list_close(&streams);
     if (code != EXIT_CODE_DONE) {
         say("no streams in the state directory %s; use --state to select "
             "another",

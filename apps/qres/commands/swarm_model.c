@@ -16,6 +16,7 @@
 #include "qres/trust.h"
 #include "secret_file.h"
 #include "swarm_actions.h"
+#include "wall_clock.h"
 
 #define URL_DEFAULT   "http://localhost:7380"
 #define TOKEN_MAX     256
@@ -179,7 +180,7 @@ static enum exit_code report(const struct client *client,
 }
 
 static void set_wait(struct client *client, double deadline_s) {
-    double left_s = fmax(deadline_s - http_clock_s(), 0);
+    double left_s = fmax(deadline_s - monotonic_s(), 0);
 
     client->call.wait_s = left_s + RESPONSE_S;
     if (isfinite(left_s)) {
@@ -190,12 +191,12 @@ static void set_wait(struct client *client, double deadline_s) {
 
 /* Repeats a submission while the recorder is restarting or busy. */
 static enum exit_code request(struct client *client) {
-    const double deadline_s = http_clock_s() + client->timeout_s;
+    const double deadline_s = monotonic_s() + client->timeout_s;
     double retry_until_s = deadline_s;
     bool was_reached = false;
 
     for (;;) {
-        const double started_s = http_clock_s();
+        const double started_s = monotonic_s();
         struct http_response response = {0};
         struct fault fault = {0};
         enum exit_code code = EXIT_CODE_IO;
@@ -211,11 +212,11 @@ static enum exit_code request(struct client *client) {
                            ? response.status == 429 || response.status == 503
                            : result == QRES_E_IO && was_reached;
         if (isinf(deadline_s) &&
-            (isinf(retry_until_s) || http_clock_s() - started_s > RESTART_S)) {
-            retry_until_s = http_clock_s() + RESTART_S;
+            (isinf(retry_until_s) || monotonic_s() - started_s > RESTART_S)) {
+            retry_until_s = monotonic_s() + RESTART_S;
         }
         if (is_temporary && client->call.body != NULL &&
-            http_clock_s() < retry_until_s) {
+            monotonic_s() < retry_until_s) {
             qres_buffer_free(&response.bytes);
             (void)nanosleep(&(struct timespec){.tv_nsec = RETRY_NS}, NULL);
             continue;

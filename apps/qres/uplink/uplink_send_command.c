@@ -39,7 +39,7 @@ static void wait_for_tick(const struct frame_output *output, uint64_t tick) {
         output->start_ms + (int64_t)(output->pace_ms * (double)(tick - 1));
     int64_t rest_ms;
 
-    while ((rest_ms = due_ms - udp_now_ms()) > 0) {
+    while ((rest_ms = due_ms - (int64_t)monotonic_ms()) > 0) {
         (void)poll(NULL, 0, (int)(rest_ms < 1000 ? rest_ms : 1000));
     }
 }
@@ -48,7 +48,8 @@ static int send_datagram(struct frame_output *output) {
     uint8_t ignored[UDP_DATAGRAM];
 
     udp_peer_send(&output->peer, output->message.data, output->message.size);
-    (void)udp_peer_hear(&output->peer, udp_now_ms() + DATAGRAM_GAP_MS, ignored);
+    (void)udp_peer_hear(&output->peer,
+                        (int64_t)monotonic_ms() + DATAGRAM_GAP_MS, ignored);
     return QRES_OK;
 }
 
@@ -106,7 +107,7 @@ static enum exit_code open_output(const struct options *options,
         udp_peer_open(&output->peer, options->udp, &fault) != QRES_OK) {
         return fault_say(&fault, options->udp);
     }
-    output->start_ms = udp_now_ms();
+    output->start_ms = (int64_t)monotonic_ms();
     return EXIT_CODE_DONE;
 }
 

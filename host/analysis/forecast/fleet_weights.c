@@ -43,7 +43,7 @@ static size_t format_weights(const struct fleet_weights *weights, char *text) {
 
 int fleet_weights_write(const struct fleet_weights *weights, const char *state,
                         struct fault *fault) {
-    char *path = archive_join(state, FLEET_WEIGHTS_FILE);
+    char *path = path_join(state, FLEET_WEIGHTS_FILE);
     char text[TEXT_SIZE];
     struct output output = {.fd = -1};
     int result = path == NULL ? fault_code(fault, QRES_E_MEMORY)
@@ -123,7 +123,7 @@ static bool parse_weights(struct fleet_weights *weights, const char *text) {
 
 int fleet_weights_read(struct fleet_weights *weights, const char *state,
                        struct fault *fault) {
-    char *path = archive_join(state, FLEET_WEIGHTS_FILE);
+    char *path = path_join(state, FLEET_WEIGHTS_FILE);
     char text[TEXT_SIZE];
     struct input input;
     size_t size = 0;

@@ -36,6 +36,14 @@ static inline bool qres_cell_same(struct qres_cell a, struct qres_cell b) {
            (a.size == 0 || memcmp(a.text, b.text, a.size) == 0);
 }
 
+static inline bool qres_cell_is(struct qres_cell cell, const char *text) {
+    return qres_cell_same(cell, qres_cell_of(text));
+}
+
+static inline bool qres_cell_has(struct qres_cell cell, uint8_t byte) {
+    return cell.size != 0 && memchr(cell.text, byte, cell.size) != NULL;
+}
+
 /* Orders as memcmp does, the shorter first. */
 static inline int qres_cell_compare(struct qres_cell a, struct qres_cell b) {
     size_t common = a.size < b.size ? a.size : b.size;
@@ -47,6 +55,11 @@ static inline int qres_cell_compare(struct qres_cell a, struct qres_cell b) {
 /* Accepts a char or a byte, and ignores the locale. */
 static inline bool is_ascii_digit(int byte) {
     return (unsigned)byte - '0' <= 9;
+}
+
+/* The NUL that ends `set` is not one of its bytes. */
+static inline bool is_byte_in(uint8_t byte, const char *set) {
+    return byte != 0 && strchr(set, byte) != NULL;
 }
 
 #endif

@@ -73,6 +73,13 @@ uint64_t wall_clock_us(void) {
     return since_us < 0 ? 0 : (uint64_t)since_us;
 }
 
+uint64_t monotonic_us(void) {
+    struct timespec now = {0};
+
+    (void)clock_gettime(CLOCK_MONOTONIC, &now);
+    return (uint64_t)now.tv_sec * SECOND_US + (uint64_t)now.tv_nsec / 1000;
+}
+
 int64_t wall_clock_s(void) {
     return (int64_t)(wall_clock_us() / SECOND_US);
 }

@@ -34,6 +34,15 @@ int64_t wall_clock_s(void);
 /* The current time in ISO 8601, UTC, with milliseconds. */
 void wall_clock_text(char out[40]);
 
+/* For durations: real time from an arbitrary start, whatever $QRES_CLOCK is. */
+uint64_t monotonic_us(void);
+static inline uint64_t monotonic_ms(void) {
+    return monotonic_us() / 1000;
+}
+static inline double monotonic_s(void) {
+    return (double)monotonic_us() / 1e6;
+}
+
 enum wall_clock_form {
     WALL_CLOCK_DAY,    /* 2026-12-20 */
     WALL_CLOCK_MINUTE, /* 2026-12-20 10:00 UTC */

@@ -12,6 +12,8 @@
 #include <time.h>
 #include <unistd.h>
 
+#include "wall_clock.h"
+
 #define SPAN_US UINT64_C(10000000) /* that a share of the processor is of */
 
 static uint64_t cpu_of(int who) {
@@ -25,12 +27,9 @@ static uint64_t cpu_of(int who) {
 }
 
 void process_load_tick(struct process_load *load) {
-    struct timespec now;
     uint64_t span;
 
-    (void)clock_gettime(CLOCK_MONOTONIC, &now);
-    load->now_us =
-        (uint64_t)now.tv_sec * 1000000 + (uint64_t)now.tv_nsec / 1000;
+    load->now_us = monotonic_us();
     load->cpu_us = cpu_of(RUSAGE_SELF) + cpu_of(RUSAGE_CHILDREN);
     if (load->start_us == 0) {
         load->start_us = load->now_us;

@@ -14,7 +14,7 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "directory.h"
+#include "dir_list.h"
 #include "input.h"
 #include "qres/hash.h"
 #include "shared_log_format.h"
@@ -350,19 +350,19 @@ int shared_log_list(const char *state,
                                  struct fault *fault),
                     void *context, struct fault *fault) {
     char *path = shared_log_path(state, "");
-    struct directory logs;
+    struct dir_list logs;
     const char *name;
     int result = QRES_OK;
 
-    if (!directory_open(&logs, path) && errno != ENOENT && errno != ENOTDIR) {
+    if (!dir_list_open(&logs, path) && errno != ENOENT && errno != ENOTDIR) {
         result = fault_system(fault, "cannot list the directory wal/");
     }
-    while (result == QRES_OK && (name = directory_next(&logs)) != NULL) {
+    while (result == QRES_OK && (name = dir_list_next(&logs)) != NULL) {
         if (is_log(name)) {
             result = visit(context, name, fault);
         }
     }
-    directory_close(&logs);
+    dir_list_close(&logs);
     free(path);
     return result;
 }

@@ -14,7 +14,7 @@
 
 #include "archive.h"
 #include "archive_paths.h"
-#include "directory.h"
+#include "dir_list.h"
 #include "queue_kinds.h"
 #include "segment_list.h"
 #include "series_store.h"
@@ -90,21 +90,21 @@ static void survey_days(struct forward_queues *queues, const char *stream,
     archive_list_free(&days);
 }
 
-static bool is_forwarded(const struct directory *archive, const char *name) {
+static bool is_forwarded(const struct dir_list *archive, const char *name) {
     struct stat facts;
 
     return stream_name_is_stored(name) && !stream_name_is_internal(name) &&
-           directory_stat(archive, name, &facts) && S_ISDIR(facts.st_mode);
+           dir_list_stat(archive, name, &facts) && S_ISDIR(facts.st_mode);
 }
 
 static int survey_streams(struct forward_queues *queues, struct fault *fault) {
-    struct directory archive;
+    struct dir_list archive;
     const char *stream;
 
     if (!archive_list_streams(&archive, queues->state) && errno != ENOENT) {
         return fault_system(fault, "cannot list the archive");
     }
-    while ((stream = directory_next(&archive)) != NULL) {
+    while ((stream = dir_list_next(&archive)) != NULL) {
         struct fault own = {0};
 
         if (is_forwarded(&archive, stream)) {
@@ -116,7 +116,7 @@ static int survey_streams(struct forward_queues *queues, struct fault *fault) {
                             own.reason);
         }
     }
-    directory_close(&archive);
+    dir_list_close(&archive);
     return QRES_OK;
 }
 

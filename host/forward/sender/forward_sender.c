@@ -7,10 +7,10 @@
 #include "forward_sender.h"
 
 #include <stdio.h>
-#include <time.h>
 #include <unistd.h>
 
 #include "forward_delivery.h"
+#include "wall_clock.h"
 
 #define TICK_MS        1000
 #define SURVEY_MAX_MS  60000 /* keeps the backlog current between rounds */
@@ -37,13 +37,6 @@ struct sender {
     uint64_t saved_ms;
     uint64_t saved_count; /* of sent rows */
 };
-
-static uint64_t now_ms(void) {
-    struct timespec now = {0};
-
-    (void)clock_gettime(CLOCK_MONOTONIC, &now);
-    return (uint64_t)now.tv_sec * 1000 + (uint64_t)now.tv_nsec / 1000000;
-}
 
 static uint64_t lesser(uint64_t a, uint64_t b) {
     return a < b ? a : b;
@@ -98,7 +91,7 @@ static void set_problem(struct sender *sender, const char *text) {
 }
 
 static int save(struct sender *sender, struct fault *fault) {
-    sender->saved_ms = now_ms();
+    sender->saved_ms = monotonic_ms();
     sender->saved_count = sender->delivery.report.sent;
     return forward_cursor_save(&sender->queues.cursor, sender->config->state,
                                sender->url, fault);
@@ -106,7 +99,7 @@ static int save(struct sender *sender, struct fault *fault) {
 
 /* Sending continues if the disk is full, because that allows deleting rows. */
 static void save_if_due(struct sender *sender) {
-    if (now_ms() - sender->saved_ms >= SAVE_MS ||
+    if (monotonic_ms() - sender->saved_ms >= SAVE_MS ||
         sender->delivery.report.sent - sender->saved_count >= SAVE_ROW_COUNT) {
         (void)save(sender, &sender->queues.problem);
     }
@@ -144,7 +137,7 @@ static bool send_window(struct sender *sender, struct forward_source *source) {
             rejected = delivery->report.rejected;
             (void)save(sender, &sender->queues.problem);
         }
-        if (now_ms() - sender->started_ms >= RECOVERY_MS) {
+        if (monotonic_ms() - sender->started_ms >= RECOVERY_MS) {
             set_problem(sender, sender->queues.problem.reason);
         }
         save_if_due(sender);
@@ -232,14 +225,15 @@ static void back_off(struct sender *sender, bool has_progressed) {
                                                  : BACKOFF_MAX_MS);
     (void)forward_random(&delay_ms, &ignored);
     delay_ms = sender->backoff_ms - delay_ms % (sender->backoff_ms / 2 + 1);
-    sender->round_ms = now_ms() + (asked_ms > delay_ms ? asked_ms : delay_ms);
+    sender->round_ms =
+        monotonic_ms() + (asked_ms > delay_ms ? asked_ms : delay_ms);
 }
 
 static void run_round(struct sender *sender) {
     struct forward_delivery *delivery = &sender->delivery;
     uint64_t backlog = forward_cursor_backlog(&sender->queues.cursor);
 
-    sender->started_ms = now_ms();
+    sender->started_ms = monotonic_ms();
     sender->round_ms = sender->started_ms + sender->config->interval_ms;
     if (send_queues(sender)) {
         sender->backoff_ms = 0;
@@ -258,8 +252,8 @@ static void survey_and_send(struct sender *sender, bool is_last) {
 
     if (forward_queues_survey(&sender->queues, &fault) != QRES_OK) {
         set_problem(sender, fault.reason);
-        sender->round_ms = now_ms() + sender->config->interval_ms;
-    } else if (is_last || now_ms() >= sender->round_ms) {
+        sender->round_ms = monotonic_ms() + sender->config->interval_ms;
+    } else if (is_last || monotonic_ms() >= sender->round_ms) {
         report(sender);
         run_round(sender);
     }
@@ -274,11 +268,12 @@ static enum forward_command wait_for_turn(struct sender *sender) {
     const struct forward_config *config = sender->config;
     uint64_t due_ms =
         lesser(sender->round_ms,
-               now_ms() + lesser(config->interval_ms, SURVEY_MAX_MS));
+               monotonic_ms() + lesser(config->interval_ms, SURVEY_MAX_MS));
     enum forward_command command = config->wait(config->context, 0);
 
-    for (uint64_t at_ms = now_ms();
-         command == FORWARD_CONTINUE && at_ms < due_ms; at_ms = now_ms()) {
+    for (uint64_t at_ms = monotonic_ms();
+         command == FORWARD_CONTINUE && at_ms < due_ms;
+         at_ms = monotonic_ms()) {
         if (sender->delivery.transport->tick != NULL) {
             sender->delivery.transport->tick(sender->delivery.link);
         }
@@ -290,14 +285,14 @@ static enum forward_command wait_for_turn(struct sender *sender) {
 
 static int open_cursor(struct sender *sender, struct fault *fault) {
     const struct forward_config *config = sender->config;
-    uint64_t deadline_ms = now_ms() + LOCK_WAIT_MS;
+    uint64_t deadline_ms = monotonic_ms() + LOCK_WAIT_MS;
     char path[FORWARD_PATH_SIZE];
 
     forward_path(config->state, sender->url, "lock", path);
     do {
         *fault = (struct fault){0};
         sender->lock = forward_file_lock(path, false, fault);
-    } while (sender->lock == QRES_E_STATE && now_ms() < deadline_ms &&
+    } while (sender->lock == QRES_E_STATE && monotonic_ms() < deadline_ms &&
              config->wait(config->context, LOCK_POLL_MS) != FORWARD_STOP);
     if (sender->lock < 0 ||
         forward_cursor_load(&sender->queues.cursor, config->state, sender->url,

@@ -26,16 +26,12 @@ static void refuse(struct line *line, const char *subject) {
                     subject);
 }
 
-static bool is_one_of(uint8_t byte, const char *set) {
-    return byte != 0 && strchr(set, byte) != NULL;
-}
-
 static void put_escaped(struct line *line, struct qres_cell text,
                         const char *special) {
     size_t start = 0;
 
     for (size_t i = 0; i < text.size; i++) {
-        if (is_one_of(text.text[i], special)) {
+        if (is_byte_in(text.text[i], special)) {
             put(line, text.text + start, i - start);
             put(line, "\\", 1);
             start = i;
@@ -50,7 +46,7 @@ static void put_name(struct line *line, struct qres_cell name,
     for (size_t i = 0; i < name.size; i++) {
         if (name.text[i] == '\n' ||
             (name.text[i] == '\\' &&
-             (i + 1 == name.size || is_one_of(name.text[i + 1], ", =\"")))) {
+             (i + 1 == name.size || is_byte_in(name.text[i + 1], ", =\"")))) {
             refuse(line, "a name or tag with a line feed, or with a backslash "
                          "before a delimiter");
         }
@@ -99,7 +95,7 @@ static void put_fields(struct line *line, const struct series_row *row) {
             (field->value.type == SERIES_FLOAT && isinf(field->value.real))) {
             continue;
         }
-        if (is_one_of(field->name.text[0], "\t\r")) {
+        if (is_byte_in(field->name.text[0], "\t\r")) {
             refuse(line, "a field name that starts with white space");
         }
         put(line, count++ == 0 ? " " : ",", 1);

@@ -13,17 +13,11 @@
 #include <stdlib.h>
 #include <string.h>
 #include <strings.h>
-#include <time.h>
 #include <unistd.h>
 
+#include "wall_clock.h"
+
 #define CONNECT_S 10.0 /* for each of the host's addresses */
-
-double http_clock_s(void) {
-    struct timespec now;
-
-    (void)clock_gettime(CLOCK_MONOTONIC, &now);
-    return (double)now.tv_sec + (double)now.tv_nsec / 1e9;
-}
 
 bool http_url_parse(struct net_address *address, const char *url) {
     char text[NET_TEXT_SIZE];
@@ -61,7 +55,7 @@ static bool wait_for(int fd, short events, double deadline_s) {
     struct pollfd watched = {.fd = fd, .events = events};
 
     for (;;) {
-        double left_s = deadline_s - http_clock_s();
+        double left_s = deadline_s - monotonic_s();
         int count;
 
         if (left_s <= 0) {
@@ -89,7 +83,7 @@ static int connect_endpoint(const struct net_endpoint *endpoint) {
         setsockopt(fd, SOL_SOCKET, SO_KEEPALIVE, &on, sizeof on) != 0 ||
         (connect(fd, &endpoint->any, endpoint->size) != 0 &&
          errno != EINPROGRESS) ||
-        !wait_for(fd, POLLOUT, http_clock_s() + CONNECT_S) ||
+        !wait_for(fd, POLLOUT, monotonic_s() + CONNECT_S) ||
         getsockopt(fd, SOL_SOCKET, SO_ERROR, &error, &size) != 0) {
         error = errno;
     }
@@ -266,7 +260,7 @@ static int receive_response(int fd, double deadline_s,
 int http_call(const struct http_call *call, struct http_response *response,
               struct fault *fault) {
     int fd = connect_address(&call->address, fault);
-    double deadline_s = http_clock_s() + call->wait_s;
+    double deadline_s = monotonic_s() + call->wait_s;
     int result;
 
     if (fd < 0) {

@@ -48,7 +48,4 @@ QRES_MUST_CHECK int http_call(const struct http_call *call,
 QRES_MUST_CHECK int http_response_parse(struct http_response *response,
                                         bool is_closed);
 
-/* Seconds on a monotonic clock that QRES_CLOCK does not accelerate. */
-double http_clock_s(void);
-
 #endif

@@ -23,10 +23,6 @@ struct named_line {
     struct qres_cell values;
 };
 
-static bool contains(struct qres_cell text, int byte) {
-    return text.size != 0 && memchr(text.text, byte, text.size) != NULL;
-}
-
 /* ---- splitting ----------------------------------------------------------- */
 
 /* NAME VALUE SECONDS. Without a dot in the name, the last may be a counter. */
@@ -40,7 +36,7 @@ static bool split_graphite(const struct lines *lines, struct qres_cell line,
            device_message_value(named->values).type != SERIES_STRING &&
            row_time_detect(
                &lines->clock,
-               qres_cell_of(contains(named->name, '.') ? "time" : ""),
+               qres_cell_of(qres_cell_has(named->name, '.') ? "time" : ""),
                named->time, named->time_format) &&
            strcmp(named->time_format, "%s") == 0;
 }
@@ -52,14 +48,15 @@ static uint8_t choose_separator(const struct lines *lines,
     struct qres_cell first;
 
     /* "Sensor 1,21" is a decimal comma, unless "Sensor 1" is a column. */
-    if (separator == QRES_BLANKS && contains(line, ',')) {
+    if (separator == QRES_BLANKS && qres_cell_has(line, ',')) {
         (void)qres_row_next_cell(&rest, ',', &first);
         return tick_knows(&lines->tick, first) ? ',' : separator;
     }
     /* In "lamp/rgb 255,0,0" the commas belong to the payload of a topic. */
     (void)qres_row_next_cell(&rest, QRES_BLANKS, &first);
-    return separator != '\t' && rest.text != NULL && contains(first, '/') &&
-                   isdigit(first.text[0]) == 0 && !contains(first, separator) &&
+    return separator != '\t' && rest.text != NULL &&
+                   qres_cell_has(first, '/') && isdigit(first.text[0]) == 0 &&
+                   !qres_cell_has(first, separator) &&
                    isdigit(rest.text[0]) != 0
                ? QRES_BLANKS
                : separator;
@@ -72,7 +69,7 @@ static void split_time(struct qres_cell *line, struct named_line *named) {
     (void)qres_row_next_cell(&rest, named->separator, &named->time);
     if (row_time_parse(named->time, named->time_format) &&
         (qres_row_count_cells(rest, named->separator) > 1 ||
-         contains(named->time, ':'))) {
+         qres_cell_has(named->time, ':'))) {
         *line = rest;
     } else {
         named->time.size = 0;
@@ -85,7 +82,7 @@ static void extend_topic(struct named_line *named) {
     struct qres_cell word;
 
     while (qres_row_next_cell(&rest, QRES_BLANKS, &word) && rest.text != NULL) {
-        if (contains(word, '/') && isalnum(word.text[0]) != 0 &&
+        if (qres_cell_has(word, '/') && isalnum(word.text[0]) != 0 &&
             qres_row_count_cells(rest, QRES_BLANKS) == 1) {
             named->name.size =
                 (size_t)(word.text + word.size - named->name.text);
@@ -141,7 +138,7 @@ static bool split_line(const struct lines *lines, struct qres_cell line,
         return false;
     }
     named->values = line;
-    if (named->separator == QRES_BLANKS && contains(named->name, '/')) {
+    if (named->separator == QRES_BLANKS && qres_cell_has(named->name, '/')) {
         extend_topic(named);
     }
     return has_readings(named->values, named->separator) &&

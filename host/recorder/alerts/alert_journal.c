@@ -20,7 +20,7 @@
 #define COMPACTION_SIZE (1L << 20)
 
 bool alert_journal_read(const char *state, struct alert_list *list) {
-    char *path = archive_join(state, JOURNAL_PATH);
+    char *path = path_join(state, JOURNAL_PATH);
     FILE *file = path == NULL ? NULL : fopen(path, "re");
     char line[ALERT_RECORD_SIZE];
     bool is_read;
@@ -74,7 +74,7 @@ static void compact(const char *state, const char *path) {
 
 static bool append_locked(const char *state, int directory,
                           const struct qres_buffer *records, bool needs_sync) {
-    char *path = archive_join(state, JOURNAL_PATH);
+    char *path = path_join(state, JOURNAL_PATH);
     int file =
         path == NULL ? -1 : open(path, O_WRONLY | O_CREAT | O_CLOEXEC, 0666);
     off_t size = file < 0 ? -1 : lseek(file, 0, SEEK_END);
@@ -102,7 +102,7 @@ static bool append_locked(const char *state, int directory,
 
 bool alert_journal_append(const char *state, const struct qres_buffer *records,
                           bool needs_sync) {
-    char *path = archive_join(state, "alerts");
+    char *path = path_join(state, "alerts");
     struct fault fault = {0};
     int directory = -1;
     bool is_written;

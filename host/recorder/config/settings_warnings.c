@@ -17,8 +17,8 @@ static bool was_recorded(const char *state, const char *stream) {
     bool is_found = false;
 
     for (size_t i = 0; !is_found && i < sizeof kinds / sizeof kinds[0]; i++) {
-        char *directory = archive_join(state, kinds[i]);
-        char *path = directory == NULL ? NULL : archive_join(directory, stream);
+        char *directory = path_join(state, kinds[i]);
+        char *path = directory == NULL ? NULL : path_join(directory, stream);
 
         is_found = path != NULL && access(path, F_OK) == 0;
         free(path);

@@ -12,7 +12,7 @@
 
 #include "archive.h"
 #include "archive_paths.h"
-#include "directory.h"
+#include "dir_list.h"
 #include "log_recovery.h"
 #include "own_program.h"
 #include "retention.h"
@@ -239,16 +239,16 @@ static void update_rollups(const struct settings *settings, const char *state,
 static void visit_streams(const struct settings *settings, const char *state,
                           void (*visit)(const struct settings *, const char *,
                                         const char *)) {
-    struct directory streams;
+    struct dir_list streams;
     const char *stream;
 
     (void)archive_list_streams(&streams, state);
-    while ((stream = directory_next(&streams)) != NULL) {
+    while ((stream = dir_list_next(&streams)) != NULL) {
         if (stream_name_is_stored(stream)) {
             visit(settings, state, stream);
         }
     }
-    directory_close(&streams);
+    dir_list_close(&streams);
 }
 
 static void recover_logs(const char *state) {

@@ -13,6 +13,7 @@
 #include "folder.h"
 #include "gene_shelf.h"
 #include "hook.h"
+#include "wall_clock.h"
 
 static void name_files(struct learner_snapshot *snapshot,
                        const struct learner *learner) {
@@ -41,7 +42,7 @@ static int open_store(struct store_folder *files, struct qres_store *store,
     }
     result = store_folder_open(files, path, name, &port);
     return result == QRES_OK
-               ? qres_store_open(store, &port, &config, store_folder_now_us())
+               ? qres_store_open(store, &port, &config, monotonic_us())
                : result;
 }
 
@@ -59,7 +60,7 @@ int learner_snapshot_write(const struct learner_snapshot *snapshot,
     int result = open_store(&files, &store, state, snapshot->name);
 
     if (result == QRES_OK) {
-        result = qres_store_save(&store, store_folder_now_us(), snapshot->bytes,
+        result = qres_store_save(&store, monotonic_us(), snapshot->bytes,
                                  snapshot->size, &outcome);
     }
     store_folder_close(&files);

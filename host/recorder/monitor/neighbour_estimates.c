@@ -11,7 +11,7 @@
 
 #include "archive.h"
 #include "archive_paths.h"
-#include "directory.h"
+#include "dir_list.h"
 #include "hour_track.h"
 #include "series_review.h"
 #include "series_store.h"
@@ -41,7 +41,7 @@ static void add_tables(struct settings *settings,
 /* As in the hourly check, a neighbour can be a column of another table. */
 static int check_tables(const struct estimate_request *request,
                         const struct findings *findings) {
-    struct directory streams;
+    struct dir_list streams;
     struct settings *settings = calloc(1, sizeof *settings);
     char *stream = strdup(request->stream);
     char *qualified = review_join(request->stream, request->column);
@@ -58,7 +58,7 @@ static int check_tables(const struct estimate_request *request,
         result = table_review_run(&review, request->state);
     }
     table_review_free(&review);
-    directory_close(&streams);
+    dir_list_close(&streams);
     free(qualified);
     free(stream);
     free(settings);

@@ -11,7 +11,7 @@
 
 #include "archive.h"
 #include "archive_paths.h"
-#include "directory.h"
+#include "dir_list.h"
 #include "hook.h"
 #include "hour_cache.h"
 #include "series_review.h"
@@ -78,11 +78,11 @@ static bool is_configured(const struct settings *settings, const char *stream) {
 /* Without `check`, only the caches are pruned. */
 static void visit_series_streams(struct check *check, const char *state,
                                  int64_t first_day) {
-    struct directory streams;
+    struct dir_list streams;
     const char *stream;
 
     (void)archive_list_streams(&streams, state);
-    while ((stream = directory_next(&streams)) != NULL) {
+    while ((stream = dir_list_next(&streams)) != NULL) {
         if (stream[0] != '.' && series_store_exists(state, stream)) {
             if (check != NULL && !is_configured(check->settings, stream)) {
                 check_stream(check, stream, check->settings->count);
@@ -90,7 +90,7 @@ static void visit_series_streams(struct check *check, const char *state,
             hour_cache_prune(state, stream, first_day);
         }
     }
-    directory_close(&streams);
+    dir_list_close(&streams);
 }
 
 int review(const struct settings *settings, const char *state) {
@@ -109,7 +109,7 @@ int review(const struct settings *settings, const char *state) {
         visit_series_streams(NULL, state, first_day);
         return QRES_OK;
     }
-    check.directory = archive_join(state, "watched");
+    check.directory = path_join(state, "watched");
     result = check.directory != NULL ? table_review_run(&check.tables, state)
                                      : QRES_E_MEMORY;
     if (result == QRES_OK) {

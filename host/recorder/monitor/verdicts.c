@@ -54,7 +54,7 @@ static bool read_known(struct verdicts *verdicts) {
 }
 
 void verdicts_open(struct verdicts *verdicts, const char *directory) {
-    verdicts->path = archive_join(directory, verdicts->stream);
+    verdicts->path = path_join(directory, verdicts->stream);
     verdicts->next_path =
         verdicts->path == NULL ? NULL : review_join(verdicts->path, "next");
     if (verdicts->next_path != NULL && read_known(verdicts)) {

@@ -182,7 +182,7 @@ void fleet_begin(struct node_host *host) {
     struct fleet_member *own;
 
     fleet_view_begin(&fleet->view, now_us, &host->policy, wall_clock_speed());
-    fleet->path = archive_join(host->folder, "members");
+    fleet->path = path_join(host->folder, "members");
     if (fleet->path != NULL) {
         fleet_roll_read(&fleet->view, fleet->path);
     }

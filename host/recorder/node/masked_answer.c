@@ -67,7 +67,7 @@ uint64_t masked_void(const struct masked_rounds *masked) {
 }
 
 void masked_left(const char *folder) {
-    char *path = archive_join(folder, "masked");
+    char *path = path_join(folder, "masked");
 
     if (path != NULL && access(path, F_OK) == 0) {
         news(

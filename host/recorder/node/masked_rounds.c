@@ -524,7 +524,7 @@ bool masked_open(struct masked_rounds *masked,
     masked->post.context = masked;
     masked->work.data = masked;
     masked->roster_path = find_beside(terms->join_path, MASK_ROSTER_NAME);
-    masked->memory_path = archive_join(terms->folder, "masked");
+    masked->memory_path = path_join(terms->folder, "masked");
     if (masked->roster_path == NULL || masked->memory_path == NULL ||
         generators_make(&masked->generators) != QRES_OK) {
         news("out of memory");

@@ -362,12 +362,12 @@ static bool lock_file(struct node_host *host, const char *path) {
 static bool open_disk(struct node_host *host, const char *state) {
     struct fault fault = {0};
     char name[MEMBER_DIRECTORY_SIZE];
-    char *top = archive_join(state, "swarm");
+    char *top = path_join(state, "swarm");
     char *folder;
 
     /* Several recorders may share the state folder. */
     member_directory_name(&host->policy, host->number, name);
-    folder = top == NULL ? NULL : archive_join(top, name);
+    folder = top == NULL ? NULL : path_join(top, name);
     if (folder == NULL) {
         news("out of memory");
         free(top);
@@ -382,8 +382,8 @@ static bool open_disk(struct node_host *host, const char *state) {
          member_disk_open_model(&host->disk, folder, &fault) != QRES_OK)) {
         news("%s: %s", folder, fault.reason);
     }
-    host->reputation = archive_join(folder, "reputation.json");
-    host->blurring.path = archive_join(folder, "budget");
+    host->reputation = path_join(folder, "reputation.json");
+    host->blurring.path = path_join(folder, "budget");
     free(top);
     host->folder = folder;
     return fault.result == QRES_OK && host->reputation != NULL &&

@@ -11,14 +11,14 @@
 #include <string.h>
 
 #include "archive_paths.h"
-#include "directory.h"
+#include "dir_list.h"
 #include "predictive_state.h"
 
 static char *slot_path(const struct predictive_store *store, size_t slot) {
     char name[24];
 
     (void)snprintf(name, sizeof name, "%zu", slot);
-    return archive_join(store->directory, name);
+    return path_join(store->directory, name);
 }
 
 /* ---- writing ------------------------------------------------------------ */
@@ -177,15 +177,15 @@ static void load_slot(struct predictive_store *store, size_t slot,
 }
 
 static void load_devices(struct predictive_store *store, int64_t now_us) {
-    struct directory entries;
+    struct dir_list entries;
     const char *name;
 
-    if (!directory_open(&entries, store->directory) && errno != ENOENT) {
+    if (!dir_list_open(&entries, store->directory) && errno != ENOENT) {
         news("%s: cannot list %s: %s; devices will continue with their next "
              "key frame",
              store->stream->config.name, store->directory, strerror(errno));
     }
-    while ((name = directory_next(&entries)) != NULL) {
+    while ((name = dir_list_next(&entries)) != NULL) {
         unsigned long slot = strtoul(name, NULL, 10);
 
         if (name[strspn(name, "0123456789")] == '\0' &&
@@ -194,16 +194,16 @@ static void load_devices(struct predictive_store *store, int64_t now_us) {
             load_slot(store, slot, now_us);
         }
     }
-    directory_close(&entries);
+    dir_list_close(&entries);
 }
 
 int predictive_store_open(struct predictive_store *store,
                           struct predictive_router *router,
                           struct stream *stream, int64_t now_us) {
-    char *parent = archive_join(stream->config.state, "predictive");
+    char *parent = path_join(stream->config.state, "predictive");
 
     store->directory =
-        parent == NULL ? NULL : archive_join(parent, stream->config.name);
+        parent == NULL ? NULL : path_join(parent, stream->config.name);
     free(parent);
     if (store->directory == NULL) {
         return QRES_E_MEMORY;

@@ -15,10 +15,6 @@
 #define NUMBER_SIZE_MAX 400 /* "%f" prints up to 317 characters */
 #define QUOTED_MAX      24  /* bytes of the input that a message repeats */
 
-static bool equals(struct qres_cell span, const char *text) {
-    return span.size == strlen(text) && memcmp(span.text, text, span.size) == 0;
-}
-
 static int quoted_size(struct qres_cell span) {
     return span.size < QUOTED_MAX ? (int)span.size : QUOTED_MAX;
 }
@@ -87,7 +83,7 @@ static int read_weights(struct model_request *request, struct qres_cell array,
 
 static int read_error(struct model_request *request, struct json_token token,
                       struct fault *fault) {
-    if (equals(token.span, "null") ||
+    if (qres_cell_is(token.span, "null") ||
         (read_number(token, &request->error) && request->error >= 0)) {
         return QRES_OK;
     }
@@ -116,11 +112,11 @@ int model_request_parse(struct model_request *request, const void *body,
     while (json_token_member(&scanner, &member)) {
         int result;
 
-        if (!has_weights && equals(member.key, "\"weights\"")) {
+        if (!has_weights && qres_cell_is(member.key, "\"weights\"")) {
             has_weights = true;
             result = read_weights(request, member.value.span,
                                   scanner.at - member.value.span.size, fault);
-        } else if (!has_error && equals(member.key, "\"error\"")) {
+        } else if (!has_error && qres_cell_is(member.key, "\"error\"")) {
             has_error = true;
             result = read_error(request, member.value, fault);
         } else {

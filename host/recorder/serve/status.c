@@ -252,7 +252,7 @@ static void open_check_socket(struct status *status, uv_loop_t *loop) {
 }
 
 void status_open(struct status *status, uv_loop_t *loop, const char *state) {
-    char *folder = archive_join(state, "run");
+    char *folder = path_join(state, "run");
     char name[32];
     int result = UV_ENOMEM;
 
@@ -262,7 +262,7 @@ void status_open(struct status *status, uv_loop_t *loop, const char *state) {
     if (folder != NULL) {
         (void)mkdir(state, 0777);
         (void)mkdir(folder, 0777);
-        status->path = archive_join(folder, name);
+        status->path = path_join(folder, name);
         free(folder);
     }
     if (status->path != NULL) {

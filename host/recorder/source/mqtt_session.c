@@ -156,7 +156,7 @@ static char *session_path(const struct mqtt_session *session,
 
     (void)stream_name_escape(qres_cell_of(id), escaped);
     (void)snprintf(name, sizeof name, "%s.%s", escaped, extension);
-    return archive_join(directory, name);
+    return path_join(directory, name);
 }
 
 /* Two recorders with one client ID would consume each other's messages. */
@@ -193,7 +193,7 @@ static int open_in(struct mqtt_session *session, char *directory,
         (void)snprintf(session->client_id, sizeof session->client_id, "%s",
                        client_id);
     } else {
-        char *path = archive_join(directory, "client-id");
+        char *path = path_join(directory, "client-id");
 
         (void)(path == NULL ? fault_code(fault, QRES_E_MEMORY)
                             : load_id(session, path, fault));
@@ -217,7 +217,7 @@ static int open_in(struct mqtt_session *session, char *directory,
 int mqtt_session_open(struct mqtt_session *session, const char *state,
                       const char *client_id, const struct string_array *filters,
                       struct fault *fault) {
-    char *directory = archive_join(state, "mqtt");
+    char *directory = path_join(state, "mqtt");
     int result;
 
     session->filters = filters;

@@ -93,11 +93,11 @@ static char *path_of(const char *state, const char *stream, const char *end) {
     char name[160];
 
     (void)snprintf(name, sizeof name, "follow/%s%s", stream, end);
-    return archive_join(state, name);
+    return path_join(state, name);
 }
 
 static void make_folder(const char *state) {
-    char *folder = archive_join(state, "follow");
+    char *folder = path_join(state, "follow");
     struct fault ignored = {0}; /* creating a file there fails as well */
 
     if (folder != NULL && access(folder, F_OK) != 0) {

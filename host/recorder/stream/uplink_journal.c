@@ -15,7 +15,7 @@
 #include <unistd.h>
 
 #include "archive_paths.h"
-#include "directory.h"
+#include "dir_list.h"
 #include "folder.h"
 #include "hook.h"
 #include "output.h"
@@ -26,7 +26,7 @@
 /* ---- opening ------------------------------------------------------------ */
 
 static int lock_directory(struct uplink_journal *journal, struct fault *fault) {
-    char *path = archive_join(journal->directory, "lock");
+    char *path = path_join(journal->directory, "lock");
 
     if (path == NULL) {
         return fault_code(fault, QRES_E_MEMORY);
@@ -48,16 +48,16 @@ static int lock_directory(struct uplink_journal *journal, struct fault *fault) {
 
 static void delete_leftovers(const struct uplink_journal *journal) {
     static const char prefix[] = "." JOURNAL_NAME;
-    struct directory files;
+    struct dir_list files;
     const char *name;
 
-    (void)directory_open(&files, journal->directory);
-    while ((name = directory_next(&files)) != NULL) {
+    (void)dir_list_open(&files, journal->directory);
+    while ((name = dir_list_next(&files)) != NULL) {
         if (strncmp(name, prefix, sizeof prefix - 1) == 0) {
-            directory_remove(&files, name);
+            dir_list_remove(&files, name);
         }
     }
-    directory_close(&files);
+    dir_list_close(&files);
 }
 
 /* The last run may have ended between a write and its sync. */
@@ -86,7 +86,7 @@ int uplink_journal_set_aside(struct uplink_journal *journal, const char *stream,
 
     (void)snprintf(name, sizeof name, "damaged-%llu",
                    (unsigned long long)wall_clock_us());
-    path = archive_join(journal->directory, name);
+    path = path_join(journal->directory, name);
     if (path == NULL) {
         return fault_code(fault, QRES_E_MEMORY);
     }
@@ -108,15 +108,15 @@ int uplink_journal_set_aside(struct uplink_journal *journal, const char *stream,
 int uplink_journal_open(struct uplink_journal *journal, const char *state,
                         const char *stream, struct journal_contents *found,
                         struct fault *fault) {
-    char *parent = archive_join(state, "uplinks");
+    char *parent = path_join(state, "uplinks");
     struct qres_buffer *image = &journal->image;
 
     *found = (struct journal_contents){0};
     *journal = (struct uplink_journal){.lock = -1};
-    journal->directory = parent != NULL ? archive_join(parent, stream) : NULL;
+    journal->directory = parent != NULL ? path_join(parent, stream) : NULL;
     free(parent);
     if (journal->directory != NULL) {
-        journal->path = archive_join(journal->directory, JOURNAL_NAME);
+        journal->path = path_join(journal->directory, JOURNAL_NAME);
     }
     if (journal->directory == NULL || journal->path == NULL) {
         return fault_code(fault, QRES_E_MEMORY);

@@ -12,7 +12,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "directory.h"
+#include "dir_list.h"
 #include "output.h"
 #include "qres/hash.h"
 #include "segment_list.h"
@@ -152,26 +152,26 @@ void hour_cache_prune(const char *state, const char *stream,
     uint32_t first_date = segment_day(first_day * DAY_S);
     struct segment_list list;
     struct fault ignored = {0};
-    struct directory entries;
+    struct dir_list entries;
     const char *entry;
     char path[PATH_SIZE];
 
     if (!format_path(state, stream, "", path) ||
-        !directory_open(&entries, path)) {
+        !dir_list_open(&entries, path)) {
         return;
     }
     (void)segment_list_read(&list, state, stream, &ignored);
     while (ignored.result == QRES_OK &&
-           (entry = directory_next(&entries)) != NULL) {
+           (entry = dir_list_next(&entries)) != NULL) {
         uint32_t date = (uint32_t)strtoul(entry, NULL, 10);
         char name[FILE_NAME_SIZE];
 
         if (date < first_date || !format_name(&list, date, name) ||
             strcmp(name, entry) != 0) {
-            directory_remove(&entries, entry);
+            dir_list_remove(&entries, entry);
         }
     }
-    directory_close(&entries);
+    dir_list_close(&entries);
     (void)rmdir(path); /* if it is empty */
     segment_list_free(&list);
 }

@@ -15,7 +15,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "directory.h"
+#include "dir_list.h"
 #include "folder.h"
 #include "number.h"
 
@@ -24,16 +24,6 @@
 #define LIST_TRIES    100
 #define SYNCED_LEVELS 4 /* STATE, archive, STREAM and series */
 #define WRITER_LOCK   "write.lock"
-
-static char *join_path(const char *directory, const char *name) {
-    size_t size = strlen(directory) + strlen(name) + 2;
-    char *path = malloc(size);
-
-    if (path != NULL) {
-        (void)snprintf(path, size, "%s/%s", directory, name);
-    }
-    return path;
-}
 
 char *segment_directory(const char *state, const char *stream) {
     size_t size = strlen(state) + strlen(stream) + sizeof "/archive//series";
@@ -85,7 +75,7 @@ char *segment_path(const struct segment_list *list,
     char name[SEGMENT_NAME_SIZE];
 
     format_name(segment, name);
-    return join_path(list->directory, name);
+    return path_join(list->directory, name);
 }
 
 uint32_t segment_day(int64_t time_s) {
@@ -158,16 +148,16 @@ ARRAY_STRUCT(segment_array, struct segment);
 
 static int read_entries(struct segment_list *list, struct segment_array *found,
                         struct fault *fault) {
-    struct directory entries;
+    struct dir_list entries;
     const char *name;
     int result = QRES_OK;
 
     found->count = 0;
-    if (!directory_open(&entries, list->directory) && errno != ENOENT &&
+    if (!dir_list_open(&entries, list->directory) && errno != ENOENT &&
         errno != ENOTDIR) {
         return fault_system(fault, "cannot list the series files");
     }
-    while (result == QRES_OK && (name = directory_next(&entries)) != NULL) {
+    while (result == QRES_OK && (name = dir_list_next(&entries)) != NULL) {
         uint64_t end = read_marker(name);
         struct segment segment;
         struct stat facts;
@@ -175,7 +165,7 @@ static int read_entries(struct segment_list *list, struct segment_array *found,
         list->has_leftovers |= is_temporary(name);
         if (parse_name(name, &segment)) {
             end = segment.end_sequence;
-            if (directory_stat(&entries, name, &facts)) {
+            if (dir_list_stat(&entries, name, &facts)) {
                 segment.size = (uint64_t)facts.st_size;
             }
             result = ARRAY_PUSH(found, segment);
@@ -183,7 +173,7 @@ static int read_entries(struct segment_list *list, struct segment_array *found,
         list->end_sequence =
             end > list->end_sequence ? end : list->end_sequence;
     }
-    directory_close(&entries);
+    dir_list_close(&entries);
     return fault_code(fault, result);
 }
 
@@ -261,26 +251,26 @@ void segment_list_free(struct segment_list *list) {
 /* ---- changing ----------------------------------------------------------- */
 
 static void remove_leftovers(const struct segment_list *list) {
-    struct directory entries;
+    struct dir_list entries;
     const char *entry;
 
-    (void)directory_open(&entries, list->directory);
-    while ((entry = directory_next(&entries)) != NULL) {
+    (void)dir_list_open(&entries, list->directory);
+    while ((entry = dir_list_next(&entries)) != NULL) {
         struct segment segment;
 
         if (is_temporary(entry) ||
             (parse_name(entry, &segment) &&
              bsearch(&segment, list->segments, list->count, sizeof segment,
                      compare_segments) == NULL)) {
-            directory_remove(&entries, entry);
+            dir_list_remove(&entries, entry);
         }
     }
-    directory_close(&entries);
+    dir_list_close(&entries);
 }
 
 /* The lock of the claim is created only when its directory is durable. */
 static int make_directory(char *directory, struct fault *fault) {
-    char *claim = join_path(directory, SEGMENT_CLAIM_LOCK);
+    char *claim = path_join(directory, SEGMENT_CLAIM_LOCK);
     bool is_durable = claim != NULL && access(claim, F_OK) == 0;
 
     free(claim);
@@ -291,7 +281,7 @@ static int make_directory(char *directory, struct fault *fault) {
 int segment_lock_open(int *lock, const char *state, const char *stream,
                       const char *name, struct fault *fault) {
     char *directory = segment_directory(state, stream);
-    char *path = directory == NULL ? NULL : join_path(directory, name);
+    char *path = directory == NULL ? NULL : path_join(directory, name);
     int result = path == NULL ? fault_code(fault, QRES_E_MEMORY)
                               : make_directory(directory, fault);
 
@@ -338,13 +328,13 @@ int segment_list_lock(struct segment_list *list, const char *state,
 
 /* Leaves an empty file whose name has the sequence, and removes older ones. */
 static int put_marker(const struct segment_list *list, struct fault *fault) {
-    struct directory entries;
+    struct dir_list entries;
     char name[SEGMENT_NAME_SIZE];
     const char *entry;
     int result = QRES_OK;
     int file;
 
-    if (!directory_open(&entries, list->directory)) {
+    if (!dir_list_open(&entries, list->directory)) {
         return fault_system(fault, "cannot list the series files");
     }
     (void)snprintf(name, sizeof name, MARKER "%" PRIu64, list->end_sequence);
@@ -354,12 +344,12 @@ static int put_marker(const struct segment_list *list, struct fault *fault) {
         folder_sync_file(entries.descriptor) != 0) {
         result = fault_system(fault, "cannot save the arrival sequence");
     }
-    while (result == QRES_OK && (entry = directory_next(&entries)) != NULL) {
+    while (result == QRES_OK && (entry = dir_list_next(&entries)) != NULL) {
         if (read_marker(entry) - 1 < list->end_sequence - 1) {
-            directory_remove(&entries, entry);
+            dir_list_remove(&entries, entry);
         }
     }
-    directory_close(&entries);
+    dir_list_close(&entries);
     return result;
 }
 

@@ -12,7 +12,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "directory.h"
+#include "dir_list.h"
 #include "node_number.h"
 #include "output.h"
 
@@ -107,14 +107,14 @@ int member_ban_store(const char *directory, uint64_t serial,
 }
 
 bool member_is_banned_before(const char *directory, uint64_t serial) {
-    struct directory files;
+    struct dir_list files;
     const char *name;
     bool is_banned = false;
 
-    if (serial < NODE_SERIAL_STRIDE || !directory_open(&files, directory)) {
+    if (serial < NODE_SERIAL_STRIDE || !dir_list_open(&files, directory)) {
         return false;
     }
-    while (!is_banned && (name = directory_next(&files)) != NULL) {
+    while (!is_banned && (name = dir_list_next(&files)) != NULL) {
         if (strncmp(name, BAN_PREFIX, strlen(BAN_PREFIX)) == 0) {
             uint64_t banned = strtoull(name + strlen(BAN_PREFIX), NULL, 10);
 
@@ -122,6 +122,6 @@ bool member_is_banned_before(const char *directory, uint64_t serial) {
                 banned < serial && node_number(banned) == node_number(serial);
         }
     }
-    directory_close(&files);
+    dir_list_close(&files);
     return is_banned;
 }

@@ -13,7 +13,7 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "directory.h"
+#include "dir_list.h"
 #include "join_file.h"
 #include "node_number.h"
 #include "output.h"
@@ -150,17 +150,17 @@ int member_search(struct member_search *search, const char *state,
                   const uint8_t revocation[REVOCATION_SIZE], const char *hints,
                   struct fault *fault) {
     char top[PATH_SIZE];
-    struct directory members;
+    struct dir_list members;
     const char *name;
 
     *search = (struct member_search){0};
     if (!join_path(top, state, "swarm") || sodium_init() < 0 ||
-        !directory_open(&members, top)) {
+        !dir_list_open(&members, top)) {
         return errno == ENOENT || errno == ENOTDIR
                    ? QRES_OK
                    : fault_system(fault, "cannot list the members");
     }
-    while ((name = directory_next(&members)) != NULL) {
+    while ((name = dir_list_next(&members)) != NULL) {
         struct candidate candidate = {name, revocation, search, UNKNOWN};
         char directory[PATH_SIZE];
 
@@ -177,6 +177,6 @@ int member_search(struct member_search *search, const char *state,
         search->is_running |=
             candidate.verdict != FOREIGN && is_running(directory);
     }
-    directory_close(&members);
+    dir_list_close(&members);
     return QRES_OK;
 }

@@ -14,7 +14,7 @@
 #include <unistd.h>
 
 #include "certificate_file.h"
-#include "directory.h"
+#include "dir_list.h"
 #include "node_number.h"
 #include "revocation_file.h"
 #include "swarm_founding.h"
@@ -211,16 +211,16 @@ static int import_certificate_file(struct issuer *issuer, const char *name) {
 
 /* A lost or outdated ledger would otherwise have their serials signed again. */
 static int import_renewals(struct issuer *issuer) {
-    struct directory files;
+    struct dir_list files;
     const char *name;
     int result = QRES_OK;
 
-    (void)directory_open(&files, issuer->folder);
+    (void)dir_list_open(&files, issuer->folder);
     while (result == QRES_OK &&
-           (name = directory_next_ending(&files, ".cert")) != NULL) {
+           (name = dir_list_next_ending(&files, ".cert")) != NULL) {
         result = import_certificate_file(issuer, name);
     }
-    directory_close(&files);
+    dir_list_close(&files);
     return result;
 }
 

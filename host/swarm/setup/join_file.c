@@ -9,7 +9,7 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "directory.h"
+#include "dir_list.h"
 #include "qres/neighbourhood.h"
 #include "secret_file.h"
 
@@ -194,13 +194,13 @@ void join_file_each(const char *directory,
                                  const struct qres_swarm_policy *policy,
                                  const struct join_file *join),
                     void *context) {
-    struct directory files;
+    struct dir_list files;
     const char *name;
     bool is_wanted = true;
 
-    (void)directory_open(&files, directory);
+    (void)dir_list_open(&files, directory);
     while (is_wanted &&
-           (name = directory_next_ending(&files, ".join")) != NULL) {
+           (name = dir_list_next_ending(&files, ".join")) != NULL) {
         struct qres_swarm_policy policy;
         struct join_file join;
         char path[4096];
@@ -212,5 +212,5 @@ void join_file_each(const char *directory,
             sodium_memzero(&join, sizeof join);
         }
     }
-    directory_close(&files);
+    dir_list_close(&files);
 }

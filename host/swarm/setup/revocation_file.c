@@ -12,7 +12,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "directory.h"
+#include "dir_list.h"
 #include "folder.h"
 #include "node_keys.h"
 #include "output.h"
@@ -132,12 +132,12 @@ void revocation_each(const char *state,
                      void (*take)(void *context, const uint8_t *revocation),
                      void *context) {
     char path[PATH_SIZE];
-    struct directory files;
+    struct dir_list files;
     const char *name;
 
     (void)snprintf(path, sizeof path, FOLDER, state);
-    (void)directory_open(&files, path);
-    while ((name = directory_next(&files)) != NULL) {
+    (void)dir_list_open(&files, path);
+    while ((name = dir_list_next(&files)) != NULL) {
         uint8_t revocation[REVOCATION_SIZE];
 
         (void)snprintf(path, sizeof path, FOLDER "/%s", state, name);
@@ -145,5 +145,5 @@ void revocation_each(const char *state,
             take(context, revocation);
         }
     }
-    directory_close(&files);
+    dir_list_close(&files);
 }

@@ -14,7 +14,7 @@
 #include <string.h>
 
 #include "authority_ledger.h"
-#include "directory.h"
+#include "dir_list.h"
 #include "join_file.h"
 #include "norm_proof.h"
 #include "output.h"
@@ -115,21 +115,21 @@ static int take_join(struct census *census, const char *path,
 }
 
 static int take_joins(struct census *census, struct fault *fault) {
-    struct directory files;
+    struct dir_list files;
     const char *name;
     int result = QRES_OK;
 
-    if (!directory_open(&files, census->folder)) {
+    if (!dir_list_open(&files, census->folder)) {
         return fault_system(fault, "cannot read the directory");
     }
     while (result == QRES_OK &&
-           (name = directory_next_ending(&files, ".join")) != NULL) {
+           (name = dir_list_next_ending(&files, ".join")) != NULL) {
         char path[PATH_SIZE];
 
         path_in(census->folder, name, path);
         result = take_join(census, path, fault);
     }
-    directory_close(&files);
+    dir_list_close(&files);
     return result;
 }
 

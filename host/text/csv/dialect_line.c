@@ -13,10 +13,6 @@
 
 #define UNIT_SEPARATOR 0x1f /* between the cells that header.c gets */
 
-static bool is_one_of(uint8_t byte, const char *bytes) {
-    return byte != '\0' && strchr(bytes, byte) != NULL;
-}
-
 static struct qres_cell bare_cell(struct qres_cell cell) {
     return qres_cell_bare(cell.text,
                           (struct qres_span){0, (uint32_t)cell.size});
@@ -25,7 +21,7 @@ static struct qres_cell bare_cell(struct qres_cell cell) {
 static bool begins_with_number(struct qres_cell cell) {
     size_t at = 0;
 
-    while (at < cell.size && is_one_of(cell.text[at], " \"+-.")) {
+    while (at < cell.size && is_byte_in(cell.text[at], " \"+-.")) {
         at++;
     }
     return at < cell.size && is_ascii_digit(cell.text[at]);
@@ -127,7 +123,7 @@ static bool is_certain_value(struct qres_cell cell) {
     size_t hexadecimal = 0;
 
     while (hexadecimal < cell.size &&
-           is_one_of(cell.text[hexadecimal], "0123456789abcdefxABCDEF")) {
+           is_byte_in(cell.text[hexadecimal], "0123456789abcdefxABCDEF")) {
         hexadecimal++;
     }
     if (hexadecimal == cell.size && cell.size >= 4) {
@@ -146,11 +142,11 @@ static bool is_certain_value(struct qres_cell cell) {
 static bool has_word_after_number(struct qres_cell cell) {
     size_t at = 0;
 
-    while (at < cell.size && is_one_of(cell.text[at], "0123456789+-., ")) {
+    while (at < cell.size && is_byte_in(cell.text[at], "0123456789+-., ")) {
         at++;
     }
     for (; at < cell.size; at++) {
-        if (is_one_of(cell.text[at], "_ ([")) {
+        if (is_byte_in(cell.text[at], "_ ([")) {
             return true;
         }
     }

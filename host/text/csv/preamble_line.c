@@ -11,12 +11,8 @@
 #include "cell_form.h"
 #include "header.h"
 
-static bool has_byte(struct qres_cell cell, uint8_t byte) {
-    return cell.size != 0 && memchr(cell.text, byte, cell.size) != NULL;
-}
-
 static bool has_fraction(struct qres_cell number) {
-    return has_byte(number, '.') || has_byte(number, ',');
+    return qres_cell_has(number, '.') || qres_cell_has(number, ',');
 }
 
 static size_t integer_digits(struct qres_cell number) {
@@ -230,7 +226,7 @@ void qres_line_facts_read(struct qres_line_facts *facts,
         if (cell.size != 0) {
             facts->has_lone_sign |=
                 cell.text[0] == ':' ||
-                (cell.text[0] == '=' && !has_byte(cell, '"'));
+                (cell.text[0] == '=' && !qres_cell_has(cell, '"'));
             compare_cell(facts, profile, i, cell);
             /* Numbers beside the table are settings. */
             if (profile->column[i].role != QRES_ROLE_NULL ||

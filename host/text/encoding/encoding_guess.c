@@ -12,10 +12,6 @@
 
 #define FIELDS_ENOUGH 32
 
-static bool is_in(uint8_t byte, const char *set) {
-    return byte != 0 && strchr(set, byte) != NULL;
-}
-
 static bool is_lower(uint8_t byte) {
     return byte >= 'a' && byte <= 'z';
 }
@@ -28,7 +24,7 @@ static bool is_letter(uint8_t byte) {
 
 static bool is_accented(uint8_t byte) {
     return (byte >= 0xc0 && byte != 0xd7 && byte != 0xf7) ||
-           is_in(byte, "\x8a\x8c\x8e\x9a\x9c\x9e");
+           is_byte_in(byte, "\x8a\x8c\x8e\x9a\x9c\x9e");
 }
 
 /* A run of bytes above 0x7f, between the bytes `before` and `next`. */
@@ -40,19 +36,19 @@ static bool is_western_run(struct qres_cell run, uint8_t before, uint8_t next) {
 
     for (size_t i = 0; i < run.size; i++) {
         /* Unlike Polish ś, which has the same byte, œ precedes few letters. */
-        if (is_in(run.text[i], unusual) ||
-            (run.text[i] == 0x9c && !is_in(next, "dilnsu"))) {
+        if (is_byte_in(run.text[i], unusual) ||
+            (run.text[i] == 0x9c && !is_byte_in(next, "dilnsu"))) {
             return false;
         }
         letters += is_accented(run.text[i]);
         /* The no-break space, and the letters that come in clusters. */
         common +=
-            is_in(run.text[i], "\xa0\xc4\xc5\xd6\xdc\xdf\xe4\xe9\xf6\xfc");
+            is_byte_in(run.text[i], "\xa0\xc4\xc5\xd6\xdc\xdf\xe4\xe9\xf6\xfc");
     }
     if (is_letter(before) && is_lower(next) && before != 'm' && letters == 0) {
         /* Inside a word, these symbols are letters of Central Europe or DOS. */
-        return !is_in(run.text[0],
-                      "\x82\x84\x94\xa1\xa2\xa3\xa5\xb1\xb3\xb9\xbe\xbf");
+        return !is_byte_in(run.text[0],
+                           "\x82\x84\x94\xa1\xa2\xa3\xa5\xb1\xb3\xb9\xbe\xbf");
     }
     if (is_letter(before) || is_letter(next)) {
         return run.size - common <= 2;
@@ -127,7 +123,7 @@ static enum reading read_pair(struct qres_cell field, size_t at, bool in_word) {
 
     /* A second byte 7f or ff may come from a layer; see text_layer.h. */
     if (second < 0x40 || second == 0xfd || second == 0xfe || first > 0xfc ||
-        is_in(first, "\x80\x85\x86\xa0\xeb\xec") ||
+        is_byte_in(first, "\x80\x85\x86\xa0\xeb\xec") ||
         (first >= 0xef && first <= 0xf9)) {
         return READING_INVALID;
     }
@@ -260,9 +256,10 @@ static bool is_utf16(struct qres_cell text, bool is_big) {
             continue;
         }
         /* A logger that lost power leaves zeros after its last line. */
-        controls += low < ' ' && !is_in(low, "\t\r\n") && (low != 0 || !lines);
+        controls +=
+            low < ' ' && !is_byte_in(low, "\t\r\n") && (low != 0 || !lines);
         ascii += low < 0x80;
-        digits += is_ascii_digit(low) || is_in(low, ",;");
+        digits += is_ascii_digit(low) || is_byte_in(low, ",;");
         lines += low == '\n' || low == '\r';
     }
     if (has_bom) {

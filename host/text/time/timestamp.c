@@ -259,10 +259,6 @@ static unsigned digit_run(const struct cursor *cursor, size_t from) {
     return run;
 }
 
-static bool is_one_of(uint8_t byte, const char *set) {
-    return byte != 0 && strchr(set, byte) != NULL;
-}
-
 static uint8_t byte_at(const struct cursor *cursor, size_t at) {
     return at < cursor->size ? cursor->text[at] : 0;
 }
@@ -278,7 +274,7 @@ static void guess_date(struct qres_layout *layout, struct cursor *cursor,
         cursor->at = 8;
         return;
     }
-    if (!is_one_of(mark, "-/.") || (first != 4 && first > 2) || first == 0) {
+    if (!is_byte_in(mark, "-/.") || (first != 4 && first > 2) || first == 0) {
         return;
     }
     layout->order = first == 4 ? QRES_ORDER_YMD : order;
@@ -293,7 +289,7 @@ static void guess_time(struct qres_shape *shape, struct cursor *cursor) {
     size_t from = cursor->at;
     unsigned run;
 
-    if (layout->order != 0 && is_one_of(byte_at(cursor, from), " Tt_:")) {
+    if (layout->order != 0 && is_byte_in(byte_at(cursor, from), " Tt_:")) {
         layout->join = cursor->text[from];
         from++;
     }
@@ -309,7 +305,7 @@ static void guess_time(struct qres_shape *shape, struct cursor *cursor) {
         return;
     }
     cursor->at = from + run;
-    if (layout->fields == 3 && is_one_of(byte_at(cursor, cursor->at), ".,")) {
+    if (layout->fields == 3 && is_byte_in(byte_at(cursor, cursor->at), ".,")) {
         run = digit_run(cursor, cursor->at + 1);
         if (run >= 1 && run <= 9) {
             shape->comma = cursor->text[cursor->at] == ',';

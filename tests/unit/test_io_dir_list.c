@@ -1,5 +1,5 @@
 /*
- * test_io_directory.c: the order, completeness and errors of a listing.
+ * test_io_dir_list.c: the order, completeness and errors of a listing.
  *
  * Tests: host/base/io.
  */
@@ -7,7 +7,7 @@
 #include <stdio.h>
 #include <unistd.h>
 
-#include "directory.h"
+#include "dir_list.h"
 #include "rows.h"
 
 /* More than one read of the directory returns. */
@@ -26,14 +26,14 @@ static void create_file(const char *top, const char *name) {
 
 /* Fails if the listing misses a file. */
 static void remove_all(const char *top) {
-    struct directory files;
+    struct dir_list files;
     const char *name;
 
-    assert_true(directory_open(&files, top));
-    while ((name = directory_next(&files)) != NULL) {
-        directory_remove(&files, name);
+    assert_true(dir_list_open(&files, top));
+    while ((name = dir_list_next(&files)) != NULL) {
+        dir_list_remove(&files, name);
     }
-    directory_close(&files);
+    dir_list_close(&files);
     assert_int_equal(rmdir(top), 0);
 }
 
@@ -42,7 +42,7 @@ static void lists_in_byte_order(void **state) {
                                         "b.join", "n",     "\xc3\xa4"};
     const size_t count = sizeof names / sizeof *names;
     char top[] = "/tmp/qres-directory-XXXXXX";
-    struct directory files;
+    struct dir_list files;
     struct stat status;
 
     (void)state;
@@ -50,28 +50,28 @@ static void lists_in_byte_order(void **state) {
     for (size_t i = 0; i < count; i++) {
         create_file(top, names[i * 3 % count]);
     }
-    assert_true(directory_open(&files, top));
+    assert_true(dir_list_open(&files, top));
     for (size_t i = 0; i < count; i++) {
-        assert_string_equal(directory_next(&files), names[i]);
-        assert_true(directory_stat(&files, names[i], &status));
+        assert_string_equal(dir_list_next(&files), names[i]);
+        assert_true(dir_list_stat(&files, names[i], &status));
         assert_int_equal(status.st_size, strlen(names[i]));
     }
-    assert_null(directory_next(&files));
-    assert_false(directory_stat(&files, "absent", &status));
-    directory_close(&files);
+    assert_null(dir_list_next(&files));
+    assert_false(dir_list_stat(&files, "absent", &status));
+    dir_list_close(&files);
 
-    assert_true(directory_open(&files, top));
-    assert_string_equal(directory_next_ending(&files, ".join"), ".join");
-    assert_string_equal(directory_next_ending(&files, ".join"), "B.join");
-    assert_string_equal(directory_next_ending(&files, ".join"), "b.join");
-    assert_null(directory_next_ending(&files, ".join"));
-    directory_close(&files);
+    assert_true(dir_list_open(&files, top));
+    assert_string_equal(dir_list_next_ending(&files, ".join"), ".join");
+    assert_string_equal(dir_list_next_ending(&files, ".join"), "B.join");
+    assert_string_equal(dir_list_next_ending(&files, ".join"), "b.join");
+    assert_null(dir_list_next_ending(&files, ".join"));
+    dir_list_close(&files);
     remove_all(top);
 }
 
 static void ignores_changes_during_the_loop(void **state) {
     char top[] = "/tmp/qres-directory-XXXXXX";
-    struct directory files;
+    struct dir_list files;
     char name[16];
 
     (void)state;
@@ -80,16 +80,16 @@ static void ignores_changes_during_the_loop(void **state) {
         (void)snprintf(name, sizeof name, "%05u", i);
         create_file(top, name);
     }
-    assert_true(directory_open(&files, top));
+    assert_true(dir_list_open(&files, top));
     for (unsigned i = 0; i < FILE_COUNT; i++) {
         (void)snprintf(name, sizeof name, "%05u", i);
-        assert_string_equal(directory_next(&files), name);
-        directory_remove(&files, name);
+        assert_string_equal(dir_list_next(&files), name);
+        dir_list_remove(&files, name);
         (void)snprintf(name, sizeof name, "%05u.new", i);
         create_file(top, name);
     }
-    assert_null(directory_next(&files));
-    directory_close(&files);
+    assert_null(dir_list_next(&files));
+    dir_list_close(&files);
     remove_all(top);
 }
 
@@ -103,12 +103,12 @@ static const struct failure {
 
 static void is_empty_after_a_failure(void **state) {
     const struct failure *row = *state;
-    struct directory files;
+    struct dir_list files;
 
-    assert_false(directory_open(&files, row->path));
+    assert_false(dir_list_open(&files, row->path));
     assert_int_equal(errno, row->error);
-    assert_null(directory_next(&files));
-    directory_close(&files);
+    assert_null(dir_list_next(&files));
+    dir_list_close(&files);
 }
 
 int main(void) {

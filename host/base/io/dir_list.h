@@ -1,31 +1,31 @@
 /*
- * directory.h: lists a directory.
+ * dir_list.h: lists a directory.
  *
  * Module: base/io.
  *
- *     struct directory files;
+ *     struct dir_list files;
  *     const char *name;
  *
- *     if (!directory_open(&files, path)) {
+ *     if (!dir_list_open(&files, path)) {
  *         return fault_system(fault, "cannot list the files");
  *     }
- *     while ((name = directory_next(&files)) != NULL) {
+ *     while ((name = dir_list_next(&files)) != NULL) {
  *         ...
  *     }
- *     directory_close(&files);
+ *     dir_list_close(&files);
  *
  * All names are read first, so a listing is never silently incomplete, and the
  * caller may add and remove files in the loop.
  */
-#ifndef QRES_DIRECTORY_H
-#define QRES_DIRECTORY_H
+#ifndef QRES_DIR_LIST_H
+#define QRES_DIR_LIST_H
 
 #include <stdbool.h>
 #include <sys/stat.h>
 
 #include "typed_array.h"
 
-struct directory {
+struct dir_list {
     struct string_array names; /* in byte order, without "." and ".." */
     size_t next;
     void *stream;   /* or NULL */
@@ -37,19 +37,21 @@ struct directory {
  * is empty and need not be closed. A NULL path, the result of a failed
  * allocation, fails with ENOMEM.
  */
-bool directory_open(struct directory *directory, const char *path);
-void directory_close(struct directory *directory);
+bool dir_list_open(struct dir_list *list, const char *path);
+void dir_list_close(struct dir_list *list);
 
 /* The next name, or NULL at the end. Names are valid until closing. */
-const char *directory_next(struct directory *directory);
+const char *dir_list_next(struct dir_list *list);
 /* The same, but skips names that do not end with `suffix`. */
-const char *directory_next_ending(struct directory *directory,
-                                  const char *suffix);
+const char *dir_list_next_ending(struct dir_list *list, const char *suffix);
 
 /* Follows symbolic links. Returns false if the file is gone or unreadable. */
-bool directory_stat(const struct directory *directory, const char *name,
-                    struct stat *status);
+bool dir_list_stat(const struct dir_list *list, const char *name,
+                   struct stat *status);
 /* Removes a file if possible. Does not sync the directory. */
-void directory_remove(const struct directory *directory, const char *name);
+void dir_list_remove(const struct dir_list *list, const char *name);
+
+/* Returns "DIRECTORY/NAME", allocated; NULL without memory. */
+char *path_join(const char *directory, const char *name);
 
 #endif
