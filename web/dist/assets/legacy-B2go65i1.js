@@ -1,1 +1,0 @@
-import{xt as e}from"./index-Br3Dbzdt.js";e();

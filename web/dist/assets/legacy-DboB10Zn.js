@@ -1,0 +1,1 @@
+import{xt as e}from"./index-BF1e4-VX.js";e();
