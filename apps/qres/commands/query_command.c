@@ -3,6 +3,7 @@
  *
  * Program: qres. archive_query.h reads them, also while the recorder runs.
  */
+#include <errno.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -70,7 +71,11 @@ static enum exit_code list_streams(const char *state) {
     struct dir_list streams;
     const char *stream;
 
-    (void)archive_list_streams(&streams, state);
+    if (!archive_list_streams(&streams, state) && errno != ENOENT &&
+        errno != ENOTDIR) {
+        say("%s: cannot list the streams: %s", state, strerror(errno));
+        return EXIT_CODE_IO;
+    }
     while ((stream = dir_list_next(&streams)) != NULL) {
         char name[STREAM_NAME_SIZE];
 

@@ -210,12 +210,14 @@ static int import_certificate_file(struct issuer *issuer, const char *name) {
 }
 
 /* A lost or outdated ledger would otherwise have their serials signed again. */
-static int import_renewals(struct issuer *issuer) {
+static int import_renewals(struct issuer *issuer, struct fault *fault) {
     struct dir_list files;
     const char *name;
     int result = QRES_OK;
 
-    (void)dir_list_open(&files, issuer->folder);
+    if (!dir_list_open(&files, issuer->folder)) {
+        return fault_system(fault, "cannot list the renewed certificates");
+    }
     while (result == QRES_OK &&
            (name = dir_list_next_ending(&files, ".cert")) != NULL) {
         result = import_certificate_file(issuer, name);
@@ -241,7 +243,7 @@ static int read_records(struct issuer *issuer, struct fault *fault) {
     }
     join_file_each(issuer->folder, import_join, &import);
     if (import.result == QRES_OK && ledger->entries.count != 0) {
-        import.result = import_renewals(issuer);
+        import.result = import_renewals(issuer, fault);
     }
     if (import.result != QRES_OK) {
         return fault_set(fault, import.result, "out of memory");
