@@ -12,6 +12,7 @@ int array_grow(void *items, size_t *capacity, size_t count, size_t extra,
     size_t grown = *capacity != 0 ? *capacity
                                   : (FIRST_ALLOCATION_SIZE - 1) / item_size + 1;
     void *memory;
+    void *moved;
 
     QRES_ASSERT(count <= *capacity);
     while (grown - count < extra) {
@@ -22,11 +23,11 @@ int array_grow(void *items, size_t *capacity, size_t count, size_t extra,
     }
     /* The pointer has another type, so it is copied as bytes. */
     memcpy(&memory, items, sizeof memory);
-    memory = realloc(memory, grown * item_size);
-    if (memory == NULL) {
+    moved = realloc(memory, grown * item_size);
+    if (moved == NULL) {
         return QRES_E_MEMORY;
     }
-    memcpy(items, &memory, sizeof memory);
+    memcpy(items, &moved, sizeof moved);
     *capacity = grown;
     return QRES_OK;
 }
@@ -50,13 +51,12 @@ int array_pad(void *items, size_t *capacity, size_t *count, size_t min_count,
 
 int string_array_add(struct string_array *strings, const char *text) {
     size_t size = strlen(text) + 1;
-    char *copy = malloc(size);
+    char *copy = ARRAY_RESERVE(strings, 1) == QRES_OK ? malloc(size) : NULL;
 
-    if (copy == NULL || ARRAY_PUSH(strings, copy) != QRES_OK) {
-        free(copy);
+    if (copy == NULL) {
         return QRES_E_MEMORY;
     }
-    memcpy(copy, text, size);
+    strings->items[strings->count++] = memcpy(copy, text, size);
     return QRES_OK;
 }
 

@@ -28,14 +28,14 @@ struct fault {
 
 /*
  * Returns the result of `call` from the current function unless it is QRES_OK.
- * Use it only where the function has nothing to release.
+ * Use it only where the function has nothing to release. clang-tidy counts its
+ * blocks towards the limit on nesting, so the `if` has none.
  */
 #define RETURN_IF_ERROR(call)                                                  \
     do {                                                                       \
         int call_result_ = (call);                                             \
-        if (call_result_ != QRES_OK) {                                         \
+        if (call_result_ != QRES_OK)                                           \
             return call_result_;                                               \
-        }                                                                      \
     } while (0)
 
 /*

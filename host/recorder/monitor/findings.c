@@ -36,6 +36,7 @@ static int add_event(struct findings *findings, const struct watcher *watcher,
         free(finding.details);
         return QRES_E_MEMORY;
     }
+    /* cppcheck-suppress memleak ; the list owns the details now */
     return QRES_OK;
 }
 
