@@ -88,12 +88,8 @@ struct anomaly_finding {
     char reason[...];
     ...;
 };
-struct anomaly_series {
-    const char *name;
-    const struct anomaly_finding *findings;
-    size_t finding_count;
-    ...;
-};
+struct anomaly_findings { struct anomaly_finding *items; size_t count; ...; };
+struct anomaly_series { const char *name; struct anomaly_findings findings; ...; };
 struct anomaly_scan { struct anomaly_series *series; size_t series_count; ...; };
 uint32_t anomaly_sensitivity(double);
 int anomaly_scan_open(struct anomaly_scan **, const struct anomaly_request *,

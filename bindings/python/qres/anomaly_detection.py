@@ -59,8 +59,8 @@ def list_findings(scan: Any) -> Iterator[Anomaly]:
     selected = [each for each in scan.series[0 : scan.series_count] if each.name]
     names = listed_names([ffi.string(each.name) for each in selected], {})
     for name, series in zip(names, selected):
-        for index in range(series.finding_count):
-            found = series.findings[index]
+        for index in range(series.findings.count):
+            found = series.findings.items[index]
             has_time = found.time_ns != NO_TIME
             yield Anomaly(
                 name,

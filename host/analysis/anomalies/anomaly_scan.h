@@ -32,10 +32,12 @@ struct anomaly_finding {
     char reason[ANOMALY_REASON_SIZE];
 };
 
+ARRAY_STRUCT(anomaly_findings, struct anomaly_finding);
+
 struct anomaly_series {
     const char *name; /* NULL: not selected */
     uint64_t samples;
-    ARRAY(struct anomaly_finding) findings;
+    struct anomaly_findings findings;
     struct qres_anomaly detector;
 };
 
