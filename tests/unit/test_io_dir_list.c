@@ -41,7 +41,7 @@ static void lists_in_byte_order(void **state) {
     static const char *const names[] = {"..a",    ".join", "B.join",  "a.joins",
                                         "b.join", "n",     "\xc3\xa4"};
     const size_t count = sizeof names / sizeof *names;
-    char top[] = "/tmp/qres-directory-XXXXXX";
+    char top[] = "dir-list-XXXXXX";
     struct dir_list files;
     struct stat status;
 
@@ -70,7 +70,7 @@ static void lists_in_byte_order(void **state) {
 }
 
 static void ignores_changes_during_the_loop(void **state) {
-    char top[] = "/tmp/qres-directory-XXXXXX";
+    char top[] = "dir-list-XXXXXX";
     struct dir_list files;
     char name[16];
 
