@@ -502,8 +502,8 @@ const struct setting_key setting_keys[] = {
     {"anomaly-sensitivity", "S", TOPIC_GENERAL, 10, TEXT("number or `off`"),
      OF(anomaly_sensitivity), .check = check_sensitivity, .initial = "1",
      .help = "sensitivity of `anomaly` events, from 0.01 to 10, or off",
-     .details = "`off` disables [them](../guides/find-anomalies.md) and saves "
-                "1 KB of memory per series."},
+     .details = "With `off`, each series needs 1 KB less memory. See "
+                "[Find anomalies](../guides/find-anomalies.md)."},
     {"mqtt", "URL", TOPIC_MQTT, TEXT("URL"), OF(mqtt.url),
      .check = settings_mqtt_check_url,
      .help = "connect to the MQTT broker at mqtt://HOST[:PORT], or with TLS "
