@@ -138,8 +138,10 @@ add_wasm_module(qres ${program} ${table_objects} ${port_objects})
 file(GLOB sources CONFIGURE_DEPENDS decoder/*.c)
 set(flags_before ${wasm_flags})
 list(APPEND wasm_flags -I${CMAKE_CURRENT_SOURCE_DIR}/decoder
-  -DQRES_WITHOUT_THREES -DMIX_ENCODES=0)
-add_wasm_objects(mixing_objects decoder ${mixing_sources})
+  -DQRES_WITHOUT_THREES -DWITH_ENCODER=0)
+add_wasm_objects(mixing_objects decoder ${mixing_sources}
+  ${root}/core/transform/symbol_coder.c)
+list(FILTER small_objects EXCLUDE REGEX "/symbol_coder\\.o$")
 set(libc_pattern "/decoder_memory\\.c$")
 set(libc_sources ${sources})
 list(FILTER sources EXCLUDE REGEX ${libc_pattern})

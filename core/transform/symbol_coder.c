@@ -13,6 +13,11 @@
 
 #include <string.h>
 
+/* 0 in the WebAssembly decoder, which never passes an encoder. */
+#ifndef WITH_ENCODER
+#define WITH_ENCODER 1
+#endif
+
 #define CONTEXT_COUNT     8
 #define OWN_CONTEXT_COUNT 5 /* without operands */
 #define GUESSER_COUNT     5
@@ -157,7 +162,7 @@ static unsigned code_bit(struct symbol_coder *coder, unsigned decision,
                coder->inputs[i];
     }
     chance = qres_logistic_squash(qres_asr32(sum, 12));
-    if (coder->out != NULL) {
+    if (WITH_ENCODER && coder->out != NULL) {
         qres_range_put_even_at(coder->out, chance, bit);
     } else {
         bit = qres_range_get_even_at(coder->in, chance);
@@ -212,7 +217,7 @@ static uint64_t code_difference(struct symbol_coder *coder, int64_t actual) {
     unsigned raw = rest > precision ? rest - precision : 0;
     uint64_t high = code_tree(coder, 2 * rest + sign, size >> raw, rest - raw);
 
-    if (coder->out != NULL) {
+    if (WITH_ENCODER && coder->out != NULL) {
         qres_range_put_bits(coder->out, size, raw);
     } else {
         size = high << raw | qres_range_get_bits(coder->in, raw);
@@ -413,8 +418,8 @@ size_t qres_symbols_code(const struct sequence *sequence,
     for (size_t i = 0;
          i < sequence->count && (out == NULL || out->error == QRES_OK); i++) {
         find_contexts(coder, i);
-        sequence->values[i] =
-            code_value(coder, out != NULL ? sequence->values[i] : 0);
+        sequence->values[i] = code_value(
+            coder, WITH_ENCODER && out != NULL ? sequence->values[i] : 0);
         learn_value(coder, i);
     }
     return coder->decisions;

@@ -88,30 +88,50 @@ static bool fits_kind(uint64_t kind, uint64_t type) {
     }
 }
 
-const char *batch_logical_problem(uint64_t kind,
-                                  const struct qres_logical *logical) {
+enum logical_problem {
+    PROBLEM_NONE,
+    PROBLEM_KIND,
+    PROBLEM_TYPE,
+    PROBLEM_TIME_UNIT,
+    PROBLEM_DIGITS,
+    PROBLEM_NAN
+};
+
+/* Separate from the checks, so that a program that only reads omits them. */
+static const char *const problem_texts[] = {
+    [PROBLEM_KIND] = "invalid kind: expected a value of enum qres_kind",
+    [PROBLEM_TYPE] = "the logical type is not valid for this kind",
+    [PROBLEM_TIME_UNIT] = "the time unit is not valid for this type",
+    [PROBLEM_DIGITS] =
+        "precision (up to 76) and scale (up to 18) apply only to decimals",
+    [PROBLEM_NAN] = "has_nan applies only to floating-point columns"};
+
+static enum logical_problem find_problem(uint64_t kind,
+                                         const struct qres_logical *logical) {
     bool needs_unit = logical->type == QRES_LOGICAL_DURATION ||
                       logical->type == QRES_LOGICAL_CLOCK;
 
     if (kind > QRES_TIME_US) {
-        return "invalid kind: expected a value of enum qres_kind";
+        return PROBLEM_KIND;
     }
     if (!fits_kind(kind, logical->type)) {
-        return "the logical type is not valid for this kind";
+        return PROBLEM_TYPE;
     }
     if (logical->time_unit > QRES_TIME_UNIT_NS ||
         (needs_unit != (logical->time_unit != 0) && !batch_is_time(kind))) {
-        return "the time unit is not valid for this type";
+        return PROBLEM_TIME_UNIT;
     }
     if (logical->type == QRES_LOGICAL_DECIMAL
             ? logical->precision > 76 || logical->scale > 18
             : logical->precision != 0 || logical->scale != 0) {
-        return "precision (up to 76) and scale (up to 18) apply only to "
-               "decimals";
+        return PROBLEM_DIGITS;
     }
-    return logical->has_nan > (uint64_t)batch_is_real(kind)
-               ? "has_nan applies only to floating-point columns"
-               : NULL;
+    return logical->has_nan > (uint64_t)batch_is_real(kind) ? PROBLEM_NAN
+                                                            : PROBLEM_NONE;
+}
+
+bool batch_logical_is_valid(uint64_t kind, const struct qres_logical *logical) {
+    return find_problem(kind, logical) == PROBLEM_NONE;
 }
 
 static bool has_values(uint64_t kind, const struct qres_cells *cells) {
@@ -148,7 +168,7 @@ static const char *field_problem(const struct qres_field *field,
          (field->kind == QRES_TEXT && find_bad_offset(list, count) != count))) {
         return "categories must be non-null values of the column's kind";
     }
-    return batch_logical_problem(field->kind, logical);
+    return problem_texts[find_problem(field->kind, logical)];
 }
 
 static int check_field(const struct qres_field *fields,

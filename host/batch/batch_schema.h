@@ -45,9 +45,8 @@ batch_schema_type(const struct batch_schema *schema, uint32_t column) {
     return batch_type_of(&schema->fields[column], &schema->types[column]);
 }
 
-/* Why the logical type cannot be that of the kind; NULL if it can. */
-const char *batch_logical_problem(uint64_t kind,
-                                  const struct qres_logical *logical);
+/* Whether a column of this kind can have the logical type. */
+bool batch_logical_is_valid(uint64_t kind, const struct qres_logical *logical);
 
 /*
  * Validates a caller's rows: values and offsets, and at most `row_max` bytes of

@@ -102,8 +102,7 @@ static int read_field_type(struct qres_reader *in, struct qres_field *field,
     if (field->kind > QRES_TIME_US || logical->type > QRES_LOGICAL_FLOAT16) {
         return QRES_E_VERSION;
     }
-    return batch_logical_problem(field->kind, logical) == NULL ? QRES_OK
-                                                               : QRES_E_DATA;
+    return batch_logical_is_valid(field->kind, logical) ? QRES_OK : QRES_E_DATA;
 }
 
 static int read_storage(struct qres_reader *in, unsigned flags,
