@@ -69,6 +69,24 @@ def finds_faulty_devices_of_a_measurement(node):
     ], node.printed
 
 
+def error_codes_of_series_are_missing_values(node):
+    """All devices but one send -999.9 together; that one gets no such estimate."""
+    lines = thermometers(stations(600))[: -5 * 48]
+    coded = [
+        text
+        for text in lines
+        if "Huairou" not in text and int(text.split()[-1]) // 3600 % 7 == 0
+    ]
+    sound = [text for text in lines if text not in coded]
+    assert node.record("".join(sound), "--watch-days", "0") == 0, node.said
+    assert any("Huairou} has been stuck" in text for text in tend(node)), node.printed
+    ranges = re.findall("estimated range .*", node.printed)
+    codes = re.sub("temp=[^,]*", "temp=-999.9", "".join(coded))
+    assert node.record(codes, "--watch-days", "0") == 0, node.said
+    assert all(text.startswith("old ") for text in tend(node)), node.printed
+    assert re.findall("estimated range .*", node.printed) == ranges != [], node.printed
+
+
 def counts_the_faults_that_it_does_not_name(node):
     now_s = int(time.time())
     assert (
@@ -292,6 +310,7 @@ if __name__ == "__main__":
         main(
             (
                 finds_faulty_devices_of_a_measurement,
+                error_codes_of_series_are_missing_values,
                 counts_the_faults_that_it_does_not_name,
                 summarises_each_series_with_late_rows_and_retries,
                 keeps_the_hour_in_which_a_column_appears,

@@ -259,6 +259,10 @@ qres_test(property.error_bounds GROUP main COMMAND ${error_bounds} 1)
 qres_test(long.error_bounds LABELS long:error_bounds TIMEOUT 7200
   COMMAND ${error_bounds} 500 1)
 
+# Error codes and wild readings in `qres watch`.
+qres_test(property.wild_sensors GROUP main COMMAND ${Python3_EXECUTABLE}
+  ${CMAKE_CURRENT_SOURCE_DIR}/wild_sensors.py $<TARGET_FILE:qres>)
+
 # Each write, sync and rename fails in turn.
 add_executable(store_client store_client.c)
 target_link_libraries(store_client PRIVATE qres_host_gene qres_flags)

@@ -65,7 +65,9 @@ static struct pair compare(const struct watcher *watcher, size_t own,
         }
         theirs[hours] =
             other == own ? mine[hours] : see(watcher, own, other, i);
-        if (theirs[hours] == QRES_WATCH_NONE) {
+        if (theirs[hours] == QRES_WATCH_NONE ||
+            watcher->posts[own].words[i].is_outlier !=
+                watcher->posts[other].words[i].is_outlier) {
             continue;
         }
         add(&levels, mine[hours], theirs[hours], hours);

@@ -31,7 +31,7 @@ static void fill_sensor(struct shortlist *list, size_t index) {
         double mean = (double)post->means[hour];
         size_t at = place_of(list, index, hour);
 
-        if (post->means[hour] != SENSOR_NONE) {
+        if (post->means[hour] != SENSOR_NONE && !post->words[hour].is_outlier) {
             list->values[at] =
                 (float)sensor_value(&watcher->sensors[index], mean - middle);
             logarithms[at] = (float)log2(fmax(mean, 0) + lift);

@@ -8,6 +8,7 @@
 #include <math.h>
 #include <stdlib.h>
 
+#include "fault.h"
 #include "watcher_parts.h"
 
 #define LEAST_S      (6 * 3600)  /* beside neighbours that move */
@@ -69,7 +70,8 @@ static double movement(const struct watch_post *post, const struct run *run) {
     for (size_t i = run->hour; i < run->end; i++) {
         const struct watch_word *word = &post->words[i];
 
-        if (word->expected != QRES_WATCH_NONE) {
+        if (word->expected != QRES_WATCH_NONE &&
+            post->means[i] != SENSOR_NONE) {
             low = fmin(low, word->expected);
             high = fmax(high, word->expected);
         }
@@ -106,14 +108,40 @@ static bool is_still(const struct watch_post *post, const struct run *runs,
            run->hour >= WATCH_WEEK;
 }
 
-static int tell(struct watcher *watcher, size_t sensor, const struct run *run) {
+static int add_event(struct watcher *watcher, size_t sensor, int64_t from_s,
+                     int64_t to_s) {
     struct watch_event event =
-        watch_event_of(sensor, WATCH_STILL, run->from_s, run->to_s);
+        watch_event_of(sensor, WATCH_STILL, from_s, to_s);
+
+    return watch_add_event(watcher, &event);
+}
+
+/*
+ * Adds an event for each part of the run between the sensor's gaps. A short
+ * first or last part is no evidence: it may be a correct reading.
+ */
+static int tell(struct watcher *watcher, size_t sensor, const struct run *run) {
+    int64_t from_s = run->from_s;
 
     for (size_t i = run->hour; i < run->end; i++) {
         watcher->posts[sensor].words[i].state |= WORD_STILL;
     }
-    return watch_add_event(watcher, &event);
+    for (size_t i = 0; i < watcher->events.count; i++) {
+        struct watch_event gap = watcher->events.items[i];
+
+        if (gap.sensor != sensor || gap.kind != WATCH_MISSING ||
+            gap.from_s <= from_s || gap.from_s >= run->to_s) {
+            continue;
+        }
+        if (from_s != run->from_s || gap.from_s - from_s >= LEAST_S) {
+            RETURN_IF_ERROR(add_event(watcher, sensor, from_s, gap.from_s));
+        }
+        from_s = gap.to_s;
+    }
+    return from_s < run->to_s &&
+                   (run->to_s == WATCH_LASTS || run->to_s - from_s >= LEAST_S)
+               ? add_event(watcher, sensor, from_s, run->to_s)
+               : QRES_OK;
 }
 
 int watch_find_still(struct watcher *watcher, size_t sensor) {

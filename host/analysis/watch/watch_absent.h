@@ -1,34 +1,49 @@
 /*
- * watch_absent.h: numbers that stand for a missing value, such as -9999.
+ * watch_absent.h: error codes that stand for a missing value, such as -999.9.
  *
- * Host room: watch.
+ * Module: analysis/watch.
  */
 #ifndef QRES_WATCH_ABSENT_H
 #define QRES_WATCH_ABSENT_H
 
 #include <stdbool.h>
 #include <stddef.h>
+#include <stdint.h>
 
-/* The two least and the two largest values of a column; zeroed at first. */
-struct absent {
-    double low;
-    double next_low;
-    double next_high;
-    double high;
-    size_t lows; /* how often the least came */
-    size_t highs;
-    size_t values; /* different ones, up to 2 */
-    bool has_low;  /* the least stands for a missing value */
-    bool has_high;
+#define ABSENT_EXTREME_COUNT 4 /* up to three codes, and one reading */
+
+struct absent_extreme {
+    double value;
+    uint8_t count;     /* of occurrences, up to 2 */
+    uint8_t run_count; /* of separate runs of them, up to 2 */
 };
 
-void absent_look(struct absent *absent, const double *values, size_t count);
+/* The lowest distinct values, in ascending order. */
+struct absent_end {
+    struct absent_extreme extremes[ABSENT_EXTREME_COUNT];
+    uint8_t extreme_count;
+    uint8_t code_count; /* the first so many extremes are codes */
+};
+
+/* The extremes of a column; zeroed at first. */
+struct absent {
+    struct absent_end ends[2]; /* of the values, and of their negations */
+    double last;
+};
+
+/* Adds the column's next value. Ignores NaN and infinities. */
+void absent_look(struct absent *absent, double value);
 /*
- * A number that came several times and is further from the others than these
- * are from each other is none. If it is that in one column of a table, it is
- * in all where nothing lies beyond it.
+ * Identifies the codes among the values seen so far. A code is further from
+ * the readings than these are from each other. The code of one column also
+ * counts in the others of its table, unless they have readings near it.
  */
 void absent_decide(struct absent *columns, size_t count);
 bool absent_is(const struct absent *absent, double value);
+
+/* The number of distinct values seen, up to ABSENT_EXTREME_COUNT. */
+static inline size_t absent_distinct(const struct absent *absent) {
+    return absent->ends[0].extreme_count;
+}
 
 #endif

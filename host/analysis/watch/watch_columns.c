@@ -261,7 +261,7 @@ static bool varies(const struct watch_tables *all,
         const struct absent *range =
             &all->absents[table->sensors[i * table->field_count + index]];
 
-        if (range->low < range->high) {
+        if (absent_distinct(range) > 1) {
             return true;
         }
     }
@@ -284,7 +284,8 @@ static void mark_sensors(const struct watch_tables *all,
             uint32_t column = table->sensors[i * table->field_count + k];
 
             places[column] |=
-                is_wide || (holds_readings && all->absents[column].values != 0);
+                is_wide ||
+                (holds_readings && absent_distinct(&all->absents[column]) != 0);
         }
     }
 }

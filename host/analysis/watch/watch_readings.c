@@ -201,7 +201,7 @@ static int survey_reading(struct pass *pass, uint32_t sensor, int64_t time_s,
                           double value) {
     struct watch_steps *steps = &pass->all->columns[sensor].steps;
 
-    absent_look(&pass->all->absents[sensor], &value, 1);
+    absent_look(&pass->all->absents[sensor], value);
     if (may_hold(pass->table)) {
         if (steps->has_last && isfinite(value)) {
             count_step(steps, value - steps->last,

@@ -9,6 +9,8 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "watch_absent.h"
+
 #define DECIMALS_MAX 6
 #define STEPS_MAX    4503599627370496.0 /* 2^52: a double has them all */
 #define SUM_MAX      (INT64_MAX / 2)
@@ -206,6 +208,23 @@ int sensor_put(struct sensor *sensor, const struct sensor_clock *clock,
     return QRES_OK;
 }
 
+void sensor_drop_codes(struct sensor *sensor) {
+    struct sensor_hour *hours = sensor->hours.items;
+    struct absent absent = {0};
+
+    for (size_t i = 0; i < sensor->hours.count; i++) {
+        if (hours[i].count != 0) {
+            absent_look(&absent, sensor_value(sensor, (double)hours[i].last));
+        }
+    }
+    absent_decide(&absent, 1);
+    for (size_t i = 0; i < sensor->hours.count; i++) {
+        if (absent_is(&absent, sensor_value(sensor, (double)hours[i].last))) {
+            hours[i] = (struct sensor_hour){0};
+        }
+    }
+}
+
 void sensor_free(struct sensor *sensor) {
     ARRAY_FREE(&sensor->hours);
 }
@@ -225,6 +244,22 @@ int64_t sensor_mean(const struct sensor *sensor, size_t hour) {
     rest = 16 * (sum % count);
     rest += rest < 0 ? -count / 2 : count / 2;
     return 16 * (sum / count) + rest / count;
+}
+
+int64_t *sensor_sorted_means(const struct sensor *sensor, size_t *count) {
+    int64_t *means = malloc((sensor->hours.count + 1) * sizeof *means);
+
+    *count = 0;
+    if (means == NULL) {
+        return NULL;
+    }
+    for (size_t i = 0; i < sensor->hours.count; i++) {
+        if (sensor->hours.items[i].count != 0) {
+            means[(*count)++] = sensor_mean(sensor, i);
+        }
+    }
+    qsort(means, *count, sizeof *means, compare_i64s);
+    return means;
 }
 
 int64_t sensor_interval(const struct sensor *sensor,

@@ -62,6 +62,8 @@ QRES_MUST_CHECK int sensor_put(struct sensor *sensor,
                                const struct sensor_clock *clock, int64_t time_s,
                                const struct sensor_hour *hour,
                                unsigned decimals);
+/* Empties the hours that end in an error code; for unfiltered summaries. */
+void sensor_drop_codes(struct sensor *sensor);
 /*
  * "degC" of "T (degC)", "hPa" of "p [hPa]", as a copy; NULL: there is none, or
  * no memory, and then the column is compared with more than it need be.
@@ -71,6 +73,8 @@ void sensor_free(struct sensor *sensor);
 
 /* Mean of an hour in 1/16 of the sensor's step, half away from zero. */
 int64_t sensor_mean(const struct sensor *sensor, size_t hour);
+/* Those of all hours with readings, ascending; allocated, or NULL. */
+int64_t *sensor_sorted_means(const struct sensor *sensor, size_t *count);
 /* A number of steps as a value. */
 double sensor_value(const struct sensor *sensor, double steps);
 /* Seconds between readings, mostly; 0: fewer than two; or QRES_E_MEMORY. */

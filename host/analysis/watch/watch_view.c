@@ -49,21 +49,15 @@ static void fit(struct sensor_view *view, const int64_t *sorted, size_t count) {
 }
 
 int view_choose(struct sensor_view *view, const struct sensor *sensor) {
-    int64_t *means = malloc((sensor->hours.count + 1) * sizeof *means);
-    size_t count = 0;
+    size_t count;
+    int64_t *means = sensor_sorted_means(sensor, &count);
     double mean;
 
     *view = (struct sensor_view){0};
     if (means == NULL) {
         return QRES_E_MEMORY;
     }
-    for (size_t i = 0; i < sensor->hours.count; i++) {
-        if (sensor->hours.items[i].count != 0) {
-            means[count++] = sensor_mean(sensor, i);
-        }
-    }
     if (count != 0) {
-        qsort(means, count, sizeof *means, compare_i64s);
         fit(view, means, count);
         /* A liar may be below zero now and then. */
         if (means[count / 200] >= 0 && is_amount(sensor, &mean)) {

@@ -9,6 +9,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "fault.h"
 #include "watcher_parts.h"
 
 int64_t watch_time(const struct watcher *watcher, size_t hour) {
@@ -36,6 +37,7 @@ void watch_hear(const struct watcher *watcher, size_t sensor, size_t hour,
 
         theirs[i] = QRES_WATCH_NONE;
         if (i < post->neighbour_count &&
+            (post->words[hour].ignored >> i & 1) == 0 &&
             (watcher->posts[other].words[hour].state & WORD_SPOKEN) != 0) {
             theirs[i] = view_level(&watcher->sensors[sensor], &post->view,
                                    &watcher->sensors[other],
@@ -132,7 +134,7 @@ static void judge_hour(struct watcher *watcher, size_t sensor, size_t hour) {
         word->expected = QRES_WATCH_NONE;
         return;
     }
-    watch_hear(watcher, sensor, hour, theirs);
+    own = watch_screen(watcher, sensor, hour, own, theirs);
     qres_watch_step(&post->watch, own, theirs, &answer);
     if (!was_suspect && answer.suspect != 0 &&
         !watch_confirm(watcher, sensor, hour)) {
@@ -198,7 +200,8 @@ static int open_posts(struct watcher *watcher) {
             return QRES_E_MEMORY;
         }
         post->is_fine = 2 * post->interval_s <= watcher->clock.hour_s;
-        result = view_choose(&post->view, &watcher->sensors[i]);
+        RETURN_IF_ERROR(view_choose(&post->view, &watcher->sensors[i]));
+        result = watch_mark_outliers(watcher, i);
     }
     return result;
 }
@@ -275,6 +278,7 @@ static void mark_common_gaps(struct watcher *watcher) {
 
 int watcher_judge(struct watcher *watcher) {
     int result = open_posts(watcher);
+    size_t gap_count;
 
     if (result == QRES_OK) {
         result = watch_choose_neighbours(watcher);
@@ -283,16 +287,17 @@ int watcher_judge(struct watcher *watcher) {
         judge_all(watcher);
     }
     for (size_t i = 0; i < watcher->sensor_count && result == QRES_OK; i++) {
+        result = watch_find_gaps(watcher, i);
+    }
+    gap_count = watcher->events.count;
+    for (size_t i = 0; i < watcher->sensor_count && result == QRES_OK; i++) {
         result = watch_find_still(watcher, i);
     }
-    if (result == QRES_OK && watcher->events.count != 0) {
+    if (result == QRES_OK && watcher->events.count != gap_count) {
         judge_all(watcher); /* without those who stand still */
     }
     for (size_t i = 0; i < watcher->sensor_count && result == QRES_OK; i++) {
-        result = watch_find_gaps(watcher, i);
-        if (result == QRES_OK) {
-            result = watch_find_suspects(watcher, i);
-        }
+        result = watch_find_suspects(watcher, i);
     }
     if (result == QRES_OK && watcher->events.count != 0) {
         ARRAY_SORT(&watcher->events, by_time);

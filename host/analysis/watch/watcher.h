@@ -45,7 +45,9 @@ struct watch_event {
 struct watch_word {
     int32_t expected; /* level, or QRES_WATCH_NONE */
     uint32_t bound;
-    uint8_t state; /* WORD_* */
+    uint8_t state;   /* WORD_* */
+    uint8_t ignored; /* a bit for each neighbour whose vote does not count */
+    bool is_outlier; /* its mean is far from those of its other hours */
 };
 #define WORD_SPOKEN  1 /* its mean was a vote */
 #define WORD_SUSPECT 2

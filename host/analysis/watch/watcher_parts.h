@@ -20,6 +20,15 @@ void watch_hear(const struct watcher *watcher, size_t sensor, size_t hour,
 int32_t watch_own_level(const struct watcher *watcher, size_t sensor,
                         size_t hour);
 
+/* outliers.c: sets `is_outlier` in the sensor's hours. */
+int watch_mark_outliers(struct watcher *watcher, size_t sensor);
+/*
+ * Decides which neighbours the sensor ignores in this hour, and writes the
+ * levels of the others. Returns `own`, limited if it is an outlier.
+ */
+int32_t watch_screen(struct watcher *watcher, size_t sensor, size_t hour,
+                     int32_t own, int32_t theirs[QRES_WATCH_PEERS]);
+
 struct watch_event watch_event_of(size_t sensor, enum watch_kind kind,
                                   int64_t from_s, int64_t to_s);
 int watch_add_event(struct watcher *watcher, const struct watch_event *event);
@@ -28,7 +37,7 @@ size_t watch_hour(const struct watcher *watcher, int64_t time_s);
 
 /*
  * standstill.c: finds where a sensor stands still, marks these hours and adds
- * the events.
+ * the events, which exclude the gaps that were added before.
  */
 int watch_find_still(struct watcher *watcher, size_t sensor);
 /* gaps.c */

@@ -63,9 +63,7 @@ bool gauges_number(struct qres_cell cell, uint32_t *decimals, int64_t *number) {
 static bool stands_for_nothing(struct column_gauge *column, int64_t sample) {
     double value = reading_to_real(sample, column->gauge.decimals);
 
-    absent_look(&column->absent, &value, 1);
-    column->absent.has_low = false;
-    column->absent.has_high = false;
+    absent_look(&column->absent, value);
     if (column->gauge.seen == GAUGE_FIRST) {
         absent_decide(&column->absent, 1);
     }

@@ -279,6 +279,7 @@ static int compare_group(const struct pass *pass, const struct member *members,
         if (result == QRES_OK) {
             result = decode_sensor(&sensors[i], &review->findings.clock,
                                    &series_at(review, numbers[i])->days);
+            sensor_drop_codes(&sensors[i]);
         }
     }
     if (result == QRES_OK) {
