@@ -113,7 +113,8 @@ int series_queue_read_logs(struct forward_queues *queues, struct fault *fault) {
 struct window_read {
     struct forward_window *window;
     struct segment_list list;
-    struct qres_buffer damaged; /* struct segment */
+    ARRAY(struct segment) damaged;
+    uint64_t unread_count; /* at most so many rows are in their damaged parts */
 };
 
 static bool is_in_window(void *context, const struct series_row *head) {
@@ -141,8 +142,9 @@ static uint64_t count_overlap(const struct forward_window *window,
     return first < end ? end - first : 0;
 }
 
-static int read_groups(struct forward_window *window,
-                       struct segment_reader *reader, struct fault *fault) {
+static int read_groups(struct window_read *read, struct segment_reader *reader,
+                       struct fault *fault) {
+    struct forward_window *window = read->window;
     const struct segment_summary *summary = &reader->summary;
     const struct group_summary *groups = (const void *)summary->groups.data;
     const struct segment_selection selection = {.numbers = &window->rows.fields,
@@ -165,6 +167,7 @@ static int read_groups(struct forward_window *window,
             if (!queue_is_damage(own.result)) {
                 break;
             }
+            read->unread_count += groups[i].row_count;
         }
         shrink(window);
     }
@@ -177,13 +180,14 @@ static int read_segment(struct window_read *read, const struct segment *segment,
     struct fault own = {0};
 
     if (segment_reader_open(&reader, &read->list, segment, &own) == QRES_OK) {
-        (void)read_groups(read->window, &reader, &own);
+        (void)read_groups(read, &reader, &own);
+    } else {
+        read->unread_count += segment->end_sequence - segment->first_sequence;
     }
     segment_reader_free(&reader);
     if (queue_is_damage(own.result)) {
         read->window->damage = own;
-        return fault_code(
-            fault, qres_buffer_put(&read->damaged, segment, sizeof *segment));
+        return fault_code(fault, ARRAY_PUSH(&read->damaged, *segment));
     }
     *fault = own;
     return own.result;
@@ -223,10 +227,68 @@ static int read_logged(const struct forward_queues *queues, uint32_t number,
     return result;
 }
 
+static int compare_starts(const void *left, const void *right) {
+    const struct segment *a = left;
+    const struct segment *b = right;
+
+    return ORDER(a->first_sequence, b->first_sequence);
+}
+
+static bool is_in_damage(const struct window_read *read, uint64_t position) {
+    for (size_t i = 0; i < read->damaged.count; i++) {
+        if (position >= read->damaged.items[i].first_sequence &&
+            position < read->damaged.items[i].end_sequence) {
+            return position >= read->window->first;
+        }
+    }
+    return false;
+}
+
+/*
+ * The range of a segment also has the positions of other months, and of its
+ * intact row groups. Only those for which no row was found are lost.
+ */
+static int count_lost(struct window_read *read) {
+    struct forward_window *window = read->window;
+    const struct row_set *set = &window->rows.set;
+    struct u64_array found = {0};
+    uint64_t covered = 0;
+
+    window->lost_count = 0;
+    if (read->damaged.count == 0) {
+        return QRES_OK;
+    }
+    RETURN_IF_ERROR(ARRAY_RESIZE(&found, 2 * row_set_count(set)));
+    ARRAY_SORT(&read->damaged, compare_starts);
+    for (size_t i = 0; i < read->damaged.count; i++) {
+        struct segment rest = read->damaged.items[i];
+
+        if (rest.first_sequence < covered) {
+            rest.first_sequence = covered;
+        }
+        covered = rest.end_sequence > covered ? rest.end_sequence : covered;
+        window->lost_count += count_overlap(window, &rest);
+    }
+    for (size_t i = 0; i < row_set_count(set); i++) {
+        found.items[2 * i] = row_set_rows(set)[i].revision;
+        found.items[2 * i + 1] = row_set_rows(set)[i].sequence;
+    }
+    ARRAY_SORT(&found, compare_u64s);
+    for (size_t i = 0; i < found.count; i++) {
+        window->lost_count -=
+            (i == 0 || found.items[i] != found.items[i - 1]) &&
+            found.items[i] < window->end && is_in_damage(read, found.items[i]);
+    }
+    if (window->lost_count > read->unread_count) {
+        window->lost_count = read->unread_count;
+    }
+    ARRAY_FREE(&found);
+    return QRES_OK;
+}
+
 static int read_once(const struct forward_queues *queues, uint32_t number,
                      struct forward_window *window, struct fault *fault) {
     struct window_read read = {.window = window};
-    const struct segment *damaged;
     char stream[STREAM_NAME_SIZE];
     int result;
 
@@ -240,12 +302,10 @@ static int read_once(const struct forward_queues *queues, uint32_t number,
     if (result == QRES_OK) {
         result = read_logged(queues, number, &read, fault);
     }
-    damaged = (const void *)read.damaged.data;
-    window->lost_count = 0;
-    for (size_t i = 0; i < read.damaged.size / sizeof *damaged; i++) {
-        window->lost_count += count_overlap(window, &damaged[i]);
+    if (result == QRES_OK) {
+        result = fault_code(fault, count_lost(&read));
     }
-    qres_buffer_free(&read.damaged);
+    ARRAY_FREE(&read.damaged);
     segment_list_free(&read.list);
     return result;
 }

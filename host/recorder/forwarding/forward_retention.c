@@ -46,6 +46,23 @@ static uint64_t count_in_day(struct queue_mark mark, const char *path) {
     return end < mark.position ? end : end - mark.position;
 }
 
+static void close_segment(struct forwarders *set) {
+    segment_reader_free(&set->segment);
+    set->segment = (struct segment_reader){0};
+}
+
+/* It is kept open, so that its rows can be counted once it is deleted. */
+static void open_segment(struct forwarders *set, const char *path,
+                         const struct segment *segment) {
+    struct fault ignored = {0};
+
+    set->first_sequence = segment->first_sequence;
+    if (segment_reader_open_path(&set->segment, strdup(path), true, &ignored) !=
+        QRES_OK) {
+        close_segment(set);
+    }
+}
+
 static bool is_needed(void *context, const char *path,
                       const struct segment *segment) {
     struct forwarders *set = context;
@@ -53,35 +70,87 @@ static bool is_needed(void *context, const char *path,
     char stream[STREAM_NAME_SIZE];
     bool has_unsent = false;
 
+    close_segment(set);
     (void)snprintf(stream, sizeof stream, "%.*s", (int)strcspn(name, "/"),
                    name);
     for (size_t i = 0; i < set->count && !stream_name_is_internal(stream);
          i++) {
         struct forwarder *forwarder = &set->list[i];
+        struct queue_mark mark = find_mark(
+            forwarder, stream,
+            segment != NULL ? FORWARD_SERIES_QUEUE : strrchr(path, '/') + 1);
 
-        forwarder->unsent_count =
-            segment != NULL ? count_in_segment(find_mark(forwarder, stream,
-                                                         FORWARD_SERIES_QUEUE),
-                                               segment)
-                            : count_in_day(find_mark(forwarder, stream,
-                                                     strrchr(path, '/') + 1),
-                                           path);
+        forwarder->position = mark.position;
+        forwarder->unsent_count = segment != NULL
+                                      ? count_in_segment(mark, segment)
+                                      : count_in_day(mark, path);
         has_unsent |= forwarder->unsent_count != 0;
     }
+    if (has_unsent && segment != NULL) {
+        open_segment(set, path, segment);
+    }
     return has_unsent;
+}
+
+struct unsent_rows {
+    uint64_t position;
+    uint64_t last; /* the revision that was counted last; rows come in pieces */
+    uint64_t count;
+};
+
+static bool count_row(void *context, const struct series_row *head) {
+    struct unsent_rows *unsent = context;
+
+    unsent->count +=
+        head->revision >= unsent->position && head->revision != unsent->last;
+    unsent->last = head->revision;
+    return false;
+}
+
+/* The range of a segment also has the positions of other months. */
+static uint64_t count_deleted(struct forwarders *set,
+                              const struct forwarder *forwarder) {
+    const struct segment_summary *summary = &set->segment.summary;
+    const struct group_summary *groups = (const void *)summary->groups.data;
+    struct unsent_rows unsent = {forwarder->position, UINT64_MAX, 0};
+    const struct segment_selection selection = {
+        .numbers = &summary->fields, .keeps = count_row, .context = &unsent};
+    struct row_set none = {0};
+
+    if (set->segment.path == NULL || forwarder->unsent_count == 0) {
+        return forwarder->unsent_count;
+    }
+    if (forwarder->position <= set->first_sequence) {
+        unsent.count = summary->row_count;
+    }
+    for (size_t i = 0; forwarder->position > set->first_sequence &&
+                       i < summary->groups.size / sizeof *groups;
+         i++) {
+        struct fault ignored = {0};
+
+        if (segment_reader_group(&set->segment, &groups[i], &selection, &none,
+                                 &ignored) != QRES_OK) {
+            unsent.count += groups[i].row_count;
+        }
+    }
+    row_set_free(&none);
+    return unsent.count < forwarder->unsent_count ? unsent.count
+                                                  : forwarder->unsent_count;
 }
 
 static void on_deleted(void *context) {
     struct forwarders *set = context;
 
     for (size_t i = 0; i < set->count; i++) {
-        set->list[i].deleted_count += set->list[i].unsent_count;
+        set->list[i].deleted_count += count_deleted(set, &set->list[i]);
     }
+    close_segment(set);
 }
 
 static void on_end(void *context) {
     struct forwarders *set = context;
 
+    close_segment(set);
     for (size_t i = 0; i < set->count; i++) {
         struct forwarder *forwarder = &set->list[i];
 

@@ -11,6 +11,7 @@
 #include "forward_sender.h"
 #include "hook.h"
 #include "retention.h"
+#include "segment_reader.h"
 #include "settings.h"
 
 struct forwarder {
@@ -26,11 +27,14 @@ struct forwarder {
     uint64_t logged_ms;         /* of the last problem */
     uint64_t told_rejected;
     uint64_t told_rejected_ms;
+    uint64_t told_omitted;
+    uint64_t told_omitted_ms;
 
     /* During a pass of retention; see forward_retention.c. */
     struct forward_cursor cursor;
     bool has_cursor;
     uint64_t unsent_count; /* of the file that was examined last */
+    uint64_t position;     /* in the queue of that file */
     uint64_t deleted_count;
 };
 
@@ -42,6 +46,9 @@ struct forwarders {
     struct forwarder *list;       /* [count] */
     size_t count;
     enum forward_command command;
+    /* The needed segment that retention examined last; open, or zeroed. */
+    struct segment_reader segment;
+    uint64_t first_sequence;
 };
 
 /* Whether the targets' files can be used, before a start or a reload. */
