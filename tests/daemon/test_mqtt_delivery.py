@@ -213,6 +213,7 @@ def waits_for_the_broker_and_subscribes_again(node):
         with broker:
             node.hear(process, "subscribed to")
             assert "new session" in node.heard, node.heard
+            expect("has lost the session" in node.heard, i == 1)
             assert node.heard.count("Connection refused") <= 1, node.heard
             node.heard = ""
             broker.publish(numbers(i, i + 1))
@@ -221,6 +222,23 @@ def waits_for_the_broker_and_subscribes_again(node):
         node.hear(process, "lost the connection")
     stop(node, process)
     expect(values(node), [0, 1])
+
+
+def lost_session_is_reported(node):
+    """Neither the first connection nor an earlier run without one loses any."""
+    broker = Broker(node.folder)
+    process = node.start("--mqtt", broker.url, "--topic", "x=a")
+    node.hear(process, "Connection refused; retrying")
+    stop(node, process)
+    for is_lost in False, False, True:
+        if is_lost:
+            (node.folder / "mosquitto.db").unlink()
+        with broker:
+            process = start(node, broker.url, "x=a")
+            expect("warning: the broker has lost the session" in node.heard, is_lost)
+            node.wait_for(lambda: status(node).get("is_connected"))
+            expect(status(node)["sessions_lost"], int(is_lost))
+            stop(node, process)
 
 
 def removed_topics_are_unsubscribed(node):
@@ -350,6 +368,7 @@ CASES = [
     ignores_its_own_events,
     stop_and_reload_duplicate_nothing,
     waits_for_the_broker_and_subscribes_again,
+    lost_session_is_reported,
     removed_topics_are_unsubscribed,
     keeps_the_sync_interval,
     broker_refuses_mqtt_5,

@@ -48,6 +48,8 @@ struct mqtt_callbacks {
     void (*on_unsubscribed)(void *context);
     /* A log line about a change of state. */
     void (*on_notice)(void *context, const char *text);
+    /* The broker has accepted a connection, with its earlier session or not. */
+    void (*on_connected)(void *context, bool is_resumed);
 };
 
 /* Everything that it points to must outlive the client. */

@@ -116,6 +116,10 @@ static void on_connect(struct mosquitto *handle, void *context, int code,
     mqtt_notice(client, "connected to %s as %s (MQTT %s, %s session)",
                 client->name, client->config.client_id, client->stats.protocol,
                 (flags & 1) != 0 ? "resumed" : "new");
+    if (client->config.callbacks->on_connected != NULL) {
+        client->config.callbacks->on_connected(client->config.context,
+                                               (flags & 1) != 0);
+    }
     subscribe(client);
 }
 

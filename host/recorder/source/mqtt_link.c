@@ -31,6 +31,7 @@ struct mqtt_link {
     struct mqtt_session session;
     struct mqtt_client *client;
     uint64_t skipped[MQTT_SKIP_COUNT];
+    uint64_t lost_session_count;
     char signature[SIGNATURE_SIZE]; /* the start of each of its events */
     size_t signature_size;
 };
@@ -164,6 +165,19 @@ static void on_unsubscribed(void *context) {
     mqtt_session_forget_obsolete(&((struct mqtt_link *)context)->session);
 }
 
+static void on_connected(void *context, bool is_resumed) {
+    struct mqtt_link *link = context;
+
+    if (mqtt_session_connect(&link->session, is_resumed)) {
+        link->lost_session_count++;
+        news("mqtt: warning: the broker has lost the session of %s, so "
+             "messages that were published while the recorder was disconnected "
+             "are missing; enable persistence at the broker, and reconnect "
+             "before sessions expire",
+             link->session.client_id);
+    }
+}
+
 static void on_notice(void *context, const char *text) {
     (void)context;
     news("mqtt: %s", text);
@@ -220,9 +234,9 @@ static uint16_t choose_keep_alive_s(const struct settings *settings) {
 }
 
 static bool open_client(struct mqtt_link *link) {
-    static const struct mqtt_callbacks callbacks = {on_message,      is_durable,
-                                                    sync_streams,    find_flow,
-                                                    on_unsubscribed, on_notice};
+    static const struct mqtt_callbacks callbacks = {
+        on_message,      is_durable, sync_streams, find_flow,
+        on_unsubscribed, on_notice,  on_connected};
     const struct source_set *set = link->set;
     const struct mqtt_client_config config = {
         .loop = set->config.hook->loop,
@@ -316,5 +330,6 @@ void mqtt_link_write_status(const struct mqtt_link *link, struct json *json) {
     json_close(json, '}');
     json_count(json, "events_published", stats->published);
     json_count(json, "events_dropped", stats->unpublished);
+    json_count(json, "sessions_lost", link->lost_session_count);
     json_close(json, '}');
 }

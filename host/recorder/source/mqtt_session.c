@@ -182,6 +182,32 @@ static int lock_session(struct mqtt_session *session, const char *directory,
     return fault->result;
 }
 
+/* Without the marker, the next start would only warn for no reason. */
+static void recall_existence(struct mqtt_session *session) {
+    int marker;
+
+    if (access(session->topics_path, F_OK) == 0) {
+        session->has_existed = access(session->marker_path, F_OK) != 0;
+    } else if (session->filters->count != 0) {
+        marker =
+            open(session->marker_path, O_RDONLY | O_CREAT | O_CLOEXEC, 0666);
+        if (marker >= 0) {
+            (void)close(marker);
+        }
+    }
+}
+
+bool mqtt_session_connect(struct mqtt_session *session, bool is_resumed) {
+    bool has_existed = session->has_existed;
+
+    if (session->marker_path == NULL || session->filters->count == 0) {
+        return false;
+    }
+    session->has_existed = true;
+    (void)unlink(session->marker_path);
+    return has_existed && !is_resumed;
+}
+
 static int open_in(struct mqtt_session *session, char *directory,
                    const char *client_id, struct fault *fault) {
     size_t current_count = 0;
@@ -204,9 +230,11 @@ static int open_in(struct mqtt_session *session, char *directory,
         return fault->result;
     }
     session->topics_path = session_path(session, directory, "topics");
-    if (session->topics_path == NULL) {
+    session->marker_path = session_path(session, directory, "new");
+    if (session->topics_path == NULL || session->marker_path == NULL) {
         return fault_code(fault, QRES_E_MEMORY);
     }
+    recall_existence(session);
     if (read_topics(session, &current_count, fault) == QRES_OK &&
         current_count != session->filters->count) {
         write_topics(session, session->obsolete.count);
@@ -230,6 +258,7 @@ int mqtt_session_open(struct mqtt_session *session, const char *state,
 void mqtt_session_free(struct mqtt_session *session) {
     string_array_free(&session->obsolete);
     free(session->topics_path);
+    free(session->marker_path);
     if (session->has_lock) {
         (void)close(session->lock);
     }

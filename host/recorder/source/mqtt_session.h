@@ -3,7 +3,8 @@
  *
  * Module: recorder/source. STATE/mqtt/client-id holds the generated client ID.
  * STATE/mqtt/ID.topics lists the filters that the session may be subscribed to,
- * one per line, because MQTT has no request to list them.
+ * one per line, because MQTT has no request to list them. STATE/mqtt/ID.new
+ * exists until the first connection, before which no session can be lost.
  */
 #ifndef QRESD_MQTT_SESSION_H
 #define QRESD_MQTT_SESSION_H
@@ -16,6 +17,8 @@ struct mqtt_session {
     const struct string_array *filters;
     struct string_array obsolete; /* filters of earlier configurations */
     char *topics_path;
+    char *marker_path; /* ID.new */
+    bool has_existed;  /* at the broker, with subscriptions */
     int lock;
     bool has_lock;
 };
@@ -30,6 +33,8 @@ int mqtt_session_open(struct mqtt_session *session, const char *state,
 /* The same with a random client ID and no files. */
 int mqtt_session_open_temporary(struct mqtt_session *session,
                                 struct fault *fault);
+/* Notes a connection. Returns whether the broker has lost the session. */
+bool mqtt_session_connect(struct mqtt_session *session, bool is_resumed);
 /* The broker has removed the obsolete subscriptions. */
 void mqtt_session_forget_obsolete(const struct mqtt_session *session);
 /* Also after an error. */
