@@ -5,6 +5,7 @@
  */
 #include <stdlib.h>
 #include <string.h>
+#include <sys/stat.h>
 #include <unistd.h>
 
 #include "archive_paths.h"
@@ -59,10 +60,35 @@ static void warn_if_renamed(const struct settings *settings,
          stream->name, old, old);
 }
 
+/* Unlike a token file it is not refused, because release 0.4 accepted it. */
+static void warn_if_exposed(const char *key, const char *path) {
+    struct stat status;
+
+    if (path != NULL && stat(path, &status) == 0 &&
+        (status.st_mode & (S_IRWXG | S_IRWXO)) != 0) {
+        news("%s: warning: other users can access this secret file (%s); run "
+             "chmod 600 on it",
+             path, key);
+    }
+}
+
+static void warn_of_secrets(const struct settings *settings) {
+    warn_if_exposed("mqtt-credentials-file", settings->mqtt.credentials_file);
+    warn_if_exposed("mqtt-key-file", settings->mqtt.key_file);
+    for (size_t i = 0; i < settings->forward.count; i++) {
+        char *const *options = settings->forward.targets[i].options;
+
+        warn_if_exposed("forward-credentials-file",
+                        options[FORWARD_CREDENTIALS_FILE]);
+        warn_if_exposed("forward-key-file", options[FORWARD_KEY_FILE]);
+    }
+}
+
 void settings_warn(const struct settings *settings, const char *state) {
     for (size_t i = 0; i < settings->warning_count; i++) {
         news("%s", settings->warnings[i]);
     }
+    warn_of_secrets(settings);
     for (size_t i = 0; i < settings->count; i++) {
         const struct uplink_settings *uplinks = &settings->streams[i].uplinks;
 
