@@ -5,11 +5,13 @@ import http.server
 import json
 import os
 import signal
+import subprocess
 import sys
 import threading
 import time
 from contextlib import suppress
 from pathlib import Path
+from urllib.parse import quote
 
 from harness import Node, free_ports, wait_until
 from influx_recorder import Influx, table
@@ -32,6 +34,19 @@ def secret_file(node, name="secret", text="a secret for this test"):
 def lines(first, end, head="m"):
     """Untagged rows with equal times never merge, so every duplicate shows."""
     return "".join(f"{head} n={i}i {T0 + i // 4}\n" for i in range(first, end))
+
+
+def launch(node, server):
+    with server.log.open("ab") as log:
+        process = subprocess.Popen(server.command(), stdout=log, stderr=log)
+    node.started.append(process)
+    node.wait_for(server.is_listening)
+    return process
+
+
+def select(server, query):
+    text = server.request("POST", "/query?db=plant&epoch=s&q=" + quote(query))
+    return json.loads(text)["results"][0].get("series", [{}])[0].get("values")
 
 
 class Site(Influx):

@@ -23,9 +23,10 @@ def pair(node):
     return Site(node, "north", *forward(central.url)), central
 
 
-def record_days_ago(node, days, text):
+def record_days_ago(node, days, text, *options):
     now = int(time.time())
-    process = node.start("--stdin", "x", QRES_CLOCK=f"{now},{now - days * 86400},1")
+    clock = f"{now},{now - days * 86400},1"
+    process = node.start("--stdin", "x", *options, QRES_CLOCK=clock)
     assert node.end(process, text) == 0, node.said
 
 
@@ -339,6 +340,48 @@ def damaged_segment_is_skipped_and_counted(node):
     north.hear("unreadable rows")
 
 
+def three_months(first, end):
+    """The range of positions of each month's segment spans those of the others."""
+    return "".join(
+        f"m,id=a n={i}i {1700000000 + i % 3 * 2600000 + i}\n" for i in range(first, end)
+    )
+
+
+def damage_is_not_counted_for_other_months(node):
+    north, central = pair(node)
+    record_days_ago(north.node, 9, three_months(0, 900))
+    _, segment, _ = sorted(north.node.state.glob("archive/m/series/*.qres"))
+    segment.write_bytes(segment.read_bytes()[:40])
+    central.start()
+    north.start().hear("unreadable rows")
+    target = north.wait(sent=600, backlog=0)
+    assert target["dropped"] == 300, target
+
+
+def deleted_rows_are_counted_once(node):
+    north, central = pair(node)
+    central.start()
+    record_days_ago(north.node, 9, three_months(0, 300), *north.options)
+    central.stop()
+    record_days_ago(north.node, 9, three_months(300, 900))
+    north.node.tend("x")
+    north.start("--keep-size", "1").hear("that were not yet forwarded")
+    assert north.target()["dropped"] == 600, north.target()
+
+
+def exposed_secret_files_are_reported(node):
+    login = secret_file(node, text="me:hunter2")
+    options = ("--forward", "https://127.0.0.1:1", "--forward-credentials-file", login)
+    options += ("--forward-cert-file", login, "--forward-key-file", login)
+    options += ("--mqtt", "mqtts://127.0.0.1:1", "--mqtt-events", "e")
+    options += ("--mqtt-credentials-file", login)
+    options += ("--mqtt-cert-file", login, "--mqtt-key-file", login)
+    for mode, count in (0o600, 0), (0o640, 4), (0o604, 4):
+        Path(login).chmod(mode)
+        assert node.record("", *options) == 0, node.said
+        assert node.said.count("run chmod 600 on it") == count, node.said
+
+
 def invalid_settings_are_explained_without_secrets(node):
     url = "http://127.0.0.1:1"
     for options, message in (
@@ -351,6 +394,7 @@ def invalid_settings_are_explained_without_secrets(node):
         (f"--forward {url} --forward-ca-file ca", "require TLS"),
         (f"--forward {url} --forward-credentials-file none", "cannot read"),
         ("--forward mqtt://127.0.0.1:1", "requires forward-secret-file"),
+        (f"--forward {url} --forward-kind other", "victoriametrics"),
         ("--site a/b", "invalid site value"),
         ("--receive qres", "requires a broker"),
     ):
@@ -379,6 +423,9 @@ CASES = (
     size_limit_drops_and_reports_unsent_rows,
     full_disk_drops_expired_unsent_rows,
     damaged_segment_is_skipped_and_counted,
+    damage_is_not_counted_for_other_months,
+    deleted_rows_are_counted_once,
+    exposed_secret_files_are_reported,
     invalid_settings_are_explained_without_secrets,
 )
 

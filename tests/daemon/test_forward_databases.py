@@ -8,13 +8,22 @@ import base64
 import json
 import shutil
 import ssl
-import subprocess
 import sys
 import threading
 from pathlib import Path
 from urllib.parse import quote
 
-from forward_peers import ACCEPT, T0, Mock, Site, forward, lines, secret_file
+from forward_peers import (
+    ACCEPT,
+    T0,
+    Mock,
+    Site,
+    forward,
+    launch,
+    lines,
+    secret_file,
+    select,
+)
 from harness import BUILD, main
 from mqtt_peers import make_certificate
 from reference_databases import InfluxDB, VictoriaMetrics
@@ -24,19 +33,6 @@ def create(node, kind):
     server = kind(node.folder / "server", BUILD)
     url = f"http://127.0.0.1:{server.port}/write?db=plant"
     return server, Site(node, "north", *forward(url)).start()
-
-
-def launch(node, server):
-    with server.log.open("ab") as log:
-        process = subprocess.Popen(server.command(), stdout=log, stderr=log)
-    node.started.append(process)
-    node.wait_for(server.is_listening)
-    return process
-
-
-def select(server, query):
-    text = server.request("POST", "/query?db=plant&epoch=s&q=" + quote(query))
-    return json.loads(text)["results"][0].get("series", [{}])[0].get("values")
 
 
 def points(first, end):

@@ -141,7 +141,7 @@ static int add_line(struct forward_cursor *cursor, struct qres_cell text) {
         return QRES_E_MEMORY;
     }
     *forward_cursor_at(cursor, number) =
-        (struct forward_queue){mark, mark, true};
+        (struct forward_queue){.mark = mark, .saved = mark, .is_present = true};
     return QRES_OK;
 }
 

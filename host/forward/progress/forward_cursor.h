@@ -26,6 +26,10 @@ struct forward_queue {
     struct queue_mark mark;
     struct queue_mark saved;
     bool is_present; /* in the archive, at the last survey */
+    /* Not stored; see forward_types.h. */
+    uint64_t counted;     /* the values at lower positions are counted */
+    uint64_t counted_for; /* its epoch plus the kind of target, at that time */
+    uint64_t waiting_ms;  /* since when it waits for a type; or 0 */
 };
 
 /* Zeroed is empty. */

@@ -26,7 +26,7 @@ void forward_answer_of_reply(struct forward_answer *answer,
         [FORWARD_UNAVAILABLE] = OUTCOME_FAILED,
         [FORWARD_REJECTED] = OUTCOME_REJECTED};
 
-    answer->is_from_recorder = true;
+    answer->kind = FORWARD_TO_QRESD;
     answer->position = reply->position;
     forward_answer_set(answer, outcomes[reply->status], "%s", reply->text);
 }
@@ -44,10 +44,20 @@ static uint64_t count_dropped(struct qres_cell body) {
     return at == NULL ? 0 : strtoull(at + strlen(word), NULL, 10);
 }
 
-static bool blames_rows(const char *text) {
-    return strstr(text, "partial write") != NULL ||
-           strstr(text, "unable to parse") != NULL ||
-           strstr(text, "field type conflict") != NULL;
+/* Any other wording takes a few requests more; see forward_delivery.c. */
+static bool blames_rows(struct qres_cell body) {
+    return forward_text_has(body, "partial write") ||
+           forward_text_has(body, "unable to parse") ||
+           forward_text_has(body, "field type conflict") ||
+           forward_text_has(body, "parsing failed for write_lp") ||
+           forward_text_has(body, "\"original_line\"");
+}
+
+/* InfluxDB 1 calls an unsigned integer an invalid number. */
+static bool blames_field(struct qres_cell body) {
+    return forward_text_has(body, "type") || forward_text_has(body, "field") ||
+           forward_text_has(body, "column") ||
+           forward_text_has(body, "invalid number");
 }
 
 static const char *find_remedy(long status) {
@@ -62,7 +72,7 @@ static const char *find_remedy(long status) {
 }
 
 void forward_answer_of_http(struct forward_answer *answer, long status,
-                            struct qres_cell body, bool accepts_probe) {
+                            struct qres_cell body, bool has_accepted) {
     enum forward_outcome outcome = OUTCOME_FAILED;
     char text[FORWARD_TEXT_SIZE];
 
@@ -71,9 +81,12 @@ void forward_answer_of_http(struct forward_answer *answer, long status,
     if (status / 100 == 2 && text[0] == '\0') {
         outcome = OUTCOME_ACCEPTED;
     } else if ((status == 400 || status == 422) &&
-               (accepts_probe || blames_rows(text))) {
+               (has_accepted || blames_rows(body))) {
         outcome = OUTCOME_REJECTED;
         answer->rejected_count = count_dropped(body);
+        answer->blames_field = blames_field(body);
+    } else if (status == 400 || status == 422) {
+        answer->may_blame_rows = true;
     } else if (status == 413) {
         outcome = OUTCOME_TOO_LARGE;
     } else if (status == 408 || status == 504) {

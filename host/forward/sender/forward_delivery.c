@@ -17,12 +17,13 @@
 
 #define ROW_COUNT_MAX    5000 /* the batch size that InfluxDB recommends */
 #define GROWTH_SUCCESSES 16   /* after which a lowered limit is doubled */
-#define SPLIT_DEPTH_MAX  16
+#define SPLIT_DEPTH_MAX  48   /* 16 levels of rows, and 32 of columns */
+#define SAMPLE_COUNT     8 /* rows that test a target which refused a batch */
 /* Leaves room for the names and the last row in a receiver's record. */
 #define BATCH_SIZE_MAX (SHARED_LOG_PAYLOAD_MAX - 8192)
 
 _Static_assert(ROW_COUNT_MAX <= FORWARD_BATCH_ROWS_MAX &&
-                   ROW_COUNT_MAX < 1 << (SPLIT_DEPTH_MAX - 1),
+                   ROW_COUNT_MAX < 1 << 15,
                "a batch can be encoded and split");
 
 struct batch {
@@ -37,11 +38,23 @@ struct batch {
     struct series_builder builder;
     struct qres_buffer bytes; /* of the request */
     struct fault fault;
+
+    /* For a database. */
+    struct qres_buffer held; /* lines for forward_types_hold() */
+    ARRAY(uint8_t) fates;    /* enum value_fate, for each value of `rows` */
+    ARRAY(struct series_field) fields; /* of one line */
+    bool has_refusal;
 };
 
-struct row_range {
+enum value_fate { VALUE_PENDING, VALUE_ACCEPTED, VALUE_REFUSED };
+
+/* Some columns of some rows. A column is a field with one type. */
+struct batch_part {
     size_t first;
     size_t count;
+    uint32_t first_column;
+    uint32_t last_column;
+    size_t line_count; /* when it was last written */
 };
 
 /* ---- requests ----------------------------------------------------------- */
@@ -69,14 +82,35 @@ static enum forward_outcome write_lines(struct forward_delivery *delivery,
                                         struct qres_cell lines) {
     delivery->answer = (struct forward_answer){.outcome = OUTCOME_FAILED};
     delivery->transport->write(delivery->link, lines, &delivery->answer);
+    if (delivery->answer.kind != FORWARD_TO_UNKNOWN) {
+        delivery->detected = delivery->answer.kind;
+    }
     return count_answer(delivery);
+}
+
+/* A recorder gets batches whatever the setting is, as they lose nothing. */
+static enum forward_kind choose_kind(const struct forward_delivery *delivery) {
+    enum forward_kind setting = forward_target_kind(delivery->config->target);
+
+    if (delivery->transport->write == NULL ||
+        delivery->detected == FORWARD_TO_QRESD) {
+        return FORWARD_TO_QRESD;
+    }
+    if (setting != FORWARD_TO_UNKNOWN) {
+        return setting;
+    }
+    return delivery->detected != FORWARD_TO_UNKNOWN ? delivery->detected
+                                                    : FORWARD_TO_GENERIC;
+}
+
+static bool is_to_recorder(const struct forward_delivery *delivery) {
+    return delivery->report.kind == FORWARD_TO_QRESD;
 }
 
 bool forward_delivery_greet(struct forward_delivery *delivery) {
     if (delivery->is_greeted) {
         return true;
     }
-    delivery->is_to_recorder = true;
     delivery->receiver_site[0] = '\0';
     if (delivery->transport->write != NULL) {
         enum forward_outcome outcome = write_lines(delivery, qres_cell_of(""));
@@ -84,9 +118,14 @@ bool forward_delivery_greet(struct forward_delivery *delivery) {
         if (outcome != OUTCOME_ACCEPTED && outcome != OUTCOME_REJECTED) {
             return false;
         }
-        delivery->is_to_recorder = delivery->answer.is_from_recorder;
+        /* A proxy may have refused the empty body in place of the server. */
+        if (outcome == OUTCOME_ACCEPTED ||
+            delivery->detected == FORWARD_TO_QRESD) {
+            delivery->detected = delivery->answer.kind;
+        }
     }
-    if (delivery->is_to_recorder) {
+    delivery->report.kind = choose_kind(delivery);
+    if (is_to_recorder(delivery)) {
         if (exchange(delivery, (struct forward_request){.epoch = 0}) !=
             OUTCOME_ACCEPTED) {
             return false;
@@ -142,6 +181,84 @@ static size_t estimate_size(const struct series_row *row) {
     return size;
 }
 
+static const char *describe_conflict(enum field_class chosen) {
+    if (chosen == FIELD_NUMBER) {
+        return "field type conflict: the field usually has numbers";
+    }
+    return chosen == FIELD_BOOLEAN
+               ? "field type conflict: the field usually has Booleans"
+               : "field type conflict: the field usually has text";
+}
+
+enum value_verdict {
+    VERDICT_SEND,
+    VERDICT_HOLD,
+    VERDICT_SET_ASIDE,
+    VERDICT_OMIT,
+    VERDICT_COUNT
+};
+
+/* `row` has only this value. A held one gets the site when it is released. */
+static enum value_verdict screen_value(struct batch *batch,
+                                       struct series_row row,
+                                       struct qres_cell untagged_key) {
+    struct forward_delivery *delivery = batch->delivery;
+    struct qres_cell measurement = batch->source->measurement;
+    const struct series_field *field = row.fields;
+    const char *reason = forward_line_obstacle(delivery->report.kind, field);
+    enum field_class class = forward_types_class(&field->value);
+    enum field_class chosen;
+    struct fault fault = {0};
+
+    if (reason != NULL) {
+        forward_rejects_explain(&batch->rejects, field->name, reason);
+        return VERDICT_OMIT;
+    }
+    chosen = forward_types_find(&delivery->types, measurement, field->name);
+    if (chosen == class ||
+        (class == FIELD_NUMBER &&
+         (chosen == FIELD_UNDECIDED ||
+          delivery->report.kind == FORWARD_TO_VICTORIAMETRICS))) {
+        return VERDICT_SEND;
+    }
+    if (chosen == FIELD_UNDECIDED) {
+        row.key = untagged_key;
+        return forward_line_put(measurement, &row, &batch->held, &fault) ==
+                       QRES_OK
+                   ? VERDICT_HOLD
+                   : VERDICT_SEND;
+    }
+    reason = describe_conflict(chosen);
+    forward_rejects_explain(&batch->rejects, field->name, reason);
+    forward_rejects_add(&batch->rejects, &row, reason);
+    return VERDICT_SET_ASIDE;
+}
+
+/* Removes the values that a database does not get from the last row. */
+static void screen_last_row(struct batch *batch, struct series_row row) {
+    const struct row_set *set = &batch->rows.set;
+    struct set_row *last = &row_set_rows(set)[row_set_count(set) - 1];
+    struct set_value *values = &row_set_values(set)[last->first_value];
+    uint32_t counts[VERDICT_COUNT] = {0};
+
+    for (uint32_t i = 0; i < last->value_count; i++) {
+        const struct series_field field =
+            forward_rows_field(&batch->rows, &values[i]);
+
+        row.fields = &field;
+        row.field_count = 1;
+        values[counts[VERDICT_SEND]] = values[i];
+        counts[screen_value(batch, row,
+                            name_table_at(&set->keys, last->key))]++;
+    }
+    last->value_count = counts[VERDICT_SEND];
+    batch->rejects.omitted_count +=
+        counts[VERDICT_OMIT] + counts[VERDICT_SET_ASIDE];
+    batch->rejects.count += counts[VERDICT_SEND] + counts[VERDICT_HOLD] == 0 &&
+                            counts[VERDICT_SET_ASIDE] != 0 &&
+                            !batch->source->is_held;
+}
+
 /* Removes the last row again if it is empty or cannot be sent. */
 static void check_last_row(struct batch *batch) {
     struct row_set *set = &batch->rows.set;
@@ -155,22 +272,26 @@ static void check_last_row(struct batch *batch) {
         set->rows.size -= sizeof *last;
         return;
     }
-    batch->bytes.size = 0;
     if (build_row(batch, index, &row, &fault) == QRES_OK) {
         if (is_looping(batch, name_table_at(&set->keys, last->key))) {
             (void)fault_set(
                 &fault, QRES_E_DATA,
                 "forwarding loop: the rows have already passed through the "
                 "target; remove one of the forward settings");
-        } else if (!batch->delivery->is_to_recorder) {
-            (void)forward_line_put(measurement, &row, &batch->bytes, &fault);
+        } else if (!is_to_recorder(batch->delivery) &&
+                   forward_line_check(batch->rejects.kind, measurement, row.key,
+                                      &fault) == QRES_OK) {
+            screen_last_row(batch, row);
         }
     }
     batch->size += estimate_size(&row);
     if (fault.result == QRES_E_MEMORY) {
         batch->fault = fault;
     } else if (fault.result != QRES_OK) {
-        forward_rejects_add(&batch->rejects, measurement, &row, fault.reason);
+        forward_rejects_add(&batch->rejects, &row, fault.reason);
+        batch->rejects.count++;
+        set->rows.size -= sizeof *last;
+    } else if (last->value_count == 0) {
         set->rows.size -= sizeof *last;
     }
 }
@@ -237,61 +358,194 @@ static void take_rows(struct batch *batch, size_t count_max) {
     }
 }
 
-/* ---- sending ------------------------------------------------------------ */
+/* ---- sending to a database ---------------------------------------------- */
 
-static void reject_rows(struct batch *batch, struct row_range range) {
-    for (size_t i = range.first; i < range.first + range.count; i++) {
-        struct series_row row;
+/*
+ * Puts the pending values of a row that are in the part into `batch->fields`,
+ * and gives them their fate. Widens `found` to their columns.
+ */
+static void select_values(struct batch *batch, const struct batch_part *part,
+                          size_t index, enum value_fate fate,
+                          struct batch_part *found) {
+    const struct set_row *row = &row_set_rows(&batch->rows.set)[index];
 
-        if (build_row(batch, i, &row, &batch->fault) == QRES_OK) {
-            forward_rejects_add(&batch->rejects, batch->source->measurement,
-                                &row, batch->delivery->answer.text);
+    batch->fields.count = 0;
+    for (size_t i = row->first_value; i < row->first_value + row->value_count;
+         i++) {
+        const struct set_value *value = &row_set_values(&batch->rows.set)[i];
+        uint32_t column = value->field * SERIES_TYPE_COUNT + value->type;
+
+        if (batch->fates.items[i] != VALUE_PENDING ||
+            column < part->first_column || column > part->last_column) {
+            continue;
         }
+        batch->fates.items[i] = (uint8_t)fate;
+        batch->fields.items[batch->fields.count++] =
+            forward_rows_field(&batch->rows, value);
+        found->first_column =
+            column < found->first_column ? column : found->first_column;
+        found->last_column =
+            column > found->last_column ? column : found->last_column;
     }
 }
 
-static enum forward_outcome send_range(struct batch *batch,
-                                       struct row_range range) {
+/*
+ * Writes a part as a request if its values stay pending, and sets it aside if
+ * they are refused. Narrows it to the columns that it has.
+ */
+static void visit_part(struct batch *batch, struct batch_part *part,
+                       enum value_fate fate) {
+    const char *reason = batch->delivery->answer.text;
+    struct batch_part found = {part->first, part->count, UINT32_MAX, 0, 0};
+
+    for (size_t i = part->first;
+         i < part->first + part->count && batch->fault.result == QRES_OK; i++) {
+        struct series_row row;
+
+        select_values(batch, part, i, fate, &found);
+        if (batch->fields.count == 0 || fate == VALUE_ACCEPTED ||
+            build_row(batch, i, &row, &batch->fault) != QRES_OK) {
+            continue;
+        }
+        row.fields = batch->fields.items;
+        row.field_count = batch->fields.count;
+        found.line_count++;
+        if (fate == VALUE_REFUSED) {
+            forward_rejects_add(&batch->rejects, &row, reason);
+            forward_rejects_explain(&batch->rejects, row.fields[0].name,
+                                    reason);
+            batch->has_refusal = true;
+        } else {
+            (void)forward_line_put_for(batch->rejects.kind,
+                                       batch->source->measurement, &row,
+                                       &batch->bytes, &batch->fault);
+        }
+    }
+    *part = found;
+}
+
+static enum forward_outcome send_part(struct batch *batch,
+                                      struct batch_part *part) {
+    enum forward_outcome outcome;
+
     batch->bytes.size = 0;
-    for (size_t i = range.first; i < range.first + range.count; i++) {
-        struct series_row row;
-
-        if (build_row(batch, i, &row, &batch->fault) != QRES_OK ||
-            forward_line_put(batch->source->measurement, &row, &batch->bytes,
-                             &batch->fault) != QRES_OK) {
-            return OUTCOME_FAILED;
-        }
+    visit_part(batch, part, VALUE_PENDING);
+    if (batch->fault.result != QRES_OK || part->line_count == 0) {
+        return batch->fault.result != QRES_OK ? OUTCOME_FAILED
+                                              : OUTCOME_ACCEPTED;
     }
-    return write_lines(batch->delivery, qres_buffer_view(&batch->bytes));
+    outcome = write_lines(batch->delivery, qres_buffer_view(&batch->bytes));
+    if (outcome == OUTCOME_ACCEPTED) {
+        visit_part(batch, part, VALUE_ACCEPTED);
+    }
+    return outcome;
 }
 
-/* A database does not tell which lines it rejected, so they are bisected. */
-static enum forward_outcome send_to_database(struct batch *batch) {
-    struct row_range ranges[SPLIT_DEPTH_MAX] = {
-        {0, row_set_count(&batch->rows.set)}};
+/*
+ * Status 400 from a target that has accepted nothing, not even an empty body,
+ * may be about the URL. One accepted row shows that it is not. The last row
+ * goes first, and the others differ from one attempt to the next.
+ */
+static bool send_samples(struct batch *batch) {
+    struct forward_delivery *delivery = batch->delivery;
+    size_t count = row_set_count(&batch->rows.set);
+    size_t sample_count = count < SAMPLE_COUNT ? count : SAMPLE_COUNT;
 
+    for (size_t i = 0;
+         i < sample_count && count > 1 && delivery->answer.may_blame_rows;
+         i++) {
+        size_t back = i * count / sample_count + (i != 0) *
+                                                     delivery->report.failures %
+                                                     (count / sample_count);
+        struct batch_part part = {count - 1 - back, 1, 0, UINT32_MAX, 0};
+
+        if (send_part(batch, &part) == OUTCOME_ACCEPTED) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/*
+ * Returns false if all of the part is refused. Rows are kept in one piece until
+ * one refusal is traced to its field, which then usually concerns many of them.
+ */
+static bool split_part(const struct batch *batch, struct batch_part *part,
+                       struct batch_part *first) {
+    const struct forward_answer *answer = &batch->delivery->answer;
+    bool are_all_refused =
+        part->line_count == 1 || answer->rejected_count == part->line_count;
+
+    *first = *part;
+    if (answer->blames_field && part->first_column != part->last_column &&
+        (are_all_refused || batch->has_refusal)) {
+        first->last_column -= (part->last_column - part->first_column + 1) / 2;
+        part->first_column = first->last_column + 1;
+        return true;
+    }
+    if (!are_all_refused) {
+        first->count /= 2;
+        part->first += first->count;
+        part->count -= first->count;
+    }
+    return !are_all_refused;
+}
+
+static void count_fates(struct batch *batch) {
+    for (size_t i = 0; i < row_set_count(&batch->rows.set); i++) {
+        const struct set_row *row = &row_set_rows(&batch->rows.set)[i];
+        uint32_t refused = 0;
+
+        for (uint32_t k = 0; k < row->value_count; k++) {
+            refused +=
+                batch->fates.items[row->first_value + k] == VALUE_REFUSED;
+        }
+        if (refused == row->value_count && !batch->source->is_held) {
+            batch->rejects.count++;
+        } else {
+            batch->rejects.omitted_count += refused;
+            batch->sent_count += !batch->source->is_held;
+        }
+    }
+}
+
+/* A database does not tell all that it refused, so the batch is bisected. */
+static enum forward_outcome send_to_database(struct batch *batch) {
+    struct forward_delivery *delivery = batch->delivery;
+    const struct row_set *set = &batch->rows.set;
+    size_t value_count = set->values.size / sizeof(struct set_value);
+    struct batch_part parts[SPLIT_DEPTH_MAX + 1] = {
+        {0, row_set_count(set), 0, UINT32_MAX, 0}};
+
+    if (ARRAY_PAD(&batch->fates, value_count) != QRES_OK ||
+        ARRAY_RESERVE(&batch->fields, value_count) != QRES_OK) {
+        (void)fault_memory(&batch->fault);
+        return OUTCOME_FAILED;
+    }
     for (size_t depth = 1; depth != 0;) {
-        const struct row_range range = ranges[--depth];
-        enum forward_outcome outcome = send_range(batch, range);
-        size_t half = range.count / 2;
+        struct batch_part *part = &parts[depth - 1];
+        enum forward_outcome outcome = send_part(batch, part);
 
         if (outcome == OUTCOME_ACCEPTED) {
-            batch->sent_count += range.count;
+            depth--;
         } else if (outcome != OUTCOME_REJECTED) {
-            return outcome;
-        } else if (half == 0 ||
-                   batch->delivery->answer.rejected_count == range.count) {
-            reject_rows(batch, range);
+            if (batch->fault.result != QRES_OK || !send_samples(batch)) {
+                return outcome;
+            }
+        } else if (split_part(batch, part, &parts[depth])) {
+            depth++;
         } else {
-            ranges[depth++] =
-                (struct row_range){range.first + half, range.count - half};
-            ranges[depth++] = (struct row_range){range.first, half};
+            visit_part(batch, part, VALUE_REFUSED);
+            depth--;
         }
     }
-    /* A recorder has replaced the database. */
-    batch->delivery->is_greeted = !batch->delivery->answer.is_from_recorder;
+    count_fates(batch);
+    /* Another kind of server may have replaced it. */
+    delivery->is_greeted = choose_kind(delivery) == delivery->report.kind;
     return OUTCOME_ACCEPTED;
 }
+
+/* ---- sending to a recorder ---------------------------------------------- */
 
 static int encode_rows(struct batch *batch) {
     static const struct forward_receipt receipt;
@@ -352,6 +606,20 @@ static enum forward_outcome send_to_recorder(struct batch *batch) {
     return outcome;
 }
 
+/* ---- a batch ------------------------------------------------------------ */
+
+static void reject_rows(struct batch *batch) {
+    for (size_t i = 0; i < row_set_count(&batch->rows.set); i++) {
+        struct series_row row;
+
+        if (build_row(batch, i, &row, &batch->fault) == QRES_OK) {
+            forward_rejects_add(&batch->rejects, &row,
+                                batch->delivery->answer.text);
+            batch->rejects.count++;
+        }
+    }
+}
+
 static void adapt_size(struct forward_delivery *delivery,
                        enum forward_outcome outcome, size_t count) {
     if (outcome == OUTCOME_TOO_LARGE || outcome == OUTCOME_TIMEOUT) {
@@ -378,40 +646,98 @@ static enum forward_outcome send_batch(struct batch *batch) {
     if (count == 0 || batch->fault.result != QRES_OK) {
         return OUTCOME_ACCEPTED;
     }
-    outcome = batch->delivery->is_to_recorder ? send_to_recorder(batch)
+    outcome = is_to_recorder(batch->delivery) ? send_to_recorder(batch)
                                               : send_to_database(batch);
     adapt_size(batch->delivery, outcome, batch->taken_count);
     if (outcome == OUTCOME_REJECTED ||
         (outcome == OUTCOME_TOO_LARGE && count == 1)) {
-        reject_rows(batch, (struct row_range){0, count});
+        reject_rows(batch);
         return OUTCOME_ACCEPTED;
     }
     return outcome;
 }
 
+static struct batch make_batch(struct forward_delivery *delivery,
+                               struct forward_source *source) {
+    return (struct batch){.delivery = delivery,
+                          .source = source,
+                          .rejects = {.kind = delivery->report.kind,
+                                      .measurement = source->measurement}};
+}
+
+static void free_batch(struct batch *batch) {
+    forward_rows_free(&batch->rows);
+    qres_buffer_free(&batch->rejects.text);
+    qres_buffer_free(&batch->bytes);
+    qres_buffer_free(&batch->held);
+    ARRAY_FREE(&batch->fates);
+    ARRAY_FREE(&batch->fields);
+    series_builder_free(&batch->builder);
+}
+
+/*
+ * As send_samples(), if the whole batch is refused. The row is not recorded as
+ * sent, so the target will get it again.
+ */
+static bool send_later_sample(const struct batch *refused) {
+    const struct row_set *set = &refused->source->window->rows.set;
+    struct queue_mark mark = {
+        .position = row_set_rows(set)[row_set_count(set) - 1].revision};
+    struct forward_source source = *refused->source;
+    struct batch batch = make_batch(refused->delivery, &source);
+    bool is_accepted;
+
+    if (mark.position < refused->end) {
+        return false;
+    }
+    source.mark = &mark;
+    take_rows(&batch, 1);
+    is_accepted = row_set_count(&batch.rows.set) != 0 &&
+                  send_to_database(&batch) == OUTCOME_ACCEPTED &&
+                  batch.sent_count != 0;
+    free_batch(&batch);
+    return is_accepted;
+}
+
+static void commit_batch(struct batch *batch) {
+    struct forward_delivery *delivery = batch->delivery;
+
+    if (forward_rejects_save(&batch->rejects, delivery->config,
+                             &delivery->report, &batch->fault) == QRES_OK &&
+        fault_code(&batch->fault,
+                   forward_types_hold(&delivery->types,
+                                      qres_buffer_view(&batch->held))) ==
+            QRES_OK) {
+        batch->source->mark->position = batch->end;
+        delivery->report.sent += batch->sent_count;
+        delivery->has_set_aside |= batch->rejects.text.size != 0;
+    }
+}
+
 bool forward_delivery_send(struct forward_delivery *delivery,
                            struct forward_source *source) {
-    struct batch batch = {.delivery = delivery, .source = source};
+    struct batch batch = make_batch(delivery, source);
     enum forward_outcome outcome;
+    bool can_continue;
 
     QRES_ASSERT(delivery->is_greeted && source->mark->epoch != 0);
     take_rows(&batch, delivery->row_count_max != 0 ? delivery->row_count_max
                                                    : ROW_COUNT_MAX);
     outcome = send_batch(&batch);
-    if (outcome == OUTCOME_ACCEPTED && batch.fault.result == QRES_OK &&
-        forward_rejects_save(&batch.rejects, delivery->config,
-                             &delivery->report, &batch.fault) == QRES_OK) {
-        source->mark->position = batch.end;
-        delivery->report.sent += batch.sent_count;
+    if (outcome == OUTCOME_ACCEPTED && batch.fault.result == QRES_OK) {
+        commit_batch(&batch);
     }
     if (batch.fault.result != QRES_OK) {
-        outcome = OUTCOME_FAILED;
-        forward_answer_set(&delivery->answer, outcome, "%s",
+        forward_answer_set(&delivery->answer, OUTCOME_FAILED, "%s",
                            batch.fault.reason);
+        can_continue = false;
+    } else if (outcome == OUTCOME_FAILED && !is_to_recorder(delivery) &&
+               delivery->answer.may_blame_rows) {
+        can_continue = send_later_sample(&batch);
+    } else {
+        can_continue =
+            outcome == OUTCOME_ACCEPTED || outcome == OUTCOME_TOO_LARGE;
     }
-    forward_rows_free(&batch.rows);
-    qres_buffer_free(&batch.rejects.text);
-    qres_buffer_free(&batch.bytes);
-    series_builder_free(&batch.builder);
-    return outcome == OUTCOME_ACCEPTED || outcome == OUTCOME_TOO_LARGE;
+    free_batch(&batch);
+    return can_continue;
 }

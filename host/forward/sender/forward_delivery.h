@@ -8,6 +8,7 @@
 
 #include "forward_queues.h"
 #include "forward_transport.h"
+#include "forward_types.h"
 
 /* The connection to a target. The caller zeroes it and sets the first four. */
 struct forward_delivery {
@@ -20,7 +21,9 @@ struct forward_delivery {
     struct forward_answer answer; /* the last one */
     uint64_t request_count;
     bool is_greeted;
-    bool is_to_recorder;
+    enum forward_kind detected; /* from the latest response that showed it */
+    struct forward_types types;
+    bool has_set_aside; /* rows or values; the caller clears it */
     char receiver_site[FORWARD_SITE_SIZE]; /* or "" */
     bool is_relay;         /* this recorder has received forwarded rows */
     bool knows_relay;      /* the caller clears it after each survey */
@@ -33,12 +36,13 @@ struct forward_source {
     struct qres_cell measurement;
     const struct forward_window *window;
     struct queue_mark *mark;
-    size_t next; /* no earlier row of the window remains; at first 0 */
+    size_t next;  /* no earlier row of the window remains; at first 0 */
+    bool is_held; /* its rows are held values of rows that were counted */
 };
 
 /* Both return false after a failure, which delivery->answer describes. */
 
-/* Finds out what the target is, unless that is known. */
+/* Finds out what the target is, unless that is known: see `report.kind`. */
 bool forward_delivery_greet(struct forward_delivery *delivery);
 /*
  * Sends one batch, and advances the mark past its accepted and rejected rows.

@@ -26,13 +26,13 @@ struct http_link {
     const struct forward_config *config;
     struct curl_library curl;
     CURL *handle;
-    bool accepts_probe;
+    bool has_accepted;             /* the last probe, or any rows since then */
     struct mqtt_credentials login; /* HTTP uses the same kind of file */
     char authorization[2 * MQTT_CREDENTIALS_SIZE_MAX];
 
     /* Of the last response. */
     long status;
-    bool is_from_recorder;
+    enum forward_kind kind;
     uint8_t body[BODY_SIZE_MAX];
     size_t body_size;
     char error[CURL_ERROR_SIZE];
@@ -44,12 +44,30 @@ struct http_link {
 
 /* ---- callbacks of libcurl ----------------------------------------------- */
 
+/*
+ * VictoriaMetrics claims to be InfluxDB 1.8.0, but has no build. Its proxy adds
+ * the host name to any response, so that header counts last.
+ */
 static size_t on_header(char *text, size_t size, size_t count, void *context) {
-    static const char header[] = FORWARD_HTTP_HEADER ":";
+    static const struct {
+        const char *start;
+        enum forward_kind kind;
+    } signs[] = {{FORWARD_HTTP_HEADER ":", FORWARD_TO_QRESD},
+                 {"X-Influxdb-Build:", FORWARD_TO_INFLUXDB},
+                 {"X-Influxdb-Version: 1.8.0\r", FORWARD_TO_VICTORIAMETRICS},
+                 {"X-Server-Hostname:", FORWARD_TO_VICTORIAMETRICS}};
     struct http_link *link = context;
 
-    link->is_from_recorder |= size * count >= sizeof header &&
-                              strncasecmp(text, header, sizeof header - 1) == 0;
+    for (size_t i = 0;
+         i < sizeof signs / sizeof *signs && link->kind != signs[i].kind; i++) {
+        size_t start_size = strlen(signs[i].start);
+
+        if (size * count >= start_size &&
+            strncasecmp(text, signs[i].start, start_size) == 0) {
+            link->kind = signs[i].kind;
+            break;
+        }
+    }
     return size * count;
 }
 
@@ -206,7 +224,7 @@ static CURLcode perform(struct http_link *link, const char *type,
             headers = is_ready ? longer : headers;
         }
     }
-    link->is_from_recorder = false;
+    link->kind = FORWARD_TO_UNKNOWN;
     link->body_size = 0;
     link->error[0] = '\0';
     if (is_ready && SET(link, HTTPHEADER, headers) &&
@@ -259,8 +277,9 @@ static void read_status(struct http_link *link, struct forward_answer *answer) {
     hide_in_body(link, link->login.password);
     forward_answer_of_http(answer, link->status,
                            (struct qres_cell){link->body, link->body_size},
-                           link->accepts_probe);
-    answer->is_from_recorder = link->is_from_recorder;
+                           link->has_accepted);
+    answer->kind = link->kind;
+    link->has_accepted |= answer->outcome == OUTCOME_ACCEPTED;
     (void)link->curl.easy_getinfo(link->handle, CURLINFO_RETRY_AFTER, &delay_s);
     if (delay_s > 0) {
         answer->retry_after_ms =
@@ -318,10 +337,9 @@ static bool compress_lines(struct qres_cell lines, struct qres_buffer *out) {
 /* A server may refuse an empty body and still accept rows. */
 static void probe(struct http_link *link, const char *type,
                   struct forward_answer *answer) {
-    link->accepts_probe = false;
+    link->has_accepted = false;
     if (post(link, type, "", qres_cell_of(""), answer)) {
         read_status(link, answer);
-        link->accepts_probe = answer->outcome == OUTCOME_ACCEPTED;
         if (link->status == 400 || link->status == 422) {
             answer->outcome = OUTCOME_REJECTED;
         }

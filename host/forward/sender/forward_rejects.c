@@ -30,26 +30,36 @@ static void put_comment(struct forward_rejects *rejects, const char *text) {
 }
 
 void forward_rejects_add(struct forward_rejects *rejects,
-                         struct qres_cell measurement,
                          const struct series_row *row, const char *reason) {
     struct fault fault = {0};
 
-    rejects->count++;
     if (strcmp(rejects->reason, reason) != 0) {
         (void)snprintf(rejects->reason, sizeof rejects->reason, "%s", reason);
         put_comment(rejects, rejects->reason);
     }
-    if (forward_line_put(measurement, row, &rejects->text, &fault) != QRES_OK) {
+    if (forward_line_put_for(rejects->kind, rejects->measurement, row,
+                             &rejects->text, &fault) != QRES_OK) {
         char name[FORWARD_TEXT_SIZE];
         char key[FORWARD_TEXT_SIZE];
         char text[2 * FORWARD_TEXT_SIZE + 64];
 
-        forward_copy_text(measurement, name);
+        forward_copy_text(rejects->measurement, name);
         forward_copy_text(row->key, key);
         (void)snprintf(text, sizeof text, "only in the archive: %s,%s %" PRId64,
                        name, key, row->time_ns);
         put_comment(rejects, text);
     }
+}
+
+void forward_rejects_explain(struct forward_rejects *rejects,
+                             struct qres_cell field, const char *reason) {
+    char stream[FORWARD_TEXT_SIZE];
+    char name[FORWARD_TEXT_SIZE];
+
+    forward_copy_text(rejects->measurement, stream);
+    forward_copy_text(field, name);
+    (void)snprintf(rejects->omission, sizeof rejects->omission,
+                   "field %.40s of %.40s: %.220s", name, stream, reason);
 }
 
 static int append(const char *path, struct qres_cell text,
@@ -76,18 +86,21 @@ int forward_rejects_save(const struct forward_rejects *rejects,
                          struct forward_report *report, struct fault *fault) {
     char path[FORWARD_PATH_SIZE];
 
-    if (rejects->count == 0) {
-        return QRES_OK;
-    }
     if (rejects->lacks_memory) {
         return fault_code(fault, QRES_E_MEMORY);
     }
     forward_path(config->state, config->target->options[FORWARD_URL],
                  FORWARD_REJECTED_FILE, path);
-    if (append(path, qres_buffer_view(&rejects->text), fault) != QRES_OK) {
-        return fault->result;
+    if (rejects->text.size != 0) {
+        RETURN_IF_ERROR(append(path, qres_buffer_view(&rejects->text), fault));
     }
-    report->rejected += rejects->count;
-    memcpy(report->rejection, rejects->reason, sizeof report->rejection);
+    if (rejects->count != 0) {
+        report->rejected += rejects->count;
+        memcpy(report->rejection, rejects->reason, sizeof report->rejection);
+    }
+    if (rejects->omitted_count != 0) {
+        report->omitted += rejects->omitted_count;
+        memcpy(report->omission, rejects->omission, sizeof report->omission);
+    }
     return QRES_OK;
 }

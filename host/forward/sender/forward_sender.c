@@ -36,6 +36,7 @@ struct sender {
     uint64_t backoff_ms;  /* 0: the last round succeeded */
     uint64_t saved_ms;
     uint64_t saved_count; /* of sent rows */
+    bool is_last_round;
 };
 
 static uint64_t lesser(uint64_t a, uint64_t b) {
@@ -81,6 +82,7 @@ int forward_sender_check(const struct forward_target *target,
 static void report(struct sender *sender) {
     sender->delivery.report.backlog =
         forward_cursor_backlog(&sender->queues.cursor);
+    sender->delivery.report.held = sender->delivery.types.held_count;
     sender->config->on_report(sender->config->context,
                               &sender->delivery.report);
 }
@@ -90,9 +92,16 @@ static void set_problem(struct sender *sender, const char *text) {
                    text);
 }
 
+/* The cursor goes last, because it has passed the values that are held. */
 static int save(struct sender *sender, struct fault *fault) {
+    struct fault own = {0};
+
     sender->saved_ms = monotonic_ms();
     sender->saved_count = sender->delivery.report.sent;
+    if (forward_types_save(&sender->delivery.types, sender->config, &own) !=
+        QRES_OK) {
+        return fault_set(fault, own.result, "%s", own.reason);
+    }
     return forward_cursor_save(&sender->queues.cursor, sender->config->state,
                                sender->url, fault);
 }
@@ -125,16 +134,15 @@ static int start_epochs(struct sender *sender, struct fault *fault) {
 static bool send_window(struct sender *sender, struct forward_source *source) {
     struct forward_delivery *delivery = &sender->delivery;
     const struct forward_window *window = source->window;
-    uint64_t rejected = delivery->report.rejected;
 
-    while (source->mark->position < window->end) {
+    /* After a new greeting, the window is counted for that kind of target. */
+    while (source->mark->position < window->end && delivery->is_greeted) {
         if (forward_must_stop(sender->config) ||
-            !forward_delivery_greet(delivery) ||
             !forward_delivery_send(delivery, source)) {
             return false;
         }
-        if (delivery->report.rejected != rejected) { /* set them aside once */
-            rejected = delivery->report.rejected;
+        if (delivery->has_set_aside) { /* so that a crash does not repeat it */
+            delivery->has_set_aside = false;
             (void)save(sender, &sender->queues.problem);
         }
         if (monotonic_ms() - sender->started_ms >= RECOVERY_MS) {
@@ -143,12 +151,79 @@ static bool send_window(struct sender *sender, struct forward_source *source) {
         save_if_due(sender);
         report(sender);
     }
-    if (window->lost_count != 0) {
+    if (window->lost_count != 0 && source->mark->position >= window->end) {
         delivery->report.dropped += window->lost_count;
         (void)snprintf(delivery->report.damage, FORWARD_PROBLEM_SIZE, "%s",
                        window->damage.reason);
     }
     return true;
+}
+
+/* Sends the held values whose fields have got a type, or sets them aside. */
+static bool release_held(struct sender *sender) {
+    struct forward_delivery *delivery = &sender->delivery;
+    bool is_up = true;
+
+    while (is_up && delivery->types.may_release && delivery->is_greeted &&
+           delivery->report.kind != FORWARD_TO_QRESD) {
+        struct forward_release release = {.kept = {0}};
+        struct queue_mark mark = {.epoch = 1};
+        struct forward_source source = {
+            .window = &release.window, .mark = &mark, .is_held = true};
+
+        if (forward_types_begin_release(&delivery->types, &release) ==
+            QRES_OK) {
+            source.measurement = qres_buffer_view(&release.measurement);
+            is_up = send_window(sender, &source);
+        } else {
+            forward_answer_set(&delivery->answer, OUTCOME_FAILED,
+                               "out of memory");
+            is_up = false;
+        }
+        forward_types_end_release(&delivery->types, &release,
+                                  is_up && mark.position >= release.window.end);
+        if (is_up) {
+            (void)save(sender, &sender->queues.problem);
+        }
+    }
+    return is_up;
+}
+
+/*
+ * Chooses the types of a window's fields. Returns false on an error, and if the
+ * rows should wait, because numbers may follow the first words of a field.
+ */
+static bool choose_types(struct sender *sender, struct forward_queue *queue,
+                         const struct forward_source *source,
+                         struct fault *fault) {
+    struct forward_delivery *delivery = &sender->delivery;
+    uint64_t now_ms = monotonic_ms();
+    bool is_settled = true;
+
+    if (delivery->report.kind == FORWARD_TO_QRESD) {
+        return true;
+    }
+    if (queue->counted_for != queue->mark.epoch + delivery->report.kind) {
+        queue->counted_for = queue->mark.epoch + delivery->report.kind;
+        queue->counted = 0;
+    }
+    if (forward_types_count(&delivery->types, delivery->report.kind,
+                            source->measurement, source->window, queue->counted,
+                            &is_settled) != QRES_OK) {
+        (void)fault_memory(fault);
+        return false;
+    }
+    queue->counted = source->window->end;
+    if (queue->waiting_ms == 0) {
+        queue->waiting_ms = now_ms;
+    }
+    if (is_settled || sender->is_last_round ||
+        now_ms - queue->waiting_ms >= FORWARD_TYPES_WAIT_MS) {
+        queue->waiting_ms = 0;
+        return true;
+    }
+    sender->round_ms = lesser(sender->round_ms, now_ms + SURVEY_MAX_MS);
+    return false;
 }
 
 /* False if the target failed. A queue that cannot be read holds up no other. */
@@ -161,20 +236,27 @@ static bool send_queue(struct sender *sender, uint32_t number) {
     struct qres_cell measurement = {(const uint8_t *)name, 0};
     struct fault fault = {0};
     bool is_up = true;
+    bool is_ready = true;
 
     (void)forward_cursor_name(&queues->cursor, number, stream);
     measurement.size = stream_name_unescape(stream, name);
-    while (is_up && fault.result == QRES_OK && mark->position < mark->end) {
+    while (is_up && is_ready && mark->position < mark->end) {
         struct forward_window window = {.first = mark->position,
                                         .end = mark->limit != 0 ? mark->limit
                                                                 : mark->end,
                                         .size_max = FORWARD_WINDOW_SIZE};
-        struct forward_source source = {measurement, &window, mark, 0};
+        struct forward_source source = {
+            .measurement = measurement, .window = &window, .mark = mark};
 
-        if (((mark->epoch != 0 && mark->epoch == queue->saved.epoch) ||
+        is_up = forward_delivery_greet(&sender->delivery);
+        is_ready =
+            is_up &&
+            ((mark->epoch != 0 && mark->epoch == queue->saved.epoch) ||
              start_epochs(sender, &fault) == QRES_OK) &&
-            forward_queues_read(queues, number, &window, &fault) == QRES_OK) {
-            is_up = send_window(sender, &source);
+            forward_queues_read(queues, number, &window, &fault) == QRES_OK &&
+            choose_types(sender, queue, &source, &fault);
+        if (is_ready) { /* held values first, as newer ones may replace them */
+            is_up = release_held(sender) && send_window(sender, &source);
         }
         forward_rows_free(&window.rows);
         if (mark->limit != 0 && mark->position == mark->limit) {
@@ -207,7 +289,8 @@ static bool send_queues(struct sender *sender) {
         }
     }
     sender->first_queue = 0;
-    return true;
+    forward_types_expire(&sender->delivery.types);
+    return release_held(sender);
 }
 
 /* The random part keeps gateways from returning all at once after an outage. */
@@ -255,6 +338,7 @@ static void survey_and_send(struct sender *sender, bool is_last) {
         sender->round_ms = monotonic_ms() + sender->config->interval_ms;
     } else if (is_last || monotonic_ms() >= sender->round_ms) {
         report(sender);
+        sender->is_last_round = is_last;
         run_round(sender);
     }
     forward_queues_rest(&sender->queues);
@@ -296,7 +380,8 @@ static int open_cursor(struct sender *sender, struct fault *fault) {
              config->wait(config->context, LOCK_POLL_MS) != FORWARD_STOP);
     if (sender->lock < 0 ||
         forward_cursor_load(&sender->queues.cursor, config->state, sender->url,
-                            fault) != QRES_OK) {
+                            fault) != QRES_OK ||
+        forward_types_load(&sender->delivery.types, config, fault) != QRES_OK) {
         return fault->result;
     }
     forward_queues_seal(&sender->queues);
@@ -338,4 +423,5 @@ void forward_sender_run(const struct forward_config *config) {
         transport->close(sender.delivery.link);
     }
     forward_cursor_free(&sender.queues.cursor);
+    forward_types_free(&sender.delivery.types);
 }

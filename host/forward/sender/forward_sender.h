@@ -18,11 +18,15 @@ struct forward_report {
     uint64_t sent;
     uint64_t rejected;
     uint64_t dropped;
+    uint64_t omitted;   /* values */
+    uint64_t held;      /* values that wait for the type of their field */
     uint64_t sent_size; /* bytes of request bodies */
     uint64_t failures;
+    enum forward_kind kind;
     int64_t contact_s;                    /* 0: never */
     char problem[FORWARD_PROBLEM_SIZE];   /* of the last round */
     char rejection[FORWARD_PROBLEM_SIZE]; /* the reason of the last one */
+    char omission[FORWARD_PROBLEM_SIZE];  /* the same for omitted values */
     char damage[FORWARD_PROBLEM_SIZE];    /* that dropped the last rows */
 };
 

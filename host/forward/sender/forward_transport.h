@@ -21,7 +21,9 @@ enum forward_outcome {
 /* The caller zeroes it. */
 struct forward_answer {
     enum forward_outcome outcome;
-    bool is_from_recorder;
+    enum forward_kind kind;  /* of the server, if its response shows it */
+    bool may_blame_rows;     /* a failure that other rows might not cause */
+    bool blames_field;       /* a rejection that other fields might not cause */
     uint64_t position;       /* that a recorder confirmed */
     uint64_t rejected_count; /* 0: unknown */
     uint64_t retry_after_ms;
@@ -54,10 +56,10 @@ void forward_answer_set(struct forward_answer *answer,
 void forward_answer_of_reply(struct forward_answer *answer,
                              const struct forward_reply *reply);
 /*
- * Interprets the response to line protocol. `accepts_probe` tells that an empty
- * body succeeded, so that status 400 can only be about the rows.
+ * Interprets the response to line protocol. `has_accepted` tells that another
+ * request succeeded, so that status 400 can only be about the rows.
  */
 void forward_answer_of_http(struct forward_answer *answer, long status,
-                            struct qres_cell body, bool accepts_probe);
+                            struct qres_cell body, bool has_accepted);
 
 #endif

@@ -141,6 +141,18 @@ void forward_copy_text(struct qres_cell text, char out[FORWARD_TEXT_SIZE]) {
     out[size] = '\0';
 }
 
+bool forward_text_has(struct qres_cell text, const char *part) {
+    size_t size = strlen(part);
+
+    for (size_t i = 0; i + size <= text.size; i++) {
+        if (text.text[i] == (uint8_t)part[0] &&
+            memcmp(text.text + i, part, size) == 0) {
+            return true;
+        }
+    }
+    return false;
+}
+
 /* ---- requests ----------------------------------------------------------- */
 
 int forward_request_write(struct forward_request *request,

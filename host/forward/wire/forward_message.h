@@ -74,5 +74,7 @@ bool forward_reply_read(struct forward_reply *reply,
                         struct qres_cell bytes);
 /* Copies the start of a peer's text, with spaces for control characters. */
 void forward_copy_text(struct qres_cell text, char out[FORWARD_TEXT_SIZE]);
+/* Whether `part`, which is not empty, occurs in the text. */
+bool forward_text_has(struct qres_cell text, const char *part);
 
 #endif

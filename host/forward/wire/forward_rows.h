@@ -35,6 +35,14 @@ int forward_rows_add(struct forward_rows *rows, const struct series_row *row);
 /* Adds a value to the last row. Returns 0 or QRES_E_MEMORY. */
 int forward_rows_add_value(struct forward_rows *rows, struct qres_cell name,
                            const struct series_value *value);
+/* Valid until the rows change. */
+static inline struct series_field
+forward_rows_field(const struct forward_rows *rows,
+                   const struct set_value *value) {
+    return (struct series_field){name_table_at(&rows->fields, value->field),
+                                 row_set_value(&rows->set, value)};
+}
+
 /* Builds a row as the target stores it. Returns as series_builder_finish(). */
 int forward_rows_tagged(const struct forward_rows *rows, size_t index,
                         const char *site, struct series_builder *builder,

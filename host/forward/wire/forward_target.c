@@ -11,6 +11,9 @@
 
 #include "mqtt_topic.h"
 
+const char *const forward_kind_names[FORWARD_KIND_COUNT] = {
+    "auto", "influxdb", "victoriametrics", "qresd", "generic"};
+
 static const struct scheme {
     const char *prefix;
     const char *port;
@@ -132,6 +135,17 @@ struct forward_url forward_target_url(const struct forward_target *target) {
     (void)forward_url_parse(&url, target->options[FORWARD_URL], &fault);
     QRES_ASSERT(fault.result == QRES_OK);
     return url;
+}
+
+enum forward_kind forward_target_kind(const struct forward_target *target) {
+    const char *name = target->options[FORWARD_KIND];
+
+    for (unsigned i = 0; name != NULL && i < FORWARD_KIND_COUNT; i++) {
+        if (strcmp(name, forward_kind_names[i]) == 0) {
+            return (enum forward_kind)i;
+        }
+    }
+    return FORWARD_TO_UNKNOWN;
 }
 
 struct mqtt_broker forward_target_server(const struct forward_target *target) {

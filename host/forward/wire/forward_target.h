@@ -22,8 +22,22 @@ enum forward_option {
     FORWARD_CERT_FILE,
     FORWARD_KEY_FILE,
     FORWARD_SECRET_FILE,
+    FORWARD_KIND,
     FORWARD_OPTION_COUNT
 };
+
+/* What a target is, which decides the values that it gets. */
+enum forward_kind {
+    FORWARD_TO_UNKNOWN, /* not set, or not detected yet */
+    FORWARD_TO_INFLUXDB,
+    FORWARD_TO_VICTORIAMETRICS,
+    FORWARD_TO_QRESD,
+    FORWARD_TO_GENERIC, /* any other server for line protocol */
+    FORWARD_KIND_COUNT
+};
+
+/* The values of the setting forward-kind. */
+extern const char *const forward_kind_names[FORWARD_KIND_COUNT];
 
 struct forward_target {
     char *options[FORWARD_OPTION_COUNT];
@@ -41,6 +55,8 @@ int forward_url_parse(struct forward_url *url, const char *text,
                       struct fault *fault);
 /* The URL of a target, which must be valid. */
 struct forward_url forward_target_url(const struct forward_target *target);
+/* Its setting. An invalid one is FORWARD_TO_UNKNOWN, like `auto`. */
+enum forward_kind forward_target_kind(const struct forward_target *target);
 /* Its server and files, for either protocol. It points into the target. */
 struct mqtt_broker forward_target_server(const struct forward_target *target);
 

@@ -57,8 +57,8 @@ bool setting_put_text(char **text, const char *key, const char *value,
     return true;
 }
 
-static bool check_choices(const struct setting_key *key, const char *value,
-                          char reason[REASON_SIZE]) {
+bool setting_check_choices(const struct setting_key *key, const char *value,
+                           char reason[REASON_SIZE]) {
     char remedy[REASON_SIZE / 2] = "expected";
 
     for (const char *at = key->choices; *at != '\0'; at = cli_choice_next(at)) {
@@ -79,7 +79,8 @@ static bool check_choices(const struct setting_key *key, const char *value,
 
 static bool put_text(const struct setting_key *key, void *target,
                      const char *value, char reason[REASON_SIZE]) {
-    return (key->choices == NULL || check_choices(key, value, reason)) &&
+    return (key->choices == NULL ||
+            setting_check_choices(key, value, reason)) &&
            (key->check == NULL || key->check(value, reason)) &&
            setting_put_text(member_of(key, target), key->name, value, reason);
 }
@@ -639,6 +640,12 @@ const struct setting_key setting_keys[] = {
      OF(forward.receive_secret_file),
      .help = "file with the secret of all senders, or directory with a file "
              "named after each site"},
+    {"forward-kind", "KIND", TOPIC_FORWARD, TARGET("name", FORWARD_KIND),
+     .choices = "auto influxdb victoriametrics qresd generic",
+     .help = "kind of the target, which decides the values that it gets: auto, "
+             "influxdb, victoriametrics, qresd or generic",
+     .unset = "detect it",
+     .details = "See [Text and types](../guides/forward.md#text-and-types)."},
     {.name = NULL}};
 
 _Static_assert(sizeof setting_keys / sizeof setting_keys[0] <= SETTING_KEYS,

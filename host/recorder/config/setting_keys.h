@@ -97,5 +97,8 @@ bool setting_refuse(char reason[REASON_SIZE], const char *problem,
 /* Replaces `*text` with a copy of a value that is not empty. */
 bool setting_put_text(char **text, const char *key, const char *value,
                       char reason[REASON_SIZE]);
+/* Whether the value is one of the choices of the key, which has some. */
+bool setting_check_choices(const struct setting_key *key, const char *value,
+                           char reason[REASON_SIZE]);
 
 #endif

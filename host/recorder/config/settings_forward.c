@@ -60,6 +60,9 @@ static bool add_option(struct forward_settings *forward,
             reason, "invalid forward-interval value", value,
             "expected an interval from 1ms to 60m, such as 10s or 5m");
     }
+    if (key->choices != NULL && !setting_check_choices(key, value, reason)) {
+        return false;
+    }
     return setting_put_text(option, key->name, value, reason);
 }
 
@@ -109,6 +112,10 @@ static const char *find_conflict(const struct forward_target *target) {
                      "receiver's receive-secret-file"
                    : "forward-secret-file applies only to MQTT; for a token or "
                      "password, set forward-credentials-file";
+    }
+    if (is_mqtt && forward_target_kind(target) != FORWARD_TO_UNKNOWN &&
+        forward_target_kind(target) != FORWARD_TO_QRESD) {
+        return "only qresd receives over MQTT; remove forward-kind";
     }
     if ((server.cert_file == NULL) != (server.key_file == NULL)) {
         return "forward-cert-file and forward-key-file must be set together";

@@ -20,6 +20,8 @@
 #define RESTART_MIN_MS  500
 #define RESTART_MAX_MS  60000
 #define LOG_INTERVAL_MS 60000
+/* Text for VictoriaMetrics is omitted all the time, and is no incident. */
+#define OMISSION_INTERVAL_MS 3600000
 
 static uint64_t now_ms(const struct forwarder *forwarder) {
     return uv_now(forwarder->set->hook->loop);
@@ -69,16 +71,49 @@ static void tell_rejected(struct forwarder *forwarder) {
               forwarder->last.rejection);
 }
 
+static void tell_omitted(struct forwarder *forwarder) {
+    const struct forward_report *total = &forwarder->total;
+    uint64_t count = total->omitted - forwarder->told_omitted;
+
+    if (count == 0 ||
+        (forwarder->told_omitted != 0 && forwarder->child != NULL &&
+         now_ms(forwarder) - forwarder->told_omitted_ms <
+             OMISSION_INTERVAL_MS)) {
+        return;
+    }
+    forwarder->told_omitted += count;
+    forwarder->told_omitted_ms = now_ms(forwarder);
+    news("%s: warning: omitted %" PRIu64 " value%s for %s, most recently in %s",
+         forwarder->set->site, count, count == 1 ? "" : "s", forwarder->url,
+         forwarder->last.omission);
+}
+
+static void set_kind(struct forwarder *forwarder, enum forward_kind kind) {
+    if (kind == FORWARD_TO_UNKNOWN || kind == forwarder->total.kind) {
+        return;
+    }
+    forwarder->total.kind = kind;
+    if (kind == FORWARD_TO_GENERIC &&
+        forward_target_kind(forwarder->target) != kind) {
+        news("%s: warning: cannot detect which database %s is; set "
+             "forward-kind, because VictoriaMetrics would store each text as 0",
+             forwarder->set->site, forwarder->url);
+    }
+}
+
 static void take_report(struct forwarder *forwarder,
                         const struct forward_report *report) {
     const struct forwarders *set = forwarder->set;
     const struct forward_report *last = &forwarder->last;
     struct forward_report *total = &forwarder->total;
 
+    set_kind(forwarder, report->kind);
     total->backlog = report->backlog;
+    total->held = report->held;
     total->sent += report->sent - last->sent;
     total->rejected += report->rejected - last->rejected;
     total->dropped += report->dropped - last->dropped;
+    total->omitted += report->omitted - last->omitted;
     total->sent_size += report->sent_size - last->sent_size;
     total->failures += report->failures - last->failures;
     if (report->sent != 0) {
@@ -240,6 +275,7 @@ bool forwarders_tick(struct forwarders *set, enum forward_command command) {
         struct forwarder *forwarder = &set->list[i];
 
         tell_rejected(forwarder);
+        tell_omitted(forwarder);
         if (is_new) {
             pass_command(forwarder, command);
         } else if (set->command == FORWARD_CONTINUE &&

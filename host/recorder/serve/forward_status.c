@@ -31,7 +31,12 @@ static const struct described_metric target_metrics[] = {
      "Upper bound of the unsent rows that were deleted or unreadable."},
     {"qres_forward_sent_bytes_total", "counter",
      "Compressed bytes of requests, with retries."},
-    {"qres_forward_failures_total", "counter", "Failed attempts to forward."}};
+    {"qres_forward_failures_total", "counter", "Failed attempts to forward."},
+    {"qres_forward_omitted_values_total", "counter",
+     "Values that were left out of their rows, because the target cannot store "
+     "them or their field has another type."},
+    {"qres_forward_held_values", "gauge",
+     "Words that wait until the type of their field is known."}};
 
 static const struct described_metric site_metrics[] = {
     {"qres_receive_rows_total", "counter",
@@ -47,7 +52,8 @@ static uint64_t read_target(const struct forward_report *total, size_t metric) {
     const uint64_t values[] = {
         is_up(total),     total->backlog,  (uint64_t)total->contact_s,
         total->sent,      total->rejected, total->dropped,
-        total->sent_size, total->failures};
+        total->sent_size, total->failures, total->omitted,
+        total->held};
 
     return values[metric];
 }
@@ -86,6 +92,12 @@ static void write_target(const struct forwarder *forwarder, struct json *json) {
     json_count(json, "dropped", total->dropped);
     json_count(json, "sent_bytes", total->sent_size);
     json_count(json, "failures", total->failures);
+    json_text(json, "kind",
+              total->kind != FORWARD_TO_UNKNOWN
+                  ? forward_kind_names[total->kind]
+                  : NULL);
+    json_count(json, "omitted", total->omitted);
+    json_count(json, "held", total->held);
     json_close(json, '}');
 }
 
