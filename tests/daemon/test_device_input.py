@@ -68,6 +68,41 @@ def time_setting_selects_the_timestamp(node):
     assert values(node, "x", *HOUR) == [{"time.2": "2020-01-01T00:00:00Z", "v": 1}]
 
 
+def arrival_time_replaces_every_timestamp(node):
+    inputs = {
+        "json": '{"time":"2025-06-01T10:00:00Z","id":"a","v":%d}\n',
+        "keyed": '{"time":"2025-06-01T10:00:00Z","id":"a","v":%d}\n',
+        "topic": 'z/trv {"time":"2025-06-01T10:00:00Z","v":%d}\n',
+        "pairs": f"ts={HOUR_S} v=%d\n",
+        "csv": "2025-06-01T10:00:00Z,%d\n",
+        "keyed-csv": "2025-06-01T10:00:00Z,a,%d\n",
+        "influx": f"influx,id=a v=%d {HOUR_S}\n"}
+    headers = {"csv": "time,v\n", "keyed-csv": "time,id,v\n"}
+    for name, line in inputs.items():
+        key = ("--key", f"{name}=id") if "keyed" in name else ()
+        text = headers.get(name, "") + line % 1 + line % 2
+        record(node, text, "--arrival-time", name, *key, stream=name)
+        assert [row["v"] for row in values(node, name)] == [1, 2], name
+        assert values(node, name, *HOUR) == [], name
+
+
+def repeated_timestamp_is_reported(node):
+    """A pipe may carry a correction, but a datagram is a new reading."""
+    lines = [f'{{"time":{HOUR_S},"id":"a","v":{i}}}\n' for i in range(3)]
+    record(node, "".join(lines), "--key", "x=id")
+    assert node.said.count("set arrival-time") == 1, node.said
+    assert values(node) == [{"id": "a", "v": 2}]
+    (port,) = free_ports(1)
+    process = node.start("--udp", f"u={port}", "--key", "u=id")
+    node.wait_for(node.status)
+    with socket.socket(type=socket.SOCK_DGRAM) as sender:
+        for line in lines:
+            sender.sendto(line.encode(), ("127.0.0.1", port))
+    node.hear(process, "get their time of arrival")
+    node.wait_for(lambda: node.has_safe("u", 3))
+    assert [row["v"] for row in values(node, "u")] == [0, 1, 2]
+
+
 def each_timestamp_has_its_own_format(node):
     record(node, "time,v\n2025-06-01T10:00:00Z,1\n2025-06-01 10:00:04,2\n"
            f"{HOUR_S + 5},3\n{HOUR_S + 6}000,4\n")
@@ -399,6 +434,8 @@ CASES = (
     line_protocol_waits_for_a_slow_disk,
     timestamp_is_found_by_name,
     time_setting_selects_the_timestamp,
+    arrival_time_replaces_every_timestamp,
+    repeated_timestamp_is_reported,
     each_timestamp_has_its_own_format,
     date_order_follows_from_the_rows,
     ambiguous_dates_are_logged_or_configured,

@@ -32,6 +32,8 @@ struct qres_cell lines_trim(struct qres_cell text);
 /* ---- line_time.c --------------------------------------------------------- */
 
 bool lines_is_time_column(struct qres_cell name);
+/* Whether the settings give every row its time of arrival. */
+bool lines_use_arrival(const struct lines *lines);
 /*
  * How likely a column is the timestamp, from 0 for not at all. `is_placed`: its
  * position suggests that.

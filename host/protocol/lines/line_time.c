@@ -18,6 +18,10 @@ static const char *time_setting(const struct lines *lines) {
     return lines->options != NULL ? lines->options->time : NULL;
 }
 
+bool lines_use_arrival(const struct lines *lines) {
+    return lines->options != NULL && lines->options->uses_arrival;
+}
+
 bool lines_is_time_column(struct qres_cell name) {
     return qres_cell_same(bare_name(name), qres_cell_of("time"));
 }
@@ -26,6 +30,9 @@ unsigned lines_rank_time(const struct lines *lines, struct qres_cell name,
                          bool is_placed) {
     const char *setting = time_setting(lines);
 
+    if (lines_use_arrival(lines)) {
+        return 0;
+    }
     if (setting != NULL) {
         return qres_cell_same(bare_name(name), qres_cell_of(setting));
     }
@@ -34,6 +41,9 @@ unsigned lines_rank_time(const struct lines *lines, struct qres_cell name,
 
 bool lines_detect_time(struct lines *lines, struct qres_cell name,
                        struct qres_cell cell) {
+    if (lines_use_arrival(lines)) {
+        return false;
+    }
     return time_setting(lines) != NULL
                ? row_time_parse(cell, lines->time_format)
                : row_time_detect(&lines->clock, name, cell, lines->time_format);

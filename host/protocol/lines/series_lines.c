@@ -221,7 +221,7 @@ static int take_message(struct delivery *delivery,
                                      .now_ns = arrival_ns(lines, time)};
     int result = QRES_OK;
 
-    if (parts->time.size != 0) {
+    if (parts->time.size != 0 && !lines_use_arrival(lines)) {
         (void)lines_read_time(lines, parts->time, &message.now_ns);
     }
     if (parts->topic.size != 0) {
@@ -282,6 +282,7 @@ static int take_line_protocol(struct delivery *delivery, struct qres_cell line,
 
     lines->sends_line_protocol = true;
     lines->protocol.now_ns = arrival_ns(lines, time);
+    lines->protocol.uses_arrival = lines_use_arrival(lines);
     result = line_protocol_parse(&lines->protocol, line, &delivery->measurement,
                                  &row, &delivery->fault);
     return result == QRES_OK ? deliver(delivery, &row, &delivery->fault)

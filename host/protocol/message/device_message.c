@@ -90,7 +90,7 @@ static int build_row(struct message_parser *parser,
     if (message->key.size != 0) {
         series_builder_key(&parser->builder, message->key);
     }
-    timestamp = is_bare
+    timestamp = is_bare || parser->options.uses_arrival
                     ? NULL
                     : message_time_find(parser, message->now_ns, &row->time_ns);
     row->has_own_time = timestamp != NULL;

@@ -19,6 +19,7 @@ struct message_options {
     const struct time_zone *zone; /* of timestamps without one; NULL: UTC */
     char separator;               /* between the levels of a name; 0: '.' */
     uint8_t date_order;           /* of dates such as 06/11/25; 0: detect it */
+    bool uses_arrival;            /* no field is the timestamp */
 };
 
 struct device_message {

@@ -482,7 +482,7 @@ int line_protocol_parse(struct line_protocol *parser, struct qres_cell line,
     if (scan.at != scan.end) {
         return fault_set(fault, QRES_E_DATA, "expected a single line");
     }
-    row->has_own_time = scan.timestamp.size != 0;
+    row->has_own_time = scan.timestamp.size != 0 && !parser->uses_arrival;
     if (row->has_own_time &&
         !read_time(&scan, parser->precision_ns, &row->time_ns)) {
         return QRES_E_DATA;

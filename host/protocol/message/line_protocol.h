@@ -14,11 +14,12 @@
 typedef int measurement_put(void *context, struct qres_cell measurement,
                             const struct series_row *row, struct fault *fault);
 
-/* Zeroed, with the first three filled in. */
+/* Zeroed, with the first four filled in. */
 struct line_protocol {
     int64_t now_ns;       /* the time of lines without a timestamp */
     int64_t precision_ns; /* unit of timestamps; 0: chosen by their magnitude */
     struct qres_cell key; /* tags that every row gets; they override its own */
+    bool uses_arrival;    /* timestamps are ignored */
     struct series_builder builder;
     struct qres_buffer scratch;
 };

@@ -84,6 +84,16 @@ static bool check_stream(const struct stream_setting *stream,
                        stream->name, given);
         return false;
     }
+    if (stream->arrival_time &&
+        (is_joined || stream->time != NULL || stream->by_name ||
+         stream->uplinks.is_enabled || stream->link != NULL)) {
+        (void)snprintf(reason, REASON_SIZE,
+                       "stream %.80s: arrival-time cannot be combined with "
+                       "NAME/PART sources, time, by-name, uplinks or link; "
+                       "remove one of them",
+                       stream->name);
+        return false;
+    }
     if (is_time_a_tag(stream)) {
         (void)snprintf(reason, REASON_SIZE,
                        "stream %.80s: the timestamp field \"%.80s\" is also in "

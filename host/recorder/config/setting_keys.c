@@ -646,6 +646,13 @@ const struct setting_key setting_keys[] = {
              "influxdb, victoriametrics, qresd or generic",
      .unset = "detect it",
      .details = "See [Text and types](../guides/forward.md#text-and-types)."},
+    {"arrival-time", "STREAM", TOPIC_STREAM, BOOLEAN_BY(put_choice),
+     OF_STREAM(arrival_time),
+     .help = "give each row of the stream its time of arrival; a timestamp in "
+             "the input remains a field",
+     .details = "See [Stale timestamps](device-messages.md#stale-timestamps). "
+                "Cannot be combined with parts, `time`, `by-name`, `uplinks` "
+                "or `link`."},
     {.name = NULL}};
 
 _Static_assert(sizeof setting_keys / sizeof setting_keys[0] <= SETTING_KEYS,

@@ -35,11 +35,12 @@ struct stream_setting {
     char *place;                    /* file, or address and port; or NULL */
     const struct source_type *type; /* NULL: none yet */
     bool by_name;                   /* lines begin with names, see lines.h */
-    char *key;        /* fields that are tags, as "model,id"; or NULL */
-    char *time;       /* the field with the timestamp; or NULL */
-    char *time_zone;  /* of timestamps without one; or NULL */
-    char *date_order; /* "dmy", "mdy" or "ymd"; or NULL */
-    char *link;       /* of predictive streams: a file or directory; or NULL */
+    char *key;         /* fields that are tags, as "model,id"; or NULL */
+    char *time;        /* the field with the timestamp; or NULL */
+    char *time_zone;   /* of timestamps without one; or NULL */
+    char *date_order;  /* "dmy", "mdy" or "ymd"; or NULL */
+    char *link;        /* of predictive streams: a file or directory; or NULL */
+    bool arrival_time; /* rows get it, whatever timestamp they have */
     struct uplink_settings uplinks;
     uint8_t seen[SETTING_KEYS / 8]; /* a bit for each key that was set */
     bool was_truncated;             /* its name, by release 0.3 */

@@ -163,7 +163,7 @@ static bool put_key(struct settings_reader *reader, const char *name,
             return false;
         }
         stream = section + sizeof mark - 1;
-        if (strcmp(name, "by-name") != 0) {
+        if (strcmp(name, "by-name") != 0 && strcmp(name, "arrival-time") != 0) {
             reader->idle_line = 0; /* a source, or else it is refused */
         }
     }

@@ -214,7 +214,6 @@ static int put_with_tag(struct source *source, struct qres_cell measurement,
                         const struct series_row *row, struct fault *fault) {
     struct series_builder *builder = &source->measurements->builder;
     struct series_row tagged = *row;
-    int result;
 
     series_builder_reset(builder);
     series_builder_key(builder, row->key);
@@ -223,9 +222,9 @@ static int put_with_tag(struct source *source, struct qres_cell measurement,
         series_builder_field(builder, row->fields[i].name,
                              row->fields[i].value);
     }
-    result = series_builder_finish(builder, &tagged, fault);
-    return result == QRES_OK ? text_input_put_series(source, &tagged, fault)
-                             : result;
+    RETURN_IF_ERROR(series_builder_finish(builder, &tagged, fault));
+    source_time_check_row(source, &tagged, true);
+    return text_input_put_series(source, &tagged, fault);
 }
 
 static bool feeds_measurements(const struct source *source) {

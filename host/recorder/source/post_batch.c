@@ -43,11 +43,16 @@ static uint32_t count_new_series(const struct series_index *posted,
 
 static int put_in_stream(void *context, const struct series_row *row,
                          struct fault *fault) {
-    return stream_put_series(context, row, fault);
+    struct source *source = context;
+    struct series_row checked = *row;
+
+    source_time_check_row(source, &checked, true);
+    return stream_put_series(&source->stream, &checked, fault);
 }
 
-int post_batch_commit(const struct post_batch *batch, struct stream *stream,
+int post_batch_commit(const struct post_batch *batch, struct source *source,
                       struct fault *fault) {
+    struct stream *stream = &source->stream;
     const struct series_budget *budget = stream->config.budget;
     uint32_t room = budget == NULL ? UINT32_MAX : budget->max - budget->count;
 
@@ -62,7 +67,7 @@ int post_batch_commit(const struct post_batch *batch, struct stream *stream,
     stream_note_input(stream);
     return series_record_read(
         (struct qres_cell){batch->rows.data, batch->rows.size}, 0,
-        put_in_stream, stream, fault);
+        put_in_stream, source, fault);
 }
 
 void post_batch_free(struct post_batch *batch) {

@@ -7,7 +7,7 @@
 #define QRESD_POST_BATCH_H
 
 #include "series_record.h"
-#include "stream.h"
+#include "source.h"
 
 /* Zeroed is empty. */
 struct post_batch {
@@ -24,7 +24,7 @@ int post_batch_add(void *context, const struct series_row *row,
  * Puts the rows into a stream. Returns 0, QRES_E_LIMIT without putting any if
  * they would exceed max-series, or QRES_E_MEMORY.
  */
-int post_batch_commit(const struct post_batch *batch, struct stream *stream,
+int post_batch_commit(const struct post_batch *batch, struct source *source,
                       struct fault *fault);
 void post_batch_free(struct post_batch *batch);
 

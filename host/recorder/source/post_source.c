@@ -62,7 +62,9 @@ static bool is_line_protocol(struct qres_cell body) {
 static int collect_line_protocol(struct request *request) {
     const struct qres_cell tag = {(const uint8_t *)MEASUREMENT_TAG,
                                   sizeof MEASUREMENT_TAG - 1};
-    struct line_protocol parser = {.now_ns = request->now_ns};
+    struct line_protocol parser = {.now_ns = request->now_ns,
+                                   .uses_arrival =
+                                       request->source->options.uses_arrival};
     struct qres_cell rest = request->body;
     struct qres_cell line = line_protocol_next(&rest);
     int result = QRES_OK;
@@ -238,7 +240,7 @@ static int put_series(struct request *request, enum post_format format) {
     }
     return result != QRES_OK
                ? result
-               : post_batch_commit(&request->batch, &request->source->stream,
+               : post_batch_commit(&request->batch, request->source,
                                    request->fault);
 }
 

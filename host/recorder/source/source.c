@@ -82,6 +82,7 @@ int source_init(struct source *source, const struct stream_setting *setting,
     text_input_init(source, setting->by_name, setting->part != NULL);
     source->options.key = setting->key;
     source->options.time = setting->time;
+    source->options.uses_arrival = setting->arrival_time;
     if (setting->date_order != NULL) {
         source->options.date_order =
             qres_date_order_of_name(setting->date_order);

@@ -14,9 +14,15 @@
 #include "folder.h"
 #include "output.h"
 #include "source.h"
+#include "source_table.h"
+#include "wall_clock.h"
 
 /* A few messages, such as a device's status, may well lack the timestamp. */
 #define ROWS_WITHOUT_TIME_MIN 10
+
+#define REPEATS_FILE   "repeated-times"
+#define REPEATS_SAVE_S 600 /* at least so long between writes, before the end */
+#define REPEAT_LOG_S   86400
 
 int source_time_init(struct source *source, const char *zone_name) {
     struct fault fault = {0};
@@ -32,6 +38,7 @@ int source_time_init(struct source *source, const char *zone_name) {
 
 void source_time_free(struct source *source) {
     time_zone_close(source->time.zone);
+    repeated_times_free(&source->time.repeats);
 }
 
 /* ---- the file ----------------------------------------------------------- */
@@ -74,21 +81,23 @@ static bool has_line(const char *path, const char *line) {
     return is_same;
 }
 
-static int write_line(char *path, const char *line, struct fault *fault) {
+static int create_file(struct output *output, char *path, struct fault *fault) {
     char *slash = strrchr(path, '/');
-    struct output output;
     int result;
+
+    *slash = '\0';
+    result = archive_make_folder(path, fault);
+    *slash = '/';
+    return result != QRES_OK ? result : output_open(output, path, true, fault);
+}
+
+static int write_line(char *path, const char *line, struct fault *fault) {
+    struct output output;
 
     if (has_line(path, line)) {
         return QRES_OK;
     }
-    *slash = '\0';
-    result = archive_make_folder(path, fault);
-    *slash = '/';
-    if (result != QRES_OK ||
-        output_open(&output, path, true, fault) != QRES_OK) {
-        return fault->result;
-    }
+    RETURN_IF_ERROR(create_file(&output, path, fault));
     return output_finish(&output, output_print(&output, fault, "%s\n", line),
                          fault);
 }
@@ -123,6 +132,115 @@ static void save_zone(struct source *source) {
              config->name, path, fault.reason);
     }
     free(path);
+}
+
+/* ---- repeated timestamps ------------------------------------------------ */
+
+/* A file may be read late, and a request may be a correction. */
+static bool is_live(const struct source *source) {
+    return source->type == &topic_source || source->type == &udp_source;
+}
+
+static void load_repeats(struct source *source) {
+    const struct stream_config *config = &source->stream.config;
+    char *path = archive_path(config->state, config->name, REPEATS_FILE);
+    struct fault ignored = {0};
+    uint8_t *bytes = NULL;
+    size_t size;
+
+    source->time.has_loaded_repeats = true;
+    if (path != NULL &&
+        input_read_all(path, &bytes, &size, &ignored) == QRES_OK && size != 0) {
+        repeated_times_parse(&source->time.repeats,
+                             (struct qres_cell){bytes, size});
+    }
+    free(bytes);
+    free(path);
+}
+
+static int write_repeats(char *path, struct qres_cell bytes,
+                         struct fault *fault) {
+    struct output output;
+
+    if (bytes.size == 0) {
+        return remove_file(path, fault);
+    }
+    RETURN_IF_ERROR(create_file(&output, path, fault));
+    return output_finish(
+        &output, output_write(&output, bytes.text, bytes.size, fault), fault);
+}
+
+static void save_repeats(struct source *source) {
+    const struct stream_config *config = &source->stream.config;
+    struct source_time *time = &source->time;
+    char *path = archive_path(config->state, config->name, REPEATS_FILE);
+    struct qres_buffer bytes = {0};
+    struct fault fault = {0};
+
+    time->has_new_repeats = time->has_new_stale_time = false;
+    time->repeats_saved_s = wall_clock_s();
+    if (path != NULL &&
+        repeated_times_format(&time->repeats, &bytes) == QRES_OK &&
+        write_repeats(path, qres_buffer_view(&bytes), &fault) != QRES_OK) {
+        news("%s: %s: %s; after a restart, a row with a stale timestamp may "
+             "replace an earlier one",
+             config->name, path, fault.reason);
+    }
+    qres_buffer_free(&bytes);
+    free(path);
+}
+
+static void log_repeat(struct source *source, const struct series_row *row,
+                       enum time_repeat repeat) {
+    int64_t *logged_s = &source->time.repeat_logged_s[repeat];
+    const char *name = source->stream.config.name;
+    char time[40];
+
+    if (*logged_s != 0 && llabs(wall_clock_s() - *logged_s) < REPEAT_LOG_S) {
+        return;
+    }
+    *logged_s = wall_clock_s();
+    (void)wall_clock_format(series_seconds(row->time_ns), WALL_CLOCK_SECOND,
+                            time, sizeof time);
+    news("%s: warning: %.*s repeats the timestamp %s with other values, %s; if "
+         "the timestamps are not those of the readings, set arrival-time",
+         name, (int)(row->key.size < 100 ? row->key.size : 100),
+         (const char *)row->key.text, time,
+         repeat == REPEAT_STALE ? "so such rows get their time of arrival"
+                                : "which replace the earlier ones");
+}
+
+void source_time_check_row(struct source *source, struct series_row *row,
+                           bool is_explicit) {
+    const struct stream_config *config = &source->stream.config;
+    struct source_time *time = &source->time;
+    enum time_repeat repeat;
+    int64_t now_ns;
+
+    if (!series_row_can_merge(row) || config->is_test ||
+        config->budget == NULL) {
+        return;
+    }
+    if (!time->has_loaded_repeats && is_live(source)) {
+        load_repeats(source);
+    }
+    now_ns = (int64_t)(wall_clock_us() / 1000) * 1000000;
+    repeat =
+        repeated_times_add(&time->repeats, row, now_ns, config->budget->max);
+    time->has_new_repeats = is_live(source);
+    if (repeat == REPEAT_NONE) {
+        return;
+    }
+    /* The setting `time` states that the field is the time of the readings. */
+    if (repeat == REPEAT_REPLACES || !is_live(source) ||
+        source->options.time != NULL || is_explicit) {
+        log_repeat(source, row, REPEAT_REPLACES);
+        return;
+    }
+    log_repeat(source, row, REPEAT_STALE);
+    time->has_new_stale_time = true;
+    row->time_ns = now_ns;
+    row->has_own_time = false;
 }
 
 /* ---- the field ---------------------------------------------------------- */
@@ -202,6 +320,13 @@ void source_time_update(struct source *source) {
     }
     if (!source->time.is_saved) {
         save_zone(source);
+    }
+    if (source->time.has_new_repeats &&
+        (source->is_over ||
+         (source->time.has_new_stale_time &&
+          llabs(wall_clock_s() - source->time.repeats_saved_s) >=
+              REPEATS_SAVE_S))) {
+        save_repeats(source);
     }
     if (source->options.time != NULL && !source->time.has_checked_field) {
         check_field(source);

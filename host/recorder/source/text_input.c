@@ -59,6 +59,7 @@ int text_input_put_series(struct source *source, const struct series_row *row,
 static int on_series(void *context, struct qres_cell measurement,
                      const struct series_row *row, struct fault *fault) {
     struct source *source = context;
+    struct series_row checked = *row;
     int result;
 
     if (source->stream.stats.columns == 0) {
@@ -67,7 +68,8 @@ static int on_series(void *context, struct qres_cell measurement,
     if (measurement.size != 0) {
         return measurement_input_put(source, measurement, row, fault);
     }
-    result = text_input_put_series(source, row, fault);
+    source_time_check_row(source, &checked, false);
+    result = text_input_put_series(source, &checked, fault);
     if (result != QRES_OK) {
         stream_reject(&source->stream, fault->reason);
     }

@@ -206,13 +206,13 @@ static int on_row(void *context, const struct series_row *parsed,
     struct delivery *delivery = context;
     struct series_row row = *parsed;
 
+    RETURN_IF_ERROR(prefix_fields(delivery, &row, fault));
+    source_time_check_row(delivery->source, &row, false);
     if (!is_timely(delivery, &row)) {
         return QRES_OK;
     }
     delivery->has_rows = true;
-    return prefix_fields(delivery, &row, fault) != QRES_OK
-               ? fault->result
-               : stream_put_series(&delivery->source->stream, &row, fault);
+    return stream_put_series(&delivery->source->stream, &row, fault);
 }
 
 static void put_device_message(struct delivery *delivery) {
@@ -414,6 +414,7 @@ static int open_topics(struct source *source) {
     reader->is_telegraf =
         strcmp(source->set->settings->mqtt.naming, "telegraf") == 0;
     reader->parser.options = source->options;
+    reader->line_parser.uses_arrival = source->options.uses_arrival;
     reader->parser.options.separator = separator_of(reader);
     return 0;
 }

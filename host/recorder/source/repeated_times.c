@@ -1,0 +1,162 @@
+/*
+ * repeated_times.c: finds rows that would replace a reading of the same time.
+ *
+ * Module: recorder/source. The stored form is a series record (spec/series.md
+ * 2) with a row for each series. Its integer is twice the checksum, plus 1 if
+ * the timestamp is stale.
+ */
+#include "repeated_times.h"
+
+#include "qres/hash.h"
+#include "series_record.h"
+
+/* Readings within so long can share a tick of a running clock. */
+#define TICK_NS (2 * SERIES_SECOND_NS)
+#define OLD_NS  (60 * SERIES_SECOND_NS)
+
+static bool is_near(int64_t time_ns, int64_t now_ns, int64_t limit_ns) {
+    return time_ns >= now_ns - limit_ns && time_ns <= now_ns + limit_ns;
+}
+
+static uint32_t checksum_of(const struct series_value *value) {
+    uint8_t bytes[8];
+
+    if (value->type == SERIES_STRING) {
+        return qres_crc32c(SERIES_STRING, value->text.text, value->text.size);
+    }
+    qres_store64(bytes, value->natural);
+    return qres_crc32c(value->type, bytes, sizeof bytes);
+}
+
+/* The series of each field of a row, or NULL. */
+static const uint32_t *number_series(struct repeated_times *times,
+                                     const struct series_row *row,
+                                     struct series_budget *budget) {
+    struct fault ignored = {0};
+    const uint32_t *numbers;
+
+    return series_index_add(&times->index, budget, row, &numbers, &ignored) ==
+                       QRES_OK &&
+                   ARRAY_PAD(&times->series,
+                             series_index_count(&times->index)) == QRES_OK
+               ? numbers
+               : NULL;
+}
+
+/* The ticks of a backlog are old, but arrive quickly one after another. */
+static enum time_repeat judge(const struct series_time *last,
+                              const struct series_row *row,
+                              const struct series_value *value,
+                              int64_t now_ns) {
+    if (last->arrival_ns == 0 || last->time_ns != row->time_ns) {
+        return REPEAT_NONE;
+    }
+    if (last->is_stale) {
+        return REPEAT_STALE;
+    }
+    if (value->type == SERIES_NULL || last->checksum == checksum_of(value)) {
+        return REPEAT_NONE;
+    }
+    return is_near(row->time_ns, now_ns, TICK_NS) ||
+                   (last->has_advanced &&
+                    is_near(last->arrival_ns, now_ns, TICK_NS))
+               ? REPEAT_REPLACES
+               : REPEAT_STALE;
+}
+
+enum time_repeat repeated_times_add(struct repeated_times *times,
+                                    const struct series_row *row,
+                                    int64_t now_ns, uint32_t series_max) {
+    enum time_repeat found = REPEAT_NONE;
+    uint32_t count = series_index_count(&times->index);
+    struct series_budget budget = {count,
+                                   count > series_max ? count : series_max};
+    const uint32_t *numbers = number_series(times, row, &budget);
+
+    for (size_t i = 0; numbers != NULL && i < row->field_count; i++) {
+        enum time_repeat repeat = judge(&times->series.items[numbers[i]], row,
+                                        &row->fields[i].value, now_ns);
+
+        found = repeat > found ? repeat : found;
+    }
+    for (size_t i = 0; numbers != NULL && i < row->field_count; i++) {
+        struct series_time *last = &times->series.items[numbers[i]];
+        const struct series_value *value = &row->fields[i].value;
+
+        if (value->type == SERIES_NULL) {
+            continue;
+        }
+        if (last->arrival_ns == 0 || last->time_ns != row->time_ns) {
+            *last = (struct series_time){.time_ns = row->time_ns,
+                                         .arrival_ns = now_ns,
+                                         .has_advanced =
+                                             last->arrival_ns != 0 &&
+                                             last->time_ns < row->time_ns};
+        }
+        last->checksum = checksum_of(value);
+        last->is_stale = found == REPEAT_STALE;
+    }
+    return found;
+}
+
+/* ---- the stored form ---------------------------------------------------- */
+
+int repeated_times_format(const struct repeated_times *times,
+                          struct qres_buffer *out) {
+    struct series_record_writer writer = {0};
+
+    for (uint32_t i = 0; i < times->series.count; i++) {
+        const struct series_time *last = &times->series.items[i];
+        struct series_field field = {
+            .value = {.type = SERIES_INTEGER,
+                      .integer = 2 * (int64_t)last->checksum + last->is_stale}};
+        struct series_row row = {.time_ns = last->time_ns,
+                                 .has_own_time = true,
+                                 .fields = &field,
+                                 .field_count = 1};
+        uint32_t key;
+        uint32_t name;
+
+        if (last->arrival_ns == 0 ||
+            (!last->is_stale &&
+             is_near(last->time_ns, last->arrival_ns, OLD_NS))) {
+            continue;
+        }
+        series_index_at(&times->index, i, &key, &name);
+        row.key = name_table_at(&times->index.keys, key);
+        field.name = name_table_at(&times->index.fields, name);
+        RETURN_IF_ERROR(series_record_put(&writer, out, &row));
+    }
+    return QRES_OK;
+}
+
+static int restore_row(void *context, const struct series_row *row,
+                       struct fault *fault) {
+    struct repeated_times *times = context;
+    const uint32_t *numbers = number_series(times, row, NULL);
+
+    (void)fault;
+    if (numbers != NULL && row->field_count == 1 &&
+        row->fields[0].value.type == SERIES_INTEGER) {
+        uint64_t number = row->fields[0].value.natural;
+
+        times->series.items[numbers[0]] =
+            (struct series_time){.time_ns = row->time_ns,
+                                 .arrival_ns = 1,
+                                 .checksum = (uint32_t)(number >> 1),
+                                 .is_stale = (number & 1) != 0};
+    }
+    return QRES_OK;
+}
+
+void repeated_times_parse(struct repeated_times *times,
+                          struct qres_cell bytes) {
+    struct fault ignored = {0};
+
+    (void)series_record_read(bytes, 0, restore_row, times, &ignored);
+}
+
+void repeated_times_free(struct repeated_times *times) {
+    series_index_free(&times->index);
+    ARRAY_FREE(&times->series);
+}
