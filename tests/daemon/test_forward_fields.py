@@ -96,13 +96,19 @@ def first_word_alone_decides_no_type(node: Node) -> None:
 
 
 def unknown_first_word_waits_for_numbers(node: Node) -> None:
+    """Each day is a queue. The words of `door` are sent before the exit."""
     server, url = start_database(node, InfluxDB)
-    north = Site(node, "north", *forward(url)).start()
-    north.put(f'm,id=a v="kaputt" {T0}')
-    node.wait_for(lambda: (now := north.target())["backlog"] or now["sent"])
-    north.put(f"m,id=b v=1 {T0}")
-    north.wait(sent=1, rejected=1, backlog=0)
-    assert select(server, "SELECT v FROM m") == [[T0, 1]]
+    monday = T0 - (T0 + 3 * DAY_S) % (7 * DAY_S) - 7 * DAY_S  # a shard begins
+    days = [monday + i * DAY_S for i in range(3)]
+    cells = zip(days, ("kaputt,open", "1,open", "2,shut"))
+    text = "time,v,door\n" + "".join(f"{stamp(day)},{row}\n" for day, row in cells)
+    assert node.record(text) == 0
+    assert node.record("", *forward(url)) == 0
+    assert select(server, "SELECT v, door FROM x") == [
+        [days[0], None, "open"],
+        [days[1], 1, "open"],
+        [days[2], 2, "shut"],
+    ]
 
 
 def text_fields_keep_their_text(node: Node) -> None:

@@ -269,9 +269,10 @@ static int count_lost(struct window_read *read) {
         covered = rest.end_sequence > covered ? rest.end_sequence : covered;
         window->lost_count += count_overlap(window, &rest);
     }
-    for (size_t i = 0; i < row_set_count(set); i++) {
-        found.items[2 * i] = row_set_rows(set)[i].revision;
-        found.items[2 * i + 1] = row_set_rows(set)[i].sequence;
+    for (size_t i = 0; i < found.count; i++) {
+        const struct set_row *row = &row_set_rows(set)[i / 2];
+
+        found.items[i] = i % 2 == 0 ? row->revision : row->sequence;
     }
     ARRAY_SORT(&found, compare_u64s);
     for (size_t i = 0; i < found.count; i++) {

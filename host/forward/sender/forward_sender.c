@@ -36,7 +36,8 @@ struct sender {
     uint64_t backoff_ms;  /* 0: the last round succeeded */
     uint64_t saved_ms;
     uint64_t saved_count; /* of sent rows */
-    bool is_last_round;
+    bool has_deferred;    /* a queue of this round waits for numbers */
+    bool is_last_round;   /* so none may wait */
 };
 
 static uint64_t lesser(uint64_t a, uint64_t b) {
@@ -223,6 +224,7 @@ static bool choose_types(struct sender *sender, struct forward_queue *queue,
         return true;
     }
     sender->round_ms = lesser(sender->round_ms, now_ms + SURVEY_MAX_MS);
+    sender->has_deferred = true;
     return false;
 }
 
@@ -338,8 +340,13 @@ static void survey_and_send(struct sender *sender, bool is_last) {
         sender->round_ms = monotonic_ms() + sender->config->interval_ms;
     } else if (is_last || monotonic_ms() >= sender->round_ms) {
         report(sender);
-        sender->is_last_round = is_last;
+        sender->has_deferred = false;
         run_round(sender);
+        /* The other queues have been counted, and no more rows will come. */
+        if (is_last && sender->has_deferred && sender->backoff_ms == 0) {
+            sender->is_last_round = true;
+            run_round(sender);
+        }
     }
     forward_queues_rest(&sender->queues);
     save_if_due(sender);
