@@ -129,7 +129,7 @@ endif()
 
 if(curl AND mosquitto AND http_server)
   recorder_test(forward GROUP extended COST 30)
-  recorder_tests(peers forward_databases forward_mqtt)
+  recorder_tests(peers forward_databases forward_fields forward_mqtt)
   long_recorder_test(forward.kills forward test_forward.py 500
     kills_lose_and_duplicate_nothing)
   long_recorder_test(forward.sites forward test_forward_mqtt.py
