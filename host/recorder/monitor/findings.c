@@ -22,11 +22,56 @@ static int note_hours(struct findings *findings, const struct sensor *sensor) {
     return QRES_OK;
 }
 
+static bool changes_after(const struct sensor *sensor, size_t hour) {
+    bool has_reading = false;
+    int64_t previous = 0;
+
+    for (size_t i = hour; i < sensor->hours.count; i++) {
+        const struct sensor_hour *own = &sensor->hours.items[i];
+
+        if (own->count == 0) {
+            continue;
+        }
+        if (own->same_s > own->first_s ||
+            (has_reading && own->last != previous)) {
+            return true;
+        }
+        has_reading = true;
+        previous = own->last;
+    }
+    return false;
+}
+
+static void describe_stuck(const struct watcher *watcher, size_t number,
+                           struct finding *finding) {
+    const struct sensor *sensor = &watcher->sensors[number];
+    const struct watch_post *post = &watcher->posts[number];
+    size_t hour = (size_t)((finding->from_s - watcher->clock.start_s) /
+                           watcher->clock.hour_s);
+
+    for (size_t i = hour; i < sensor->hours.count; i++) {
+        if (sensor->hours.items[i].count != 0) {
+            finding->value =
+                sensor_value(sensor, (double)sensor->hours.items[i].last);
+        }
+    }
+    finding->decimals = (int)sensor->decimals;
+    finding->has_changed = changes_after(sensor, 0);
+    for (size_t i = 0; i < post->neighbour_count; i++) {
+        finding->changing_count +=
+            changes_after(&watcher->sensors[post->neighbours[i]], hour + 1);
+    }
+}
+
 static int add_event(struct findings *findings, const struct watcher *watcher,
                      const struct watch_event *event, uint32_t number) {
-    struct finding finding = {number, event->kind, event->from_s, NULL};
+    struct finding finding = {
+        .sensor = number, .kind = event->kind, .from_s = event->from_s};
     char words[WATCH_WORDS_SIZE];
 
+    if (event->kind == WATCH_STILL) {
+        describe_stuck(watcher, event->sensor, &finding);
+    }
     watch_event_words(watcher, event, words);
     finding.details = strdup(event->kind == WATCH_SUSPECT && words[0] == '\0'
                                  ? "deviates from its neighbours"

@@ -14,6 +14,11 @@ struct finding {
     enum watch_kind kind;
     int64_t from_s;
     char *details; /* allocated; may be empty */
+    /* The evidence that a sensor is stuck. */
+    double value;
+    int decimals;
+    bool has_changed;        /* before, in the period of the check */
+    unsigned changing_count; /* neighbours that have changed since */
 };
 
 /* Limits a check to the group of one sensor, and receives its results. */

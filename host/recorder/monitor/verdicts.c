@@ -125,13 +125,34 @@ static bool admit_line(struct verdicts *verdicts, enum verdict_age age,
     return true;
 }
 
+static void describe(const struct finding *finding, const char *details,
+                     char text[ALERT_TEXT_SIZE]) {
+    const char *separator = details[0] != '\0' ? "; " : "";
+
+    if (finding->kind != WATCH_STILL) {
+        (void)snprintf(text, ALERT_TEXT_SIZE, "%s%s%s",
+                       finding->kind == WATCH_MISSING
+                           ? "no readings while other sensors report"
+                           : "deviates from similar sensors",
+                       separator, details);
+    } else if (finding->changing_count != 0) {
+        (void)snprintf(
+            text, ALERT_TEXT_SIZE,
+            "the value has stayed at %.*f while %u similar sensor%s "
+            "changed%s%s",
+            finding->decimals, finding->value, finding->changing_count,
+            finding->changing_count == 1 ? "" : "s", separator, details);
+    } else {
+        (void)snprintf(text, ALERT_TEXT_SIZE,
+                       "the value has stayed at %.*f for much longer than any "
+                       "earlier value",
+                       finding->decimals, finding->value);
+    }
+}
+
 static void print_alert(struct verdicts *verdicts,
                         const struct finding *finding, const char *name,
                         const char *details) {
-    static const char *const texts[] = {
-        "no readings while other sensors report",
-        "the value is stuck while similar sensors change",
-        "deviates from similar sensors"};
     char text[ALERT_TEXT_SIZE];
     char line[ALERT_RECORD_SIZE];
     const struct alert alert = {
@@ -145,8 +166,7 @@ static void print_alert(struct verdicts *verdicts,
         return;
     }
     --*verdicts->alerts_left;
-    (void)snprintf(text, sizeof text, "%s%s%s", texts[finding->kind],
-                   details[0] != '\0' ? "; " : "", details);
+    describe(finding, details, text);
     (void)alert_format(&alert, line);
     (void)printf("alert %s", line);
 }
@@ -158,6 +178,14 @@ void verdicts_add(struct verdicts *verdicts, const struct finding *finding,
     char time[32];
 
     if (verdicts->next == NULL) {
+        return;
+    }
+    /*
+     * A value that has never changed is probably a setting. A known fault goes
+     * on, though, when its start leaves the period of the check.
+     */
+    if (kind == WATCH_STILL && !finding->has_changed &&
+        (finding->changing_count == 0 || !mark_known(verdicts, kind, name))) {
         return;
     }
     print_alert(verdicts, finding, name, details);
