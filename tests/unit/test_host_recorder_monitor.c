@@ -257,6 +257,59 @@ static void detectors_follow_their_series_through_a_sweep(void **state) {
     end();
 }
 
+static void slow_device_is_silent_after_a_sweep(void **state) {
+    (void)state;
+    begin();
+    for (unsigned hour = 0; hour < 6 * 24; hour++) {
+        if (hour < 48 && hour % 8 == 0) {
+            put("d=b", noise());
+        }
+        if (hour % 24 == 23) {
+            sweep();
+        }
+        put("d=a", noise());
+        pass(3600);
+    }
+    assert_non_null(strstr(own.events, "silent: no data received from device "
+                                       "{d=b} for 291600 s"));
+    end();
+}
+
+static void long_pause_is_forgotten(void **state) {
+    struct cadence cadence = {0};
+    int64_t now_s = START_S;
+
+    (void)state;
+    for (unsigned i = 0; i < 9 * 1440; i++) {
+        now_s += i == 10 ? 7200 : 60;
+        cadence_note_input(&cadence, now_s);
+        cadence_note_time(&cadence, now_s, now_s);
+        if (i == 1440) {
+            assert_int_equal(cadence_due_s(&cadence), now_s + 72000);
+        }
+    }
+    assert_int_equal(cadence_due_s(&cadence), now_s + 600);
+}
+
+static void wrong_clock_is_judged_by_arrivals(void **state) {
+    static const int64_t offsets_s[] = {-START_S + 1, -5 * 3600, 7200, START_S};
+
+    (void)state;
+    for (size_t i = 0; i < sizeof offsets_s / sizeof *offsets_s; i++) {
+        struct cadence cadence = {0};
+        int64_t now_s = START_S;
+
+        for (unsigned row = 0; row < 50; row++) {
+            now_s += 600;
+            assert_false(cadence_is_overdue(&cadence, now_s));
+            cadence_note_input(&cadence, now_s);
+            cadence_note_time(&cadence, now_s + offsets_s[i], now_s);
+        }
+        assert_false(cadence_is_overdue(&cadence, now_s + 6000));
+        assert_true(cadence_is_overdue(&cadence, now_s + 6001));
+    }
+}
+
 /* Stands in for a swarm node, and counts what it receives. */
 static struct trainee {
     struct qres_mind mind;
@@ -435,6 +488,9 @@ int main(void) {
     ROWS_TEST(&rows, flood_raises_few_events);
     ROWS_TEST(&rows, many_streams_share_one_limit);
     ROWS_TEST(&rows, detectors_follow_their_series_through_a_sweep);
+    ROWS_TEST(&rows, slow_device_is_silent_after_a_sweep);
+    ROWS_TEST(&rows, long_pause_is_forgotten);
+    ROWS_TEST(&rows, wrong_clock_is_judged_by_arrivals);
     ROWS_TEST(&rows, node_learns_one_series);
     ROWS_TEST(&rows, sparse_column_pauses_only_after_a_run);
     ROWS_TEST(&rows, columns_keep_their_state_by_name);

@@ -11,7 +11,6 @@
 #include <string.h>
 
 #define FIELD_COUNT 8
-#define TIME_MAX_S  INT64_C(1000000000000)
 
 const char *alert_kind_name(enum alert_kind kind) {
     static const char *const names[ALERT_KIND_COUNT] = {
@@ -60,8 +59,8 @@ static bool parse_time(const char *text, int64_t *time_s) {
     char *end;
 
     *time_s = strtoll(text, &end, 10);
-    return end != text && *end == '\0' && *time_s >= -TIME_MAX_S &&
-           *time_s <= TIME_MAX_S;
+    return end != text && *end == '\0' && *time_s >= -ALERT_TIME_MAX_S &&
+           *time_s <= ALERT_TIME_MAX_S;
 }
 
 bool alert_parse(char *line, struct alert *alert) {

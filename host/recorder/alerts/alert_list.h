@@ -16,6 +16,9 @@
 #define ALERT_TEXT_SIZE    400  /* of each string; more is cut */
 #define ALERT_RECORD_SIZE  (3 * ALERT_TEXT_SIZE + 128)
 #define ALERT_BUCKET_COUNT 256
+#define ALERT_TIME_MAX_S   INT64_C(1000000000000)
+/* After this time, the sensor has probably been removed. */
+#define ALERT_EXPIRY_S (INT64_C(30) * 86400)
 
 /* The first three are those of enum watch_kind. */
 enum alert_kind {

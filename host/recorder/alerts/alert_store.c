@@ -11,7 +11,6 @@
 #include "wall_clock.h"
 
 #define DAY_S        INT64_C(86400)
-#define EXPIRY_S     (30 * DAY_S) /* the sensor has probably been removed */
 #define EXPIRY_TICKS 600
 #define PENDING_MAX  ((size_t)4 << 20) /* bytes, while the disk fails */
 
@@ -99,7 +98,7 @@ void alert_store_open(struct alert_store *store, const char *state) {
 }
 
 static void end_expired(void *context, struct alert *alert) {
-    if (wall_clock_s() - alert->raised_s > EXPIRY_S) {
+    if (wall_clock_s() - alert->raised_s > ALERT_EXPIRY_S) {
         alert_store_end(context, alert->key, wall_clock_s());
     }
 }

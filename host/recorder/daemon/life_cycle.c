@@ -155,6 +155,7 @@ static void is_second(uv_timer_t *timer) {
         tending_trim(&recorder->tending, &recorder->settings, recorder->state);
     }
     source_set_tick(&recorder->set);
+    cadence_store_tick(&recorder->cadences);
     learner_set_tick(&recorder->learners, &recorder->loop);
     alert_store_tick(&recorder->hook.alerts, &recorder->loop);
     group_commit_tick(&recorder->group);
@@ -197,6 +198,7 @@ static void is_second(uv_timer_t *timer) {
     status_close(&recorder->status, recorder->is_again);
     web_close(recorder->web);
     tending_stop(&recorder->tending);
+    cadence_store_stop(&recorder->cadences);
     forecast_sharing_stop(recorder->forecast);
     /* Nothing is recorded until the next start: that waits for no program. */
     hook_end(&recorder->hook, recorder->is_again ? 0 : LAST_TICKS * TICK_MS);
@@ -285,6 +287,9 @@ int recorder_open(struct recorder *recorder) {
     }
     bad = !init_sources(recorder) || !learner_set_open(&recorder->learners) ||
           !open_forwarding(recorder);
+    if (bad == 0 && !recorder->is_test) {
+        cadence_store_open(&recorder->cadences, &recorder->set);
+    }
     for (size_t i = 0; i < recorder->settings.count && bad == 0; i++) {
         bad = source_open(&recorder->set.sources[i]);
     }
@@ -311,6 +316,7 @@ int recorder_open(struct recorder *recorder) {
 }
 
 void recorder_close(struct recorder *recorder) {
+    cadence_store_close(&recorder->cadences);
     source_set_free(&recorder->set, !recorder->is_stopped);
     mqtt_link_free(recorder->mqtt);
     receiver_link_free(&recorder->receiving);

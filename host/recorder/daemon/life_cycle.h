@@ -6,6 +6,7 @@
 #ifndef QRESD_LIFE_CYCLE_H
 #define QRESD_LIFE_CYCLE_H
 
+#include "cadence_store.h"
 #include "forecast_sharing.h"
 #include "group_commit.h"
 #include "sink_table.h"
@@ -25,6 +26,7 @@ struct recorder {
     struct sink_context sink_context;
     struct learner_set learners;
     struct detector_saver detectors;
+    struct cadence_store cadences;
     struct tending tending;
     struct forwarders forwarders;
     struct forward_receiver receiver;

@@ -48,7 +48,7 @@ static struct device *device_at(const struct series_monitor *monitor,
 
 /* Adds entries for the series and keys that are new in the index. */
 static bool follow_index(struct series_monitor *monitor) {
-    static const struct device fresh = {.first = NAME_NONE};
+    static const struct device fresh = {.entry = NAME_NONE, .first = NAME_NONE};
     int result = QRES_OK;
 
     while (result == QRES_OK &&
@@ -84,15 +84,6 @@ bool series_monitor_label(const struct series_monitor *monitor, uint32_t number,
     series_index_at(monitor->index, number, &key, &field);
     return series_name_label(name_table_at(&monitor->index->fields, field),
                              name_table_at(&monitor->index->keys, key), out);
-}
-
-/* "{KEY}" */
-static void label_device(struct qres_cell key, char out[SERIES_LABEL_SIZE]) {
-    if (key.size == 0) {
-        (void)snprintf(out, SERIES_LABEL_SIZE, "{}");
-    } else {
-        (void)series_name_label((struct qres_cell){NULL, 0}, key, out);
-    }
 }
 
 static bool admit(const struct arrival *arrival, enum device_event kind) {
@@ -299,7 +290,7 @@ static void check_storm(const struct arrival *arrival) {
     if (is_storm && admit(arrival, EVENT_STORM)) {
         report_storm(arrival);
     } else if (!is_storm && admit(arrival, EVENT_CALM)) {
-        label_device(arrival->row->key, name);
+        device_silence_name(arrival->row->key, name);
         hook_tell(arrival->hook, "calm", arrival->monitor->stream,
                   "anomaly ended; no series of device %s is anomalous", name);
     }
@@ -325,84 +316,47 @@ static void update_alerts(const struct arrival *arrival, uint32_t number) {
 
 /* ---- silence ------------------------------------------------------------ */
 
-/* A pause of the whole stream is remembered for as long as it lasted. */
-static void note_stream_input(struct series_monitor *monitor, int64_t now_s) {
-    int64_t outage_length_s = monitor->outage_end_s - monitor->outage_s;
-
-    if (monitor->last_s != 0 &&
-        (now_s - monitor->last_s >= outage_length_s ||
-         now_s - monitor->outage_end_s > outage_length_s)) {
-        monitor->outage_s = monitor->last_s;
-        monitor->outage_end_s = now_s;
-    }
-    monitor->last_s = now_s;
-}
-
-static void note_device_input(const struct arrival *arrival) {
+static void note_input(const struct arrival *arrival) {
+    struct series_monitor *monitor = arrival->monitor;
     struct device *device = arrival->device;
-    char name[SERIES_LABEL_SIZE];
+    const struct silence_output output = {
+        monitor->stream,
+        arrival->hook != NULL ? arrival->hook : monitor->history_hook,
+        &monitor->limit};
 
-    if (device->last_s == 0 || device->is_silent) {
-        label_device(arrival->row->key, name);
-        alert_store_end(
-            &arrival->hook->alerts,
-            (struct alert_key){ALERT_SILENT, arrival->monitor->stream, name, 0},
-            arrival->now_s);
-    }
-    if (device->last_s != 0) {
-        pauses_add(&device->pauses, arrival->now_s - device->last_s);
-    }
-    device->last_s = arrival->now_s;
-    if (!device->is_silent) {
+    if (output.hook == NULL || monitor->is_predictive) {
         return;
     }
-    device->is_silent = false;
-    arrival->monitor->counts.silent_devices--;
-    if (admit(arrival, EVENT_BACK)) {
-        hook_tell(arrival->hook, "back", arrival->monitor->stream,
-                  "receiving data from device %s again", name);
+    if (device->entry == NAME_NONE) {
+        char name[SERIES_LABEL_SIZE];
+
+        device_silence_name(arrival->row->key, name);
+        device->entry = device_silence_add(&monitor->silence, name);
     }
+    if (device->entry != NAME_NONE) {
+        device_silence_note(&monitor->silence, device->entry,
+                            series_seconds(arrival->row->time_ns),
+                            arrival->now_s, &output);
+    }
+    monitor->counts.silent_devices = monitor->silence.silent_count;
 }
 
-/*
- * A device is silent only while others report: the stream has its own event.
- * After an outage of the stream, the device gets time for its next row.
- */
-static bool has_gone_silent(const struct series_monitor *monitor,
-                            const struct device *device) {
-    int64_t grace_s = 2 * device->pauses.max_s;
+/* After the index has been swept. Devices find their entries again later. */
+static void sweep_silence(struct series_monitor *monitor) {
+    struct device_silence *silence = &monitor->silence;
 
-    return !device->is_silent &&
-           pauses_is_silence(&device->pauses,
-                             monitor->last_s - device->last_s) &&
-           (monitor->outage_s > device->last_s + grace_s ||
-            monitor->last_s > monitor->outage_end_s + grace_s);
-}
+    for (uint32_t i = 0; i < monitor->index->keys.count; i++) {
+        char name[SERIES_LABEL_SIZE];
+        uint32_t entry;
 
-static void check_silence(struct series_monitor *monitor, int64_t now_s,
-                          struct hook *hook) {
-    char name[SERIES_LABEL_SIZE];
-
-    for (uint32_t i = 0; i < count_devices(monitor); i++) {
-        struct device *device = device_at(monitor, i);
-
-        if (!has_gone_silent(monitor, device)) {
-            continue;
-        }
-        device->is_silent = true;
-        monitor->counts.silent_devices++;
-        label_device(name_table_at(&monitor->index->keys, i), name);
-        alert_store_raise(
-            &hook->alerts,
-            (struct alert_key){ALERT_SILENT, monitor->stream, name, 0},
-            device->last_s, SILENCE_TEXT);
-        if (event_limit_admit(&monitor->limit, hook, EVENT_SILENT, now_s)) {
-            hook_tell(hook, "silent", monitor->stream,
-                      "no data received from device %s for %lld s; check the "
-                      "device and its connection",
-                      name, (long long)(now_s - device->last_s));
+        device_silence_name(name_table_at(&monitor->index->keys, i), name);
+        entry = name_table_find(&silence->labels, qres_cell_of(name));
+        if (entry != NAME_NONE) {
+            silence->entries.items[entry].is_indexed = true;
         }
     }
+    device_silence_sweep(silence);
+    monitor->counts.silent_devices = silence->silent_count;
 }
 
 /* ---- interface ---------------------------------------------------------- */
@@ -416,10 +370,7 @@ void series_monitor_put(struct series_monitor *monitor,
         return;
     }
     arrival.device = device_at(monitor, slot_at(monitor, numbers[0])->device);
-    if (hook != NULL && !monitor->is_predictive) {
-        note_stream_input(monitor, now_s);
-        note_device_input(&arrival);
-    }
+    note_input(&arrival);
     for (size_t i = 0; i < row->field_count; i++) {
         bool is_exact = i >= 64 || (monitor->approximate_fields >> i & 1) == 0;
 
@@ -443,9 +394,12 @@ void series_monitor_put(struct series_monitor *monitor,
 
 void series_monitor_tick(struct series_monitor *monitor, int64_t now_s,
                          struct hook *hook) {
-    if (monitor->checked_s != monitor->last_s) {
-        monitor->checked_s = monitor->last_s;
-        check_silence(monitor, now_s, hook);
+    const struct silence_output output = {monitor->stream, hook,
+                                          &monitor->limit};
+
+    if (!monitor->is_predictive) {
+        device_silence_check(&monitor->silence, now_s, &output);
+        monitor->counts.silent_devices = monitor->silence.silent_count;
     }
     event_limit_summarise(&monitor->limit, hook, monitor->stream, now_s);
 }
@@ -457,11 +411,7 @@ static void move_series(struct series_monitor *to, uint32_t number,
     struct device *device = device_at(to, slot->device);
 
     to->counts.storm_devices += old->is_storm && !device->is_storm;
-    to->counts.silent_devices += old->is_silent && !device->is_silent;
-    device->pauses = old->pauses;
-    device->last_s = old->last_s;
     device->is_storm = old->is_storm;
-    device->is_silent = old->is_silent;
     if (from->gauge != NULL) {
         slot->gauge = from->gauge;
         from->gauge = NULL;
@@ -492,7 +442,9 @@ void series_monitor_renumber(struct series_monitor *monitor,
             gauge_unbind(&slot_at(&old, i)->gauge->gauge, CLAIM_SERIES);
         }
     }
+    old.silence = (struct device_silence){0}; /* it stays with the monitor */
     series_monitor_free(&old);
+    sweep_silence(monitor);
 }
 
 const struct gauge *series_monitor_gauge(const struct series_monitor *monitor,
@@ -509,4 +461,5 @@ void series_monitor_free(struct series_monitor *monitor) {
     }
     qres_buffer_free(&monitor->series);
     qres_buffer_free(&monitor->devices);
+    device_silence_free(&monitor->silence);
 }

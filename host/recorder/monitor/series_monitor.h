@@ -8,12 +8,11 @@
 #ifndef QRESD_SERIES_MONITOR_H
 #define QRESD_SERIES_MONITOR_H
 
-#include "event_limit.h"
+#include "device_silence.h"
 #include "gauge.h"
 #include "learner_set.h"
 #include "series_index.h"
 #include "series_name.h"
-#include "pauses.h"
 
 /* Only a series that has had a number has one. */
 struct series_gauge {
@@ -23,13 +22,11 @@ struct series_gauge {
 };
 
 struct device {
-    struct pauses pauses;
-    int64_t last_s; /* arrival of its last row */
+    uint32_t entry; /* in `silence`, or NAME_NONE before its first row */
     uint32_t first; /* series with a gauge, or NAME_NONE */
     uint32_t gauge_count;
     uint32_t storm_count; /* of its gauges */
     bool is_storm;
-    bool is_silent;
     bool has_learner; /* in one of its gauges */
     uint8_t quiet;    /* see gauge_group_is_new() */
 };
@@ -46,16 +43,14 @@ struct series_monitor {
     const char *stream;
     struct learner_set *learners;      /* NULL: no series has one */
     struct anomaly_monitor *anomalies; /* or NULL */
+    struct hook *history_hook;   /* rows without a hook still end a silence */
     bool is_predictive;          /* its senders report storms and silence */
     uint64_t approximate_fields; /* of the next row; they are not checked */
     struct qres_buffer series;  /* struct series_slot, numbered as in `index` */
     struct qres_buffer devices; /* struct device, numbered like the keys */
     struct monitor_counts counts;
     struct event_limit limit;
-    int64_t last_s;    /* arrival of the last row */
-    int64_t checked_s; /* its value at the last check for silence */
-    int64_t outage_s;  /* start of the longest recent pause of the stream */
-    int64_t outage_end_s;
+    struct device_silence silence;
 };
 
 /*

@@ -45,6 +45,7 @@ static struct series_monitor *series_of(const struct sink *sink) {
 
     monitor->index = &sink->stream->series;
     monitor->stream = sink->stream->config.name;
+    monitor->history_hook = sink->stream->config.hook;
     monitor->is_predictive = sink->stream->config.is_predictive;
     monitor->approximate_fields = sink->stream->approximate_fields;
     if (monitor->is_predictive) {
@@ -162,6 +163,18 @@ const struct series_monitor *monitor_sink_series(const struct stream *stream) {
 
     QRES_ASSERT(sink != NULL);
     return series_of(sink);
+}
+
+struct device_silence *monitor_sink_silence(struct stream *stream,
+                                            struct silence_output *output) {
+    const struct sink *sink = sink_find(stream, &monitor_sink);
+    struct series_monitor *monitor;
+
+    QRES_ASSERT(sink != NULL);
+    monitor = series_of(sink);
+    *output = (struct silence_output){monitor->stream, stream->config.hook,
+                                      &monitor->limit};
+    return &monitor->silence;
 }
 
 uint64_t monitor_sink_anomaly_count(const struct stream *stream) {

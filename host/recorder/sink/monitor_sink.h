@@ -16,5 +16,8 @@ const struct gauges *monitor_sink_gauges(const struct stream *stream);
 const struct series_monitor *monitor_sink_series(const struct stream *stream);
 /* The anomalies of both since the recorder started. */
 uint64_t monitor_sink_anomaly_count(const struct stream *stream);
+/* The stream's devices, and in `output` the destination of their alerts. */
+struct device_silence *monitor_sink_silence(struct stream *stream,
+                                            struct silence_output *output);
 
 #endif

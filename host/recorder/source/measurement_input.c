@@ -89,6 +89,18 @@ static int extend_list(const char *path, const struct name_table *added,
     return result;
 }
 
+void measurement_input_list(const struct source *source,
+                            struct name_table *names) {
+    const struct stream_config *config = &source->stream.config;
+    char *path = archive_path(config->state, config->name, LIST_NAME);
+    struct fault ignored = {0};
+
+    if (path != NULL) {
+        (void)read_list(path, names, &ignored);
+    }
+    free(path);
+}
+
 /* This syncs on the event loop, but only after a new measurement appeared. */
 void measurement_input_tick(struct source *source) {
     struct measurement_input *input = source->measurements;

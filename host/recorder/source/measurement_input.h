@@ -25,5 +25,8 @@ void measurement_input_tick(struct source *source);
 void measurement_input_resume(struct source *measurement);
 /* Saves the list and frees the state. */
 void measurement_input_free(struct source *source);
+/* Adds the streams that the source fed in any run, as far as they are known. */
+void measurement_input_list(const struct source *source,
+                            struct name_table *names);
 
 #endif

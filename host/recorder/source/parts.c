@@ -179,6 +179,7 @@ int parts_put(struct part *part, struct qres_cell head, struct qres_cell row) {
     part->table->lines.has_quoted_strings |=
         lines_quotes_strings(&part->source->lines);
     part->latest_ns = made->time_ns;
+    stream_note_time(&part->source->stream, made->time_ns / SECOND_NS);
     *(part->rows == NULL ? &part->rows : &part->last_row->next) = made;
     part->last_row = made;
     part->source->stream.upstream_size += sizeof *made + row.size;

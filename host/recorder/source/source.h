@@ -42,6 +42,7 @@ struct source {
     unsigned probe_count; /* reads that were checked for uplink envelopes */
     int read_error;       /* the errno that was logged last; or 0 */
     bool is_replayable;   /* the next run reads what this one leaves */
+    bool is_dormant;      /* a measurement that only earlier runs received */
     bool is_open;
     bool is_over; /* no more input follows */
     bool has_logged_wait;

@@ -43,8 +43,8 @@ int source_set_init(struct source_set *set) {
     set->budget.max = settings->max_series;
     set->swept_s = wall_clock_s();
     /* Pages of sources that are never used take no memory. */
-    set->sources =
-        calloc(settings->count + settings->max_streams, sizeof *set->sources);
+    set->sources = calloc(settings->count + 2 * (size_t)settings->max_streams,
+                          sizeof *set->sources);
     if (set->sources == NULL) {
         return QRES_E_MEMORY;
     }
@@ -91,18 +91,23 @@ static int refuse_foreign(const char *name, struct fault *fault) {
                      name);
 }
 
+static int check_stream_limit(const struct source_set *set,
+                              struct fault *fault) {
+    if (source_set_measurement_count(set) >= set->settings->max_streams) {
+        return fault_set(fault, QRES_E_LIMIT,
+                         "reached the limit of %u streams; use tags instead "
+                         "of many measurements, or raise max-streams",
+                         set->settings->max_streams);
+    }
+    return QRES_OK;
+}
+
 static int add_measurement(struct source_set *set, const char *name,
                            struct fault *fault) {
     size_t count = set->count;
     struct stream_setting setting = {.type = &measurement_source};
     int result;
 
-    if (count - set->settings->count >= set->settings->max_streams) {
-        return fault_set(fault, QRES_E_LIMIT,
-                         "reached the limit of %u streams; use tags instead "
-                         "of many measurements, or raise max-streams",
-                         set->settings->max_streams);
-    }
     if (has_day_files(set->config.state, name)) {
         return refuse_foreign(name, fault);
     }
@@ -115,6 +120,19 @@ static int add_measurement(struct source_set *set, const char *name,
         set->sources[count].is_open = true;
     }
     return fault_code(fault, result);
+}
+
+struct source *source_set_restore(struct source_set *set, const char *name) {
+    struct fault ignored = {0};
+
+    if (set->is_closed || set->restored_count == set->settings->max_streams ||
+        add_measurement(set, name, &ignored) != QRES_OK) {
+        return NULL;
+    }
+    set->restored_count++;
+    set->dormant_count++;
+    set->sources[set->count - 1].is_dormant = true;
+    return &set->sources[set->count - 1];
 }
 
 struct stream *source_set_stream(struct source_set *set,
@@ -137,6 +155,10 @@ struct stream *source_set_stream(struct source_set *set,
         return NULL;
     }
     source = source_set_find(set, name);
+    if ((source == NULL || source->is_dormant) &&
+        check_stream_limit(set, fault) != QRES_OK) {
+        return NULL;
+    }
     if (source == NULL) {
         if (add_measurement(set, name, fault) != QRES_OK) {
             return NULL;
@@ -147,6 +169,8 @@ struct stream *source_set_stream(struct source_set *set,
         (void)refuse_foreign(name, fault);
         return NULL;
     }
+    set->dormant_count -= source->is_dormant;
+    source->is_dormant = false;
     return &source->stream;
 }
 
@@ -160,6 +184,9 @@ int source_set_put(struct source_set *set, struct source *origin,
     }
     if (into != NULL) {
         *into = stream;
+    }
+    if (origin != NULL && &origin->stream != stream) {
+        stream_note_time(&origin->stream, series_seconds(row->time_ns));
     }
     stream_note_input(stream);
     return stream_put_series(stream, row, fault);

@@ -20,6 +20,8 @@ struct source_set {
 
     struct source *sources; /* [count]; they never move */
     size_t count;
+    size_t restored_count; /* see source_set_restore() */
+    size_t dormant_count;  /* of those; they are exempt from max-streams */
     struct series_budget budget;
     struct name_table names; /* of the streams, numbered like the sources */
     int64_t swept_s;
@@ -49,6 +51,16 @@ struct stream *source_set_stream(struct source_set *set,
                                  const struct source *origin,
                                  struct qres_cell measurement,
                                  struct fault *fault);
+/*
+ * Adds the stream of a measurement that an earlier run received. Returns NULL
+ * if that is not possible.
+ */
+struct source *source_set_restore(struct source_set *set, const char *name);
+/* The streams that count towards max-streams. */
+static inline size_t
+source_set_measurement_count(const struct source_set *set) {
+    return set->count - set->settings->count - set->dormant_count;
+}
 /* Whether too many rows of measurements are waiting for the disk. */
 bool source_set_is_full(const struct source_set *set);
 /* Once a second: forgets series that have been idle for a day. */

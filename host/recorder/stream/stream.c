@@ -102,6 +102,7 @@ int stream_put_row(struct stream *stream, enum stream_content content,
     if (content != STREAM_ROWS) {
         return QRES_OK;
     }
+    stream_note_time(stream, row->time_s);
     if (row->has_own_time) {
         count_outliers(stream, row->time_s);
     }
@@ -147,6 +148,7 @@ static void log_series_limit(struct stream *stream, const struct fault *fault) {
 
 static void observe_series(struct stream *stream, const struct series_row *row,
                            const uint32_t *numbers) {
+    stream_note_time(stream, series_seconds(row->time_ns));
     if (row->has_own_time) {
         count_outliers(stream, series_seconds(row->time_ns));
     }
@@ -264,41 +266,87 @@ void stream_end(struct stream *stream) {
 
 /* ---- events ------------------------------------------------------------- */
 
-void stream_note_input(struct stream *stream) {
-    struct stream_stats *stats = &stream->stats;
-    int64_t now = wall_clock_s();
-    int64_t pause = stats->last_input_s == 0 ? 0 : now - stats->last_input_s;
+static struct alert_key silence_key(const struct stream *stream) {
+    return (struct alert_key){ALERT_SILENT, stream->config.name, "", 0};
+}
 
-    if (stats->is_silent || stats->last_input_s == 0) {
-        alert_store_end(
-            &stream->config.hook->alerts,
-            (struct alert_key){ALERT_SILENT, stream->config.name, "", 0}, now);
+static void note_life(struct stream *stream, int64_t now_s) {
+    if (stream->stats.is_silent || stream->cadence.last_s == 0) {
+        alert_store_end(&stream->config.hook->alerts, silence_key(stream),
+                        now_s);
     }
-    if (stats->is_silent) {
-        stats->is_silent = false;
+    if (stream->stats.is_silent) {
+        stream->stats.is_silent = false;
         hook_tell(stream->config.hook, "back", stream->config.name,
                   "receiving data again");
     }
-    pauses_add(&stream->pauses, pause);
-    stats->last_input_s = now;
+    cadence_note_input(&stream->cadence, now_s);
+    stream->stats.last_input_s = now_s;
+}
+
+void stream_note_input(struct stream *stream) {
+    /* An earlier run may have read the same input. Its new rows count below. */
+    if (!stream->is_history) {
+        note_life(stream, wall_clock_s());
+    }
+}
+
+void stream_note_time(struct stream *stream, int64_t time_s) {
+    /* A table of parts has no input of its own. */
+    if (stream->is_history || stream->part_count != 0) {
+        note_life(stream, wall_clock_s());
+    }
+    cadence_note_time(&stream->cadence, time_s, stream->stats.last_input_s);
+}
+
+static void set_silent(struct stream *stream) {
+    stream->stats.is_silent = true;
+    stream->stats.last_input_s = stream->cadence.last_s; /* if restored */
+}
+
+void stream_restore_cadence(struct stream *stream,
+                            const struct cadence *earlier, int64_t saved_s,
+                            int64_t start_s) {
+    const struct alert_key key = silence_key(stream);
+    int64_t grace_s = cadence_grace_s(earlier);
+
+    if (stream->cadence.last_s == 0) {
+        /* If it was on time until then, only the recorder may have paused. */
+        bool was_on_time =
+            saved_s != 0 && saved_s <= cadence_seen_s(earlier) + grace_s;
+
+        stream->grace_end_s =
+            start_s +
+            (was_on_time && grace_s > SILENCE_MIN_S ? grace_s : SILENCE_MIN_S);
+    }
+    cadence_restore(&stream->cadence, earlier, start_s);
+    if (alert_list_find(&stream->config.hook->alerts.list, &key) != NULL) {
+        set_silent(stream);
+    }
+}
+
+void stream_withdraw_cadence(struct stream *stream) {
+    alert_store_end(&stream->config.hook->alerts, silence_key(stream),
+                    wall_clock_s());
+    stream->cadence = (struct cadence){0};
+    stream->stats.is_silent = false;
+    stream->stats.last_input_s = 0;
 }
 
 void stream_check_silence(struct stream *stream) {
-    struct stream_stats *stats = &stream->stats;
-    int64_t pause = wall_clock_s() - stats->last_input_s;
+    const struct cadence *cadence = &stream->cadence;
+    int64_t now_s = wall_clock_s();
 
-    if (!stats->is_silent && stats->last_input_s != 0 &&
-        !stream->config.is_predictive &&
-        pauses_is_silence(&stream->pauses, pause)) {
-        stats->is_silent = true;
-        alert_store_raise(
-            &stream->config.hook->alerts,
-            (struct alert_key){ALERT_SILENT, stream->config.name, "", 0},
-            stats->last_input_s, SILENCE_TEXT);
+    if (!stream->stats.is_silent && !stream->config.is_predictive &&
+        !(cadence->is_restored && now_s <= stream->grace_end_s) &&
+        cadence_is_overdue(cadence, now_s)) {
+        set_silent(stream);
+        alert_store_raise(&stream->config.hook->alerts, silence_key(stream),
+                          cadence_seen_s(cadence), SILENCE_TEXT);
         hook_tell(
             stream->config.hook, "silent", stream->config.name,
             "no data received for %lld s; check the device and its connection",
-            (long long)pause);
+            (long long)(now_s - cadence_seen_s(cadence)));
     }
     for (struct sink *sink = stream->sinks; sink != NULL; sink = sink->next) {
         if (sink->type->tick != NULL) {

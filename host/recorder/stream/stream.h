@@ -11,8 +11,8 @@
 #include <uv.h>
 
 #include "archive.h"
+#include "cadence.h"
 #include "hook.h"
-#include "pauses.h"
 #include "qres-files.h"
 #include "row_time.h"
 #include "series_index.h"
@@ -194,7 +194,8 @@ struct stream {
     bool is_in_row; /* the part contributes to the table's next row */
 
     struct time_outliers times;
-    struct pauses pauses;
+    struct cadence cadence;
+    int64_t grace_end_s; /* of a restored cadence */
     int64_t reject_logged_s;
     bool has_logged_columns;
     bool has_logged_text;
@@ -254,6 +255,8 @@ int stream_replace_journal(struct stream *stream, struct qres_cell records);
 bool stream_is_full(const struct stream *stream);
 /* Input arrived, even if it is not a row yet. */
 void stream_note_input(struct stream *stream);
+/* The timestamp of a row, also of one that is stored in another stream. */
+void stream_note_time(struct stream *stream, int64_t time_s);
 /* No more rows follow: the sinks put what they hold back. */
 void stream_end(struct stream *stream);
 
@@ -302,6 +305,15 @@ const struct stream *stream_owner(const struct stream *stream);
 
 /* ---- earlier runs ------------------------------------------------------- */
 
+/*
+ * As cadence_restore(). `saved_s` is the last time at which an earlier run was
+ * waiting for input, or 0 if that is unknown.
+ */
+void stream_restore_cadence(struct stream *stream,
+                            const struct cadence *earlier, int64_t saved_s,
+                            int64_t start_s);
+/* Forgets that cadence, and ends its alert without an event. */
+void stream_withdraw_cadence(struct stream *stream);
 /* The start of the latest recorded day up to today; false if there is none. */
 bool stream_last_day(const struct stream *stream, int64_t *time_s);
 /* Reads the latest files, oldest first; false if the last one fails. */

@@ -5,11 +5,13 @@
  */
 #include <errno.h>
 #include <fcntl.h>
+#include <fcntl.h>
 #include <stdlib.h>
 #include <sys/file.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "dir_list.h"
 #include "segment_list.h"
 #include "series_record.h"
 #include "series_store.h"
@@ -76,6 +78,22 @@ bool series_store_exists(const char *state, const char *stream) {
 
     free(directory);
     return exists;
+}
+
+bool series_store_is_claimed(const char *state, const char *stream) {
+    char *directory = segment_directory(state, stream);
+    char *path =
+        directory == NULL ? NULL : path_join(directory, SEGMENT_CLAIM_LOCK);
+    int lock = path == NULL ? -1 : open(path, O_RDONLY | O_CLOEXEC);
+    bool is_claimed = lock >= 0 && flock(lock, LOCK_SH | LOCK_NB) != 0 &&
+                      errno == EWOULDBLOCK;
+
+    if (lock >= 0) {
+        (void)close(lock);
+    }
+    free(path);
+    free(directory);
+    return is_claimed;
 }
 
 int series_claim_open(struct series_claim *claim, const char *state,

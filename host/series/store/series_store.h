@@ -34,6 +34,8 @@ int series_store_count(const char *state, const char *stream, uint64_t *count,
                        struct fault *fault);
 /* Whether a stream has ever been claimed. */
 bool series_store_exists(const char *state, const char *stream);
+/* Whether a recorder has the claim now. */
+bool series_store_is_claimed(const char *state, const char *stream);
 
 /*
  * Stores every series row of the write-ahead logs in `state` that no segment

@@ -1,0 +1,226 @@
+/*
+ * cadence.c: learns how often a stream or device reports, and when it is due.
+ *
+ * Module: recorder/config. Spec: spec/alerts.md 4.
+ */
+#include "cadence.h"
+
+#include <inttypes.h>
+#include <stdio.h>
+#include <stdlib.h>
+
+#define HOUR_S INT64_C(3600)
+#define DAY_S  (24 * HOUR_S)
+
+#define SILENCE_FACTOR  10
+#define PAUSE_COUNT_MIN 3
+#define PAUSE_MEMORY_S  (8 * DAY_S) /* a weekly pause is not forgotten */
+#define BLOCK_COUNT_MIN 32
+#define BLOCK_MIN_S     (6 * HOUR_S)
+#define BATCH_MAX_S     (2 * HOUR_S)
+#define AHEAD_MAX_S     60 /* a later timestamp comes from a wrong clock */
+#define DURATION_MAX_S  (366 * DAY_S)
+#define NUMBER_COUNT    7
+
+static int64_t later(int64_t a, int64_t b) {
+    return a > b ? a : b;
+}
+
+static int64_t earlier_of(int64_t a, int64_t b) {
+    return a < b ? a : b;
+}
+
+static uint32_t to_duration(int64_t seconds) {
+    return (uint32_t)earlier_of(seconds, DURATION_MAX_S);
+}
+
+static int64_t limit_of(int64_t usual_s) {
+    return later(SILENCE_MIN_S, SILENCE_FACTOR * usual_s);
+}
+
+/* ---- learning ----------------------------------------------------------- */
+
+static void add_pause(struct cadence *cadence, uint32_t pause_s,
+                      int64_t now_s) {
+    if (cadence->pause_count < PAUSE_COUNT_MIN) {
+        cadence->pause_count++;
+    }
+    if (pause_s > cadence->next_pause_s) {
+        cadence->next_pause_s = pause_s;
+    }
+    if (pause_s >= cadence->pause_s ||
+        now_s - cadence->pause_end_s >
+            later(PAUSE_MEMORY_S, limit_of(cadence->pause_s))) {
+        cadence->pause_s = cadence->next_pause_s;
+        cadence->next_pause_s = 0;
+        cadence->pause_end_s = now_s;
+    }
+}
+
+void cadence_note_input(struct cadence *cadence, int64_t now_s) {
+    /* A pause that includes a restart is the recorder's own. */
+    if (cadence->last_s != 0 && now_s > cadence->last_s &&
+        !cadence->is_restored) {
+        add_pause(cadence, to_duration(now_s - cadence->last_s), now_s);
+    }
+    cadence->last_s = now_s;
+    cadence->is_restored = false;
+}
+
+static void add_gap(struct cadence *cadence, uint32_t gap_s) {
+    cadence->block_s = to_duration((int64_t)cadence->block_s + gap_s);
+    if (cadence->gap_count < BLOCK_COUNT_MIN) {
+        cadence->gap_count++;
+    }
+    for (size_t i = 0; i < CADENCE_GAP_RANK; i++) {
+        uint32_t ranked_s = cadence->gaps_s[i];
+
+        if (gap_s > ranked_s) {
+            cadence->gaps_s[i] = gap_s;
+            gap_s = ranked_s;
+        }
+    }
+    if (cadence->gap_count == BLOCK_COUNT_MIN &&
+        cadence->block_s >= BLOCK_MIN_S) {
+        cadence->interval_s = cadence->gaps_s[CADENCE_GAP_RANK - 1];
+        cadence->block_s = cadence->gap_count = 0;
+        for (size_t i = 0; i < CADENCE_GAP_RANK; i++) {
+            cadence->gaps_s[i] = 0;
+        }
+    }
+}
+
+/*
+ * Only a timestamp that extends the range has a gap. This works for imports in
+ * either direction, and for live rows that alternate with a backlog.
+ */
+void cadence_note_time(struct cadence *cadence, int64_t time_s, int64_t now_s) {
+    if (time_s <= 0 || time_s > now_s + AHEAD_MAX_S) {
+        return;
+    }
+    if (cadence->newest_s == 0 || cadence->newest_s > now_s + AHEAD_MAX_S) {
+        cadence->oldest_s = cadence->newest_s = time_s;
+    } else if (time_s > cadence->newest_s) {
+        add_gap(cadence, to_duration(time_s - cadence->newest_s));
+        cadence->newest_s = time_s;
+    } else if (time_s < cadence->oldest_s) {
+        add_gap(cadence, to_duration(cadence->oldest_s - time_s));
+        cadence->oldest_s = time_s;
+    }
+}
+
+/* ---- judging ------------------------------------------------------------ */
+
+/* The usual gap; 0 if it is unknown. */
+static int64_t interval_of(const struct cadence *cadence) {
+    return later(cadence->interval_s, cadence->gaps_s[CADENCE_GAP_RANK - 1]);
+}
+
+static int64_t usual_of(const struct cadence *cadence) {
+    return later(cadence->pause_s, interval_of(cadence));
+}
+
+/* Very old timestamps are history, or come from a clock that was never set. */
+static bool has_recent_times(const struct cadence *cadence) {
+    return interval_of(cadence) != 0 &&
+           cadence->last_s - cadence->newest_s < ALERT_EXPIRY_S;
+}
+
+bool cadence_is_known(const struct cadence *cadence) {
+    return cadence->last_s != 0 && (cadence->pause_count == PAUSE_COUNT_MIN ||
+                                    has_recent_times(cadence));
+}
+
+bool cadence_is_current(const struct cadence *cadence, int64_t now_s) {
+    return cadence_is_known(cadence) &&
+           now_s - cadence_seen_s(cadence) < ALERT_EXPIRY_S;
+}
+
+int64_t cadence_seen_s(const struct cadence *cadence) {
+    bool is_import = has_recent_times(cadence) &&
+                     interval_of(cadence) > 2 * (int64_t)cadence->pause_s;
+
+    return is_import ? earlier_of(cadence->newest_s, cadence->last_s)
+                     : cadence->last_s;
+}
+
+int64_t cadence_grace_s(const struct cadence *cadence) {
+    return 2 * usual_of(cadence);
+}
+
+int64_t cadence_due_s(const struct cadence *cadence) {
+    int64_t limit_s = limit_of(usual_of(cadence));
+
+    /* Until the pauses are known, current rows may be one batch of many. */
+    if (cadence->pause_count < PAUSE_COUNT_MIN &&
+        cadence->last_s - cadence->newest_s <= limit_s) {
+        int64_t span_s = cadence->newest_s - cadence->oldest_s;
+
+        limit_s = later(limit_s, earlier_of(2 * span_s, BATCH_MAX_S));
+    }
+    return cadence_seen_s(cadence) + limit_s;
+}
+
+bool cadence_is_overdue(const struct cadence *cadence, int64_t now_s) {
+    return now_s - cadence->last_s > limit_of(cadence->pause_s) &&
+           cadence_is_known(cadence) && now_s > cadence_due_s(cadence);
+}
+
+/* ---- records ------------------------------------------------------------ */
+
+void cadence_restore(struct cadence *cadence, const struct cadence *earlier,
+                     int64_t start_s) {
+    if (cadence->last_s == 0) {
+        *cadence = *earlier;
+        cadence->is_restored = true;
+        return;
+    }
+    if (interval_of(cadence) == 0) {
+        cadence->interval_s = earlier->interval_s;
+    }
+    /* Rows followed the last save, or it was made with a wrong clock. */
+    if (cadence->is_restored && (cadence->last_s < earlier->last_s ||
+                                 cadence->last_s > start_s + AHEAD_MAX_S)) {
+        cadence->last_s = earlier->last_s;
+        cadence->newest_s = 0;
+    }
+    if (cadence->newest_s < earlier->newest_s) {
+        cadence->oldest_s = earlier->oldest_s;
+        cadence->newest_s = earlier->newest_s;
+    }
+}
+
+size_t cadence_format(const struct cadence *cadence, const char *subject,
+                      char out[CADENCE_RECORD_SIZE]) {
+    return (size_t)snprintf(
+        out, CADENCE_RECORD_SIZE,
+        "%" PRId64 "\t%" PRId64 "\t%" PRId64 "\t%" PRId64 "\t%" PRIu32
+        "\t%" PRId64 "\t%u\t%.*s\n",
+        cadence->last_s, cadence->oldest_s, cadence->newest_s,
+        interval_of(cadence), cadence->pause_s, cadence->pause_end_s,
+        (unsigned)cadence->pause_count, ALERT_TEXT_SIZE - 1, subject);
+}
+
+const char *cadence_parse(const char *line, struct cadence *cadence) {
+    int64_t numbers[NUMBER_COUNT];
+
+    for (size_t i = 0; i < NUMBER_COUNT; i++) {
+        char *end;
+
+        numbers[i] = strtoll(line, &end, 10);
+        if (end == line || *end != '\t' || numbers[i] < 0 ||
+            numbers[i] > ALERT_TIME_MAX_S) {
+            return NULL;
+        }
+        line = end + 1;
+    }
+    *cadence = (struct cadence){
+        .last_s = numbers[0],
+        .oldest_s = numbers[1],
+        .newest_s = numbers[2],
+        .interval_s = to_duration(numbers[3]),
+        .pause_s = to_duration(numbers[4]),
+        .pause_end_s = numbers[5],
+        .pause_count = (uint8_t)earlier_of(numbers[6], PAUSE_COUNT_MIN)};
+    return line;
+}

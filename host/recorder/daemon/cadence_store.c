@@ -1,0 +1,393 @@
+/*
+ * cadence_store.c: keeps the cadences of streams and devices across restarts.
+ *
+ * Module: recorder/daemon. Spec: spec/alerts.md 4. The files are not synced:
+ * the scan recovers everything from the archive except the pauses.
+ */
+#include "cadence_store.h"
+
+#include <errno.h>
+#include <limits.h>
+#include <signal.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/stat.h>
+
+#include "cadence_scan.h"
+#include "dir_list.h"
+#include "measurement_input.h"
+#include "monitor_sink.h"
+#include "own_program.h"
+#include "wall_clock.h"
+
+#define SAVED_PREFIX     "saved\t"
+#define SCAN_TICK        3 /* a short run does not need the scan */
+#define SCAN_BUFFER_SIZE 65536
+#define CLAIM_TICKS      20
+#define SAVE_TICKS_MIN   2
+#define SAVE_TICKS_MAX   3600
+#define SAVE_TICK_SIZE   1000 /* bytes per second, which limits the wear */
+
+static bool format_path(const struct cadence_store *store, const char *prefix,
+                        const char *stream, char path[PATH_MAX]) {
+    return snprintf(path, PATH_MAX, "%s/cadence/%s%s", store->set->config.state,
+                    prefix, stream) < PATH_MAX;
+}
+
+/* ---- restoring ---------------------------------------------------------- */
+
+static struct source *find_or_restore(struct cadence_store *store,
+                                      const char *stream) {
+    struct source *source = source_set_find(store->set, stream);
+
+    if (source == NULL &&
+        !series_store_is_claimed(store->set->config.state, stream)) {
+        return source_set_restore(store->set, stream);
+    }
+    return source;
+}
+
+/* `saved_s` is 0 for a record of the scan. */
+static void restore_record(struct cadence_store *store, const char *stream,
+                           const char *line, int64_t saved_s) {
+    struct cadence cadence;
+    const char *subject = cadence_parse(line, &cadence);
+    bool is_stream = subject != NULL && strcmp(subject, CADENCE_STREAM) == 0;
+    struct device_silence *silence;
+    struct silence_output output;
+    struct source *source;
+
+    if (subject == NULL || !cadence_is_current(&cadence, store->start_s)) {
+        return;
+    }
+    source = is_stream ? find_or_restore(store, stream)
+                       : source_set_find(store->set, stream);
+    if (source == NULL || source->stream.config.is_predictive) {
+        return;
+    }
+    /* Stored rows do not show how they arrived. Only uplinks imply batches. */
+    if (saved_s == 0 && source->uplink_settings == NULL) {
+        cadence.oldest_s = cadence.newest_s;
+    }
+    if (is_stream) {
+        stream_restore_cadence(&source->stream, &cadence, saved_s,
+                               store->start_s);
+    }
+    silence = monitor_sink_silence(&source->stream, &output);
+    if (is_stream || store->device_count < store->set->settings->max_series ||
+        name_table_find(&silence->labels, qres_cell_of(subject)) != NAME_NONE) {
+        store->device_count -= silence->entries.count;
+        device_silence_restore(silence, subject, &cadence, store->start_s,
+                               &output);
+        store->device_count += silence->entries.count;
+    }
+}
+
+static void load_file(struct cadence_store *store, const char *stream) {
+    char path[PATH_MAX];
+    char line[CADENCE_RECORD_SIZE];
+    FILE *file =
+        format_path(store, "", stream, path) ? fopen(path, "re") : NULL;
+    int64_t saved_s = 0;
+
+    if (file == NULL) {
+        return;
+    }
+    while (fgets(line, sizeof line, file) != NULL) {
+        char *end = strchr(line, '\n');
+
+        if (end == NULL) { /* damaged */
+            break;
+        }
+        *end = '\0';
+        if (strncmp(line, SAVED_PREFIX, strlen(SAVED_PREFIX)) == 0) {
+            saved_s = strtoll(line + strlen(SAVED_PREFIX), NULL, 10);
+        } else {
+            restore_record(store, stream, line, saved_s);
+        }
+    }
+    (void)fclose(file);
+}
+
+void cadence_store_open(struct cadence_store *store, struct source_set *set) {
+    const struct settings *settings = set->settings;
+    const char *state = set->config.state;
+    struct name_table fed = {0};
+    struct dir_list streams;
+    const char *stream;
+
+    store->set = set;
+    store->start_s = wall_clock_s();
+    store->save_tick = SAVE_TICKS_MIN;
+    for (size_t i = 0; i < settings->count; i++) {
+        load_file(store, settings->streams[i].name);
+        measurement_input_list(&set->sources[i], &fed);
+    }
+    (void)archive_list_streams(&streams, state);
+    while ((stream = dir_list_next(&streams)) != NULL) {
+        bool is_own = source_set_find(set, stream) != NULL;
+
+        if (!is_own && stream_name_is_stored(stream) &&
+            (settings_accept_measurements(settings) ||
+             name_table_find(&fed, qres_cell_of(stream)) != NAME_NONE) &&
+            series_store_exists(state, stream)) {
+            load_file(store, stream);
+            is_own = true;
+        }
+        if (is_own && string_array_add(&store->unscanned, stream) != QRES_OK) {
+            break;
+        }
+    }
+    dir_list_close(&streams);
+    name_table_free(&fed);
+}
+
+/* Another recorder in the same state directory receives these measurements. */
+static void withdraw_claimed(const struct source_set *set) {
+    for (size_t i = set->settings->count; i < set->count; i++) {
+        struct stream *stream = &set->sources[i].stream;
+
+        if (set->sources[i].is_dormant && stream->cadence.last_s != 0 &&
+            series_store_is_claimed(set->config.state, stream->config.name)) {
+            struct silence_output output;
+            struct device_silence *silence =
+                monitor_sink_silence(stream, &output);
+
+            device_silence_withdraw(silence, wall_clock_s(), &output);
+            stream_withdraw_cadence(stream);
+        }
+    }
+}
+
+/* ---- the scan ----------------------------------------------------------- */
+
+static size_t on_scan_output(void *context, void *output, size_t size) {
+    struct cadence_store *store = context;
+    size_t prefix = strlen(CADENCE_SCAN_STREAM);
+    char *text = output;
+    size_t used = 0;
+    char *end;
+
+    while ((end = memchr(text + used, '\n', size - used)) != NULL) {
+        const char *line = text + used;
+
+        *end = '\0';
+        used = (size_t)(end + 1 - text);
+        if (strncmp(line, CADENCE_SCAN_STREAM, prefix) == 0) {
+            (void)snprintf(store->stream, sizeof store->stream, "%s",
+                           line + prefix);
+        } else {
+            restore_record(store, store->stream, line, 0);
+        }
+    }
+    return used;
+}
+
+static void log_scan_failure(const char *reason) {
+    news("cannot read when each device last reported: %s; a device that "
+         "stopped before this start may raise no alert",
+         reason);
+}
+
+static void on_scan_end(void *context, const struct child_result *result) {
+    const struct cadence_store *store = context;
+
+    if (result->has_failed && !store->set->is_closed) {
+        log_scan_failure(result->failure);
+    }
+}
+
+static void start_scan(struct cadence_store *store) {
+    const struct source_set *set = store->set;
+    size_t count = store->unscanned.count;
+    const char **words = calloc(count + 4, sizeof *words);
+    const struct child_config config = {.loop = set->config.hook->loop,
+                                        .subcommand = CADENCE_SCAN_OPTION,
+                                        .arguments = words,
+                                        .priority = UV_PRIORITY_BELOW_NORMAL,
+                                        .ends_with_parent = true,
+                                        .output_max = SCAN_BUFFER_SIZE,
+                                        .on_output = on_scan_output,
+                                        .on_end = on_scan_end,
+                                        .context = store};
+    char start[24];
+    char device_max[24];
+    int result = UV_ENOMEM;
+
+    if (words != NULL) {
+        (void)snprintf(start, sizeof start, "%lld", (long long)store->start_s);
+        (void)snprintf(device_max, sizeof device_max, "%lu",
+                       (unsigned long)set->settings->max_series);
+        words[0] = set->config.state;
+        words[1] = start;
+        words[2] = device_max;
+        memcpy(words + 3, store->unscanned.items, count * sizeof *words);
+        result = own_program_start(&store->child, config);
+    }
+    if (result != 0) {
+        log_scan_failure(uv_strerror(result));
+    }
+    free(words);
+    string_array_free(&store->unscanned);
+}
+
+/* ---- saving ------------------------------------------------------------- */
+
+static int put_record(struct qres_buffer *text, const struct cadence *cadence,
+                      const char *subject) {
+    char line[CADENCE_RECORD_SIZE];
+
+    return cadence_is_known(cadence)
+               ? qres_buffer_put(text, line,
+                                 cadence_format(cadence, subject, line))
+               : QRES_OK;
+}
+
+static int format_file(const struct stream *stream, struct qres_buffer *text) {
+    const struct device_silence *silence =
+        &monitor_sink_series(stream)->silence;
+    char line[40];
+    int size = snprintf(line, sizeof line, SAVED_PREFIX "%lld\n",
+                        (long long)wall_clock_s());
+
+    RETURN_IF_ERROR(qres_buffer_put(text, line, (size_t)size));
+    RETURN_IF_ERROR(put_record(text, &stream->cadence, CADENCE_STREAM));
+    for (uint32_t i = 0; i < silence->entries.count; i++) {
+        RETURN_IF_ERROR(put_record(text, &silence->entries.items[i].cadence,
+                                   device_silence_label(silence, i)));
+    }
+    return QRES_OK;
+}
+
+/* Formats the streams with input since `since_s`. Returns their total size. */
+static size_t collect_files(struct cadence_store *store, int64_t since_s) {
+    size_t size = 0;
+
+    for (size_t i = 0; i < store->set->count; i++) {
+        const struct stream *stream = &store->set->sources[i].stream;
+        struct cadence_file file = {.stream = stream->config.name};
+
+        if (stream->config.is_predictive || stream->cadence.is_restored ||
+            stream->cadence.last_s < since_s ||
+            !cadence_is_known(&stream->cadence)) {
+            continue;
+        }
+        if (format_file(stream, &file.text) != QRES_OK ||
+            ARRAY_PUSH(&store->files, file) != QRES_OK) {
+            qres_buffer_free(&file.text);
+        }
+        size += file.text.size;
+    }
+    return size;
+}
+
+/* Returns 0 or an errno. The name of a stream never starts with a dot. */
+static int write_file(const struct cadence_store *store,
+                      const struct cadence_file *content) {
+    char temporary[PATH_MAX];
+    char path[PATH_MAX];
+    FILE *file;
+    bool is_written;
+    int error;
+
+    if (!format_path(store, ".", content->stream, temporary) ||
+        !format_path(store, "", "", path)) {
+        return ENAMETOOLONG;
+    }
+    (void)mkdir(path, 0777);
+    (void)format_path(store, "", content->stream, path);
+    file = fopen(temporary, "we");
+    if (file == NULL) {
+        return errno;
+    }
+    is_written = fwrite(content->text.data, content->text.size, 1, file) == 1;
+    if (fclose(file) == 0 && is_written && rename(temporary, path) == 0) {
+        return 0;
+    }
+    error = errno;
+    (void)remove(temporary);
+    return error;
+}
+
+static void write_files(struct cadence_store *store) {
+    store->error = 0;
+    for (size_t i = 0; i < store->files.count; i++) {
+        int error = write_file(store, &store->files.items[i]);
+
+        store->error = error != 0 ? error : store->error;
+        qres_buffer_free(&store->files.items[i].text);
+    }
+    ARRAY_FREE(&store->files);
+}
+
+static void end_save(struct cadence_store *store) {
+    if (store->error != 0) {
+        store->saved_s = 0; /* the next attempt covers all streams */
+    }
+    if (store->error != 0 && !store->has_logged_error) {
+        news("%s/cadence: cannot save how often the devices report (%s), so a "
+             "restart may raise false `silent` alerts; check the free space "
+             "and permissions",
+             store->set->config.state, strerror(store->error));
+    }
+    store->has_logged_error = store->error != 0;
+    store->is_busy = false;
+}
+
+static void on_work(uv_work_t *work) {
+    write_files(work->data);
+}
+
+static void on_done(uv_work_t *work, int status) {
+    (void)status; /* never cancelled */
+    end_save(work->data);
+}
+
+/* The interval doubles at first. */
+static void start_save(struct cadence_store *store) {
+    size_t size = collect_files(store, store->saved_s);
+
+    if (store->files.count == 0) {
+        return;
+    }
+    store->saved_s = wall_clock_s();
+    store->save_tick =
+        store->ticks + (uint32_t)(size / SAVE_TICK_SIZE) +
+        (store->ticks < SAVE_TICKS_MAX ? store->ticks : SAVE_TICKS_MAX);
+    store->work.data = store;
+    store->is_busy = true;
+    (void)uv_queue_work(store->set->config.hook->loop, &store->work, on_work,
+                        on_done);
+}
+
+/* ---- life cycle --------------------------------------------------------- */
+
+void cadence_store_tick(struct cadence_store *store) {
+    if (store->set == NULL || store->set->is_closed) {
+        return;
+    }
+    if (++store->ticks == SCAN_TICK && store->unscanned.count != 0) {
+        start_scan(store);
+    }
+    if (store->ticks % CLAIM_TICKS == 0) {
+        withdraw_claimed(store->set);
+    }
+    if (store->ticks >= store->save_tick && !store->is_busy) {
+        start_save(store);
+    }
+}
+
+void cadence_store_stop(struct cadence_store *store) {
+    child_kill(store->child, SIGKILL);
+}
+
+void cadence_store_close(struct cadence_store *store) {
+    if (store->set != NULL) {
+        (void)collect_files(store, 0);
+        write_files(store);
+        end_save(store);
+    }
+    string_array_free(&store->unscanned);
+    store->set = NULL;
+}

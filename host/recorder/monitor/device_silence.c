@@ -1,0 +1,197 @@
+/*
+ * device_silence.c: reports the devices of a stream that have stopped sending.
+ *
+ * Module: recorder/monitor. Spec: spec/alerts.md 4.
+ */
+#include "device_silence.h"
+
+#include <stdio.h>
+#include <string.h>
+
+#include "byte_view.h"
+
+static struct alert_key key_of(const struct device_silence *silence,
+                               uint32_t number,
+                               const struct silence_output *output) {
+    return (struct alert_key){ALERT_SILENT, output->stream,
+                              device_silence_label(silence, number), 0};
+}
+
+static void set_silent(struct device_silence *silence, uint32_t number,
+                       bool is_silent) {
+    silence->silent_count -= silence->entries.items[number].is_silent;
+    silence->silent_count += is_silent;
+    silence->entries.items[number].is_silent = is_silent;
+}
+
+void device_silence_name(struct qres_cell key, char out[SERIES_LABEL_SIZE]) {
+    if (key.size == 0) {
+        (void)snprintf(out, SERIES_LABEL_SIZE, "{}");
+    } else {
+        (void)series_name_label((struct qres_cell){NULL, 0}, key, out);
+    }
+}
+
+uint32_t device_silence_add(struct device_silence *silence, const char *label) {
+    uint32_t number;
+
+    if (ARRAY_RESERVE(&silence->entries, 1) != QRES_OK) {
+        return NAME_NONE;
+    }
+    number = name_table_add(&silence->labels, qres_cell_of(label));
+    if (number == silence->entries.count) {
+        silence->entries.items[silence->entries.count++] =
+            (struct silence_entry){0};
+    }
+    return number;
+}
+
+/* ---- input -------------------------------------------------------------- */
+
+/* A pause of the whole stream is remembered for as long as it lasted. */
+static void note_outage(struct device_silence *silence, int64_t now_s) {
+    int64_t last_s = silence->all.last_s;
+    int64_t length_s = silence->longest.end_s - silence->longest.start_s;
+
+    if (silence->restart.end_s == 0) {
+        silence->restart.end_s = now_s;
+    } else if (now_s - last_s >= length_s ||
+               now_s - silence->longest.end_s > length_s) {
+        silence->longest = (struct outage){last_s, now_s};
+    }
+}
+
+void device_silence_note(struct device_silence *silence, uint32_t number,
+                         int64_t time_s, int64_t now_s,
+                         const struct silence_output *output) {
+    struct silence_entry *entry = &silence->entries.items[number];
+
+    if (entry->is_silent || entry->cadence.last_s == 0) {
+        alert_store_end(&output->hook->alerts, key_of(silence, number, output),
+                        now_s);
+    }
+    if (entry->is_silent &&
+        event_limit_admit(output->limit, output->hook, EVENT_BACK, now_s)) {
+        hook_tell(output->hook, "back", output->stream,
+                  "receiving data from device %s again",
+                  device_silence_label(silence, number));
+    }
+    set_silent(silence, number, false);
+    note_outage(silence, now_s);
+    cadence_note_input(&entry->cadence, now_s);
+    cadence_note_time(&entry->cadence, time_s, now_s);
+    cadence_note_input(&silence->all, now_s);
+    cadence_note_time(&silence->all, time_s, now_s);
+}
+
+/* ---- checks ------------------------------------------------------------- */
+
+/* After an outage of the stream, a device gets time for its next row. */
+static bool is_excused(const struct device_silence *silence,
+                       const struct cadence *device, struct outage outage) {
+    int64_t grace_s = cadence_grace_s(device);
+
+    return outage.start_s <= cadence_seen_s(device) + grace_s &&
+           silence->all.last_s <= outage.end_s + grace_s;
+}
+
+/* A device is silent only while others report: the stream has its own event. */
+static bool has_gone_silent(const struct device_silence *silence,
+                            const struct cadence *device, int64_t now_s) {
+    return cadence_is_overdue(device, now_s) &&
+           cadence_seen_s(&silence->all) > cadence_due_s(device) &&
+           !is_excused(silence, device, silence->longest) &&
+           !(device->is_restored &&
+             (now_s - silence->start_s <= SILENCE_MIN_S ||
+              is_excused(silence, device, silence->restart)));
+}
+
+void device_silence_check(struct device_silence *silence, int64_t now_s,
+                          const struct silence_output *output) {
+    for (uint32_t i = 0; i < silence->entries.count; i++) {
+        const struct silence_entry *entry = &silence->entries.items[i];
+        int64_t seen_s;
+
+        if (entry->is_silent ||
+            !has_gone_silent(silence, &entry->cadence, now_s)) {
+            continue;
+        }
+        seen_s = cadence_seen_s(&entry->cadence);
+        set_silent(silence, i, true);
+        alert_store_raise(&output->hook->alerts, key_of(silence, i, output),
+                          seen_s, SILENCE_TEXT);
+        if (event_limit_admit(output->limit, output->hook, EVENT_SILENT,
+                              now_s)) {
+            hook_tell(output->hook, "silent", output->stream,
+                      "no data received from device %s for %lld s; check the "
+                      "device and its connection",
+                      device_silence_label(silence, i),
+                      (long long)(now_s - seen_s));
+        }
+    }
+}
+
+/* ---- life cycle --------------------------------------------------------- */
+
+void device_silence_restore(struct device_silence *silence, const char *label,
+                            const struct cadence *earlier, int64_t start_s,
+                            const struct silence_output *output) {
+    uint32_t number;
+
+    silence->start_s = start_s;
+    if (strcmp(label, CADENCE_STREAM) == 0) {
+        cadence_restore(&silence->all, earlier, start_s);
+        if (cadence_seen_s(earlier) > silence->restart.start_s) {
+            silence->restart.start_s = cadence_seen_s(earlier);
+        }
+        return;
+    }
+    number = device_silence_add(silence, label);
+    if (number != NAME_NONE) {
+        const struct alert_key key = key_of(silence, number, output);
+
+        cadence_restore(&silence->entries.items[number].cadence, earlier,
+                        start_s);
+        if (alert_list_find(&output->hook->alerts.list, &key) != NULL) {
+            set_silent(silence, number, true);
+        }
+    }
+}
+
+void device_silence_sweep(struct device_silence *silence) {
+    struct device_silence old = *silence;
+
+    silence->labels = (struct name_table){0};
+    memset(&silence->entries, 0, sizeof silence->entries);
+    silence->silent_count = 0;
+    for (uint32_t i = 0; i < old.entries.count; i++) {
+        const struct silence_entry *entry = &old.entries.items[i];
+        bool is_kept = entry->is_indexed ||
+                       (!entry->is_silent &&
+                        cadence_is_current(&entry->cadence, old.all.last_s));
+        uint32_t number =
+            is_kept ? device_silence_add(silence, device_silence_label(&old, i))
+                    : NAME_NONE;
+
+        if (number != NAME_NONE) {
+            silence->entries.items[number].cadence = entry->cadence;
+            set_silent(silence, number, entry->is_silent);
+        }
+    }
+    device_silence_free(&old);
+}
+
+void device_silence_withdraw(struct device_silence *silence, int64_t now_s,
+                             const struct silence_output *output) {
+    for (uint32_t i = 0; i < silence->entries.count; i++) {
+        alert_store_end(&output->hook->alerts, key_of(silence, i, output),
+                        now_s);
+    }
+    device_silence_free(silence);
+}
+
+void device_silence_free(struct device_silence *silence) {
+    name_table_free(&silence->labels);
+    ARRAY_FREE(&silence->entries);
+    *silence = (struct device_silence){0};
+}
