@@ -1,13 +1,15 @@
 <!-- Chart.svelte: one chart, with a shared cursor and drag to zoom. -->
 <script lang="ts">
-  import { untrack } from "svelte";
+  import { onDestroy, untrack } from "svelte";
   import type uPlot from "uplot";
   import { createPlot, lanesOf, layersOf, type Scene } from "./plot";
   import { labelOf, type Range } from "./series";
+  import { timeAt } from "./time";
 
   interface Props {
     scene: Scene;
     title: string;
+    /** A fraction of the range, so that it stays under the pointer when the range changes. */
     cursor: number | undefined;
     onzoom: (range: Range) => void;
   }
@@ -44,11 +46,14 @@
     }
   });
 
-  const position = (time: number) => plot!.over.offsetLeft + plot!.valToPos(time, "x");
+  // A chart that is removed under the pointer receives no pointerleave.
+  onDestroy(() => (cursor = undefined));
+
+  const position = (fraction: number) => plot!.over.offsetLeft + fraction * plot!.over.offsetWidth;
 
   function move({ clientX }: PointerEvent): number {
     const box = plot!.over.getBoundingClientRect();
-    return (cursor = plot!.posToVal(Math.min(Math.max(clientX - box.left, 0), box.width), "x"));
+    return (cursor = Math.min(Math.max((clientX - box.left) / box.width, 0), 1));
   }
 
   function press(event: PointerEvent): void {
@@ -62,7 +67,7 @@
     anchor = undefined;
     if (start === undefined || Math.abs(position(end) - position(start)) < DRAG_MIN) return;
     cursor = undefined;
-    onzoom({ from: Math.min(start, end), to: Math.max(start, end) });
+    onzoom({ from: timeAt(scene.range, Math.min(start, end)), to: timeAt(scene.range, Math.max(start, end)) });
   }
 </script>
 

@@ -10,7 +10,7 @@
   import { alertsOf, Loader, messageOf, type Data, type Trace } from "./loader.svelte";
   import Picker from "./Picker.svelte";
   import { groupBy, idOf, labelOf, unique, type Range, type Series, type Source } from "./series";
-  import { aligned, duration, HOUR, stepFor } from "./time";
+  import { aligned, duration, HOUR, stepFor, timeAt } from "./time";
   import Toolbar from "./Toolbar.svelte";
   import { readView, writeView, type View } from "./view";
 
@@ -144,7 +144,7 @@
       {#each panels as [name, traces] (name)}
         <Chart scene={{ ...common, traces }} title={titleOf(traces)} bind:cursor {onzoom} />
       {/each}
-      <Legend {data} {cursor} isLocal={view.local} />
+      <Legend {data} cursor={cursor === undefined ? undefined : timeAt(common.range, cursor)} isLocal={view.local} />
       {#if alerts.length > 0}<Alerts {alerts} range={data.range} isLocal={view.local} {onzoom} />{/if}
     {:else if !loader.error && !listError}
       <h2>

@@ -1,22 +1,9 @@
 /* lines.ts: turns buckets and predictions into columns in which null marks a gap. */
+import { findGaps } from "../marks/gaps";
 import type { Bucket, Prediction } from "./series";
 import { HOUR } from "./time";
 
 type Columns = [number[], ...(number | null)[][]];
-/** Intervals on each side that determine the local sampling interval. */
-const CONTEXT = 4;
-
-/** Whether readings are missing before bucket `i`. The sampling rate may vary. */
-function followsGap(buckets: Bucket[], i: number, step: number): boolean {
-  const distance = buckets[i]![0] - buckets[i - 1]![0];
-  if (distance <= step) return false;
-  if (buckets.length === 2) return true;
-  const near = buckets.slice(Math.max(i - 1 - CONTEXT, 0), i + 1 + CONTEXT);
-  const intervals = near.slice(1).map((bucket, j) => (bucket[0] - near[j]![0]) / bucket[4]);
-  const usual = intervals.sort((a, b) => a - b)[(intervals.length - 1) >> 1]!;
-  // Rounding to buckets can lengthen an interval by one step.
-  return distance > Math.max(1.5 * usual, usual + step);
-}
 
 function toColumns(rows: number[][], order: number[], isGap: (i: number) => boolean): Columns {
   const times: number[] = [];
@@ -33,8 +20,13 @@ function toColumns(rows: number[][], order: number[], isGap: (i: number) => bool
 }
 
 /** Time, mean, minimum and maximum. */
-export const bucketColumns = (buckets: Bucket[], step: number): Columns =>
-  toColumns(buckets, [3, 1, 2], (i) => followsGap(buckets, i, step));
+export function bucketColumns(buckets: Bucket[], step: number): Columns {
+  const times = buckets.map(([time]) => time);
+  const gaps = findGaps(times, step, buckets.map((bucket) => bucket[4]));
+  // Two buckets do not reveal the sampling interval.
+  const isApart = buckets.length === 2 && times[1]! - times[0]! > step;
+  return toColumns(buckets, [3, 1, 2], (i) => isApart || gaps[i]!);
+}
 
 /** Time, value, and the lower and upper limit. */
 export const predictionColumns = (points: Prediction[]): Columns =>

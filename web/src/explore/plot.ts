@@ -26,6 +26,8 @@ const DASHES = { readings: [], estimates: [6, 4], forecast: [2, 3] };
 const FONT = "system-ui, sans-serif";
 const LANE_HEIGHT = 16;
 const LANES_MAX = 4;
+/** uPlot bridges the times that only other series have, unless a gap expands over them. */
+const EXPAND_NULLS: uPlot.JoinNullMode = 2;
 
 export function layersOf({ traces, range, step }: Scene) {
   const layers: Layer[] = [];
@@ -42,7 +44,7 @@ export function layersOf({ traces, range, step }: Scene) {
       tables.push(columns);
     }
   }
-  return { layers, data: uPlot.join(tables) };
+  return { layers, data: uPlot.join(tables, tables.map((table) => table.map(() => EXPAND_NULLS))) };
 }
 
 /** Resolves a colour of look.css, whose light-dark() a canvas does not accept. */
@@ -61,7 +63,7 @@ function drawExtremes(plot: uPlot, column: number, { range, step }: Scene): void
   const width = Math.max((bbox.width * step) / (range.to - range.from), 1);
   const barWidth = Math.min(width, 3 * uPlot.pxRatio);
   const own = [...data[0].keys()].filter((i) => means[i] !== undefined);
-  const isSparse = own.length * 10 * uPlot.pxRatio < bbox.width;
+  const isSparse = own.filter((i) => means[i] !== null).length * 10 * uPlot.pxRatio < bbox.width;
   const hasValue = (j: number) => typeof means[own[j] ?? -1] === "number";
   const y = (value: number) => plot.valToPos(value, "y", true);
   const dot = 2 * uPlot.pxRatio;

@@ -40,6 +40,9 @@ export function aligned({ from, to }: Range, step: number): Range {
   };
 }
 
+/** The time at a fraction of a range, from 0 to 1. */
+export const timeAt = ({ from, to }: Range, fraction: number): number => from + fraction * (to - from);
+
 export function duration(ms: number): string {
   if (ms >= HOUR) return `${ms / HOUR} h`;
   if (ms >= MINUTE) return `${ms / MINUTE} min`;

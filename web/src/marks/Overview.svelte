@@ -31,7 +31,7 @@
     const range = high - Math.min(...present) || 1;
     const point = (i: number): string =>
       `${x(i).toFixed(1)} ${(4 + ((high - values[i]!) / range) * (HEIGHT - 18)).toFixed(1)}`;
-    return segments(0, end, values).map((run) => `M${run.map(point).join("L")}`).join("");
+    return segments(0, end, timeline.gaps, values).map((run) => `M${run.map(point).join("L")}`).join("");
   });
 
   /** The worst that any sensor is in: storm, prestorm, adapting, calm. */

@@ -71,11 +71,11 @@
     run.map((i) => `${at(i).toFixed(1)} ${y(values[i]!).toFixed(1)}`).join("L");
   // "h0" draws a dot for a reading between two gaps.
   const curve = $derived(
-    segments(first, last, sensor.values).map((run) => `M${points(sensor.values, run)}h0`).join(""),
+    segments(first, last, timeline.gaps, sensor.values).map((run) => `M${points(sensor.values, run)}h0`).join(""),
   );
   const band = $derived.by(() => {
     const { low, high } = sensor.replay;
-    return segments(first, last, sensor.values, low, high)
+    return segments(first, last, timeline.gaps, sensor.values, low, high)
       .map((run) => `M${points(high, run)}L${points(low, run.reverse())}Z`)
       .join("");
   });
@@ -113,7 +113,7 @@
 
   const present = $derived.by(() => {
     const next = Math.ceil(position);
-    const part = position - reading;
+    const part = timeline.gaps[next] ? 0 : position - reading;
     return sensor.values[reading]! * (1 - part) + sensor.values[next]! * part;
   });
   const start = $derived(Math.ceil(from));

@@ -1,4 +1,5 @@
 /* timeline.ts: labels for readings, which may have irregular times or none. */
+import { findGaps } from "../marks/gaps";
 import { count, shortDay, year } from "../words";
 
 const DAY = 86400;
@@ -9,6 +10,8 @@ const LABEL_WIDTH = 76;
 export class Timeline {
   /** The median distance between readings, in seconds; 0 without timestamps. */
   readonly step: number;
+  /** Whether rows are missing before each reading. */
+  readonly gaps: boolean[];
 
   /** `times` are seconds since 1970, or row numbers if `zone` is empty. */
   constructor(
@@ -17,6 +20,8 @@ export class Timeline {
   ) {
     const steps = times.slice(1).map((time, i) => Math.abs(time - times[i]!));
     this.step = zone ? (steps.sort()[steps.length >> 1] ?? 0) : 0;
+    // Times of arrival vary by up to a second.
+    this.gaps = zone ? findGaps([...times], 1) : [];
   }
 
   get length(): number {
