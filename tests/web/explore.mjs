@@ -59,3 +59,15 @@ export async function exported(page, label) {
   ]);
   return readFileSync(await download.path(), "utf8");
 }
+
+/** Drops a file on the page. */
+export function drop(page, name, text) {
+  return page.evaluate(
+    ([name, text]) => {
+      const dataTransfer = new DataTransfer();
+      dataTransfer.items.add(new File([text], name));
+      document.body.dispatchEvent(new DragEvent("drop", { dataTransfer, bubbles: true }));
+    },
+    [name, text],
+  );
+}

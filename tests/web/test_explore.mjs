@@ -3,7 +3,7 @@ import assert from "node:assert/strict";
 import { join } from "node:path";
 import { after, before, test } from "node:test";
 import { fits, isAccessible, open, root, shows, withBrowser } from "./browser.mjs";
-import { exported, faultyStations, HOUR, iso, opacityAt, plotted, qres, READY } from "./explore.mjs";
+import { drop, exported, faultyStations, HOUR, iso, opacityAt, plotted, qres, READY } from "./explore.mjs";
 import { assertSameBytes } from "./failures.mjs";
 import { Recorder } from "./recorder.mjs";
 
@@ -173,17 +173,6 @@ test("live rows appear, also after a restart; local times have their zone", () =
     },
     { losing: true, timezoneId: "Asia/Kolkata" },
   ));
-
-function drop(page, name, text) {
-  return page.evaluate(
-    ([name, text]) => {
-      const dataTransfer = new DataTransfer();
-      dataTransfer.items.add(new File([text], name));
-      document.body.dispatchEvent(new DragEvent("drop", { dataTransfer, bubbles: true }));
-    },
-    [name, text],
-  );
-}
 
 test("without a recorder, it opens .qres files, and wide and long CSV files", () =>
   open("explore", async (page) => {

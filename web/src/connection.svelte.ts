@@ -4,6 +4,7 @@
  * loss it is asked ever more rarely, and nothing old is called live.
  */
 import { address } from "./address.svelte";
+import { query } from "./explore/influxql";
 import { Members, responding } from "./members";
 import { parse, type Alerts, type Reputation, type Said, type Status } from "./recorder";
 import { some, wallClock } from "./words";
@@ -20,6 +21,9 @@ let said = $state.raw<Said>();
 /** Answers and events that made no sense. */
 let dropped = $state(0);
 let members = new Members();
+/** The status lists only the streams that this run receives or expects. */
+let archived = $state.raw<string[]>([]);
+let archivedPid: number | undefined;
 let isGreeting = false;
 let wasAsked = false;
 let wait = PERIOD;
@@ -73,6 +77,18 @@ async function hear(signal: AbortSignal, isThere: () => void): Promise<Said> {
   return { time, status, reputation, alerts, alertsNote, ...(all && { members: all }) };
 }
 
+/** Once for each run of the recorder, unless it fails. */
+async function listArchived({ pid }: Status): Promise<void> {
+  if (pid === archivedPid) return;
+  archivedPid = pid;
+  try {
+    const [found] = await query<[string]>(["SHOW MEASUREMENTS"], AbortSignal.timeout(LONGEST));
+    archived = found?.[0]?.values.map(([name]) => name) ?? [];
+  } catch {
+    archivedPid = undefined;
+  }
+}
+
 async function ask(): Promise<void> {
   clearTimeout(timer);
   const mine = (question = new AbortController());
@@ -88,6 +104,7 @@ async function ask(): Promise<void> {
     said = answer;
     state = "live";
     wait = PERIOD;
+    void listArchived(answer.status);
   } catch {
     if (mine !== question) return;
     wait = Math.min(wait * 2, LONGEST);
@@ -129,7 +146,7 @@ document.addEventListener("visibilitychange", () => {
 function heard({ status, members: all }: Said): string {
   const { host } = location;
   if (isWatching() && all && all.length > 1) return `${responding(all)} responding`;
-  const streams = status.streams.length;
+  const streams = new Set([...status.streams.map(({ name }) => name), ...archived]).size;
   return `${streams} ${streams === 1 ? "stream" : "streams"} recorded at ${host}`;
 }
 

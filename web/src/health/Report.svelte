@@ -25,6 +25,9 @@
   const sources = $derived(sourceRows(said, streams.value, problems));
   const stream = $derived(address.get("stream") ?? sources[0]?.name);
   const readings = $derived([...(streams.value?.values() ?? [])].reduce((sum, one) => sum + one.readings, 0));
+  const sensorTable = $derived(stream === undefined ? [] : sensorRows(stream, sensors.value ?? [], problems));
+  const staleCount = $derived(sensorTable.filter(({ states }) => states[0] === "stale").length);
+  const staleNote = $derived(staleCount > 0 ? `no recent data from ${some(staleCount, "sensor")} of ${stream}` : "");
   const past = $derived(
     (history.value?.alerts ?? [])
       .filter(({ end_ms }) => end_ms !== null)
@@ -49,7 +52,7 @@
   <Answer
     question="Alerts"
     answer={problems.length > 0 ? some(problems.length, "active alert") : "No active alerts"}
-    reason={problems.length > 0 ? `on ${affected(problems)}` : ""}
+    reason={problems.length > 0 ? `on ${affected(problems)}` : staleNote}
   />
   <Answer
     question="Archive"
@@ -80,7 +83,7 @@
   <Table
     title="Sensors"
     headers={["Sensor", "Last value", "Last seen", "Readings"]}
-    rows={sensorRows(stream, sensors.value ?? [], problems)}
+    rows={sensorTable}
     empty={explain(sensors, "This stream has no stored readings.")}
     {filter}
   >

@@ -98,6 +98,19 @@ function linkProblems({ status: { streams, mqtt, forward }, alertsNote }: Said):
   return found;
 }
 
+/** The live check and the hourly one can both find an outage. Keeps the one alert that covers the most. */
+function withoutRepeatedOutages(problems: Problem[]): Problem[] {
+  const isOutage = ({ state, node }: Problem) => (state === "silent" || state === "missing") && node === undefined;
+  const id = (stream: string, subject: string) => `${stream}\n${subject}`;
+  const outages = new Map<string, Problem>();
+  for (const one of problems.filter(isOutage)) {
+    if (!outages.has(id(one.stream, one.subject))) outages.set(id(one.stream, one.subject), one);
+  }
+  const isCovered = ({ noun, stream, subject }: Problem) =>
+    noun === "sensor" && outages.has(id(stream, `{${splitSeries(subject)[1]}}`));
+  return problems.filter((one) => !isOutage(one) || (outages.get(id(one.stream, one.subject)) === one && !isCovered(one)));
+}
+
 /** The worst first, then the oldest. */
 export function activeProblems(said: Said): Problem[] {
   const all = [
@@ -107,8 +120,8 @@ export function activeProblems(said: Said): Problem[] {
     ...said.alerts.map(fromAlert),
   ];
   const unique = new Map(all.map((one) => [`${one.state}\n${one.stream}\n${one.subject}`, one]));
-  return [...unique.values()].sort(
-    (a, b) => rank(a.state) - rank(b.state) || (a.start ?? 0) - (b.start ?? 0),
+  return withoutRepeatedOutages(
+    [...unique.values()].sort((a, b) => rank(a.state) - rank(b.state) || (a.start ?? 0) - (b.start ?? 0)),
   );
 }
 

@@ -4,7 +4,7 @@ import { ago, count, duration, exact, some, timestamp } from "../words";
 import { affected, exploreLink, nodeLink, splitSeries, type Problem } from "./alerts";
 import type { StoredSensor, StoredStream } from "./archive";
 import { groupBy } from "./group";
-import { rank, type State } from "./states";
+import { LOOKS, rank, type State } from "./states";
 
 export interface Row {
   name: string;
@@ -15,11 +15,13 @@ export interface Row {
   cells: string[];
 }
 
-const STALE_MS = 6 * 3600000;
 const NOT_YET = "none since the start";
+const WAITING: Pick<Row, "states" | "label"> = { states: ["unknown"], label: "Waiting for data" };
 
 function statesOf(problems: Problem[], otherwise: State = "calm"): State[] {
-  return problems.length > 0 ? [...new Set(problems.map(({ state }) => state))] : [otherwise];
+  // Several states share a label.
+  const byLabel = new Map(problems.map(({ state }) => [LOOKS[state].label, state]));
+  return problems.length > 0 ? [...byLabel.values()] : [otherwise];
 }
 
 const worstFirst = (rows: Row[]): Row[] => rows.sort((a, b) => rank(a.states[0]!) - rank(b.states[0]!));
@@ -42,7 +44,7 @@ function sourceRow(name: string, live: Stream | undefined, stored: StoredStream 
   const newest = stored?.newest === undefined ? NOT_YET : `newest row ${timestamp(stored.newest)}`;
   let status: Pick<Row, "states" | "label"> = { states: statesOf(own) };
   if (own.length === 0 && problems.length > 0) status = { states: ["trouble"], label: `Alerts on ${affected(problems)}` };
-  else if (own.length === 0 && silent === null) status = { states: ["unknown"], label: "Waiting for data" };
+  else if (own.length === 0 && silent === null) status = WAITING;
   const cells = [
     live?.source ?? (live ? "routed" : "archive"),
     silent === null ? newest : ago(silent),
@@ -83,13 +85,12 @@ export function sensorRows(stream: string, sensors: StoredSensor[], problems: Pr
   const find = problemFinder(stream, problems);
   const common = problems.filter((one) => one.stream === stream && one.noun === "stream");
   const newest = sensors.reduce((most, { time }) => Math.max(most, time), -Infinity);
-  // The hourly check may be off, or may not have enough history for an alert.
-  const usual = (time: number): State => (newest - time >= STALE_MS ? "stale" : "calm");
   return worstFirst(
-    sensors.map(({ name, readings, value, time }) => ({
+    sensors.map(({ name, readings, value, time, isOverdue }) => ({
       name,
       href: exploreLink(stream, name),
-      states: statesOf([...common, ...find(`{${splitSeries(name)[1]}}`), ...find(name)], usual(time)),
+      // An alert requires a longer pause, and a grace period after a restart.
+      states: statesOf([...common, ...find(`{${splitSeries(name)[1]}}`), ...find(name)], isOverdue ? "stale" : "calm"),
       cells: [
         typeof value === "number" ? exact(value) : String(value),
         timestamp(time) + (newest - time >= 60000 ? `, ${duration((newest - time) / 1000)} before the newest row` : ""),
@@ -99,20 +100,22 @@ export function sensorRows(stream: string, sensors: StoredSensor[], problems: Pr
   );
 }
 
-export function deviceRows({ status }: Said, problems: Problem[]): Row[] {
-  const rows = status.streams.flatMap(({ name: stream, uplinks, predictive }) => {
+export function deviceRows({ status, time }: Said, problems: Problem[]): Row[] {
+  const start = time - 1000 * status.process.uptime_s;
+  const rows = status.streams.flatMap(({ name: stream, silent_s, uplinks, predictive }) => {
     if (!uplinks && !predictive) return [];
     const find = problemFinder(stream, problems);
-    const row = (name: string, ...cells: string[]): Row => ({
-      name,
-      href: exploreLink(stream, `{device=${name}}`),
-      states: statesOf([...find(`{device=${name}}`), ...find(name)]),
-      cells: [stream, ...cells],
-    });
+    const common = problems.filter((one) => one.stream === stream && one.noun === "stream");
+    const row = (name: string, hasReported: boolean, ...cells: string[]): Row => {
+      const own = [...common, ...find(`{device=${name}}`), ...find(name)];
+      const look = own.length > 0 || (hasReported && silent_s !== null) ? { states: statesOf(own) } : WAITING;
+      return { name, href: exploreLink(stream, `{device=${name}}`), ...look, cells: [stream, ...cells] };
+    };
     return [
       ...(uplinks?.devices ?? []).map((one) =>
         row(
           one.name,
+          Date.parse(one.last_frame) >= start - 1000,
           timestamp(Date.parse(one.last_frame)),
           amounts([one.rows_received, "row", "decoded"], [one.rows_repaired, "row", "repaired"]),
           amounts([one.rows_lost, "row", "lost"], [one.frames_discarded, "frame", "discarded"]),
@@ -122,6 +125,7 @@ export function deviceRows({ status }: Said, problems: Problem[]): Row[] {
       ...(predictive?.devices ?? []).map((one) =>
         row(
           one.device,
+          one.silent_s !== null,
           one.silent_s === null ? NOT_YET : ago(one.silent_s),
           amounts([one.rows_exact, "row", "exact"], [one.rows_confirmed, "row", "within the error bound"]),
           amounts([one.rows_lost, "row", "lost"]),
