@@ -41,7 +41,8 @@ class Site(Influx):
     def alerts(self, kind: str = "silent") -> dict[Subject, Any]:
         """Active and past ones."""
         found = self.get("/api/v1/alerts")["alerts"]
-        return {(one["stream"], one["series"]): one for one in found if one["kind"] == kind}
+        return {(one["stream"], one["series"]): one
+                for one in found if one["kind"] == kind}
 
     def wait_for(self, *subjects: Subject) -> dict[Subject, Any]:
         self.node.wait_for(lambda: set(subjects) <= set(self.alerts()))
@@ -75,15 +76,18 @@ def forget_cadences(node: Node) -> None:
 def dead_stream_is_silent_after_a_restart(node: Node) -> None:
     last_s = NOON - 72 * HOUR
     site = Site(node, NOON, 1)
-    site.put(rows("room", "abc", until(last_s, HOUR)) + rows("hall", "a", until(NOON, HOUR)))
+    site.put(rows("room", "abc", until(last_s, HOUR))
+             + rows("hall", "a", until(NOON, HOUR)))
     site.stop()
     site = Site(node, NOON + 10, 30)
     found = site.wait_for(ROOM)
     assert set(found) == {ROOM} and found[ROOM]["start_ms"] == 1000 * last_s, found
-    assert [one["name"] for one in site.get("/api/status")["streams"]] == ["hall", "room"]
+    streams = site.get("/api/status")["streams"]
+    assert [one["name"] for one in streams] == ["hall", "room"]
     assert site.metric('qres_stream_last_timestamp_seconds{stream="room"}') >= NOON
     site.stop()
-    assert node.said.count("no data received") == 1 and "synced" not in node.said, node.said
+    assert node.said.count("no data received") == 1, node.said
+    assert "synced" not in node.said, node.said
 
     site = Site(node, NOON + 2 * HOUR, 1)
     assert site.alerts()[ROOM]["end_ms"] is None
@@ -141,12 +145,14 @@ def every_kind_of_stream_is_restored(node: Node) -> None:
     port = free_ports(1)[0]
     options = ("--post", "posted", "--follow", "followed=followed.csv",
                "--follow", "tagged=tagged.txt", "--udp", f"gateway=127.0.0.1:{port}",
-               "--follow", "joined/north=north.csv", "--follow", "joined/south=south.csv")
+               "--follow", "joined/north=north.csv",
+               "--follow", "joined/south=south.csv")
     names = ("posted", "followed", "tagged", "routed", "joined", "untagged")
     site = Site(node, NOON, 1, *options)
     send(port, rows("routed", "a", times))
     site.put("".join(f"untagged v=1 {time_s}\n" for time_s in times))
-    posted = site.write(table, "/api/v1/streams/posted/samples", {"Content-Type": "text/csv"})
+    posted = site.write(table, "/api/v1/streams/posted/samples",
+                        {"Content-Type": "text/csv"})
     assert posted.status < 300, posted.text
     node.wait_for(lambda: all(len(node.query(name)) == 101 for name in names))
     site.crash()
@@ -220,7 +226,8 @@ def restored_streams_leave_the_limits_free(node: Node) -> None:
 
 def stream_of_another_recorder_is_left_to_it(node: Node) -> None:
     site = Site(node, NOON, 1)
-    site.put(rows("room", "a", until(NOON, 1, 10)) + rows("hall", "a", until(NOON, 1, 10)))
+    site.put(rows("room", "a", until(NOON, 1, 10))
+             + rows("hall", "a", until(NOON, 1, 10)))
     site.stop()
     site = Site(node, NOON, 1)
     site.put(rows("hall", "a", [NOON + 1]))

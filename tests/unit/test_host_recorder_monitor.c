@@ -275,6 +275,24 @@ static void slow_device_is_silent_after_a_sweep(void **state) {
     end();
 }
 
+static void repeated_row_does_not_revive_a_restored_device(void **state) {
+    const struct silence_output output = {"x", &own.hook, &own.monitor.limit};
+    struct cadence saved;
+
+    (void)state;
+    begin();
+    assert_non_null(cadence_parse("1797717600\t1797710000\t1797717600\t600\t600"
+                                  "\t1797717600\t3\t{d=b}",
+                                  &saved));
+    device_silence_restore(&own.monitor.silence, "{d=b}", &saved, START_S,
+                           &output);
+    put_at("d=b", saved.newest_s, noise());
+    report("a", 130);
+    expect_events("silent: no data received from device {d=b} for 8410 s; "
+                  "check the device and its connection\n");
+    end();
+}
+
 static void long_pause_is_forgotten(void **state) {
     struct cadence cadence = {0};
     int64_t now_s = START_S;
@@ -489,6 +507,7 @@ int main(void) {
     ROWS_TEST(&rows, many_streams_share_one_limit);
     ROWS_TEST(&rows, detectors_follow_their_series_through_a_sweep);
     ROWS_TEST(&rows, slow_device_is_silent_after_a_sweep);
+    ROWS_TEST(&rows, repeated_row_does_not_revive_a_restored_device);
     ROWS_TEST(&rows, long_pause_is_forgotten);
     ROWS_TEST(&rows, wrong_clock_is_judged_by_arrivals);
     ROWS_TEST(&rows, node_learns_one_series);

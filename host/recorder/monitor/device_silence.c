@@ -66,6 +66,11 @@ void device_silence_note(struct device_silence *silence, uint32_t number,
                          const struct silence_output *output) {
     struct silence_entry *entry = &silence->entries.items[number];
 
+    /* A broker repeats the retained messages of dead devices at each start. */
+    if (entry->cadence.is_restored && time_s <= entry->cadence.newest_s &&
+        now_s - silence->start_s <= SILENCE_MIN_S) {
+        return;
+    }
     if (entry->is_silent || entry->cadence.last_s == 0) {
         alert_store_end(&output->hook->alerts, key_of(silence, number, output),
                         now_s);
