@@ -40,9 +40,9 @@ EVENTS = {
         "before. The text has its name and the value.",
         "moves": "That column or series has changed again.",
         "silent": "No input has arrived for over a minute, and for over ten times the "
-        "longest earlier pause. This applies to a stream, and to a device while others "
-        "in its stream report. A predictive sender is silent after a minute and two "
-        "heartbeats without a frame.",
+        "usual interval, also across restarts. This applies to a stream, and to a "
+        "device while others in its stream report. A predictive sender is silent after "
+        "a minute and two heartbeats without a frame.",
         "back": "Input has resumed after `silent`.",
         "unwritten": "Writing has failed. Rows are buffered in memory, and the "
         "recorder retries every second. The text has the cause.",
