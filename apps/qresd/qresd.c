@@ -12,6 +12,7 @@
 #include <sys/resource.h>
 #include <unistd.h>
 
+#include "cadence_scan.h"
 #include "child_process.h"
 #include "coding.h"
 #include "estimates_child.h"
@@ -241,6 +242,9 @@ int main(int argc, char **argv) {
         strcmp(argv[1], INFLUXQL_OPTION) == 0) {
         (void)wall_clock_set(getenv(WALL_CLOCK_NAME));
         return influxql_print(argv + 2);
+    }
+    if (argc >= 6 && strcmp(argv[1], CADENCE_SCAN_OPTION) == 0) {
+        return cadence_scan_print(argv + 2);
     }
     if (argc >= 4 && strcmp(argv[1], ESTIMATES_OPTION) == 0) {
         return estimates_print(argv + 2);

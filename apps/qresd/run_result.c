@@ -80,18 +80,22 @@ static bool report_source(const struct source *source) {
 
 int run_result_say(const struct source *sources, size_t count) {
     size_t listed = 0;
+    size_t active = 0; /* measurements */
     struct tally others = {0};
     bool has_loss = false;
 
     while (listed < count && sources[listed].own_name == NULL) {
         listed++;
     }
-    if (count - listed <= MEASUREMENTS_LISTED_MAX) {
+    for (size_t i = listed; i < count; i++) {
+        active += !sources[i].is_dormant;
+    }
+    if (active <= MEASUREMENTS_LISTED_MAX) {
         listed = count;
     }
     for (size_t i = 0; i < count; i++) {
         if (i < listed) {
-            has_loss |= report_source(&sources[i]);
+            has_loss |= !sources[i].is_dormant && report_source(&sources[i]);
         } else {
             add_stream(&others, &sources[i].stream);
         }
@@ -99,7 +103,7 @@ int run_result_say(const struct source *sources, size_t count) {
     if (listed != count) {
         char name[48];
 
-        (void)snprintf(name, sizeof name, "%zu measurements", count - listed);
+        (void)snprintf(name, sizeof name, "%zu measurements", active);
         has_loss |= report_tally(name, &others);
     }
     return has_loss ? 3 : 0;

@@ -138,7 +138,7 @@ static void write_limits(const struct source_set *set, struct json *json) {
     json_open(json, "limits", '{');
     json_count(json, "series", set->budget.count);
     json_count(json, "max_series", set->budget.max);
-    json_count(json, "streams", set->count - set->settings->count);
+    json_count(json, "streams", source_set_measurement_count(set));
     json_count(json, "max_streams", set->settings->max_streams);
     json_close(json, '}');
 }

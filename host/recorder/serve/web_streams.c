@@ -281,7 +281,7 @@ void web_write_stream_metrics(const struct source_set *set, FILE *out) {
                      "The setting max-series.", set->budget.max);
     metric_write_one(out, "qres_measurement_streams", "gauge",
                      "Streams that line protocol has created in this run.",
-                     (double)(set->count - settings->count));
+                     (double)source_set_measurement_count(set));
     metric_write_one(out, "qres_measurement_streams_limit", "gauge",
                      "The setting max-streams.", settings->max_streams);
 }
